@@ -362,7 +362,7 @@ impl<'a> Application<'a> {
         }
         let mut state = self.recorder.state();
         let answer = Answer { status: exit.code, output: state.secrets.hide(&action.process.message()) };
-        let at = state.run.time_of(exit.at);
+        let at = state.time_of(exit.at);
         state.run.trace.events.push(Event { at, actor, kind: EventKind::Ended(answer) });
     }
 

@@ -6,13 +6,13 @@ use std::net::{SocketAddr, TcpStream};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::{Duration, Instant};
 
+use locklab_core::race::schedule::{Direction, Fate, Ticket};
 use locklab_core::race::{Access, EventKind, Key, Origin, Protocol, Reply};
 use locklab_core::wire::Command;
 
 use super::keyspace::{Keyspace, changes};
 use super::protocol::{Chunk, Conversation, Role};
 use super::recorder::{Bytes, Channel, Recorder, State};
-use super::run::{Direction, Fate, Ticket};
 use crate::net::forward::{Connection, Gate, Listener};
 use crate::resp::encode_command;
 

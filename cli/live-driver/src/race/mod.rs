@@ -6,10 +6,16 @@
 //!                     recorder <-- turns <-- trial <-- Search
 //! ```
 //!
-//! A `link` is one proxied connection, which `protocol` splits into steps. The `recorder` adds each to the `run`, which
-//! holds back the messages of the request whose turn it is not. A `trial` follows a schedule by passing `turns`.
-//! `servers` starts the `application`, and the `rehearsal` learns what it does without concurrency.
-//! Without a check, the `comparer` reads each outcome from the `keyspace` and from each `database`.
+//! This module has the processes, the sockets and the clock. The rules that they follow are in
+//! [`schedule`](locklab_core::race::schedule). A search has three phases:
+//!
+//! 1. `servers` starts the `application`, whose `environment` gives it the addresses of proxies.
+//! 2. The `rehearsal` runs the requests one after the other, to learn what they do without concurrency.
+//! 3. Each `trial` runs them under a schedule, by passing `turns`. Unless the user has a check, the `comparer` then
+//!    reads the outcome from the `keyspace` of Redis and from each `database`.
+//!
+//! A `link` is one proxied connection. It has `protocol` split its bytes into steps, and reports each to the
+//! `recorder`, where the step waits if it is not its request's turn.
 
 mod application;
 mod comparer;
@@ -19,12 +25,9 @@ mod environment;
 mod keyspace;
 mod link;
 mod pace;
-mod progress;
 mod protocol;
 mod recorder;
 mod rehearsal;
-mod run;
-mod sender;
 mod servers;
 mod shell;
 mod sqlite;

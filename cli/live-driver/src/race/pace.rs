@@ -1,27 +1,15 @@
-//! Learns when a request that runs alone has finished: what work follows its response, and what is only background
-//! traffic.
+//! Runs a request alone, and waits for the end of its work, which can come well after its response.
+//!
+//! The first run is watched for over a second, to tell such work from background traffic. Later runs wait only as long
+//! as [`Finishing`] says.
 
-use std::collections::BTreeSet;
-
-use locklab_core::race::{Actor, EventKind, Noise, SerialRun, Step, Trace};
+use locklab_core::race::schedule::{Finishing, QUIET, SHORT_WATCH, WATCH, watch_time};
+use locklab_core::race::{Actor, Noise, SerialRun, Step, Trace};
 use locklab_core::time::{Span, Time};
 use locklab_core::tr;
 
 use super::application::{Application, quote};
 use super::stop::Stop;
-
-/// For how long nothing new must happen after a response before the request counts as finished. It is also the
-/// longest period of background traffic that is certain to be recognized.
-pub const WATCH: Span = Span::from_millis(1_200);
-
-/// The same if the request seems to have left its work to something else.
-const LONG_WATCH: Span = Span::from_secs(4);
-
-/// The same if `done` tells when the work has finished, so that only background traffic is left to find.
-pub const SHORT_WATCH: Span = Span::from_millis(400);
-
-/// The silence that ends a request whose work is known to be over.
-const QUIET: Span = Span::from_millis(10);
 
 /// The pause between two runs of `done`.
 pub const DONE_INTERVAL: Span = Span::from_millis(10);
@@ -31,25 +19,7 @@ pub const DONE_INTERVAL: Span = Span::from_millis(10);
 pub struct Pace {
     /// For how long the application was watched for work after a response, unless `done` says that.
     pub watched_for: Option<Span>,
-    /// For how long steps follow the end of an action and of `done`.
-    tail: Span,
-    /// The longest time from the start of a request to its last step.
-    duration: Span,
-    endings: BTreeSet<Ending>,
-}
-
-/// The last step of a request.
-///
-/// Times alone do not tell that a request has finished: on a busy machine, work that follows the response can come
-/// before the exit of the action in one run, and after it in the next.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-struct Ending {
-    /// Whether the other request had run before.
-    is_second: bool,
-    /// The verb and the variant of the step, if there was one. Its object may be random.
-    operation: Option<(String, u64)>,
-    /// The number of such steps.
-    count: usize,
+    finishing: Finishing,
 }
 
 impl Pace {
@@ -70,19 +40,13 @@ impl Pace {
     pub fn finish_alone(&mut self, application: &mut Application, actor: Actor) -> Result<(), Stop> {
         application.await_action(actor)?;
         await_done(application, actor)?;
-        application.wait(Span(self.tail.micros() * 3 / 2))?;
+        application.wait(self.finishing.least_wait())?;
         let exited = application.recorder.state().run.now();
-        application.wait_until(LONG_WATCH + self.tail, |application| {
+        application.wait_until(self.finishing.longest_wait(), |application| {
             let may_work_on = application.spec.done.is_none() && application.has_processes();
-            let run = &application.recorder.state().run;
-            let silence = run.now().since(run.trace.steps.last().map_or(Time::START, Step::last_time));
-            let ending = Ending::of(&run.trace, actor);
-            let has_ended = !may_work_on
-                || self.is_known(&ending)
-                || silence.min(run.now().since(exited)) >= self.wait_for(&ending);
-            Ok(has_ended && silence >= QUIET && (run.awaited().next().is_none() || silence >= SHORT_WATCH))
+            Ok(self.finishing.has_finished(&application.recorder.state().run, actor, exited, may_work_on))
         })?;
-        self.endings.insert(Ending::of(&application.recorder.state().run.trace, actor));
+        self.finishing.add_last_step(&application.recorder.state().run.trace, actor);
         Ok(())
     }
 
@@ -96,50 +60,21 @@ impl Pace {
             return Ok(());
         }
         let state_at_end = application.read_state()?;
+        let is_state_unchanged = initial.is_some() && state_at_end.as_deref() == initial;
         let watch = match application.spec.done {
             Some(_) => SHORT_WATCH,
-            None if seems_unfinished(application, actor)
-                || (initial.is_some() && state_at_end.as_deref() == initial) =>
-            {
-                LONG_WATCH
-            }
-            None => WATCH,
+            None => watch_time(&application.recorder.state().run.trace, actor, is_state_unchanged),
         };
         let work = remove_background(application, watch)?;
         let last = work.steps_of(actor).next_back().map_or(Time::START, Step::last_time);
         if last <= ended && application.read_state()? != state_at_end {
             return Err(still_working());
         }
-        self.tail = self.tail.max(last.since(ended));
-        self.duration = self.duration.max(last.since(work.time_of(actor, &EventKind::Started).unwrap_or_default()));
-        self.endings.insert(Ending::of(&work, actor));
+        self.finishing.learn(&work, actor, ended);
         if application.spec.done.is_none() {
             self.watched_for = Some(self.watched_for.map_or(watch, |earlier| earlier.min(watch)));
         }
         Ok(())
-    }
-
-    fn is_known(&self, ending: &Ending) -> bool {
-        self.endings.contains(ending) || self.endings.contains(&Ending { is_second: false, ..ending.clone() })
-    }
-
-    /// Returns the silence after which an ending that has not been seen before is accepted. A second request often has
-    /// one, because it finds nothing left to do.
-    fn wait_for(&self, ending: &Ending) -> Span {
-        if ending.is_second { (self.duration + self.duration).clamp(SHORT_WATCH, WATCH) } else { WATCH }
-    }
-}
-
-impl Ending {
-    fn of(trace: &Trace, actor: Actor) -> Ending {
-        let operation = |step: &Step| (step.label.verb.clone(), step.label.variant);
-        let own = || trace.steps_of(actor).filter(|step| !step.is_like_background);
-        let last = own().next_back().map(operation);
-        Ending {
-            is_second: trace.time_of(actor.other(), &EventKind::Started).is_some(),
-            count: own().filter(|step| Some(operation(step)) == last).count(),
-            operation: last,
-        }
     }
 }
 
@@ -166,12 +101,6 @@ fn await_done(application: &mut Application, actor: Actor) -> Result<(), Stop> {
     }
     let hint = tr!("it must exit with 0 once the work has finished; check that a worker is listed under `server`");
     Err(Stop::could_not_run(application.with_server_output(problem), Some(hint)))
-}
-
-/// Returns whether the request has handed something to a consumer, or has written nothing.
-fn seems_unfinished(application: &Application, actor: Actor) -> bool {
-    let trace = &application.recorder.state().run.trace;
-    trace.time_of(actor, &EventKind::HandedOff).is_some() || !trace.steps_of(actor).any(Step::may_have_written)
 }
 
 /// Learns the background traffic, and returns the current trace without it.

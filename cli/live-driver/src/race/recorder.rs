@@ -1,16 +1,16 @@
-//! The one place through which every message passes: it tells steps from background traffic, and makes them wait.
+//! The state that the driver shares with the threads of all proxies: the current [`Run`] and its clock, under one lock.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, OnceLock, PoisonError, Weak};
 use std::time::Instant;
 
+use locklab_core::race::schedule::{self, Run, Ticket};
 use locklab_core::race::{
-    Access, Actor, Baseline, Label, Names, Noise, Origin, Protocol, Secrets, Step, StepName, Touch, Trace,
+    Actor, Baseline, Label, Names, Noise, Origin, Protocol, Secrets, Step, StepName, Touch, Trace,
 };
+use locklab_core::time::Time;
 
 use super::protocol::Message;
-use super::run::{Run, Ticket};
-use super::sender::{self, Sender};
 use crate::net::forward::Connection;
 
 /// Shared by the driver and the threads of all proxies.
@@ -25,6 +25,9 @@ pub struct Recorder {
 pub struct State {
     /// The current run.
     pub run: Run,
+    /// When it began.
+    start: Instant,
+    /// The background traffic that has been learned so far.
     pub noise: Noise,
     /// The labels that are not recorded at the moment.
     pub muted: Vec<Label>,
@@ -59,7 +62,8 @@ pub struct Channel {
 impl Recorder {
     pub fn new() -> Recorder {
         let state = State {
-            run: Run::new(),
+            run: Run::default(),
+            start: Instant::now(),
             noise: Noise::default(),
             muted: Vec::new(),
             secrets: Secrets::default(),
@@ -74,8 +78,11 @@ impl Recorder {
         Recorder { state: Mutex::new(state), changed: Condvar::new() }
     }
 
+    /// Locks the state. The time of its run is that of this moment, and stands still until the lock is released.
     pub fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
+        state.advance_clock();
+        state
     }
 
     /// Changes the run in a way that may let a waiting message go.
@@ -87,12 +94,22 @@ impl Recorder {
 
     /// Ends the run, lets its messages go, and returns its trace.
     pub fn next_run(&self) -> Trace {
-        self.update(|run| std::mem::replace(run, run.next()).trace)
+        let mut state = self.state();
+        let next = state.run.next();
+        state.start = Instant::now();
+        let ended = std::mem::replace(&mut state.run, next);
+        drop(state);
+        self.changed.notify_all();
+        ended.trace
     }
 
     /// Blocks a proxy's thread for as long as `is_held` says.
     pub fn wait_while(&self, mut is_held: impl FnMut(&mut Run) -> bool) -> MutexGuard<'_, State> {
-        self.changed.wait_while(self.state(), |state| is_held(&mut state.run)).unwrap_or_else(PoisonError::into_inner)
+        let has_to_wait = |state: &mut State| {
+            state.advance_clock();
+            is_held(&mut state.run)
+        };
+        self.changed.wait_while(self.state(), has_to_wait).unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -100,24 +117,21 @@ impl State {
     /// Records a message as a step, unless it is background traffic or no request is running.
     pub fn admit(&mut self, channel: Channel, message: Message) -> Option<Ticket> {
         let turn = self.run.turn?;
-        let mut step = self.describe(turn, channel, message);
-        let transaction: Vec<&Step> = self.run.trace.open_transaction(channel.number).collect();
-        let ends_transaction = matches!(step.access, Access::Commit | Access::Rollback) && !transaction.is_empty();
-        step.is_like_background = self.noise.contains(&step) && !ends_transaction;
-        if self.muted.contains(&step.label) || (step.is_like_background && !self.may_be_own(&step)) {
+        let step = self.describe(turn, channel, message);
+        if self.muted.contains(&step.label) {
             return None;
         }
-        if step.access == Access::Commit {
-            let written = transaction.iter().rev().flat_map(|earlier| &earlier.touches).filter(|touch| touch.is_write);
-            for touch in written.map(|touch| Touch { verb: step.label.verb.clone(), ..touch.clone() }) {
-                if !step.touches.contains(&touch) {
-                    step.touches.push(touch);
-                }
-            }
-        }
-        let Sender { actor, is_inferred } = sender::identify(&self.run, self.baseline.as_ref(), &step);
-        let name = self.run.trace.next_name(actor, &step.name.label, &Names::default());
-        Some(self.run.add(Step { actor, is_inferred, name, ..step }))
+        schedule::admit(&mut self.run, step, &self.noise, self.baseline.as_ref())
+    }
+
+    /// Returns the time of `instant` within the current run.
+    pub fn time_of(&self, instant: Instant) -> Time {
+        Time(instant.saturating_duration_since(self.start).as_micros() as u64)
+    }
+
+    fn advance_clock(&mut self) {
+        let now = self.time_of(Instant::now());
+        self.run.advance_to(now);
     }
 
     /// Returns a message as the first step of `actor`.
@@ -146,18 +160,5 @@ impl State {
             keys: Vec::new(),
             is_queued: false,
         }
-    }
-
-    /// Returns whether a message that looks like background traffic may be a step of the request that has the turn.
-    ///
-    /// The serial runs record all those that come before the answer, to learn which of them the request sends too.
-    fn may_be_own(&self, step: &Step) -> bool {
-        let trace = &self.run.trace;
-        let name = trace.next_name(step.actor, &step.name.label, &Names::default());
-        let is_usual =
-            |baseline: &Baseline| baseline.profiles[step.actor].steps().iter().any(|usual| usual.name == name);
-        trace.ending(step.actor).is_none()
-            && !self.noise.is_dedicated(step.connection)
-            && self.baseline.as_ref().is_none_or(is_usual)
     }
 }

@@ -1,6 +1,7 @@
 //! Runs the requests one after the other, to learn their steps and the correct states.
 
 use locklab_core::i18n::Text;
+use locklab_core::race::schedule::{SHORT_WATCH, WATCH};
 use locklab_core::race::{
     Actor, Answer, Baseline, Judge, Origin, Problem, SerialFailure, SerialRun, Trace, Unreached, survives_in_state,
 };
@@ -8,7 +9,7 @@ use locklab_core::tr;
 
 use super::application::{Application, Reading, quote};
 use super::comparer::{Comparer, expect_readable_services};
-use super::pace::{Pace, SHORT_WATCH, WATCH, still_working};
+use super::pace::{Pace, still_working};
 use super::servers;
 use super::stop::Stop;
 

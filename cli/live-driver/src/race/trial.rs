@@ -3,6 +3,9 @@
 use std::time::Instant;
 
 use locklab_core::i18n::Text;
+use locklab_core::race::schedule::{
+    Cast, DEADLOCK, Effect, Ending, Run, Status, blocked_after_last_step, patience, patience_with_both, silence_limit,
+};
 use locklab_core::race::{
     Actor, Baseline, Blocked, Control, EventKind, Hold, Key, Kind, Lab, Outcome, Pause, Plan, Preemption, Problem,
     Progress, Trace, Trial,
@@ -12,15 +15,10 @@ use locklab_core::tr;
 
 use super::application::Application;
 use super::comparer::Comparer;
-use super::progress::{Status, blocked_after_last_step, patience, patience_with_both};
 use super::rehearsal::{Rehearsal, await_first_answer};
-use super::run::{Effect, Run};
 use super::servers;
 use super::stop::Stop;
-use super::turns::{Cast, DEADLOCK, Ending, Turns};
-
-/// A request may be silent for at least this long, because it may be sleeping between two attempts.
-const LONGEST_BACKOFF: Span = Span::from_secs(30);
+use super::turns::Turns;
 
 /// The time for what a request sends together with its paused step.
 const PARALLEL_STEPS: Span = Span::from_millis(5);
@@ -257,7 +255,7 @@ impl<'a, 'r> Trials<'a, 'r> {
         let ending = self.finish(Kind::Error)?;
         let left = held_locks(self.application, baseline, actor, |_| true)?;
         let trace = self.with_run(|run| run.trace.clone());
-        if left.is_empty() || acquires_any(baseline, &trace, other, &left) {
+        if left.is_empty() || baseline.lock_use(&trace).has_acquired_any(other, &left) {
             return self.abandon(Outcome::Passed);
         }
         match ending {
@@ -272,7 +270,7 @@ impl<'a, 'r> Trials<'a, 'r> {
         self.application.keyspace().delete(&left)?;
         self.application.start_action(other)?;
         self.finish(Kind::Error)?;
-        let is_cause = self.with_run(|run| acquires_any(baseline, &run.trace, other, &left));
+        let is_cause = self.with_run(|run| baseline.lock_use(&run.trace).has_acquired_any(other, &left));
         self.abandon(if is_cause { Outcome::Failed(problem) } else { Outcome::Passed })
             .map(|report| Report { trace, ..report })
     }
@@ -288,7 +286,7 @@ impl<'a, 'r> Trials<'a, 'r> {
 
     /// Lets the requests take turns until only `left` traps have not sprung.
     fn run_to_trap(&mut self, cast: Cast, left: usize) -> Result<Ending, Stop> {
-        let limit = self.silence_limit(Kind::Pause);
+        let limit = silence_limit(Kind::Pause, self.application.options);
         self.turns().take(cast, limit, |run| run.traps.len() <= left)
     }
 
@@ -348,20 +346,12 @@ impl<'a, 'r> Trials<'a, 'r> {
 
     /// Lets the requests that have been started take turns until all their work is over.
     fn finish(&mut self, kind: Kind) -> Result<Ending, Stop> {
-        let limit = self.silence_limit(kind);
+        let limit = silence_limit(kind, self.application.options);
         let ending = self.turns().take(Cast::Started, limit, |_| false)?;
         // A worker whose release fails after an expiry may never report that it is done.
         let is_waiting_for_done = !Actor::BOTH.iter().any(|actor| self.application.is_running(*actor));
         let is_over = kind == Kind::Expiry && is_waiting_for_done && matches!(ending, Ending::Silent(_));
         Ok(if is_over { Ending::Finished } else { ending })
-    }
-
-    /// Returns for how long the requests may make no progress.
-    fn silence_limit(&self, kind: Kind) -> Span {
-        match kind {
-            Kind::Error | Kind::Expiry => DEADLOCK,
-            Kind::Pause | Kind::LongPause => self.application.options.command_limit().max(LONGEST_BACKOFF),
-        }
     }
 
     /// Judges a run that has ended. `has_waited` if a request was blocked during the pause.
@@ -395,7 +385,8 @@ impl<'a, 'r> Trials<'a, 'r> {
             let Some(lasting) = self.problem()? else { return Ok(Outcome::Passed) };
             problem = lasting;
         }
-        if self.may_be_retried(trace) {
+        // A worker may retry a job later. With `done`, that has already been waited for.
+        if self.application.spec.done.is_none() && self.baseline.has_unfinished_job(trace) {
             let limit = self.long_pause();
             let start = Instant::now();
             while elapsed(start) < limit {
@@ -425,15 +416,6 @@ impl<'a, 'r> Trials<'a, 'r> {
         Ok(self
             .problem()?
             .map_or(Outcome::TurnedAway, |left| Outcome::Failed(if is_compared { left } else { problem })))
-    }
-
-    /// Returns whether background work has left out a write, as when it is to be retried, and no `done` says more.
-    fn may_be_retried(&self, trace: &Trace) -> bool {
-        let is_unfinished = |actor: Actor| {
-            let profile = &self.baseline.profiles[actor];
-            profile.has_late_steps && profile.has_missing_write(trace)
-        };
-        self.application.spec.done.is_none() && Actor::BOTH.into_iter().any(is_unfinished)
     }
 
     /// Runs `check` or compares the outcome with the serial orders, and returns what is wrong.
@@ -508,14 +490,9 @@ impl<'a, 'r> Trials<'a, 'r> {
 }
 
 impl Report {
-    /// Notes that a preemption never happened. A failure stands if an earlier one did.
+    /// Notes that a preemption never happened.
     fn missed(self) -> Report {
-        let outcome = match self.outcome {
-            Outcome::Passed | Outcome::TurnedAway => Outcome::Missed,
-            Outcome::Failed(problem) if self.trace.pauses().is_empty() => Outcome::Unconfirmed(problem),
-            other => other,
-        };
-        Report { outcome, ..self }
+        Report { outcome: self.outcome.with_missed_preemption(&self.trace), ..self }
     }
 }
 
@@ -536,8 +513,4 @@ fn held_locks(
         locks.held_by(actor, run.now()).filter(|hold| is_chosen(hold)).map(|hold| hold.key.clone()).collect()
     };
     Ok(application.keyspace().existing(keys)?)
-}
-
-fn acquires_any(baseline: &Baseline, trace: &Trace, actor: Actor, keys: &[Key]) -> bool {
-    baseline.lock_use(trace).holds.iter().any(|hold| hold.actor == actor && keys.contains(&hold.key))
 }

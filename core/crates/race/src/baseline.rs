@@ -112,6 +112,12 @@ impl Baseline {
         })
     }
 
+    /// Returns whether a request that works on after its response has left out one of its usual writes in `trace`.
+    pub fn has_unfinished_job(&self, trace: &Trace) -> bool {
+        let mut profiles = Actor::BOTH.into_iter().map(|actor| &self.profiles[actor]);
+        profiles.any(|profile| profile.has_late_steps && profile.has_missing_write(trace))
+    }
+
     /// Returns the requests of `trace` that reported that they did not do their work, as when a lock is busy.
     ///
     /// Such a request answered as it never does in a serial order. With `counts_silence`, so does one that printed

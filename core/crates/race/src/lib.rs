@@ -44,6 +44,7 @@ mod profile;
 mod remarks;
 mod report;
 mod requirement;
+pub mod schedule;
 mod search;
 mod secrets;
 mod spec;

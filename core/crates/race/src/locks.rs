@@ -199,6 +199,11 @@ impl LockUse {
         self.holds.iter().filter(move |hold| hold.actor == actor && hold.covers(at))
     }
 
+    /// Returns whether `actor` has taken one of these locks at any time.
+    pub fn has_acquired_any(&self, actor: Actor, keys: &[Key]) -> bool {
+        self.holds.iter().any(|hold| hold.actor == actor && keys.contains(&hold.key))
+    }
+
     /// Leaves out every key whose name is not in `locks`.
     pub(crate) fn only(mut self, locks: &BTreeSet<String>) -> LockUse {
         self.holds.retain(|hold| locks.contains(&hold.name));

@@ -82,6 +82,18 @@ pub enum Outcome {
 }
 
 impl Outcome {
+    /// Corrects the outcome of a trial whose requests ended before all its preemptions had happened.
+    ///
+    /// A pass then says nothing about the plan. A failure stands if `trace` has at least one pause.
+    #[must_use]
+    pub fn with_missed_preemption(self, trace: &Trace) -> Outcome {
+        match self {
+            Outcome::Passed | Outcome::TurnedAway => Outcome::Missed,
+            Outcome::Failed(problem) if trace.pauses().is_empty() => Outcome::Unconfirmed(problem),
+            other => other,
+        }
+    }
+
     /// Returns whether the trial ran as planned and nothing went wrong.
     pub(crate) fn has_passed(&self) -> bool {
         matches!(self, Outcome::Passed | Outcome::TurnedAway)

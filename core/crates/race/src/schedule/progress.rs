@@ -5,10 +5,15 @@
 
 use std::collections::BTreeSet;
 
-use locklab_core::race::{Access, Actor, Baseline, Blocked, EventKind, LockEvent, Step, StepName};
-use locklab_core::time::{Span, Time};
+use locklab_history::time::{Span, Time};
 
 use super::run::Run;
+use crate::actor::Actor;
+use crate::baseline::Baseline;
+use crate::locks::LockEvent;
+use crate::step::{Access, Step, StepName};
+use crate::trace::EventKind;
+use crate::trial::Blocked;
 
 /// The silence after which a request has sent all that it sends without waiting for anything.
 const QUIET: Span = Span::from_millis(15);
@@ -17,14 +22,18 @@ const QUIET: Span = Span::from_millis(15);
 const MARGIN_WITH_SIGN: Span = Span::from_millis(40);
 const MARGIN_WITHOUT_SIGN: Span = Span::from_millis(250);
 
+/// What a request is doing.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Status {
+    /// It has made progress recently enough that more may follow.
     Working,
     /// One of its messages is held back.
     Held,
+    /// It is waiting for something, usually for the other request.
     Blocked(Blocked),
     /// The action has exited and nothing happens, but not all its usual steps have been seen.
     Idle,
+    /// The action has exited, and no more steps are expected.
     Finished,
 }
 

@@ -1,24 +1,31 @@
 //! One run of the requests: its trace, whose turn it is, and which message is held back.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
-use std::time::Instant;
 
-use locklab_core::race::{Access, Actor, Event, EventKind, KeyChange, PerActor, Preemption, Reply, Step, Trace};
-use locklab_core::time::{Span, Time};
+use locklab_history::time::{Span, Time};
+
+use crate::actor::{Actor, PerActor};
+use crate::plan::Preemption;
+use crate::step::{Access, KeyChange, Reply, Step};
+use crate::trace::{Event, EventKind, Trace};
 
 /// A client that closes its connection sooner after a message never meant to wait for the reply.
 const FIRE_AND_FORGET: Span = Span::from_millis(100);
 
-#[derive(Debug)]
+/// The state of one run of both requests.
+#[derive(Debug, Default)]
 pub struct Run {
+    /// What has happened so far.
     pub trace: Trace,
     /// The request that may move. Nothing is recorded while there is none.
     pub turn: Option<Actor>,
     /// When it got the turn.
     pub turn_start: Time,
+    /// Where each request stands.
     pub standing: PerActor<Standing>,
-    /// The preemptions that have not happened yet.
+    /// The preemptions that have not happened yet. The first is a *trap*: it springs when its step arrives.
     pub traps: VecDeque<Preemption>,
+    /// What a trap does to its step.
     pub effect: Effect,
     /// Whether every message but the held one has to wait.
     pub is_frozen: bool,
@@ -30,19 +37,24 @@ pub struct Run {
     unreturned: Vec<usize>,
     /// The steps that are not to reach their service.
     fates: BTreeMap<usize, Fate>,
+    /// Tells the tickets of this run from those of earlier runs.
     number: u64,
-    start: Instant,
+    now: Time,
 }
 
 /// Where a request stands in the schedule.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Standing {
+    /// Its action has not been started.
     #[default]
     NotStarted,
+    /// Its messages pass.
     Moving,
     /// It lost its turn because it was blocked. If it wakes, its next step or reply is held.
     Parked,
+    /// One of its messages is held back.
     Held(Held),
+    /// It has given up its turn with nothing left to do.
     Finished,
 }
 
@@ -51,24 +63,30 @@ pub enum Standing {
 pub struct Held {
     /// The index of its step.
     pub index: usize,
+    /// Whether it is the step itself or its reply.
     pub direction: Direction,
     /// Whether the schedule asks for this, and not just for one request to move at a time.
     pub is_preemption: bool,
 }
 
+/// The way that a message goes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Direction {
+    /// From the application to a service.
     Request,
+    /// From a service to the application.
     Reply,
 }
 
 /// What happens to the step of a trap.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Effect {
+    /// It is held back.
     #[default]
     Pause,
     /// It is paused, and so is all other traffic.
     Freeze,
+    /// It is made to fail.
     Fail,
 }
 
@@ -82,46 +100,34 @@ pub struct Ticket {
 /// What a proxy does with a step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fate {
+    /// It is passed on to its service.
     Deliver,
+    /// Its client gets an error.
     Fail,
-    /// Its client has given up, and may have sent it again.
+    /// It is never passed on. Its client has given up, and may have sent it again.
     Drop,
 }
 
 impl Run {
-    pub fn new() -> Run {
-        Run {
-            trace: Trace::default(),
-            turn: None,
-            turn_start: Time::START,
-            standing: PerActor::default(),
-            traps: VecDeque::new(),
-            effect: Effect::Pause,
-            is_frozen: false,
-            has_client_given_up: false,
-            unanswered: BTreeSet::new(),
-            unreturned: Vec::new(),
-            fates: BTreeMap::new(),
-            number: 0,
-            start: Instant::now(),
-        }
-    }
-
-    /// Returns the run that follows this one. Its time starts now.
+    /// Returns the run that follows this one. Its time starts at zero.
+    #[must_use]
     pub fn next(&self) -> Run {
-        Run { number: self.number + 1, ..Run::new() }
+        Run { number: self.number + 1, ..Run::default() }
     }
 
+    /// Sets the time since the start of the run. The driver calls this before each use of the run.
+    pub fn advance_to(&mut self, now: Time) {
+        self.now = now;
+    }
+
+    /// Returns the time since the start of the run.
     pub fn now(&self) -> Time {
-        self.time_of(Instant::now())
+        self.now
     }
 
-    pub fn time_of(&self, instant: Instant) -> Time {
-        Time(instant.saturating_duration_since(self.start).as_micros() as u64)
-    }
-
+    /// Adds an event to the trace, at the current time.
     pub fn record(&mut self, actor: Actor, kind: EventKind) {
-        self.trace.events.push(Event { at: self.now(), actor, kind });
+        self.trace.events.push(Event { at: self.now, actor, kind });
     }
 
     /// Lets `actor` move. If the other request was still moving, it counts as finished.
@@ -131,7 +137,21 @@ impl Run {
         }
         self.resume(actor);
         self.turn = Some(actor);
-        self.turn_start = self.now();
+        self.turn_start = self.now;
+    }
+
+    /// Takes the turn away from `actor`, which has finished or is blocked, and gives it to the other request.
+    ///
+    /// Returns `false` if that request has not been started. It then gets the turn when it starts.
+    pub fn switch(&mut self, actor: Actor, has_finished: bool) -> bool {
+        if self.standing[actor] == Standing::Moving && !has_finished {
+            self.standing[actor] = Standing::Parked;
+        }
+        let has_started = self.standing[actor.other()] != Standing::NotStarted;
+        if has_started {
+            self.give_turn(actor.other());
+        }
+        has_started
     }
 
     /// Ends the schedule: from now on, both requests move freely.
@@ -145,6 +165,7 @@ impl Run {
         }
     }
 
+    /// Returns the message of `actor` that is held back, if there is one.
     pub fn held(&self, actor: Actor) -> Option<Held> {
         if let Standing::Held(held) = self.standing[actor] { Some(held) } else { None }
     }
@@ -166,7 +187,8 @@ impl Run {
         held.is_some_and(|held| held.index < index && self.trace.steps[held.index].connection == step.connection)
     }
 
-    pub fn add(&mut self, step: Step) -> Ticket {
+    /// Records a step that a proxy has received.
+    pub(super) fn add(&mut self, step: Step) -> Ticket {
         let index = self.trace.steps.len();
         self.trace.steps.push(step);
         self.trace.steps[index].is_queued = self.is_queued(index);
@@ -200,13 +222,14 @@ impl Run {
         }
     }
 
+    /// Returns what to do with a step that no longer has to wait.
     pub fn fate(&self, ticket: Ticket) -> Fate {
         self.fates.get(&ticket.index).filter(|_| ticket.run == self.number).copied().unwrap_or(Fate::Deliver)
     }
 
-    /// Notes that a step has been passed on. `is_awaited` if there is more to note about it.
+    /// Notes that a step has been passed on. Unless `is_awaited`, no reply will come, and it is settled at once.
     pub fn deliver(&mut self, ticket: Ticket, is_awaited: bool) {
-        let now = self.now();
+        let now = self.now;
         let Some(step) = self.step(ticket) else { return };
         step.delivered = Some(now);
         if !is_awaited {
@@ -214,8 +237,9 @@ impl Run {
         }
     }
 
+    /// Notes the reply to a step.
     pub fn answer(&mut self, ticket: Ticket, reply: Reply) {
-        let now = self.now();
+        let now = self.now;
         if let Some(step) = self.step(ticket) {
             step.answered = Some(now);
             step.reply = Some(reply);
@@ -255,7 +279,7 @@ impl Run {
 
     /// Notes that the client has closed `connection`. What it was still waiting for is never delivered.
     pub fn close(&mut self, connection: u64) {
-        let now = self.now();
+        let now = self.now;
         let is_abandoned = |step: &Step| {
             // A message of an unknown protocol may have no reply.
             let expects_reply = step.delivered.is_none() || step.answered.is_some() || step.access != Access::Unknown;

@@ -4,12 +4,16 @@
 //! which the sender is inferred: a held request has other work that goes on, or a blocked one wakes by itself. A wrong
 //! answer there gives another interleaving, which is as legal, under a wrong label.
 
-use locklab_core::race::{Access, Actor, Baseline, Names, Origin, Step};
-
 use super::run::{Run, Standing};
+use crate::actor::Actor;
+use crate::baseline::Baseline;
+use crate::names::Names;
+use crate::step::{Access, Origin, Step};
 
+/// The request that a step belongs to.
 pub struct Sender {
     pub actor: Actor,
+    /// Whether that is a guess.
     pub is_inferred: bool,
 }
 

@@ -1,0 +1,118 @@
+//! Decides when a request that runs alone has finished, including the work that follows its response.
+//!
+//! A server may answer at once and leave the write to a worker. A long wait after every run would be safe, but slow.
+//! So the driver watches the first run for long, and a later run is over as soon as it has ended with the same step.
+
+use std::collections::BTreeSet;
+
+use locklab_history::time::{Span, Time};
+
+use super::run::Run;
+use crate::actor::Actor;
+use crate::step::Step;
+use crate::trace::{EventKind, Trace};
+
+/// For how long nothing new must happen after a response before the request counts as finished. It is also the
+/// longest period of background traffic that is certain to be recognized.
+pub const WATCH: Span = Span::from_millis(1_200);
+
+/// The same if the request seems to have left its work to something else.
+const LONG_WATCH: Span = Span::from_secs(4);
+
+/// The same if `done` tells when the work has finished, so that only background traffic is left to find.
+pub const SHORT_WATCH: Span = Span::from_millis(400);
+
+/// The silence that ends a request whose work is known to be over.
+pub const QUIET: Span = Span::from_millis(10);
+
+/// How the requests that ran alone have finished so far.
+#[derive(Clone, Debug, Default)]
+pub struct Finishing {
+    /// For how long steps follow the end of an action and of `done`.
+    tail: Span,
+    /// The longest time from the start of a request to its last step.
+    duration: Span,
+    last_steps: BTreeSet<LastStep>,
+}
+
+/// The last step of a request.
+///
+/// Times alone do not tell that a request has finished: on a busy machine, work that follows the response can come
+/// before the exit of the action in one run, and after it in the next.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct LastStep {
+    /// Whether the other request had run before.
+    is_second: bool,
+    /// The verb and the variant of the step, if there was one. Its object may be random.
+    operation: Option<(String, u64)>,
+    /// The number of such steps.
+    count: usize,
+}
+
+impl Finishing {
+    /// Learns from the steps of a request that was watched. Its action, and any `done`, had ended at the time `ended`.
+    pub fn learn(&mut self, work: &Trace, actor: Actor, ended: Time) {
+        let last = work.steps_of(actor).next_back().map_or(Time::START, Step::last_time);
+        self.tail = self.tail.max(last.since(ended));
+        self.duration = self.duration.max(last.since(work.time_of(actor, &EventKind::Started).unwrap_or_default()));
+        self.add_last_step(work, actor);
+    }
+
+    /// Remembers the step with which `actor` has finished in `trace`.
+    pub fn add_last_step(&mut self, trace: &Trace, actor: Actor) {
+        self.last_steps.insert(LastStep::of(trace, actor));
+    }
+
+    /// Returns how long to wait after the end of an action, before asking whether its request has finished.
+    pub fn least_wait(&self) -> Span {
+        Span(self.tail.micros() * 3 / 2)
+    }
+
+    /// Returns for how long to keep asking.
+    pub fn longest_wait(&self) -> Span {
+        LONG_WATCH + self.tail
+    }
+
+    /// Returns whether `actor` has finished. The asking began at the time `since`, and `may_work_on` is whether some
+    /// process could still be working for the request.
+    pub fn has_finished(&self, run: &Run, actor: Actor, since: Time, may_work_on: bool) -> bool {
+        let silence = run.now().since(run.trace.steps.last().map_or(Time::START, Step::last_time));
+        let last = LastStep::of(&run.trace, actor);
+        let has_ended =
+            !may_work_on || self.is_known(&last) || silence.min(run.now().since(since)) >= self.wait_for(&last);
+        has_ended && silence >= QUIET && (run.awaited().next().is_none() || silence >= SHORT_WATCH)
+    }
+
+    fn is_known(&self, last: &LastStep) -> bool {
+        self.last_steps.contains(last) || self.last_steps.contains(&LastStep { is_second: false, ..last.clone() })
+    }
+
+    /// Returns the silence after which a last step that has not been seen before is accepted. A second request often has
+    /// one, because it finds nothing left to do.
+    fn wait_for(&self, last: &LastStep) -> Span {
+        if last.is_second { (self.duration + self.duration).clamp(SHORT_WATCH, WATCH) } else { WATCH }
+    }
+}
+
+impl LastStep {
+    fn of(trace: &Trace, actor: Actor) -> LastStep {
+        let operation = |step: &Step| (step.label.verb.clone(), step.label.variant);
+        let own = || trace.steps_of(actor).filter(|step| !step.is_like_background);
+        let last = own().next_back().map(operation);
+        LastStep {
+            is_second: trace.time_of(actor.other(), &EventKind::Started).is_some(),
+            count: own().filter(|step| Some(operation(step)) == last).count(),
+            operation: last,
+        }
+    }
+}
+
+/// Returns for how long to watch the application after its response to `actor`, if there is no `done` command.
+///
+/// That is longer if the work seems still to come: the request has queued a job, has written nothing, or has left the
+/// output of `state` unchanged.
+pub fn watch_time(trace: &Trace, actor: Actor, is_state_unchanged: bool) -> Span {
+    let has_handed_off = trace.time_of(actor, &EventKind::HandedOff).is_some();
+    let has_written = trace.steps_of(actor).any(Step::may_have_written);
+    if has_handed_off || !has_written || is_state_unchanged { LONG_WATCH } else { WATCH }
+}
