@@ -1,18 +1,63 @@
-//! Finds races in an unmodified application. See `docs/race.md`.
+//! Finds races in an unmodified application. The guide for users is `docs/race.md`.
 //!
-//! Processes share state only through the network, so two requests can interfere only at their *steps*: the messages
-//! that they send to Redis, a database or another service. A *trial* runs both under a *schedule*: one request moves at
-//! a time, and the turn passes at up to three *preemptions*. The outcome must then be that of a serial order
-//! ([`Comparison`]), or pass the user's check. Only steps that *conflict*, because one writes what the other touches,
-//! are worth a preemption.
+//! Two *requests*, A and B, can interfere only at their *steps*: the messages that they send to Redis, a database or
+//! another service. Proxies see each step, and can hold it back. A *trial* runs both requests, one at a time, and
+//! passes the turn at up to three *preemptions*. If each request adds 1 to `n`, the trial `pause:A2` loses an update:
+//!
+//! ```text
+//! A: GET n   (held) ............   SET n 1
+//! B:         GET n   SET n 1
+//! ```
+//!
+//! The outcome must be that of a *serial run*, in which one request ends before the other starts, or it must pass the
+//! user's `check`. An *action* is the shell command that sends a request, and its exit code and output are the
+//! request's *answer*.
+//!
+//! # The path of a search
 //!
 //! ```text
 //! Spec --> serial runs --> Baseline --> Search <--> Lab (trials) --> RaceReport
 //! ```
 //!
-//! This crate does no I/O. The live driver is the [`Lab`]: it runs the processes and proxies, and returns a [`Trace`]
-//! of each run. `agenda` orders the trials, `search` confirms their failures, and `coverage` decides whether a search
-//! without a race has earned a pass.
+//! This crate does no I/O and reads no clock. The live driver is the [`Lab`]: it runs the processes and proxies by the
+//! rules in [`schedule`], and returns a [`Trace`] of each run.
+//!
+//! 1. The [`Baseline`] learns from the serial runs which steps each request sends, which parts of their keys are random
+//!    (`names`), and which messages are background traffic (`noise`).
+//! 2. The `agenda` starts with a pause at each step that can `conflict`. Each trial can add more: a further preemption,
+//!    a long pause where a request was blocked, or an error and an expiry under a key that has turned out to be a lock
+//!    (`exclusion`).
+//! 3. A trial fails only if the [`Comparison`] finds a difference, if the check fails, or if a request is seen to wait
+//!    for a lock that will not be released.
+//! 4. Experiments decide whether the failure counts (`confirm`). It must come again, for example, and the delay alone
+//!    must not cause it. `edges` then finds the steps at which it happens, and `cause` explains it.
+//! 5. A search without a failure passes only if it has met every `requirement`, such as a pause at each conflicting
+//!    write. Otherwise `coverage` says why there is no result.
+//!
+//! # Inferences that can change the exit code
+//!
+//! Most decisions rest on experiments. These rest on reading the trace, so a mistake in one of them can hide a race or
+//! report a false one. Keep this list complete.
+//!
+//! | Code | What it infers |
+//! | --- | --- |
+//! | `conflict`, [`sql`] | Which steps can conflict, and so need a trial |
+//! | `noise`, [`schedule::admit`] | Which messages are background traffic, and so are never paused |
+//! | `requirement::first_in_loop` | Which steps repeat in a loop, and so need only one trial |
+//! | `Baseline::paused` | That B needs no trials of its own, because it does the same as A |
+//! | `schedule::progress` | That a request is blocked, has finished or has given up |
+//! | `schedule::situation`, `schedule::finishing` | That the work of a run is over, or that it is stuck |
+//! | `schedule::sender` | Which request a server was working for when it sent a step |
+//! | [`Baseline::turned_away`] | Which requests were refused, and are sent again before a failure counts |
+//! | `expiry` | That a failure is the limit of a lease and no race, because a key vanished after its TTL |
+//! | `comparison::masks` | How much of a value that varies between runs is hidden |
+//! | `comparison::expiring` | That a key with a TTL may be missing |
+//! | `unreached`, `Coverage::why_no_result` | That a search has seen too little to pass |
+//!
+//! # Tests
+//!
+//! `model` checks the search against a plain enumeration of the interleavings of random programs. `comparison/tests.rs`
+//! checks the comparison against plain equality of the data, under random ids, tokens and times.
 
 mod actor;
 mod address;
