@@ -60,8 +60,8 @@ impl Comparer {
         Ok(self.problem(application, baseline))
     }
 
-    /// Returns what is left of the problem of the last comparison once fresh serial runs have had their chance to show
-    /// it. They replace the data of that run.
+    /// Runs the serial orders again, and returns the differences of the last comparison that they do not show too. The
+    /// data of the trial is lost afterwards.
     pub fn rule_out_noise(
         &mut self,
         application: &mut Application,

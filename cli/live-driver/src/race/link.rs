@@ -1,4 +1,8 @@
-//! One proxied connection: its two gates, which report to the [`Recorder`] and do what that decides.
+//! One proxied connection. Its two gates, one for each direction, report every step and reply to the [`Recorder`], and
+//! wait for as long as the current run holds them back.
+//!
+//! A Redis step runs alone, and its keys are read just before and after it. That shows what it did, even if it is a
+//! script.
 
 use std::collections::VecDeque;
 use std::io::{self, Write};

@@ -58,7 +58,7 @@ pub fn race(spec: &Spec, options: &RaceOptions, console: &dyn Console) -> Result
     let prepared = Application::prepare(spec, options, console);
     let mut application = prepared.map_err(|stop| into_error(or_interrupt(stop, console)))?;
     let result = search(&mut application).map_err(|stop| or_interrupt(stop, console));
-    // A database that is left in disorder is worse than any other error.
+    // A database that could not be restored matters more than any other error.
     application.finish().and(result).map_err(into_error)
 }
 

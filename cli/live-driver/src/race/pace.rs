@@ -14,7 +14,7 @@ use super::stop::Stop;
 /// The pause between two runs of `done`.
 pub const DONE_INTERVAL: Span = Span::from_millis(10);
 
-/// How the requests that have been watched came to an end.
+/// What has been learned about the time that a request needs after its response.
 #[derive(Clone, Debug, Default)]
 pub struct Pace {
     /// For how long the application was watched for work after a response, unless `done` says that.
@@ -116,7 +116,8 @@ fn remove_background(application: &mut Application, watch: Span) -> Result<Trace
     Ok(state.noise.remove_from(&state.run.trace))
 }
 
-/// Waits until every message for `watch` has had a label that was seen before. Returns whether there was any.
+/// Waits until no new label has come for `watch`. Returns whether messages with known labels kept coming, which are
+/// then background traffic.
 fn await_no_new_label(application: &mut Application, watch: Span) -> Result<bool, Stop> {
     let mut seen = Noise::default();
     let mut count = 0;

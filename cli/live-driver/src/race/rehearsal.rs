@@ -1,4 +1,7 @@
-//! Runs the requests one after the other, to learn their steps and the correct states.
+//! Runs the requests one after the other, to learn their steps and the correct outcomes.
+//!
+//! After a warm-up, each order runs twice, so that whatever differs between identical runs can be masked. Most mistakes
+//! in the user's commands show here, such as a `reset` that misses a table, and each gets its own message.
 
 use locklab_core::i18n::Text;
 use locklab_core::race::schedule::{SHORT_WATCH, WATCH};

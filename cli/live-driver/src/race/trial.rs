@@ -1,4 +1,8 @@
 //! Runs one trial on the application, and judges it.
+//!
+//! A trial resets the data, and sets a *trap* for each preemption of its plan. It starts the first request, which runs
+//! until a trap holds one of its steps, and then gives the turn to the other. Once both have finished, the user's check
+//! or the comparison gives the outcome.
 
 use std::time::Instant;
 
@@ -20,7 +24,7 @@ use super::servers;
 use super::stop::Stop;
 use super::turns::Turns;
 
-/// The time for what a request sends together with its paused step.
+/// How long to wait for the steps that a request sends in parallel with its paused one.
 const PARALLEL_STEPS: Span = Span::from_millis(5);
 
 /// The wait before a failed check is run again, in case something was still being written.
@@ -38,7 +42,7 @@ pub struct Trials<'a, 'r> {
     start: Instant,
     /// Whether the next trial waits for the user during its pause.
     pub stops: bool,
-    /// Whether the last trial did something after which a server may crash.
+    /// Whether the last trial was *hostile*: it did more than a short pause, so a server may crash because of it.
     was_hostile: bool,
     /// What `check` last printed in the current trial.
     reading: Option<String>,
@@ -64,6 +68,7 @@ impl Lab for Trials<'_, '_> {
         self.stops = false;
         if let (Kind::LongPause, Outcome::GaveUp, Some(pause)) = (plan.kind, &trial.outcome, trial.trace.pauses().pop())
         {
+            // A client has timed out, so try again with a pause that it will sit through.
             let bearable = Span(pause.length().micros() / 3 * 2);
             trial = self.guarded(plan, is_hostile, |trials| trials.interleave(plan, Span::ZERO, bearable))?;
         }
@@ -173,6 +178,7 @@ impl<'a, 'r> Trials<'a, 'r> {
         let other = actor.other();
         let limit = self.application.options.command_limit();
         let mut status = self.turns().await_status(other, limit, |status| *status != Status::Working)?;
+        // The last pause goes on until the other request has finished or is blocked, and a long one beyond that.
         let has_waited = matches!(status, Status::Blocked(_));
         if plan.kind == Kind::LongPause && status != Status::Finished {
             let elapsed = self.with_run(|run| run.now().since(run.turn_start));
@@ -192,7 +198,7 @@ impl<'a, 'r> Trials<'a, 'r> {
         let blocked = match status {
             Status::Blocked(blocked) => Some(blocked),
             Status::Working | Status::Held => Some(silent),
-            // Its work was waiting after all, as for the only worker.
+            // It sent more steps after the pause, so its job was waiting, as when the only worker was paused.
             Status::Idle => (report.trace.steps_of(other).count() > sent).then_some(silent),
             Status::Finished => None,
         };
@@ -251,6 +257,7 @@ impl<'a, 'r> Trials<'a, 'r> {
             return self.abandon(Outcome::Passed);
         }
 
+        // The request has left a lock behind. See whether the other one still gets it.
         self.application.start_action(other)?;
         let ending = self.finish(Kind::Error)?;
         let left = held_locks(self.application, baseline, actor, |_| true)?;
@@ -263,10 +270,11 @@ impl<'a, 'r> Trials<'a, 'r> {
             Ending::Stuck(problem) => return self.abandon(Outcome::Failed(problem)),
             _ => return self.abandon(Outcome::GaveUp),
         };
-        // A request that fails answers as it never does in a serial run.
+        // The answer of the request that failed is bound to differ from the serial runs, so answers do not count.
         let Some(problem) = self.problem()?.and_then(Problem::without_answers) else {
             return Ok(Report { outcome: Outcome::Passed, trace, blocked: None });
         };
+        // The lock is the cause if the other request gets in once it has been removed.
         self.application.keyspace().delete(&left)?;
         self.application.start_action(other)?;
         self.finish(Kind::Error)?;
@@ -284,7 +292,7 @@ impl<'a, 'r> Trials<'a, 'r> {
         self.application.start_action(actor)
     }
 
-    /// Lets the requests take turns until only `left` traps have not sprung.
+    /// Lets the requests take turns until the next trap holds a step, so that `left` traps remain.
     fn run_to_trap(&mut self, cast: Cast, left: usize) -> Result<Ending, Stop> {
         let limit = silence_limit(Kind::Pause, self.application.options);
         self.turns().take(cast, limit, |run| run.traps.len() <= left)

@@ -15,13 +15,13 @@ use crate::requirement::{Requirement, Wait, first_in_loop};
 use crate::step::{Access, Step};
 use crate::trial::{Blocked, Outcome, Trial};
 
-/// A long pause takes seconds, so a request that stops waiting and goes on gets only this many in one place.
+/// The most long pauses for one requirement. Each takes seconds.
 const MAX_LONG_PAUSES: usize = 3;
 
 /// How soon a trial runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Rank {
-    /// A write to something that the request has read. Most windows contain one.
+    /// A write to something that the request has read. Most races show there.
     WriteAfterRead,
     /// A commit, or the step after an unlock.
     Commit,
@@ -52,15 +52,18 @@ pub(crate) struct Candidate {
 #[derive(Debug)]
 pub(crate) struct Agenda<'a> {
     baseline: &'a Baseline,
+    /// The requests whose writes must be tested.
     paused: &'a [Actor],
     pending: Vec<Candidate>,
     /// Every plan that has been pending.
     planned: BTreeSet<Plan>,
     /// Every requirement so far, and whether it has been met.
     pub requirements: BTreeMap<Requirement, bool>,
-    /// The writes that did not come again under the same schedule, or that only background work turned out to send.
+    /// The requirements that were dropped, because their write never came when a trial was to pause at it.
     pub vanished: BTreeSet<Requirement>,
+    /// The number of long pauses that each requirement has had.
     long_pauses: BTreeMap<Requirement, usize>,
+    /// Whether a request has queued behind the other on a connection that both use.
     shares_connection: bool,
 }
 
@@ -150,6 +153,8 @@ impl<'a> Agenda<'a> {
         }
     }
 
+    /// Adds a pause at each step of `actor` that can conflict. Those at writes are required, and those at reads are
+    /// not.
     fn add_pauses(&mut self, actor: Actor) {
         let baseline = self.baseline;
         let profile = &baseline.profiles[actor];
@@ -159,13 +164,14 @@ impl<'a> Agenda<'a> {
         for (number, (index, step)) in conflicting.enumerate() {
             let plan = Plan::new(Kind::Pause, Preemption::before(step, index));
             if index >= usual.len() {
+                // Only some serial runs sent this step.
                 if step.took_effect() && usual.iter().all(|other| other.name.label != step.name.label) {
                     self.add(plan, Rank::Write, Some(Requirement::write(actor, step)));
                 }
             } else if step.may_write() {
                 self.add(plan, rank(profile, index), Some(Requirement::write(actor, first_in_loop(profile, index))));
             } else if number > 0 || profile.has_background_work || !baseline.unreached.is_empty() {
-                // A pause before the first conflicting step only gives the other serial order.
+                // Otherwise this is the first conflicting step, and a pause before it only gives a serial order.
                 self.add(plan, rank(profile, index), None);
             }
         }
@@ -199,7 +205,9 @@ impl<'a> Agenda<'a> {
         let last = trial.plan.last();
         let steps = self.baseline.profiles[last.actor].steps();
         let is_usual = trial.plan.preemptions.len() == 1 && last.index < steps.len();
+        // Whether nothing that conflicts comes before the pause.
         let is_serial = is_usual && !steps[..last.position()].iter().any(|step| self.baseline.can_conflict(step));
+        // Whether the request may not always send the step.
         let is_doubtful = !is_usual || steps[last.index].is_like_background;
         match trial.outcome {
             // With nothing before it that conflicts, the trial would only have repeated a serial order.
@@ -221,6 +229,7 @@ impl<'a> Agenda<'a> {
         }
     }
 
+    /// Repeats a pause that blocked the other request as a long one, to see what that does when it stops waiting.
     fn add_long_pause(&mut self, trial: &Trial) {
         let [preemption] = trial.plan.preemptions.as_slice() else { return };
         let wait = match &trial.blocked {
@@ -251,6 +260,7 @@ impl<'a> Agenda<'a> {
         }
     }
 
+    /// Adds the schedules with one more preemption than `trial`. A write that only this trial has shown is required.
     fn add_continuations(&mut self, trial: &Trial) {
         let baseline = self.baseline;
         let is_new =

@@ -1,4 +1,7 @@
-//! The answers that an action gives in serial runs, and what in them is only an id or a time.
+//! Tells whether two answers of an action mean the same.
+//!
+//! If identical serial runs print `200 order=7f3a` and `200 order=91c0`, the last word is an id, and is ignored from
+//! then on. So `200 order=55d1` is a usual answer, and `409 order=55d1` is not.
 
 use std::collections::BTreeSet;
 
@@ -14,7 +17,7 @@ const MIN_TOKEN_LENGTH: usize = 8;
 /// Any other word counts, also a number: that is often the meaning, as an HTTP status is.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Likeness {
-    /// The position of each varying word, after the number of words in its answer.
+    /// Each word that varies, as the number of words in its answer and its position among them.
     varying: BTreeSet<(usize, usize)>,
     /// Whether identical runs printed different numbers of words, which leaves only the exit code to compare.
     ignores_output: bool,

@@ -30,9 +30,10 @@ pub struct Baseline {
 }
 
 impl Baseline {
-    /// Learns from serial runs, in two of which each request is the first. `warm_up` is the run before them, in which
-    /// A was the first request that the application ever got. `has_same_command` if nothing in the actions tells the
-    /// requests apart.
+    /// Learns from the serial runs, of which there are two in each order.
+    ///
+    /// `warm_up` is the run before them, in which A was the first request that the application ever got.
+    /// `has_same_command` is whether nothing in the two actions tells the requests apart.
     pub fn learn(warm_up: &Trace, runs: &[SerialRun], has_same_command: bool) -> Baseline {
         let mut names = Names::default();
         for actor in Actor::BOTH {
@@ -72,7 +73,8 @@ impl Baseline {
 
     /// Returns whether the order of `step` and some other step can matter.
     ///
-    /// If the proxies are known not to see all shared state, any step may mark a place at which that state is used.
+    /// Every step counts if no two steps conflict, or if there are signs of state that no proxy sees. The requests may
+    /// then share a file or memory, and any step can be the place at which they use it.
     pub(crate) fn can_conflict(&self, step: &Step) -> bool {
         !self.has_conflicts
             || !self.unreached.is_empty()
@@ -118,11 +120,12 @@ impl Baseline {
         profiles.any(|profile| profile.has_late_steps && profile.has_missing_write(trace))
     }
 
-    /// Returns the requests of `trace` that reported that they did not do their work, as when a lock is busy.
+    /// Returns the requests of `trace` that were refused, and that a user would send again.
     ///
-    /// Such a request answered as it never does in a serial order. With `counts_silence`, so does one that printed
-    /// nothing and only asked for a lock, as a scheduled job does that skips its turn. No request was turned away if
-    /// both made all their writes, or in a deadlock.
+    /// A typical one finds the lock busy, writes nothing, and prints `503`, which it never does in a serial run. A
+    /// scheduled job may instead skip its work without a word. That counts only with `counts_silence`.
+    ///
+    /// No request was turned away if both made all their writes, or if they were in a deadlock.
     pub fn turned_away(&self, trace: &Trace, counts_silence: bool) -> Vec<Actor> {
         let locks = self.lock_use(trace);
         let has_waited_in_cycle = locks.cycle(trace).is_some() && trace.pauses().len() == 1;

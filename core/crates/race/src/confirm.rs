@@ -1,8 +1,16 @@
 //! Decides by experiment whether a failure is a race.
 //!
-//! The failure must come again. If it also comes without the other request, the request races with its own work, unless
-//! the delay alone does the harm. An experiment excuses single differences, not the trial: a forced expiry changes the
-//! holder's answer even without a rival, and that says nothing about a lost update.
+//! The trial is repeated, and then run with one possible cause taken away at a time (see [`Control`]):
+//!
+//! | Fails again | Fails without overlap | Fails with nothing reordered | Conclusion |
+//! | --- | --- | --- | --- |
+//! | no | | | Not a confirmed race |
+//! | yes | no | | The two requests race |
+//! | yes | yes | no | One request races with its own background work |
+//! | yes | yes | yes | The delay alone does the harm, as when a client times out |
+//!
+//! Each difference is judged by itself. If a pause changes a recorded duration and also loses an update, the duration
+//! is excused, and the lost update is still a race.
 
 use crate::comparison::Reason;
 use crate::plan::Kind;
@@ -62,7 +70,8 @@ impl Search<'_> {
         Ok(Outcome::NotRepeated(problem))
     }
 
-    /// Returns `trial` with what is left of its problem without the other request, or the control that shows it best.
+    /// Runs the controls for a failure that has come again, and returns the trial to report with its corrected outcome.
+    /// That is the control without overlap if the request races with its own work.
     fn run_controls<L: Lab>(&mut self, trial: Trial, problem: Problem, lab: &mut L) -> Result<Trial, L::Error> {
         let has_result = |control: &Trial| control.outcome.is_conclusive();
         let alone = lab.run_control(&trial, Control::Alone)?;
@@ -74,7 +83,7 @@ impl Search<'_> {
         }
         let in_order = lab.run_control(&trial, Control::InOrder)?;
         let by_delay = problem.split_by(in_order.outcome.problem());
-        // A fault is more than a delay, and what it changes is still compared in the other trials.
+        // An expiry trial also deletes the lease, so it cannot show that a delay alone makes a difference.
         let excused = by_delay.shared.iter().filter(|_| trial.plan.kind != Kind::Expiry);
         excused.for_each(|excused| self.excuse(excused, Reason::Delay));
         let Some(rest) = by_delay.rest else {

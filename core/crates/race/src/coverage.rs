@@ -72,7 +72,7 @@ impl Coverage {
         }
     }
 
-    /// Returns why the absence of a race would be an empty pass, if it would.
+    /// Returns why the search cannot pass although it found no race, if there is a reason.
     pub(crate) fn why_no_result(&self, search: &Search, conditions: &Conditions) -> Option<Text> {
         let baseline = search.baseline;
         if conditions.is_interrupted {
@@ -152,10 +152,11 @@ pub(crate) fn tallies(search: &Search) -> Vec<Tally> {
     tallies
 }
 
-/// Describes a trial that failed until a request was sent again, although that request may not have been turned away.
+/// Describes a trial that passed only after a request was sent again, if it is unclear whether that was right.
 ///
-/// A duplicate key is a refusal by design in one application, and an unhandled error in the next. And a comparison that
-/// includes the answers loses the wrong one when the request is repeated. Only the user can tell.
+/// Say that B fails on a duplicate key. That is a deliberate refusal in one application, and an unhandled error in the
+/// next. The same goes for an unusual answer that no lock explains, which the repetition has replaced. Only the user
+/// can tell, so the search has no result.
 pub(crate) fn rejection(search: &Search, conditions: &Conditions) -> Option<Text> {
     let mut healed =
         search.trials.iter().filter(|trial| trial.outcome == Outcome::TurnedAway && trial.plan.kind != Kind::Expiry);
@@ -178,7 +179,8 @@ pub(crate) fn rejection(search: &Search, conditions: &Conditions) -> Option<Text
     })
 }
 
-/// Returns whether `step` hit a duplicate key, other than in a row that its request deletes again, as it does a lock.
+/// Returns whether `step` hit a duplicate key. A table from which the request also deletes does not count, because its
+/// rows may be locks.
 fn is_unexpected_duplicate(search: &Search, step: &Step) -> bool {
     let mut usual = search.baseline.profiles[step.actor].steps().iter();
     step.reply == Some(Reply::Duplicate)

@@ -8,8 +8,8 @@ use crate::trace::Trace;
 
 /// Returns the names of the keys that kept a request out in `trace`.
 ///
-/// A request was kept out if it found the key in the other's hands, and then tried again or ended without going on to
-/// the work that it usually does next.
+/// Say that B's `SETNX k` finds the key that A has set. If B then retries, or ends without its usual work, `k` has kept
+/// it out. If B goes on as usual, `k` is something like a cache entry.
 pub(crate) fn locks_shown_by(baseline: &Baseline, trace: &Trace) -> Vec<String> {
     let usage = baseline.lock_use(trace);
     let keeps_out = |hold: &&Hold| {

@@ -1,8 +1,9 @@
-//! Decides whether a failure needed a lease to run out by itself.
+//! Decides whether a failure happened only because a lease ran out during a pause.
 //!
-//! Locklab keeps the TTLs of Redis from running out during a pause, but not a deadline in a value or in an SQL table.
-//! The failure is then the limit of a lease. That turns a race into exit code 0, so it must be observed, or shown by an
-//! experiment.
+//! Locklab extends the TTLs in Redis while a request is paused, but it cannot extend a deadline that is stored in a
+//! value or in a row, such as `locked_until`. A long pause then lets the other request in. Every lease has this limit,
+//! so the failure is not reported as a race. Since that turns the exit code into 0, the expiry must be observed, or
+//! shown by an experiment.
 
 use locklab_history::time::Span;
 
@@ -13,7 +14,7 @@ use crate::step::Step;
 use crate::trace::Trace;
 use crate::trial::Trial;
 
-/// A wait that is shorter by less than this may only have met an idle machine.
+/// A wait must be shorter by this much to count as shorter. A smaller saving can come from the load of the machine.
 const MIN_SAVING: Span = Span::from_millis(300);
 
 impl Search<'_> {
@@ -24,8 +25,8 @@ impl Search<'_> {
 
     /// Tests whether a long pause failed because of the holder's deadline, and not because the waiter lost patience.
     ///
-    /// The other request has waited for something that the holder wrote. If it gets in much sooner when it starts only
-    /// at the end of the pause, the time that the holder has spent is what lets it in.
+    /// Say that B got in after waiting for 5 s. The control starts B only after A has been paused for that long. If B
+    /// now gets in at once, A's deadline has passed. If B waits for 5 s again, it was B's own time-out.
     pub(crate) fn test_deadline<L: Lab>(&mut self, trial: &Trial, lab: &mut L) -> Result<(), L::Error> {
         let Some(lease) = contended_object(&trial.trace) else { return Ok(()) };
         let late = lab.run_control(trial, Control::LateStart)?;

@@ -1,8 +1,8 @@
-//! Finds the keys that are used like locks in a trace, from what its steps did to them.
+//! Finds the keys that are used like locks, from what the steps of a trace did to them.
 //!
-//! That is a key which an undisturbed request creates if it is absent, and which does not outlive the request. It
-//! leaves out idempotency keys, heartbeats and progress markers, but not every cached value. Such a key is called a
-//! lock only once it has kept a request out: see `exclusion`.
+//! A key is used like a lock if, in a serial run, a request creates it only when it is absent and removes it again:
+//! `SET k NX` and later `DEL k`. An idempotency key or a heartbeat stays, so it does not fit. Some cached values do
+//! fit, so a report calls a key a lock only once it has kept a request out: see `exclusion`.
 
 use std::collections::BTreeSet;
 
@@ -99,6 +99,7 @@ impl Locks {
         for (index, (creator, creation)) in changes.iter().enumerate() {
             // What a release leaves behind for a moment, such as a signal for waiters, is not a lock.
             let is_release = creator.keys.iter().any(|change| change.existed && !change.exists);
+            // `GET k` and then `SET k` is meant as a lock too, although it is not atomic.
             let has_looked =
                 changes[..index].iter().any(|(step, change)| step.actor == creator.actor && change.key == creation.key);
             if creation.existed
@@ -113,6 +114,7 @@ impl Locks {
                 .filter(|(step, change)| step.actor == creator.actor && change.key == creation.key)
                 .collect();
             let is_set_if_absent = creator.is_conditional && creator.keys.len() == 1 && creator.label.verb != "EVAL";
+            // A list that is pushed to and emptied also comes and goes. Unlike a lock in a hash, it never has a TTL.
             let is_queue =
                 creation.is_collection && !is_set_if_absent && later.iter().all(|(_, change)| change.ttl.is_none());
             let is_gone = later.last().is_some_and(|(_, change)| !change.exists);

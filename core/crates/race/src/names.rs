@@ -1,4 +1,7 @@
 //! Learns which parts of keys and paths are random, by comparing two runs of the same request.
+//!
+//! If one run reads `session:kqzw:cart` and the next `session:abxy:cart`, both keys get the name `session:*:cart`. A
+//! trial can then find the step again, whatever its session is.
 
 use std::collections::BTreeSet;
 use std::fmt;

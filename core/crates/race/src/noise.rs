@@ -1,4 +1,7 @@
 //! Background traffic: what an application sends while no request runs, such as heartbeats and polls.
+//!
+//! It is learned while the application is idle, and is never paused. The hard case is a label that both a worker's poll
+//! and a request send, such as `SELECT jobs`: [`Noise::separate`] decides whether it stays a step.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -20,6 +23,7 @@ pub struct Noise {
     pub watched_for: Span,
 }
 
+/// The messages whose labels differ only in numbers, such as `SET beat:17` and `SET beat:18`.
 #[derive(Clone, Debug, Default)]
 struct Family {
     objects: BTreeSet<String>,
@@ -47,7 +51,8 @@ impl Noise {
         is_member && is_known_sender && !matches!(step.origin, Origin::Action(_))
     }
 
-    /// Returns a trace without pauses or failed steps as it would have been recorded had this traffic been known.
+    /// Returns `trace` without the background traffic. It must have no pauses or failed steps, because their events
+    /// refer to steps by index.
     pub fn remove_from(&self, trace: &Trace) -> Trace {
         let steps = trace.steps.iter().filter(|step| !self.contains(step));
         Trace { steps: steps.cloned().collect(), events: trace.events.clone() }
@@ -78,8 +83,10 @@ impl Noise {
         self.dedicated.contains(&connection)
     }
 
-    /// Finds each connection that has all the background traffic of its service, while the requests use others. Removes
-    /// its steps. Background work that takes turns with the requests on a pool has several connections, or shares one.
+    /// Finds the connections that only background work uses, and removes their steps.
+    ///
+    /// Such a connection carries all the background traffic of its service, and no step that is certainly a request's.
+    /// A connection from a pool that the requests share does not qualify.
     fn remove_dedicated(&mut self, runs: &mut [SerialRun]) {
         let certain = || runs.iter().flat_map(|run| &run.trace.steps).filter(|step| !step.is_like_background);
         for service in certain().map(|step| step.label.service).collect::<BTreeSet<usize>>() {
@@ -95,6 +102,7 @@ impl Noise {
         }
     }
 
+    /// Returns whether the first request of `run` sent steps like this more often than background work would explain.
     fn is_frequent(&self, run: &SerialRun, like: &Step) -> bool {
         let family = &without_numbers(&like.label);
         let trace = &run.trace;
@@ -125,8 +133,8 @@ impl Noise {
 }
 
 impl Family {
-    /// Returns whether each message had another long number, as with a time in a key. A short one is an id, which
-    /// a request may use as well.
+    /// Returns whether each message had another long number, as `beat:170000017` has the time. Any such key is then
+    /// background traffic. A short number, as in `stock:2`, is an id that a request may use as well.
     fn never_repeats(&self) -> bool {
         self.count > 1 && self.objects.len() == self.count && self.objects.iter().all(|object| has_long_number(object))
     }

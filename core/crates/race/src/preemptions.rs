@@ -1,8 +1,9 @@
 //! Finds the schedules that continue a trial with one more preemption.
 //!
-//! They come from the steps that the trial itself showed, so they reach the branches that only a conflict opens
-//! (Musuvathi and Qadeer, "Iterative context bounding", 2007). A schedule is left out if swapping steps that do not
-//! conflict turns it into one that is tried anyway.
+//! After `pause:A2`, in which B ran from start to end, `pause:A2:B3` also holds B at its third step and lets A go on.
+//! The new preemptions come from the steps of the trial itself, so they reach code that runs only after a conflict,
+//! such as a retry (Musuvathi and Qadeer, "Iterative context bounding", 2007). A schedule is left out if swapping steps
+//! that do not conflict turns it into one that is tried anyway.
 
 use crate::actor::Actor;
 use crate::baseline::Baseline;
@@ -38,11 +39,13 @@ pub(crate) fn continuations<'a>(
     for around in turns.windows(3) {
         let [previous, turn, next] = [around[0], around[1], around[2]];
         let can_conflict = |step: &Step| baseline.can_conflict(step) || meets(step, &steps);
-        // Otherwise the other request could take that step before this turn, which is a later preemption of it.
+        // A preemption matters only after a step that conflicts with what the other request does next. Before that, it
+        // equals a later preemption of the other request.
         let Some(waiting) = next.iter().find(|step| can_conflict(step)) else { continue };
         let Some(mut first_useful) = turn.iter().position(|step| step.conflicts_with(waiting)) else { continue };
         if !shares_connection {
-            // Otherwise this turn could come before the previous one, which needs fewer preemptions.
+            // It must also follow a step that conflicts with the previous turn. Before that, the two turns could be
+            // swapped, which gives a schedule with fewer preemptions.
             let Some(reaction) = turn.iter().position(|step| meets(step, previous)) else { continue };
             first_useful = first_useful.max(reaction);
         }
@@ -57,6 +60,9 @@ pub(crate) fn continuations<'a>(
 }
 
 /// Returns the schedule that makes the last preemption of `trial` by holding the reply to the previous step.
+///
+/// The request stops at the same point, but on a shared connection, the steps of the other request can still reach the
+/// service.
 pub(crate) fn with_held_reply(baseline: &Baseline, trial: &Trial) -> Option<Plan> {
     let last = trial.plan.last();
     let count = trial.plan.preemptions.len() - 1;

@@ -74,7 +74,8 @@ impl Profile {
         self.steps().iter().chain(&self.occasional_steps).chain(&self.second_steps)
     }
 
-    /// Returns whether a step is progress, as opposed to one more attempt at something.
+    /// Returns whether a step is progress and not a retry. Of five attempts at `SET lock NX`, the first is progress,
+    /// and so is the one that gets the lock.
     pub fn is_progress(&self, step: &Step) -> bool {
         let mut usual = (0..).zip(self.steps()).filter(|(_, usual)| usual.name.label == step.name.label);
         let has_got_lock = |index: usize| self.acquires(index) && step.took_effect();
@@ -111,7 +112,8 @@ impl Profile {
         self.known_steps().any(|own| own.conflicts_with(step))
     }
 
-    /// The same for a step of this request. Steps on one connection cannot overtake each other.
+    /// Returns whether a step of this request conflicts with another of its own, which could overtake it because it is
+    /// on another connection.
     pub(crate) fn has_rival_on_other_connection(&self, step: &Step) -> bool {
         let Some(usual) = self.steps().iter().find(|usual| usual.name == step.name) else { return false };
         self.steps().iter().any(|own| own.connection != usual.connection && own.conflicts_with(usual))

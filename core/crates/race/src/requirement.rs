@@ -71,10 +71,11 @@ impl Requirement {
     }
 }
 
-/// Returns the first of the steps that a loop repeats with the one at `index`.
+/// Returns the first of the steps that a loop repeats with the one at `index`. One trial covers them all.
 ///
-/// Two steps are taken for repetitions if they are alike apart from numbers, and so are the steps before them or those
-/// after them. A write that is made only when the request runs first is about a scarce item, and unlike the others.
+/// In `GET k:1, SET k:1, GET k:2, SET k:2`, the second `SET` repeats the first: they differ only in numbers, and so do
+/// their neighbors. It counts by itself if only one of the two is also made when the request runs second, as when `k:2`
+/// is the last item in stock.
 pub(crate) fn first_in_loop(profile: &Profile, index: usize) -> &Step {
     let steps = profile.steps();
     let is_repeated =

@@ -1,4 +1,4 @@
-//! Runs the trials of the agenda, and opens a window for each failure that is confirmed.
+//! Runs the trials of the agenda, and records each confirmed failure as a [`Window`]: the steps at which it happens.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -40,7 +40,7 @@ pub trait Lab {
     fn show(&mut self, progress: Progress);
 }
 
-/// The experiments that take a possible cause away from a trial that failed.
+/// The control experiments: each repeats a trial that failed, with one possible cause taken away.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Control {
     /// The requests do not overlap, but a request's own background work can overtake its held step.
@@ -173,7 +173,8 @@ impl<'a> Search<'a> {
         self.trials.iter().find(|trial| trial.plan == *plan)
     }
 
-    /// Returns the class of the failure of `trial`, if it failed.
+    /// Returns the class of the failure of `trial`, if it failed. That is the kind of the trial, or [`Kind::Expiry`] if
+    /// a lease ran out in it.
     pub(crate) fn class(&self, trial: &Trial) -> Option<Kind> {
         trial.outcome.problem()?;
         let is_expiry = trial.plan.kind != Kind::Error && self.expired_lease(trial).is_some();

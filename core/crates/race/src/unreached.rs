@@ -1,7 +1,8 @@
 //! Finds signs of state that the proxies or `reset` do not reach: a cache in the process, SQLite, a file.
 //!
-//! Such state shows as a difference between serial runs for which the steps give no reason. A race on it cannot be
-//! forced, so a search that has seen such a sign never passes.
+//! Say that B answers "sold out" when it runs after A, although it has read nothing that A wrote through a proxy. It
+//! must have learned that in some other way. Locklab cannot force a race on such state, so a search that has seen such
+//! a sign never passes.
 
 use std::collections::BTreeSet;
 
@@ -69,10 +70,10 @@ pub(crate) fn find(warm_up: &Trace, runs: &[SerialRun], profiles: &PerActor<Prof
     survivor.into_iter().chain(bypasser.map(Unreached::BypassesProxies)).collect()
 }
 
-/// Returns a write that A made only in the warm-up, and that mattered: to its answer, or to data that both requests
-/// looked at.
+/// Returns a write that A made only in the warm-up, and that mattered: A's answer was different, or both requests read
+/// what it wrote.
 ///
-/// A cold cache only adds reads and fills, and a client that sets itself up writes without looking.
+/// That leaves out harmless first writes, such as those with which a client library sets itself up.
 fn write_of_first_run<'a>(warm_up: &'a Trace, profile: &Profile) -> Option<&'a Step> {
     let later = effects(profile.steps().iter().chain(&profile.occasional_steps));
     let has_other_answer = warm_up.answer(Actor::A).is_some_and(|answer| !profile.is_first_answer(answer));

@@ -1,4 +1,7 @@
 //! A window: the neighboring steps of a request at which a trial fails.
+//!
+//! If a request reads in step 2 and writes in step 5, a pause before step 3, 4 or 5 loses the update. The report has
+//! one finding for that window, and not three.
 
 use std::ops::RangeInclusive;
 

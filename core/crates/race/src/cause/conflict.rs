@@ -1,7 +1,14 @@
 //! Finds the conflict that makes a trace differ from both serial orders.
 //!
-//! One request has two steps, and the other request comes between them: after the first on one table or key, and
-//! before the second on the same or another. That is a cycle in the serialization graph (Bernstein, Hadzilacos and
+//! One request has two steps, and the other request comes between them. In a lost update, for example:
+//!
+//! ```text
+//! A: GET n (first)                                   SET n (last)
+//! B:                 SET n (intruder and overtaker)
+//! ```
+//!
+//! A must come before B because of `first`, and after B because of `last`, so no serial order fits. The two steps can
+//! also be about different tables or keys. This is a cycle in the serialization graph (Bernstein, Hadzilacos and
 //! Goodman, "Concurrency control and recovery in database systems", 1987).
 
 use std::cmp::Reverse;
@@ -175,7 +182,7 @@ fn uses<'a>(evidence: &Evidence<'a>) -> Vec<Use<'a>> {
             };
             let counts = match step.access {
                 Access::Commit => is_write && uses.iter().any(is_committed),
-                // What a write without effect found out is not known, unless it is a Redis command.
+                // A write without effect counts as a read only in Redis, where a refused `SET NX` has seen the key.
                 Access::Write => is_write || !touch.is_write || !step.keys.is_empty(),
                 _ => true,
             };

@@ -1,4 +1,7 @@
-//! Says where each lock and transaction began and ended, relative to a conflict.
+//! Explains why no lock prevented a conflict, by comparing the times of each lock with those of the conflict's steps.
+//!
+//! For example, if A unlocks between its `UPDATE` and its `COMMIT`, and B reads the row just then, the fact is "A
+//! released the lock before `COMMIT`". A *guard* is a lock of either kind: a Redis key, or a lock of the database.
 
 use locklab_history::time::{Rounded, Time};
 use locklab_i18n::{Text, tr};
@@ -33,7 +36,8 @@ pub(super) fn facts(evidence: &Evidence, conflict: &Conflict) -> Vec<Fact> {
     facts.extend(short_lease(evidence, conflict));
     facts.extend(not_obtained(evidence, conflict));
     facts.extend(lock_outside_transaction(evidence, conflict));
-    // A lock could hide in a message that Locklab cannot read.
+    // Without a particular mistake, say whether any lock covers the steps. That cannot be known if Locklab could not
+    // read some message, which may have taken one.
     if facts.is_empty() && evidence.trace.steps.iter().all(|step| step.access != Access::Unknown) {
         let previous = own().filter(|guard| guard.from <= conflict.first.at).max_by_key(|guard| guard.until);
         facts.push(match previous {

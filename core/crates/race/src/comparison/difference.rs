@@ -40,7 +40,7 @@ pub struct Difference {
     /// Whether the requests change its table or key in a serial run.
     #[serde(skip)]
     pub(crate) is_in_usual_place: bool,
-    /// Whether it is only a value that no request builds on, as a recorded duration is.
+    /// Whether it is a value that the requests write but never read, such as a recorded duration.
     #[serde(skip)]
     pub(crate) is_only_recorded: bool,
 }
@@ -65,7 +65,7 @@ enum Harm {
     Answer,
 }
 
-/// Words differences.
+/// Puts differences into words.
 pub(super) struct Writer<'a> {
     /// The mismatches with the nearest run of each order.
     pub orders: &'a PerActor<Vec<Mismatch>>,

@@ -1,5 +1,9 @@
 //! Allows for keys with a TTL. Such a key is usually a cache entry, which may be missing at any time, so only a value
 //! that contradicts the serial runs counts.
+//!
+//! If the serial runs leave `cache:stock` at 3, a trial may leave it at 3 or leave no such key, but not leave it at 4.
+//! To that end, both sides are adjusted before they are compared: the serial run keeps only as many of these keys as
+//! the trial has.
 
 use std::collections::BTreeSet;
 
@@ -14,6 +18,7 @@ pub fn mismatches(found: &Changes, expected: &Changes, serial: &[Changes]) -> Ve
     subjects.retain(|subject| of(found, subject).all(|item| item.expires));
     let mut adjusted = [found, expected].map(Changes::clone);
     adjusted.iter_mut().for_each(|run| run.items.retain(|item| !subjects.contains(&item.subject)));
+    // A key that the trial has, and that only another serial run has too.
     let mut surplus = None;
     for subject in subjects {
         let present: Vec<&Item> = live(found, subject).collect();
@@ -22,6 +27,7 @@ pub fn mismatches(found: &Changes, expected: &Changes, serial: &[Changes]) -> Ve
             // A value from before the run is stale if the serial run has replaced it.
             Some(item) if is_untouched && item.fate == Fate::Updated => live(expected, subject).collect(),
             Some(_) => closest(live(expected, subject), &present),
+            // This serial run has no such key, so the key is compared with the most similar of any serial run.
             None => {
                 let elsewhere = serial.iter().map(|run| closest(live(run, subject), &present));
                 let best = elsewhere.filter(|items| !items.is_empty()).max_by_key(|items| count_same(items, &present));
@@ -30,6 +36,7 @@ pub fn mismatches(found: &Changes, expected: &Changes, serial: &[Changes]) -> Ve
                     serial.iter().all(|run| of(run, subject).any(|item| item.fate == Fate::Deleted));
                 match best {
                     Some(items) => items,
+                    // Every serial run invalidates the key, so it is stale if the trial has left it.
                     None if is_always_deleted && (is_untouched || !present.is_empty()) => {
                         of(expected, subject).collect()
                     }
@@ -48,10 +55,12 @@ pub fn mismatches(found: &Changes, expected: &Changes, serial: &[Changes]) -> Ve
     mismatches
 }
 
+/// Returns what `run` has changed of `subject`.
 fn of<'a>(run: &'a Changes, subject: &'a Subject) -> impl Iterator<Item = &'a Item> {
     run.items.iter().filter(move |item| item.subject == *subject)
 }
 
+/// Returns those of these items that still exist after the run.
 fn live<'a>(run: &'a Changes, subject: &'a Subject) -> impl Iterator<Item = &'a Item> {
     of(run, subject).filter(|item| item.fate != Fate::Deleted)
 }

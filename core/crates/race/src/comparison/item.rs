@@ -1,4 +1,7 @@
 //! The one form in which rows, keys, calls and answers are compared: an item with a flat list of cells.
+//!
+//! `UPDATE stock SET on_hand = 2 WHERE id = 7` gives an [`Item`] whose [`Subject`] is the table `stock` and whose id is
+//! 7. It has one [`Cell`], with the path `on_hand` and the old and new values.
 
 use std::collections::BTreeMap;
 

@@ -1,7 +1,12 @@
 //! Learns which values differ between identical runs, and masks no more of each than is necessary.
 //!
-//! A value is masked word by word. A time keeps its distance from the start of the run, so that a subscription that
-//! was extended once and not twice still shows. An id keeps how often it occurs, so that a duplicate does.
+//! A value is masked word by word, and a mask keeps what could still show a race:
+//!
+//! | Value | Masked | What still shows |
+//! | --- | --- | --- |
+//! | `paid 9f3c71aa` | `paid *` | Another status |
+//! | The same token in two rows | `*×2` | A duplicate |
+//! | A time 30 days after the run | `now+30d` | A subscription that was extended once and not twice |
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -68,12 +73,15 @@ enum ValueMask {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum WordMask {
+    /// A time. The mask keeps its distance from the start of the run.
     Time,
-    /// A word that identifies something.
+    /// A word that identifies something. The mask keeps how often it occurs.
     Id(Class),
+    /// Any word of the class. The mask keeps nothing.
     Any(Class),
     /// All but the counter at its end.
     BeforeCounter,
+    /// Encoded data, such as a serialized object.
     Encoded,
 }
 
@@ -214,6 +222,7 @@ impl ValueMask {
 }
 
 impl WordMask {
+    /// Returns the mask that hides least and still makes identical runs agree on this word, if they need one.
     fn learn(words: &Samples<Word>) -> Option<WordMask> {
         let texts = words.flat_map(|word| [word.text]);
         if texts.agree() {

@@ -149,7 +149,10 @@ impl Comparison {
         generators.into_iter().flat_map(both).collect()
     }
 
-    /// Learns from an experiment, unless skipping changed more than ids: then it was not a generator that skipped.
+    /// Adds the run of an experiment to the serial runs.
+    ///
+    /// It is discarded if skipping changed more than ids, such as an exit code. What skipped was then real data, such
+    /// as a stock count, and no generator of ids.
     pub fn record(&mut self, experiment: &Experiment, changes: Changes) {
         let (_, mismatches) = self.nearest(&self.masks.apply(&changes), experiment.first);
         let has_other_work = mismatches.iter().any(|mismatch| match mismatch.aspect {

@@ -1,5 +1,8 @@
 //! Learns which names differ between identical runs: the names of keys and paths, primary keys, and the names within a
-//! hash or a JSON object. What has such a name is compared without it.
+//! hash or a JSON object.
+//!
+//! If one run creates the key `order:7f3a` and the next `order:91c0`, both become `order:*`, so that their values can
+//! be compared. In the same way, a row with a generated id loses that id.
 
 use std::collections::{BTreeMap, BTreeSet};
 

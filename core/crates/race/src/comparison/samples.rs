@@ -1,4 +1,6 @@
-//! What each serial run had at one place, to tell what differs between identical runs.
+//! Lines up what each serial run had at one place, such as one column of one row.
+//!
+//! A value that differs between two runs of the same order is noise. One that differs only between the orders is not.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -22,7 +22,7 @@ pub struct Scope {
     pub left_out: BTreeMap<Reason, BTreeSet<String>>,
     /// The entries of `ignore` that match nothing.
     pub unmatched: Vec<String>,
-    /// What the requests read and write, although noise hides whether they got it right.
+    /// The data that the requests read and write, but that varies too much between runs to be compared.
     pub blurred: Vec<String>,
     /// All entries of `ignore`.
     #[serde(skip)]
@@ -103,8 +103,11 @@ impl Comparison {
         has_noise && (sizes.iter().any(|size| !is_known(&size.new)) || lines.iter().all(|line| !is_known(&line.new)))
     }
 
-    /// Returns what the requests read and write, if noise could hide a lost update there: its number of rows varies,
-    /// they replace encoded data in it, or data in it varies and nothing else in it is compared.
+    /// Returns the fields that the requests read and write, and in which a mask could hide a lost update.
+    ///
+    /// An example is a serialized object that contains a timestamp: it differs in every run, so all of it is masked,
+    /// including the count within it. Others are a table whose number of rows varies, and a random number that is all
+    /// that a key holds.
     fn blurred(&self, baseline: &Baseline) -> Vec<Field> {
         let has_compared_value = |subject: &Subject| {
             let mut items = self.serial.iter().flat_map(|run| &run.items).filter(|item| item.subject == *subject);

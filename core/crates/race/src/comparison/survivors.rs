@@ -1,5 +1,7 @@
-//! Finds the numbers that `reset` does not put back. They differ from run to run, so they would pass for noise, and so
-//! would a lost update of them.
+//! Finds the numbers that `reset` does not put back.
+//!
+//! If a balance goes from 100 to 80 in one serial run and from 80 to 60 in the next, it differs between identical runs.
+//! It would be masked as noise, and a lost update of it would go unseen. So the search stops with an error instead.
 
 use super::Comparison;
 use super::item::{Cell, Source};

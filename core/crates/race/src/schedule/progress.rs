@@ -1,7 +1,11 @@
 //! Tells from the trace whether a request is working, blocked or finished.
 //!
-//! If a request is taken for blocked too early, the trial runs another interleaving, which is as legal. A pass does not
-//! rest on that guess: it needs a long pause wherever a request was blocked.
+//! Silence is the main evidence, and the serial runs give its scale. Say that a request's steps are usually at most 20
+//! ms apart. If its last step was a refused `SET lock NX`, it counts as blocked after 80 ms. With no such sign of
+//! waiting, it gets at least 310 ms.
+//!
+//! Calling a request blocked too early does little harm: the trial runs another interleaving, which could also happen
+//! in production. And before a search passes, it tries a long pause wherever a request was blocked.
 
 use std::collections::BTreeSet;
 
@@ -15,11 +19,13 @@ use crate::step::{Access, Step, StepName};
 use crate::trace::EventKind;
 use crate::trial::Blocked;
 
-/// The silence after which a request has sent all that it sends without waiting for anything.
+/// After this much silence, a request is no longer in the middle of a burst of steps.
 const QUIET: Span = Span::from_millis(15);
 
-/// What is added to a request's usual gaps before it counts as blocked: with a sign of waiting, and without any.
+/// The silence beyond its usual gaps after which a request counts as blocked, if a step shows that it is waiting.
 const MARGIN_WITH_SIGN: Span = Span::from_millis(40);
+
+/// The same if no step shows that.
 const MARGIN_WITHOUT_SIGN: Span = Span::from_millis(250);
 
 /// What a request is doing.
@@ -127,7 +133,7 @@ pub fn waits_for_other(baseline: &Baseline, run: &Run, actor: Actor) -> bool {
 
 /// Returns the step at which `actor` is seen to wait: one without a reply, a refused lock or a retry.
 fn sign_of_waiting(baseline: &Baseline, run: &Run, actor: Actor, unanswered: Option<&Step>) -> Option<Blocked> {
-    // A step that has only just been sent is part of a poll.
+    // A step that was sent a moment ago is not stuck in its service. It is one more attempt of a polling loop.
     if let Some(step) = unanswered.filter(|step| run.now().since(step.sent) >= QUIET) {
         return Some(Blocked::At(step.name.label.clone()));
     }

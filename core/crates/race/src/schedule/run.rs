@@ -1,4 +1,7 @@
 //! One run of the requests: its trace, whose turn it is, and which message is held back.
+//!
+//! A proxy gets a [`Ticket`] for each step. With it, the proxy waits while the run [`holds`](Run::holds) the step, asks
+//! for its [`fate`](Run::fate), and then reports the delivery and the reply.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 

@@ -1,8 +1,12 @@
 //! Decides which request a step belongs to.
 //!
-//! An action has proxies of its own, and a server works for the request whose turn it is. That leaves two cases in
-//! which the sender is inferred: a held request has other work that goes on, or a blocked one wakes by itself. A wrong
-//! answer there gives another interleaving, which is as legal, under a wrong label.
+//! Usually that is known: each action has proxies of its own, and a server works for the request whose turn it is. It
+//! has to be inferred in two cases:
+//!
+//! - A is held, but its server still works for it, as when a watchdog renews A's lease during B's turn.
+//! - B was blocked and lost its turn, but wakes by itself, as when it retries a lock during A's turn.
+//!
+//! After a wrong guess, the trial runs another possible interleaving, and the report shows the step in the wrong lane.
 
 use super::run::{Run, Standing};
 use crate::actor::Actor;
@@ -38,18 +42,28 @@ fn is_own_work(run: &Run, baseline: &Baseline, held: &Step, step: &Step) -> bool
     let moving = || run.trace.steps_of(step.actor);
     let has_other_connection =
         moving().any(|own| own.label.service == step.label.service && own.connection != step.connection);
+    // The held request uses this connection, so the step is its own if the moving request is known to use another.
     if held.connection == step.connection {
         return has_other_connection;
     }
     let is_usual =
         |actor: Actor| baseline.profiles[actor].known_steps().any(|usual| usual.name.label == step.name.label);
+    // For example, the step is about `job:1` as the held request was, while the moving one is about `job:2`.
     let has_other_id = moving().any(|own| own.name.label == step.name.label && own.label != step.label)
         && run.trace.steps_of(held.actor).any(|earlier| earlier.label == step.label);
     baseline.profiles[held.actor].has_background_work
         && (has_other_id || (is_usual(held.actor) && !is_usual(step.actor)))
 }
 
-/// Chooses between the request that has the turn and one that may just have woken. The signs are ordered by strength.
+/// Chooses between the request that has the turn and one that may just have woken. The first of these that fits only
+/// one request decides:
+///
+/// 1. It is not waiting for a reply.
+/// 2. It began the transaction that is open on the step's connection.
+/// 3. It usually sends this step next.
+/// 4. Its last step had the same label, so this is a retry.
+/// 5. Its last step came from the same process.
+/// 6. It sent the previous step on this connection.
 fn likelier_sender(run: &Run, baseline: &Baseline, step: &Step) -> Actor {
     let trace = &run.trace;
     let last = |actor: Actor| trace.steps_of(actor).next_back();
