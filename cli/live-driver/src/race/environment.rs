@@ -86,7 +86,7 @@ impl Environment {
         for index in 0..spec.servers.len() {
             base.insert(port_variable(index), free_port()?.to_string());
         }
-        // This proxy only accepts any password, as the recorded one does.
+        // Even the direct address is a proxy. It records nothing, but accepts any password, as the other ones do.
         let direct_redis = Route { service: None, ..redis.clone() }.listen(0).map_err(LiveError::listen)?;
         let redis_port = direct_redis.address().port();
         base.insert(REDIS_URL.to_owned(), format!("redis://{LOOPBACK}:{redis_port}"));

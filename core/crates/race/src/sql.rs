@@ -80,7 +80,7 @@ pub fn label(query: &str, dialect: Dialect) -> Option<Statement> {
     most_significant(split(query, dialect).iter().filter_map(|words| classify(words, query)))
 }
 
-/// Returns the first of the statements that are sent together whose access matters most, with the tables of all.
+/// Merges statements that are sent together. The one whose access matters most gives the label, and all give tables.
 pub fn most_significant(statements: impl Iterator<Item = Statement>) -> Option<Statement> {
     let statements: Vec<Statement> = statements.collect();
     let touches = statements.iter().flat_map(|statement| statement.touches.clone()).collect();

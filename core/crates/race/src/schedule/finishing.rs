@@ -87,8 +87,8 @@ impl Finishing {
         self.last_steps.contains(last) || self.last_steps.contains(&LastStep { is_second: false, ..last.clone() })
     }
 
-    /// Returns the silence after which a last step that has not been seen before is accepted. A second request often has
-    /// one, because it finds nothing left to do.
+    /// Returns the silence after which an unfamiliar last step is accepted. A second request often ends with one,
+    /// because it finds nothing left to do.
     fn wait_for(&self, last: &LastStep) -> Span {
         if last.is_second { (self.duration + self.duration).clamp(SHORT_WATCH, WATCH) } else { WATCH }
     }
