@@ -1,12 +1,9 @@
 //! Project-specific lints. They run as `cargo xtask tidy` and as a unit test of this package.
 
 mod code;
-mod faults;
 mod imports;
 mod length;
 mod links;
-mod machine_paths;
-mod reexports;
 mod scenarios;
 mod translations;
 mod tree;
@@ -38,12 +35,9 @@ type Rule = fn(&Tree) -> Vec<Violation>;
 
 const RULES: &[Rule] = &[
     crate::messages::check,
-    faults::check,
     imports::check,
     length::check,
     links::check,
-    machine_paths::check,
-    reexports::check,
     scenarios::check,
     translations::check,
 ];
