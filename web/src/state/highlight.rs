@@ -1,5 +1,10 @@
 //! Syntax highlighting for scenario TOML. Accepts any input; validation is left to the parser.
 
+use std::ops::Range;
+
+use toml_parser::Source;
+use toml_parser::lexer::TokenKind as Lexeme;
+
 use super::highlight_lock::tokenize_lock;
 
 /// The highlighting category of a token.
@@ -22,66 +27,48 @@ pub enum TokenKind {
 /// Splits TOML into tokens whose concatenation is the input.
 pub fn tokenize(text: &str) -> Vec<(TokenKind, &str)> {
     let mut tokens = Vec::new();
-    let mut rest = text;
-    let mut at_line_start = true;
     let mut is_lock_definition = false;
-    while !rest.is_empty() {
-        let (kind, length) = next_token(rest, at_line_start);
-        let (token, after) = rest.split_at(length);
-        at_line_start = match kind {
-            TokenKind::Plain if token.contains('\n') => true,
-            TokenKind::Plain => at_line_start && token.trim().is_empty(),
-            _ => false,
-        };
+    for (kind, range) in classify(text) {
+        let token = &text[range];
         match kind {
             TokenKind::Quoted if is_lock_definition && token.contains('\n') => tokens.extend(tokenize_lock(token)),
             _ => tokens.push((kind, token)),
         }
         is_lock_definition = if kind == TokenKind::Key { token == "definition" } else { is_lock_definition };
-        rest = after;
     }
     tokens
 }
 
-/// Returns the kind and byte length of the first token. `at_line_start` means that only indentation precedes it.
-fn next_token(text: &str, at_line_start: bool) -> (TokenKind, usize) {
-    let first = text.chars().next().unwrap_or_default();
-    let prefix_len = |predicate: fn(char) -> bool| text.find(|char| !predicate(char)).unwrap_or(text.len());
-    match first {
-        '#' => (TokenKind::Comment, text.find('\n').unwrap_or(text.len())),
-        '[' if at_line_start => (TokenKind::Header, text.find(['\n', '#']).unwrap_or(text.len())),
-        '"' | '\'' => (TokenKind::Quoted, string_len(text, first)),
-        char if is_bare(char) => {
-            let length = prefix_len(is_bare);
-            let is_key = text[length..].trim_start_matches([' ', '\t']).starts_with(['=', '.']);
-            (if is_key { TokenKind::Key } else { TokenKind::Value }, length)
+/// Returns the kind and byte range of each token. A header is one token, and so is a run of punctuation and whitespace.
+fn classify(text: &str) -> Vec<(TokenKind, Range<usize>)> {
+    let mut tokens: Vec<(TokenKind, Range<usize>)> = Vec::new();
+    let mut at_line_start = true;
+    for lexeme in Source::new(text).lex() {
+        // The lexer skips a byte order mark, so a token starts where the previous one ended.
+        let (previous, start) = tokens.last().map_or((None, 0), |(kind, range)| (Some(*kind), range.end));
+        let end = lexeme.span().end();
+        let kind = match lexeme.kind() {
+            Lexeme::Comment => TokenKind::Comment,
+            Lexeme::Newline => TokenKind::Plain,
+            _ if previous == Some(TokenKind::Header) => TokenKind::Header,
+            Lexeme::LeftSquareBracket if at_line_start => TokenKind::Header,
+            Lexeme::Atom if text[end..].trim_start_matches([' ', '\t']).starts_with(['=', '.']) => TokenKind::Key,
+            Lexeme::Atom => TokenKind::Value,
+            Lexeme::BasicString | Lexeme::LiteralString | Lexeme::MlBasicString | Lexeme::MlLiteralString => {
+                TokenKind::Quoted
+            }
+            _ => TokenKind::Plain,
+        };
+        match tokens.last_mut() {
+            Some((last, range)) if *last == kind && matches!(kind, TokenKind::Header | TokenKind::Plain) => {
+                range.end = end
+            }
+            _ if start < end => tokens.push((kind, start..end)),
+            _ => {}
         }
-        '\n' => (TokenKind::Plain, 1),
-        _ => (TokenKind::Plain, prefix_len(|char| !is_bare(char) && !"#\"'\n[".contains(char)).max(first.len_utf8())),
+        at_line_start = lexeme.kind() == Lexeme::Newline || (at_line_start && lexeme.kind() == Lexeme::Whitespace);
     }
-}
-
-fn is_bare(char: char) -> bool {
-    char.is_ascii_alphanumeric() || char == '_' || char == '-'
-}
-
-/// Returns the byte length of a string. An unterminated string extends to the end of the line, or of the input if it is
-/// a multi-line string.
-fn string_len(text: &str, quote: char) -> usize {
-    let triple: String = [quote; 3].iter().collect();
-    if let Some(body) = text.strip_prefix(&*triple) {
-        return body.find(&*triple).map_or(text.len(), |end| end + 6);
-    }
-    let mut is_escaped = false;
-    for (index, char) in text.char_indices().skip(1) {
-        match char {
-            '\n' => return index,
-            '\\' if quote == '"' && !is_escaped => is_escaped = true,
-            char if char == quote && !is_escaped => return index + 1,
-            _ => is_escaped = false,
-        }
-    }
-    text.len()
+    tokens
 }
 
 #[cfg(test)]

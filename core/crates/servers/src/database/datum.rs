@@ -7,7 +7,7 @@ use std::sync::Arc;
 use locklab_history::wire::Reply;
 
 use super::SqlError;
-use super::calendar::DateTime;
+use super::calendar::format_timestamp;
 
 /// A value of a column or of an expression.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -80,7 +80,7 @@ impl fmt::Display for Datum {
             Datum::Null => f.write_str("NULL"),
             Datum::Integer(number) => number.fmt(f),
             Datum::Text(text) => f.write_str(text),
-            Datum::Timestamp(micros) => DateTime::from_micros(*micros).fmt(f),
+            Datum::Timestamp(micros) => f.write_str(&format_timestamp(*micros)),
             Datum::Interval(micros) => write!(f, "{} ms", micros.div_euclid(1_000)),
         }
     }
