@@ -8,6 +8,8 @@ mod setup;
 mod tasks;
 mod test;
 mod tidy;
+mod tree;
+mod violation;
 mod web;
 mod workspace;
 

@@ -6,7 +6,7 @@ use locklab_core::scenario::{Scenario, library};
 use locklab_core::search::Answer;
 use serde::Serialize;
 
-use crate::search::Case;
+use crate::case::Case;
 use crate::stopwatch::Stopwatch;
 
 /// The fastest of this many rounds is reported. A search that takes over a second runs only once.

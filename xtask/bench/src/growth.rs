@@ -10,7 +10,7 @@ use locklab_core::search::{Cost, Progress};
 use locklab_core::time::Span;
 use serde::Serialize;
 
-use crate::search::Case;
+use crate::case::Case;
 use crate::stopwatch::Stopwatch;
 
 /// The time limit per configuration, in seconds.

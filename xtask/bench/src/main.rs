@@ -3,6 +3,7 @@
 //! Usage: `locklab-bench [--json FILE] [--docs FOLDER]`. `--docs` updates `performance.md` and `zh/performance.md` in
 //! that folder instead of printing the results.
 
+mod case;
 mod counterexamples;
 mod growth;
 mod machine;

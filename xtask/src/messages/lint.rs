@@ -7,7 +7,8 @@ use polib::po_file;
 
 use super::extract::{Call, Key, Source};
 use super::{find, sources_by_catalog, translation};
-use crate::tidy::{Tree, Violation};
+use crate::tree::Tree;
+use crate::violation::Violation;
 
 /// The file that has each language's own name, which is never translated.
 const LANGUAGE_NAMES: &str = "core/crates/i18n/src/language.rs";

@@ -14,7 +14,7 @@ use polib::po_file;
 
 use self::extract::{Key, Source};
 pub use self::lint::check;
-use crate::tidy::Tree;
+use crate::tree::Tree;
 use crate::workspace;
 
 /// The folder with the pseudocode (`.txt`) and the definitions (`.lock`) of the built-in locks.

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use anyhow::Context;
 use xshell::{Shell, cmd};
 
-use super::requirement::succeeds;
+use super::probe::succeeds;
 use crate::workspace;
 
 /// Returns whether the package's program, which has the same name, is installed.

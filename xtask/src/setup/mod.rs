@@ -5,6 +5,7 @@
 
 mod conda;
 mod debian;
+mod probe;
 mod requirement;
 
 use anyhow::{Context, ensure};

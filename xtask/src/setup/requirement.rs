@@ -2,9 +2,10 @@
 
 use std::path::Path;
 
-use xshell::{Cmd, Shell, cmd};
+use xshell::{Shell, cmd};
 
 use super::conda;
+use super::probe::succeeds;
 
 /// A tool or server that must be installed.
 pub struct Requirement {
@@ -159,11 +160,6 @@ pub const ANIMATION_ENCODER: &[Requirement] = &[Requirement {
     source: Source::Debian(&["webp"]),
     is_installed: |shell| succeeds(cmd!(shell, "img2webp -version")),
 }];
-
-/// Returns whether the command can be started and exits with status 0.
-pub fn succeeds(command: Cmd) -> bool {
-    command.quiet().ignore_stdout().ignore_stderr().run().is_ok()
-}
 
 fn has_target(shell: &Shell, target: &str) -> bool {
     let directory = cmd!(shell, "rustc --print target-libdir --target {target}").read();

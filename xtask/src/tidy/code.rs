@@ -1,123 +1,92 @@
-//! Blanks out comments and literals in Rust source, so that lints match only code.
+//! Finds the paths in Rust source, so that lints match only code, and not comments or literals.
 
-/// Replaces every byte of comments and literals with a space, preserving line and column positions.
-pub fn strip_non_code(source: &str) -> String {
-    let bytes = source.as_bytes();
-    let mut code = bytes.to_vec();
-    let mut at = 0;
-    while at < bytes.len() {
-        let end = match bytes[at] {
-            b'/' if bytes[at..].starts_with(b"//") => line_end(bytes, at),
-            b'/' if bytes[at..].starts_with(b"/*") => comment_end(bytes, at),
-            b'"' => string_end(bytes, at),
-            b'r' if !follows_word(bytes, at) => raw_string_end(bytes, at).unwrap_or(at + 1),
-            b'\'' => character_end(bytes, at),
-            _ => at + 1,
-        };
-        if end > at + 1 {
-            blank(&mut code[at..end]);
-        }
-        at = end;
-    }
-    String::from_utf8(code).expect("only whole characters are replaced")
+use proc_macro2::{Ident, LexError, TokenStream, TokenTree};
+
+/// A path such as `crate::net::Stream`. Each entry of `use a::{b, c}` is a path of its own.
+pub struct CodePath {
+    /// Never empty.
+    pub segments: Vec<Ident>,
+    /// Whether the path is outside all function bodies, inline modules and other brackets.
+    pub is_top_level: bool,
 }
 
-/// Returns the 1-based line number of a byte offset.
-pub fn line_number(text: &str, at: usize) -> usize {
-    text.as_bytes()[..at].iter().filter(|byte| **byte == b'\n').count() + 1
-}
-
-fn blank(bytes: &mut [u8]) {
-    for byte in bytes {
-        if *byte != b'\n' {
-            *byte = b' ';
-        }
+impl CodePath {
+    /// Returns whether the path begins with all segments of `prefix`.
+    pub fn starts_with(&self, prefix: &str) -> bool {
+        prefix.split("::").enumerate().all(|(index, name)| self.segments.get(index).is_some_and(|own| own == name))
     }
 }
 
-fn follows_word(bytes: &[u8], at: usize) -> bool {
-    at > 0 && (bytes[at - 1].is_ascii_alphanumeric() || bytes[at - 1] == b'_')
+/// Returns the paths in source order. A lone identifier or keyword counts as a path.
+pub fn paths(source: &str) -> Result<Vec<CodePath>, LexError> {
+    let mut paths = Vec::new();
+    collect(source.parse()?, &[], true, &mut paths);
+    Ok(paths)
 }
 
-fn line_end(bytes: &[u8], at: usize) -> usize {
-    bytes[at..].iter().position(|byte| *byte == b'\n').map_or(bytes.len(), |length| at + length)
+/// Returns the 1-based line number of a segment.
+pub fn line_number(segment: &Ident) -> usize {
+    segment.span().start().line
 }
 
-/// Returns the end of a block comment, which may contain nested comments.
-fn comment_end(bytes: &[u8], start: usize) -> usize {
-    let mut depth = 0;
-    let mut at = start;
-    while at < bytes.len() {
-        if bytes[at..].starts_with(b"/*") {
-            depth += 1;
-            at += 2;
-        } else if bytes[at..].starts_with(b"*/") {
-            depth -= 1;
-            at += 2;
-            if depth == 0 {
-                return at;
+/// Collects the paths in `stream`. Inside the braces of `use a::{b, c}`, `prefix` is `a`.
+fn collect(stream: TokenStream, prefix: &[Ident], is_top_level: bool, paths: &mut Vec<CodePath>) {
+    let tokens: Vec<TokenTree> = stream.into_iter().collect();
+    let mut segments = Vec::new();
+    for (index, token) in tokens.iter().enumerate() {
+        let is_continuation = index >= 2 && continues_path(&tokens[index - 2..]);
+        match token {
+            TokenTree::Ident(name) => {
+                if !is_continuation {
+                    // The `as c` of `use a::{b as c}` does not start an entry.
+                    let starts_entry = index == 0 || is_punctuation(&tokens[index - 1], ',');
+                    segments = if starts_entry { prefix.to_vec() } else { Vec::new() };
+                }
+                segments.push(name.clone());
+                if !continues_path(&tokens[index + 1..]) {
+                    paths.push(CodePath { segments: std::mem::take(&mut segments), is_top_level });
+                }
             }
-        } else {
-            at += 1;
+            TokenTree::Group(group) if is_continuation => collect(group.stream(), &segments, is_top_level, paths),
+            TokenTree::Group(group) => collect(group.stream(), &[], false, paths),
+            TokenTree::Punct(_) | TokenTree::Literal(_) => {}
         }
     }
-    bytes.len()
 }
 
-fn string_end(bytes: &[u8], start: usize) -> usize {
-    let mut at = start + 1;
-    while at < bytes.len() {
-        match bytes[at] {
-            b'\\' => at += 2,
-            b'"' => return at + 1,
-            _ => at += 1,
-        }
-    }
-    bytes.len()
+/// Returns whether the tokens start with `::` and a segment or a group.
+fn continues_path(tokens: &[TokenTree]) -> bool {
+    let [first, second, TokenTree::Ident(_) | TokenTree::Group(_), ..] = tokens else { return false };
+    is_punctuation(first, ':') && is_punctuation(second, ':')
 }
 
-/// Returns `None` if the `r` at `start` does not begin a raw string.
-fn raw_string_end(bytes: &[u8], start: usize) -> Option<usize> {
-    let hashes = bytes[start + 1..].iter().take_while(|byte| **byte == b'#').count();
-    let body = start + 1 + hashes;
-    if bytes.get(body) != Some(&b'"') {
-        return None;
-    }
-    let close: Vec<u8> = std::iter::once(b'"').chain(std::iter::repeat_n(b'#', hashes)).collect();
-    let length = bytes[body + 1..].windows(close.len()).position(|window| window == close);
-    Some(length.map_or(bytes.len(), |length| body + 1 + length + close.len()))
-}
-
-/// Returns the end of a character literal, or `start + 1` if the quote begins a lifetime.
-fn character_end(bytes: &[u8], start: usize) -> usize {
-    if bytes.get(start + 1) == Some(&b'\\') {
-        let close = bytes[(start + 3).min(bytes.len())..].iter().position(|byte| *byte == b'\'');
-        return close.map_or(bytes.len(), |length| start + 3 + length + 1);
-    }
-    // Skip UTF-8 continuation bytes.
-    let mut close = start + 2;
-    while close < bytes.len() && bytes[close] & 0b1100_0000 == 0b1000_0000 {
-        close += 1;
-    }
-    if bytes.get(close) == Some(&b'\'') { close + 1 } else { start + 1 }
+fn is_punctuation(token: &TokenTree, character: char) -> bool {
+    matches!(token, TokenTree::Punct(punctuation) if punctuation.as_char() == character)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
+    fn qualified_paths(source: &str) -> Vec<String> {
+        let paths = paths(source).unwrap().into_iter().filter(|path| path.segments.len() > 1);
+        paths.map(|path| path.segments.iter().map(Ident::to_string).collect::<Vec<_>>().join("::")).collect()
+    }
+
     #[test]
-    fn stripping_preserves_positions() {
-        let source = "use a; // crate::b\n/* crate::c /* d */ e */ f(\"crate::\\\"g\", r#\"h\"i\"#, '\\'', '锁', 'x') as &'static T";
-        let code = strip_non_code(source);
-        assert_eq!(code.len(), source.len());
-        let words: Vec<&str> = code.split_whitespace().collect();
-        assert_eq!(words, ["use", "a;", "f(", ",", ",", ",", ",", ")", "as", "&'static", "T"]);
+    fn comments_and_literals_have_no_paths() {
+        let source = "use a::z; // crate::b\n/* crate::c /* d */ e */ f(\"crate::\\\"g\", r#\"h::\"i\"#, '\\'', '锁')";
+        assert_eq!(qualified_paths(source), ["a::z"]);
+    }
+
+    #[test]
+    fn groups_are_expanded() {
+        assert_eq!(qualified_paths("use a::{b::{c, d as e}, f::*};"), ["a::b::c", "a::b::d", "a::f"]);
     }
 
     #[test]
     fn lines_are_counted_from_one() {
-        assert_eq!(line_number("a\nb\nc", 0), 1);
-        assert_eq!(line_number("a\nb\nc", 4), 3);
+        let lines: Vec<usize> = paths("a\n\nb").unwrap().iter().map(|path| line_number(&path.segments[0])).collect();
+        assert_eq!(lines, [1, 3]);
     }
 }

@@ -6,7 +6,7 @@
 
 use std::collections::BTreeSet;
 
-use super::code::{line_number, strip_non_code};
+use super::code::{CodePath, line_number, paths};
 use super::{Tree, Violation};
 
 const RULE: &str = "imports";
@@ -55,66 +55,79 @@ const FORBIDDEN: &[(&str, &str)] = &[
     ("web/src/worker/", "crate::state"),
 ];
 
+/// A line number and a message.
+type Problem = (usize, String);
+
 pub fn check(tree: &Tree) -> Vec<Violation> {
     let mut violations = Vec::new();
-    for (path, text) in tree.with_suffix(".rs") {
-        let code = strip_non_code(text);
-        if let Some(relative_path) =
-            path.strip_prefix("cli/live-driver/src/").filter(|relative_path| *relative_path != "lib.rs")
-        {
-            check_layering(path, relative_path, &code, &mut violations);
+    for (file, text) in tree.with_suffix(".rs").filter(|(file, _)| file.starts_with("cli/") || file.starts_with("web/"))
+    {
+        let problems = match paths(text) {
+            Ok(paths) => check_file(file, &paths),
+            Err(error) => vec![(error.span().start().line, error.to_string())],
+        };
+        for (line, message) in problems {
+            violations.push(Violation { file: file.to_owned(), line, rule: RULE, message });
         }
-        if let Some(relative_path) =
-            path.strip_prefix("cli/src/commands/").filter(|relative_path| *relative_path != "mod.rs")
-        {
-            check_super(path, relative_path, &code, &mut violations);
-        }
-        check_forbidden(path, &code, &mut violations);
     }
+    // The entries of one `use` group can have the same problem.
+    violations.dedup();
     violations
 }
 
-fn check_layering(path: &str, relative_path: &str, code: &str, violations: &mut Vec<Violation>) {
-    let mut report = |line, message| violations.push(Violation { file: path.to_owned(), line, rule: RULE, message });
-    let module = top_level_module(relative_path);
-    let Some(allowed) = allowed(module) else {
-        report(1, format!("unknown module `{module}`; add it to the table in xtask/src/tidy/imports.rs"));
-        return;
-    };
-    for (at, name) in crate_imports(code) {
-        let known = LIVE.iter().any(|(module, _)| *module == name);
-        if name != module && !known {
-            report(
-                line_number(code, at),
-                format!("`crate::{name}` is not a top-level module; import it from its module"),
-            );
-        } else if name != module && name != TEST_SUPPORT && !allowed.contains(name) {
-            let allowed = allowed.iter().copied().collect::<Vec<_>>().join(", ");
-            report(line_number(code, at), format!("`{module}` may not import `{name}`; it may import: {allowed}"));
+fn check_file(file: &str, paths: &[CodePath]) -> Vec<Problem> {
+    let mut problems = check_forbidden(file, paths);
+    if let Some(relative_path) = file.strip_prefix("cli/live-driver/src/").filter(|path| *path != "lib.rs") {
+        problems.extend(check_layering(top_level_module(relative_path), paths));
+        problems.extend(check_super(relative_path, paths));
+    }
+    if let Some(relative_path) = file.strip_prefix("cli/src/commands/").filter(|path| *path != "mod.rs") {
+        problems.extend(check_super(relative_path, paths));
+    }
+    problems
+}
+
+fn check_forbidden(file: &str, paths: &[CodePath]) -> Vec<Problem> {
+    let mut problems = Vec::new();
+    for (folder, import) in FORBIDDEN {
+        let is_seam = file.starts_with(LIVE_SEAM) && *import == "locklab_live_driver";
+        if !file.starts_with(folder) || is_seam {
+            continue;
+        }
+        for path in paths.iter().filter(|path| path.starts_with(import)) {
+            let message = format!("`{}` may not depend on `{import}`", folder.trim_end_matches('/'));
+            problems.push((line_number(&path.segments[0]), message));
         }
     }
-    check_super(path, relative_path, code, violations);
+    problems
+}
+
+fn check_layering(module: &str, paths: &[CodePath]) -> Vec<Problem> {
+    let Some(allowed) = allowed(module) else {
+        return vec![(1, format!("unknown module `{module}`; add it to the table in xtask/src/tidy/imports.rs"))];
+    };
+    let mut problems = Vec::new();
+    for segment in paths.iter().filter(|path| path.starts_with("crate")).filter_map(|path| path.segments.get(1)) {
+        let (line, name) = (line_number(segment), segment.to_string());
+        if [module, "self", TEST_SUPPORT].contains(&name.as_str()) || allowed.contains(name.as_str()) {
+            continue;
+        }
+        if LIVE.iter().any(|(known, _)| *known == name) {
+            let allowed = allowed.iter().copied().collect::<Vec<_>>().join(", ");
+            problems.push((line, format!("`{module}` may not import `{name}`; it may import: {allowed}")));
+        } else {
+            problems.push((line, format!("`crate::{name}` is not a top-level module; import it from its module")));
+        }
+    }
+    problems
 }
 
 /// Reports `super::` paths that leave the file's top-level module and would bypass the other checks.
-fn check_super(path: &str, relative_path: &str, code: &str, violations: &mut Vec<Violation>) {
-    for (at, _) in super_imports(code).into_iter().filter(|(_, levels)| *levels >= depth(relative_path)) {
-        let message = format!("`super` leaves the module `{}`; use a `crate::` path", top_level_module(relative_path));
-        violations.push(Violation { file: path.to_owned(), line: line_number(code, at), rule: RULE, message });
-    }
-}
-
-fn check_forbidden(path: &str, code: &str, violations: &mut Vec<Violation>) {
-    for (folder, import) in FORBIDDEN {
-        for (at, _) in code.match_indices(import) {
-            let is_word = !code[..at].ends_with(|before: char| before.is_alphanumeric() || "_-:".contains(before));
-            let is_seam = path.starts_with(LIVE_SEAM) && *import == "locklab_live_driver";
-            if path.starts_with(folder) && is_word && !is_seam {
-                let message = format!("`{}` may not depend on `{import}`", folder.trim_end_matches('/'));
-                violations.push(Violation { file: path.to_owned(), line: line_number(code, at), rule: RULE, message });
-            }
-        }
-    }
+fn check_super(relative_path: &str, paths: &[CodePath]) -> Vec<Problem> {
+    let levels = |path: &CodePath| path.segments.iter().take_while(|segment| *segment == "super").count();
+    let leaving = paths.iter().filter(|path| path.is_top_level && levels(path) >= depth(relative_path));
+    let message = format!("`super` leaves the module `{}`; use a `crate::` path", top_level_module(relative_path));
+    leaving.map(|path| (line_number(&path.segments[0]), message.clone())).collect()
 }
 
 fn top_level_module(relative_path: &str) -> &str {
@@ -129,66 +142,6 @@ fn allowed(module: &str) -> Option<BTreeSet<&'static str>> {
         allowed.extend(self::allowed(dependency)?);
     }
     Some(allowed)
-}
-
-/// Returns the offset and first segment of every `crate::` path, including groups such as `crate::{a::b, c}`.
-fn crate_imports(code: &str) -> Vec<(usize, &str)> {
-    let mut names = Vec::new();
-    for (at, root) in code.match_indices("crate::") {
-        if code[..at].ends_with(|before: char| before.is_alphanumeric() || before == '_') {
-            continue;
-        }
-        let start = at + root.len();
-        if code[start..].starts_with('{') {
-            names.extend(names_in_group(code, start))
-        } else {
-            names.extend(name_at(code, start))
-        }
-    }
-    names
-}
-
-/// Returns the first segment of each entry in the group that starts at offset `open`.
-fn names_in_group(code: &str, open: usize) -> Vec<(usize, &str)> {
-    let mut names = Vec::new();
-    let mut depth = 0;
-    for (offset, character) in code[open..].char_indices() {
-        match character {
-            '{' => depth += 1,
-            '}' => depth -= 1,
-            _ => {}
-        }
-        if depth == 0 {
-            break;
-        }
-        if depth == 1 && matches!(character, '{' | ',') {
-            names.extend(name_at(code, open + offset + 1));
-        }
-    }
-    names
-}
-
-/// Returns the identifier at an offset, skipping whitespace.
-fn name_at(code: &str, at: usize) -> Option<(usize, &str)> {
-    let start = at + code[at..].find(|character: char| !character.is_whitespace())?;
-    let end = code[start..].find(|character: char| !character.is_alphanumeric() && character != '_');
-    let name = &code[start..end.map_or(code.len(), |length| start + length)];
-    (!name.is_empty() && name != "self").then_some((start, name))
-}
-
-/// Returns the offset and number of `super` segments of each unindented import. Inline modules are indented.
-fn super_imports(code: &str) -> Vec<(usize, usize)> {
-    let mut super_imports = Vec::new();
-    let mut start = 0;
-    for line in code.split_inclusive('\n') {
-        let path = line.trim_start_matches("pub ").trim_start_matches("use ");
-        let count = path.split("::").take_while(|part| *part == "super").count();
-        if count > 0 {
-            super_imports.push((start, count));
-        }
-        start += line.len();
-    }
-    super_imports
 }
 
 /// Returns the nesting depth of the module that a file defines.

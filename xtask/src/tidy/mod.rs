@@ -6,41 +6,14 @@ mod length;
 mod links;
 mod scenarios;
 mod translations;
-mod tree;
 
-use std::fmt;
-
-pub use tree::Tree;
-
-/// A lint failure.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Violation {
-    /// The workspace-relative path.
-    pub file: String,
-    /// The 1-based line number.
-    pub line: usize,
-    /// The name of the rule.
-    pub rule: &'static str,
-    /// The problem and how to fix it.
-    pub message: String,
-}
-
-impl fmt::Display for Violation {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(formatter, "{}:{}: {}: {}", self.file, self.line, self.rule, self.message)
-    }
-}
+use crate::tree::Tree;
+use crate::violation::Violation;
 
 type Rule = fn(&Tree) -> Vec<Violation>;
 
-const RULES: &[Rule] = &[
-    crate::messages::check,
-    imports::check,
-    length::check,
-    links::check,
-    scenarios::check,
-    translations::check,
-];
+const RULES: &[Rule] =
+    &[crate::messages::check, imports::check, length::check, links::check, scenarios::check, translations::check];
 
 /// Lints the workspace. The error lists all violations, sorted by file and line.
 pub fn run() -> anyhow::Result<()> {

@@ -11,7 +11,7 @@ use locklab_core::history::{EndReason, Event, EventKind};
 use locklab_core::simulator::{self, Plan, Progress, Sink, World};
 use stateright::{Checker as _, Model};
 
-use super::Case;
+use crate::case::Case;
 
 /// A benchmark case as a stateright model.
 pub struct Adapter {

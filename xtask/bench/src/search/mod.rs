@@ -8,31 +8,21 @@ mod adapter;
 mod handwritten;
 
 use adapter::Adapter;
-use anyhow::{Context, anyhow, ensure};
+use anyhow::{Context, ensure};
 use handwritten::TokenLua;
 use locklab_core::checker::Property;
-use locklab_core::locks::{self, LockSpec};
-use locklab_core::scenario::{Scenario, library};
-use locklab_core::search::{Answer, Arrivals, Progress, Reductions, Search, SearchOptions};
-use locklab_core::simulator::{FaultBudget, Plan, parse_budget};
+use locklab_core::scenario::library;
+use locklab_core::search::{Answer, Arrivals, Progress, Reductions, Search};
+use locklab_core::simulator::parse_budget;
 use rayon::prelude::{IndexedParallelIterator, IntoParallelRefMutIterator, ParallelIterator};
 use serde::Serialize;
 
+use crate::case::Case;
 use crate::growth;
 use crate::stopwatch::Stopwatch;
 
 /// Each search repeats for at least this many seconds, and the fastest round is reported.
 const MIN_SECONDS: f64 = 2.0;
-
-/// The input of a search benchmark.
-#[derive(Clone)]
-pub struct Case {
-    scenario: Scenario,
-    lock: LockSpec,
-    pub fault_budget: FaultBudget,
-    /// The property to check.
-    pub property: Property,
-}
 
 /// The throughput of one search implementation.
 #[derive(Clone, Debug, Serialize)]
@@ -62,36 +52,6 @@ pub struct Results {
     pub three_nodes: [Throughput; 4],
     /// Redlock on five nodes and two threads: three clients, then two clients that arrive freely.
     pub five_nodes: [Throughput; 2],
-}
-
-impl Case {
-    /// Looks up the lock and parses the fault budget.
-    pub fn new(scenario: Scenario, lock: &str, faults: &str, property: Property) -> anyhow::Result<Case> {
-        let lock = locks::find(lock).ok().context("unknown lock")?.clone();
-        let fault_budget = parse_budget(faults).map_err(|error| anyhow!(error.message.english().to_owned()))?;
-        Ok(Case { scenario, lock, fault_budget, property })
-    }
-
-    /// Starts Locklab's search with the default settings.
-    pub fn search(&self) -> anyhow::Result<Search> {
-        self.search_with(Arrivals::Scripted, Reductions::On)
-    }
-
-    /// Starts the search without reductions, for comparison with stateright.
-    fn unreduced_search(&self) -> anyhow::Result<Search> {
-        self.search_with(Arrivals::Scripted, Reductions::Off)
-    }
-
-    fn search_with(&self, arrivals: Arrivals, reductions: Reductions) -> anyhow::Result<Search> {
-        let options = SearchOptions { reductions, ..SearchOptions::with_budget(self.fault_budget, arrivals) };
-        Search::with_options(&self.scenario, &self.lock, options, &[self.property])
-            .map_err(|error| anyhow!(error.reason.english().to_owned()))
-    }
-
-    fn plan(&self) -> anyhow::Result<Plan> {
-        let scenario = Scenario { faults: Vec::new(), time_limit: None, ..self.scenario.clone() };
-        Plan::new(&scenario, &self.lock).map_err(|error| anyhow!(error.reason.english().to_owned()))
-    }
 }
 
 /// Runs the benchmark.
