@@ -1,5 +1,8 @@
 //! The events that are counted for each family.
 
+/// Something that happens less often may be a coincidence.
+pub(super) const MIN_REPETITIONS: u64 = 3;
+
 /// Something that a family counts. One event can add to several counters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Count {

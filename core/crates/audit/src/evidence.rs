@@ -3,13 +3,10 @@
 use serde::Serialize;
 
 use super::access::Access;
-use super::count::Count;
+use super::count::{Count, MIN_REPETITIONS};
 use super::family::Family;
 use super::hold::Hold;
 use super::lapse::{Lapse, Returns};
-
-/// Something that happens less often may be a coincidence.
-pub(super) const MIN_REPETITIONS: u64 = 3;
 
 /// The reason to take a family for a lock, strongest first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]

@@ -7,9 +7,8 @@ use locklab_history::Phase;
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::Bytes;
 
-use super::count::Count;
+use super::count::{Count, MIN_REPETITIONS};
 use super::durations::Durations;
-use super::evidence::MIN_REPETITIONS;
 use super::hold::{Change, Hold, Start, Step};
 use super::lapse::{Attribution, Basis, Ending, Lapse, Returns};
 use super::request::Request;
