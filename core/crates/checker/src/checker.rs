@@ -7,7 +7,8 @@ use locklab_history::time::Time;
 use locklab_history::{ActiveFaults, EndReason, Event, EventKind, Header};
 
 use super::coverage_tracker::CoverageTracker;
-use super::monitor::{Monitor, PropertyMonitor, Status};
+use super::dispatch::Monitor;
+use super::monitor::{PropertyMonitor, Status};
 use super::state::RunState;
 use super::{Coverage, Property, Situation, Verdict, Violation};
 

@@ -16,6 +16,7 @@ mod checker;
 mod coverage;
 mod coverage_tracker;
 mod data_outcome;
+mod dispatch;
 mod event_query;
 mod evidence;
 mod ineffective_fault;

@@ -260,3 +260,14 @@ impl Metrics {
             .collect()
     }
 }
+
+/// Appends an interval that starts no earlier than the last one, merging the two if they touch.
+pub(super) fn push_interval(intervals: &mut Vec<Interval>, from: Time, until: Time) {
+    if until <= from {
+        return;
+    }
+    match intervals.last_mut() {
+        Some(last) if last.1 >= from => last.1 = last.1.max(until),
+        _ => intervals.push((from, until)),
+    }
+}

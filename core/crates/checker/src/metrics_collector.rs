@@ -9,11 +9,11 @@ use locklab_history::{
     Operation, Outcome, Phase,
 };
 
-use super::metric::{Interval, Ratio};
+use super::dispatch::Monitor;
+use super::metric::{Ratio, push_interval};
 use super::orphans::Orphans;
 use super::state::RunState;
 use super::{Checker, Metrics};
-use crate::monitor::Monitor;
 
 /// Accumulates metrics. Like a monitor, it receives each event with the preceding run state.
 #[derive(Clone, Debug)]
@@ -92,7 +92,7 @@ impl MetricsCollector {
                 }
             }
             if state.is_idle(lock) {
-                extend(&mut self.metrics.idle_intervals, from, until);
+                push_interval(&mut self.metrics.idle_intervals, from, until);
                 self.metrics.idle_time += elapsed;
             }
         }
@@ -171,7 +171,7 @@ impl MetricsCollector {
         let state = checker.state();
         metrics.orphan_intervals = self.orphans.finish(state);
         if state.is_cut_off() && state.iter_locks().any(|(lock, _)| state.is_idle(lock)) {
-            extend(&mut metrics.idle_intervals, state.now, Time::NEVER);
+            push_interval(&mut metrics.idle_intervals, state.now, Time::NEVER);
         }
         for monitor in checker.monitors() {
             match monitor {
@@ -301,16 +301,5 @@ fn detects_conflicts(guard: Guard) -> bool {
     match guard {
         Guard::Version | Guard::Timestamp => true,
         Guard::None | Guard::Fencing | Guard::UniqueKey | Guard::StateMachine => false,
-    }
-}
-
-/// Appends an interval that starts no earlier than the last one, merging the two if they touch.
-pub(super) fn extend(intervals: &mut Vec<Interval>, from: Time, until: Time) {
-    if until <= from {
-        return;
-    }
-    match intervals.last_mut() {
-        Some(last) if last.1 >= from => last.1 = last.1.max(until),
-        _ => intervals.push((from, until)),
     }
 }

@@ -6,8 +6,7 @@ use locklab_history::time::Time;
 use locklab_history::wire::{ClientId, LockId};
 use locklab_history::{ActiveLease, ClientEvent, Event, EventKind, GrantEvent, GrantId, LeaveReason, LockEvent};
 
-use super::metric::Interval;
-use super::metrics_collector::extend;
+use super::metric::{Interval, push_interval};
 use super::state::RunState;
 
 /// The orphaned intervals of each lease. The round trip of an undisturbed release is not one.
@@ -22,7 +21,11 @@ impl Orphans {
     /// Advances time from `state.now` to `until`.
     pub fn elapse(&mut self, state: &RunState, until: Time) {
         for lease in orphaned(state) {
-            extend(self.intervals.entry((lease.lock, lease.grant)).or_default(), state.now, until.min(lease.expiry()));
+            push_interval(
+                self.intervals.entry((lease.lock, lease.grant)).or_default(),
+                state.now,
+                until.min(lease.expiry()),
+            );
         }
     }
 
@@ -56,7 +59,7 @@ impl Orphans {
         let remaining = orphaned(state).map(|lease| (state.now, end(lease)));
         let sorted: BTreeSet<Interval> = self.intervals.values().flatten().copied().chain(remaining).collect();
         let mut union = Vec::new();
-        sorted.into_iter().for_each(|(from, until)| extend(&mut union, from, until));
+        sorted.into_iter().for_each(|(from, until)| push_interval(&mut union, from, until));
         union
     }
 }
