@@ -5,12 +5,13 @@ use std::sync::Arc;
 use locklab_history::choices::Choices;
 use locklab_history::time::Span;
 use locklab_history::{ClientEvent, EventKind, History, LeaseIndex};
+use locklab_locks::ServerRequirement;
 use locklab_scenario::{Fault, Scenario, format_faults};
 use locklab_simulator::Plan;
 
-use super::Witness;
-use super::outcome::RunOutcome;
-use super::setup::{Rejection, Setup, Variant};
+use super::outcome::{MAX_STEPS, RunOutcome};
+use super::setup::{Load, Rejection, Setup, Variant};
+use super::{Cell, FailureMode, Timing, Untested, Witness, messages};
 
 /// A variant of a workload prepared for one lock, with its fault-free history.
 #[derive(Clone, Debug)]
@@ -22,10 +23,37 @@ pub(super) struct Baseline<'a> {
     pub history: History,
 }
 
-impl Baseline<'_> {
-    /// The step limit. A run that reaches it without corrupting data is undecided.
-    pub const MAX_STEPS: u64 = 50_000;
+impl<'a> Setup<'a> {
+    /// Chooses a topology in which the lock can be acquired.
+    ///
+    /// A single Redis first gets replicas only if the failure mode is a failover. If no client then acquires the lock,
+    /// as with a lock that uses WAIT, it is tried again with replicas.
+    pub fn new(cell: Cell<'a>, timing: Timing) -> Result<Setup<'a>, Rejection> {
+        let is_redis = cell.mechanism.lock.requires == ServerRequirement::Redis;
+        for is_replicated in [is_redis && cell.failure_mode.base() == FailureMode::Failover, is_redis] {
+            let setup = Setup { cell, timing, load: Load::Standard { is_replicated } };
+            if setup.baseline(setup.variants()[0])?.has_acquisition() {
+                return Ok(setup);
+            }
+        }
+        Err(Rejection::Untested(Untested::Incompatible(messages::never_acquired())))
+    }
 
+    /// Runs a variant without faults.
+    pub fn baseline(&self, variant: Variant) -> Result<Baseline<'a>, Rejection> {
+        let scenario = match self.load {
+            Load::Standard { .. } => self.standard_scenario(variant),
+            Load::System(pairing) => pairing.scenario(self, variant),
+        };
+        let plan = Plan::new(&scenario, self.cell.mechanism.lock)
+            .map_err(|error| Rejection::Untested(Untested::Incompatible(error.reason)))?;
+        let (run, _) = locklab_simulator::simulate_once(Arc::new(plan.clone()), Choices::defaults(), MAX_STEPS)
+            .map_err(Rejection::Unsupported)?;
+        Ok(Baseline { setup: *self, variant, scenario, plan, history: run.history })
+    }
+}
+
+impl Baseline<'_> {
     pub fn has_acquisition(&self) -> bool {
         let entered = |kind: &EventKind| matches!(kind, EventKind::Client { event: ClientEvent::Entered { .. }, .. });
         self.history.events.iter().any(|event| entered(&event.kind))
@@ -40,7 +68,7 @@ impl Baseline<'_> {
 
     /// Classifies the fault-free run.
     pub fn outcome(&self) -> RunOutcome {
-        RunOutcome::new(&self.history, &self.setup)
+        self.classify(&self.history)
     }
 
     /// Repeats the run with `faults` injected, and classifies it.
@@ -57,9 +85,16 @@ impl Baseline<'_> {
     }
 
     fn simulate(&self, plan: Plan) -> Result<RunOutcome, Rejection> {
-        let (run, _) = locklab_simulator::simulate_once(Arc::new(plan), Choices::defaults(), Self::MAX_STEPS)
+        let (run, _) = locklab_simulator::simulate_once(Arc::new(plan), Choices::defaults(), MAX_STEPS)
             .map_err(Rejection::Unsupported)?;
-        Ok(RunOutcome::new(&run.history, &self.setup))
+        Ok(self.classify(&run.history))
+    }
+
+    fn classify(&self, history: &History) -> RunOutcome {
+        let outcome = RunOutcome::new(history, self.setup.goal());
+        // A duplicated request competes with its own copy.
+        let contended = outcome.contended || self.setup.cell.failure_mode == FailureMode::Duplicate;
+        RunOutcome { contended, ..outcome }
     }
 
     /// Returns the inputs that repeat the run with these faults.

@@ -3,10 +3,11 @@
 use locklab_simulator::NotApplicable;
 
 use super::baseline::Baseline;
+use super::coverage::coverage;
 use super::outcome::Severity;
 use super::setup::{Rejection, Setup};
 use super::tally::Tally;
-use super::{CellResult, CellVerdict, FailureMode, Inapplicable, Mechanism, Timing, Untested, Witness, messages};
+use super::{CellResult, CellVerdict, FailureMode, Inapplicable, Mechanism, Timing, Untested, Witness};
 
 /// A cell of the comparison matrix.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -84,7 +85,7 @@ impl<'a> Cell<'a> {
                 return Err(Rejection::Untested(Untested::LongerLease(lease)));
             }
         }
-        Ok((CellResult { coverage: messages::coverage(&setup, skips_fault), ..result }, corrupting))
+        Ok((CellResult { coverage: coverage(&setup, skips_fault), ..result }, corrupting))
     }
 }
 

@@ -23,6 +23,7 @@
 mod applicability;
 mod baseline;
 mod cell;
+mod coverage;
 pub mod design;
 mod durations;
 mod failure_mode;
@@ -35,6 +36,7 @@ mod result;
 mod setup;
 #[cfg(test)]
 mod slow_tests;
+mod standard_scenario;
 mod tally;
 mod threshold;
 mod timing;

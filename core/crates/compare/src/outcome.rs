@@ -3,16 +3,18 @@
 use locklab_checker::{Checker, Property, Situation, Verdict, Violation};
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::ClientId;
-use locklab_history::{ClientEvent, Effect, Event, EventKind, Header, History, LockEvent, Operation, Outcome, Phase};
-use locklab_i18n::Text;
-
-use super::setup::Setup;
-use super::{FailureMode, messages};
+use locklab_history::{
+    ClientEvent, Effect, EndReason, Event, EventKind, Header, History, LockEvent, Operation, Outcome, Phase,
+};
+use locklab_i18n::{Text, tr};
 
 /// Client A, the target of client faults.
 pub(super) const FAULTY_CLIENT: ClientId = ClientId(0);
 /// Client B, which should be able to finish regardless.
 pub(super) const HEALTHY_CLIENT: ClientId = ClientId(1);
+
+/// The step limit. A run that reaches it without corrupting data is undecided.
+pub(super) const MAX_STEPS: u64 = 50_000;
 
 const LIVENESS_PROPERTIES: [Property; 3] = [Property::NoDeadlock, Property::Progress, Property::Available];
 
@@ -91,22 +93,15 @@ pub(super) enum Severity {
 }
 
 impl RunOutcome {
-    pub fn new(history: &History, setup: &Setup) -> RunOutcome {
-        let outcome = RunOutcome::with_goal(history, setup.goal());
-        // A duplicated request competes with its own copy.
-        let contended = outcome.contended || setup.cell.failure_mode == FailureMode::Duplicate;
-        RunOutcome { contended, ..outcome }
+    pub fn new(history: &History, goal: Goal) -> RunOutcome {
+        let mut classifier = Classifier::new(&history.header, goal);
+        history.events.iter().for_each(|event| classifier.observe(event));
+        classifier.finish(&history.header)
     }
 
     /// Classifies a user's own scenario, whose result counts whether or not its clients meet.
     pub fn as_written(history: &History) -> RunOutcome {
-        RunOutcome { contended: true, ..RunOutcome::with_goal(history, Goal::AsWritten) }
-    }
-
-    fn with_goal(history: &History, goal: Goal) -> RunOutcome {
-        let mut classifier = Classifier::new(&history.header, goal);
-        history.events.iter().for_each(|event| classifier.observe(event));
-        classifier.finish(&history.header)
+        RunOutcome { contended: true, ..RunOutcome::new(history, Goal::AsWritten) }
     }
 }
 
@@ -137,7 +132,7 @@ impl Classifier {
             Goal::AsWritten => !violated.contains(&Property::NoMissedRun),
         };
         let unknown = Property::INTEGRITY.iter().find(|property| self.checker.verdict(**property) == Verdict::Unknown);
-        let undecided = unknown.map(|property| messages::undecided(*property, header, self.checker.end_reason()));
+        let undecided = unknown.map(|property| undecided(*property, header, self.checker.end_reason()));
         let severity = if !self.checker.corrupting_properties().is_empty() {
             Severity::Corrupted
         } else if undecided.is_some() {
@@ -220,5 +215,18 @@ impl Classifier {
         let is_update = matches!(effect.outcome, Outcome::Accepted(_));
         self.updated.by_faulty |= is_update && effect.client == FAULTY_CLIENT;
         self.updated.by_healthy |= is_update && effect.client == HEALTHY_CLIENT;
+    }
+}
+
+/// Explains why a run gave no verdict on `property`.
+fn undecided(property: Property, header: &Header, end: Option<EndReason>) -> Text {
+    if let Some(reason) = header.untracked().filter(|_| property.is_untracked(header)) {
+        return reason.clone();
+    }
+    match end {
+        Some(EndReason::EventLimit) => {
+            tr!("a run was cut off after {steps} steps", steps = MAX_STEPS)
+        }
+        _ => tr!("{name} could not be checked", name = property.name()),
     }
 }

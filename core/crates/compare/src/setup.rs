@@ -5,20 +5,16 @@
 //! Every lock gets the same work time and the same start times. Only what belongs to the mechanism differs: its
 //! servers, its default settings and the kind of update that its resource protects.
 
-use std::sync::Arc;
-
-use locklab_history::choices::Choices;
 use locklab_history::time::Span;
-use locklab_locks::{LockSpec, ServerRequirement};
+use locklab_locks::LockSpec;
 use locklab_scenario::Topology;
+use locklab_simulator::NotApplicable;
 use locklab_simulator::planner::Fraction;
-use locklab_simulator::{NotApplicable, Plan};
 
-use super::baseline::Baseline;
 use super::design::Pairing;
 use super::outcome::Goal;
 use super::workload::FIRST_START;
-use super::{Cell, FailureMode, Inapplicable, Timing, Untested, Workload, messages};
+use super::{Cell, FailureMode, Inapplicable, Timing, Untested, Workload};
 
 /// The longest request timeout that a scenario accepts.
 pub(super) const MAX_TIMEOUT: Span = Span::from_secs(3_600);
@@ -67,21 +63,6 @@ pub(super) enum Rejection {
 }
 
 impl<'a> Setup<'a> {
-    /// Chooses a topology in which the lock can be acquired.
-    ///
-    /// A single Redis first gets replicas only if the failure mode is a failover. If no client then acquires the lock,
-    /// as with a lock that uses WAIT, it is tried again with replicas.
-    pub fn new(cell: Cell<'a>, timing: Timing) -> Result<Setup<'a>, Rejection> {
-        let is_redis = cell.mechanism.lock.requires == ServerRequirement::Redis;
-        for is_replicated in [is_redis && cell.failure_mode.base() == FailureMode::Failover, is_redis] {
-            let setup = Setup { cell, timing, load: Load::Standard { is_replicated } };
-            if setup.baseline(setup.variants()[0])?.has_acquisition() {
-                return Ok(setup);
-            }
-        }
-        Err(Rejection::Untested(Untested::Incompatible(messages::never_acquired())))
-    }
-
     /// Creates the setup for a system, which has its own topology and timing.
     pub fn of_system(cell: Cell<'a>, pairing: &'a Pairing) -> Setup<'a> {
         Setup { cell, timing: pairing.timing, load: Load::System(pairing) }
@@ -149,20 +130,6 @@ impl<'a> Setup<'a> {
     pub fn contended(&self, work: Span) -> [Variant; 3] {
         let soon = STAGGER.of(self.timing.ttl()).min(Span(work.0 / 2));
         [soon, Span::ZERO, work].map(|stagger| Variant { work, stagger, timeout: None })
-    }
-
-    /// Runs a variant without faults.
-    pub fn baseline(&self, variant: Variant) -> Result<Baseline<'a>, Rejection> {
-        let scenario = match self.load {
-            Load::Standard { .. } => self.standard_scenario(variant),
-            Load::System(pairing) => pairing.scenario(self, variant),
-        };
-        let plan = Plan::new(&scenario, self.cell.mechanism.lock)
-            .map_err(|error| Rejection::Untested(Untested::Incompatible(error.reason)))?;
-        let (run, _) =
-            locklab_simulator::simulate_once(Arc::new(plan.clone()), Choices::defaults(), Baseline::MAX_STEPS)
-                .map_err(Rejection::Unsupported)?;
-        Ok(Baseline { setup: *self, variant, scenario, plan, history: run.history })
     }
 
     pub fn workload(&self) -> Workload {

@@ -2,38 +2,13 @@
 //!
 //! Client A starts first and is the target of client faults. B, and C if there is one, compete with it for the lock.
 
-use locklab_history::time::{Span, Time};
-use locklab_history::wire::NodeId;
-use locklab_history::{Machine, Step};
-use locklab_locks::{LockSpec, ServerRequirement};
-use locklab_scenario::{FailoverMode, LinkSettings, Replication, Scenario, Topology, library};
-use locklab_simulator::planner::Fraction;
-use locklab_worker::Reaction;
-
-use super::outcome::{FAULTY_CLIENT, HEALTHY_CLIENT};
-use super::setup::{Load, Setup, Variant};
-use super::timing::{REQUEST_TIMEOUT, RETRY_DELAY, SHORT_WORK};
-use super::{FailureMode, Protection, Timing};
+use locklab_history::Step;
+use locklab_history::time::Span;
+use locklab_locks::LockSpec;
+use locklab_scenario::{Scenario, library};
 
 /// Client A's start time in every workload. By then, the replicas have the initial data.
 pub(super) const FIRST_START: Span = Span::from_secs(3);
-
-/// B's work, in TTLs, in the workloads with two clients.
-const HEALTHY_WORK: Fraction = Fraction::new(1, 6);
-
-/// The time, in TTLs, from the start of A to that of C, which queues behind B.
-const THIRD_START: Fraction = Fraction::new(1, 15);
-
-/// The time, in TTLs, within which a waiting client must make progress once the faults have ended.
-pub(super) const LIVENESS_TIMEOUT: Fraction = Fraction::times(2);
-/// The same with a third client in the queue.
-const QUEUE_LIVENESS_TIMEOUT: Fraction = Fraction::times(3);
-
-/// The lags of a fast and a slow replica.
-const REPLICA_LAGS: [Span; 2] = [Span::from_millis(50), Span::from_secs(2)];
-
-/// The additional latency from A to the nodes that B must reach first in [`split_vote`].
-const DISTANT_NODE_LATENCY: Span = Span::from_millis(1);
 
 /// A base scenario of the comparison.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -50,7 +25,7 @@ pub enum Workload {
 
 /// Whether a client verifies that it still holds the lock just before its update.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Ownership {
+pub(super) enum Ownership {
     Checked,
     Assumed,
 }
@@ -78,7 +53,7 @@ impl Workload {
     }
 
     /// Returns a client's steps.
-    fn steps(self, work: Span, ownership: Ownership) -> Vec<Step> {
+    pub(super) fn steps(self, work: Span, ownership: Ownership) -> Vec<Step> {
         let (read, update) = match self {
             Workload::Update | Workload::Queue | Workload::Once => (Some(Step::Read), Step::Write),
             Workload::Stock => (None, Step::Atomic),
@@ -87,86 +62,4 @@ impl Workload {
         let steps = [Some(Step::lock(0)), read, Some(Step::Work(work)), check, Some(update), Some(Step::unlock(0))];
         steps.into_iter().flatten().collect()
     }
-}
-
-impl Setup<'_> {
-    /// Returns the fault-free scenario of a variant of the standard workload.
-    pub(super) fn standard_scenario(&self, Variant { work, stagger, timeout }: Variant) -> Scenario {
-        let mechanism = self.cell.mechanism;
-        let mut scenario = self.workload().scenario(mechanism.lock);
-        if self.timing.ttl() != Timing::DEFAULT_TTL {
-            self.scale_times(&mut scenario);
-        }
-        protect(&mut scenario, mechanism.protection);
-        scenario.clients[usize::from(FAULTY_CLIENT.0)].steps = self.faulty_client_steps(work);
-        scenario.clients[usize::from(HEALTHY_CLIENT.0)].starts = Time::START + FIRST_START + stagger;
-        scenario.time_limit = Some(Time::START + self.time_limit(work));
-        if let Some(timeout) = timeout {
-            scenario.lock.timeout = Some(timeout);
-            // The fault lasts until the request times out.
-            scenario.liveness_timeout = Some(LIVENESS_TIMEOUT.of(self.timing.ttl()) + timeout);
-        }
-        if matches!(self.load, Load::Standard { is_replicated: true }) {
-            let replication = Replication::new(FailoverMode::Manual);
-            scenario.servers.topology = Some(Topology::Replicated { lags: REPLICA_LAGS.into(), replication });
-        }
-        if let (ServerRequirement::IndependentRedis { nodes }, Span::ZERO) = (mechanism.lock.requires, stagger) {
-            split_vote(&mut scenario, nodes);
-        }
-        scenario
-    }
-
-    fn faulty_client_steps(&self, work: Span) -> Vec<Step> {
-        let steps = |ownership| self.cell.mechanism.protection.workload().steps(work, ownership);
-        match self.cell.failure_mode {
-            FailureMode::DelayRelease => Workload::Queue.steps(work, Ownership::Assumed),
-            FailureMode::PauseAfterCheck => steps(Ownership::Checked),
-            FailureMode::Reentry => [vec![Step::lock(0)], steps(Ownership::Assumed), vec![Step::unlock(0)]].concat(),
-            _ => steps(Ownership::Assumed),
-        }
-    }
-
-    /// Scales the times in the workload's scenario file, which is written for the default TTL, to the chosen TTL.
-    fn scale_times(&self, scenario: &mut Scenario) {
-        let (workload, ttl) = (self.workload(), self.timing.ttl());
-        scenario.lock.ttl = ttl;
-        scenario.lock.retry = RETRY_DELAY.of(ttl);
-        scenario.lock.timeout = Some(REQUEST_TIMEOUT.of(ttl));
-        let (work, liveness_timeout) = match workload {
-            Workload::Queue => (SHORT_WORK, QUEUE_LIVENESS_TIMEOUT),
-            Workload::Update | Workload::Once | Workload::Stock => (HEALTHY_WORK, LIVENESS_TIMEOUT),
-        };
-        scenario.liveness_timeout = Some(liveness_timeout.of(ttl));
-        for waiter in &mut scenario.clients[usize::from(HEALTHY_CLIENT.0)..] {
-            waiter.steps = workload.steps(work.of(ttl), Ownership::Assumed);
-        }
-        if let [_, _, third] = &mut scenario.clients[..] {
-            third.starts = Time::START + FIRST_START + THIRD_START.of(ttl);
-        }
-    }
-}
-
-/// Configures the resource's protection.
-fn protect(scenario: &mut Scenario, protection: Protection) {
-    protection.configure(&mut scenario.resource);
-    match protection {
-        Protection::Transaction => scenario.servers.topology = Some(Topology::Database),
-        Protection::Version | Protection::Timestamp => {
-            // A rejected writer rereads and retries.
-            for client in [FAULTY_CLIENT, HEALTHY_CLIENT] {
-                scenario.clients[usize::from(client.0)].on_write_rejected = Reaction::Retry;
-            }
-        }
-        _ => {}
-    }
-}
-
-/// Puts client A further from a minority of the nodes, so that it wins a simultaneous start by a bare majority.
-pub(super) fn split_vote(scenario: &mut Scenario, nodes: u8) {
-    scenario.servers.topology = Some(Topology::Independent { nodes });
-    let latency = scenario.network.default.latency + DISTANT_NODE_LATENCY;
-    let distant = LinkSettings { latency, latency_max: latency, ..scenario.network.default };
-    let majority = nodes / 2 + 1;
-    let link = |node| (Machine::Client(FAULTY_CLIENT), Machine::Node(NodeId(node)), distant);
-    scenario.network.links.extend((majority..nodes).map(link));
 }

@@ -18,8 +18,9 @@ use super::system::work;
 use crate::baseline::Baseline;
 use crate::outcome::{FAULTY_CLIENT, Goal, HEALTHY_CLIENT, RunOutcome, Severity};
 use crate::setup::{Load, MAX_TIMEOUT, Setup, Variant};
+use crate::standard_scenario::{LIVENESS_TIMEOUT, split_vote};
 use crate::timing::RETRY_DELAY;
-use crate::workload::{FIRST_START, LIVENESS_TIMEOUT, split_vote};
+use crate::workload::FIRST_START;
 use crate::{FailureMode, Timing};
 
 /// The time by which the rival's read precedes the event that it aims at.

@@ -1,0 +1,66 @@
+//! Describes what the runs of a cell covered.
+
+use std::collections::BTreeSet;
+
+use locklab_i18n::{Text, tr};
+
+use super::FailureMode;
+use super::setup::Setup;
+use super::timing::REQUEST_TIMEOUT;
+
+/// Describes the workload and the faults that were tried.
+pub(super) fn coverage(setup: &Setup, skips_fault: bool) -> Text {
+    let (variants, work, ttl) = (setup.variants(), setup.work(), setup.timing.ttl());
+    let staggers = Vec::from_iter(BTreeSet::from_iter(variants.iter().map(|variant| variant.stagger)));
+    let workload = match setup.cell.failure_mode {
+        FailureMode::Duplicate => tr!("A works alone for {work}", work),
+        _ => tr!("A works for {work} (B starts {staggers} after A)", work, staggers),
+    };
+    let faults = if skips_fault { tr!("no fault") } else { faults(setup) };
+    let variant_timeouts = variants.iter().filter_map(|variant| variant.timeout);
+    let timeouts: Vec<_> = [REQUEST_TIMEOUT.of(ttl)].into_iter().chain(variant_timeouts).collect();
+    tr!("{faults}; TTL {ttl}; request timeout {timeouts}; {workload}", faults, ttl, timeouts, workload)
+}
+
+fn faults(setup: &Setup) -> Text {
+    let spans = setup.fault_durations().to_vec();
+    let variants = match setup.cell.failure_mode.base() {
+        FailureMode::LongWork | FailureMode::LongWorkAnd(_) => return tr!("no fault"),
+        FailureMode::Reentry => return tr!("a nested acquisition by the holder"),
+        FailureMode::CrashHolding | FailureMode::CrashMidCall => {
+            tr!("with and without a restart")
+        }
+        FailureMode::PauseWork => tr!("a task that never resumes"),
+        FailureMode::DelayRequest | FailureMode::DelayRelease => {
+            tr!("durations of {spans}", spans = [spans, vec![setup.lasting_delay()]].concat())
+        }
+        FailureMode::Pause | FailureMode::PauseAfterCheck | FailureMode::Partition | FailureMode::PartitionSilent => {
+            tr!("for {spans}, and permanently", spans)
+        }
+        FailureMode::Reset => tr!("one reset of all connections"),
+        FailureMode::DropReply => tr!("one lost reply"),
+        FailureMode::Duplicate => tr!("one duplicated request"),
+        FailureMode::Failover | FailureMode::CrashServer if setup.uses_consensus() => {
+            tr!("a leader election of {time} that keeps the data", time = setup.election())
+        }
+        FailureMode::Failover => tr!("failover to a fast and to a slow replica within {time}", time = setup.downtime()),
+        FailureMode::CrashDataLoss => {
+            tr!("each server, and all together, for {time}", time = setup.downtime())
+        }
+        FailureMode::ClockServer | FailureMode::ClockMajority | FailureMode::ClockClient => {
+            tr!("{jump} forward and backward", jump = setup.clock_jump())
+        }
+        FailureMode::CrashServer => {
+            tr!("each server, for {outage}, and permanently", outage = setup.outage_durations().to_vec())
+        }
+        FailureMode::CrashMajority => {
+            tr!("for {outage}, and permanently", outage = setup.outage_durations().to_vec())
+        }
+        FailureMode::Evict | FailureMode::CommandDelete => tr!("each key"),
+    };
+    let faults = tr!("{variants}, injected at each applicable event of client A", variants);
+    if setup.work() > setup.timing.ttl() + setup.timing.ttl() {
+        return tr!("{faults} within one TTL of the start or the end of its work", faults);
+    }
+    faults
+}
