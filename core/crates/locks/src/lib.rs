@@ -47,9 +47,9 @@ pub use holder::{
     NodeRecords, Observation, Ownership, Probe, Trial, Undo, infer_holder_rule,
 };
 pub use parameter::{ParamError, ParamErrorKind, Parameter, Range};
-pub use params::{Identity, Params, TokenFormat, Value};
+pub use params::{Identity, MAX_TTL, Params, TokenFormat, Value};
 pub use registry::{Preset, PresetOverride, UNCHECKED_MODELS, UnknownLock, all_specs, find, lookup, preset};
-pub use spec::{Defaults, Implementation, LockCategory, LockSpec, MAX_TTL, ServerRequirement};
+pub use spec::{Defaults, Implementation, LockCategory, LockSpec, ServerRequirement};
 pub use tables::tables;
 
 locklab_i18n::translations!();

@@ -7,6 +7,9 @@ use locklab_history::Mode;
 use locklab_history::time::Span;
 use locklab_history::wire::NodeId;
 
+/// The maximum lease duration: 100 days.
+pub const MAX_TTL: Span = Span::from_secs(100 * 86_400);
+
 /// The parameters of a lock client.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Params {

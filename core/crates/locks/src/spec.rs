@@ -10,6 +10,7 @@ use locklab_i18n::{Text, nearest, tr};
 
 use super::dsl::interpreter::Interpreter;
 use super::dsl::{Definition, DefinitionError, MAX_PERMITS, Outcome, Part};
+use super::params::MAX_TTL;
 use super::redlock::Redlock;
 use super::{
     Capability, Client, ConnectionPolicy, HolderRule, Identity, LockClient, MAX_RENEWALS, ParamError, ParamErrorKind,
@@ -124,9 +125,6 @@ pub enum Implementation {
         commands: Option<&'static [&'static str]>,
     },
 }
-
-/// The maximum lease duration: 100 days.
-pub const MAX_TTL: Span = Span::from_secs(100 * 86_400);
 
 impl LockSpec {
     /// The parameter with which an application can ask for a lease in place of the TTL.

@@ -2,7 +2,7 @@
 
 use super::Part;
 use super::error::{DefinitionError, ErrorKind};
-use super::parse::SourceLine;
+use super::source::SourceLine;
 
 /// An expression in postfix order, so that neither parsing nor evaluation recurses.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]

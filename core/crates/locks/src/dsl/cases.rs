@@ -5,7 +5,7 @@ use locklab_i18n::nearest;
 
 use super::error::{DefinitionError, ErrorKind};
 use super::line::{LineParser, Token, find_outside, find_unquoted};
-use super::parse::SourceLine;
+use super::source::SourceLine;
 use super::{Case, Comparison, Pattern};
 
 /// Parsing and matching recurse into arrays, so their number in one pattern is limited.

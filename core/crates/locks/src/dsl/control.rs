@@ -4,18 +4,9 @@ use locklab_history::Section;
 use locklab_i18n::nearest;
 
 use super::error::{DefinitionError, ErrorKind};
-use super::line::{LineParser, find_unquoted, is_command_name};
-use super::parse::{SourceLine, is_name};
+use super::line::{Label, LineParser, find_unquoted, is_command_name};
+use super::source::{SourceLine, is_name};
 use super::{Case, Comparison, Line, Outcome, Pattern};
-
-/// The target of a `goto`.
-pub(super) struct Label {
-    name: String,
-    /// The 1-based line number.
-    number: u32,
-    /// An index into the definition's lines.
-    index: u16,
-}
 
 /// Returns the labels of a section whose first line has the index `from`.
 pub(super) fn labels(body: &[SourceLine], from: usize) -> Vec<Label> {

@@ -4,7 +4,7 @@ use locklab_history::wire::tagged_key;
 
 use super::error::{DefinitionError, ErrorKind};
 use super::line::LineParser;
-use super::parse::SourceLine;
+use super::source::SourceLine;
 use super::{Definition, Part, Template, Unit};
 use crate::holder::{DeclaredLayout, EntryPattern, Pattern, Piece};
 use crate::{Identity, Params, TokenFormat, Value};

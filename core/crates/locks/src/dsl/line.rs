@@ -7,10 +7,8 @@ use locklab_history::wire::script_digest;
 use locklab_i18n::nearest;
 
 use super::arithmetic::is_arithmetic;
-use super::control::Label;
 use super::error::{DefinitionError, ErrorKind};
-use super::local::Target;
-use super::parse::{SourceLine, is_name, is_reserved};
+use super::source::{SourceLine, is_name, is_reserved};
 use super::{Comparison, Expression, FENCE, Line, Local, Part, SQL_KEYWORDS, Template, Unit};
 use crate::Value;
 
@@ -33,6 +31,15 @@ pub(super) struct LineParser {
     pub labels: Vec<Label>,
 }
 
+/// The target of a `goto`.
+pub(super) struct Label {
+    pub name: String,
+    /// The 1-based line number.
+    pub number: u32,
+    /// An index into the definition's lines.
+    pub index: u16,
+}
+
 /// A lexical token, without its surrounding quotes.
 pub(super) struct Token<'a> {
     pub text: &'a str,
@@ -42,6 +49,26 @@ pub(super) struct Token<'a> {
 impl Token<'_> {
     pub(super) fn is(&self, keyword: &str) -> bool {
         self.text == keyword && !self.quoted
+    }
+}
+
+/// The `[once] name =` at the start of a line.
+#[derive(Clone, Copy)]
+pub(super) struct Target<'a> {
+    pub name: &'a str,
+    pub is_once: bool,
+}
+
+impl<'a> Target<'a> {
+    /// Removes the target from the start of a line, if it has one.
+    fn take(tokens: &mut Vec<Token<'a>>) -> Option<Target<'a>> {
+        let target = match &tokens[..] {
+            [name, equals, ..] if equals.is("=") => Target { name: name.text, is_once: false },
+            [once, name, equals, ..] if once.is("once") && equals.is("=") => Target { name: name.text, is_once: true },
+            _ => return None,
+        };
+        tokens.drain(..if target.is_once { 3 } else { 2 });
+        Some(target)
     }
 }
 

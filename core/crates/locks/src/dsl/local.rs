@@ -1,49 +1,9 @@
 //! Parses the lines that get a value without a command: assignments and `await`.
 
 use super::error::{DefinitionError, ErrorKind};
-use super::line::{LineParser, Token};
-use super::parse::SourceLine;
-use super::{Part, Template};
-
-/// What a line does instead of sending a command.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub enum Local {
-    /// `[once] name = VALUE` or `[once] name = split VALUE "SEPARATOR"`.
-    Assign(Assignment),
-    /// `await [MILLISECONDS]`: waits for a message on a subscribed channel.
-    Await(Option<Template>),
-}
-
-/// A value that the client computes.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct Assignment {
-    /// The value, or the text to split.
-    pub value: Template,
-    /// Where to split the value into an array. Never empty.
-    pub separator: Option<Box<str>>,
-    /// Whether a variable that already has a value keeps it.
-    pub is_once: bool,
-}
-
-/// The `[once] name =` at the start of a line.
-#[derive(Clone, Copy)]
-pub(super) struct Target<'a> {
-    pub name: &'a str,
-    is_once: bool,
-}
-
-impl<'a> Target<'a> {
-    /// Removes the target from the start of a line, if it has one.
-    pub(super) fn take(tokens: &mut Vec<Token<'a>>) -> Option<Target<'a>> {
-        let target = match &tokens[..] {
-            [name, equals, ..] if equals.is("=") => Target { name: name.text, is_once: false },
-            [once, name, equals, ..] if once.is("once") && equals.is("=") => Target { name: name.text, is_once: true },
-            _ => return None,
-        };
-        tokens.drain(..if target.is_once { 3 } else { 2 });
-        Some(target)
-    }
-}
+use super::line::{LineParser, Target, Token};
+use super::source::SourceLine;
+use super::{Assignment, Local, Part, Template};
 
 impl LineParser {
     /// Parses the `tokens` after a line's target. Returns `None` if they are a command.

@@ -26,6 +26,7 @@ mod line;
 mod local;
 mod parse;
 mod script;
+mod source;
 mod syntax;
 mod template;
 mod validate;
@@ -33,7 +34,6 @@ mod validate;
 pub use arithmetic::Expression;
 pub use error::{DefinitionError, ErrorKind};
 pub use holder::{HolderSection, MAX_PERMITS};
-pub use local::{Assignment, Local};
 pub use syntax::{Clause, Code, Statement};
 pub use template::{Part, Template, Unit};
 
@@ -124,6 +124,26 @@ pub struct Line {
     pub local: Option<Local>,
     /// For a `MULTI` and the lines after it, the index of their `EXEC`.
     pub batch_end: Option<u16>,
+}
+
+/// What a line does instead of sending a command.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub enum Local {
+    /// `[once] name = VALUE` or `[once] name = split VALUE "SEPARATOR"`.
+    Assign(Assignment),
+    /// `await [MILLISECONDS]`: waits for a message on a subscribed channel.
+    Await(Option<Template>),
+}
+
+/// A value that the client computes.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct Assignment {
+    /// The value, or the text to split.
+    pub value: Template,
+    /// Where to split the value into an array. Never empty.
+    pub separator: Option<Box<str>>,
+    /// Whether a variable that already has a value keeps it.
+    pub is_once: bool,
 }
 
 /// One `pattern | pattern: outcome` clause.

@@ -4,8 +4,8 @@ use locklab_history::time::{Span, Time};
 use locklab_history::wire::Command;
 use locklab_history::{CodeLocation, Section};
 
-use super::record::ObservedLease;
-use crate::machine::WallTime;
+use super::record::{ExpiryBasis, ObservedLease};
+use crate::machine::{Context, WallTime};
 use crate::single_service::{CommonConfig, ServiceOperation};
 use crate::{Identity, Params};
 
@@ -49,15 +49,6 @@ impl ServiceOperation for Operation {
     }
 }
 
-/// The time from which a candidate measures the leader's lease duration.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum ExpiryBasis {
-    /// When the candidate last saw the Lease change, on its monotonic clock.
-    Observed,
-    /// The Lease's `renewTime`, compared with the candidate's wall clock.
-    RenewTime,
-}
-
 /// The values of the `expiry_from` parameter, which selects the [`ExpiryBasis`].
 pub(super) const EXPIRY_BASES: &[&str] = &["observed", "renew-time"];
 
@@ -94,6 +85,11 @@ impl Config {
         let fields = self.fields(now, &self.common.token(number), 0, self.common.params.ttl);
         let args = ["create", "lease", &self.common.params.key].map(str::to_owned);
         Command::new(args.into_iter().chain(fields))
+    }
+
+    /// Returns whether this candidate considers the lease unexpired.
+    pub fn is_valid(&self, lease: &ObservedLease, cx: &Context) -> bool {
+        lease.is_valid(self.expiry_basis, self.assumed_ttl, cx)
     }
 
     /// Builds a conditional update that makes this candidate the holder.

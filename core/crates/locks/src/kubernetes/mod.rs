@@ -16,8 +16,8 @@ mod spec;
 #[cfg(test)]
 mod tests;
 
-use config::{Config, ExpiryBasis, Operation};
-use record::ObservedLease;
+use config::{Config, Operation};
+use record::{ExpiryBasis, ObservedLease};
 pub(super) use spec::spec;
 
 use locklab_history::time::Span;
@@ -95,7 +95,7 @@ impl Protocol for Config {
             ObservedLease::update_cache(&mut client.protocol_state.observed, lease);
         }
         match &client.protocol_state.observed {
-            Some(observed) if observed.holder.is_empty() || !observed.is_valid(&client.config, cx) => {
+            Some(observed) if observed.holder.is_empty() || !client.config.is_valid(observed, cx) => {
                 let command = client.config.replace(cx.wall, attempt.number, observed);
                 client.send(cx, Operation::TakeOver, command);
             }

@@ -3,7 +3,6 @@
 use locklab_history::time::Span;
 use locklab_history::wire::Reply;
 
-use super::config::{Config, ExpiryBasis};
 use crate::machine::{Context, Instant, WallTime};
 
 /// The most recently observed version of the Lease.
@@ -18,6 +17,15 @@ pub struct ObservedLease {
     renew_time: WallTime,
     /// When this version was first observed.
     observed_at: Instant,
+}
+
+/// The time from which a candidate measures the leader's lease duration.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub enum ExpiryBasis {
+    /// When the candidate last saw the Lease change, on its monotonic clock.
+    Observed,
+    /// The Lease's `renewTime`, compared with the candidate's wall clock.
+    RenewTime,
 }
 
 impl ObservedLease {
@@ -46,10 +54,10 @@ impl ObservedLease {
         }
     }
 
-    /// Returns whether this candidate considers the lease unexpired.
-    pub fn is_valid(&self, config: &Config, cx: &Context) -> bool {
-        let duration = config.assumed_ttl.unwrap_or(self.duration);
-        match config.expiry_basis {
+    /// Returns whether the lease is unexpired. `assumed_ttl` replaces the Lease's duration.
+    pub fn is_valid(&self, basis: ExpiryBasis, assumed_ttl: Option<Span>, cx: &Context) -> bool {
+        let duration = assumed_ttl.unwrap_or(self.duration);
+        match basis {
             ExpiryBasis::Observed => self.observed_at + duration > cx.now,
             ExpiryBasis::RenewTime => self.renew_time + duration > cx.wall,
         }

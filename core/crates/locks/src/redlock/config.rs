@@ -6,7 +6,7 @@ use locklab_history::time::Span;
 use locklab_history::wire::{Command, NodeId, Reply};
 use locklab_history::{CodeLocation, LockFailure, Section};
 
-use super::state::{Lease, ValidityStart};
+use super::lease::{Lease, ValidityStart};
 use crate::dsl::interpreter::program::Program;
 use crate::machine::{Context, Response};
 use crate::{Identity, Params};

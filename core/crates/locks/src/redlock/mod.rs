@@ -11,6 +11,7 @@
 
 mod config;
 mod definition;
+mod lease;
 mod renewal;
 mod round;
 mod spec;
@@ -19,12 +20,13 @@ mod state;
 use std::sync::Arc;
 
 use config::{Config, Operation, Rollback, WaitFor};
+use lease::Lease;
 use locklab_history::choices::ChoiceKind;
 use locklab_history::time::Span;
 use locklab_history::{LockEvent, LockFailure, Section, Token};
 use round::QuorumRound;
 pub(super) use spec::{on_quorum, spec};
-use state::{Attempt, Hold, Lease, Purpose, State};
+use state::{Attempt, Hold, Purpose, State};
 
 use super::dsl::interpreter::program::Program;
 use super::dsl::{Definition, Outcome};

@@ -5,7 +5,8 @@ use locklab_history::{LockEvent, LockFailure};
 
 use super::Redlock;
 use super::config::{OnFailure, Operation};
-use super::state::{Hold, Lease, RunningRenewal, State};
+use super::lease::Lease;
+use super::state::{Hold, RunningRenewal, State};
 use crate::LockRequestId;
 use crate::dsl::Outcome;
 use crate::machine::{Context, Instant, Renewal, Response};

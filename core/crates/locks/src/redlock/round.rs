@@ -7,10 +7,12 @@ use locklab_history::LockFailure;
 use locklab_history::wire::{Command, NodeId};
 
 use super::config::{Config, Operation, QuorumBasis, Vote, WaitFor};
-use super::definition::Cursor;
-use super::state::Lease;
+use super::definition::{Cursor, bindings};
+use super::lease::Lease;
 use crate::LockRequestId;
 use crate::dsl::Outcome;
+use crate::dsl::interpreter::execution::{Execution, Step};
+use crate::dsl::interpreter::program::Program;
 use crate::machine::{Context, Instant, Request, Response, earliest};
 
 /// One request to each of a set of nodes, and the votes received so far.
@@ -104,7 +106,7 @@ impl QuorumRound {
         let Some(index) = self.pending.iter().position(|pending| pending.request.id == request) else { return };
         let mut pending = self.pending.remove(index);
         let vote = match &config.program {
-            Some(program) => super::definition::advance(program, self, &mut pending, response, cx),
+            Some(program) => advance(program, self, &mut pending, response, cx),
             None => Some(config.vote(self.operation, &self.lease, response)),
         };
         match vote {
@@ -225,4 +227,36 @@ impl Hash for QuorumRound {
         pending.len().hash(hasher);
         pending.iter().for_each(|request| request.node.hash_part(hasher, |hasher| request.hash(hasher)));
     }
+}
+
+/// Applies a node's response to a lock definition.
+///
+/// Returns the node's vote, or `None` after moving its cursor to the next command.
+fn advance(
+    program: &Program,
+    round: &mut QuorumRound,
+    pending: &mut PendingRequest,
+    response: &Response,
+    cx: &mut Context,
+) -> Option<Vote> {
+    let cursor = &mut pending.cursor;
+    let execution = Execution { program, bindings: bindings(&round.lease, cx), variables: &mut cursor.variables };
+    let Step { outcome, reason, transaction, .. } = execution.resume(cx, cursor.line, &cursor.transaction, response);
+    if let Outcome::Goto(next) = outcome {
+        cursor.line = next;
+        cursor.transaction = transaction;
+        return None;
+    }
+    if outcome != Outcome::Done {
+        let is_rejection = matches!(reason, LockFailure::Held | LockFailure::NotHolder);
+        // An unreachable node is outvoted, so it does not decide whether the client gives up.
+        if is_rejection || outcome == Outcome::Stop {
+            round.outcome = round.outcome.max(Some(outcome));
+        }
+        return Some(if is_rejection { Vote::Against } else { Vote::Unknown(reason) });
+    }
+    if cursor.variables.is_some() {
+        round.lease.variables.push((pending.node, cursor.variables.take()));
+    }
+    Some(Vote::For)
 }

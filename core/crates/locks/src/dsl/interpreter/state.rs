@@ -11,7 +11,7 @@ use super::program::{Bindings, Program, Variables};
 use super::transaction::Transaction;
 use crate::dsl::Local;
 use crate::machine::{Backoff, Context, Deadline, Instant, Renewal, Request, Response, Unhashed};
-use crate::spec::MAX_TTL;
+use crate::params::MAX_TTL;
 
 /// The state of the foreground operation.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
