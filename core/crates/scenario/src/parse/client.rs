@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::LockId;
-use locklab_history::{Mode, ResourceKind, Step};
+use locklab_history::{ResourceKind, Step};
 use locklab_i18n::{msg, tr};
 use locklab_worker::Reaction;
 use toml::de::DeTable;
@@ -34,7 +34,9 @@ pub(super) const KEYS: &[Key] = &[
     Key::optional("steps", ValueType::OneOrMore(&ValueType::StringLike(&steps::KEYWORDS)), || {
         tr!("The steps to execute, in order. A duration is a period of work.")
     }),
-    Key::optional("mode", ValueType::Keyword(|| keywords(&MODES)), || tr!("The lock mode. Readers use \"shared\".")),
+    Key::optional("mode", ValueType::Keyword(|| keywords(&steps::MODES)), || {
+        tr!("The lock mode. Readers use \"shared\".")
+    }),
     Key::optional("wait", ValueType::DurationOrForever, || tr!("How long this client waits for the lock.")),
     Key::optional("cell", ValueType::String, || tr!("The resource cell to work on.")),
     Key::optional("amount", ValueType::Integer(AMOUNTS), || tr!("The amount to add to a ledger.")),
@@ -57,8 +59,6 @@ pub(super) const KEYS: &[Key] = &[
         tr!("The action if the resource does not respond.")
     }),
 ];
-
-pub(crate) const MODES: [(&str, Mode); 2] = [("exclusive", Mode::Exclusive), ("shared", Mode::Shared)];
 
 const REACTIONS: [(&str, Reaction); 3] =
     [("stop", Reaction::Stop), ("continue", Reaction::Continue), ("retry", Reaction::Retry)];
@@ -142,7 +142,7 @@ fn client(fields: &Fields, context: &Context, diagnostics: &mut Diagnostics) -> 
             .add(fields.key_range("amount"), tr!("`amount` requires a ledger resource"))
             .hint(tr!("set `kind = \"ledger\"` in [resource]"));
     }
-    let mode = fields.one_of("mode", &MODES, diagnostics).unwrap_or_default();
+    let mode = fields.one_of("mode", &steps::MODES, diagnostics).unwrap_or_default();
     let steps = steps::steps(fields, context.lock, mode, diagnostics);
     let on_acquire_failure =
         fields.one_of("on_acquire_failure", &ACQUIRE_REACTIONS, diagnostics).unwrap_or(default.on_acquire_failure);

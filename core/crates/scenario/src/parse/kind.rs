@@ -1,14 +1,10 @@
-//! Resolves lock names and validates lock parameters.
+//! Resolves lock names and compiles inline definitions.
 
 use std::ops::Range;
-use std::sync::Arc;
 
-use locklab_i18n::{Text, msg, tr};
-use locklab_locks::{LockSpec, ParamError, Params, Value};
+use locklab_i18n::{msg, tr};
+use locklab_locks::LockSpec;
 
-use super::key::{ValueType, has_key, key_names};
-use super::lock::ParsedLock;
-use super::{network, resource, servers};
 use crate::config::{Diagnostics, SpannedStr, excerpt, unknown_name};
 
 /// Resolves `kind` to a built-in lock, or compiles the scenario's inline definition under that name.
@@ -50,107 +46,6 @@ pub(super) fn built_in(input: &SpannedStr, diagnostics: &mut Diagnostics) -> Opt
             .get_or_insert_with(|| tr!("to define a custom lock, put its commands in `definition` in [lock]"));
     }
     found.ok().cloned()
-}
-
-/// Validates the parameters for the `selected` locks or, if there are none, for every lock that the scenario names.
-pub(super) fn validate_parameters(
-    lock: &ParsedLock,
-    others: &[LockSpec],
-    selected: &[&str],
-    diagnostics: &mut Diagnostics,
-) {
-    let named = || [&lock.spec].into_iter().chain(others.iter().filter(|spec| spec.name != lock.spec.name));
-    let lookup = |name: &&str| if **name == *lock.spec.name { Some(&lock.spec) } else { locklab_locks::lookup(name) };
-    let mut specs: Vec<&LockSpec> = selected.iter().filter_map(lookup).collect();
-    if selected.is_empty() {
-        specs.extend(named());
-    }
-    for spec in &specs {
-        let mut params = params(lock);
-        if let Err(error) = spec.check(&params) {
-            let at = lock.ranges.get(&error.name).cloned().unwrap_or(0..0);
-            report_param_error(at, spec, &error, diagnostics);
-        }
-        // `check` stops at the first error, so pass the parameters one at a time.
-        for (name, value) in lock.settings.extra.iter().filter(|(name, _)| spec.parameter(name).is_ok()) {
-            params.extra = [(name.clone(), value.clone())].into();
-            if let Err(error) = spec.check(&params) {
-                report_param_error(lock.ranges.get(name).cloned().unwrap_or(0..0), spec, &error, diagnostics);
-            }
-        }
-    }
-    // A parameter is unknown only if none of the named or selected locks accepts it.
-    for name in lock.settings.extra.keys() {
-        if named().chain(specs.iter().copied()).all(|spec| spec.parameter(name).is_err()) {
-            let spec = specs.first().copied().unwrap_or(&lock.spec);
-            unknown_parameter(lock, name, spec, diagnostics);
-        }
-    }
-}
-
-fn params(lock: &ParsedLock) -> Params {
-    let settings = &lock.settings;
-    Params {
-        key: settings.keys.first().cloned().unwrap_or_else(|| Arc::from("lock")),
-        ttl: settings.ttl,
-        retry: settings.retry,
-        backoff: settings.backoff,
-        jitter: settings.jitter,
-        timeout: settings.timeout,
-        token: settings.token,
-        nodes: Vec::new(),
-        extra: Default::default(),
-    }
-}
-
-fn report_param_error(at: Range<usize>, spec: &LockSpec, error: &ParamError, diagnostics: &mut Diagnostics) {
-    let (name, message) = (&spec.name, error.message());
-    let key = &error.name;
-    let unset = spec.parameter(key).is_ok().then(|| tr!("for the default, remove the key, or use --set {key}=", key));
-    diagnostics.add(at, tr!("{message} (lock `{name}`)", message, name)).hint = error.hint().or(unset);
-}
-
-fn unknown_parameter(table: &ParsedLock, name: &str, spec: &LockSpec, diagnostics: &mut Diagnostics) {
-    let at = table.ranges.get(name).cloned().unwrap_or(0..0);
-    let lock_specific = spec.parameters.iter().map(|parameter| parameter.name.as_str());
-    let given = excerpt(name);
-    let lock = &spec.name;
-    let diagnostic = diagnostics.add(at, tr!("the lock `{lock}` has no parameter `{given}`", lock, given));
-    diagnostic.names(&given, key_names(super::lock::KEYS).into_iter().chain(lock_specific));
-    let hint = library_hint(table, name, spec).or_else(|| table_hint(name)).or_else(|| lock_hint(table, name, spec));
-    if let Some(hint) = hint {
-        diagnostic.hint(hint);
-    }
-}
-
-/// Leads from a library's name for a parameter to ours. Libraries also take durations as bare numbers.
-fn library_hint(table: &ParsedLock, name: &str, spec: &LockSpec) -> Option<Text> {
-    let key = spec.key_for_library_name(name)?;
-    let is_count = super::lock::KEYS.iter().any(|ours| ours.name == key && matches!(ours.value, ValueType::Integer(_)));
-    Some(match table.settings.extra.get(name) {
-        Some(Value::Integer(_)) if !is_count => {
-            tr!("Locklab calls it `{key}`, and needs a unit, as in \"30s\" or \"500ms\"", key)
-        }
-        _ => tr!("Locklab calls it `{key}`", key),
-    })
-}
-
-/// Finds the table of a key that is not the lock's. `--set` takes a key without a table for one of `[lock]`.
-fn table_hint(key: &str) -> Option<Text> {
-    let tables = [("resource", resource::KEYS), ("servers", servers::KEYS), ("network", network::KEYS)];
-    let (table, _) = tables.into_iter().find(|(_, keys)| has_key(keys, key))?;
-    Some(tr!("it belongs in [{table}]; with --set, write {table}.{key}", table, key))
-}
-
-/// Finds a lock that runs on the same servers and accepts all of the table's parameters.
-fn lock_hint(table: &ParsedLock, name: &str, spec: &LockSpec) -> Option<Text> {
-    let params = Params { extra: table.settings.extra.clone(), ..params(table) };
-    let mut owners = locklab_locks::all_specs().iter().filter(|other| other.parameter(name).is_ok()).peekable();
-    let first = owners.peek()?.name.clone();
-    Some(match owners.find(|other| other.requires == spec.requires && other.check(&params).is_ok()) {
-        Some(other) => tr!("this parameter belongs to `{other}`; set `kind` to use that lock", other = other.name),
-        None => tr!("remove it; it belongs to other locks, such as `{first}`", first),
-    })
 }
 
 /// Returns the byte range of the token at a line and column (both starting at 1) of a lock definition.

@@ -15,10 +15,11 @@ mod kind;
 pub(super) mod lock;
 mod names;
 mod network;
+mod parameters;
 pub(super) mod resource;
 mod schema;
 pub(super) mod servers;
-mod steps;
+pub(super) mod steps;
 mod trigger;
 
 pub use fault::fault_keys;
@@ -203,7 +204,7 @@ fn scenario(name: &str, document: &DeTable, selected: &[&str], diagnostics: &mut
     let faults = faults(&root, &names, servers.topology.as_ref(), &clients, time_limit, diagnostics);
     let (expectations, named_locks) = expect::expectations(&root, lock.as_ref(), &names, faults.len(), diagnostics);
     if let Some(lock) = &lock {
-        kind::validate_parameters(lock, &named_locks, selected, diagnostics);
+        parameters::validate_parameters(lock, &named_locks, selected, diagnostics);
         let selected = selected.iter().filter_map(|name| locklab_locks::lookup(name));
         let mut specs: Vec<&LockSpec> = selected.collect();
         specs.extend([&lock.spec].into_iter().chain(&named_locks));

@@ -8,13 +8,14 @@ use locklab_history::{Mode, Step};
 use locklab_i18n::{Text, nearest, tr};
 use locklab_locks::MAX_TTL;
 
-use super::client::MODES;
 use super::lock::{KeyScheme, ParsedLock};
 use crate::config::{Diagnostics, Fields, SpannedStr, YEAR, excerpt, span, words};
 
 const MAX_STEPS: usize = 100;
 
 const MAX_LOCKS: usize = 15;
+
+pub(crate) const MODES: [(&str, Mode); 2] = [("exclusive", Mode::Exclusive), ("shared", Mode::Shared)];
 
 pub(super) const KEYWORDS: [&str; 8] = ["lock", "unlock", "extend", "check", "read", "write", "atomic", "call"];
 

@@ -5,7 +5,8 @@ use locklab_history::time::{Span, Time};
 
 use super::lock::{KeySyntax, time_limit};
 use super::table::{Table, ToToml, keyword};
-use crate::parse::client::{ACQUIRE_REACTIONS, MODES};
+use crate::parse::client::ACQUIRE_REACTIONS;
+use crate::parse::steps::MODES;
 use crate::{ClientSettings, Scenario};
 
 /// Returns a table for each group of clients, with its name.
