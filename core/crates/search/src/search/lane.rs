@@ -1,43 +1,20 @@
 //! Lanes: the units of a search that threads work on.
-//!
-//! A search proceeds in rounds (the bulk synchronous parallel model). In a round, each lane explores its own part of
-//! the frontier for a fixed number of steps. It reads the shared visited set, which does not change during the round,
-//! and buffers what it finds. Between rounds, the buffers are merged in lane order and idle lanes steal work.
-//!
-//! No lane can observe another's timing, so every result is the same on any number of threads. The price is that two
-//! lanes can expand the same state within one round. It is still counted once.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use locklab_simulator::Plan;
 
+use super::SearchCoverage;
 use super::answer::PropertyState;
-use super::expander::Expander;
 use super::frontier::Frontier;
-use super::replayer::{Branch, CheckedWorld, Replayer, RunTree};
+use super::replayer::{Branch, CheckedWorld, Replayer};
 use super::visited::Visited;
-use super::{Search, SearchCoverage, initial_world, search_plan};
 
-/// The number of lanes, and so the number of threads that one search can use.
-pub(super) const LANES: usize = 16;
-
-/// The steps after which a lane ends its round. Longer rounds repeat more work; shorter ones synchronize more often.
-const STEPS_PER_ROUND: u64 = 512;
-
-/// A search stays in one lane for this many states, because each further lane has to be set up.
-const MIN_PARALLEL_STATES: usize = 2_048;
-
-/// A thief has to replay its way to the stolen entries, which does not pay for fewer than half this many.
-const MIN_ENTRIES_TO_SPLIT: usize = 8;
-
-/// The limit on optional snapshots in each of several lanes, about 32 MB in all.
-const SNAPSHOTS_PER_LANE: usize = 256;
-
-/// A part of the frontier of a [`Search`], with its findings in the current round.
+/// A part of the frontier of a [`Search`](super::Search), with its findings in the current round.
 #[derive(Clone, Debug)]
 pub struct Lane {
-    index: usize,
+    pub(super) index: usize,
     /// Not shared with other lanes, so that threads do not contend for its reference counts and its script cache.
     pub(super) plan: Arc<Plan>,
     pub(super) frontier: Frontier,
@@ -53,7 +30,7 @@ pub struct Lane {
     /// The states visited in this round.
     pub(super) visited: Visited,
     /// The runs added in this round.
-    runs: Vec<Branch>,
+    pub(super) runs: Vec<Branch>,
     /// The search's results at the start of this round, updated with the lane's own.
     pub(super) properties: Vec<PropertyState>,
 }
@@ -85,100 +62,5 @@ impl Lane {
             + self.endless_cache.len() * CACHE_ENTRY_BYTES
             + self.frontier.bytes()
             + self.replayer.world_count() * WORLD_BYTES
-    }
-}
-
-impl Search {
-    /// Starts a round and returns its lanes, or none if the search has finished.
-    ///
-    /// Pass each lane to [`Search::run_lane`] on any thread, and then all of them, in order, to
-    /// [`Search::merge_lane`]. The other methods are meaningful only between rounds.
-    pub fn start_round(&mut self) -> Vec<Lane> {
-        if self.lanes.len() == 1 && self.states() >= MIN_PARALLEL_STATES && self.frontier_len() > 0 {
-            self.add_lanes();
-        }
-        self.take_lanes()
-    }
-
-    /// Explores a lane's share of the round, which takes a few milliseconds.
-    pub fn run_lane(&self, lane: &mut Lane) {
-        self.expand_entries(lane, u64::MAX);
-    }
-
-    /// Takes back a lane, whether or not it has run. The last lane ends the round.
-    pub fn merge_lane(&mut self, mut lane: Lane) {
-        assert_eq!(lane.index, self.lanes.len(), "lanes must be merged in order");
-        self.visited.append(&mut lane.visited);
-        self.runs[lane.index].append(&mut lane.runs);
-        self.properties.iter_mut().zip(lane.properties.drain(..)).for_each(|(tracked, found)| tracked.merge(found));
-        self.lanes.push(lane);
-        if self.lanes.len() == self.lane_count {
-            self.finalize_minimal();
-        }
-    }
-
-    /// Moves all lanes to the next unexplored layer, balances them and hands them out.
-    pub(super) fn take_lanes(&mut self) -> Vec<Lane> {
-        let next_layers = self.lanes.iter().filter_map(|lane| lane.frontier.next_layer());
-        let Some((layer, min_cost)) = next_layers.min().zip(self.min_cost()) else { return Vec::new() };
-        self.reached = min_cost;
-        let mut lanes = std::mem::take(&mut self.lanes);
-        lanes.iter_mut().for_each(|lane| lane.frontier.enter(layer));
-        steal_work(&mut lanes);
-        lanes
-    }
-
-    /// Expands entries until the lane's round is over or `limit` is used up, and returns the amount used. An entry
-    /// counts as the number of states that it expands, and at least as one.
-    pub(super) fn expand_entries(&self, lane: &mut Lane, limit: u64) -> u64 {
-        let last_step = lane.replayer.steps + STEPS_PER_ROUND;
-        let mut used = 0;
-        self.with_expander(lane, |expander| {
-            while used < limit
-                && expander.lane.replayer.steps < last_step
-                && let Some(branches) = expander.lane.frontier.pop()
-            {
-                let before = expander.lane.expanded;
-                expander.expand(branches);
-                used += (expander.lane.expanded - before).max(1);
-            }
-        });
-        used
-    }
-
-    pub(super) fn with_expander(&self, lane: &mut Lane, work: impl FnOnce(&mut Expander<'_>)) {
-        assert!(lane.properties.is_empty(), "a lane runs once per round");
-        lane.properties.clone_from(&self.properties);
-        let runs = RunTree { shared: &self.runs, lane: lane.index, added: std::mem::take(&mut lane.runs) };
-        let mut expander = Expander { search: self, lane, runs };
-        work(&mut expander);
-        expander.lane.runs = expander.runs.added;
-    }
-
-    fn add_lanes(&mut self) {
-        let properties: Vec<_> = self.properties.iter().map(|tracked| tracked.property).collect();
-        for index in 1..LANES {
-            let plan = search_plan(&self.scenario, &self.lock).expect("the first lane has the same plan");
-            let world = initial_world(&plan, &self.adversary, &properties);
-            self.lanes.push(Lane::new(index, plan, world));
-        }
-        self.lanes.iter_mut().for_each(|lane| lane.replayer.max_snapshots = SNAPSHOTS_PER_LANE);
-        self.lane_count = self.lanes.len();
-    }
-}
-
-/// Gives each idle lane half of the entries of the busiest one.
-///
-/// Neighboring entries stay together, because they share most of their replay and often lead to the same states.
-fn steal_work(lanes: &mut [Lane]) {
-    for idle in 0..lanes.len() {
-        let busiest = (0..lanes.len()).max_by_key(|index| lanes[*index].frontier.ready().len()).unwrap_or(idle);
-        if let Ok([idle, busiest]) = lanes.get_disjoint_mut([idle, busiest])
-            && idle.frontier.ready().is_empty()
-            && busiest.frontier.ready().len() >= MIN_ENTRIES_TO_SPLIT
-        {
-            idle.frontier.steal(&mut busiest.frontier);
-            idle.frontier.ready().iter().for_each(|branches| busiest.replayer.forget(branches.first()));
-        }
     }
 }

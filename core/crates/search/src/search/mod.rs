@@ -28,6 +28,7 @@ mod lane;
 mod options;
 mod races;
 mod replayer;
+mod round;
 mod state;
 mod summary;
 mod termination;
@@ -43,14 +44,13 @@ pub use summary::{SearchCoverage, Summary};
 use std::sync::Arc;
 
 use answer::PropertyState;
-use lane::LANES;
 use locklab_checker::{Checker, Property};
 use locklab_history::choices::Choices;
 use locklab_i18n::Text;
 use locklab_locks::LockSpec;
 use locklab_scenario::Scenario;
 use locklab_simulator::{FaultBudget, Model, NotApplicable, Plan, World};
-use replayer::{Branch, CheckedWorld};
+use replayer::{Branch, CheckedWorld, LANES};
 use visited::Visited;
 
 use super::{Cost, Counterexample};

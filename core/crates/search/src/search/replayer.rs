@@ -11,8 +11,10 @@ use locklab_history::EndReason;
 use locklab_i18n::Text;
 use locklab_simulator::{Model, Progress, World};
 
-use super::lane::LANES;
 use crate::sink::CheckerSink;
+
+/// The number of lanes, and so the number of threads that one search can use.
+pub(super) const LANES: usize = 16;
 
 /// A world with a checker. Boxed because it is large and moved often.
 pub(super) type CheckedWorld = Box<World<Model, CheckerSink>>;
