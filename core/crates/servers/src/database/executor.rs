@@ -7,7 +7,8 @@ use locklab_history::time::LocalTime;
 use locklab_history::wire::{Command, Reply};
 
 use super::locks::LockTarget;
-use super::session::{LockWait, Peer, Progress, Session, SessionId, Transaction, TransactionKind};
+use super::session::{LockWait, Peer, Progress, Session, Transaction, TransactionKind};
+use super::session_id::SessionId;
 use super::sql::Statement;
 use super::table::Row;
 use super::{ConnectionMode, Database, SqlError};

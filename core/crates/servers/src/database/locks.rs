@@ -7,7 +7,7 @@ use std::sync::Arc;
 use locklab_history::wire::ClientId;
 
 use super::datum::Datum;
-use super::session::SessionId;
+use super::session_id::SessionId;
 use super::sql::AdvisoryKey;
 
 /// The object that an exclusive lock protects.

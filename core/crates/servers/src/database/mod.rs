@@ -47,6 +47,7 @@ mod records;
 mod run;
 mod service;
 mod session;
+mod session_id;
 mod settings;
 pub mod sql;
 mod state_hash;
@@ -64,7 +65,8 @@ use std::sync::Arc;
 
 use litemap::LiteMap;
 use locks::LockTable;
-use session::{Peer, Session, SessionId};
+use session::{Peer, Session};
+use session_id::SessionId;
 use table::Table;
 
 /// One PostgreSQL server: its tables, sessions and locks.

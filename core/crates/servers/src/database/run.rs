@@ -9,7 +9,8 @@ use super::SqlError;
 use super::datum::Datum;
 use super::executor::{Executor, Step};
 use super::locks::{LockTarget, Scope as LockScope};
-use super::session::{Progress, SessionId, SnapshotRow};
+use super::session::{Progress, SnapshotRow};
+use super::session_id::SessionId;
 use super::sql::{Advisory, AdvisoryCall, AdvisoryKey, Column, Condition, Expression, Locking, Output, Statement};
 use super::table::{EvalContext, Pending, Table, Values};
 

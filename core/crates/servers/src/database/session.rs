@@ -11,10 +11,6 @@ use super::locks::LockTarget;
 use super::sql::{Setting, Statement};
 use super::table::Values;
 
-/// A session id, starting at 1.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub(super) struct SessionId(pub u32);
-
 /// The connected client, or `None` for an operator.
 pub(super) type Peer = Option<ClientId>;
 

@@ -7,7 +7,7 @@ use litemap::LiteMap;
 use locklab_history::wire::ClientId;
 
 use super::datum::Datum;
-use super::session::SessionId;
+use super::session_id::SessionId;
 use super::sql::{Column, Comparison, Condition, Expression, Operator};
 use super::{SqlError, Type};
 

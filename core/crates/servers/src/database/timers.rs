@@ -3,7 +3,8 @@
 use locklab_history::time::{LocalTime, Span};
 
 use super::executor::Executor;
-use super::session::{Session, SessionId, TransactionKind};
+use super::session::{Session, TransactionKind};
+use super::session_id::SessionId;
 use super::{ConnectionMode, Database, SqlError};
 use crate::Delivery;
 

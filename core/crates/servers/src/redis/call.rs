@@ -7,7 +7,7 @@ use std::sync::Arc;
 use locklab_history::time::LocalTime;
 use locklab_history::wire::{ClientId, Command, Reply};
 
-use super::cost::Cost;
+use super::cost::{Cost, size, value_size};
 use super::data::{Bytes, Entry, Value};
 use super::effect::{Change, DeleteCause, Effect};
 use super::error::CommandError;
@@ -61,6 +61,18 @@ impl<'a> Call<'a> {
             cost: Cost::default(),
             unsupported: None,
         }
+    }
+
+    /// Charges a command for its arguments, the values that they name, and a scan of the keyspace.
+    pub(super) fn charge(&mut self, args: Args<'_>) {
+        self.cost.bytes += size(args) + self.stored_size(args);
+        self.cost.instructions += self.redis.keys.len() as u64;
+    }
+
+    /// Returns the size of the values at those of `args` that are keys.
+    pub(super) fn stored_size(&self, args: Args<'_>) -> u64 {
+        let entries = args.iter().skip(1).filter_map(|arg| self.redis.entry(arg));
+        entries.map(|entry| value_size(&entry.value)).sum()
     }
 
     pub(super) fn version(&self) -> Version {

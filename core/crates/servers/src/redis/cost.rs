@@ -1,6 +1,5 @@
 //! Measures the work that commands cause, so that a run can be stopped at a limit that does not depend on a clock.
 
-use super::call::{Args, Call};
 use super::data::{Bytes, Value};
 
 /// The maximum total cost of the commands of one run, in Lua instructions or their equivalent.
@@ -30,27 +29,18 @@ impl Cost {
     }
 }
 
-impl Call<'_> {
-    /// Charges a command for its arguments, the values that they name, and a scan of the keyspace.
-    pub(super) fn charge(&mut self, args: Args<'_>) {
-        self.cost.bytes += size(args) + self.stored_size(args);
-        self.cost.instructions += self.redis.keys.len() as u64;
-    }
-
-    /// Returns the size of the values at those of `args` that are keys.
-    pub(super) fn stored_size(&self, args: Args<'_>) -> u64 {
-        let entries = args.iter().skip(1).filter_map(|arg| self.redis.entry(arg));
-        let sizes = entries.map(|entry| match &entry.value {
-            Value::Text(text) => size([text]),
-            Value::Hash(fields) => size(fields.iter().flat_map(|(field, value)| [field, value])),
-            Value::List(items) => size(items.iter()),
-            Value::Set(members) => size(members.iter()),
-            Value::SortedSet(members) => size(members.iter().map(|(_, member)| member)),
-        });
-        sizes.sum()
+/// Returns the size of a stored value in bytes.
+pub(super) fn value_size(value: &Value) -> u64 {
+    match value {
+        Value::Text(text) => size([text]),
+        Value::Hash(fields) => size(fields.iter().flat_map(|(field, value)| [field, value])),
+        Value::List(items) => size(items.iter()),
+        Value::Set(members) => size(members.iter()),
+        Value::SortedSet(members) => size(members.iter().map(|(_, member)| member)),
     }
 }
 
-fn size<'a>(elements: impl IntoIterator<Item = &'a Bytes>) -> u64 {
+/// Returns the size of a collection in bytes.
+pub(super) fn size<'a>(elements: impl IntoIterator<Item = &'a Bytes>) -> u64 {
     elements.into_iter().map(|element| ELEMENT_BYTES + element.len() as u64).sum()
 }

@@ -5,7 +5,7 @@
 use omnilua::{Lua, LuaError, Table, Value};
 use serde_json::Value as Json;
 
-use super::libraries::MissingFeature;
+use super::missing_feature::MissingFeature;
 use crate::redis::number;
 
 /// `cjson.null`.

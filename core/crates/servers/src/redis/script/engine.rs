@@ -10,7 +10,8 @@ use locklab_history::wire::{Bytes, Reply};
 use omnilua::{Function, Lua, LuaVersion, SandboxConfig, Table, TripReason, Value, Variadic};
 
 use super::convert::{MAX_DEPTH, lua_to_arg, lua_to_reply, reply_to_lua, string_array};
-use super::libraries::{self, MissingFeature};
+use super::libraries;
+use super::missing_feature::MissingFeature;
 use crate::redis::version::{Feature, Version};
 
 /// The resource limits for one script call.

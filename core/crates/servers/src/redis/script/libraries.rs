@@ -1,6 +1,6 @@
 //! The Lua libraries that Redis provides, and deterministic replacements for parts of `math`.
 
-use std::cell::{Cell, OnceCell};
+use std::cell::Cell;
 use std::rc::Rc;
 
 use locklab_history::wire::script_digest;
@@ -8,6 +8,7 @@ use omnilua::{Function, Lua, LuaError, Table, Value, Variadic};
 
 use super::cjson;
 use super::convert::single_field;
+use super::missing_feature::MissingFeature;
 use crate::redis::Version;
 
 /// The `math` functions that are disabled because their results vary between platforms.
@@ -16,35 +17,6 @@ const TRANSCENDENTAL: &[&str] =
 
 /// Libraries that no built-in lock needs. Accessing one raises a "not modelled" error.
 const NOT_MODELLED: &[&str] = &["bit", "cmsgpack", "coroutine", "os", "struct"];
-
-/// Records the first use of a feature that the model lacks, so that `pcall` cannot hide it.
-#[derive(Clone, Default)]
-pub(super) struct MissingFeature(Rc<OnceCell<String>>);
-
-impl MissingFeature {
-    pub(super) fn message(&self) -> Option<String> {
-        self.0.get().cloned()
-    }
-
-    /// Records `message` and returns it as a Lua error.
-    pub(super) fn raise(&self, message: String) -> omnilua::Error {
-        LuaError::runtime(format_args!("{}", self.0.get_or_init(|| message))).into()
-    }
-
-    /// Creates a function that raises `message`.
-    fn stub(&self, lua: &Lua, message: String) -> omnilua::Result<Function> {
-        let this = self.clone();
-        lua.create_function(move |_, _: Variadic<Value>| -> omnilua::Result<Value> { Err(this.raise(message.clone())) })
-    }
-
-    /// Creates a table that raises `message` when an absent field is read.
-    pub(super) fn table(&self, lua: &Lua, message: String) -> omnilua::Result<Table> {
-        let (table, metatable) = (lua.create_table()?, lua.create_table()?);
-        metatable.set("__index", self.stub(lua, message)?)?;
-        table.set_metatable(Some(&metatable))?;
-        Ok(table)
-    }
-}
 
 /// Builds the prelude's argument, with the `libraries` to add and the `math` overrides.
 pub(super) fn prelude_args(lua: &Lua, missing_feature: &MissingFeature) -> omnilua::Result<Table> {

@@ -6,6 +6,7 @@ mod engine;
 mod failure;
 mod libraries;
 mod memo;
+mod missing_feature;
 mod pattern;
 mod run;
 
