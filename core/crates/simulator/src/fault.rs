@@ -11,9 +11,8 @@ use locklab_servers::redis::Memory;
 
 use super::Backend;
 use super::queue::Rank;
-use super::server::DisconnectKind;
 use super::sink::Sink;
-use super::state::{Pending, Recovery};
+use super::state::{DisconnectKind, Pending, Recovery};
 use super::world::World;
 
 impl<B: Backend, S: Sink> World<B, S> {

@@ -9,9 +9,8 @@ use locklab_scenario::{LinkSettings, Topology};
 use super::Backend;
 use super::adversary::DelayedMessage;
 use super::queue::Rank;
-use super::server::DisconnectKind;
 use super::sink::Sink;
-use super::state::{ClientItem, Message, Pending};
+use super::state::{ClientItem, DisconnectKind, Message, Pending};
 use super::world::World;
 
 impl<B: Backend, S: Sink> World<B, S> {

@@ -11,9 +11,8 @@ use locklab_scenario::Topology;
 
 use super::Backend;
 use super::queue::Rank;
-use super::server::DisconnectKind;
 use super::sink::Sink;
-use super::state::{ClientItem, Pending, Recovery, SilentLink};
+use super::state::{ClientItem, DisconnectKind, Pending, Recovery, SilentLink};
 use super::world::World;
 
 impl<B: Backend, S: Sink> World<B, S> {

@@ -20,7 +20,6 @@ use locklab_scenario::{
 use locklab_servers::{database, redis};
 use locklab_worker::Worker;
 
-use super::process::Threads;
 use super::resource;
 use super::shards::assign_shard;
 
@@ -88,6 +87,9 @@ pub struct Plan {
     /// delivers its commands and its end in order, and a timeout closes it.
     pub has_sessions: bool,
 }
+
+/// The clients in one process, in scenario order.
+pub(super) type Threads = smallvec::SmallVec<[ClientId; 4]>;
 
 /// The configuration of one client.
 #[derive(Clone, Debug)]

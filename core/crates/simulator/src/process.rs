@@ -8,13 +8,11 @@ use locklab_history::{ClientEvent, EventKind, FaultEvent, LeaveReason, Machine};
 use locklab_worker::Input;
 
 use super::Backend;
+use super::plan::Threads;
 use super::queue::Rank;
 use super::sink::Sink;
 use super::state::{ClientItem, Paused, Pending, Recovery};
 use super::world::World;
-
-/// The clients in one process, in scenario order.
-pub(super) type Threads = smallvec::SmallVec<[ClientId; 4]>;
 
 impl<B: Backend, S: Sink> World<B, S> {
     /// Returns the clients in the same process as `client`, including itself.

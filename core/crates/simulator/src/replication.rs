@@ -7,27 +7,9 @@ use locklab_scenario::FailoverMode;
 
 use super::Backend;
 use super::queue::Rank;
-use super::server::DisconnectKind;
 use super::sink::Sink;
-use super::state::Pending;
+use super::state::{DisconnectKind, Pending, Shard};
 use super::world::World;
-
-/// The state of a master with its replicas.
-#[derive(Clone, Copy, Debug, Hash)]
-pub(super) struct Shard {
-    /// The most recently promoted master. An earlier one may still accept writes.
-    pub master: NodeId,
-    /// The server whose records determine the lock holder: the master or, during a scripted failover, its successor.
-    pub authority: NodeId,
-    /// Whether the Sentinels or the cluster have agreed that the master has failed.
-    pub has_failed: bool,
-}
-
-impl Shard {
-    pub fn new(master: NodeId) -> Shard {
-        Shard { master, authority: master, has_failed: false }
-    }
-}
 
 impl<B: Backend, S: Sink> World<B, S> {
     pub(super) fn node_ids(&self) -> impl Iterator<Item = NodeId> + use<B, S> {

@@ -6,22 +6,13 @@
 
 use locklab_history::wire::{ClientId, Command, NodeId, RequestId, hash_slot, hash_tag, key_slots, slot_shard};
 use locklab_history::{EventKind, Machine, Phase};
-use locklab_scenario::{FailoverMode, MAX_SHARDS};
+use locklab_scenario::FailoverMode;
 use locklab_servers::redis::is_read_only;
 
 use super::Backend;
 use super::sink::Sink;
-use super::state::Message;
+use super::state::{Message, Routes};
 use super::world::World;
-
-/// A client's knowledge of the servers.
-#[derive(Clone, Copy, Debug, Default, Hash)]
-pub(super) struct Routes {
-    /// The last known master of each shard, relative to the shard's first server.
-    masters: [u8; MAX_SHARDS],
-    /// Whether WATCH or MULTI has pinned the client to one connection.
-    in_transaction: bool,
-}
 
 impl<B: Backend, S: Sink> World<B, S> {
     /// Resolves the destination of a command. In `to`, the first master of a shard stands for its current master.

@@ -12,20 +12,9 @@ use super::adversary::InjectionPoint;
 use super::backend::{Call, Delivery, Executed, RecordChange, Response};
 use super::queue::Rank;
 use super::sink::Sink;
-use super::state::{Blocked, ClientItem, Message, Pending};
+use super::state::{Blocked, ClientItem, DisconnectKind, Message, Pending};
 use super::world::World;
 use super::{Backend, NodeContext};
-
-/// The way a connection ends.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum DisconnectKind {
-    /// The client closed it or crashed, and the server is notified.
-    Closed,
-    /// The network drops all traffic, and the server is not notified.
-    Partitioned,
-    /// It was reset, and the server is notified.
-    Reset,
-}
 
 impl<B: Backend, S: Sink> World<B, S> {
     /// Handles a command that arrives at a server.

@@ -6,11 +6,11 @@ use locklab_history::time::{LocalClock, Span, Time};
 use locklab_history::wire::{ClientId, Command, LockId, NodeId, Reply, RequestId, SharedRecords};
 use locklab_history::{Machine, MessageFault, Phase, WriteError};
 use locklab_resource::{ResourceRequest, ResourceResponse};
+use locklab_scenario::MAX_SHARDS;
 use locklab_worker::Input;
 use smallvec::SmallVec;
 
 use super::plan::NodePlan;
-use super::routing::Routes;
 use super::{FailoverStep, Plan};
 
 /// A scheduled event.
@@ -336,4 +336,41 @@ impl NodeState {
     pub fn is_available(&self) -> bool {
         self.up && !self.quarantined
     }
+}
+
+/// A client's knowledge of the servers.
+#[derive(Clone, Copy, Debug, Default, Hash)]
+pub(super) struct Routes {
+    /// The last known master of each shard, relative to the shard's first server.
+    pub masters: [u8; MAX_SHARDS],
+    /// Whether WATCH or MULTI has pinned the client to one connection.
+    pub in_transaction: bool,
+}
+
+/// The state of a master with its replicas.
+#[derive(Clone, Copy, Debug, Hash)]
+pub(super) struct Shard {
+    /// The most recently promoted master. An earlier one may still accept writes.
+    pub master: NodeId,
+    /// The server whose records determine the lock holder: the master or, during a scripted failover, its successor.
+    pub authority: NodeId,
+    /// Whether the Sentinels or the cluster have agreed that the master has failed.
+    pub has_failed: bool,
+}
+
+impl Shard {
+    pub fn new(master: NodeId) -> Shard {
+        Shard { master, authority: master, has_failed: false }
+    }
+}
+
+/// The way a connection ends.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum DisconnectKind {
+    /// The client closed it or crashed, and the server is notified.
+    Closed,
+    /// The network drops all traffic, and the server is not notified.
+    Partitioned,
+    /// It was reset, and the server is notified.
+    Reset,
 }

@@ -12,13 +12,11 @@ use locklab_resource::Observer;
 use locklab_scenario::Trigger;
 use smallvec::SmallVec;
 
-use super::adversary::Adversary;
+use super::adversary::state::Adversary;
 use super::plan::Plan;
 use super::queue::{Place, Queue, Rank};
-use super::replication::Shard;
-use super::server::DisconnectKind;
 use super::sink::Sink;
-use super::state::{ClientItem, ClientState, NodeState, Paused, Pending, Recovery};
+use super::state::{ClientItem, ClientState, DisconnectKind, NodeState, Paused, Pending, Recovery, Shard};
 use super::trigger::{Action, Armed, TriggerMatcher};
 use super::{Backend, NodeContext, is_significant};
 

@@ -11,24 +11,13 @@ use locklab_history::Step;
 use locklab_history::choices::ChoiceKind;
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::ClientId;
-use smallvec::SmallVec;
 
-use super::{EndTimes, TimingProfile};
+use super::{ArrivalState, EndTimes, TimingProfile};
 use crate::queue::Rank;
 use crate::sink::Sink;
 use crate::state::{Pending, Recovery};
 use crate::world::World;
 use crate::{Backend, Plan};
-
-/// The adversary's state for arrivals. A process is identified by its first client.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct ArrivalState {
-    /// The timing profile for free arrival, until the run has made its first choice.
-    pub offer: Option<TimingProfile>,
-    pub absent: SmallVec<[ClientId; 4]>,
-    /// The processes that the adversary has started, with their times.
-    pub started: Arc<Vec<(ClientId, Time)>>,
-}
 
 impl<B: Backend, S: Sink> World<B, S> {
     /// Lets the adversary choose the start times. Call this after [`World::set_adversary`], before the first step.

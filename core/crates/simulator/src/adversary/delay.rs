@@ -11,18 +11,11 @@ use locklab_scenario::{FaultKind, MessageDirection};
 
 use super::budget::FaultClass;
 use super::durations::EndWindow;
-use super::{ActiveFault, FaultEnd};
+use super::state::{ActiveFault, DelayedMessage, FaultEnd};
 use crate::Backend;
 use crate::sink::Sink;
 use crate::state::{ClientItem, Pending};
 use crate::world::World;
-
-/// Identifies a delayed request, or the delayed reply to that request.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct DelayedMessage {
-    pub client: ClientId,
-    pub request: RequestId,
-}
 
 impl<B: Backend, S: Sink> World<B, S> {
     /// Returns the arrival time of a message that is delayed `by` a span.

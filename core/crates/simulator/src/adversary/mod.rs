@@ -45,19 +45,19 @@ mod durations;
 mod footprint;
 mod partial_order;
 mod polling;
+mod profiling;
+pub(super) mod state;
 mod symmetry;
 mod timing_profile;
 
-pub(super) use arrivals::ArrivalState;
 pub use budget::{FaultBudget, FaultClass};
 pub use budget_syntax::{BudgetError, MAX_FAULTS_PER_CLASS, parse_budget};
-pub(super) use delay::DelayedMessage;
 pub(super) use durations::EndWindow;
 pub use durations::FaultDurations;
 pub use footprint::Footprint;
-pub use polling::POLLING_ROUNDS;
-use polling::PollCounts;
-use symmetry::Symmetry;
+use state::PollCounts;
+pub(super) use state::{ActiveFault, Adversary, ArrivalState, DelayedMessage, FaultEnd};
+pub use state::{InjectedFault, POLLING_ROUNDS};
 pub use timing_profile::{ProfileTruncation, TimingProfile};
 
 use std::sync::Arc;
@@ -75,78 +75,6 @@ use super::sink::Sink;
 use super::state::{Pending, Recovery};
 use super::trigger;
 use super::world::{Progress, World};
-
-/// A fault injected by the adversary.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct InjectedFault {
-    /// The fault. Its duration is not filled in (see `ends`), except for a message delay.
-    pub kind: FaultKind,
-    /// The start time.
-    pub at: Time,
-    /// Whether the fault is scheduled ahead of the other events at its start time, rather than triggered by an event.
-    pub is_timed: bool,
-    /// The number of events emitted before the fault was chosen.
-    pub event_count: u32,
-    /// The end time. Until it is chosen, this is the latest allowed time, or `None` if the duration is unbounded.
-    /// Always `None` for instantaneous faults and message faults.
-    pub ends: Option<Time>,
-}
-
-/// The adversary's state within one run.
-#[derive(Clone, Debug)]
-pub(super) struct Adversary {
-    pub budget: FaultBudget,
-    pub durations: FaultDurations,
-    pub profile: TimingProfile,
-    pub arrivals: ArrivalState,
-    pub injected: Arc<Vec<InjectedFault>>,
-    /// The faults whose end time has not been chosen yet.
-    pub active: SmallVec<[ActiveFault; 1]>,
-    /// The time of each client's last event, which bounds how early an equivalent pause could have started. Empty
-    /// unless pause durations are bounded.
-    pub last_event_at: SmallVec<[Time; 4]>,
-    pub polls: PollCounts,
-    /// The time of the last event taken from the queue.
-    pub last_dispatch: Option<Time>,
-    /// That time, if several clients had events then.
-    pub last_race: Option<Time>,
-    /// Caches [`Plan::wall_clocks_observable`](super::Plan::wall_clocks_observable).
-    pub wall_clocks_observable: bool,
-    /// The effects of the current or last search step.
-    pub footprint: Footprint,
-    /// The machine that handled the last search step.
-    pub last_machine: Option<Machine>,
-    /// The client that handled the last search step, if that step was local.
-    pub local_client: Option<ClientId>,
-    /// `None` unless node symmetry is enabled.
-    pub symmetry: Option<Symmetry>,
-}
-
-impl Adversary {
-    /// Returns whether the end of a fault or the arrival of a client has yet to be chosen.
-    pub fn has_open_times(&self) -> bool {
-        !self.active.is_empty() || !self.arrivals.absent.is_empty()
-    }
-}
-
-/// An injected fault whose end time has not been chosen yet.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct ActiveFault {
-    /// An index into [`Adversary::injected`].
-    pub index: u8,
-    pub end: FaultEnd,
-    /// The allowed end times, or `None` if the duration is unbounded.
-    pub window: Option<EndWindow>,
-}
-
-/// The action that ends an active fault.
-#[derive(Clone, Copy, Debug)]
-pub(super) enum FaultEnd {
-    /// Schedule a recovery event.
-    Recovery(Recovery),
-    /// Deliver a delayed message.
-    Arrival(DelayedMessage),
-}
 
 /// A position, immediately after an event, at which a fault can be injected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,49 +1,18 @@
 //! The polling reduction: skips candidate fault end times inside retry loops.
 //!
 //! A client that waits for a lock repeats the same request with the same result. Once every active client has polled
-//! [`POLLING_ROUNDS`] times without a significant event, ending a fault one round later only changes the remaining
-//! lease times. From then on, faults end only around expiries and at the times derived from the [timing
-//! profile](super::timing_profile).
+//! [`POLLING_ROUNDS`](super::POLLING_ROUNDS) times without a significant event, ending a fault one round later only
+//! changes the remaining lease times. From then on, faults end only around expiries and at the times derived from the
+//! [timing profile](super::timing_profile).
 //!
 //! An event is [significant](crate::is_significant) unless it is just part of a retry or renewal loop.
 
 use locklab_history::wire::ClientId;
-use smallvec::SmallVec;
 
 use crate::Backend;
 use crate::sink::Sink;
 use crate::state::{ClientItem, Pending};
 use crate::world::World;
-
-/// The number of timer wake-ups of each client since the last significant event. Counted only while the end of
-/// a fault or an arrival is open.
-#[derive(Clone, Debug, Default, Hash)]
-pub(crate) struct PollCounts(SmallVec<[u8; 4]>);
-
-/// The number of polling rounds per client in which a search tries every candidate fault end time.
-///
-/// One is not enough, because the first round may have started before the fault.
-pub const POLLING_ROUNDS: u8 = 2;
-
-impl PollCounts {
-    /// Counts a wake-up of `client`.
-    pub fn add(&mut self, client: ClientId) {
-        let client = usize::from(client.0);
-        if self.0.len() <= client {
-            self.0.resize(client + 1, 0);
-        }
-        self.0[client] = (self.0[client] + 1).min(POLLING_ROUNDS);
-    }
-
-    /// Resets all counts.
-    pub fn clear(&mut self) {
-        self.0.clear();
-    }
-
-    fn reached_limit(&self, client: ClientId) -> bool {
-        self.0.get(usize::from(client.0)) == Some(&POLLING_ROUNDS)
-    }
-}
 
 impl<B: Backend, S: Sink> World<B, S> {
     /// Updates the counts before `item` is dispatched. An event for a paused or crashed client resets them.

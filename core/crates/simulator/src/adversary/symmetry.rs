@@ -20,27 +20,18 @@
 
 use std::sync::Arc;
 
+use locklab_history::Machine;
 use locklab_history::wire::{ClientId, Command, NodeId};
-use locklab_history::{Machine, Phase};
 use locklab_locks::Client;
 use locklab_scenario::Topology;
 use smallvec::SmallVec;
 
-use super::FaultEnd;
+use super::state::{FaultEnd, Symmetry};
 use crate::queue::{Place, Rank};
 use crate::sink::Sink;
 use crate::state::{Pending, Recovery};
 use crate::world::World;
 use crate::{Backend, NodeContext, Plan, SymmetricHasher};
-
-/// The state of this reduction within one run.
-#[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Symmetry {
-    /// The client and the phase of the batch that is being completed.
-    completing: Option<(ClientId, Phase)>,
-    /// Whether a request overtook another in the last step without making a difference.
-    was_redundant: bool,
-}
 
 /// A request of the batch with which a client's events at this instant begin.
 #[derive(Clone, Debug)]
