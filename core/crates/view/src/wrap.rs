@@ -96,6 +96,13 @@ pub(super) fn truncate_name(name: &str, width: usize) -> String {
     truncate(name, width - tail.width()) + &tail
 }
 
+/// Returns the number of columns that text takes. A style, from `ESC` to `m`, takes none.
+pub(super) fn visible_width(text: &str) -> usize {
+    let mut parts = text.split('\u{1b}');
+    let unstyled = parts.next().unwrap_or_default().width();
+    unstyled + parts.filter_map(|part| part.split_once('m')).map(|(_, text)| text.width()).sum::<usize>()
+}
+
 #[cfg(test)]
 mod tests {
     use proptest::prelude::*;

@@ -3,7 +3,7 @@
 use locklab_i18n::Language;
 
 use super::Inline;
-use super::terminal::visible_width;
+use crate::wrap::visible_width;
 
 /// The space between two columns.
 pub(super) const GAP: &str = "  ";

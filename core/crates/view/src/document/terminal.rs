@@ -10,7 +10,7 @@ use super::fit::{Selection, fit};
 use super::table::{GAP, Grid, Layout, Row};
 use super::{Block, Document, FindingHeading, Inline, Item, ListKind, Medium, Table, Tone};
 use crate::Scene;
-use crate::wrap::segments;
+use crate::wrap::{segments, visible_width};
 
 const INDENT: &str = "  ";
 
@@ -247,13 +247,6 @@ pub fn escape_controls(text: &str) -> String {
     let needs_escape = |char: char| (char.is_control() && char != '\n' && char != '\t') || is_bidi_control(char);
     let escape = |char: char| if needs_escape(char) { char.escape_unicode().to_string() } else { char.to_string() };
     text.chars().map(escape).collect()
-}
-
-/// Returns the number of columns that text takes. A style, from `ESC` to `m`, takes none.
-pub(super) fn visible_width(text: &str) -> usize {
-    let mut parts = text.split('\u{1b}');
-    let unstyled = parts.next().unwrap_or_default().width();
-    unstyled + parts.filter_map(|part| part.split_once('m')).map(|(_, text)| text.width()).sum::<usize>()
 }
 
 fn pad(text: &str, width: usize) -> String {

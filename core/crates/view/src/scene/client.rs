@@ -6,7 +6,7 @@ use locklab_history::wire::{ClientId, LockId};
 use locklab_history::{ClientEvent, LeaveReason, LockEvent, LockFailure, Phase, Step};
 use locklab_i18n::{Text, tr};
 
-use super::build::{BarKey, Builder};
+use super::builder::{BarKey, Builder};
 use super::messages;
 use super::{BarKind, Element, LaneOwner, MarkKind, Point, Prominence, Tone};
 

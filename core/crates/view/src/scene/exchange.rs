@@ -1,46 +1,15 @@
 //! Combines the send, execute and reply events of a request into one exchange.
 
-use std::collections::BTreeMap;
-
 use locklab_explain::names;
-use locklab_history::time::{Span, Time};
+use locklab_history::time::Span;
 use locklab_history::wire::{ClientId, Command, NodeId, RequestId};
 use locklab_history::{CellId, CodeLocation, Effect, EventKind, LossReason, Operation, Outcome, Phase};
 use locklab_i18n::{Text, tr};
 
-use super::build::Builder;
+use super::builder::Builder;
 use super::command::CommandKind;
 use super::messages;
 use super::{Element, Exchange, ExchangeTarget, LaneOwner, MarkKind, Point, Prominence, Tone};
-
-/// Indexes into [`Scene::exchanges`](super::Scene::exchanges).
-#[derive(Default)]
-pub(super) struct Exchanges {
-    by_request: BTreeMap<(ClientId, RequestId), u32>,
-    last_by_node: BTreeMap<NodeId, (Time, u32)>,
-    last_by_client: BTreeMap<ClientId, (Time, u32)>,
-    /// The number of exchanges at each client's last restart. Request ids are reused after a restart.
-    restart_boundary: BTreeMap<ClientId, u32>,
-}
-
-impl Exchanges {
-    /// Returns the last exchange that `node` executed, if that was at time `at`.
-    pub(super) fn just_executed(&self, at: Time, node: NodeId) -> Option<u32> {
-        self.last_by_node.get(&node).filter(|(when, _)| *when == at).map(|(_, index)| *index)
-    }
-
-    /// Returns the client's last executed exchange, if that was at time `at`.
-    pub(super) fn just_executed_by(&self, at: Time, client: ClientId) -> Option<u32> {
-        self.last_by_client.get(&client).filter(|(when, _)| *when == at).map(|(_, index)| *index)
-    }
-
-    fn executed(&mut self, at: Time, client: ClientId, node: Option<NodeId>, index: u32) {
-        self.last_by_client.insert(client, (at, index));
-        if let Some(node) = node {
-            self.last_by_node.insert(node, (at, index));
-        }
-    }
-}
 
 impl Builder<'_> {
     /// Handles a network event.

@@ -6,7 +6,7 @@ use locklab_history::wire::{LockId, NodeId};
 use locklab_history::{ActiveFault, FaultChange, FaultEvent, Machine, MessageFault, NodeRole};
 use locklab_i18n::{Text, tr};
 
-use super::build::{BarKey, Builder};
+use super::builder::{BarKey, Builder};
 use super::lanes::lane_owner;
 use super::{BarKind, Element, LaneId, LaneOwner, MarkKind, Point, Prominence, Scene, Tone};
 

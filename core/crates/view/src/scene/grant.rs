@@ -5,7 +5,7 @@ use locklab_history::wire::{ClientId, LockId, NodeId};
 use locklab_history::{EventKind, GrantEnd, GrantEvent, Guard, KeyChange, Phase, Token};
 use locklab_i18n::{Text, tr};
 
-use super::build::{BarKey, Builder};
+use super::builder::{BarKey, Builder};
 use super::messages::{self, Remover};
 use super::{BarKind, Element, LaneOwner, MarkKind, Point, Prominence, Tone};
 

@@ -3,9 +3,11 @@
 //! Every event belongs to exactly one element, so a viewer can map between events and the shapes that show them.
 
 mod build;
+mod builder;
 mod client;
 mod command;
 mod exchange;
+mod exchange_index;
 mod fan;
 mod fault;
 mod fold;

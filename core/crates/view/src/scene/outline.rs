@@ -9,7 +9,7 @@ use locklab_history::{
 };
 use locklab_i18n::{Text, tr};
 
-use super::build::Builder;
+use super::builder::Builder;
 use super::command::CommandKind;
 use super::lanes::lane_owner;
 use super::{Bar, BarKind, Element, Exchange, ExchangeTarget, LaneId, Mark, MarkKind, Point, Prominence};

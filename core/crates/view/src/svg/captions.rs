@@ -5,8 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use unicode_width::UnicodeWidthStr;
 
 use super::Options;
-use super::geometry::{Obstacles, Rect, text_width};
-use super::layout::LABEL_FONT_SIZE;
+use super::geometry::{LABEL_FONT_SIZE, Obstacles, Rect, text_width};
 use crate::wrap::wrap;
 use crate::{Axis, Highlight, Scene};
 

@@ -3,8 +3,8 @@
 use locklab_history::time::{Rounded, Span, Time};
 use locklab_i18n::{Localize, tr};
 
-use super::geometry::{fit_text, text_width};
-use super::layout::{BOLD_FONT_SIZE, LABEL_FONT_SIZE, NAME_GAP};
+use super::geometry::{BOLD_FONT_SIZE, LABEL_FONT_SIZE, fit_text, text_width};
+use super::layout::NAME_GAP;
 use super::{Renderer, STYLE, StyleSheet, tone_class};
 use crate::{AxisMode, LaneOwner, Prominence, Tone};
 

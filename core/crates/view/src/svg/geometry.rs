@@ -5,6 +5,11 @@ use std::ops::RangeInclusive;
 
 use unicode_width::UnicodeWidthChar;
 
+/// The font size of labels.
+pub(super) const LABEL_FONT_SIZE: i64 = 12;
+/// The size at which to measure a bold label.
+pub(super) const BOLD_FONT_SIZE: i64 = 14;
+
 /// The endpoints of a line segment.
 pub(super) type Line = ((i64, i64), (i64, i64));
 

@@ -4,8 +4,7 @@ use locklab_checker::Property;
 
 use super::Renderer;
 use super::captions::{Caption, GAP, ROW_HEIGHT, arrange};
-use super::geometry::{Rect, text_width};
-use super::layout::LABEL_FONT_SIZE;
+use super::geometry::{LABEL_FONT_SIZE, Rect, text_width};
 use crate::{Highlight, LaneOwner};
 
 impl Renderer<'_> {

@@ -6,8 +6,8 @@
 use super::Renderer;
 use super::ambiguity::{Ambiguity, Anchor};
 use super::emphasis::Emphasis;
-use super::geometry::{Rect, text_width};
-use super::layout::{BOLD_FONT_SIZE, LABEL_FONT_SIZE, LABEL_HEIGHT};
+use super::geometry::{BOLD_FONT_SIZE, LABEL_FONT_SIZE, Rect, text_width};
+use super::layout::LABEL_HEIGHT;
 
 /// The order in which labels choose their positions.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

@@ -1,14 +1,10 @@
 //! Computes the positions of lanes and their label rows. All sizes are in pixels.
 
 use super::captions;
-use super::geometry::text_width;
+use super::geometry::{BOLD_FONT_SIZE, text_width};
 use super::{Detail, Options};
 use crate::{Axis, LaneId, LaneOwner, MarkKind, Prominence, Scene};
 
-/// The font size of labels.
-pub(super) const LABEL_FONT_SIZE: i64 = 12;
-/// The size at which to measure a bold label.
-pub(super) const BOLD_FONT_SIZE: i64 = 14;
 /// The height of a label.
 pub(super) const LABEL_HEIGHT: i64 = 14;
 /// The distance between two rows of labels.

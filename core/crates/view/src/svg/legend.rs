@@ -2,8 +2,8 @@
 
 use locklab_i18n::{Text, tr};
 
-use super::geometry::text_width;
-use super::layout::{LABEL_FONT_SIZE, ROW_HEIGHT};
+use super::geometry::{LABEL_FONT_SIZE, text_width};
+use super::layout::ROW_HEIGHT;
 use super::{Renderer, cross};
 use crate::{AxisMode, BarKind, ExchangeTarget, Point, Scene};
 

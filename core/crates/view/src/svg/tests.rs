@@ -2,7 +2,7 @@
 
 use proptest::prelude::*;
 
-use super::layout::LABEL_FONT_SIZE;
+use super::geometry::LABEL_FONT_SIZE;
 use super::*;
 use crate::test_support::{failover, gc_pause, gc_pause_highlights, long_run, quorum};
 use crate::{Prominence, scene};

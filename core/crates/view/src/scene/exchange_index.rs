@@ -1,0 +1,35 @@
+//! Finds the exchange that a later event belongs to.
+
+use std::collections::BTreeMap;
+
+use locklab_history::time::Time;
+use locklab_history::wire::{ClientId, NodeId, RequestId};
+
+/// Indexes into [`Scene::exchanges`](super::Scene::exchanges).
+#[derive(Default)]
+pub(super) struct Exchanges {
+    pub(super) by_request: BTreeMap<(ClientId, RequestId), u32>,
+    pub(super) last_by_node: BTreeMap<NodeId, (Time, u32)>,
+    pub(super) last_by_client: BTreeMap<ClientId, (Time, u32)>,
+    /// The number of exchanges at each client's last restart. Request ids are reused after a restart.
+    pub(super) restart_boundary: BTreeMap<ClientId, u32>,
+}
+
+impl Exchanges {
+    /// Returns the last exchange that `node` executed, if that was at time `at`.
+    pub(super) fn just_executed(&self, at: Time, node: NodeId) -> Option<u32> {
+        self.last_by_node.get(&node).filter(|(when, _)| *when == at).map(|(_, index)| *index)
+    }
+
+    /// Returns the client's last executed exchange, if that was at time `at`.
+    pub(super) fn just_executed_by(&self, at: Time, client: ClientId) -> Option<u32> {
+        self.last_by_client.get(&client).filter(|(when, _)| *when == at).map(|(_, index)| *index)
+    }
+
+    pub(super) fn executed(&mut self, at: Time, client: ClientId, node: Option<NodeId>, index: u32) {
+        self.last_by_client.insert(client, (at, index));
+        if let Some(node) = node {
+            self.last_by_node.insert(node, (at, index));
+        }
+    }
+}
