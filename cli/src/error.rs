@@ -1,15 +1,12 @@
 //! Errors and exit codes.
 
-use std::io::{self, ErrorKind, Write};
+use std::io::{self, ErrorKind};
 use std::process::ExitCode;
 
-use locklab_core::i18n::{Language, Text};
+use locklab_core::i18n::Text;
 use locklab_core::jobs;
 use locklab_core::scenario::FileErrors;
 use locklab_core::tr;
-use locklab_core::view::document::{Tone, escape_controls};
-
-use crate::output::note::labeled;
 
 /// The exit status of a command that ran to completion.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -85,30 +82,6 @@ impl CliError {
             CliError::Multiple(errors) => errors.iter().map(CliError::exit_code).max().unwrap_or(2),
         }
     }
-
-    /// Prints the error to stderr and returns its exit code.
-    pub fn print(&self, language: Language) -> ExitCode {
-        let arguments = std::env::args_os().filter_map(|argument| argument.into_string().ok());
-        let text =
-            arguments.fold(self.render(language), |text, argument| text.replace(&argument, &hide_password(&argument)));
-        // There is nowhere to report a failure to write to stderr.
-        let _ = anstream::stderr().write_all(text.as_bytes());
-        ExitCode::from(self.exit_code())
-    }
-
-    fn render(&self, language: Language) -> String {
-        match self {
-            CliError::Input { message, hint } | CliError::Server { message, hint } => {
-                let mut rendered = labeled(&tr!("error: "), Tone::Error, message, language);
-                rendered.extend(hint.iter().map(|hint| labeled(&tr!("hint: "), Tone::Hint, hint, language)));
-                rendered
-            }
-            CliError::File(errors) => render_diagnostics(errors, language),
-            CliError::Multiple(failures) => {
-                failures.iter().map(|error| error.render(language)).collect::<Vec<_>>().join("\n")
-            }
-        }
-    }
 }
 
 /// Masks the password in a server URL. Errors quote a misplaced argument, such as a URL without `--redis`.
@@ -149,11 +122,4 @@ pub fn describe_io_error(error: &io::Error) -> Text {
         ErrorKind::ReadOnlyFilesystem => tr!("the file system is read-only"),
         _ => Text::same(error.to_string()),
     }
-}
-
-/// Renders diagnostics in color, unless they contain characters that need escaping, which would also escape the colors.
-fn render_diagnostics(errors: &FileErrors, language: Language) -> String {
-    let plain = errors.render(language);
-    let escaped = escape_controls(&plain);
-    format!("{}\n", if escaped == plain { errors.render_styled(language) } else { escaped })
 }

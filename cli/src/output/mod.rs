@@ -3,6 +3,7 @@
 pub mod analysis;
 pub mod compare;
 pub mod data;
+mod error;
 pub mod format;
 pub mod help;
 pub mod junit;

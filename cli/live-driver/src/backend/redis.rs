@@ -343,7 +343,8 @@ impl Backend for RedisBackend {
     fn full_sync(&mut self, at: NodeContext<'_>, master: NodeId) -> Result<(), LiveError> {
         self.sync_clock(at);
         let (replica, master_node) = replica_and_master(&mut self.nodes, at.node, master);
-        replica.replicate_from(at.node, master, master_node, self.deployment.as_ref())
+        let route = self.deployment.as_ref().map(|deployment| deployment.replication_route(at.node, master));
+        replica.replicate_from(master, master_node, route)
     }
 
     fn promote(&mut self, at: NodeContext<'_>) -> Result<(), LiveError> {

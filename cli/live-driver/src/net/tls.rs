@@ -13,7 +13,6 @@ use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
 use rustls::{ClientConfig, DigitallySignedStruct, RootCertStore, SignatureScheme};
 use serde::{Deserialize, Serialize};
 
-use super::endpoint::shell_word;
 use crate::error::tls::unusable_certificate;
 use crate::error::{LiveError, LiveErrorKind, describe_io_error};
 
@@ -33,14 +32,7 @@ pub struct TlsOptions {
     pub insecure: bool,
 }
 
-impl TlsOptions {
-    /// Returns the flags for `locklab` or `redis-cli`, each with a leading space.
-    pub(crate) fn cli_flags(&self) -> String {
-        let files = [("cacert", &self.cacert), ("cert", &self.cert), ("key", &self.key)];
-        let files = files.iter().filter_map(|(flag, path)| Some(format!(" --{flag} {}", shell_word(path.as_ref()?))));
-        files.chain(self.insecure.then(|| " --insecure".into())).collect()
-    }
-}
+impl TlsOptions {}
 
 /// Validated settings. They include the files' contents, so that cleanup does not depend on the files.
 #[derive(Serialize, Deserialize)]

@@ -20,6 +20,13 @@ pub struct RedisConnection {
     is_listening: bool,
 }
 
+impl RedisEndpoint {
+    /// Opens a connection for Locklab's own commands.
+    pub(crate) fn connect(&self) -> Result<RedisConnection, LiveError> {
+        RedisConnection::open(self)
+    }
+}
+
 impl RedisConnection {
     pub(super) fn open(endpoint: &RedisEndpoint) -> Result<RedisConnection, LiveError> {
         let (client, limit) = (endpoint.client(), endpoint.server.timeout());

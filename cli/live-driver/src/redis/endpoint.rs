@@ -11,7 +11,6 @@ use redis::{
 };
 use serde::{Deserialize, Serialize};
 
-use super::connection::RedisConnection;
 use super::messages::{self, invalid_url};
 use crate::deadline::Deadline;
 use crate::error::LiveError;
@@ -75,11 +74,6 @@ impl RedisEndpoint {
             database: login.db(),
             has_password_in_url: login.password().is_some(),
         })
-    }
-
-    /// Opens a connection for Locklab's own commands.
-    pub(crate) fn connect(&self) -> Result<RedisConnection, LiveError> {
-        RedisConnection::open(self)
     }
 
     /// Opens the server side of a proxied connection. The proxy logs in for its clients, which never see the password.
@@ -155,6 +149,15 @@ impl RedisEndpoint {
         let user = self.user.as_ref().map(|user| format!(" --user {}", shell_word(user))).unwrap_or_default();
         let tls = self.server.tls.as_ref().map(|tls| tls.options.cli_flags()).unwrap_or_default();
         format!("{password}redis-cli {address}{user}{tls}")
+    }
+}
+
+impl TlsOptions {
+    /// Returns the flags for `locklab` or `redis-cli`, each with a leading space.
+    pub(crate) fn cli_flags(&self) -> String {
+        let files = [("cacert", &self.cacert), ("cert", &self.cert), ("key", &self.key)];
+        let files = files.iter().filter_map(|(flag, path)| Some(format!(" --{flag} {}", shell_word(path.as_ref()?))));
+        files.chain(self.insecure.then(|| " --insecure".into())).collect()
     }
 }
 

@@ -3,6 +3,7 @@
 //! Replication offsets count bytes since the start of the run and, unlike the server's offsets, survive restarts. A
 //! replica receives its master's stream through a [`Relay`], whose [`Limit`] holds back the bytes beyond an offset.
 
+use std::net::SocketAddr;
 use std::sync::Arc;
 
 use locklab_core::history::KeyChange;
@@ -11,7 +12,6 @@ use locklab_core::time::EPOCH;
 use locklab_core::wire::{ClientId, Command, NodeId, Records, Reply};
 
 use super::connection::RedisConnection;
-use super::deployment::Deployment;
 use super::endpoint::RedisEndpoint;
 use super::external::keyspace::Keyspace;
 use super::observer::{Observer, Scope};
@@ -205,18 +205,17 @@ impl Node {
 
     /// Becomes a replica of `master` and waits for the full sync. Leaves the relay without a limit.
     ///
-    /// With Sentinel or Cluster (`deployment`), the server is already trying to connect, and only needs a route.
+    /// With Sentinel or Cluster, the server is already trying to connect, and only needs a `route` to the relay.
     pub fn replicate_from(
         &mut self,
-        own_id: NodeId,
         master_id: NodeId,
         master: &mut Node,
-        deployment: Option<&Deployment>,
+        route: Option<impl FnOnce(SocketAddr)>,
     ) -> Result<(), LiveError> {
         let relay = Relay::open(master.local_process()?.address()).map_err(LiveError::listen)?;
         self.leave_master();
-        if let Some(deployment) = deployment {
-            deployment.route_replication(own_id, master_id, relay.address());
+        if let Some(route) = route {
+            route(relay.address());
             self.former_links.retain(|link| link.master != master_id);
             wait_for("replica sync", || Ok(relay.forwarded() > 0 && self.is_master_link_up()?))?;
         } else {

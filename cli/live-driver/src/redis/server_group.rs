@@ -129,7 +129,10 @@ fn connect_replicas(plan: &Plan, nodes: &mut [Node], deployment: Option<&Deploym
             deployment.join(id, node)?;
         }
         match plan.first_master_of(id) {
-            Some(master) => node.replicate_from(id, master, &mut earlier[usize::from(master.0)], deployment)?,
+            Some(master) => {
+                let route = deployment.map(|deployment| deployment.replication_route(id, master));
+                node.replicate_from(master, &mut earlier[usize::from(master.0)], route)?;
+            }
             None if plan.is_replicated => node.rebase_offset(0)?,
             None => {}
         }

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
+use locklab_core::tr;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
@@ -65,7 +66,7 @@ where
             && (&other.request, other.shard_count, &other.locklab)
                 != (&shard.request, shard.shard_count, &shard.locklab)
         {
-            return Err(messages::different_jobs(file, &files[0]));
+            return Err(different_jobs(file, &files[0]));
         }
         if !shard.is_intact() {
             return Err(messages::checksum_mismatch(&file.path));
@@ -82,6 +83,29 @@ where
     let count = files[0].header.shard_count;
     let missing: Vec<u32> = (1..=count).filter(|index| !shards.contains_key(index)).collect();
     if missing.is_empty() { Ok(shards.into_values().collect()) } else { Err(messages::missing_shards(&missing, count)) }
+}
+
+pub fn different_commands(file: &RawShard, other: &RawShard) -> CliError {
+    CliError::input(tr!(
+        "{path} is from {command}, but {other_path} is from {other_command}",
+        path = file.path,
+        command = file.header.kind.command(),
+        other_path = other.path,
+        other_command = other.header.kind.command()
+    ))
+    .hint(tr!("all shards must come from the same command"))
+}
+
+fn different_jobs(file: &RawShard, first: &RawShard) -> CliError {
+    let (a, b) = (&file.header, &first.header);
+    let hint = if a.locklab != b.locklab {
+        tr!("the locklab versions differ: {a} and {b}", a = a.locklab, b = b.locklab)
+    } else if a.shard_count != b.shard_count {
+        tr!("the shard counts differ: {a} and {b}", a = a.shard_count, b = b.shard_count)
+    } else {
+        tr!("the scenario and options must be the same for all shards")
+    };
+    CliError::input(tr!("{a} and {b} belong to different jobs", a = file.path, b = first.path)).hint(hint)
 }
 
 fn parse<T: DeserializeOwned>(bytes: &[u8], path: &str) -> Result<T, CliError> {

@@ -4,7 +4,6 @@ use locklab_core::i18n::Text;
 use locklab_core::tr;
 use serde_json::error::Category;
 
-use super::files::RawShard;
 use crate::error::CliError;
 
 pub fn malformed(path: &str, error: &serde_json::Error) -> CliError {
@@ -32,29 +31,6 @@ fn not_a_shard(path: &str, reason: Text) -> CliError {
 
 pub fn checksum_mismatch(path: &str) -> CliError {
     CliError::input(tr!("{path} is corrupt: checksum mismatch", path)).hint(tr!("rerun this shard"))
-}
-
-pub fn different_commands(file: &RawShard, other: &RawShard) -> CliError {
-    CliError::input(tr!(
-        "{path} is from {command}, but {other_path} is from {other_command}",
-        path = file.path,
-        command = file.header.kind.command(),
-        other_path = other.path,
-        other_command = other.header.kind.command()
-    ))
-    .hint(tr!("all shards must come from the same command"))
-}
-
-pub fn different_jobs(file: &RawShard, first: &RawShard) -> CliError {
-    let (a, b) = (&file.header, &first.header);
-    let hint = if a.locklab != b.locklab {
-        tr!("the locklab versions differ: {a} and {b}", a = a.locklab, b = b.locklab)
-    } else if a.shard_count != b.shard_count {
-        tr!("the shard counts differ: {a} and {b}", a = a.shard_count, b = b.shard_count)
-    } else {
-        tr!("the scenario and options must be the same for all shards")
-    };
-    CliError::input(tr!("{a} and {b} belong to different jobs", a = file.path, b = first.path)).hint(hint)
 }
 
 pub fn conflicting_results(shard: u32) -> CliError {

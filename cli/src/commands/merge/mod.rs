@@ -15,14 +15,14 @@ use crate::error::{CliError, Exit};
 use crate::execution::shard_file::{JobKind, ShardFile};
 use crate::output::analysis::explore::SearchReporter;
 use crate::output::{Output, compare, format};
-use files::{RawShard, parse_shards};
+use files::{RawShard, different_commands, parse_shards};
 
 /// Writes the report that the unsharded command would have written.
 pub fn merge(args: &MergeArgs, language: Language) -> Result<Exit, CliError> {
     let files: Vec<RawShard> = args.files.iter().map(|path| RawShard::read(path)).collect::<Result<_, _>>()?;
     let first = files.first().expect("clap requires a file");
     if let Some(other) = files.iter().find(|file| file.header.kind != first.header.kind) {
-        return Err(messages::different_commands(first, other));
+        return Err(different_commands(first, other));
     }
     let output = || Output::create(args.output.as_deref());
     let extent = args.verbose.extent();

@@ -161,9 +161,9 @@ impl Deployment {
         self.ports.iter().map(|ports| ports.data).chain(sentinels).collect()
     }
 
-    /// Routes a replica's connection to its master through `relay`.
-    pub fn route_replication(&self, replica: NodeId, master: NodeId, relay: SocketAddr) {
-        self.mesh.route(source_address(replica), self.port(master), relay);
+    /// Returns a function that routes a replica's connection to its master through a relay.
+    pub fn replication_route(&self, replica: NodeId, master: NodeId) -> impl FnOnce(SocketAddr) {
+        move |relay| self.mesh.route(source_address(replica), self.port(master), relay)
     }
 
     /// Partitions or reconnects two servers, or a server and the Sentinels.

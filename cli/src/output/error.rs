@@ -1,0 +1,45 @@
+//! Prints errors to stderr.
+
+use std::io::Write;
+use std::process::ExitCode;
+
+use locklab_core::i18n::Language;
+use locklab_core::scenario::FileErrors;
+use locklab_core::tr;
+use locklab_core::view::document::{Tone, escape_controls};
+
+use super::note::labeled;
+use crate::error::{CliError, hide_password};
+
+impl CliError {
+    /// Prints the error to stderr and returns its exit code.
+    pub fn print(&self, language: Language) -> ExitCode {
+        let arguments = std::env::args_os().filter_map(|argument| argument.into_string().ok());
+        let text =
+            arguments.fold(self.render(language), |text, argument| text.replace(&argument, &hide_password(&argument)));
+        // There is nowhere to report a failure to write to stderr.
+        let _ = anstream::stderr().write_all(text.as_bytes());
+        ExitCode::from(self.exit_code())
+    }
+
+    fn render(&self, language: Language) -> String {
+        match self {
+            CliError::Input { message, hint } | CliError::Server { message, hint } => {
+                let mut rendered = labeled(&tr!("error: "), Tone::Error, message, language);
+                rendered.extend(hint.iter().map(|hint| labeled(&tr!("hint: "), Tone::Hint, hint, language)));
+                rendered
+            }
+            CliError::File(errors) => render_diagnostics(errors, language),
+            CliError::Multiple(failures) => {
+                failures.iter().map(|error| error.render(language)).collect::<Vec<_>>().join("\n")
+            }
+        }
+    }
+}
+
+/// Renders diagnostics in color, unless they contain characters that need escaping, which would also escape the colors.
+fn render_diagnostics(errors: &FileErrors, language: Language) -> String {
+    let plain = errors.render(language);
+    let escaped = escape_controls(&plain);
+    format!("{}\n", if escaped == plain { errors.render_styled(language) } else { escaped })
+}
