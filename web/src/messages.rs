@@ -7,8 +7,6 @@ use locklab_core::msg;
 use locklab_core::simulator::FaultClass;
 use locklab_core::view::svg::Theme;
 
-use crate::state::View;
-
 macro_rules! messages {
     ($($name:ident: $message:expr,)*) => {
         /// The static UI strings in one language.
@@ -259,20 +257,6 @@ messages! {
 pub fn messages(language: Language) -> &'static Messages {
     static ALL: LazyLock<[Messages; 2]> = LazyLock::new(|| Language::ALL.map(Messages::new));
     &ALL[language as usize]
-}
-
-/// Returns a view's name in the navigation bar.
-pub fn view_name(view: View, language: Language) -> &'static str {
-    let message = match view {
-        View::Run | View::Embed => msg!("Timeline"),
-        View::Lessons => msg!("Lessons"),
-        View::Search => msg!("view" => "Search"),
-        View::Matrix => msg!("Compare"),
-        View::Review => msg!("view" => "Review"),
-        View::Design => msg!("Design review"),
-        View::Game => msg!("Break it"),
-    };
-    message.in_language(language)
 }
 
 /// Returns the name of a fault class in the search form.

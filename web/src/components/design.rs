@@ -5,7 +5,7 @@ use std::rc::Rc;
 use locklab_core::i18n::{Language, Text};
 use yew::{Callback, Html, html};
 
-use super::run::{error_message, notice};
+use super::notice::{error_message, notice};
 use crate::browser;
 use crate::messages::messages;
 use crate::state::{Action, JobStatus, State};

@@ -3,8 +3,9 @@
 use yew::{Callback, Html, classes, html};
 
 use super::narrator::narrator;
+use super::outcome::{headline, verdict_class};
 use super::playback::Playback;
-use super::run::{changes_banner, headline, verdict_class};
+use super::run::changes_banner;
 use crate::messages::messages;
 use crate::state::{Action, State};
 

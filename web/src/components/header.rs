@@ -5,7 +5,7 @@ use locklab_core::view::svg::Theme;
 use yew::{Callback, Html, Properties, component, html};
 
 use super::icon::{Icon, icon};
-use crate::messages::{messages, theme, view_name};
+use crate::messages::{messages, theme};
 use crate::state::{Action, View};
 
 #[derive(PartialEq, Properties)]
@@ -39,7 +39,7 @@ pub fn Header(properties: &HeaderProperties) -> Html {
                         let route = target.slug().or(run.as_deref()).unwrap_or_default();
                         html! {
                             <a href={format!("#{route}")} aria-current={(target == *view).then_some("page")}>
-                                { view_name(target, *language) }
+                                { target.name(*language) }
                             </a>
                         }
                     }) }

@@ -16,6 +16,8 @@ mod lessons;
 mod machine_state;
 mod matrix;
 mod narrator;
+mod notice;
+mod outcome;
 mod picture_options;
 mod playback;
 mod player;

@@ -5,9 +5,9 @@ use locklab_core::tr;
 use yew::{Callback, Html, classes, html};
 
 use super::icon::Icon;
+use super::outcome::{headline, verdict_class};
 use super::player::control;
 use super::prose::{inline, inline_about, prose_about};
-use super::run::{headline, verdict_class};
 use crate::browser::dom;
 use crate::messages::messages;
 use crate::state::{Action, Presentation, SlideAction, SlideKind, State, View};

@@ -2,8 +2,8 @@
 
 use yew::{Callback, Html, Properties, classes, component, html, use_effect_with, use_memo, use_node_ref};
 
+use super::outcome::Outcome;
 use super::player::player;
-use super::run::Outcome;
 use super::size::use_size;
 use super::timeline::Timeline;
 use crate::browser;

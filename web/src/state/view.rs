@@ -5,12 +5,13 @@
 
 use std::rc::Rc;
 
+use locklab_core::i18n::Language;
+use locklab_core::msg;
 use locklab_core::time::{Span, Time};
 use locklab_core::view::AxisMode;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 
 use super::{Action, AuditAction, Cursor, ImportAction, MAX_COMPARED, Move, ReviewAction, State, TourLength};
-use crate::messages::view_name;
 
 /// A longer text is left out of the URL.
 pub(super) const MAX_LINKED_BYTES: usize = 16 << 10;
@@ -87,6 +88,22 @@ impl Action {
     }
 }
 
+impl View {
+    /// Returns the view's name in the navigation bar.
+    pub fn name(self, language: Language) -> &'static str {
+        let message = match self {
+            View::Run | View::Embed => msg!("Timeline"),
+            View::Lessons => msg!("Lessons"),
+            View::Search => msg!("view" => "Search"),
+            View::Matrix => msg!("Compare"),
+            View::Review => msg!("view" => "Review"),
+            View::Design => msg!("Design review"),
+            View::Game => msg!("Break it"),
+        };
+        message.in_language(language)
+    }
+}
+
 impl State {
     /// Returns the URL fragment for the current state, or `None` if there is no run to link to.
     pub fn route(&self) -> Option<String> {
@@ -129,7 +146,7 @@ impl State {
             View::Game => self.game.level().map(|level| level.title().in_language(language).to_owned()),
             View::Search | View::Matrix | View::Review | View::Design => None,
         };
-        subject.unwrap_or_else(|| view_name(self.view, language).to_owned())
+        subject.unwrap_or_else(|| self.view.name(language).to_owned())
     }
 
     /// Returns the route of the timeline view for the current run.

@@ -9,8 +9,8 @@ use locklab_core::tr;
 use yew::{Callback, Html, InputEvent, KeyboardEvent, classes, html};
 
 use self::row::{Row, cell_id};
+use super::notice::error_message;
 use super::picture_options::present_button;
-use super::run::error_message;
 use super::tour;
 use crate::browser;
 use crate::messages::messages;

@@ -7,7 +7,7 @@ use locklab_core::tr;
 use yew::{Callback, Html, html};
 
 use crate::browser;
-use crate::components::run::error_message;
+use crate::components::notice::error_message;
 use crate::messages::messages;
 use crate::state::{Action, AuditAction, AuditState, JobStatus};
 use crate::worker::{AuditPage, FamilyDraft};

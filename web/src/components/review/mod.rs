@@ -8,7 +8,8 @@ use locklab_core::locks;
 use locklab_core::review::Subject;
 use yew::{Callback, Event, Html, InputEvent, html};
 
-use super::run::{error_message, lock_options, notice, open_file};
+use super::notice::{error_message, notice};
+use super::run::{lock_options, open_file};
 use crate::browser::input::value;
 use crate::messages::messages;
 use crate::state::{Action, JobStatus, ReviewAction, State};

@@ -6,10 +6,9 @@ use locklab_core::checker::{Property, Verdict};
 use locklab_core::i18n::Language;
 use yew::{Callback, Html, Properties, classes, component, html};
 
-use super::outcome::violation_list;
-use super::verdict_style;
 use crate::browser;
 use crate::components::design;
+use crate::components::outcome::{verdict_style, violation_list};
 use crate::components::prose::coverage;
 use crate::messages::messages;
 use crate::state::{Action, LoadedRun, Panel, Run};

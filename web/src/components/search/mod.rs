@@ -10,7 +10,8 @@ use yew::{Callback, Event, Html, Properties, component, html, use_memo};
 
 use self::form::Form;
 use self::results::SearchResults;
-use super::run::{error_message, lock_options, notice};
+use super::notice::{error_message, notice};
+use super::run::lock_options;
 use crate::browser;
 use crate::messages::messages;
 use crate::state::{Action, JobStatus, State};

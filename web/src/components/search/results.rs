@@ -7,8 +7,8 @@ use locklab_core::i18n::{Language, Text};
 use locklab_core::jobs::explore::{ExploreReport, SearchVerdict};
 use yew::{Html, Properties, classes, component, html, use_memo};
 
+use crate::components::outcome::verdict_style;
 use crate::components::prose::{coverage, definitions, with_code};
-use crate::components::run::verdict_style;
 use crate::messages::messages;
 use crate::state::LoadedRun;
 
