@@ -10,7 +10,7 @@ use crate::commands::{
 };
 use crate::error::{CliError, Exit};
 use crate::input::external::ExternalArgs;
-use crate::input::options::InvalidValue;
+use crate::input::options::InvalidOptionValue;
 use crate::platform;
 
 const EXAMPLES: &str = "Start here:
@@ -25,7 +25,7 @@ const EXAMPLES: &str = "Start here:
 #[command(version, disable_help_subcommand = true, after_help = EXAMPLES)]
 pub struct Cli {
     #[command(subcommand)]
-    pub command: Command,
+    pub command: CliCommand,
     /// Output language: en or zh [default: from LOCKLAB_LANG, LC_ALL, LC_MESSAGES or LANG].
     #[arg(long, global = true, value_name = "LANG", value_parser = parse_language)]
     pub lang: Option<Language>,
@@ -33,7 +33,7 @@ pub struct Cli {
 
 /// A subcommand and its arguments. The help lists them in the groups of `output::help::groups`.
 #[derive(Debug, Subcommand)]
-pub enum Command {
+pub enum CliCommand {
     /// Run scenarios and report safety violations.
     Run(run::RunArgs),
     /// Review a design, or compare how locks tolerate each fault.
@@ -74,30 +74,30 @@ pub enum Command {
     Completions(completions::CompletionsArgs),
 }
 
-impl Command {
+impl CliCommand {
     /// Runs the subcommand.
     pub fn execute(&self, language: Language) -> Result<Exit, CliError> {
         match self {
-            Command::Run(args) => run::run(args, language),
-            Command::Race(args) => race::race(args, language),
-            Command::Review(args) => review::review(args, language),
-            Command::Audit(args) => audit::audit(args, language),
-            Command::Init(args) => init::init(args, language),
-            Command::Replay(args) => replay::replay(args, language),
-            Command::Compare(args) => compare::compare(args, language),
-            Command::Explore(args) => explore::explore(args, language),
-            Command::Merge(args) => merge::merge(args, language),
-            Command::CheckHistory(args) => check_history::check_history(args, language),
-            Command::List(args) => list::list(args, language),
-            Command::Explain(args) => explain::explain(args, language),
-            Command::Serve(args) => serve::serve(args),
-            Command::Doctor(args) => platform::doctor(args, language),
-            Command::Schema => schema::schema(language),
-            Command::Completions(args) => completions::completions(args, Cli::command()),
+            CliCommand::Run(args) => run::run(args, language),
+            CliCommand::Race(args) => race::race(args, language),
+            CliCommand::Review(args) => review::review(args, language),
+            CliCommand::Audit(args) => audit::audit(args, language),
+            CliCommand::Init(args) => init::init(args, language),
+            CliCommand::Replay(args) => replay::replay(args, language),
+            CliCommand::Compare(args) => compare::compare(args, language),
+            CliCommand::Explore(args) => explore::explore(args, language),
+            CliCommand::Merge(args) => merge::merge(args, language),
+            CliCommand::CheckHistory(args) => check_history::check_history(args, language),
+            CliCommand::List(args) => list::list(args, language),
+            CliCommand::Explain(args) => explain::explain(args, language),
+            CliCommand::Serve(args) => serve::serve(args),
+            CliCommand::Doctor(args) => platform::doctor(args, language),
+            CliCommand::Schema => schema::schema(language),
+            CliCommand::Completions(args) => completions::completions(args, Cli::command()),
         }
     }
 }
 
-fn parse_language(tag: &str) -> Result<Language, InvalidValue> {
-    Language::from_tag(tag).ok_or_else(|| InvalidValue(tr!("expected en or zh")))
+fn parse_language(tag: &str) -> Result<Language, InvalidOptionValue> {
+    Language::from_tag(tag).ok_or_else(|| InvalidOptionValue(tr!("expected en or zh")))
 }

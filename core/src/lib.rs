@@ -76,9 +76,7 @@ pub use {
 pub use self::{
     explain::{CauseClass, CauseKind, Explanation, RootCause, Rule},
     i18n::{Language, Text},
-    locks::{
-        LockSpec, TokenFormat, UnknownLock, Value as LockParameter, all_specs as built_in_locks, find as find_lock,
-    },
+    locks::{LockParameter, LockSpec, TokenFormat, UnknownLock, all_specs as built_in_locks, find as find_lock},
     replay::{ChoiceSpec, Override, ReplayCode},
     search::{Bound, Cost},
     simulator::{FaultBudget, FaultClass},

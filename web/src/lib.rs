@@ -13,12 +13,13 @@ pub use components::{App, AppProperties};
 pub use locklab_core::view::svg::Theme;
 pub use messages::{Messages, messages, theme, topic};
 pub use state::{
-    Action, AuditAction, AuditState, COURSE, Chapter, Comparison, Cursor, Deck, Draft, DragHandle, FaultEdit,
-    FaultTiming, Game, GameAction, ImportAction, JobStatus, LaneFault, Layout, LayoutInput, LessonAction, LessonsState,
-    LoadedRun, MAX_COMPARED, MAX_FILE_BYTES, MAX_STEPS, MatrixAction, MatrixState, Move, Panel, Parameter,
-    ParameterValue, PendingImport, Picture, Position, Presentation, ReviewAction, ReviewState, Run, RunDiff, RunSource,
-    SearchAction, SearchState, Selection, Session, Slide, SlideAction, SlideKind, Speed, Stage, State, Stop, TABLE,
-    TOUR, TOUR_ROUTE, TRACK_LENGTH, Target, TourLength, UndoTree, View, Viewport, ViewportAction,
+    Action, AuditAction, AuditState, COURSE, Chapter, Cursor, Deck, Draft, DragHandle, FaultEdit, FaultTiming, Game,
+    GameAction, ImportAction, JobStatus, LaneFault, Layout, LayoutInput, LessonAction, LessonsState, LoadedRun,
+    MAX_COMPARED, MAX_FILE_BYTES, MAX_STEPS, MatrixAction, MatrixState, Move, Panel, ParameterValue, PendingImport,
+    Picture, PointerTarget, Position, Presentation, ReviewAction, ReviewState, RunComparison, RunDiff, RunSource,
+    SavedSession, ScenarioParameter, SearchAction, SearchState, Selection, ShownRun, Slide, SlideAction, SlideKind,
+    Speed, Stage, State, TABLE, TOUR, TOUR_ROUTE, TRACK_LENGTH, TourLength, TourStop, UndoTree, View, Viewport,
+    ViewportAction,
 };
 
 locklab_core::translations!();

@@ -64,7 +64,7 @@ use std::process::ExitCode;
 pub use clock::source::Clock;
 pub use driver::{Adapter, External, Lateness, LiveOptions, LiveRequest, LiveRun, run};
 pub use error::{LiveError, LiveErrorKind};
-pub use monitor::{CaptureEnd, Sink, capture, capture_program};
+pub use monitor::{CaptureEnd, LogSink, capture, capture_program};
 pub use net::tls::TlsOptions;
 pub use probe::{Capabilities, probe};
 use process::tree;

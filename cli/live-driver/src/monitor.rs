@@ -14,7 +14,7 @@ use crate::error::LiveError;
 use crate::process::tree;
 use crate::redis::connection::RedisConnection;
 use crate::redis::external::ExternalRedis;
-use crate::redis::server::{Persistence, RedisProgram, RedisServer};
+use crate::redis::server::{LivePersistence, RedisProgram, RedisServer};
 use crate::supervisor::Supervisor;
 
 /// The capture ends if it is this far behind a server, which has to buffer what is not yet read.
@@ -30,7 +30,7 @@ const IDLE_INTERVAL: Duration = Duration::from_millis(50);
 const END_MARKER: &str = "locklab-audit-end";
 
 /// Receives the number of a server and one line of its log, with the line break.
-pub type Sink<'a> = &'a mut dyn FnMut(usize, &[u8]);
+pub type LogSink<'a> = &'a mut dyn FnMut(usize, &[u8]);
 
 /// The lines of several servers, each with the server's number. An error is a server's last item.
 type Lines = Receiver<(usize, Result<String, LiveError>)>;
@@ -56,7 +56,7 @@ pub fn capture(
     redis: &ExternalRedis,
     (duration, max_bytes): (Duration, u64),
     is_stopped: &dyn Fn() -> bool,
-    sink: Sink<'_>,
+    sink: LogSink<'_>,
 ) -> Result<CaptureEnd, LiveError> {
     let masters = redis.connect_to_masters()?;
     // For each server, the smallest difference so far between our clock and its timestamps, in seconds.
@@ -91,10 +91,10 @@ pub fn capture(
 ///
 /// # Errors
 /// Fails if the server cannot be started, or exits.
-pub fn capture_program(command: &str, binary: Option<&Path>, sink: Sink<'_>) -> Result<Option<String>, LiveError> {
+pub fn capture_program(command: &str, binary: Option<&Path>, sink: LogSink<'_>) -> Result<Option<String>, LiveError> {
     let mut supervisor = Supervisor::start()?;
     let (program, dir) = (RedisProgram::select(binary)?, supervisor.create_temp_dir()?);
-    let server = RedisServer::start(&program, dir, Persistence::Disabled, Vec::new(), None)?;
+    let server = RedisServer::start(&program, dir, LivePersistence::Disabled, Vec::new(), None)?;
     supervisor.register_processes(server.process_id())?;
     let lines = monitor(vec![server.connect()?])?;
 

@@ -11,7 +11,7 @@ use crate::error::LiveError;
 use crate::etcd::find_etcd;
 use crate::postgres::install::find_bin_dir;
 use crate::postgres::pooler::find_pgbouncer;
-use crate::redis::server::{Persistence, RedisProgram, RedisServer};
+use crate::redis::server::{LivePersistence, RedisProgram, RedisServer};
 use crate::zookeeper::ZooKeeperProgram;
 
 /// The live-run capabilities of this machine.
@@ -48,7 +48,8 @@ fn try_virtual_clock(program: &RedisProgram) -> Result<(), LiveError> {
     let dir = tempfile::Builder::new().prefix("locklab-").tempdir().map_err(LiveError::temp_file(env::temp_dir()))?;
     let shim = install_shim(dir.path())?.ok_or_else(shim_unavailable)?;
     let clock = shim.clock("probe", EPOCH).map_err(LiveError::temp_file(&dir))?;
-    let server = RedisServer::start(program, dir.path().join("probe"), Persistence::Disabled, Vec::new(), Some(clock))?;
+    let server =
+        RedisServer::start(program, dir.path().join("probe"), LivePersistence::Disabled, Vec::new(), Some(clock))?;
     let mut connection = server.connect()?;
     connection.command(&["SET", "lock", "A", "PX", "30000"])?;
     // Both values are in milliseconds. `PTTL` returns -2 once the key is gone.

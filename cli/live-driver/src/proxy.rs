@@ -19,8 +19,8 @@ use crate::deadline::{Deadline, IO_TIMEOUT};
 use crate::error::LiveError;
 use crate::redis::endpoint::RedisEndpoint;
 use crate::resp::Frame;
-use crate::resp::connection::{Connection, ConnectionId};
-use crate::resp::conversation::Conversation;
+use crate::resp::connection::{ConnectionId, RespConnection};
+use crate::resp::conversation::RespConversation;
 use crate::resp::ports::PortMap;
 
 /// The pause between two checks for a connection that a client has already opened.
@@ -48,10 +48,10 @@ pub struct Proxy {
 /// A client's connection to the proxy (downstream) and the proxy's matching connections to servers (upstream).
 #[derive(Debug, Default)]
 struct ConnectionPair {
-    downstream: Option<Connection>,
+    downstream: Option<RespConnection>,
     /// One connection per server, with the current one last. On a cluster, a client alternates between masters.
-    upstreams: Vec<(RedisEndpoint, Connection)>,
-    conversation: Conversation,
+    upstreams: Vec<(RedisEndpoint, RespConnection)>,
+    conversation: RespConversation,
     /// Whether the last command asks where servers are.
     is_discovery: bool,
     /// The frames of the last command's reply so far.
@@ -249,7 +249,7 @@ impl Proxy {
     pub fn close_upstream(&mut self, server: &RedisEndpoint) {
         for pair in self.connections.values_mut() {
             if pair.upstreams.last().is_some_and(|(endpoint, _)| endpoint == server) {
-                pair.conversation = Conversation::default();
+                pair.conversation = RespConversation::default();
             }
             pair.upstreams.retain(|(endpoint, _)| endpoint != server);
         }
@@ -260,7 +260,7 @@ impl Proxy {
         self.connections.values_mut().for_each(|pair| pair.downstream = None);
     }
 
-    fn upstream(&mut self, id: ConnectionId) -> Result<(&RedisEndpoint, &mut Connection), LiveError> {
+    fn upstream(&mut self, id: ConnectionId) -> Result<(&RedisEndpoint, &mut RespConnection), LiveError> {
         let upstream = self.connections.get_mut(&id).and_then(|pair| pair.upstreams.last_mut());
         let not_connected = || LiveError::internal("expected a reply before any command was forwarded");
         upstream.map(|(server, upstream)| (&*server, upstream)).ok_or_else(not_connected)
@@ -290,7 +290,7 @@ impl Proxy {
         stream.set_nonblocking(false)?;
         self.connections.insert(
             id,
-            ConnectionPair { downstream: Some(Connection::from_stream(stream)?), ..ConnectionPair::default() },
+            ConnectionPair { downstream: Some(RespConnection::from_stream(stream)?), ..ConnectionPair::default() },
         );
         Ok(())
     }

@@ -13,7 +13,7 @@
 
 use std::fmt;
 
-use locklab_core::servers::{Delivery, Outcome};
+use locklab_core::servers::{CommandOutcome, Delivery};
 use locklab_core::time::{Span, Time};
 use locklab_core::wire::{ClientId, Command, Records};
 
@@ -39,7 +39,7 @@ pub trait LiveService: fmt::Debug {
     /// Runs a command that arrives at `now`. Returns once the server has replied or the command is known to be blocked.
     /// A blocked command has no timeout, because the server's own timers end it. `client` is `None` for a command
     /// that the scenario itself sends, during setup or on behalf of an operator.
-    fn execute(&mut self, now: Time, client: Option<ClientId>, command: &Command) -> Result<Outcome, LiveError>;
+    fn execute(&mut self, now: Time, client: Option<ClientId>, command: &Command) -> Result<CommandOutcome, LiveError>;
 
     /// Sets the server's clock offset in microseconds, if supported.
     fn set_clock_offset(&mut self, _offset: i64) {}

@@ -12,8 +12,8 @@ use crate::deadline::{IO_TIMEOUT, wait_for};
 pub use crate::process::ports::free_port;
 use crate::redis::deployment::cluster::{self, Ports};
 use crate::redis::deployment::sentinel::{self, Sentinels};
-use crate::redis::server::{Persistence, RedisProgram, RedisServer, start_replication};
-pub use crate::resp::connection::Connection as RedisConnection;
+use crate::redis::server::{LivePersistence, RedisProgram, RedisServer, start_replication};
+pub use crate::resp::connection::RespConnection;
 
 /// Starts a server that calls `respond` after each connection's first read. Returns its loopback port.
 pub fn fake_server(respond: impl Fn(&mut TcpStream) -> io::Result<()> + Send + Clone + 'static) -> u16 {
@@ -58,7 +58,7 @@ impl TestRedis {
         let dir = tempfile::tempdir().unwrap();
         let program = RedisProgram::select(binary).expect("redis-server is installed: apt-get install redis-server");
         let args = ["--databases", "1", "--hz", "10"].iter().chain(args).map(|arg| arg.to_string()).collect();
-        let server = RedisServer::start(&program, dir.path().into(), Persistence::Disabled, args, None).unwrap();
+        let server = RedisServer::start(&program, dir.path().into(), LivePersistence::Disabled, args, None).unwrap();
         TestRedis { server, _dir: dir }
     }
 
@@ -68,8 +68,8 @@ impl TestRedis {
     }
 
     /// Opens a connection of the type that the proxy uses, which parses replies in the same way.
-    pub fn connect(&self) -> RedisConnection {
-        RedisConnection::connect(self.server.address(), IO_TIMEOUT).unwrap()
+    pub fn connect(&self) -> RespConnection {
+        RespConnection::connect(self.server.address(), IO_TIMEOUT).unwrap()
     }
 }
 
@@ -133,7 +133,7 @@ impl TestCluster {
 
 fn start_redis(dir: &TempDir, port: u16, args: &str) -> RedisServer {
     let (dir, args) = (dir.path().join(port.to_string()), args.split(' ').map(String::from).collect());
-    RedisServer::start_on(port, &RedisProgram::find().unwrap(), dir, Persistence::Disabled, args, None).unwrap()
+    RedisServer::start_on(port, &RedisProgram::find().unwrap(), dir, LivePersistence::Disabled, args, None).unwrap()
 }
 
 /// A SplitMix64 random number generator, created from its seed. The constants are those of the reference algorithm.

@@ -1,7 +1,7 @@
 //! Adapts a scenario to a live run by scaling its durations and fitting it to external servers.
 
-use locklab_core::history::Step;
-use locklab_core::locks::Value;
+use locklab_core::history::ClientStep;
+use locklab_core::locks::LockParameter;
 use locklab_core::scenario::{LinkSettings, Scenario, Topology};
 use locklab_core::time::{Span, Time};
 use serde::{Deserialize, Serialize};
@@ -53,7 +53,7 @@ fn scale_durations(scenario: &mut Scenario, scale: u64) {
     lock.timeout.as_mut().map(scale_span);
     lock.connection.time_scale = scale;
     for value in lock.extra.values_mut() {
-        if let Value::Span(length) = value {
+        if let LockParameter::Span(length) = value {
             scale_span(length);
         }
     }
@@ -61,7 +61,7 @@ fn scale_durations(scenario: &mut Scenario, scale: u64) {
         scale_time(&mut client.starts);
         scale_span(&mut client.every);
         client.wait.as_mut().map(scale_span);
-        client.steps.iter_mut().flat_map(Step::durations_mut).for_each(scale_span);
+        client.steps.iter_mut().flat_map(ClientStep::durations_mut).for_each(scale_span);
     }
     scale_link(&mut scenario.network.default);
     scenario.network.links.iter_mut().for_each(|(_, _, link)| scale_link(link));

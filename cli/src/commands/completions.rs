@@ -4,7 +4,7 @@ use clap::{Args, Command};
 use clap_complete::Shell;
 
 use crate::error::{CliError, Exit};
-use crate::output::Output;
+use crate::output::ReportOutput;
 
 /// Arguments of `locklab completions`.
 #[derive(Debug, Args)]
@@ -17,6 +17,6 @@ pub struct CompletionsArgs {
 pub fn completions(args: &CompletionsArgs, mut command: Command) -> Result<Exit, CliError> {
     let mut script = Vec::new();
     clap_complete::generate(args.shell, &mut command, "locklab", &mut script);
-    Output::stdout().write(&String::from_utf8_lossy(&script))?;
+    ReportOutput::stdout().write(&String::from_utf8_lossy(&script))?;
     Ok(Exit::Success)
 }

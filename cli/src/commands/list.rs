@@ -4,16 +4,16 @@ use std::io::IsTerminal;
 
 use clap::Args;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
-use locklab_core::catalog::{Entry, Topic};
+use locklab_core::catalog::{CatalogEntry, Topic};
 use locklab_core::i18n::{Language, Text};
 use locklab_core::tr;
-use locklab_core::view::document::{Document, Extent, Inline, Priority, Table, Tone};
+use locklab_core::view::document::{Document, Extent, Inline, Priority, Table, TextTone};
 use serde_json::{Value, json};
 
 use crate::error::{CliError, Exit};
 use crate::input::options::{ExtentArg, PlainFormat};
 use crate::output::analysis::group_by_key;
-use crate::output::{Output, data, terminal};
+use crate::output::{ReportOutput, data, terminal};
 
 /// A width in columns at which no entry wraps.
 const UNWRAPPED_WIDTH: usize = 10_000;
@@ -34,7 +34,7 @@ pub struct ListArgs {
 /// Lists the selected topic, or all topics.
 pub fn list(args: &ListArgs, language: Language) -> Result<Exit, CliError> {
     let topics = if args.topic.is_some() { args.topic.as_slice() } else { &Topic::ALL };
-    Output::stdout().finish(&match args.format {
+    ReportOutput::stdout().finish(&match args.format {
         PlainFormat::Text if std::io::stdout().is_terminal() => {
             terminal::render(&document(topics, args.verbose.extent()), language)
         }
@@ -67,7 +67,7 @@ fn document(topics: &[Topic], extent: Extent) -> Document {
 /// Adds every entry of a topic with its summary.
 fn entries(doc: &mut Document, topic: Topic) {
     let mut table = Table::listing();
-    for Entry { name, aliases, mut summary } in topic.entries() {
+    for CatalogEntry { name, aliases, mut summary } in topic.entries() {
         if !aliases.is_empty() {
             let names = Text::list(aliases);
             summary = tr!("{summary} (aliases: {names})", summary, names);
@@ -90,7 +90,7 @@ fn names(doc: &mut Document, topic: Topic) {
         doc.paragraph(Text::list(others));
     });
     doc.gap();
-    doc.paragraph(Tone::Hint.text(tr!("To read about one: locklab explain NAME")));
+    doc.paragraph(TextTone::Hint.text(tr!("To read about one: locklab explain NAME")));
 }
 
 /// Adds a line for each topic.
@@ -103,12 +103,12 @@ fn index(doc: &mut Document, topics: &[Topic]) {
     }
     doc.table(table);
     doc.gap();
-    doc.paragraph(Tone::Hint.text(tr!("To list one topic: locklab list TOPIC")));
+    doc.paragraph(TextTone::Hint.text(tr!("To list one topic: locklab list TOPIC")));
 }
 
 /// Returns the number of `names`, and the first of them.
 fn sample(names: &[&str]) -> [Inline; 2] {
-    [Tone::Muted.text(names.len().to_string()), terminal::first_names(names.iter().copied()).into()]
+    [TextTone::Muted.text(names.len().to_string()), terminal::first_names(names.iter().copied()).into()]
 }
 
 #[cfg(test)]

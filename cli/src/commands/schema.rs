@@ -4,10 +4,10 @@ use locklab_core::i18n::Language;
 use locklab_core::scenario::json_schema;
 
 use crate::error::{CliError, Exit};
-use crate::output::Output;
+use crate::output::ReportOutput;
 
 /// Prints the schema, with descriptions in `language`.
 pub fn schema(language: Language) -> Result<Exit, CliError> {
-    Output::stdout().write(&json_schema(language))?;
+    ReportOutput::stdout().write(&json_schema(language))?;
     Ok(Exit::Success)
 }

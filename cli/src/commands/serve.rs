@@ -6,7 +6,7 @@ use clap::Args;
 
 use crate::error::{CliError, Exit};
 use crate::input::options::integer_in;
-use crate::output::Output;
+use crate::output::ReportOutput;
 use crate::output::page::PageServer;
 
 /// Arguments of `locklab serve`.
@@ -23,6 +23,6 @@ pub struct ServeArgs {
 /// Prints the URL as the first line of stdout, then serves until the process is terminated.
 pub fn serve(args: &ServeArgs) -> Result<Exit, CliError> {
     let server = PageServer::bind((args.host, args.port).into())?;
-    Output::stdout().write(&format!("{}\n", server.url()))?;
+    ReportOutput::stdout().write(&format!("{}\n", server.url()))?;
     server.serve()
 }

@@ -4,7 +4,7 @@ use std::sync::Mutex;
 use std::time::Duration;
 
 use locklab_core::i18n::{Language, Text};
-use locklab_core::jobs::{Job, Step, StopReason};
+use locklab_core::jobs::{Job, StopReason, TaskProgress};
 use locklab_core::time::Span;
 use rayon::prelude::{IndexedParallelIterator, IntoParallelIterator, ParallelIterator};
 use rayon::{ThreadPool, ThreadPoolBuilder};
@@ -87,7 +87,7 @@ impl Executor {
         let lock = || usage.lock().expect("another task panicked");
         let available = self.memory_limit.saturating_sub(job.bytes());
         let mut own_bytes = 0;
-        let output = job.execute(task, &mut |step: Step| {
+        let output = job.execute(task, &mut |step: TaskProgress| {
             let Usage { progress, work, task_bytes } = &mut *lock();
             *work += step.work;
             *task_bytes = *task_bytes - own_bytes + step.bytes;

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
 use crate::error::{CliError, Exit};
-use crate::output::{Output, data};
+use crate::output::{ReportOutput, data};
 
 /// The only supported version of the file format.
 pub const FORMAT_VERSION: u32 = 4;
@@ -56,7 +56,7 @@ impl<R: Serialize, T: Serialize + ShardResult> ShardFile<R, T> {
     }
 
     /// Writes the file. The command succeeds if the shard is complete, even if it found violations.
-    pub fn write(&self, output: Output) -> Result<Exit, CliError> {
+    pub fn write(&self, output: ReportOutput) -> Result<Exit, CliError> {
         output.finish(&data::json(self))?;
         Ok(Exit::success_if(self.result.is_complete()))
     }

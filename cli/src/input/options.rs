@@ -110,33 +110,33 @@ pub enum ClockKind {
 
 /// A value parser's error, which describes the valid values.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct InvalidValue(pub Text);
+pub struct InvalidOptionValue(pub Text);
 
-impl fmt::Display for InvalidValue {
+impl fmt::Display for InvalidOptionValue {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self.0.in_language(Language::English))
     }
 }
 
-impl Error for InvalidValue {}
+impl Error for InvalidOptionValue {}
 
 /// Returns a parser for integers in `range`. Unlike `clap`'s range parser, it has a localized error.
-pub fn integer_in<T>(range: RangeInclusive<T>) -> impl Fn(&str) -> Result<T, InvalidValue> + Clone
+pub fn integer_in<T>(range: RangeInclusive<T>) -> impl Fn(&str) -> Result<T, InvalidOptionValue> + Clone
 where
     T: FromStr + PartialOrd + Clone + fmt::Display,
 {
     move |text| {
         text.parse().ok().filter(|value| range.contains(value)).ok_or_else(|| {
             let (min, max) = (range.start().to_string(), range.end().to_string());
-            InvalidValue(tr!("expected an integer from {min} to {max}", min, max))
+            InvalidOptionValue(tr!("expected an integer from {min} to {max}", min, max))
         })
     }
 }
 
 /// Parses a shard such as `3/8`. There can be at most 1,000 shards.
-pub fn parse_shard(text: &str) -> Result<Shard, InvalidValue> {
+pub fn parse_shard(text: &str) -> Result<Shard, InvalidOptionValue> {
     let max: u32 = 1_000;
-    let invalid = || InvalidValue(tr!("expected I/N, such as 3/8, with 1 <= I <= N <= {max}", max));
+    let invalid = || InvalidOptionValue(tr!("expected I/N, such as 3/8, with 1 <= I <= N <= {max}", max));
     let (index, count) = text.split_once('/').ok_or_else(invalid)?;
     let (index, count) = index.parse().ok().zip(count.parse().ok()).ok_or_else(invalid)?;
     let is_valid = (1..=max).contains(&count) && (1..=count).contains(&index);
@@ -146,8 +146,8 @@ pub fn parse_shard(text: &str) -> Result<Shard, InvalidValue> {
 const MAX_SIZE: usize = 1 << 40;
 
 /// Parses a size from `1KB` to `1024GB` into bytes. Units are powers of 1024.
-pub fn parse_size(text: &str) -> Result<usize, InvalidValue> {
-    let invalid = || InvalidValue(tr!("expected an integer followed by KB, MB or GB, such as 500MB"));
+pub fn parse_size(text: &str) -> Result<usize, InvalidOptionValue> {
+    let invalid = || InvalidOptionValue(tr!("expected an integer followed by KB, MB or GB, such as 500MB"));
     let digits = text.find(|char: char| !char.is_ascii_digit()).ok_or_else(invalid)?;
     let (number, unit) = text.split_at(digits);
     let unit: usize = match unit.to_ascii_uppercase().as_str() {
@@ -160,6 +160,6 @@ pub fn parse_size(text: &str) -> Result<usize, InvalidValue> {
     match bytes {
         _ if number.is_empty() => Err(invalid()),
         1..=MAX_SIZE => Ok(bytes),
-        _ => Err(InvalidValue(tr!("expected a size from 1KB to 1024GB"))),
+        _ => Err(InvalidOptionValue(tr!("expected a size from 1KB to 1024GB"))),
     }
 }

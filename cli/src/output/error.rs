@@ -6,7 +6,7 @@ use std::process::ExitCode;
 use locklab_core::i18n::Language;
 use locklab_core::scenario::FileErrors;
 use locklab_core::tr;
-use locklab_core::view::document::{Tone, escape_controls};
+use locklab_core::view::document::{TextTone, escape_controls};
 
 use super::note::labeled;
 use crate::error::{CliError, hide_password};
@@ -25,8 +25,8 @@ impl CliError {
     fn render(&self, language: Language) -> String {
         match self {
             CliError::Input { message, hint } | CliError::Server { message, hint } => {
-                let mut rendered = labeled(&tr!("error: "), Tone::Error, message, language);
-                rendered.extend(hint.iter().map(|hint| labeled(&tr!("hint: "), Tone::Hint, hint, language)));
+                let mut rendered = labeled(&tr!("error: "), TextTone::Error, message, language);
+                rendered.extend(hint.iter().map(|hint| labeled(&tr!("hint: "), TextTone::Hint, hint, language)));
                 rendered
             }
             CliError::File(errors) => render_diagnostics(errors, language),

@@ -8,7 +8,7 @@ use locklab_core::i18n::Text;
 use locklab_core::jobs::Shard;
 use locklab_core::tr;
 
-use super::Output;
+use super::ReportOutput;
 use crate::error::CliError;
 
 /// File extensions and the formats that they imply.
@@ -51,7 +51,7 @@ pub fn resolve_all<F: ValueEnum + Default + Copy>(
     let paths = files.iter().map(|path| Some(path.as_path())).chain(stdout);
     let outputs = paths.map(|path| Ok((path, resolve(requested, path)?))).collect::<Result<_, CliError>>()?;
     let is_regular = |path: &&PathBuf| path.is_file() || path.is_dir() || !path.exists();
-    files.iter().filter(is_regular).try_for_each(|path| Output::create(Some(path)).map(drop))?;
+    files.iter().filter(is_regular).try_for_each(|path| ReportOutput::create(Some(path)).map(drop))?;
     Ok(outputs)
 }
 

@@ -5,13 +5,13 @@ use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
 
 /// A test case, such as a run or a finding.
 #[derive(Debug, Default)]
-pub struct Case {
+pub struct JunitCase {
     /// The name under which CI systems group cases.
     pub class: String,
     /// The name of the case.
     pub name: String,
     /// The result.
-    pub status: Status,
+    pub status: JunitStatus,
     /// The reason in one line. It is omitted for a case that passed, as are the details.
     pub message: Text,
     /// The lines of the full description.
@@ -22,7 +22,7 @@ pub struct Case {
 
 /// The result of a test case.
 #[derive(Clone, Copy, Debug, Default)]
-pub enum Status {
+pub enum JunitStatus {
     Passed,
     Failed,
     #[default]
@@ -30,7 +30,7 @@ pub enum Status {
 }
 
 /// Renders the XML document.
-pub fn render(cases: impl IntoIterator<Item = Case>, language: Language) -> String {
+pub fn render(cases: impl IntoIterator<Item = JunitCase>, language: Language) -> String {
     let mut suite = TestSuite::new("locklab");
     suite.add_test_cases(cases.into_iter().map(|case| test_case(case, language)));
     let xml = Report::new("locklab").add_test_suite(suite).to_string().expect("writing XML to memory cannot fail");
@@ -38,11 +38,11 @@ pub fn render(cases: impl IntoIterator<Item = Case>, language: Language) -> Stri
     xml.replace(['\u{fffe}', '\u{ffff}'], "")
 }
 
-fn test_case(Case { class, name, status, message, details, output }: Case, language: Language) -> TestCase {
+fn test_case(JunitCase { class, name, status, message, details, output }: JunitCase, language: Language) -> TestCase {
     let mut status = match status {
-        Status::Passed => TestCaseStatus::success(),
-        Status::Failed => TestCaseStatus::non_success(NonSuccessKind::Failure),
-        Status::Skipped => TestCaseStatus::skipped(),
+        JunitStatus::Passed => TestCaseStatus::success(),
+        JunitStatus::Failed => TestCaseStatus::non_success(NonSuccessKind::Failure),
+        JunitStatus::Skipped => TestCaseStatus::skipped(),
     };
     status.set_message(message.in_language(language));
     if !details.is_empty() {
@@ -61,7 +61,7 @@ mod tests {
     #[test]
     fn markup_is_escaped_and_forbidden_characters_are_removed() {
         let name = "a<b> & \"c\"\u{1b}[0m\u{ffff}锁".to_owned();
-        let xml = render([Case { name, ..Case::default() }], Language::English);
+        let xml = render([JunitCase { name, ..JunitCase::default() }], Language::English);
         assert!(xml.contains("name=\"a&lt;b&gt; &amp; &quot;c&quot;锁\""), "{xml}");
     }
 }

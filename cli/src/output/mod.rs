@@ -28,7 +28,7 @@ use crate::input::options::OutputArgs;
 
 /// The destination of a report.
 #[derive(Debug)]
-pub enum Output {
+pub enum ReportOutput {
     /// Standard output, flushed after each write.
     Stdout {
         /// False after the reader has closed the pipe.
@@ -50,20 +50,20 @@ pub enum Output {
     },
 }
 
-impl Output {
+impl ReportOutput {
     /// Returns an output that writes to stdout.
-    pub fn stdout() -> Output {
-        Output::Stdout { is_open: true }
+    pub fn stdout() -> ReportOutput {
+        ReportOutput::Stdout { is_open: true }
     }
 
     /// Opens the destination of `-o`. Call this before starting work, so that an invalid path fails early.
-    pub fn new(args: &OutputArgs) -> Result<Output, CliError> {
-        Output::create(args.output.as_deref())
+    pub fn new(args: &OutputArgs) -> Result<ReportOutput, CliError> {
+        ReportOutput::create(args.output.as_deref())
     }
 
     /// Opens `path`, or stdout for `None` or `-`. Fails if the path is unwritable or is an input of the command.
-    pub fn create(path: Option<&Path>) -> Result<Output, CliError> {
-        let Some(path) = path.filter(|path| *path != Path::new("-")) else { return Ok(Output::stdout()) };
+    pub fn create(path: Option<&Path>) -> Result<ReportOutput, CliError> {
+        let Some(path) = path.filter(|path| *path != Path::new("-")) else { return Ok(ReportOutput::stdout()) };
         if is_input(path, env::args_os().skip(1)) {
             return Err(CliError::input(tr!(
                 "refusing to overwrite the input file {label}",
@@ -71,22 +71,22 @@ impl Output {
             ))
             .hint(tr!("pass a different path to -o")));
         }
-        Output::open(path).map_err(|error| file_error(path, &error))
+        ReportOutput::open(path).map_err(|error| file_error(path, &error))
     }
 
-    fn open(path: &Path) -> io::Result<Output> {
+    fn open(path: &Path) -> io::Result<ReportOutput> {
         // Replace the target of a symlink, not the link itself.
         let path = fs::canonicalize(path).unwrap_or_else(|_| path.to_owned());
         match fs::metadata(&path) {
             Ok(metadata) if metadata.is_dir() => Err(io::Error::from(ErrorKind::IsADirectory)),
             Ok(metadata) if !metadata.is_file() => {
                 let device = OpenOptions::new().write(true).open(&path)?;
-                Ok(Output::Device { path, device })
+                Ok(ReportOutput::Device { path, device })
             }
             _ => {
                 let directory = path.parent().filter(|directory| *directory != Path::new("")).unwrap_or(Path::new("."));
                 let temp_file = temp_file(directory)?;
-                Ok(Output::File { path, temp_file })
+                Ok(ReportOutput::File { path, temp_file })
             }
         }
     }
@@ -94,8 +94,8 @@ impl Output {
     /// Writes text, keeping ANSI styles only on a terminal. A broken pipe on stdout is not an error.
     pub fn write(&mut self, text: &str) -> Result<(), CliError> {
         match self {
-            Output::Stdout { is_open: false } => Ok(()),
-            Output::Stdout { is_open } => {
+            ReportOutput::Stdout { is_open: false } => Ok(()),
+            ReportOutput::Stdout { is_open } => {
                 let mut stdout = anstream::stdout();
                 match stdout.write_all(text.as_bytes()).and_then(|()| stdout.flush()) {
                     Err(error) if error.kind() == ErrorKind::BrokenPipe => {
@@ -105,8 +105,12 @@ impl Output {
                     result => result.map_err(|error| stdout_error(&error)),
                 }
             }
-            Output::File { path, temp_file } => write_plain(temp_file, text).map_err(|error| file_error(path, &error)),
-            Output::Device { path, device } => write_plain(device, text).map_err(|error| file_error(path, &error)),
+            ReportOutput::File { path, temp_file } => {
+                write_plain(temp_file, text).map_err(|error| file_error(path, &error))
+            }
+            ReportOutput::Device { path, device } => {
+                write_plain(device, text).map_err(|error| file_error(path, &error))
+            }
         }
     }
 
@@ -114,9 +118,9 @@ impl Output {
     pub fn finish(mut self, text: &str) -> Result<(), CliError> {
         self.write(text)?;
         match self {
-            Output::Stdout { .. } => Ok(()),
-            Output::Device { path, mut device } => device.flush().map_err(|error| file_error(&path, &error)),
-            Output::File { path, mut temp_file } => {
+            ReportOutput::Stdout { .. } => Ok(()),
+            ReportOutput::Device { path, mut device } => device.flush().map_err(|error| file_error(&path, &error)),
+            ReportOutput::File { path, mut temp_file } => {
                 temp_file.flush().map_err(|error| file_error(&path, &error))?;
                 temp_file.persist(&path).map(drop).map_err(|error| file_error(&path, &error.error))
             }

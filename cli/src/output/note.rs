@@ -4,16 +4,16 @@ use std::io::Write;
 
 use locklab_core::i18n::{Language, Text};
 use locklab_core::tr;
-use locklab_core::view::document::{Document, Tone};
+use locklab_core::view::document::{Document, TextTone};
 
 use super::terminal;
 
 /// Prints `note: ...` to stderr, ignoring write errors.
 pub fn note(message: &Text, language: Language) {
-    let _ = anstream::stderr().write_all(labeled(&tr!("note: "), Tone::Hint, message, language).as_bytes());
+    let _ = anstream::stderr().write_all(labeled(&tr!("note: "), TextTone::Hint, message, language).as_bytes());
 }
 
 /// Formats a line with a styled label. Control characters in the message are escaped.
-pub fn labeled(label: &Text, tone: Tone, message: &Text, language: Language) -> String {
+pub fn labeled(label: &Text, tone: TextTone, message: &Text, language: Language) -> String {
     terminal::render(&Document::build(|doc| doc.line(tone.text(label) + message)), language)
 }

@@ -6,7 +6,7 @@
 use locklab_core::i18n::{Language, Text};
 use locklab_core::view::document::Document;
 
-use super::Output;
+use super::ReportOutput;
 use crate::error::{CliError, Exit};
 
 const DEFAULT_WIDTH: usize = 100;
@@ -43,6 +43,6 @@ pub fn first_names<'a>(names: impl IntoIterator<Item = &'a str>) -> Text {
 
 /// Prints the whole output of a successful command to stdout.
 pub fn print(document: &Document, language: Language) -> Result<Exit, CliError> {
-    Output::stdout().finish(&render(document, language))?;
+    ReportOutput::stdout().finish(&render(document, language))?;
     Ok(Exit::Success)
 }

@@ -4,7 +4,7 @@ use std::fs;
 use std::path::Path;
 use std::process::Stdio;
 
-use locklab_core::review::{Extent, Finding, FindingClass, ReviewReport, TrialStatus};
+use locklab_core::review::{Finding, FindingClass, ReviewExtent, ReviewReport, TrialStatus};
 use rustix::process::{Pid, Signal, kill_process};
 
 use crate::cleanup::wait_until;
@@ -28,10 +28,10 @@ fn sound_program_has_no_defect_and_the_trials_of_its_model() {
     assert_eq!(code, Some(0), "{defects:?} {:?}", real.incomplete);
     // The example's client has this timeout.
     let (_, model) = review(&["v5", "--ttl", "2s", "--set", "read_timeout=5s"]);
-    let stages = [Extent::Sweep, Extent::Coverage]
+    let stages = [ReviewExtent::Sweep, ReviewExtent::Coverage]
         .map(|extent| real.trials.iter().filter(|trial| trial.extent == extent).count());
     assert!(stages[0] > 50 && stages[1] > 20 && real.coverage.skipped_trials > 0, "{stages:?}");
-    for trial in real.trials.iter().filter(|trial| trial.extent == Extent::Sweep) {
+    for trial in real.trials.iter().filter(|trial| trial.extent == ReviewExtent::Sweep) {
         let simulated = model.trials.iter().find(|other| other.id == trial.id).expect(&trial.id);
         assert_eq!((trial.status, &trial.findings), (TrialStatus::Checked, &simulated.findings), "{}", trial.id);
     }

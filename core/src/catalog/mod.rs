@@ -91,36 +91,43 @@ impl Topic {
     }
 
     /// Returns the entries in suggested reading order.
-    pub fn entries(self) -> Vec<Entry> {
+    pub fn entries(self) -> Vec<CatalogEntry> {
         match self {
             Topic::Locks => locklab_locks::all_specs()
                 .iter()
-                .map(|lock| Entry { aliases: lock.aliases, ..Entry::new(&lock.name, lock.summary.clone()) })
+                .map(|lock| CatalogEntry {
+                    aliases: lock.aliases,
+                    ..CatalogEntry::new(&lock.name, lock.summary.clone())
+                })
                 .collect(),
-            Topic::Guards => guards::ALL.iter().map(|guard| Entry::new(guard.name, guard.summary())).collect(),
+            Topic::Guards => guards::ALL.iter().map(|guard| CatalogEntry::new(guard.name, guard.summary())).collect(),
             Topic::Scenarios => library::all().iter().map(scenario_entry).collect(),
-            Topic::Faults => FaultType::ALL.iter().map(|fault| Entry::new(fault.key(), fault.description())).collect(),
+            Topic::Faults => {
+                FaultType::ALL.iter().map(|fault| CatalogEntry::new(fault.key(), fault.description())).collect()
+            }
             Topic::FailureModes => {
-                FailureMode::ALL.iter().map(|mode| Entry::new(&mode.name(), mode.description())).collect()
+                FailureMode::ALL.iter().map(|mode| CatalogEntry::new(&mode.name(), mode.description())).collect()
             }
             Topic::Properties => Property::ALL.into_iter().map(property_entry).collect(),
-            Topic::Rules => Rule::ALL.map(|rule| Entry::new(rule.id(), rule.title())).into(),
-            Topic::Findings => CauseKind::ALL.iter().map(|kind| Entry::new(kind.id(), kind.title())).collect(),
-            Topic::Milestones => milestones::all().map(|(name, summary)| Entry::new(name, summary)).collect(),
-            Topic::Events => event_names().map(|(name, summary)| Entry::new(name, summary)).collect(),
-            Topic::Metrics => METRICS.iter().map(|metric| Entry::new(metric.name, metric.description())).collect(),
+            Topic::Rules => Rule::ALL.map(|rule| CatalogEntry::new(rule.id(), rule.title())).into(),
+            Topic::Findings => CauseKind::ALL.iter().map(|kind| CatalogEntry::new(kind.id(), kind.title())).collect(),
+            Topic::Milestones => milestones::all().map(|(name, summary)| CatalogEntry::new(name, summary)).collect(),
+            Topic::Events => event_names().map(|(name, summary)| CatalogEntry::new(name, summary)).collect(),
+            Topic::Metrics => {
+                METRICS.iter().map(|metric| CatalogEntry::new(metric.name, metric.description())).collect()
+            }
         }
     }
 
     /// Looks up an entry by its canonical name.
-    pub fn find(self, name: &str) -> Option<Entry> {
+    pub fn find(self, name: &str) -> Option<CatalogEntry> {
         self.entries().into_iter().find(|entry| entry.name == name)
     }
 }
 
 /// A name and its description.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct Entry {
+pub struct CatalogEntry {
     /// The canonical name.
     pub name: String,
     /// Other accepted names.
@@ -129,15 +136,15 @@ pub struct Entry {
     pub summary: Text,
 }
 
-impl Entry {
-    fn new(name: &str, summary: Text) -> Entry {
-        Entry { name: name.to_owned(), aliases: &[], summary }
+impl CatalogEntry {
+    fn new(name: &str, summary: Text) -> CatalogEntry {
+        CatalogEntry { name: name.to_owned(), aliases: &[], summary }
     }
 }
 
 /// Suggests a correction for an unknown name. A match that differs only in case takes precedence.
 pub fn suggest(name: &str) -> Option<String> {
-    let entries: Vec<Entry> = Topic::ALL.into_iter().flat_map(Topic::entries).collect();
+    let entries: Vec<CatalogEntry> = Topic::ALL.into_iter().flat_map(Topic::entries).collect();
     let names = entries.iter().flat_map(|entry| entry.aliases.iter().copied().chain([entry.name.as_str()]));
     let lowercase = name.to_lowercase();
     let exact = names.clone().find(|candidate| *candidate == lowercase);
@@ -145,16 +152,16 @@ pub fn suggest(name: &str) -> Option<String> {
 }
 
 /// The Chinese summary starts with the display name, because Chinese reports use that in place of the id.
-fn property_entry(property: Property) -> Entry {
+fn property_entry(property: Property) -> CatalogEntry {
     let (title, description) = (property.title(), property.description());
     let summary = Text::from_fn(|language| match language {
         Language::English => description.in_language(language).to_owned(),
         Language::Chinese => tr!("{title}: {description}", title, description).in_language(language).to_owned(),
     });
-    Entry::new(property.name(), summary)
+    CatalogEntry::new(property.name(), summary)
 }
 
-fn scenario_entry(built_in: &library::BuiltIn) -> Entry {
+fn scenario_entry(built_in: &library::BuiltIn) -> CatalogEntry {
     let scenario = built_in.scenario();
-    Entry::new(built_in.name, scenario.title)
+    CatalogEntry::new(built_in.name, scenario.title)
 }

@@ -3,10 +3,10 @@
 //! Each recorded log has two processes that use an adapter from `examples`, with a TTL of 1 s, and other traffic. They
 //! completed seven holds in time. Then, except with v1, one was stopped twice for 1.7 s while the other took the lock.
 
-use locklab_core::audit::{Audit, AuditFinding, AuditReport, FamilyReport, Longest, Status};
+use locklab_core::audit::{Audit, AuditFinding, AuditReport, Certainty, FamilyReport, Longest};
 use locklab_core::history::History;
 use locklab_core::i18n::Language;
-use locklab_core::review::{Extent, FindingClass, ReviewRequest, Subject};
+use locklab_core::review::{FindingClass, ReviewExtent, ReviewRequest, ReviewedLock};
 use locklab_core::time::Span;
 use locklab_core::view::document;
 use proptest::prelude::*;
@@ -40,7 +40,7 @@ fn only_family(log: &str) -> FamilyReport {
     families.remove(0)
 }
 
-fn findings(family: &FamilyReport) -> Vec<(String, Status)> {
+fn findings(family: &FamilyReport) -> Vec<(String, Certainty)> {
     family.findings.iter().map(|finding| (finding.key(), finding.status)).collect()
 }
 
@@ -117,7 +117,7 @@ fn holds_and_overruns_match_what_the_programs_did() {
             [11, 2, 2, 0],
             "{name}"
         );
-        let status = if SOUND.contains(&(name, log)) { Status::Certain } else { Status::Probable };
+        let status = if SOUND.contains(&(name, log)) { Certainty::Certain } else { Certainty::Probable };
         assert_eq!(findings(&family)[0], ("work-outlasts-lease:renew".to_owned(), status), "{name}");
         let history = family.findings[0].history.as_ref().expect("it happened");
         assert_eq!(History::from_jsonl(&history.to_jsonl()).as_ref().ok(), Some(history), "{name}");
@@ -139,8 +139,8 @@ fn healthy_runs_of_sound_locks_have_no_finding() {
 fn the_review_of_a_draft_has_the_findings_of_the_original() {
     for (name, log) in FAULTY.into_iter().chain(SOUND).take(6) {
         let draft = definition(only_family(log).draft.definition.english());
-        let [draft, original] = [draft, ReviewRequest::new(Subject::BuiltIn(name.to_owned()))].map(|request| {
-            let report = review(&request, Extent::Sweep);
+        let [draft, original] = [draft, ReviewRequest::new(ReviewedLock::BuiltIn(name.to_owned()))].map(|request| {
+            let report = review(&request, ReviewExtent::Sweep);
             [FindingClass::Defect, FindingClass::Warning].map(|class| keys(&report, class))
         });
         assert_eq!(draft, original, "{name}");
@@ -166,7 +166,7 @@ fn a_late_release_on_a_known_connection_removes_the_next_lock() {
     let lines =
         ["0 a SET job aaaaaaaa NX PX 1000", "1200 b SET job bbbbbbbb NX PX 1000", "1500 a DEL job", "1700 b DEL job"];
     let family = only_family(&log(&lines));
-    assert!(findings(&family).contains(&("no-owner-check:release".to_owned(), Status::Probable)), "{family:?}");
+    assert!(findings(&family).contains(&("no-owner-check:release".to_owned(), Certainty::Probable)), "{family:?}");
     assert_eq!([family.statistics.foreign_changes, family.statistics.came_back], [1, 1]);
 
     // With a pool, the connection says nothing about the client.

@@ -5,7 +5,7 @@ use locklab_core::compare::{
     Cell, CellResult, CellVerdict, FailureMode, Inapplicable, Mechanism, Overhead, Timing, Untested, Witness,
     find_mechanisms, mechanisms,
 };
-use locklab_core::history::{History, Step};
+use locklab_core::history::{ClientStep, History};
 use locklab_core::i18n::{Language, Localize};
 use locklab_core::jobs::compare::{CompareCell, CompareJob, CompareReport, CompareRequest, LockSelector};
 use locklab_core::jobs::{Job, StopReason, run_job};
@@ -151,7 +151,10 @@ fn every_lock_runs_the_requested_work_and_ttl() {
             let Some(witness) = result.witness else { continue };
             let scenario = witness_scenario(&witness);
             assert_eq!(scenario.lock.ttl, Span::from_secs(2));
-            assert!(scenario.clients[0].steps.contains(&Step::Work(Span::from_secs(9))), "{name}, {failure_mode}");
+            assert!(
+                scenario.clients[0].steps.contains(&ClientStep::Work(Span::from_secs(9))),
+                "{name}, {failure_mode}"
+            );
         }
     }
     let result = timed_cell("v4", FailureMode::Partition, "", "5s");

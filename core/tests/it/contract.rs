@@ -12,15 +12,15 @@ mod stability;
 use std::collections::BTreeSet;
 
 use locklab_core::jobs::{Job, run_job};
-use locklab_core::review::{Extent, Finding, FindingClass, ReviewJob, ReviewReport, ReviewRequest, Subject};
+use locklab_core::review::{Finding, FindingClass, ReviewExtent, ReviewJob, ReviewReport, ReviewRequest, ReviewedLock};
 
 /// Returns a request for the review of a definition.
 pub fn definition(text: &str) -> ReviewRequest {
-    ReviewRequest::new(Subject::Definition { name: "test.lock".to_owned(), text: text.to_owned() })
+    ReviewRequest::new(ReviewedLock::Definition { name: "test.lock".to_owned(), text: text.to_owned() })
 }
 
 /// Runs a review without fixes.
-pub fn review(request: &ReviewRequest, extent: Extent) -> ReviewReport {
+pub fn review(request: &ReviewRequest, extent: ReviewExtent) -> ReviewReport {
     let fail = |error| -> ! { panic!("{error:?}\n{:?}", request.subject) };
     let mut job = ReviewJob::new(request).unwrap_or_else(|error| fail(error)).limited_to(extent);
     run_job(&mut job, &mut |_| None);

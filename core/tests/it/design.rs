@@ -4,11 +4,13 @@ use std::sync::Arc;
 
 use locklab_core::checker::{Amount, RunVerdict};
 use locklab_core::choices::Choices;
-use locklab_core::compare::design::{Change, Condition, Standard, Subject, System};
+use locklab_core::compare::design::{Condition, DesignChange, MeasuredSystem, Standard, System};
 use locklab_core::compare::{CellVerdict, FailureMode};
 use locklab_core::i18n::{Language, Localize};
 use locklab_core::jobs::compare::LockSelector;
-use locklab_core::jobs::design::{Action, AlternativeSpec, DesignCell, DesignReport, DesignRequest, review_design};
+use locklab_core::jobs::design::{
+    AlternativeSpec, DesignCell, DesignReport, DesignRequest, RecommendationKind, review_design,
+};
 use locklab_core::jobs::{self, Error, RunSpec, ScenarioSource};
 use locklab_core::scenario::{Scenario, format_faults};
 use locklab_core::simulator::Plan;
@@ -47,7 +49,7 @@ fn decide(settings: &str) -> Result<DesignReport, Error> {
 }
 
 fn verdict(settings: &str, condition: Condition) -> CellVerdict {
-    Subject::new(system(settings)).unwrap().evaluate(condition).result.verdict
+    MeasuredSystem::new(system(settings)).unwrap().evaluate(condition).result.verdict
 }
 
 fn replay(cell: &DesignCell) -> Option<RunVerdict> {
@@ -69,21 +71,26 @@ fn the_recommendation_is_the_smallest_change_that_passes() {
     use Standard::{AlwaysIntact, IntactAsExpected, WorksWithoutFaults};
     let third_party =
         "A.steps=['lock','read','2s','call','write','unlock'] ; B.steps=['lock','read','2s','call','write','unlock']";
-    let cases: [(&[&str], Action, &str, Standard); 13] = [
-        (&["resource.guard=version"], Action::Stay, "token-lua+version", AlwaysIntact),
-        (&[LONG_PAUSE], Action::AddGuard, "token-lua+version", AlwaysIntact),
-        (&["lock.kind=setnx-del", "resource.guard=version"], Action::ChangeLock, "token-lua+version", AlwaysIntact),
-        (&["resource.possible_guards=['fencing']"], Action::ChangeLock, "etcd+fencing", AlwaysIntact),
-        (&["resource.possible_guards=[]"], Action::Stay, "token-lua+none", IntactAsExpected),
+    let cases: [(&[&str], RecommendationKind, &str, Standard); 13] = [
+        (&["resource.guard=version"], RecommendationKind::Stay, "token-lua+version", AlwaysIntact),
+        (&[LONG_PAUSE], RecommendationKind::AddGuard, "token-lua+version", AlwaysIntact),
+        (
+            &["lock.kind=setnx-del", "resource.guard=version"],
+            RecommendationKind::ChangeLock,
+            "token-lua+version",
+            AlwaysIntact,
+        ),
+        (&["resource.possible_guards=['fencing']"], RecommendationKind::ChangeLock, "etcd+fencing", AlwaysIntact),
+        (&["resource.possible_guards=[]"], RecommendationKind::Stay, "token-lua+none", IntactAsExpected),
         (
             &["resource.possible_guards=[]", LONG_PAUSE],
-            Action::ChangeSetting,
+            RecommendationKind::ChangeSetting,
             "token-lua+none, ttl=50s",
             IntactAsExpected,
         ),
         (
             &["resource.kind=stock", "resource.initial=1", "resource.stored_in=redis"],
-            Action::AddGuard,
+            RecommendationKind::AddGuard,
             "token-lua+script",
             AlwaysIntact,
         ),
@@ -94,17 +101,17 @@ fn the_recommendation_is_the_smallest_change_that_passes() {
                 "A.on_acquire_failure=continue",
                 "B.on_acquire_failure=continue",
             ],
-            Action::ChangeSetting,
+            RecommendationKind::ChangeSetting,
             "token-lua+none, no on_acquire_failure",
             IntactAsExpected,
         ),
-        (&[JOB, "wait=0s"], Action::AddGuard, "token-lua+unique-key", AlwaysIntact),
-        (&[SKIPS, third_party], Action::Stay, "token-lua+none", IntactAsExpected),
-        (&[SKIPS, WASTE, LONG_PAUSE], Action::Stay, "token-lua+none", WorksWithoutFaults),
-        (&[JOB, WASTE], Action::ChangeSetting, "token-lua+none, skip_if_done", WorksWithoutFaults),
+        (&[JOB, "wait=0s"], RecommendationKind::AddGuard, "token-lua+unique-key", AlwaysIntact),
+        (&[SKIPS, third_party], RecommendationKind::Stay, "token-lua+none", IntactAsExpected),
+        (&[SKIPS, WASTE, LONG_PAUSE], RecommendationKind::Stay, "token-lua+none", WorksWithoutFaults),
+        (&[JOB, WASTE], RecommendationKind::ChangeSetting, "token-lua+none, skip_if_done", WorksWithoutFaults),
         (
             &[SKIPS, WASTE, "lock.kind=redisson", "lock.lease=1s"],
-            Action::ChangeSetting,
+            RecommendationKind::ChangeSetting,
             "redisson+none, no lease",
             WorksWithoutFaults,
         ),
@@ -117,7 +124,7 @@ fn the_recommendation_is_the_smallest_change_that_passes() {
             (action, Some(name), Some(standard)),
             "{settings:?}"
         );
-        assert_eq!(report.passed(), action == Action::Stay && standard != IntactAsExpected, "{settings:?}");
+        assert_eq!(report.passed(), action == RecommendationKind::Stay && standard != IntactAsExpected, "{settings:?}");
         let recommended = report.systems.iter().find(|system| system.name == name).expect("it is in the table");
         assert_eq!(recommended.cells.len(), report.systems[0].cells.len());
     }
@@ -168,7 +175,7 @@ fn the_rival_arrives_at_the_worst_moment() {
 
 #[test]
 fn the_slowest_client_and_the_slowest_link_count() {
-    let is_too_short = |settings: &str| Subject::new(system(settings)).unwrap().is_lease_too_short();
+    let is_too_short = |settings: &str| MeasuredSystem::new(system(settings)).unwrap().is_lease_too_short();
     assert!(!is_too_short("ttl=2.5s ; clocks.B=+1s"));
     assert!(is_too_short("ttl=2.5s ; clocks.B=-30%"));
     assert!(is_too_short("ttl=2.5s ; network.link=[{between=['B','resource'],latency='1s'}]"));
@@ -227,7 +234,7 @@ fn a_system_passes_only_if_random_runs_cannot_corrupt_it() {
     let unique = "resource.kind=job ; resource.guard=unique-key";
     let unlocked_read = "resource.kind=ledger ; B.steps=['read','lock','2s','write','unlock']";
     for settings in ["ttl=10s", "resource.guard=version", "lock.kind=etcd", SKIPS, unique, unlocked_read] {
-        let subject = Subject::new(system(settings)).unwrap();
+        let subject = MeasuredSystem::new(system(settings)).unwrap();
         let mut findings = Condition::all(&subject.system.scenario).into_iter().map(|it| subject.evaluate(it));
         let fails = findings.any(|finding| Standard::AlwaysIntact.is_broken_by(&finding));
         assert_eq!(fails, random_runs_corrupt(settings), "{settings}");
@@ -240,7 +247,7 @@ fn a_fault_on_a_server_follows_its_role() {
         {slow='replica-1',by='1s',at='0s'},{pause='B',at='3s'}]";
     let replicated = system(&format!("servers.redis=replicated ; {faults}"));
     let moved = |lock: &str| {
-        let system = replicated.with([&Change::Lock(Box::new(find_lock(lock).unwrap().clone()))]);
+        let system = replicated.with([&DesignChange::Lock(Box::new(find_lock(lock).unwrap().clone()))]);
         let header = Plan::new(&system.scenario, &system.lock).unwrap().header;
         (format_faults(&system.scenario.faults, &header), system.dropped_faults)
     };
@@ -255,7 +262,7 @@ fn a_fault_on_a_server_follows_its_role() {
 
 #[test]
 fn another_lock_brings_no_guard_of_its_own() {
-    let etcd = Change::Lock(Box::new(find_lock("etcd").unwrap().clone()));
+    let etcd = DesignChange::Lock(Box::new(find_lock("etcd").unwrap().clone()));
     assert_eq!(system("").with([&etcd]).name(), "etcd+none");
     assert_eq!(system("resource.guard=version").with([&etcd]).name(), "etcd+version");
     assert_eq!(system("lock.kind=etcd ; resource.possible_guards=[]").name(), "etcd+none");

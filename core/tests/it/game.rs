@@ -5,14 +5,14 @@ use std::collections::BTreeSet;
 use locklab_core::checker::check;
 use locklab_core::choices::Choices;
 use locklab_core::scenario::{Scenario, format_faults, library};
-use locklab_core::search::{Answer, Progress};
+use locklab_core::search::{SearchAnswer, SearchProgress};
 use locklab_core::simulator::{self, FaultClass};
 use locklab_core::teach::game::{AttemptError, LEVELS, Level};
 
 /// Searches a level to completion.
-fn solve(level: &Level) -> Answer {
+fn solve(level: &Level) -> SearchAnswer {
     let mut search = level.search();
-    while search.advance(1_000) == Progress::Running {
+    while search.advance(1_000) == SearchProgress::Running {
         assert!(search.states() < 200_000, "{}: too many states for an interactive search", level.name);
     }
     let (_, result) = search.answers().next().expect("one property was checked");
@@ -37,10 +37,10 @@ fn all_levels_but_the_last_are_solvable_within_the_budget() {
     for level in LEVELS {
         let (result, plan) = (solve(level), level.search().plan().clone());
         if level.name == "fenced" {
-            assert_eq!(result, Answer::Holds);
+            assert_eq!(result, SearchAnswer::Holds);
             continue;
         }
-        let Answer::Violated(counterexample) = result else { panic!("{}: {result:?}", level.name) };
+        let SearchAnswer::Violated(counterexample) = result else { panic!("{}: {result:?}", level.name) };
         assert!(!counterexample.faults.is_empty(), "{}", level.name);
         let hints = level.hints(&counterexample, &plan);
         assert_eq!(hints.len(), 3 * counterexample.faults.len(), "{}: {hints:?}", level.name);

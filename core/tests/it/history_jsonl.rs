@@ -5,9 +5,9 @@ use std::sync::Arc;
 
 use expect_test::expect_file;
 use locklab_core::history::{
-    CellId, ClientEvent, CodeLocation, Effect, EndReason, EventKind, FaultEvent, GrantEnd, GrantId, History,
-    HistoryErrorKind, KeyChange, LeaveReason, LockEvent, LockFailure, LossReason, Machine, MessageFault, Operation,
-    Outcome, Phase, Section, Step, Token,
+    CellId, ClientEvent, ClientStep, CodeLocation, Effect, EndReason, EventKind, FaultEvent, GrantEnd, GrantId,
+    History, HistoryErrorKind, KeyChange, LeaveReason, LockEvent, LockFailure, LossReason, Machine, MessageFault,
+    Operation, Outcome, Phase, Section, Token,
 };
 use locklab_core::time::{Span, Time};
 use locklab_core::wire::{ClientId, Command, NodeId, Record, RecordValue, Reply, RequestId};
@@ -74,7 +74,7 @@ fn all_events() -> History {
         .grant_ends(1, GrantEnd::Lost, None)
         .expires(1);
     run.client(A, ClientEvent::Started { run: 1 })
-        .client(A, ClientEvent::Step { step: Step::Work(Span::from_secs(3)) });
+        .client(A, ClientEvent::Step { step: ClientStep::Work(Span::from_secs(3)) });
     run.enters_with_token(A, Some(Token::Fencing(u64::MAX))).enters_with_token(B, Some(Token::Opaque("f00d".into())));
     for reason in [LeaveReason::Releasing, LeaveReason::Crashed, LeaveReason::Aborted] {
         run.leaves(A, reason);

@@ -1,7 +1,7 @@
 //! Every setting acts, is rejected or is reported.
 
 use locklab_core::jobs::{self, CheckedRun, LoadedScenario, RunSpec, ScenarioSource};
-use locklab_core::scenario::{Execution, file_keys, library};
+use locklab_core::scenario::{ExecutionMode, file_keys, library};
 
 const SETTINGS: &str = include_str!("data/settings.txt");
 
@@ -66,9 +66,9 @@ fn built_in_scenarios_report_nothing_for_their_own_locks() {
     for built_in in library::all() {
         let source = ScenarioSource::built_in(built_in.name).unwrap();
         let loaded = LoadedScenario::new(&source, Vec::new(), &[] as &[&str]).unwrap();
-        let own = if loaded.scenario.seed.is_some() { Execution::Seeded } else { Execution::Unseeded };
+        let own = if loaded.scenario.seed.is_some() { ExecutionMode::Seeded } else { ExecutionMode::Unseeded };
         for lock in loaded.locks(&[]).unwrap() {
-            let ignored = [Execution::Search, own].into_iter().flat_map(|how| loaded.ignored_settings(&lock, how));
+            let ignored = [ExecutionMode::Search, own].into_iter().flat_map(|how| loaded.ignored_settings(&lock, how));
             reported.extend(ignored.map(|ignored| format!("{}, {}: {ignored:?}", built_in.name, lock.name)));
         }
     }

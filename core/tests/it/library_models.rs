@@ -9,7 +9,7 @@ use locklab_core::jobs::{Job, run_job};
 use locklab_core::locks;
 use locklab_core::replay::Override;
 use locklab_core::review::{
-    Extent, Finding, FindingClass, ReviewJob, ReviewReport, ReviewRequest, Subject, TrialStatus,
+    Finding, FindingClass, ReviewExtent, ReviewJob, ReviewReport, ReviewRequest, ReviewedLock, TrialStatus,
 };
 use locklab_core::time::Span;
 use toml_edit::{DocumentMut, Item, Table};
@@ -100,13 +100,13 @@ impl<'a> Library<'a> {
     }
 
     fn review(&self, variant: &str) -> ReviewReport {
-        let mut request = ReviewRequest::new(Subject::BuiltIn(self.model().to_owned()));
+        let mut request = ReviewRequest::new(ReviewedLock::BuiltIn(self.model().to_owned()));
         (request.ttl, request.nodes) = (Some(Span::from_secs(2)), Some(self.nodes()));
         for setting in strings(self.entry.get("set")).into_iter().chain(variant.split_whitespace()) {
             let (key, value) = setting.split_once('=').expect("a setting is KEY=VALUE");
             request.overrides.push(Override { key: key.to_owned(), value: value.to_owned() });
         }
-        let mut job = ReviewJob::new(&request).expect("the request is valid").limited_to(Extent::Sweep);
+        let mut job = ReviewJob::new(&request).expect("the request is valid").limited_to(ReviewExtent::Sweep);
         run_job(&mut job, &mut |_| None);
         job.report().expect("the review finishes")
     }

@@ -9,7 +9,7 @@ use locklab_core::compare::{
 };
 use locklab_core::history::{EventKind, FaultEvent, Guard, History, Machine, MessageFault};
 use locklab_core::scenario::{Fault, FaultKind, MessageDirection, ResourceStore, Scenario, library};
-use locklab_core::search::{Answer, Search};
+use locklab_core::search::{Search, SearchAnswer};
 use locklab_core::simulator::parse_budget;
 use locklab_core::worker::Reaction;
 use locklab_core::{locks, simulator};
@@ -159,7 +159,7 @@ fn no_search_contradicts_the_matrix() {
                     Search::new(&scenario, mechanism.lock, budget, &[Property::NoStaleWrite]).expect("compatible lock");
                 let _ = search.advance(MAX_STATES);
                 search.accept_best();
-                let Some((property, Answer::Violated(found))) = search.answers().next() else { continue };
+                let Some((property, SearchAnswer::Violated(found))) = search.answers().next() else { continue };
                 checked += found.faults.len();
                 if !found.faults.is_empty()
                     && !matrix.admits(mechanism, &rows(&found.faults, &found.replay(search.plan())), property)

@@ -3,8 +3,8 @@
 use std::hash::{DefaultHasher, Hasher};
 
 use locklab_core::servers::redis::{
-    Blocked, Change, DeleteCause, Delivery, Execution, Link, Outcome, Persisted, Redis, ScriptBudget, ScriptFailure,
-    Scripting, Settings,
+    BlockingCondition, DeleteCause, Link, Persisted, Redis, RedisConfig, RedisDelivery, RedisExecution, RedisOutcome,
+    ReplicatedChange, ScriptBudget, ScriptFailure, Scripting,
 };
 use locklab_core::time::{EPOCH, LocalClock, LocalTime, Span, Time};
 use locklab_core::wire::{ClientId, Command, NodeId, RecordValue, Reply};
@@ -17,23 +17,23 @@ fn at(millis: i64) -> LocalTime {
 }
 
 /// Executes a space-separated command at `millis` on the server's clock.
-fn run(redis: &mut Redis, millis: i64, client: ClientId, line: &str) -> Execution {
+fn run(redis: &mut Redis, millis: i64, client: ClientId, line: &str) -> RedisExecution {
     redis.execute(at(millis), Some(client), &Command::new(line.split(' ')))
 }
 
 fn reply(redis: &mut Redis, millis: i64, client: ClientId, line: &str) -> String {
     match run(redis, millis, client, line).outcome {
-        Outcome::Reply(reply) => reply.to_string(),
+        RedisOutcome::Reply(reply) => reply.to_string(),
         outcome => panic!("{line}: {outcome:?}"),
     }
 }
 
-fn replication_stream(execution: &Execution) -> Vec<String> {
+fn replication_stream(execution: &RedisExecution) -> Vec<String> {
     execution.effects.iter().map(ToString::to_string).collect()
 }
 
 /// Applies the master's effects at `millis` on the replica's clock.
-fn apply(replica: &mut Redis, millis: i64, execution: &Execution) {
+fn apply(replica: &mut Redis, millis: i64, execution: &RedisExecution) {
     for effect in &execution.effects {
         replica.apply(at(millis), effect);
     }
@@ -69,7 +69,7 @@ fn replication_uses_absolute_expiries_and_omits_failed_writes() {
     run(&mut redis, 10, A, "SET lock A PX 5");
     let expired = run(&mut redis, 16, B, "SET lock B NX PX 5");
     assert_eq!(replication_stream(&expired), ["DEL lock", "SET lock B PXAT 21"]);
-    assert!(matches!(expired.effects[0].change, Change::Delete { cause: DeleteCause::Expired, .. }));
+    assert!(matches!(expired.effects[0].change, ReplicatedChange::Delete { cause: DeleteCause::Expired, .. }));
     assert_eq!((expired.effects[0].by, expired.effects[1].by), (None, Some(B)));
 }
 
@@ -110,8 +110,8 @@ fn wait_counts_replicas_that_acknowledged_the_callers_writes() {
     master.attach(NodeId(2), 0);
     run(&mut master, 0, A, "SET lock A");
     let waiting = run(&mut master, 0, A, "WAIT 2 100");
-    let expected = Blocked::Wait { replicas: 2, timeout: Some(Span::from_millis(100)), offset: 1 };
-    assert_eq!(waiting.outcome, Outcome::Blocked(expected));
+    let expected = BlockingCondition::Wait { replicas: 2, timeout: Some(Span::from_millis(100)), offset: 1 };
+    assert_eq!(waiting.outcome, RedisOutcome::Blocked(expected));
     // WAIT returns immediately for a client that has not written.
     assert_eq!(reply(&mut master, 0, B, "WAIT 2 100"), "(integer) 2");
     master.acknowledge(NodeId(1), 1);
@@ -127,12 +127,12 @@ fn blocked_pops_are_served_in_arrival_order() {
     let mut redis = Redis::default();
     for client in [B, A] {
         let blocked = run(&mut redis, 0, client, "BLPOP signal 2.5");
-        let expected = Blocked::List { timeout: Some(Span::from_millis(2_500)) };
-        assert_eq!(blocked.outcome, Outcome::Blocked(expected));
+        let expected = BlockingCondition::List { timeout: Some(Span::from_millis(2_500)) };
+        assert_eq!(blocked.outcome, RedisOutcome::Blocked(expected));
     }
     let pushed = run(&mut redis, 1, ClientId(2), "RPUSH signal go");
     let item = Reply::Array(vec![Reply::bulk("signal"), Reply::bulk("go")]);
-    assert_eq!(pushed.deliveries, [(B, Delivery::Reply(item))]);
+    assert_eq!(pushed.deliveries, [(B, RedisDelivery::Reply(item))]);
     assert_eq!(replication_stream(&pushed), ["RPUSH signal go", "LPOP signal"]);
     assert_eq!(redis.time_out(B), None);
     assert_eq!(redis.time_out(A), Some(Reply::NilArray));
@@ -166,7 +166,7 @@ fn eviction_ignores_the_ttl() {
     let mut redis = Redis::default();
     run(&mut redis, 0, A, "SET lock A PX 5000");
     let evicted = redis.evict(at(1), b"lock");
-    assert!(matches!(evicted.effects[0].change, Change::Delete { cause: DeleteCause::Evicted, .. }));
+    assert!(matches!(evicted.effects[0].change, ReplicatedChange::Delete { cause: DeleteCause::Evicted, .. }));
     assert_eq!(reply(&mut redis, 2, B, "SET lock B NX PX 5000"), "OK");
 }
 
@@ -211,7 +211,7 @@ fn scripts_format_timestamps_as_redis_does() {
     let execution = Redis::default().execute(at(0), Some(A), &Command::new(["EVAL", script, "0", "1700000010001001"]));
     let expected = "1700000010001 1700000010001002 1700000010001002 1.700000010001e+15 1.700000010001e+15 \
         [1700000010001,1.700000010001e+15]";
-    assert_eq!(execution.outcome, Outcome::Reply(Reply::bulk(expected)));
+    assert_eq!(execution.outcome, RedisOutcome::Reply(Reply::bulk(expected)));
 }
 
 #[test]
@@ -234,7 +234,7 @@ fn scripts_are_isolated_and_deterministic() {
 #[test]
 fn a_script_that_exceeds_its_budget_is_stopped_at_the_same_instruction() {
     let budget = ScriptBudget { instructions: 100_000, memory: 8 << 20 };
-    let mut redis = Redis::new(Settings::default(), Scripting::without_memoization(budget));
+    let mut redis = Redis::new(RedisConfig::default(), Scripting::without_memoization(budget));
     let mut eval = |source: &str| {
         let command = Command::new(["EVAL", source, "0"]);
         redis.execute(at(0), Some(A), &command).reply().expect("a reply").to_string()

@@ -1,6 +1,6 @@
 //! Property tests of the Redis model with random command sequences.
 
-use locklab_core::servers::redis::{Link, Redis, ScriptBudget, Scripting, Settings};
+use locklab_core::servers::redis::{Link, Redis, RedisConfig, ScriptBudget, Scripting};
 use locklab_core::time::{LocalClock, LocalTime, Time};
 use locklab_core::wire::{ClientId, Command, NodeId};
 use proptest::prelude::*;
@@ -61,9 +61,9 @@ proptest! {
         let budget = ScriptBudget::default();
         let shared = Scripting::new(budget);
         let mut now = 0;
-        let mut interpreted = Redis::new(Settings::default(), Scripting::without_memoization(budget));
+        let mut interpreted = Redis::new(RedisConfig::default(), Scripting::without_memoization(budget));
         // The second server hits the cache entries that the first one creates.
-        let mut memoized = [0, 1].map(|_| Redis::new(Settings::default(), shared.clone()));
+        let mut memoized = [0, 1].map(|_| Redis::new(RedisConfig::default(), shared.clone()));
         for (elapsed, client, command) in &steps {
             now += i64::from(*elapsed);
             let expected = interpreted.execute(at(now), Some(*client), command);
@@ -77,8 +77,8 @@ proptest! {
     #[test]
     fn caught_up_replica_matches_its_master(steps in prop::collection::vec(step(), 1..60)) {
         let scripting = Scripting::default();
-        let mut master = Redis::new(Settings::default(), scripting.clone());
-        let mut replica = Redis::new(Settings::default(), scripting);
+        let mut master = Redis::new(RedisConfig::default(), scripting.clone());
+        let mut replica = Redis::new(RedisConfig::default(), scripting);
         replica.replicate_from(NodeId(0));
         replica.set_link(Link::Up);
         let (clock, mut now) = (LocalClock::default(), 0);

@@ -4,7 +4,8 @@
 //! runs its rows in order on one connection.
 
 use locklab_core::servers::redis::{
-    Blocked, Delivery, Link, Memory, Outcome, Redis, Scripting, Settings, StaleReads, Subscriptions, Version,
+    BlockingCondition, Link, MemoryUsage, Redis, RedisConfig, RedisDelivery, RedisOutcome, Scripting, StaleReads,
+    Subscriptions, Version,
 };
 use locklab_core::time::LocalTime;
 use locklab_core::wire::{ClientId, Command, NodeId, Reply};
@@ -86,10 +87,12 @@ fn run(redis: &mut Redis, client: Option<ClientId>, args: &[&str]) -> String {
 /// Executes a command. A blocking command times out immediately.
 fn reply(redis: &mut Redis, client: Option<ClientId>, args: &[&str]) -> Reply {
     match redis.execute(NOW, client, &Command::new(args)).outcome {
-        Outcome::Reply(reply) => reply,
-        Outcome::Subscribed(replies) => replies[0].clone(),
-        Outcome::Blocked(Blocked::Wait { offset, .. }) => Reply::Integer(redis.acknowledged(offset) as i64),
-        Outcome::Blocked(Blocked::List { .. }) => {
+        RedisOutcome::Reply(reply) => reply,
+        RedisOutcome::Subscribed(replies) => replies[0].clone(),
+        RedisOutcome::Blocked(BlockingCondition::Wait { offset, .. }) => {
+            Reply::Integer(redis.acknowledged(offset) as i64)
+        }
+        RedisOutcome::Blocked(BlockingCondition::List { .. }) => {
             redis.time_out(client.expect("only clients block")).expect("the client is blocked")
         }
     }
@@ -98,13 +101,17 @@ fn reply(redis: &mut Redis, client: Option<ClientId>, args: &[&str]) -> Reply {
 /// Creates the initial server for a group.
 fn server(group: &str) -> Redis {
     let mut redis = Redis::new(
-        Settings { version: Version::Redis(7, 0), subscriptions: Subscriptions::SameConnection, ..Settings::default() },
+        RedisConfig {
+            version: Version::Redis(7, 0),
+            subscriptions: Subscriptions::SameConnection,
+            ..RedisConfig::default()
+        },
         Scripting::default(),
     );
     match group {
         "OOM maxmemory=1 noeviction" => {
             run(&mut redis, B, &["SET", "k", "v"]);
-            redis.settings_mut().memory = Memory::Full;
+            redis.settings_mut().memory = MemoryUsage::Full;
         }
         "requirepass" => redis.settings_mut().password = Some(b"pw".as_slice().into()),
         _ => {}
@@ -169,7 +176,7 @@ fn subscriber_replies_match_the_recording() {
     assert_eq!(run(&mut redis, A, &["SUBSCRIBE", "ch"]), recorded(0));
     let published = redis.execute(NOW, B, &Command::new(["PUBLISH", "ch", "hello"]));
     assert_eq!(published.reply().map(resp), Some(recorded(1)));
-    let [(client, Delivery::Message(message))] = published.deliveries.as_slice() else { panic!("one message") };
+    let [(client, RedisDelivery::Message(message))] = published.deliveries.as_slice() else { panic!("one message") };
     assert_eq!((Some(*client), resp(message)), (A, recorded(2)));
     assert_eq!(run(&mut redis, A, &["GET", "k"]), recorded(3));
     assert_eq!(run(&mut redis, A, &["PING"]), recorded(4));

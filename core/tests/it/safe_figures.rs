@@ -7,9 +7,9 @@ use std::sync::Arc;
 use locklab_core::checker::{self, Property};
 use locklab_core::choices::Choices;
 use locklab_core::compare::{Cell, FailureMode, Timing, find_mechanisms};
-use locklab_core::history::{Guard, History, Machine, Margins, Renewal, Step};
+use locklab_core::history::{ClientStep, Guard, History, Machine, Margins, RenewalMargin};
 use locklab_core::jobs::{Job, run_job};
-use locklab_core::review::{ReviewJob, ReviewRequest, Subject};
+use locklab_core::review::{ReviewJob, ReviewRequest, ReviewedLock};
 use locklab_core::scenario::{ClientSettings, Fault, FaultKind, FaultTime, LinkSettings, MessageDirection, Scenario};
 use locklab_core::simulator::planner::{Activity, ClientPhase, InjectionPoint, faults, injection_points};
 use locklab_core::simulator::{self, Plan};
@@ -85,7 +85,7 @@ impl Target {
         let (head_start, wait) = (Span(ttl / 10), Span(ttl / 3 - ttl / 100));
         let mut first = self.0.clone();
         if let Some(work) = work {
-            first.clients[0].steps = Step::read_modify_write(work).into();
+            first.clients[0].steps = ClientStep::read_modify_write(work).into();
         }
         let mut second = first.clone();
         first.add_client(client("B", Span(ttl / 100)).starting_at(Span(ttl / 100)));
@@ -194,7 +194,7 @@ fn the_margins_of_a_review_hold_against_an_eager_rival() {
     for (lock, (ttl, work)) in UNRENEWED.into_iter().chain(RENEWED).zip(timings().take(3).cycle()) {
         let retry = Span(ttl.0 / 10);
         let overrides = vec![Override { key: "retry".into(), value: retry.to_string() }];
-        let subject = ReviewRequest::new(Subject::BuiltIn(lock.into()));
+        let subject = ReviewRequest::new(ReviewedLock::BuiltIn(lock.into()));
         let only = vec!["alone".into()];
         let request = ReviewRequest { ttl: Some(ttl), work: Some(work), only, overrides, patches: false, ..subject };
         let mut job = ReviewJob::new(&request).unwrap();
@@ -220,7 +220,7 @@ fn margins_allow_for_latency() {
         let margins = target.margins().unwrap();
         assert_eq!((margins.lease, margins.ran_out), (Span::from_secs(30), false), "{lock}");
         target.assert_tight(Kind::Pause, margins.longest_pause);
-        if margins.renewal != Renewal::Kept {
+        if margins.renewal != RenewalMargin::Kept {
             target.assert_tight(Kind::Work, margins.longest_work);
         }
         if margins.server_clock_jump.is_none() {
@@ -256,10 +256,10 @@ fn a_rival_whose_clock_is_ahead_shortens_only_a_lease_that_it_judges() {
 fn margins_say_whether_the_work_fits() {
     let margins = |lock, work| Target::new(lock, Span::from_secs(30), Span::from_secs(work)).margins();
     let summary = |lock, work| margins(lock, work).map(|margins| (margins.renewal, margins.ran_out));
-    assert_eq!(summary("v4", 2), Some((Renewal::Absent, false)));
-    assert_eq!(summary("v4", 40), Some((Renewal::Absent, true)));
-    assert_eq!(summary("redisson", 2), Some((Renewal::NotReached, false)));
-    assert_eq!(summary("redisson", 40), Some((Renewal::Kept, false)));
+    assert_eq!(summary("v4", 2), Some((RenewalMargin::Absent, false)));
+    assert_eq!(summary("v4", 40), Some((RenewalMargin::Absent, true)));
+    assert_eq!(summary("redisson", 2), Some((RenewalMargin::NotReached, false)));
+    assert_eq!(summary("redisson", 40), Some((RenewalMargin::Kept, false)));
     assert_eq!([summary("none", 2), summary("advisory-lock", 2)], [None, None]);
     let overrun = margins("v4", 40).unwrap();
     assert_eq!((overrun.longest_pause, overrun.longest_work), (Span::ZERO, Span::from_secs(30)));

@@ -2,7 +2,7 @@
 
 use expect_test::expect;
 use locklab_core::checker::{Amount, MetricInfo};
-use locklab_core::history::{Mode, Step};
+use locklab_core::history::{ClientStep, Mode};
 use locklab_core::scenario::{FaultKind, Milestone, Scenario, Trigger, fault_keys, file_keys, set};
 use locklab_core::time::{Span, Time};
 use locklab_core::wire::{ClientId, LockId};
@@ -61,7 +61,7 @@ fn a_step_can_override_the_lock_mode() {
     let downgrade = steps("exclusive", r#"["lock", "lock shared", "unlock", "read", "write", "unlock shared"]"#);
     let downgrade = downgrade.expect("a writer that becomes a reader");
     assert_eq!(downgrade.locks, [(lock, exclusive), (lock, shared)]);
-    assert_eq!((downgrade.steps[1], downgrade.steps[5]), (Step::lock(1), Step::unlock(1)));
+    assert_eq!((downgrade.steps[1], downgrade.steps[5]), (ClientStep::lock(1), ClientStep::unlock(1)));
     let errors = steps("exclusive", r#"["lock", "unlock shared"]"#).expect_err("taken in another mode");
     assert!(errors.to_string().contains("\"unlock\" without a matching \"lock\""), "{errors}");
 }

@@ -1,7 +1,7 @@
 //! Tests of scenarios that are built, changed and written as values.
 
 use expect_test::expect;
-use locklab_core::history::{CellId, Step};
+use locklab_core::history::{CellId, ClientStep};
 use locklab_core::jobs::{self, LoadedScenario, RunSpec, ScenarioSource};
 use locklab_core::locks::{self, LockSpec};
 use locklab_core::replay::{ChoiceSpec, ScenarioRef};
@@ -97,7 +97,7 @@ fn planning_rejects_ids_that_are_out_of_range() {
         |scenario| scenario.servers.topology = Some(Topology::Independent { nodes: 0 }),
         |scenario| scenario.clients[0].cell = CellId(1),
         |scenario| scenario.clients[0].locks[0].0 = LockId(1),
-        |scenario| scenario.clients[0].steps.push(Step::lock(1)),
+        |scenario| scenario.clients[0].steps.push(ClientStep::lock(1)),
         |scenario| scenario.faults[0].kind = FaultKind::Crash { client: ClientId(2), restart: None },
         |scenario| scenario.faults[0].kind = FaultKind::FlushScripts { node: NodeId(1) },
         |scenario| scenario.faults[0].kind = FaultKind::Promote { to: NodeId(0) },

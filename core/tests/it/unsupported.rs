@@ -8,7 +8,7 @@ use locklab_core::jobs::explore::{ExploreJob, ExploreRequest};
 use locklab_core::jobs::{Job, RunSpec, ScenarioSource, run_job};
 use locklab_core::locks::{self, LockSpec};
 use locklab_core::scenario::Scenario;
-use locklab_core::search::{Answer, Progress, Search};
+use locklab_core::search::{Search, SearchAnswer, SearchProgress};
 use locklab_core::servers::redis::Version;
 use locklab_core::simulator;
 use locklab_core::simulator::parse_budget;
@@ -117,9 +117,9 @@ fn search_ends_at_a_command_that_only_a_fault_reaches() {
     let budget = parse_budget("pause=1").expect("valid budget");
     let mut search = Search::new(&scenario("token-lua", ""), &lock, budget, &[Property::MutualExclusion])
         .expect("the fault-free run is supported");
-    assert_eq!(search.advance(10_000), Progress::Done);
+    assert_eq!(search.advance(10_000), SearchProgress::Done);
     let summary = search.summary();
-    assert_eq!(summary.answers, [(Property::MutualExclusion, Answer::Unknown)]);
+    assert_eq!(summary.answers, [(Property::MutualExclusion, SearchAnswer::Unknown)]);
     assert!(summary.unsupported.is_some_and(|message| message.english().contains("SCAN 0")));
 }
 

@@ -3,7 +3,7 @@
 use locklab_core::audit::Audit;
 use locklab_core::i18n::Language;
 use locklab_core::jobs::{Job, StopReason, run_job};
-use locklab_core::review::{self, ReviewJob, ReviewRequest, ReviewVerdict, Subject};
+use locklab_core::review::{self, ReviewJob, ReviewRequest, ReviewVerdict, ReviewedLock};
 use locklab_core::view::document::{Document, Embedding, Extent};
 
 /// Fails if a report's HTML has a flag or a terminal's notation. It may quote the flags in `code`, as etcd's has some.
@@ -30,8 +30,8 @@ fn assert_in_order(document: &Document, parts: &[&str]) {
 
 #[test]
 fn a_review_leads_with_a_sentence_and_a_timeline_and_folds_its_trials() {
-    let request = ReviewRequest::new(Subject::BuiltIn("set-nx-ex".into()));
-    let mut report = crate::contract::review(&request, review::Extent::Sweep);
+    let request = ReviewRequest::new(ReviewedLock::BuiltIn("set-nx-ex".into()));
+    let mut report = crate::contract::review(&request, review::ReviewExtent::Sweep);
     report.findings[0].patch = Some("@@ -1 +1 @@\n-old\n+<new>\n@@ -9,0 +9 @@\n+more\n".into());
     report.coverage.skipped_trials = 2;
     let document = report.document(Extent::Full);
@@ -44,7 +44,7 @@ fn a_review_leads_with_a_sentence_and_a_timeline_and_folds_its_trials() {
 
 #[test]
 fn an_incomplete_review_says_why_without_a_flag() {
-    let mut job = ReviewJob::new(&ReviewRequest::new(Subject::BuiltIn("watchdog".into()))).unwrap();
+    let mut job = ReviewJob::new(&ReviewRequest::new(ReviewedLock::BuiltIn("watchdog".into()))).unwrap();
     run_job(&mut job, &mut |_| Some(StopReason::Interrupted));
     let report = job.report().unwrap();
     assert_eq!(report.verdict, ReviewVerdict::Incomplete);

@@ -12,7 +12,7 @@ use serde::de::DeserializeOwned;
 use web_sys::StorageEvent;
 
 use super::{listen, location};
-use crate::state::{Session, Stage};
+use crate::state::{SavedSession, Stage};
 
 const LANGUAGE_KEY: &str = "locklab.language";
 const THEME_KEY: &str = "locklab.theme";
@@ -73,12 +73,12 @@ pub fn save_scores(scores: &BTreeMap<String, usize>) {
 }
 
 /// Returns what this tab saved before it was reloaded.
-pub fn load_session() -> Option<Session> {
+pub fn load_session() -> Option<SavedSession> {
     is_available().then(|| SessionStorage::get(SESSION_KEY).ok())?
 }
 
 /// Saves the session for this tab only, so that other windows and later visits do not open in presentation mode.
-pub fn save_session(session: &Session) {
+pub fn save_session(session: &SavedSession) {
     if is_available() {
         let _ = SessionStorage::set(SESSION_KEY, session);
     }

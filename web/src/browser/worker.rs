@@ -1,4 +1,4 @@
-//! Starts and terminates web workers. A worker loads the same wasm module as the page and runs one [`Job`].
+//! Starts and terminates web workers. A worker loads the same wasm module as the page and runs one [`JobRequest`].
 //!
 //! `gloo-worker` is not used because cancelling a busy worker requires `Worker::terminate`.
 
@@ -10,7 +10,7 @@ use wasm_bindgen::JsCast;
 use web_sys::{DedicatedWorkerGlobalScope, MessageEvent, Worker, WorkerOptions};
 
 use super::listen;
-use crate::worker::{self, Job, JobError, Message};
+use crate::worker::{self, JobError, JobRequest, WorkerMessage};
 
 const SCRIPT: &str = "./start.js";
 
@@ -75,8 +75,8 @@ pub fn preload() {
 
 /// Runs `job` in a new worker. Dropping the handle cancels it.
 ///
-/// If the worker cannot start or crashes, `on_message` receives [`Message::Failed`].
-pub fn spawn(job: &Job, on_message: impl Fn(Message) + 'static) -> Option<WorkerHandle> {
+/// If the worker cannot start or crashes, `on_message` receives [`WorkerMessage::Failed`].
+pub fn spawn(job: &JobRequest, on_message: impl Fn(WorkerMessage) + 'static) -> Option<WorkerHandle> {
     let preloaded = PRELOADED.take().filter(|handle| handle.status.get() != Status::Failed);
     let Some(mut handle) = preloaded.or_else(WorkerHandle::start) else {
         on_message(JobError::Terminated.into());

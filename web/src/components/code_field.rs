@@ -9,7 +9,7 @@ use crate::state::TokenKind;
 const MAX_DECORATED_BYTES: usize = 64 << 10;
 
 /// A line that has an error or a finding.
-pub struct Mark {
+pub struct MarkedLine {
     /// The line number, from 1.
     pub line: usize,
     /// Whether it is an error or a defect, rather than a warning.
@@ -19,7 +19,7 @@ pub struct Mark {
 }
 
 /// Renders `input`, which must show `text` in a `textarea.code-input`. The first mark of each line counts.
-pub fn code_field(text: &str, tokenize: fn(&str) -> Vec<(TokenKind, &str)>, marks: &[Mark], input: Html) -> Html {
+pub fn code_field(text: &str, tokenize: fn(&str) -> Vec<(TokenKind, &str)>, marks: &[MarkedLine], input: Html) -> Html {
     let (tokens, lines) = match text.len() <= MAX_DECORATED_BYTES {
         true => (tokenize(text), text.split('\n').count()),
         false => (vec![(TokenKind::Plain, text)], 0),
@@ -41,9 +41,13 @@ pub fn code_field(text: &str, tokenize: fn(&str) -> Vec<(TokenKind, &str)>, mark
 }
 
 /// Returns the lines of a file's errors.
-pub fn error_marks(error: &Error) -> Vec<Mark> {
+pub fn error_marks(error: &Error) -> Vec<MarkedLine> {
     let Error::File(errors) = error else { return Vec::new() };
-    errors.diagnostics.iter().map(|diagnostic| Mark { line: diagnostic.line, is_error: true, title: None }).collect()
+    errors
+        .diagnostics
+        .iter()
+        .map(|diagnostic| MarkedLine { line: diagnostic.line, is_error: true, title: None })
+        .collect()
 }
 
 /// Renders a highlighted token. In the editor, the highlighted copy is displayed behind the transparent textarea.

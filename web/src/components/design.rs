@@ -9,7 +9,7 @@ use super::notice::{error_message, notice};
 use crate::browser;
 use crate::messages::messages;
 use crate::state::{Action, JobStatus, State};
-use crate::worker::{DesignPage, Progress};
+use crate::worker::{DesignPage, JobProgress};
 
 pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
     let (language, messages) = (state.language, messages(state.language));
@@ -40,7 +40,7 @@ pub fn link(language: Language) -> Html {
     html! { <a class="design-link" href="#design">{ messages(language).design_review }</a> }
 }
 
-fn progress_bar(progress: &Progress, language: Language) -> Html {
+fn progress_bar(progress: &JobProgress, language: Language) -> Html {
     let value = progress.total.map(|_| progress.work.to_string());
     html! {
         <label role="status">

@@ -11,7 +11,7 @@ use crate::state::{
     Action, AuditAction, GameAction, ImportAction, LessonAction, MAX_FILE_BYTES, MatrixAction, Move, ReviewAction,
     SearchAction, SlideAction, Stage, State, View, ViewportAction,
 };
-use crate::worker::{Job, Message};
+use crate::worker::{JobRequest, WorkerMessage};
 
 const FRAME_MILLIS: u32 = 40;
 const REDUCED_MOTION_FRAME_MILLIS: u32 = 1_200;
@@ -141,7 +141,7 @@ fn use_jobs(state: &State, dispatch: &Callback<Action>) {
     use_job(state.design_job(), dispatch, Action::Design);
     use_job(state.audit_job(), dispatch, |message| Action::Audit(AuditAction::Worker(message)));
     let level = state.game.pending_search().filter(|_| state.view == View::Game);
-    use_job(level.map(Job::SolveLevel), dispatch, |message| Action::Game(GameAction::Worker(message)));
+    use_job(level.map(JobRequest::SolveLevel), dispatch, |message| Action::Game(GameAction::Worker(message)));
     // Keyed by the filter: the job itself changes with every result, which would restart the worker.
     let matrix = state.matrix.clone();
     use_subscription(state.matrix_job_key(), dispatch, move |key, dispatch| {
@@ -152,7 +152,7 @@ fn use_jobs(state: &State, dispatch: &Callback<Action>) {
 
 /// Runs `job` in a worker, and cancels it when the job changes or becomes `None`.
 #[hook]
-fn use_job(job: Option<Job>, dispatch: &Callback<Action>, to_action: fn(Message) -> Action) {
+fn use_job(job: Option<JobRequest>, dispatch: &Callback<Action>, to_action: fn(WorkerMessage) -> Action) {
     use_subscription(job, dispatch, move |job, dispatch| {
         worker::spawn(job.as_ref()?, move |message| dispatch.emit(to_action(message)))
     });
@@ -162,7 +162,7 @@ fn use_job(job: Option<Job>, dispatch: &Callback<Action>, to_action: fn(Message)
 fn use_import(state: &State, dispatch: &Callback<Action>) {
     use_subscription((), dispatch, |(), dispatch| files::on_drop(move |file| import_file(file, &dispatch)));
     use_subscription(state.import.clone(), dispatch, |import, dispatch| {
-        let job = Job::ValidateFile(import.as_ref()?.text.clone());
+        let job = JobRequest::ValidateFile(import.as_ref()?.text.clone());
         let on_message = dispatch.reform(|message| Action::Import(ImportAction::Worker(message)));
         let timeout =
             Timeout::new(IMPORT_TIMEOUT_MILLIS, move || dispatch.emit(Action::Import(ImportAction::TimedOut)));

@@ -8,7 +8,7 @@ use super::size::use_size;
 use super::timeline::Timeline;
 use crate::browser;
 use crate::messages::messages;
-use crate::state::{Action, Comparison, State};
+use crate::state::{Action, RunComparison, State};
 
 #[derive(PartialEq, Properties)]
 pub struct PlaybackProperties {
@@ -22,7 +22,7 @@ pub fn Playback(properties: &PlaybackProperties) -> Html {
     let language = state.language;
     let runs = state.runs();
     // Avoid comparing the runs again on every cursor move.
-    let comparison = use_memo(runs.clone(), |runs| Comparison::new(runs));
+    let comparison = use_memo(runs.clone(), |runs| RunComparison::new(runs));
     let frame = use_node_ref();
     // The text of a slide determines how much room is left.
     let slide = state.presentation.as_ref().map(|shown| shown.index);

@@ -6,7 +6,7 @@ use locklab_core::time::Span;
 
 use super::review::pasted;
 use super::{JobStatus, ReviewAction, ReviewState, State};
-use crate::worker::{AuditPage, Job, Message};
+use crate::worker::{AuditPage, JobRequest, WorkerMessage};
 
 /// A log and its report.
 #[derive(Clone, Debug, PartialEq)]
@@ -27,13 +27,13 @@ pub enum AuditAction {
     /// Cancels the audit, or removes its report.
     Close,
     /// Handles a message from the worker.
-    Worker(Message),
+    Worker(WorkerMessage),
 }
 
 impl State {
     /// Returns the audit that should be running, if any.
-    pub fn audit_job(&self) -> Option<Job> {
-        self.audit.as_ref().filter(|audit| audit.status.is_running()).map(|audit| Job::Audit(audit.log.clone()))
+    pub fn audit_job(&self) -> Option<JobRequest> {
+        self.audit.as_ref().filter(|audit| audit.status.is_running()).map(|audit| JobRequest::Audit(audit.log.clone()))
     }
 
     pub(super) fn apply_audit_action(mut self, action: AuditAction) -> State {
@@ -53,7 +53,7 @@ impl State {
             (AuditAction::ReviewDraft(_), _) => {}
             (AuditAction::Close, _) => self.audit = None,
             (AuditAction::Worker(message), _) => audit.status.update(message, |message| match message {
-                Message::Audit(page) => Some(page),
+                WorkerMessage::Audit(page) => Some(page),
                 _ => None,
             }),
         }

@@ -5,13 +5,13 @@ use std::rc::Rc;
 use locklab_core::checker::{Property, Verdict};
 use locklab_core::time::Time;
 use locklab_core::view::svg::Symbols;
-use locklab_core::view::{Difference, differences};
+use locklab_core::view::{TimelineDifference, differences};
 
 use super::LoadedRun;
 
 /// A comparison of the primary run with the other runs.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Comparison {
+pub struct RunComparison {
     /// One entry per run, in display order. The primary run is first.
     pub runs: Vec<RunDiff>,
     /// The symbols used by any of the timelines, for their shared legend.
@@ -22,7 +22,7 @@ pub struct Comparison {
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct RunDiff {
     /// Timeline elements to mark as different.
-    pub differing: Rc<[Difference]>,
+    pub differing: Rc<[TimelineDifference]>,
     /// The distinct times at which the runs differ, ascending. Empty for the primary run.
     pub times: Vec<Time>,
     /// Properties violated in this run but not in the primary run.
@@ -31,15 +31,15 @@ pub struct RunDiff {
     pub fixed: Vec<Property>,
 }
 
-impl Comparison {
+impl RunComparison {
     /// Returns the earliest time at which any run differs from the primary run.
     pub fn first_difference(&self) -> Option<Time> {
         self.runs.iter().filter_map(|diff| diff.times.first().copied()).min()
     }
 
     /// Compares the first run with each of the others.
-    pub fn new(runs: &[Rc<LoadedRun>]) -> Comparison {
-        let [primary, others @ ..] = runs else { return Comparison::default() };
+    pub fn new(runs: &[Rc<LoadedRun>]) -> RunComparison {
+        let [primary, others @ ..] = runs else { return RunComparison::default() };
         let mut symbols = Symbols::default();
         for run in runs.iter().filter_map(|loaded| loaded.run().ok()) {
             symbols = symbols.union(Symbols::used_by(&run.scene));
@@ -52,16 +52,16 @@ impl Comparison {
             primary_differences.append(&mut missing);
         }
         // Keep the earliest difference for each element.
-        primary_differences.sort_unstable_by_key(|difference: &Difference| (difference.element, difference.at));
+        primary_differences.sort_unstable_by_key(|difference: &TimelineDifference| (difference.element, difference.at));
         primary_differences.dedup_by_key(|difference| difference.element);
         let differs = diffs.iter().any(|diff| !diff.times.is_empty());
         diffs[0].differing = primary_differences.into();
-        Comparison { runs: diffs, symbols: if differs { symbols.union(Symbols::DIFFERENCE) } else { symbols } }
+        RunComparison { runs: diffs, symbols: if differs { symbols.union(Symbols::DIFFERENCE) } else { symbols } }
     }
 }
 
 /// Returns the elements of `one` that differ in `other`. Empty if either lock is not applicable.
-fn scene_differences(one: &LoadedRun, other: &LoadedRun) -> Vec<Difference> {
+fn scene_differences(one: &LoadedRun, other: &LoadedRun) -> Vec<TimelineDifference> {
     match (one.run(), other.run()) {
         (Ok(one), Ok(other)) => differences(&one.scene, &other.scene),
         _ => Vec::new(),
@@ -69,7 +69,7 @@ fn scene_differences(one: &LoadedRun, other: &LoadedRun) -> Vec<Difference> {
 }
 
 /// Compares `other` with the primary run. `missing` lists the elements that only the primary run has.
-fn diff_against_primary(primary: &LoadedRun, other: &LoadedRun, missing: &[Difference]) -> RunDiff {
+fn diff_against_primary(primary: &LoadedRun, other: &LoadedRun, missing: &[TimelineDifference]) -> RunDiff {
     let differing = scene_differences(other, primary);
     let mut times: Vec<Time> = differing.iter().chain(missing).map(|difference| difference.at).collect();
     times.sort_unstable();

@@ -79,7 +79,7 @@ pub static COURSE: LazyLock<Vec<Chapter>> = LazyLock::new(|| {
 
 /// A stop of the tour.
 #[derive(Debug, PartialEq, Eq)]
-pub struct Stop {
+pub struct TourStop {
     /// The short name, such as `v3`.
     pub name: Text,
     /// The stem of its lesson, or [`TABLE`].
@@ -90,9 +90,9 @@ pub struct Stop {
     pub after: Option<Text>,
 }
 
-impl Stop {
-    fn new(name: Text, stem: &'static str) -> Stop {
-        Stop { name, stem, before: Vec::new(), after: None }
+impl TourStop {
+    fn new(name: Text, stem: &'static str) -> TourStop {
+        TourStop { name, stem, before: Vec::new(), after: None }
     }
 }
 
@@ -119,7 +119,7 @@ impl TourLength {
     }
 
     /// Returns its stops in order.
-    pub fn stops(self) -> &'static [Stop] {
+    pub fn stops(self) -> &'static [TourStop] {
         match self {
             TourLength::Full => &*TOUR,
             TourLength::Short => &*SHORT_TOUR,
@@ -153,7 +153,7 @@ impl TourLength {
 pub const TABLE: &str = "table";
 
 /// The stops in order. A stop's lesson uses no term that it or an earlier stop does not introduce.
-pub static TOUR: LazyLock<[Stop; 12]> = LazyLock::new(|| {
+pub static TOUR: LazyLock<[TourStop; 12]> = LazyLock::new(|| {
     [
         (tr!("stop" => "Start"), "00-lost-update"),
         (tr!("stop" => "Misuse"), "20-lock-misuse"),
@@ -168,10 +168,10 @@ pub static TOUR: LazyLock<[Stop; 12]> = LazyLock::new(|| {
         (tr!("stop" => "Table"), TABLE),
         (tr!("stop" => "No lock?"), "18-do-you-need-a-lock"),
     ]
-    .map(|(name, stem)| Stop::new(name, stem))
+    .map(|(name, stem)| TourStop::new(name, stem))
 });
 
-static SHORT_TOUR: LazyLock<[Stop; 4]> = LazyLock::new(|| {
+static SHORT_TOUR: LazyLock<[TourStop; 4]> = LazyLock::new(|| {
     let skipped = vec![
         tr!("We skip ahead to v5. One `SET` now creates the key with its TTL. The value is an *owner token*, which a \
              small script checks, so that a client releases only its own lock."),
@@ -185,9 +185,9 @@ static SHORT_TOUR: LazyLock<[Stop; 4]> = LazyLock::new(|| {
                    fencing token stops a late write. The full tour adds mistakes in using a lock, and failures of \
                    Redis itself.");
     [
-        Stop::new(tr!("stop" => "Start"), "00-lost-update"),
-        Stop::new(Text::same("v1"), "01-setnx"),
-        Stop { before: skipped, ..Stop::new(Text::same("v5"), "08-watchdog-limits") },
-        Stop { after: Some(end), ..Stop::new(tr!("Fencing"), "09-fencing") },
+        TourStop::new(tr!("stop" => "Start"), "00-lost-update"),
+        TourStop::new(Text::same("v1"), "01-setnx"),
+        TourStop { before: skipped, ..TourStop::new(Text::same("v5"), "08-watchdog-limits") },
+        TourStop { after: Some(end), ..TourStop::new(tr!("Fencing"), "09-fencing") },
     ]
 });

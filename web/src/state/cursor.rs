@@ -2,10 +2,10 @@
 
 use locklab_core::checker::Property;
 use locklab_core::time::{Span, Time};
-use locklab_core::view::{Point, Step};
+use locklab_core::view::{PlaybackStep, Point};
 
 use super::fault::floor_power_of_ten;
-use super::{LoadedRun, Run, Viewport};
+use super::{LoadedRun, ShownRun, Viewport};
 
 /// Length of the time axis in track units, a coordinate system that is finer than a pixel at every zoom level.
 pub const TRACK_LENGTH: u32 = 1 << 24;
@@ -156,26 +156,26 @@ impl Cursor {
     }
 
     /// Recounts the events by timestamp, because track units are coarser than microseconds.
-    fn include_simultaneous_events(self, run: &Run) -> Cursor {
+    fn include_simultaneous_events(self, run: &ShownRun) -> Cursor {
         let event_count = run.scene.times.partition_point(|time| *time <= self.at);
         let step = run.steps.partition_point(|step| step.at.time <= self.at).saturating_sub(1);
         Cursor { step, events: event_count, ..self }
     }
 }
 
-fn at_step(run: &Run, index: usize) -> Cursor {
-    let Some(Step { at, events, .. }) = run.steps.get(index) else { return Cursor::default() };
+fn at_step(run: &ShownRun, index: usize) -> Cursor {
+    let Some(PlaybackStep { at, events, .. }) = run.steps.get(index) else { return Cursor::default() };
     Cursor { step: index, events: *events, at: at.time, x: run.track.x(*at) }
 }
 
-fn at_event(run: &Run, event: usize) -> Cursor {
+fn at_event(run: &ShownRun, event: usize) -> Cursor {
     let at = run.scene.times.get(event).copied().unwrap_or(run.scene.end);
     let exact = run.steps.iter().position(|step| step.at.event as usize == event);
     let step = exact.or_else(|| run.steps.iter().position(|step| step.at.time == at && step.events > event));
     step.map_or_else(|| at_time(run, at), |step| at_step(run, step))
 }
 
-fn at_position(run: &Run, x: i64) -> Cursor {
+fn at_position(run: &ShownRun, x: i64) -> Cursor {
     let x = x.clamp(0, i64::from(TRACK_LENGTH));
     let event_count = run.track.event_at(x).map_or(0, |event| event as usize + 1);
     let step = run.steps.partition_point(|step| (step.at.event as usize) < event_count).saturating_sub(1);
@@ -187,12 +187,12 @@ fn at_position(run: &Run, x: i64) -> Cursor {
     Cursor { step, events, at: Time(run.track.time_at(x).0 / precision * precision).max(last_event_time), x }
 }
 
-fn at_time(run: &Run, at: Time) -> Cursor {
+fn at_time(run: &ShownRun, at: Time) -> Cursor {
     let at = at.min(run.scene.end);
     Cursor { at, ..at_position(run, run.track.x_of_time(at)) }.include_simultaneous_events(run)
 }
 
-fn before(run: &Run, point: Point) -> Cursor {
+fn before(run: &ShownRun, point: Point) -> Cursor {
     Cursor {
         step: run.steps.partition_point(|step| step.at.event < point.event).saturating_sub(1),
         events: point.event as usize,
@@ -202,7 +202,7 @@ fn before(run: &Run, point: Point) -> Cursor {
 }
 
 /// Returns the track units covered in `millis` of playback, at least one.
-fn playback_distance(run: &Run, millis: u32) -> i64 {
+fn playback_distance(run: &ShownRun, millis: u32) -> i64 {
     let total_millis = (run.steps.len() as u64 * STEP_MILLIS).clamp(PLAYBACK_MILLIS.0, PLAYBACK_MILLIS.1);
     (u64::from(millis) * u64::from(TRACK_LENGTH) / total_millis).max(1) as i64
 }

@@ -3,7 +3,7 @@
 use locklab_core::jobs::design::DesignRequest;
 
 use super::{JobStatus, State, View, messages};
-use crate::worker::{DesignPage, Job, Message, Progress};
+use crate::worker::{DesignPage, JobProgress, JobRequest, WorkerMessage};
 
 /// A design review and the run that it belongs to.
 #[derive(Clone, Debug, PartialEq)]
@@ -18,22 +18,22 @@ impl State {
         let is_current = |design: &&DesignState| Some(&design.replay_code) == self.loaded.replay_code().as_ref();
         match (self.design.as_ref().filter(is_current), self.loaded.source.spec()) {
             (Some(design), _) => design.status.clone(),
-            (None, Some(_)) if self.loaded.run().is_ok() => JobStatus::Running(Progress::default()),
+            (None, Some(_)) if self.loaded.run().is_ok() => JobStatus::Running(JobProgress::default()),
             (None, _) => JobStatus::Failed(messages::nothing_to_review()),
         }
     }
 
     /// Returns the review that should be running, if any. Leaving the view cancels it.
-    pub fn design_job(&self) -> Option<Job> {
+    pub fn design_job(&self) -> Option<JobRequest> {
         let spec =
             self.loaded.source.spec().filter(|_| self.view == View::Design && self.design_status().is_running())?;
-        Some(Job::Design(DesignRequest::new(spec.clone())))
+        Some(JobRequest::Design(DesignRequest::new(spec.clone())))
     }
 
-    pub(super) fn on_design_message(self, message: Message) -> State {
+    pub(super) fn on_design_message(self, message: WorkerMessage) -> State {
         let mut status = self.design_status();
         status.update(message, |message| match message {
-            Message::Design(page) => Some(page),
+            WorkerMessage::Design(page) => Some(page),
             _ => None,
         });
         State { design: self.loaded.replay_code().map(|replay_code| DesignState { replay_code, status }), ..self }

@@ -4,7 +4,7 @@ use locklab_core::tr;
 use locklab_core::view::svg::{Options, height_of, plot_of};
 use locklab_core::view::{Figure, Sheet};
 
-use super::{Comparison, LoadedRun, Picture, State};
+use super::{LoadedRun, Picture, RunComparison, State};
 
 /// The state diagram scales to fit an area of this many pixels.
 const DIAGRAM_WIDTH: i64 = 520;
@@ -23,7 +23,7 @@ impl State {
             return sheet.svg();
         }
         let runs = self.runs();
-        let layout = self.layout_input(frame).fit(&Comparison::new(&runs));
+        let layout = self.layout_input(frame).fit(&RunComparison::new(&runs));
         sheet.columns = layout.columns;
         for (index, loaded) in runs.iter().enumerate() {
             let options = self.timeline_options(&layout, index);

@@ -9,7 +9,7 @@ use locklab_core::time::{Span, Time};
 use locklab_core::tr;
 use locklab_core::view::{BarKind, Element, LaneOwner};
 
-use super::{LoadedRun, Run, RunSource};
+use super::{LoadedRun, RunSource, ShownRun};
 
 /// The size of a clock jump that is added on the timeline.
 const CLOCK_JUMP: Span = Span::from_secs(5);
@@ -214,7 +214,7 @@ impl LoadedRun {
     }
 
     fn end(&self) -> Time {
-        self.run().map_or(Time::START, |run: &std::rc::Rc<Run>| run.scene.end)
+        self.run().map_or(Time::START, |run: &std::rc::Rc<ShownRun>| run.scene.end)
     }
 
     fn with_edited_text<E>(&self, text: Result<String, E>) -> Result<RunSource, Error> {

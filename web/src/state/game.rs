@@ -16,7 +16,7 @@ use locklab_core::wire::{ClientId, NodeId};
 use super::fault::clock_jump;
 use super::view::{escape, unescape};
 use super::{Move, RunSource, State, View};
-use crate::worker::{Message, Solution};
+use crate::worker::{Solution, WorkerMessage};
 
 /// The player's progress.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -45,7 +45,7 @@ pub enum GameAction {
     /// Declares the level unbreakable.
     DeclareUnbreakable,
     /// Handles a message from the worker.
-    Worker(Message),
+    Worker(WorkerMessage),
 }
 
 impl Game {
@@ -84,7 +84,7 @@ impl State {
                 self.game.declared_unbreakable = true;
                 self.record_score(level)
             }
-            GameAction::Worker(Message::Level(index, solution)) => {
+            GameAction::Worker(WorkerMessage::Level(index, solution)) => {
                 self.game.solutions.insert(index, Rc::new(solution));
                 self.record_score(level)
             }

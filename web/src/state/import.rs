@@ -5,11 +5,11 @@ use std::rc::Rc;
 
 use locklab_core::history::History;
 use locklab_core::jobs::Error;
-use locklab_core::review::Subject;
+use locklab_core::review::ReviewedLock;
 
 use super::review::pasted;
 use super::{AuditState, JobStatus, ReviewAction, ReviewState, RunSource, State, View, messages};
-use crate::worker::{Message, Progress};
+use crate::worker::{JobProgress, WorkerMessage};
 
 /// Maximum size of an imported file.
 pub const MAX_FILE_BYTES: usize = 16 << 20;
@@ -39,7 +39,7 @@ pub enum ImportAction {
         name: String,
     },
     /// The worker sent a message.
-    Worker(Message),
+    Worker(WorkerMessage),
     /// The worker did not respond in time.
     TimedOut,
 }
@@ -48,7 +48,7 @@ impl State {
     pub(super) fn apply_import_action(self, action: ImportAction) -> State {
         match action {
             ImportAction::File { name, text } if name.ends_with(".lock") => {
-                let review = ReviewState { subject: Subject::Definition { name, text }, ..ReviewState::default() };
+                let review = ReviewState { subject: ReviewedLock::Definition { name, text }, ..ReviewState::default() };
                 self.show_review(review).apply_review_action(ReviewAction::Start)
             }
             ImportAction::File { name, text } => match name.strip_suffix(".toml") {
@@ -56,7 +56,8 @@ impl State {
                     State { view: View::Run, import: None, ..self }.load(Ok(RunSource::from_text(stem, &text)))
                 }
                 None if !is_json(&name, &text) => {
-                    let audit = AuditState { name, log: text.into(), status: JobStatus::Running(Progress::default()) };
+                    let audit =
+                        AuditState { name, log: text.into(), status: JobStatus::Running(JobProgress::default()) };
                     let review = ReviewState::clone(&self.review);
                     State { audit: Some(audit), ..self }.show_review(review)
                 }
@@ -75,27 +76,27 @@ impl State {
         }
     }
 
-    fn finish_import(self, message: Message) -> State {
+    fn finish_import(self, message: WorkerMessage) -> State {
         let Some(import) = self.import.clone() else { return self };
         match message {
             // The worker processed the file in time, so it is safe to parse on the UI thread.
-            Message::HistoryValid => match History::from_jsonl(&import.text) {
+            WorkerMessage::HistoryValid => match History::from_jsonl(&import.text) {
                 Ok(history) => {
                     let source = RunSource::Imported { name: import.name.clone(), history: Rc::new(history) };
                     State { view: View::Run, import: None, picker_open: false, ..self }.load(Ok(source))
                 }
                 Err(error) => self.fail_import(&import.name, Error::new(error.message())),
             },
-            Message::Review(report) => {
+            WorkerMessage::Review(report) => {
                 let status = JobStatus::Done(report);
                 let mut review = ReviewState { status, is_edited: false, ..ReviewState::clone(&self.review) };
                 // A built-in lock beside the report would look like its subject.
-                if let Subject::BuiltIn(_) = review.subject {
+                if let ReviewedLock::BuiltIn(_) = review.subject {
                     review.subject = pasted(String::new());
                 }
                 self.show_review(review)
             }
-            Message::Failed(reason) => self.fail_import(&import.name, reason),
+            WorkerMessage::Failed(reason) => self.fail_import(&import.name, reason),
             _ => self,
         }
     }

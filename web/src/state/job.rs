@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use locklab_core::jobs::Error;
 
-use crate::worker::{Message, Progress};
+use crate::worker::{JobProgress, WorkerMessage};
 
 /// The status of a job that produces a report of type `R`.
 #[derive(Clone, Debug, PartialEq)]
@@ -12,7 +12,7 @@ pub enum JobStatus<R> {
     /// The job has not been started, was cancelled, or its inputs have changed.
     Idle,
     /// A worker is running the job.
-    Running(Progress),
+    Running(JobProgress),
     /// The job has finished.
     Done(Rc<R>),
     /// The request was invalid or the worker crashed.
@@ -26,11 +26,11 @@ impl<R> JobStatus<R> {
     }
 
     /// Applies a worker message. Late messages from a cancelled job are ignored.
-    pub(super) fn update(&mut self, message: Message, extract_report: fn(Message) -> Option<Rc<R>>) {
+    pub(super) fn update(&mut self, message: WorkerMessage, extract_report: fn(WorkerMessage) -> Option<Rc<R>>) {
         match message {
             _ if !self.is_running() => {}
-            Message::Progress(progress) => *self = JobStatus::Running(progress),
-            Message::Failed(error) => *self = JobStatus::Failed(error),
+            WorkerMessage::Progress(progress) => *self = JobStatus::Running(progress),
+            WorkerMessage::Failed(error) => *self = JobStatus::Failed(error),
             other => {
                 if let Some(report) = extract_report(other) {
                     *self = JobStatus::Done(report);

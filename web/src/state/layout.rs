@@ -9,7 +9,7 @@ use locklab_core::view::svg::{
 };
 use locklab_core::view::{Axis, AxisMode, Diagram, Element, Point, Scene};
 
-use super::{Comparison, Cursor, LoadedRun, Run, SlideKind, State, TRACK_LENGTH, View, Viewport};
+use super::{Cursor, LoadedRun, RunComparison, ShownRun, SlideKind, State, TRACK_LENGTH, View, Viewport};
 
 /// A timeline is enlarged only while this many pixels remain for its layout.
 const MIN_ENLARGED_WIDTH: u32 = 700;
@@ -91,7 +91,7 @@ impl State {
     }
 }
 
-impl Run {
+impl ShownRun {
     /// Passes the state diagram at the cursor to `render`.
     pub fn with_diagram<T>(&self, cursor: &Cursor, focus: &[u32], render: impl FnOnce(Diagram<'_>) -> T) -> T {
         let mut snapshot = self.snapshots.after(cursor.events);
@@ -126,7 +126,7 @@ impl LayoutInput {
     }
 
     /// Returns the largest layout that fits. Text never shrinks: timelines that are too high even when compact scroll.
-    pub fn fit(&self, comparison: &Comparison) -> Layout {
+    pub fn fit(&self, comparison: &RunComparison) -> Layout {
         // Only these views have a frame of fixed height.
         let Some((width, height)) = self.frame.filter(|_| matches!(self.view, View::Run | View::Lessons)) else {
             return self.layout(comparison, 100, 1, Spacing::Roomy);
@@ -150,7 +150,7 @@ impl LayoutInput {
         self.layout(comparison, min_zoom, max_columns, Spacing::Compact)
     }
 
-    fn layout(&self, comparison: &Comparison, zoom: u32, columns: usize, spacing: Spacing) -> Layout {
+    fn layout(&self, comparison: &RunComparison, zoom: u32, columns: usize, spacing: Spacing) -> Layout {
         let has_legend = !self.is_projected && self.view != View::Lessons;
         let width = self.frame.map_or(Options::default().width, |(width, _)| width * 100 / zoom / columns as u32);
         let alone = Options {

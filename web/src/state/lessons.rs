@@ -7,7 +7,7 @@ use locklab_core::jobs::Error;
 use serde::{Deserialize, Serialize};
 
 use super::slides::run_demo;
-use super::{COURSE, Chapter, Deck, Excerpt, Slide, SlideKind, State, TABLE, TourLength, View};
+use super::{COURSE, Chapter, Deck, Slide, SlideCode, SlideKind, State, TABLE, TourLength, View};
 
 /// The open lesson, and how it is shown.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -105,12 +105,12 @@ impl State {
     }
 
     /// Returns the code of the current slide, compared with that of the run before.
-    pub fn excerpt(&self) -> Option<Excerpt> {
+    pub fn excerpt(&self) -> Option<SlideCode> {
         let shown = self.presentation.as_ref()?;
         let mut earlier = shown.deck.slides[..shown.index].iter().map(|slide| &slide.loaded);
         let previous = earlier.rfind(|loaded| !Rc::ptr_eq(loaded, &shown.slide().loaded));
         let previous = previous.or(shown.deck.preceding_run.as_ref());
-        Excerpt::new(&self.loaded, previous.map(Rc::as_ref), self.cursor.events, self.focus(), self.language)
+        SlideCode::new(&self.loaded, previous.map(Rc::as_ref), self.cursor.events, self.focus(), self.language)
     }
 
     /// Returns the route of the list, or that of the open lesson with its slide number.

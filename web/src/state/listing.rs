@@ -1,13 +1,13 @@
 //! The code of a run as the page lists it: the whole lock definition, or the excerpt that a slide shows.
 
-use locklab_core::history::{ClientEvent, Event, EventKind, LeaveReason, LockEvent, Step};
+use locklab_core::history::{ClientEvent, ClientStep, Event, EventKind, LeaveReason, LockEvent};
 use locklab_core::i18n::Language;
 use locklab_core::view::{Focus, translate_code};
 use locklab_core::wire::ClientId;
 use similar::{ChangeTag, TextDiff};
 
 use super::sent_commands::SentCommands;
-use super::{LoadedRun, Run, TokenKind, tokenize_lock};
+use super::{LoadedRun, ShownRun, TokenKind, tokenize_lock};
 
 /// A line of a lock definition, or a step of the application.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -31,7 +31,7 @@ impl CodeLine {
     }
 
     /// Returns every line of a run's lock definition.
-    pub fn definition(run: &Run, language: Language) -> Vec<CodeLine> {
+    pub fn definition(run: &ShownRun, language: Language) -> Vec<CodeLine> {
         let english = &run.history.header.definition;
         let translated: String = translate_code(english, language).lines().map(compact).collect();
         let tokens = tokenize_lock(&translated);
@@ -42,9 +42,9 @@ impl CodeLine {
 
 /// The code on a slide.
 #[derive(Debug, PartialEq, Eq)]
-pub struct Excerpt {
+pub struct SlideCode {
     /// The application's steps. Clients with the same steps share an entry.
-    pub programs: Vec<Program>,
+    pub programs: Vec<ClientProgram>,
     /// The sections of the lock that the run uses. A script follows its call if that is new, running or in focus.
     pub lock: Vec<CodeLine>,
     /// The index in `lock` of the command in focus, or else of the line at which a client in focus is.
@@ -53,14 +53,14 @@ pub struct Excerpt {
 
 /// The steps of one or more clients.
 #[derive(Debug, PartialEq, Eq)]
-pub struct Program {
+pub struct ClientProgram {
     /// The indices of the clients.
     pub clients: Vec<usize>,
     /// The steps.
     pub steps: Vec<CodeLine>,
 }
 
-impl Excerpt {
+impl SlideCode {
     /// Returns the code after the first `events` events, for a slide about the events with the indices in `focus`.
     ///
     /// It has the removed lines only until the run starts.
@@ -70,10 +70,10 @@ impl Excerpt {
         events: usize,
         focus: &[u32],
         language: Language,
-    ) -> Option<Excerpt> {
+    ) -> Option<SlideCode> {
         let run = loaded.run().ok()?;
         let definition = CodeLine::definition(run, language);
-        let shown = |run: &Run, definition: &[CodeLine], events: usize, focus: &[u32]| {
+        let shown = |run: &ShownRun, definition: &[CodeLine], events: usize, focus: &[u32]| {
             let lines = used_sections(run, definition);
             if loaded.is_lesson { as_sent(&lines, &SentCommands::new(run, events, focus), language) } else { lines }
         };
@@ -86,7 +86,7 @@ impl Excerpt {
             lock.retain(|line| events == 0 || line.change != ChangeTag::Delete);
         }
 
-        let mut programs: Vec<Program> = Vec::new();
+        let mut programs: Vec<ClientProgram> = Vec::new();
         for (client, settings) in loaded.scenario.clients.iter().enumerate() {
             let mut steps = program(loaded, client)?;
             if let Some(old) = previous.and_then(|previous| program(previous, client)) {
@@ -100,7 +100,7 @@ impl Excerpt {
             let current = steps.iter().position(|step| step.number == place.step);
             let row = programs.iter().position(|other| text(&other.steps) == text(&steps)).unwrap_or(programs.len());
             if row == programs.len() {
-                programs.push(Program { clients: Vec::new(), steps });
+                programs.push(ClientProgram { clients: Vec::new(), steps });
             }
             programs[row].clients.push(client);
             if let Some(current) = current {
@@ -121,7 +121,7 @@ impl Excerpt {
         let is_in_focus = |client: &usize| clients.contains(&ClientId(*client as u16));
         let subject = (lock.iter().position(|line| Some(line.number) == named))
             .or_else(|| lock.iter().position(|line| line.clients.iter().any(is_in_focus)));
-        Some(Excerpt { programs, lock, subject })
+        Some(SlideCode { programs, lock, subject })
     }
 
     /// Returns the steps of all programs, and then the lines of the lock.
@@ -140,7 +140,7 @@ struct Place {
 }
 
 impl Place {
-    fn after(events: &[Event], index: usize, steps: &[Step]) -> Place {
+    fn after(events: &[Event], index: usize, steps: &[ClientStep]) -> Place {
         let mut place = Place::default();
         for event in events {
             let is_past = events.last().is_some_and(|last| event.at < last.at);
@@ -149,7 +149,7 @@ impl Place {
                     place.line = Some(location.line.into());
                 }
                 EventKind::Client { client, event } if usize::from(client.0) == index => match event {
-                    ClientEvent::Step { step: Step::Work(_) } => {}
+                    ClientEvent::Step { step: ClientStep::Work(_) } => {}
                     ClientEvent::Step { step } => place = Place::find(steps, place.step, |next| next == *step),
                     // The watchdog sleeps between its renewals.
                     ClientEvent::Lock { event: LockEvent::Renewed { .. }, .. } if is_past => place.line = None,
@@ -158,7 +158,7 @@ impl Place {
                     // A client that gives up unlocks without announcing the step.
                     ClientEvent::Left { reason: LeaveReason::Releasing, .. } => {
                         place = Place::find(steps, place.step.saturating_sub(1), |next| {
-                            matches!(next, Step::Unlock { .. })
+                            matches!(next, ClientStep::Unlock { .. })
                         });
                     }
                     ClientEvent::Started { .. } | ClientEvent::Finished { .. } => place = Place::default(),
@@ -171,7 +171,7 @@ impl Place {
     }
 
     /// Finds the first wanted step from the index `start` on, or else the last one before it, which is a retry.
-    fn find(steps: &[Step], start: usize, is_wanted: impl Fn(Step) -> bool) -> Place {
+    fn find(steps: &[ClientStep], start: usize, is_wanted: impl Fn(ClientStep) -> bool) -> Place {
         let index = (start..steps.len()).chain((0..start).rev()).find(|index| is_wanted(steps[*index]));
         Place { step: index.map_or(0, |index| index + 1), line: None }
     }
@@ -184,7 +184,7 @@ fn program(loaded: &LoadedRun, client: usize) -> Option<Vec<CodeLine>> {
     let has_lock = executed_lines(history.events.iter()).next().is_some();
     let mut lines = Vec::new();
     for (number, step) in (1..).zip(&settings.steps) {
-        if matches!(step, Step::Work(_)) || (step.slot().is_some() && !has_lock) {
+        if matches!(step, ClientStep::Work(_)) || (step.slot().is_some() && !has_lock) {
             continue;
         }
         let slot = step.slot().filter(|_| history.header.locks.len() > 1);
@@ -210,7 +210,7 @@ fn sections(definition: &[CodeLine]) -> impl Iterator<Item = &[CodeLine]> {
 }
 
 /// Returns the sections that the run executes, and the release even if no client gets that far.
-fn used_sections(run: &Run, definition: &[CodeLine]) -> Vec<CodeLine> {
+fn used_sections(run: &ShownRun, definition: &[CodeLine]) -> Vec<CodeLine> {
     let executed: Vec<usize> = executed_lines(run.history.events.iter()).collect();
     let used = sections(definition).filter(|section| {
         let is_release = section[0].source == "release:" && section.len() > 1;

@@ -10,7 +10,7 @@ use locklab_core::jobs::compare::CompareCell;
 use locklab_core::msg;
 
 use super::{State, View};
-use crate::worker::{CellKey, Job, Message};
+use crate::worker::{CellKey, JobRequest, WorkerMessage};
 
 /// The rows of the small table: the locks of the main story, each with its description in the words of the tour.
 const MAIN_MECHANISMS: [(&str, Label); 8] = [
@@ -58,7 +58,7 @@ pub enum MatrixAction {
     /// Shows a cell's details. `None` or the currently open cell closes them.
     ToggleDetails(Option<CellKey>),
     /// Handles a message from the worker.
-    Worker(Message),
+    Worker(WorkerMessage),
 }
 
 impl MatrixState {
@@ -118,8 +118,8 @@ impl MatrixState {
     }
 
     /// Returns the job that evaluates the remaining cells.
-    pub fn job(&self) -> Job {
-        Job::Compare(self.missing())
+    pub fn job(&self) -> JobRequest {
+        JobRequest::Compare(self.missing())
     }
 
     fn matches(&self, row: &Mechanism) -> bool {
@@ -155,8 +155,8 @@ impl State {
         match action {
             MatrixAction::Filter(filter) => matrix.filter = filter,
             MatrixAction::ToggleDetails(key) => matrix.open = if matrix.open == key { None } else { key },
-            MatrixAction::Worker(Message::Cells(cells)) => Rc::make_mut(&mut matrix.entries).extend(cells),
-            MatrixAction::Worker(Message::Failed(error)) => matrix.error = Some(error),
+            MatrixAction::Worker(WorkerMessage::Cells(cells)) => Rc::make_mut(&mut matrix.entries).extend(cells),
+            MatrixAction::Worker(WorkerMessage::Failed(error)) => matrix.error = Some(error),
             MatrixAction::Worker(_) => {}
         }
         self

@@ -31,8 +31,8 @@ mod view;
 mod viewport;
 
 pub use audit::{AuditAction, AuditState};
-pub use comparison::{Comparison, RunDiff};
-pub use course::{COURSE, Chapter, Stop, TABLE, TOUR, TourLength};
+pub use comparison::{RunComparison, RunDiff};
+pub use course::{COURSE, Chapter, TABLE, TOUR, TourLength, TourStop};
 pub use cursor::{Cursor, Move, Speed, TRACK_LENGTH};
 pub use design::DesignState;
 pub use fault::{DragHandle, FaultEdit, FaultTiming, LaneFault};
@@ -43,14 +43,14 @@ pub use import::{ImportAction, MAX_FILE_BYTES, PendingImport};
 pub use job::JobStatus;
 pub use layout::{Layout, LayoutInput};
 pub use lessons::{LessonAction, LessonsState, Stage};
-pub use listing::{CodeLine, Excerpt, executed_lines};
+pub use listing::{CodeLine, SlideCode, executed_lines};
 pub use locklab_core::teach::lesson::Picture;
 pub use matrix::{MatrixAction, MatrixState};
-pub use parameter::{Parameter, ParameterValue};
+pub use parameter::{ParameterValue, ScenarioParameter};
 pub use playback::{Presentation, SlideAction};
-pub use projector::Session;
+pub use projector::SavedSession;
 pub use review::{ReviewAction, ReviewState};
-pub use run::{LoadedRun, MAX_STEPS, Run};
+pub use run::{LoadedRun, MAX_STEPS, ShownRun};
 pub use search::{SearchAction, SearchState};
 pub use slides::{Deck, Position, Slide, SlideKind};
 pub use source::RunSource;
@@ -68,7 +68,7 @@ use locklab_core::view::svg::{Detail, Theme};
 use locklab_core::view::{AxisMode, Element, LaneOwner};
 use yew::Reducible;
 
-use crate::worker::Message;
+use crate::worker::WorkerMessage;
 
 /// Maximum number of runs compared with the primary run.
 pub const MAX_COMPARED: usize = 3;
@@ -153,7 +153,7 @@ pub struct Selection {
     /// Index of the timeline. The primary run is 0.
     pub timeline_index: usize,
     /// The element or lane at this point.
-    pub target: Target,
+    pub target: PointerTarget,
     /// The horizontal position in track units.
     pub x: i64,
     /// The distance from the top of the timeline, in pixels.
@@ -169,19 +169,19 @@ impl Selection {
 
 /// The part of a timeline under the pointer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Target {
+pub enum PointerTarget {
     /// A bar, marker or message.
     Element(Element),
     /// An empty part of a lane.
     Lane(LaneOwner),
 }
 
-impl Target {
+impl PointerTarget {
     /// Returns the element, or `None` for an empty part of a lane.
     pub fn element(self) -> Option<Element> {
         match self {
-            Target::Element(element) => Some(element),
-            Target::Lane(_) => None,
+            PointerTarget::Element(element) => Some(element),
+            PointerTarget::Lane(_) => None,
         }
     }
 }
@@ -256,7 +256,7 @@ pub enum Action {
     /// Updates the audit.
     Audit(AuditAction),
     /// Handles a message from the worker of the design review.
-    Design(Message),
+    Design(WorkerMessage),
     /// Updates the game.
     Game(GameAction),
     /// Updates the lessons.
@@ -516,7 +516,7 @@ impl State {
         let element = run.and_then(|run| run.steps.get(self.cursor.step)).and_then(|step| step.element);
         let x = self.cursor_on_axis();
         let selection =
-            element.map(|element| Selection { timeline_index: 0, target: Target::Element(element), x, y: 0 });
+            element.map(|element| Selection { timeline_index: 0, target: PointerTarget::Element(element), x, y: 0 });
         self.toggle_pin(selection)
     }
 

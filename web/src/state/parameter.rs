@@ -2,10 +2,10 @@
 
 use std::fmt;
 
-use locklab_core::history::{Header, Step};
+use locklab_core::history::{ClientStep, Header};
 use locklab_core::i18n::{Language, Localize, Text};
 use locklab_core::jobs::Error;
-use locklab_core::locks::Value;
+use locklab_core::locks::LockParameter;
 use locklab_core::replay::Override;
 use locklab_core::scenario::{FaultKind, Scenario, Topology, fault_table_number, format_steps, set};
 use locklab_core::time::{Span, Time};
@@ -15,7 +15,7 @@ use super::{LoadedRun, RunSource, messages};
 
 /// An adjustable scenario parameter.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Parameter {
+pub struct ScenarioParameter {
     /// The key, in `--set` syntax.
     pub key: String,
     /// The display name.
@@ -72,7 +72,7 @@ const WHOLE_SECONDS: u64 = 1_000;
 
 impl LoadedRun {
     /// Returns the adjustable parameters, most important first: the lease, the faults, the settings and the clients.
-    pub fn parameters(&self) -> Vec<Parameter> {
+    pub fn parameters(&self) -> Vec<ScenarioParameter> {
         let Scenario { lock, network, servers, .. } = &self.scenario;
         let mut parameters = vec![duration_parameter("ttl", tr!("Lease"), lock.ttl, WHOLE_SECONDS)];
         let header = self.run.as_ref().ok().map(|run| &run.history.header);
@@ -93,7 +93,7 @@ impl LoadedRun {
         parameters
     }
 
-    fn fault_parameters(&self, header: &Header) -> Vec<Parameter> {
+    fn fault_parameters(&self, header: &Header) -> Vec<ScenarioParameter> {
         let mut parameters = Vec::new();
         for (fault, number) in self.scenario.faults.iter().zip(1..) {
             let Some(table) = fault_table_number(&self.text, number) else { continue };
@@ -129,14 +129,14 @@ impl LoadedRun {
     }
 
     /// Returns the durations of the lock and the servers that are set. Uncommon ones are called by their key.
-    fn setting_parameters(&self) -> Vec<Parameter> {
+    fn setting_parameters(&self) -> Vec<ScenarioParameter> {
         let Scenario { lock, servers, .. } = &self.scenario;
         let mut parameters = Vec::new();
         if lock.spec().is_some_and(|spec| spec.defaults.retry != lock.retry) {
             parameters.push(duration_parameter("lock.retry", tr!("Retry"), lock.retry, POSITIVE));
         }
         let own = lock.extra.iter().filter_map(|(field, value)| match value {
-            Value::Span(span) => Some(("lock", field.as_str(), *span)),
+            LockParameter::Span(span) => Some(("lock", field.as_str(), *span)),
             _ => None,
         });
         let timeout = lock.timeout.filter(|_| lock.connection.has_explicit_timeout);
@@ -161,7 +161,7 @@ impl LoadedRun {
     }
 
     /// Returns the clocks that have either an offset or a drift.
-    fn clock_parameters(&self, header: &Header) -> Vec<Parameter> {
+    fn clock_parameters(&self, header: &Header) -> Vec<ScenarioParameter> {
         let clocks = self.scenario.servers.clocks.iter().filter_map(|(machine, offset, ppm)| {
             let name = header.machine_name(*machine);
             let (key, label) = (format!("clocks.{name}"), tr!("{name} clock", name));
@@ -175,15 +175,17 @@ impl LoadedRun {
     }
 
     /// Returns the work and the period of each group of clients, and then their start times.
-    fn client_parameters(&self) -> Vec<Parameter> {
+    fn client_parameters(&self) -> Vec<ScenarioParameter> {
         let (mut parameters, mut starts) = (Vec::new(), Vec::new());
         for (name, members) in self.scenario.client_groups() {
             let client = &self.scenario.clients[members.start];
             let key = |field: &str| format!("{name}.{field}");
-            parameters.extend(match Step::usual_work(&client.steps).filter(|work| self.accepts(&key("work"), work)) {
-                Some(work) => Some(duration_parameter(&key("work"), tr!("{name} work", name), work, FROM_ZERO)),
-                None => self.longest_work(name, members.start),
-            });
+            parameters.extend(
+                match ClientStep::usual_work(&client.steps).filter(|work| self.accepts(&key("work"), work)) {
+                    Some(work) => Some(duration_parameter(&key("work"), tr!("{name} work", name), work, FROM_ZERO)),
+                    None => self.longest_work(name, members.start),
+                },
+            );
             for (field, value) in [("every", client.every), ("wait", client.wait.unwrap_or_default())] {
                 let label = Text::same(format!("{name} {field}"));
                 parameters
@@ -197,27 +199,27 @@ impl LoadedRun {
     }
 
     /// Returns the parameter for the longest step of work of a group of clients, whose first has the index `client`.
-    fn longest_work(&self, name: &str, client: usize) -> Option<Parameter> {
+    fn longest_work(&self, name: &str, client: usize) -> Option<ScenarioParameter> {
         let clients = &self.scenario.clients;
         let durations = clients[client].steps.iter().enumerate().filter_map(|(index, step)| match step {
-            Step::Work(work) => Some((index, *work)),
+            ClientStep::Work(work) => Some((index, *work)),
             _ => None,
         });
         // Of several equally long steps, this takes the first.
         let (index, work) = durations.rev().max_by_key(|(_, work)| *work)?;
         let step = WorkStep { scenario: self.scenario.clone(), client, index };
         let parameter = duration_parameter(&format!("{name}.steps"), tr!("{name} work", name), work, POSITIVE);
-        Some(Parameter { step: Some(step), ..parameter })
+        Some(ScenarioParameter { step: Some(step), ..parameter })
     }
 
     /// Removes the stops outside the range that other settings allow, such as too few nodes for the faults.
-    fn with_valid_stops(&self, parameter: Parameter) -> Parameter {
+    fn with_valid_stops(&self, parameter: ScenarioParameter) -> ScenarioParameter {
         let is_valid = |stop: &ParameterValue| self.accepts(&parameter.key, stop);
         let (below, rest) = parameter.stops.split_at(parameter.position());
         // Each test parses the scenario, and usually both ends are valid.
         let first = if below.first().is_none_or(is_valid) { 0 } else { below.partition_point(|stop| !is_valid(stop)) };
         let kept = if rest.last().is_none_or(is_valid) { rest.len() } else { rest.partition_point(is_valid).max(1) };
-        Parameter { stops: [&below[first..], &rest[..kept]].concat(), ..parameter }
+        ScenarioParameter { stops: [&below[first..], &rest[..kept]].concat(), ..parameter }
     }
 
     /// Returns the run's source with an override added.
@@ -240,7 +242,7 @@ impl LoadedRun {
     }
 }
 
-impl Parameter {
+impl ScenarioParameter {
     /// Returns the index of the current value in `stops`.
     pub fn position(&self) -> usize {
         self.stops.partition_point(|stop| *stop < self.value)
@@ -258,7 +260,7 @@ impl Parameter {
             return Override { key, value };
         };
         let mut client = scenario.clients[*client].clone();
-        client.steps[*index] = Step::Work(work);
+        client.steps[*index] = ClientStep::Work(work);
         Override { key, value: format_steps(&client, scenario) }
     }
 }
@@ -291,12 +293,12 @@ impl Localize for ParameterValue {
 }
 
 /// Creates a duration parameter whose stops start at `min_millis`.
-fn duration_parameter(key: &str, name: Text, value: Span, min_millis: u64) -> Parameter {
+fn duration_parameter(key: &str, name: Text, value: Span, min_millis: u64) -> ScenarioParameter {
     let presets = DURATION_STOPS.into_iter().filter(|millis| *millis >= min_millis);
     parameter(key, name, ParameterValue::Span(value), presets.map(Span::from_millis).map(ParameterValue::Span))
 }
 
-fn offset_parameter(key: &str, name: Text, value: i64) -> Parameter {
+fn offset_parameter(key: &str, name: Text, value: i64) -> ScenarioParameter {
     let presets = OFFSET_STOPS.into_iter().flat_map(|seconds| [-seconds, seconds]);
     parameter(
         key,
@@ -306,14 +308,19 @@ fn offset_parameter(key: &str, name: Text, value: i64) -> Parameter {
     )
 }
 
-fn drift_parameter(key: &str, name: Text, value: i64) -> Parameter {
+fn drift_parameter(key: &str, name: Text, value: i64) -> ScenarioParameter {
     let presets = DRIFT_STOPS.into_iter().flat_map(|ppm| [-ppm, ppm]);
     parameter(key, name, ParameterValue::Drift(value), presets.map(ParameterValue::Drift))
 }
 
-fn parameter(key: &str, name: Text, value: ParameterValue, presets: impl Iterator<Item = ParameterValue>) -> Parameter {
+fn parameter(
+    key: &str,
+    name: Text,
+    value: ParameterValue,
+    presets: impl Iterator<Item = ParameterValue>,
+) -> ScenarioParameter {
     let mut stops: Vec<ParameterValue> = presets.chain([value]).collect();
     stops.sort_unstable();
     stops.dedup();
-    Parameter { key: key.to_owned(), name, value, stops, step: None }
+    ScenarioParameter { key: key.to_owned(), name, value, stops, step: None }
 }

@@ -7,7 +7,7 @@ use super::{Deck, Picture, State, View, Viewport};
 
 /// What a reload must restore besides the URL.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Session {
+pub struct SavedSession {
     projected: Option<Picture>,
     is_simple: bool,
     /// The slide's index. The URL of a run has only a position, which several slides can share.
@@ -26,14 +26,14 @@ impl State {
     }
 
     /// Returns what to save for a reload.
-    pub fn session(&self) -> Session {
+    pub fn session(&self) -> SavedSession {
         let slide = self.presentation.as_ref().map_or(0, |shown| shown.index);
         let run = self.loaded.run().ok().map(|run| run.digest.clone());
-        Session { projected: self.projected, is_simple: self.detail == Detail::Simple, slide, run }
+        SavedSession { projected: self.projected, is_simple: self.detail == Detail::Simple, slide, run }
     }
 
     /// Restores a session, after its URL has been opened.
-    pub fn resume(self, session: Session) -> State {
+    pub fn resume(self, session: SavedSession) -> State {
         let detail = if session.is_simple { Detail::Simple } else { Detail::Full };
         let slide = if session.run == self.session().run { session.slide } else { 0 };
         State { projected: session.projected, detail, ..self }.ensure_slides(slide)

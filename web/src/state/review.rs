@@ -4,19 +4,19 @@ use std::rc::Rc;
 
 use locklab_core::jobs::Error;
 use locklab_core::locks::{self, Implementation};
-use locklab_core::review::{ReviewReport, ReviewRequest, Subject};
+use locklab_core::review::{ReviewReport, ReviewRequest, ReviewedLock};
 use locklab_core::scenario::Scenario;
 use locklab_core::time::Span;
 
 use super::view::{MAX_LINKED_BYTES, escape, unescape};
 use super::{JobStatus, LoadedRun, RunSource, State, View, messages};
-use crate::worker::{Job, Message, Progress};
+use crate::worker::{JobProgress, JobRequest, WorkerMessage};
 
 /// The form and the result of a review.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ReviewState {
     /// A built-in lock or a definition.
-    pub subject: Subject,
+    pub subject: ReviewedLock,
     /// The lease as typed. Empty for the default.
     pub ttl: String,
     /// The work time as typed. Empty for the default.
@@ -47,13 +47,13 @@ pub enum ReviewAction {
     /// Loads the run of the finding with this index.
     LoadFinding(usize),
     /// Handles a message from the worker.
-    Worker(Message),
+    Worker(WorkerMessage),
 }
 
 impl Default for ReviewState {
     fn default() -> ReviewState {
         ReviewState {
-            subject: Subject::BuiltIn("set-nx-ex".to_owned()),
+            subject: ReviewedLock::BuiltIn("set-nx-ex".to_owned()),
             ttl: String::new(),
             work: String::new(),
             status: JobStatus::Idle,
@@ -66,13 +66,13 @@ impl ReviewState {
     /// Returns the definition to edit. It is empty for a lock that is not written as a definition.
     pub fn definition(&self) -> &str {
         match &self.subject {
-            Subject::Definition { text, .. } => text,
-            Subject::BuiltIn(name) => {
+            ReviewedLock::Definition { text, .. } => text,
+            ReviewedLock::BuiltIn(name) => {
                 let spec =
                     locks::lookup(name).filter(|spec| matches!(spec.implementation, Implementation::Interpreted(_)));
                 spec.map_or("", |spec| &*spec.source)
             }
-            Subject::Program(_) => "",
+            ReviewedLock::Program(_) => "",
         }
     }
 
@@ -92,16 +92,18 @@ impl ReviewState {
     }
 
     /// Returns the job that should be running, if any.
-    pub fn job(&self) -> Option<Job> {
-        self.status.is_running().then(|| self.request().ok().map(Job::Review))?
+    pub fn job(&self) -> Option<JobRequest> {
+        self.status.is_running().then(|| self.request().ok().map(JobRequest::Review))?
     }
 
     /// Returns the part of the URL fragment after `review`: the fields that are filled in, and `start`.
     pub(super) fn route(&self) -> String {
         let (field, text) = match &self.subject {
-            Subject::BuiltIn(name) => ("lock", name.as_str()),
-            Subject::Definition { text, .. } if (1..=MAX_LINKED_BYTES).contains(&text.len()) => ("definition", &**text),
-            Subject::Definition { .. } | Subject::Program(_) => return String::new(),
+            ReviewedLock::BuiltIn(name) => ("lock", name.as_str()),
+            ReviewedLock::Definition { text, .. } if (1..=MAX_LINKED_BYTES).contains(&text.len()) => {
+                ("definition", &**text)
+            }
+            ReviewedLock::Definition { .. } | ReviewedLock::Program(_) => return String::new(),
         };
         let fields = [(field, text), ("ttl", &self.ttl), ("work", &self.work)];
         let fields = fields.into_iter().filter(|(_, value)| !value.is_empty());
@@ -116,7 +118,7 @@ impl ReviewState {
         for (field, value) in path.split('&').filter_map(|field| field.split_once('=')) {
             let value = unescape(value);
             match field {
-                "lock" => review.subject = Subject::BuiltIn(value),
+                "lock" => review.subject = ReviewedLock::BuiltIn(value),
                 "definition" => review.subject = pasted(value),
                 "ttl" => review.ttl = value,
                 "work" => review.work = value,
@@ -135,7 +137,7 @@ impl ReviewState {
             _ if Scenario::parse("pasted", self.definition()).is_ok() => {
                 JobStatus::Failed(messages::not_a_definition())
             }
-            Ok(_) => JobStatus::Running(Progress::default()),
+            Ok(_) => JobStatus::Running(JobProgress::default()),
             Err(error) => JobStatus::Failed(error),
         };
     }
@@ -171,7 +173,7 @@ impl State {
             _ => review.status = JobStatus::Idle,
         }
         match action {
-            ReviewAction::SelectLock(name) => review.subject = Subject::BuiltIn(name),
+            ReviewAction::SelectLock(name) => review.subject = ReviewedLock::BuiltIn(name),
             ReviewAction::EditDefinition(text) => {
                 review.is_edited = review.own_report().is_some();
                 review.subject = pasted(text);
@@ -183,7 +185,7 @@ impl State {
             ReviewAction::Cancel => {}
             ReviewAction::LoadFinding(index) => return self.load_finding(index),
             ReviewAction::Worker(message) => review.status.update(message, |message| match message {
-                Message::Review(report) => Some(report),
+                WorkerMessage::Review(report) => Some(report),
                 _ => None,
             }),
         }
@@ -214,6 +216,6 @@ impl State {
 }
 
 /// Gives a pasted definition a file name, for errors and reproduction commands.
-pub(super) fn pasted(text: String) -> Subject {
-    Subject::Definition { name: "my-lock.lock".to_owned(), text }
+pub(super) fn pasted(text: String) -> ReviewedLock {
+    ReviewedLock::Definition { name: "my-lock.lock".to_owned(), text }
 }

@@ -8,11 +8,11 @@ use locklab_core::checker::{Property, Report};
 use locklab_core::explain::Explanation;
 use locklab_core::history::{EndReason, EventKind, History};
 use locklab_core::i18n::{Language, Text};
-use locklab_core::jobs::{CheckedRun, CoverageReport, Error, Outcome, PreparedRun, RunResult, Timing};
+use locklab_core::jobs::{CheckedRun, CoverageReport, Error, PreparedRun, Reproducibility, RunResult, RunStatus};
 use locklab_core::locks;
 use locklab_core::replay::Checksum;
 use locklab_core::scenario::Scenario;
-use locklab_core::view::{self, Axis, AxisMode, BarKind, Element, Lane, Scene, Snapshots, Step};
+use locklab_core::view::{self, Axis, AxisMode, BarKind, Element, Lane, PlaybackStep, Scene, Snapshots};
 
 use super::{RunSource, TRACK_LENGTH, messages};
 
@@ -36,12 +36,12 @@ pub struct LoadedRun {
     pub summary: Text,
     /// Whether a lesson shows this run. It is then read-only, and marks only the violations that the lesson is about.
     pub is_lesson: bool,
-    pub(super) run: Result<Rc<Run>, Text>,
+    pub(super) run: Result<Rc<ShownRun>, Text>,
 }
 
 /// A checked run and its timeline.
 #[derive(Clone, Debug)]
-pub struct Run {
+pub struct ShownRun {
     /// The recorded events.
     pub history: Rc<History>,
     /// The verdicts and metrics.
@@ -53,7 +53,7 @@ pub struct Run {
     /// The lanes and elements of the timeline.
     pub scene: Scene,
     /// The playback steps. Never empty.
-    pub steps: Vec<Step>,
+    pub steps: Vec<PlaybackStep>,
     /// The state of every machine after each event.
     pub snapshots: Snapshots<Rc<History>>,
     /// The mapping between times and track units.
@@ -80,7 +80,7 @@ impl LoadedRun {
         };
         let (loaded, lock) = spec.load()?;
         let result = PreparedRun::new(&loaded, &lock, spec.resolve_choices(&loaded))
-            .and_then(|prepared| Ok(prepared.finish(prepared.simulate(MAX_STEPS)?, Timing::Deterministic)))
+            .and_then(|prepared| Ok(prepared.finish(prepared.simulate(MAX_STEPS)?, Reproducibility::Deterministic)))
             .unwrap_or_else(|error| loaded.not_applicable(&lock, error.reason));
         Ok(LoadedRun {
             // Resolve aliases and the default lock, so that equal runs have equal sources.
@@ -92,8 +92,8 @@ impl LoadedRun {
             summary: lock.summary,
             is_lesson: false,
             run: match result.outcome {
-                Outcome::Checked(run) => Ok(Rc::new(Run::new(*run))),
-                Outcome::NotApplicable { reason, .. } => Err(reason),
+                RunStatus::Checked(run) => Ok(Rc::new(ShownRun::new(*run))),
+                RunStatus::NotApplicable { reason, .. } => Err(reason),
             },
         })
     }
@@ -119,7 +119,7 @@ impl LoadedRun {
             changes: None,
             summary: Text::default(),
             is_lesson: false,
-            run: Ok(Rc::new(Run::new(CheckedRun::new(history.clone())))),
+            run: Ok(Rc::new(ShownRun::new(CheckedRun::new(history.clone())))),
         }
     }
 
@@ -162,7 +162,7 @@ impl LoadedRun {
     ///
     /// # Errors
     /// Returns the reason why the scenario cannot run with this lock.
-    pub fn run(&self) -> Result<&Rc<Run>, &Text> {
+    pub fn run(&self) -> Result<&Rc<ShownRun>, &Text> {
         self.run.as_ref()
     }
 
@@ -186,12 +186,12 @@ impl PartialEq for LoadedRun {
     }
 }
 
-impl Run {
-    fn new(run: CheckedRun) -> Run {
+impl ShownRun {
+    fn new(run: CheckedRun) -> ShownRun {
         let (scene, coverage) = (run.scene(), run.coverage());
         let CheckedRun { history, report, explanation, replay_code, .. } = run;
         let history = Rc::new(history);
-        Run {
+        ShownRun {
             steps: view::steps(&scene),
             snapshots: Snapshots::new(history.clone()),
             track: Axis::new(&scene, AxisMode::Adaptive, TRACK_LENGTH),
@@ -213,7 +213,7 @@ impl Run {
     /// Renders the report of the run as a self-contained HTML page.
     pub fn html(&self, language: Language) -> String {
         let mut result = RunResult::from_history(History::clone(&self.history));
-        if let Outcome::Checked(run) = &mut result.outcome {
+        if let RunStatus::Checked(run) = &mut result.outcome {
             // The history alone does not show which faults and settings were necessary.
             run.explanation = self.explanation.clone();
             run.ignored_settings = self.coverage.ignored_settings.clone();
@@ -222,7 +222,7 @@ impl Run {
     }
 
     /// Returns the lane of a step's timeline element.
-    pub fn lane_of(&self, step: &Step) -> Option<&Lane> {
+    pub fn lane_of(&self, step: &PlaybackStep) -> Option<&Lane> {
         let lane = match step.element? {
             Element::Bar(index) => self.scene.bars.get(index as usize)?.lane,
             Element::Mark(index) => self.scene.marks.get(index as usize)?.lane,

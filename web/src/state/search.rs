@@ -10,7 +10,7 @@ use locklab_core::search::{Arrivals, scenario_budget};
 use locklab_core::simulator::{FaultBudget, FaultClass};
 
 use super::{JobStatus, State, messages};
-use crate::worker::{Job, Message, Progress};
+use crate::worker::{JobProgress, JobRequest, WorkerMessage};
 
 /// The settings and status of a search.
 #[derive(Clone, Debug, PartialEq)]
@@ -41,7 +41,7 @@ pub enum SearchAction {
     /// Cancels the search.
     Cancel,
     /// Handles a message from the worker.
-    Worker(Message),
+    Worker(WorkerMessage),
 }
 
 impl State {
@@ -77,8 +77,8 @@ impl State {
     }
 
     /// Returns the search job that should be running, if any.
-    pub fn search_job(&self) -> Option<Job> {
-        if self.search().status.is_running() { self.search_request().ok().map(Job::Explore) } else { None }
+    pub fn search_job(&self) -> Option<JobRequest> {
+        if self.search().status.is_running() { self.search_request().ok().map(JobRequest::Explore) } else { None }
     }
 
     pub(super) fn apply_search_action(self, action: SearchAction) -> State {
@@ -95,10 +95,10 @@ impl State {
                 search.property = property;
                 search.status = JobStatus::Idle;
             }
-            SearchAction::Start => search.status = JobStatus::Running(Progress::default()),
+            SearchAction::Start => search.status = JobStatus::Running(JobProgress::default()),
             SearchAction::Cancel => search.status = JobStatus::Idle,
             SearchAction::Worker(message) => search.status.update(message, |message| match message {
-                Message::Explore(report) => Some(report),
+                WorkerMessage::Explore(report) => Some(report),
                 _ => None,
             }),
         }

@@ -7,11 +7,11 @@ use locklab_core::tr;
 use locklab_core::view::Focus;
 use locklab_core::wire::ClientId;
 
-use super::Run;
+use super::ShownRun;
 
 /// The commands of a run, as seen from one slide.
 pub(super) struct SentCommands<'r> {
-    run: &'r Run,
+    run: &'r ShownRun,
     /// All commands that come from a line of the definition, the most relevant to the slide first.
     sendings: Vec<Sending>,
 }
@@ -27,7 +27,7 @@ impl<'r> SentCommands<'r> {
     /// Ranks the commands for a slide that is about the events in `focus`, after the first `events` events.
     ///
     /// Those in focus come first, then the latest of the past, and then those that the same client sends next.
-    pub fn new(run: &'r Run, events: usize, focus: &[u32]) -> SentCommands<'r> {
+    pub fn new(run: &'r ShownRun, events: usize, focus: &[u32]) -> SentCommands<'r> {
         let all = run.history.events.iter().enumerate().filter_map(|(index, event)| match &event.kind {
             EventKind::Sent { client, location: Some(location), .. } => {
                 Some(Sending { event: index, client: *client, line: location.line.into() })
@@ -46,7 +46,7 @@ impl<'r> SentCommands<'r> {
 
     /// Returns the command of the line with this number and source, or `None` if the line has none to show.
     pub fn of_line(&self, number: usize, source: &str, language: Language) -> Option<String> {
-        let Run { history, scene, .. } = self.run;
+        let ShownRun { history, scene, .. } = self.run;
         let Some(sending) = self.sendings.iter().find(|sending| sending.line == number) else {
             return unsent_command(history, source);
         };

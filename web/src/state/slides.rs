@@ -9,7 +9,7 @@ use locklab_core::teach::lesson::{Cue, Demo, Lesson, Narration, Picture};
 use locklab_core::tr;
 use locklab_core::view::{Element, Focus, LaneOwner, Point, decisive_events, key_moments};
 
-use super::{Chapter, LoadedRun, Run, RunSource};
+use super::{Chapter, LoadedRun, RunSource, ShownRun};
 
 /// The slides of one run or one lesson, with the answers to its question.
 #[derive(Debug, Default, PartialEq)]
@@ -83,7 +83,7 @@ impl Slide {
     }
 
     /// Creates a slide that stops after the events with these indices.
-    fn about(loaded: &Rc<LoadedRun>, run: &Run, focus: Vec<u32>, text: Text) -> Slide {
+    fn about(loaded: &Rc<LoadedRun>, run: &ShownRun, focus: Vec<u32>, text: Text) -> Slide {
         let position = Position::At(Focus::new(&run.scene, &focus).end());
         Slide { focus, ..Slide::new(loaded, position, text) }
     }
@@ -102,7 +102,7 @@ impl Slide {
     }
 
     /// Creates the slide of a finished run.
-    fn verdict(loaded: &Rc<LoadedRun>, run: &Run, text: Text) -> Slide {
+    fn verdict(loaded: &Rc<LoadedRun>, run: &ShownRun, text: Text) -> Slide {
         Slide { focus: decisive_events(&run.scene), ..Slide::new(loaded, Position::End, text) }
     }
 }
@@ -227,7 +227,7 @@ impl Deck {
 }
 
 /// Returns the scenario's takeaway if it is about this run, or else what happened to the data or to the lock.
-fn conclusion(loaded: &LoadedRun, run: &Run) -> Text {
+fn conclusion(loaded: &LoadedRun, run: &ShownRun) -> Text {
     let takeaway = &loaded.scenario.takeaway;
     let is_as_written = !loaded.is_changed() && loaded.featured_locks().first() == Some(&loaded.lock.as_str());
     if is_as_written && !takeaway.english().is_empty() {
@@ -238,7 +238,7 @@ fn conclusion(loaded: &LoadedRun, run: &Run) -> Text {
 }
 
 /// Returns the possible results of a run, or nothing if it has no verdict to predict.
-fn verdict_answers(run: &Run) -> Vec<(Text, bool)> {
+fn verdict_answers(run: &ShownRun) -> Vec<(Text, bool)> {
     let correct = match run.report.run_verdict {
         RunVerdict::NoViolations => 0,
         RunVerdict::RunsMissed | RunVerdict::DataSafe | RunVerdict::LockViolated => 1,
@@ -261,7 +261,7 @@ pub(super) fn run_demo(demo: &Demo, focus: &[Property]) -> Result<Rc<LoadedRun>,
     Ok(Rc::new(LoadedRun::new(&source)?.for_lesson(focus)))
 }
 
-fn checked(loaded: &LoadedRun) -> Result<&Rc<Run>, Error> {
+fn checked(loaded: &LoadedRun) -> Result<&Rc<ShownRun>, Error> {
     loaded.run().map_err(|reason| Error::new(reason.clone()))
 }
 

@@ -4,11 +4,11 @@ use std::rc::Rc;
 
 use locklab_core::compare::{self, Cell};
 use locklab_core::jobs::compare::CompareCell;
-use locklab_core::jobs::{self, Error, Step, StopReason};
+use locklab_core::jobs::{self, Error, StopReason, TaskProgress};
 use locklab_core::search::Cost;
 use serde::{Deserialize, Serialize};
 
-use super::{CellKey, Message};
+use super::{CellKey, WorkerMessage};
 
 /// The approximate memory limit of a job, in bytes. Mobile browsers kill pages that use much more.
 pub const MAX_MEMORY: usize = 512 << 20;
@@ -17,7 +17,7 @@ const UPDATE_INTERVAL_MILLIS: u64 = 200;
 
 /// The progress of a running job.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Progress {
+pub struct JobProgress {
     /// The completed work in the job's unit: states or runs.
     pub work: u64,
     /// The total work, if it is known in advance.
@@ -34,18 +34,18 @@ pub struct Progress {
 
 pub(super) struct Driver<'a> {
     now: &'a dyn Fn() -> u64,
-    send: &'a mut dyn FnMut(Message),
+    send: &'a mut dyn FnMut(WorkerMessage),
     last_update: u64,
 }
 
 impl<'a> Driver<'a> {
-    pub fn new(now: &'a dyn Fn() -> u64, send: &'a mut dyn FnMut(Message)) -> Driver<'a> {
+    pub fn new(now: &'a dyn Fn() -> u64, send: &'a mut dyn FnMut(WorkerMessage)) -> Driver<'a> {
         Driver { last_update: now(), now, send }
     }
 
     pub fn run<J: jobs::Job>(mut self, mut job: J) -> Result<Rc<J::Report>, Error> {
         let start = self.last_update;
-        let mut progress = Progress::default();
+        let mut progress = JobProgress::default();
         loop {
             let batch = job.next_batch();
             if batch.is_empty() {
@@ -53,14 +53,14 @@ impl<'a> Driver<'a> {
             }
             progress.total = job.total_work();
             let job_bytes = job.bytes();
-            let mut checkpoint = |step: Step| {
+            let mut checkpoint = |step: TaskProgress| {
                 progress.work += step.work;
                 progress.frontier = step.frontier;
                 progress.bytes = job_bytes + step.bytes;
                 progress.reached = step.reached;
                 if self.tick() {
                     progress.elapsed_millis = self.last_update - start;
-                    (self.send)(Message::Progress(progress));
+                    (self.send)(WorkerMessage::Progress(progress));
                 }
                 (progress.bytes >= MAX_MEMORY).then_some(StopReason::Memory)
             };
@@ -72,7 +72,7 @@ impl<'a> Driver<'a> {
     }
 
     /// Sends cells in batches so that the matrix fills in gradually. Returns the last batch.
-    pub fn stream_cells(mut self, keys: Vec<CellKey>) -> Result<Message, Error> {
+    pub fn stream_cells(mut self, keys: Vec<CellKey>) -> Result<WorkerMessage, Error> {
         let mechanisms = compare::mechanisms();
         let mut batch = Vec::new();
         for (name, failure_mode) in keys {
@@ -80,10 +80,10 @@ impl<'a> Driver<'a> {
             let cell = CompareCell::evaluate(Cell { mechanism, failure_mode })?;
             batch.push(((name, failure_mode), Rc::new(cell)));
             if self.tick() {
-                (self.send)(Message::Cells(std::mem::take(&mut batch)));
+                (self.send)(WorkerMessage::Cells(std::mem::take(&mut batch)));
             }
         }
-        Ok(Message::Cells(batch))
+        Ok(WorkerMessage::Cells(batch))
     }
 
     /// Returns `true` at most once per update interval.

@@ -3,7 +3,7 @@
 use locklab_core::jobs::Error;
 use locklab_core::tr;
 
-use super::Message;
+use super::WorkerMessage;
 use super::import::{MAX_EVENTS, MAX_LANES, MAX_REPORT_ENTRIES};
 
 pub enum JobError {
@@ -38,8 +38,8 @@ impl From<JobError> for Error {
     }
 }
 
-impl From<JobError> for Message {
-    fn from(error: JobError) -> Message {
-        Message::Failed(error.into())
+impl From<JobError> for WorkerMessage {
+    fn from(error: JobError) -> WorkerMessage {
+        WorkerMessage::Failed(error.into())
     }
 }

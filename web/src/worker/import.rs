@@ -6,7 +6,7 @@ use locklab_core::jobs::{CheckedRun, Error};
 use locklab_core::review::ReviewReport;
 use locklab_core::view;
 
-use super::{JobError, Message};
+use super::{JobError, WorkerMessage};
 
 /// The largest history that renders smoothly.
 pub const MAX_EVENTS: usize = 50_000;
@@ -18,13 +18,13 @@ pub const MAX_LANES: usize = 200;
 pub const MAX_REPORT_ENTRIES: usize = 2_000;
 
 /// Processes a history or a review report as the page will if this succeeds.
-pub fn validate(text: &str) -> Result<Message, Error> {
+pub fn validate(text: &str) -> Result<WorkerMessage, Error> {
     // The first line of a history is its whole header.
     let is_report =
         text.trim_start().lines().next().is_some_and(|line| line.trim() == "{" || line.contains("\"findings\":"));
     if !is_report {
         let history = History::from_jsonl(text).map_err(|error| Error::new(error.message()))?;
-        return validate_history(history).map(|()| Message::HistoryValid);
+        return validate_history(history).map(|()| WorkerMessage::HistoryValid);
     }
     let report = ReviewReport::from_json(text)?;
     if report.findings.len() + report.trials.len() + report.notes.len() + report.incomplete.len() > MAX_REPORT_ENTRIES {
@@ -32,7 +32,7 @@ pub fn validate(text: &str) -> Result<Message, Error> {
     }
     report.findings.iter().try_for_each(|finding| validate_history(finding.history.clone()))?;
     std::hint::black_box(report.html(Language::English));
-    Ok(Message::Review(report.into()))
+    Ok(WorkerMessage::Review(report.into()))
 }
 
 fn validate_history(history: History) -> Result<(), Error> {

@@ -1,7 +1,7 @@
 //! Solves a game level by exhaustive search.
 
 use locklab_core::i18n::Text;
-use locklab_core::search::{Answer, Progress};
+use locklab_core::search::{SearchAnswer, SearchProgress};
 use locklab_core::teach::game::LEVELS;
 use serde::{Deserialize, Serialize};
 
@@ -28,9 +28,9 @@ pub enum Solution {
 pub(super) fn solve(index: usize) -> Result<Solution, JobError> {
     let level = LEVELS.get(index).ok_or(JobError::UnknownLevel)?;
     let mut search = level.search();
-    while search.advance(1_000) == Progress::Running {}
+    while search.advance(1_000) == SearchProgress::Running {}
     Ok(match search.answers().next() {
-        Some((_, Answer::Violated(counterexample))) => Solution::Breakable {
+        Some((_, SearchAnswer::Violated(counterexample))) => Solution::Breakable {
             faults: counterexample.faults.len(),
             hints: level.hints(&counterexample, search.plan()),
         },

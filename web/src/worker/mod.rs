@@ -1,8 +1,8 @@
 //! Jobs that are too slow for the UI thread, and the JSON protocol between the page and a web worker.
 //!
-//! The page sends one [`Job`] and receives [`Message`]s. The computation is in `core::jobs`; this module adds a clock,
-//! progress updates and a memory limit. The page cancels a job by terminating its worker. Nothing here uses a browser
-//! API, so [`execute`] also runs natively.
+//! The page sends one [`JobRequest`] and receives [`WorkerMessage`]s. The computation is in `core::jobs`; this module
+//! adds a clock, progress updates and a memory limit. The page cancels a job by terminating its worker. Nothing here
+//! uses a browser API, so [`execute`] also runs natively.
 
 mod audit;
 mod design;
@@ -13,7 +13,7 @@ mod level;
 
 pub use audit::{AuditPage, FamilyDraft};
 pub use design::DesignPage;
-pub use driver::{MAX_MEMORY, Progress};
+pub use driver::{JobProgress, MAX_MEMORY};
 pub(crate) use error::JobError;
 pub use level::Solution;
 
@@ -34,7 +34,7 @@ pub type CellKey = (String, FailureMode);
 
 /// A request from the page to a worker.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Job {
+pub enum JobRequest {
     /// Searches for counterexamples.
     Explore(ExploreRequest),
     /// Reviews a built-in lock or a definition.
@@ -53,44 +53,46 @@ pub enum Job {
 
 /// A progress update or result from a worker.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub enum Message {
+pub enum WorkerMessage {
     /// The job is still running.
-    Progress(Progress),
-    /// The result of [`Job::Explore`].
+    Progress(JobProgress),
+    /// The result of [`JobRequest::Explore`].
     Explore(Rc<ExploreReport>),
-    /// The result of [`Job::Review`], or the report that [`Job::ValidateFile`] found.
+    /// The result of [`JobRequest::Review`], or the report that [`JobRequest::ValidateFile`] found.
     Review(Rc<ReviewReport>),
-    /// The result of [`Job::Design`].
+    /// The result of [`JobRequest::Design`].
     Design(Rc<DesignPage>),
-    /// The result of [`Job::Audit`].
+    /// The result of [`JobRequest::Audit`].
     Audit(Rc<AuditPage>),
-    /// The cells that [`Job::Compare`] has evaluated since its previous message.
+    /// The cells that [`JobRequest::Compare`] has evaluated since its previous message.
     Cells(Vec<(CellKey, Rc<CompareCell>)>),
-    /// The level index and result of [`Job::SolveLevel`].
+    /// The level index and result of [`JobRequest::SolveLevel`].
     Level(usize, Solution),
-    /// [`Job::ValidateFile`] found a valid history.
+    /// [`JobRequest::ValidateFile`] found a valid history.
     HistoryValid,
     /// The job failed.
     Failed(Error),
 }
 
-/// Runs a JSON-encoded [`Job`] and passes each JSON-encoded [`Message`] to `send`.
+/// Runs a JSON-encoded [`JobRequest`] and passes each JSON-encoded [`WorkerMessage`] to `send`.
 ///
 /// `now` returns the time in milliseconds. It affects only the progress updates, never the result.
 pub fn execute(job: &str, now: impl Fn() -> u64, mut send: impl FnMut(String)) {
-    let mut send = |message: Message| send(serde_json::to_string(&message).expect("messages are serializable"));
+    let mut send = |message: WorkerMessage| send(serde_json::to_string(&message).expect("messages are serializable"));
     let result = run(job, Driver::new(&now, &mut send));
-    send(result.unwrap_or_else(Message::Failed));
+    send(result.unwrap_or_else(WorkerMessage::Failed));
 }
 
-fn run(job: &str, driver: Driver<'_>) -> Result<Message, Error> {
+fn run(job: &str, driver: Driver<'_>) -> Result<WorkerMessage, Error> {
     Ok(match serde_json::from_str(job).map_err(JobError::Protocol)? {
-        Job::Explore(request) => Message::Explore(driver.run(ExploreJob::new(&request)?)?),
-        Job::Review(request) => Message::Review(driver.run(ReviewJob::new(&request)?)?),
-        Job::Design(request) => Message::Design(Rc::new(driver.run(DesignJob::new(&request)?)?.as_ref().into())),
-        Job::Audit(log) => Message::Audit(audit::audit(&log)?.into()),
-        Job::Compare(keys) => driver.stream_cells(keys)?,
-        Job::SolveLevel(index) => Message::Level(index, level::solve(index)?),
-        Job::ValidateFile(text) => import::validate(&text)?,
+        JobRequest::Explore(request) => WorkerMessage::Explore(driver.run(ExploreJob::new(&request)?)?),
+        JobRequest::Review(request) => WorkerMessage::Review(driver.run(ReviewJob::new(&request)?)?),
+        JobRequest::Design(request) => {
+            WorkerMessage::Design(Rc::new(driver.run(DesignJob::new(&request)?)?.as_ref().into()))
+        }
+        JobRequest::Audit(log) => WorkerMessage::Audit(audit::audit(&log)?.into()),
+        JobRequest::Compare(keys) => driver.stream_cells(keys)?,
+        JobRequest::SolveLevel(index) => WorkerMessage::Level(index, level::solve(index)?),
+        JobRequest::ValidateFile(text) => import::validate(&text)?,
     })
 }

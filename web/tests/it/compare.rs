@@ -1,7 +1,7 @@
 use locklab_core::checker::Property;
 use locklab_core::i18n::Language;
 use locklab_core::time::Time;
-use locklab_web::{Action, Comparison, State};
+use locklab_web::{Action, RunComparison, State};
 
 use crate::{render, with_run};
 
@@ -11,8 +11,8 @@ fn compare_with(locks: &[&str]) -> State {
     locks.iter().fold(with_run("expiry/gc-pause", "token-lua"), compare_with)
 }
 
-fn comparison_of(state: &State) -> Comparison {
-    Comparison::new(&[&state.loaded].into_iter().chain(&state.compared).cloned().collect::<Vec<_>>())
+fn comparison_of(state: &State) -> RunComparison {
+    RunComparison::new(&[&state.loaded].into_iter().chain(&state.compared).cloned().collect::<Vec<_>>())
 }
 
 #[test]

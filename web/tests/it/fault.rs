@@ -3,7 +3,7 @@ use locklab_core::replay::Override;
 use locklab_core::time::{Span, Time};
 use locklab_core::view::{BarKind, Element, LaneOwner};
 use locklab_core::wire::{ClientId, NodeId};
-use locklab_web::{Action, FaultEdit, FaultTiming, LaneFault, Selection, State, TRACK_LENGTH, Target};
+use locklab_web::{Action, FaultEdit, FaultTiming, LaneFault, PointerTarget, Selection, State, TRACK_LENGTH};
 
 use crate::{render, with_run};
 
@@ -100,14 +100,19 @@ fn pinned_tooltips_have_fault_buttons() {
     let state = with_run("expiry/gc-pause", "token-lua");
     let scene = &state.loaded.run().expect("the lock is applicable").scene;
     let index = scene.bars.iter().position(|bar| bar.kind == BarKind::Paused).expect("a pause");
-    let selection =
-        Selection { timeline_index: 0, target: Target::Element(Element::Bar(index as u32)), x: 5_000_000, y: 80 };
+    let selection = Selection {
+        timeline_index: 0,
+        target: PointerTarget::Element(Element::Bar(index as u32)),
+        x: 5_000_000,
+        y: 80,
+    };
     let html = render(state.apply(Action::Pin(Some(selection))));
     assert!(html.contains("data-fault=\"1\"") && html.contains("aria-label=\"Longer\"") && html.contains("Delete"));
-    let html = render(state.apply(Action::Pin(Some(Selection { target: Target::Lane(A), ..selection }))));
+    let html = render(state.apply(Action::Pin(Some(Selection { target: PointerTarget::Lane(A), ..selection }))));
     assert!(html.contains("data-add-fault=\"pause\"") && html.contains("data-add-fault=\"jump\""));
-    let html =
-        render(state.apply(Action::Pin(Some(Selection { target: Target::Lane(LaneOwner::Resource), ..selection }))));
+    let html = render(
+        state.apply(Action::Pin(Some(Selection { target: PointerTarget::Lane(LaneOwner::Resource), ..selection }))),
+    );
     assert!(!html.contains("data-add-fault"), "faults cannot target the resource");
 }
 
@@ -140,6 +145,7 @@ fn the_lane_menu_uses_the_linear_axis_of_a_comparison() {
     let state = with_run("expiry/gc-pause", "token-lua").apply(Action::ToggleComparison("fenced".into()));
     let end = state.common_end().expect("two runs are compared");
     let middle = state.loaded.snap(Time(end.0 / 2)).localize(state.language);
-    let selection = Selection { timeline_index: 0, target: Target::Lane(A), x: i64::from(TRACK_LENGTH / 2), y: 0 };
+    let selection =
+        Selection { timeline_index: 0, target: PointerTarget::Lane(A), x: i64::from(TRACK_LENGTH / 2), y: 0 };
     assert!(render(state.apply(Action::Pin(Some(selection)))).contains(&format!("class=\"timestamp\">{middle}<")));
 }

@@ -1,7 +1,7 @@
 use locklab_core::i18n::{Language, Localize, Text};
 use locklab_core::simulator::FaultClass;
 use locklab_core::teach::game::{LEVELS, Level};
-use locklab_web::worker::{Job, Solution};
+use locklab_web::worker::{JobRequest, Solution};
 use locklab_web::{Action, GameAction, Move, State, View};
 
 use crate::render;
@@ -16,7 +16,7 @@ fn level(name: &str) -> (usize, &'static Level, State) {
 
 /// Runs the level's search and applies the result.
 fn with_solution(index: usize, state: &State) -> State {
-    let messages = run_job(&Job::SolveLevel(index));
+    let messages = run_job(&JobRequest::SolveLevel(index));
     messages.into_iter().fold(state.clone(), |state, message| state.apply(Action::Game(GameAction::Worker(message))))
 }
 

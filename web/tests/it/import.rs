@@ -4,7 +4,7 @@ use locklab_core::jobs::Error;
 use locklab_core::time::Time;
 use locklab_core::view::{BarKind, LaneOwner};
 use locklab_core::wire::ClientId;
-use locklab_web::worker::{Job, Message};
+use locklab_web::worker::{JobRequest, WorkerMessage};
 use locklab_web::{Action, ImportAction, LaneFault, SearchAction, State, View};
 
 use crate::worker::run_job;
@@ -21,7 +21,7 @@ fn live_history() -> String {
 /// Imports a file, including its validation by the worker.
 pub fn import_file(state: &State, name: &str, text: String) -> State {
     let import = state.apply(Action::Import(ImportAction::File { name: name.into(), text: text.clone() }));
-    let messages = run_job(&Job::ValidateFile(text));
+    let messages = run_job(&JobRequest::ValidateFile(text));
     messages.into_iter().fold(import, |state, message| state.apply(Action::Import(ImportAction::Worker(message))))
 }
 
@@ -58,13 +58,13 @@ fn a_malformed_history_reports_the_line_in_both_languages() {
 fn invalid_slow_and_oversized_files_are_rejected() {
     let before = with_run("basics/contended", "token-lua");
     for text in ["", "title = 1", "[]", "{\"version\":99}"] {
-        assert!(matches!(&*run_job(&Job::ValidateFile(text.into())), [Message::Failed(_)]), "{text}");
+        assert!(matches!(&*run_job(&JobRequest::ValidateFile(text.into())), [WorkerMessage::Failed(_)]), "{text}");
     }
     let import = before.apply(Action::Import(ImportAction::File { name: "slow.jsonl".into(), text: live_history() }));
     assert!(import.import.is_some() && render(import.clone()).contains("slow.jsonl"));
     let late = import.apply(Action::Import(ImportAction::TimedOut));
     assert!(late.import.is_none() && late.error.is_some());
-    let after = late.apply(Action::Import(ImportAction::Worker(Message::HistoryValid)));
+    let after = late.apply(Action::Import(ImportAction::Worker(WorkerMessage::HistoryValid)));
     assert_eq!(after.loaded, before.loaded, "a result after the timeout is ignored");
     assert!(before.apply(Action::Import(ImportAction::TooLarge { name: "huge".into() })).error.is_some());
 }

@@ -1,7 +1,7 @@
 use locklab_core::compare::{FailureMode, mechanisms};
 use locklab_core::i18n::{Language, Text};
 use locklab_core::jobs::Error;
-use locklab_web::worker::{Job, Message};
+use locklab_web::worker::{JobRequest, WorkerMessage};
 use locklab_web::{Action, MatrixAction, State, View};
 
 use crate::render;
@@ -14,7 +14,7 @@ fn update(state: &State, action: MatrixAction) -> State {
 /// Opens the matrix and computes the cell for `token-lua` with a pause.
 fn with_one_cell() -> State {
     let state = State::new(Language::English).apply(Action::Navigate("matrix/all".into()));
-    let messages = run_job(&Job::Compare(vec![("token-lua".into(), FailureMode::Pause)]));
+    let messages = run_job(&JobRequest::Compare(vec![("token-lua".into(), FailureMode::Pause)]));
     messages.into_iter().fold(state, |state, message| update(&state, MatrixAction::Worker(message)))
 }
 
@@ -35,7 +35,7 @@ fn no_job_runs_when_the_matrix_is_hidden_or_has_failed() {
     assert_eq!(state.matrix_job_key(), Some((true, String::new())));
     assert_eq!(State { view: View::Run, ..state.clone() }.matrix_job_key(), None);
     let failed =
-        update(&state, MatrixAction::Worker(Message::Failed(Error::new(Text::new("out of memory", "内存不足")))));
+        update(&state, MatrixAction::Worker(WorkerMessage::Failed(Error::new(Text::new("out of memory", "内存不足")))));
     assert_eq!(failed.matrix_job_key(), None);
     assert!(render(failed).contains("out of memory"));
 }

@@ -1,7 +1,7 @@
 use locklab_core::i18n::Language;
 use locklab_core::view::AxisMode;
 use locklab_core::view::svg::Detail;
-use locklab_web::{Action, Comparison, Layout, Move, Picture, State, ViewportAction};
+use locklab_web::{Action, Layout, Move, Picture, RunComparison, State, ViewportAction};
 
 use crate::{next_slide, render, text_of, with_run};
 
@@ -12,7 +12,7 @@ fn open(route: &str) -> State {
 }
 
 fn layout_at_1080p(state: &State) -> Layout {
-    state.layout_input(Some((1_920, 800))).fit(&Comparison::new(&state.runs()))
+    state.layout_input(Some((1_920, 800))).fit(&RunComparison::new(&state.runs()))
 }
 
 #[test]

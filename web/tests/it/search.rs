@@ -3,7 +3,7 @@ use locklab_core::i18n::Language;
 use locklab_core::jobs::explore::{ExploreJob, SearchVerdict};
 use locklab_core::jobs::{self, Job as _, StopReason};
 use locklab_core::simulator::FaultClass;
-use locklab_web::worker::{Message, Progress};
+use locklab_web::worker::{JobProgress, WorkerMessage};
 use locklab_web::{Action, JobStatus, SearchAction, State, View};
 
 use crate::worker::run_job;
@@ -63,8 +63,8 @@ fn a_search_without_violations_shows_its_bounds() {
 
 #[test]
 fn messages_from_a_cancelled_search_are_ignored() {
-    let progress = Progress { work: 1_234_567, elapsed_millis: 1_000, ..Progress::default() };
-    let action = SearchAction::Worker(Message::Progress(progress));
+    let progress = JobProgress { work: 1_234_567, elapsed_millis: 1_000, ..JobProgress::default() };
+    let action = SearchAction::Worker(WorkerMessage::Progress(progress));
     let running = update(&start_search("token-lua", Property::NoStaleWrite), action.clone());
     assert!(render(running.clone()).contains("1,234,567 states, 1,234,567 per second"));
     let cancelled = update(&running, SearchAction::Cancel);
@@ -79,7 +79,7 @@ fn a_search_that_runs_out_of_memory_is_unknown() -> Result<(), jobs::Error> {
     jobs::run_job(&mut job, &mut |_| Some(StopReason::Memory));
     let report = job.report()?;
     assert_eq!(report.verdict, SearchVerdict::Unknown);
-    let html = render(update(&state, SearchAction::Worker(Message::Explore(report.into()))));
+    let html = render(update(&state, SearchAction::Worker(WorkerMessage::Explore(report.into()))));
     assert!(html.contains("Unknown: memory limit"));
     Ok(())
 }

@@ -1,5 +1,5 @@
 use locklab_core::time::Time;
-use locklab_web::{Action, Move, Selection, State, TRACK_LENGTH, Target, Viewport, ViewportAction};
+use locklab_web::{Action, Move, PointerTarget, Selection, State, TRACK_LENGTH, Viewport, ViewportAction};
 use proptest::prelude::*;
 
 use crate::{render, with_run};
@@ -73,7 +73,7 @@ fn a_pinned_tooltip_lasts_until_closed_or_rerun() {
     let state = with_run("expiry/gc-pause", "token-lua");
     let run = state.loaded.run().expect("the lock is applicable").clone();
     let element = run.scene.owners[5];
-    let selection = Some(Selection { timeline_index: 0, target: Target::Element(element), x: 1_000, y: 50 });
+    let selection = Some(Selection { timeline_index: 0, target: PointerTarget::Element(element), x: 1_000, y: 50 });
     let hovered = state.apply(Action::Hover(selection));
     assert!(render(hovered.clone()).contains("class=\"tooltip\""));
     assert_eq!(hovered.apply(Action::Hover(None)).tooltip(), (None, false));

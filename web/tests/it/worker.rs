@@ -6,22 +6,22 @@ use locklab_core::i18n::Language;
 use locklab_core::jobs::explore::{ExploreRequest, SearchVerdict};
 use locklab_core::jobs::{RunSpec, ScenarioSource};
 use locklab_core::simulator::parse_budget;
-use locklab_web::worker::{self, Job, Message};
+use locklab_web::worker::{self, JobRequest, WorkerMessage};
 use locklab_web::{Action, State};
 
 /// Runs a job through the JSON protocol and checks that the job and every message survive a round trip.
-pub fn run_job(job: &Job) -> Vec<Message> {
+pub fn run_job(job: &JobRequest) -> Vec<WorkerMessage> {
     let json = serde_json::to_string(job).expect("jobs are serializable");
-    assert_eq!(serde_json::from_str::<Job>(&json).expect("valid job"), *job);
+    assert_eq!(serde_json::from_str::<JobRequest>(&json).expect("valid job"), *job);
     execute(&json)
 }
 
 /// Uses a clock that advances by one second per call, so that every checkpoint reports progress.
-fn execute(job: &str) -> Vec<Message> {
+fn execute(job: &str) -> Vec<WorkerMessage> {
     let clock = Cell::new(0);
     let mut messages = Vec::new();
     let receive = |json: String| {
-        let message: Message = serde_json::from_str(&json).expect("valid message");
+        let message: WorkerMessage = serde_json::from_str(&json).expect("valid message");
         assert_eq!(serde_json::to_string(&message).expect("messages are serializable"), json);
         messages.push(message);
     };
@@ -34,8 +34,8 @@ fn gc_pause(lock: &str) -> RunSpec {
     RunSpec { lock: Some(lock.to_owned()), ..RunSpec::new(scenario) }
 }
 
-fn stale_write_search(lock: &str, budget: &str) -> Job {
-    Job::Explore(ExploreRequest {
+fn stale_write_search(lock: &str, budget: &str) -> JobRequest {
+    JobRequest::Explore(ExploreRequest {
         faults: Some(parse_budget(budget).expect("valid budget")),
         properties: vec![Property::NoStaleWrite],
         ..ExploreRequest::new(gc_pause(lock))
@@ -52,20 +52,20 @@ fn replay(code: &impl ToString) -> Vec<Property> {
 #[test]
 fn malformed_jobs_and_messages_are_rejected() {
     for json in ["", "dance", r#""Explore""#, r#"{"Explore":{}}"#, r#"{"Compare":[["token-lua","gossip"]]}"#] {
-        assert!(matches!(&*execute(json), [Message::Failed(_)]), "{json}");
-        assert!(serde_json::from_str::<Message>(json).is_err(), "{json}");
+        assert!(matches!(&*execute(json), [WorkerMessage::Failed(_)]), "{json}");
+        assert!(serde_json::from_str::<WorkerMessage>(json).is_err(), "{json}");
     }
 }
 
 #[test]
 fn an_invalid_request_fails() {
-    assert!(matches!(&*run_job(&stale_write_search("no-such-lock", "none")), [Message::Failed(_)]));
+    assert!(matches!(&*run_job(&stale_write_search("no-such-lock", "none")), [WorkerMessage::Failed(_)]));
 }
 
 #[test]
 fn a_search_reports_progress_and_a_minimal_counterexample() {
     let messages = run_job(&stale_write_search("token-lua", "pause=1"));
-    let [Message::Progress(_), .., Message::Explore(report)] = &*messages else { panic!("{messages:?}") };
+    let [WorkerMessage::Progress(_), .., WorkerMessage::Explore(report)] = &*messages else { panic!("{messages:?}") };
     let (property, counterexample) = report.counterexamples().next().expect("a pause causes a stale write");
     assert_eq!((property, counterexample.cost.faults()), (Property::NoStaleWrite, 1));
     assert!(replay(&counterexample.replay_code).contains(&property));
@@ -74,7 +74,7 @@ fn a_search_reports_progress_and_a_minimal_counterexample() {
 #[test]
 fn a_fault_free_search_of_the_fenced_lock_holds() {
     let messages = run_job(&stale_write_search("fenced", "none"));
-    let [.., Message::Explore(report)] = &*messages else { panic!("{messages:?}") };
+    let [.., WorkerMessage::Explore(report)] = &*messages else { panic!("{messages:?}") };
     assert_eq!(report.properties_with(SearchVerdict::Holds), [Property::NoStaleWrite]);
     assert_eq!(report.frontier, 0);
 }
@@ -87,8 +87,8 @@ fn matrix_cells_are_streamed_with_replay_codes() {
         ("token-lua".to_owned(), FailureMode::CrashMajority),
     ];
     let mut cells = Vec::new();
-    for message in run_job(&Job::Compare(keys)) {
-        let Message::Cells(batch) = message else { panic!("{message:?}") };
+    for message in run_job(&JobRequest::Compare(keys)) {
+        let WorkerMessage::Cells(batch) = message else { panic!("{message:?}") };
         cells.extend(batch);
     }
     let [(_, pause), (_, majority)] = &*cells else { panic!("the unknown lock should be skipped: {cells:?}") };

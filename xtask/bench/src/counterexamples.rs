@@ -3,7 +3,7 @@
 use anyhow::{Context, bail};
 use locklab_core::checker::Property;
 use locklab_core::scenario::{Scenario, library};
-use locklab_core::search::Answer;
+use locklab_core::search::SearchAnswer;
 use serde::Serialize;
 
 use crate::case::Case;
@@ -62,8 +62,8 @@ fn measure_case(name: &'static str, retry: &'static str, case: &Case) -> anyhow:
         let counterexample = loop {
             let _ = search.advance(1);
             match search.answers().next() {
-                Some((_, Answer::Violated(counterexample))) => break counterexample,
-                Some((_, Answer::Unknown)) => {}
+                Some((_, SearchAnswer::Violated(counterexample))) => break counterexample,
+                Some((_, SearchAnswer::Unknown)) => {}
                 other => bail!("{name}: expected a counterexample, got {other:?}"),
             }
         };

@@ -6,7 +6,7 @@ use anyhow::Context;
 use locklab_core::checker::Property;
 use locklab_core::locks;
 use locklab_core::scenario::{ClientSettings, Scenario, Topology};
-use locklab_core::search::{Cost, Progress};
+use locklab_core::search::{Cost, SearchProgress};
 use locklab_core::time::Span;
 use serde::Serialize;
 
@@ -92,7 +92,7 @@ fn cell(clients: u32, faults: &'static str, nodes: u32, time_limit: f64) -> anyh
     let mut bytes = search.bytes();
     let mut is_complete = false;
     while !is_complete && stopwatch.cpu_seconds() < time_limit && bytes < MEMORY_LIMIT {
-        is_complete = search.advance(32) == Progress::Done;
+        is_complete = search.advance(32) == SearchProgress::Done;
         bytes = bytes.max(search.bytes());
     }
     let (states, seconds, reached) = (search.states() as u64, stopwatch.cpu_seconds(), search.reached().into());

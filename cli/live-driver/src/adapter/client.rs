@@ -6,12 +6,12 @@ use locklab_core::history::LockFailure;
 use locklab_core::simulator::Route;
 use locklab_core::time::LocalTime;
 use locklab_core::wire::{ClientId, NodeId, Reply};
-use locklab_core::worker::{Input, Output, Worker};
+use locklab_core::worker::{Worker, WorkerInput, WorkerOutput};
 
 use super::lock::AdapterLock;
 use super::process::AdapterProcess;
-use super::protocol::{self, Message};
-use super::servers::Servers;
+use super::protocol::{self, AdapterMessage};
+use super::servers::AdapterServers;
 use super::sessions::Sessions;
 use crate::error::LiveError;
 use crate::proxy::Proxy;
@@ -25,7 +25,7 @@ pub struct AdapterClient {
     pub process: AdapterProcess,
     pub sessions: Sessions,
     /// The messages that no worker has seen yet.
-    pub inbox: VecDeque<Message>,
+    pub inbox: VecDeque<AdapterMessage>,
     threads: Vec<Thread>,
     /// The index of the thread that made the last call.
     caller: usize,
@@ -46,10 +46,10 @@ impl AdapterClient {
     }
 
     /// Reads the pipes and then the sockets, so that an answer is never seen before the commands that preceded it.
-    pub fn read(&mut self, proxy: &mut Proxy, routes: &[Route], servers: &Servers) -> Result<(), LiveError> {
+    pub fn read(&mut self, proxy: &mut Proxy, routes: &[Route], servers: &AdapterServers) -> Result<(), LiveError> {
         while let Some(message) = self.process.receive()? {
             // One report of a loss is enough, and a flood of them must not delay the limit on the output.
-            if message != Message::Lost || self.inbox.back() != Some(&message) {
+            if message != AdapterMessage::Lost || self.inbox.back() != Some(&message) {
                 self.inbox.push_back(message);
             }
         }
@@ -66,16 +66,24 @@ impl AdapterClient {
     }
 
     /// Passes an optional input to the program's sockets or to a client's worker. Returns the next output of either.
-    pub fn drive(&mut self, client: ClientId, proxy: &mut Proxy, now: LocalTime, input: Option<Input>) -> Output {
+    pub fn drive(
+        &mut self,
+        client: ClientId,
+        proxy: &mut Proxy,
+        now: LocalTime,
+        input: Option<WorkerInput>,
+    ) -> WorkerOutput {
         let index = self.threads.iter().position(|thread| thread.client == client).expect("the client is a thread");
         let lock = self.threads[index].lock.clone();
         match input {
-            Some(Input::Reply { request, .. }) => self.sessions.reply(proxy, request),
-            Some(Input::Disconnected { request } | Input::Refused { request }) if self.sessions.has_sent(request) => {
+            Some(WorkerInput::Reply { request, .. }) => self.sessions.reply(proxy, request),
+            Some(WorkerInput::Disconnected { request } | WorkerInput::Refused { request })
+                if self.sessions.has_sent(request) =>
+            {
                 self.sessions.fail(proxy, request);
                 lock.request_failed(LockFailure::Disconnected);
             }
-            Some(Input::Push { from, message }) => {
+            Some(WorkerInput::Push { from, message }) => {
                 for (_, id) in proxy.listening.clone().into_iter().filter(|(node, _)| *node == from) {
                     proxy.deliver_push(id, &message);
                 }
@@ -85,7 +93,7 @@ impl AdapterClient {
         }
         loop {
             let output = self.threads[index].worker.poll(now);
-            if !matches!(output, Output::Wait { .. }) {
+            if !matches!(output, WorkerOutput::Wait { .. }) {
                 return output;
             }
             if !self.is_busy()
@@ -98,7 +106,7 @@ impl AdapterClient {
                 return output;
             }
             if let Some(output) = self.sessions.next_output(proxy) {
-                if matches!(output, Output::Cancel { .. }) {
+                if matches!(output, WorkerOutput::Cancel { .. }) {
                     lock.request_failed(LockFailure::TimedOut);
                 }
                 return output;
@@ -110,7 +118,7 @@ impl AdapterClient {
             }
             lock.receive(message);
             // The worker polls its lock only after passing it an input, so send a dummy one that the lock ignores.
-            self.threads[index].worker.handle(now, Input::Push { from: NodeId(0), message: Reply::Nil });
+            self.threads[index].worker.handle(now, WorkerInput::Push { from: NodeId(0), message: Reply::Nil });
         }
     }
 

@@ -17,8 +17,8 @@ use super::client::{AdapterClient, Thread};
 use super::lock::AdapterLock;
 use super::messages;
 use super::process::AdapterProcess;
-use super::protocol::{self, Answer, Message};
-use super::servers::Servers;
+use super::protocol::{self, AdapterMessage, CallResult};
+use super::servers::AdapterServers;
 use super::watchdog::Watchdog;
 use crate::clock::adjustable_clock;
 use crate::clock::shim::ServerClock;
@@ -66,7 +66,7 @@ pub struct Transcript {
 pub struct AdapterGroup {
     spec: AdapterSpec,
     plan: Arc<Plan>,
-    servers: Servers,
+    servers: AdapterServers,
     calls: OptionalCalls,
     clients: Vec<Option<AdapterClient>>,
     /// Killed clients by index. Dropping one waits for its processes to exit, so they are kept until the run ends.
@@ -89,7 +89,7 @@ impl AdapterGroup {
         let mut group = AdapterGroup {
             spec: spec.clone(),
             plan: plan.clone(),
-            servers: Servers::new(plan, servers)?,
+            servers: AdapterServers::new(plan, servers)?,
             calls: OptionalCalls::default(),
             clients: plan.clients.iter().map(|_| None).collect(),
             killed: Vec::new(),
@@ -191,7 +191,7 @@ impl AdapterGroup {
     /// Waits until an adapter has printed `ready`.
     fn await_ready(&mut self, index: usize, proxies: &mut [Proxy]) -> Result<(), LiveError> {
         match self.relay_until_message(index, proxies, READY_TIMEOUT, &mut BTreeSet::new())? {
-            Some(Message::Ready(calls)) => self.calls = calls,
+            Some(AdapterMessage::Ready(calls)) => self.calls = calls,
             _ => return Err(self.process(index).with_log(messages::not_ready(READY_TIMEOUT))),
         }
         Ok(())
@@ -210,19 +210,19 @@ impl AdapterGroup {
                 // A failed release is a flaw of the lock, which the run will report, and not a protocol error.
                 Some(_) if operation == "release" => continue,
                 // So are keys in different slots.
-                Some(Message::Answer(Answer::Error(_) | Answer::Failed))
+                Some(AdapterMessage::Answer(CallResult::Error(_) | CallResult::Failed))
                     if self.errors(index).any(|(_, code)| code == "CROSSSLOT") =>
                 {
                     break;
                 }
-                Some(Message::Answer(Answer::Error(error))) => {
+                Some(AdapterMessage::Answer(CallResult::Error(error))) => {
                     messages::acquire_error(&error, self.plan.replication.is_cluster())
                 }
                 // The acquire must reach a majority of the nodes.
                 Some(_) if used.len() * 2 <= nodes && !self.spec.bypasses_proxy => {
                     messages::bypassed_proxy(used.len() as u64, nodes as u64)
                 }
-                Some(Message::Answer(Answer::Failed)) => messages::acquire_failed(),
+                Some(AdapterMessage::Answer(CallResult::Failed)) => messages::acquire_failed(),
                 Some(_) => continue,
             };
             return Err(self.process(index).with_log(problem));
@@ -271,7 +271,7 @@ impl AdapterGroup {
         proxies: &mut [Proxy],
         timeout: Duration,
         used: &mut BTreeSet<usize>,
-    ) -> Result<Option<Message>, LiveError> {
+    ) -> Result<Option<AdapterMessage>, LiveError> {
         let routes = self.servers.initial_routes();
         let deadline = Deadline::after(timeout);
         while !deadline.has_passed() {
@@ -279,7 +279,7 @@ impl AdapterGroup {
                 let Some(client) = client else { continue };
                 client.read(proxy, &routes, &self.servers)?;
                 let addresses = client.sessions.relay(proxy, &routes, &self.servers, /* is_setup */ true)?;
-                client.inbox.retain(|message| *message != Message::Lost);
+                client.inbox.retain(|message| *message != AdapterMessage::Lost);
                 if index == awaited {
                     used.extend(addresses);
                     if let Some(message) = client.inbox.pop_front() {

@@ -10,7 +10,7 @@ use locklab_core::locks::{Input, LockClient, Output};
 use locklab_core::time::{LocalTime, Span};
 use locklab_core::wire::Command;
 
-use super::protocol::{self, Answer, Message};
+use super::protocol::{self, AdapterMessage, CallResult};
 use super::watchdog::Watchdog;
 
 /// The `wait_ms` that is sent for an unlimited wait, because the protocol always requires a number.
@@ -73,18 +73,18 @@ impl AdapterLock {
     }
 
     /// Turns a message from the adapter into the lock's next event.
-    pub fn receive(&self, message: Message) {
+    pub fn receive(&self, message: AdapterMessage) {
         let state = &mut *self.0.borrow_mut();
         match message {
-            Message::Ready(_) => {}
-            Message::Lost if state.is_lost => {}
-            Message::Lost => {
+            AdapterMessage::Ready(_) => {}
+            AdapterMessage::Lost if state.is_lost => {}
+            AdapterMessage::Lost => {
                 state.is_lost = true;
                 // During an `extend`, the worker would take this for the result.
                 let is_reported = state.depth > 0 && state.pending != Some(Phase::Renew);
                 state.events.extend(is_reported.then_some(LockEvent::Lost));
             }
-            Message::Answer(answer) => state.finish(answer),
+            AdapterMessage::Answer(answer) => state.finish(answer),
         }
     }
 
@@ -125,26 +125,26 @@ impl CallState {
         self.events.extend(event);
     }
 
-    fn finish(&mut self, answer: Answer) {
+    fn finish(&mut self, answer: CallResult) {
         let Some(call) = self.pending.take() else { return };
-        let has_acquired = call == Phase::Acquire && matches!(answer, Answer::Succeeded { .. });
+        let has_acquired = call == Phase::Acquire && matches!(answer, CallResult::Succeeded { .. });
         self.depth += u32::from(has_acquired);
         let failure = |error: String| self.transport_failure.clone().unwrap_or(LockFailure::Error(error.into()));
         let count = self.depth;
         self.events.push_back(match (call, answer) {
-            (Phase::Acquire, Answer::Succeeded { .. }) if count > 1 => LockEvent::Reentered { count },
-            (Phase::Acquire, Answer::Succeeded { fence }) => {
+            (Phase::Acquire, CallResult::Succeeded { .. }) if count > 1 => LockEvent::Reentered { count },
+            (Phase::Acquire, CallResult::Succeeded { fence }) => {
                 LockEvent::Acquired { token: fence.map(Token::Fencing), valid_for: None }
             }
-            (Phase::Acquire, Answer::Failed) => LockEvent::AcquireFailed { reason: LockFailure::Held },
-            (Phase::Acquire, Answer::Error(error)) => LockEvent::AcquireFailed { reason: failure(error) },
-            (Phase::Renew, Answer::Succeeded { .. }) => LockEvent::Renewed { valid_for: None },
-            (Phase::Renew, Answer::Failed) => LockEvent::Lost,
-            (Phase::Renew, Answer::Error(error)) => LockEvent::RenewFailed { reason: failure(error) },
-            (_, Answer::Succeeded { .. }) if count > 0 => LockEvent::ReleasedNested { count },
-            (_, Answer::Succeeded { .. }) => LockEvent::Released,
-            (_, Answer::Failed) => LockEvent::ReleaseFailed { reason: LockFailure::NotHolder },
-            (_, Answer::Error(error)) => LockEvent::ReleaseFailed { reason: failure(error) },
+            (Phase::Acquire, CallResult::Failed) => LockEvent::AcquireFailed { reason: LockFailure::Held },
+            (Phase::Acquire, CallResult::Error(error)) => LockEvent::AcquireFailed { reason: failure(error) },
+            (Phase::Renew, CallResult::Succeeded { .. }) => LockEvent::Renewed { valid_for: None },
+            (Phase::Renew, CallResult::Failed) => LockEvent::Lost,
+            (Phase::Renew, CallResult::Error(error)) => LockEvent::RenewFailed { reason: failure(error) },
+            (_, CallResult::Succeeded { .. }) if count > 0 => LockEvent::ReleasedNested { count },
+            (_, CallResult::Succeeded { .. }) => LockEvent::Released,
+            (_, CallResult::Failed) => LockEvent::ReleaseFailed { reason: LockFailure::NotHolder },
+            (_, CallResult::Error(error)) => LockEvent::ReleaseFailed { reason: failure(error) },
         });
         // A library can report the loss before its acquire returns.
         self.events.extend((has_acquired && count == 1 && self.is_lost).then_some(LockEvent::Lost));

@@ -11,7 +11,7 @@ use std::time::Duration;
 use rustix::process::{Pid, Signal, kill_process_group};
 
 use super::messages;
-use super::protocol::{self, Answer, Message, excerpt};
+use super::protocol::{self, AdapterMessage, CallResult, excerpt};
 use crate::error::LiveError;
 use crate::process::table;
 use crate::process::tree::{self, EXITED, STARTED};
@@ -73,7 +73,7 @@ impl AdapterProcess {
     }
 
     /// Returns the next message without blocking, and logs all other output.
-    pub fn receive(&mut self) -> Result<Option<Message>, LiveError> {
+    pub fn receive(&mut self) -> Result<Option<AdapterMessage>, LiveError> {
         while let Some(line) = self.stdout.next_line() {
             if let Some(status) = line.strip_prefix(EXITED) {
                 return Err(self.with_log(messages::exited(&excerpt(status), self.is_ready)));
@@ -84,13 +84,13 @@ impl AdapterProcess {
             }
             match protocol::parse(&line) {
                 // An answer clears `awaits_answer`. An error without a request can be a library's structured log.
-                Ok(Some(Message::Answer(answer))) if !std::mem::take(&mut self.awaits_answer) => match answer {
-                    Answer::Error(_) => self.append_to_log(&line),
+                Ok(Some(AdapterMessage::Answer(answer))) if !std::mem::take(&mut self.awaits_answer) => match answer {
+                    CallResult::Error(_) => self.append_to_log(&line),
                     _ => return Err(self.with_log(messages::unrequested_answer(&excerpt(&line)))),
                 },
                 Ok(Some(message)) => {
-                    self.is_ready |= matches!(message, Message::Ready(_));
-                    if let Message::Answer(Answer::Error(error)) = &message {
+                    self.is_ready |= matches!(message, AdapterMessage::Ready(_));
+                    if let AdapterMessage::Answer(CallResult::Error(error)) = &message {
                         self.append_to_log(error);
                     }
                     return Ok(Some(message));

@@ -9,17 +9,17 @@ const MAX_CHARS: usize = 200;
 
 /// A line from an adapter.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Message {
+pub enum AdapterMessage {
     /// The adapter has started, and declares these calls.
     Ready(OptionalCalls),
-    Answer(Answer),
+    Answer(CallResult),
     /// The lock reports that it is no longer held.
     Lost,
 }
 
 /// The result of a call. `fence` is the fencing token, if the lock issues one.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Answer {
+pub enum CallResult {
     Succeeded { fence: Option<u64> },
     Failed,
     Error(String),
@@ -46,24 +46,26 @@ pub fn on_thread(mut request: String, thread: usize) -> String {
 }
 
 /// Parses a line, or returns `None` if it is not a message. Fails with an excerpt if a field is invalid.
-pub fn parse(line: &str) -> Result<Option<Message>, String> {
+pub fn parse(line: &str) -> Result<Option<AdapterMessage>, String> {
     let object = line.trim_start().starts_with('{').then(|| serde_json::from_str::<Value>(line));
     let Some(Ok(fields)) = object else { return Ok(None) };
     let error = fields["error"].as_str();
     let answer = match (fields.get("ok"), &fields["fence"], error) {
         _ if fields["ready"] == true => {
-            return declared_calls(&fields["supports"]).map(|calls| Some(Message::Ready(calls))).ok_or(excerpt(line));
+            return declared_calls(&fields["supports"])
+                .map(|calls| Some(AdapterMessage::Ready(calls)))
+                .ok_or(excerpt(line));
         }
-        _ if fields["event"] == "lost" => return Ok(Some(Message::Lost)),
+        _ if fields["event"] == "lost" => return Ok(Some(AdapterMessage::Lost)),
         (Some(Value::Bool(true)), fence, _) if fence.is_null() || fence.is_u64() => {
-            Answer::Succeeded { fence: fence.as_u64() }
+            CallResult::Succeeded { fence: fence.as_u64() }
         }
-        (Some(Value::Bool(false)), _, None | Some("")) => Answer::Failed,
-        (None | Some(Value::Bool(false) | Value::Null), _, Some(error)) => Answer::Error(excerpt(error)),
+        (Some(Value::Bool(false)), _, None | Some("")) => CallResult::Failed,
+        (None | Some(Value::Bool(false) | Value::Null), _, Some(error)) => CallResult::Error(excerpt(error)),
         (None, _, None) => return Ok(None),
         (Some(_), _, _) => return Err(excerpt(line)),
     };
-    Ok(Some(Message::Answer(answer)))
+    Ok(Some(AdapterMessage::Answer(answer)))
 }
 
 /// Returns `None` unless `names` is absent, or lists only known calls.
@@ -91,10 +93,10 @@ mod tests {
 
     #[test]
     fn unknown_fields_and_other_output_are_ignored() {
-        let answer = |answer| Ok(Some(Message::Answer(answer)));
-        assert_eq!(parse(r#"{"ok":true,"fence":7,"token":"x"}"#), answer(Answer::Succeeded { fence: Some(7) }));
-        assert_eq!(parse(r#"{"ok":false,"error":""}"#), answer(Answer::Failed));
-        assert_eq!(parse(r#"{"ok":false,"error":"a\nb"}"#), answer(Answer::Error("a b".into())));
+        let answer = |answer| Ok(Some(AdapterMessage::Answer(answer)));
+        assert_eq!(parse(r#"{"ok":true,"fence":7,"token":"x"}"#), answer(CallResult::Succeeded { fence: Some(7) }));
+        assert_eq!(parse(r#"{"ok":false,"error":""}"#), answer(CallResult::Failed));
+        assert_eq!(parse(r#"{"ok":false,"error":"a\nb"}"#), answer(CallResult::Error("a b".into())));
         for line in ["", "starting", "[1]", "{", r#"{"level":"info"}"#, r#"{"event":"renewed"}"#] {
             assert_eq!(parse(line), Ok(None), "{line}");
         }

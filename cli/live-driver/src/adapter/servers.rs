@@ -11,7 +11,7 @@ use locklab_core::simulator::{Plan, Route};
 use locklab_core::wire::NodeId;
 
 use crate::error::LiveError;
-use crate::redis::deployment::Deployment;
+use crate::redis::deployment::LiveDeployment;
 use crate::redis::deployment::sentinel::MASTER_NAME;
 use crate::redis::endpoint::RedisEndpoint;
 use crate::redis::server_group::ServerGroup;
@@ -19,7 +19,7 @@ use crate::resp::ports::PortMap;
 
 /// The data nodes by id, followed by any Sentinels.
 #[derive(Debug)]
-pub struct Servers {
+pub struct AdapterServers {
     /// Where each server listens.
     pub addresses: Vec<SocketAddr>,
     /// The port by which the others know each server. Empty unless there are Sentinels or a cluster.
@@ -30,11 +30,11 @@ pub struct Servers {
     seeds: Vec<usize>,
 }
 
-impl Servers {
-    pub fn new(plan: &Plan, group: &ServerGroup) -> Result<Servers, LiveError> {
+impl AdapterServers {
+    pub fn new(plan: &Plan, group: &ServerGroup) -> Result<AdapterServers, LiveError> {
         let nodes = group.nodes.iter().map(|node| Ok(node.local_process()?.address()));
         let mut addresses = nodes.collect::<Result<Vec<_>, LiveError>>()?;
-        let announced = group.deployment.as_ref().map(Deployment::announced_ports).unwrap_or_default();
+        let announced = group.deployment.as_ref().map(LiveDeployment::announced_ports).unwrap_or_default();
         let sentinels = announced.iter().skip(addresses.len()).map(|port| SocketAddr::from(([127, 0, 0, 1], *port)));
         addresses.extend(sentinels);
         let seeds = match plan.sentinels() {
@@ -44,7 +44,13 @@ impl Servers {
             }
             None => (0..plan.params[0].nodes.len()).collect(),
         };
-        Ok(Servers { addresses, announced, failover: plan.replication.failover, sentinels: plan.sentinels(), seeds })
+        Ok(AdapterServers {
+            addresses,
+            announced,
+            failover: plan.replication.failover,
+            sentinels: plan.sentinels(),
+            seeds,
+        })
     }
 
     /// Returns the variables that lead a program to the servers at `addresses`: its proxy's, or their own.

@@ -9,9 +9,9 @@ use std::sync::Arc;
 use locklab_core::history::{LossReason, Phase};
 use locklab_core::simulator::Route;
 use locklab_core::wire::{Command, NodeId, RequestId, script_digest};
-use locklab_core::worker::Output;
+use locklab_core::worker::WorkerOutput;
 
-use super::servers::Servers;
+use super::servers::AdapterServers;
 use crate::deadline::IO_TIMEOUT;
 use crate::error::LiveError;
 use crate::proxy::Proxy;
@@ -64,7 +64,7 @@ impl Sessions {
         &mut self,
         proxy: &mut Proxy,
         routes: &[Route],
-        servers: &Servers,
+        servers: &AdapterServers,
         phase_of: impl Fn(&Arc<Command>, usize) -> Phase,
     ) -> Result<(), LiveError> {
         let target = |address: usize| match routes[address] {
@@ -110,7 +110,7 @@ impl Sessions {
         &mut self,
         proxy: &mut Proxy,
         routes: &[Route],
-        servers: &Servers,
+        servers: &AdapterServers,
         is_setup: bool,
     ) -> Result<Vec<usize>, LiveError> {
         let mut lock_addresses = Vec::new();
@@ -143,16 +143,16 @@ impl Sessions {
     }
 
     /// Returns the next request that the program has abandoned or sent.
-    pub fn next_output(&mut self, proxy: &mut Proxy) -> Option<Output> {
+    pub fn next_output(&mut self, proxy: &mut Proxy) -> Option<WorkerOutput> {
         if let Some(request) = self.abandoned.pop() {
-            return Some(Output::Cancel { request, reason: LossReason::TimedOut });
+            return Some(WorkerOutput::Cancel { request, reason: LossReason::TimedOut });
         }
         let (&id, session) = self.open.iter_mut().find(|(_, session)| session.has_lock_command())?;
         let (command, phase) = session.queue.pop_front()?;
         let request = *session.in_flight.insert(RequestId(self.request_count));
         self.request_count += 1;
         proxy.sent.push((command.clone(), id));
-        Some(Output::Send { to: NodeId(id.address as u8), request, phase, code: None, command })
+        Some(WorkerOutput::Send { to: NodeId(id.address as u8), request, phase, code: None, command })
     }
 
     /// Returns whether a request is a Redis command, as opposed to one for the resource.

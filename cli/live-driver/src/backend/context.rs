@@ -7,7 +7,7 @@ use locklab_core::resource::{Resource, ResourceRequest, ResourceResponse};
 use locklab_core::simulator::Plan;
 use locklab_core::time::{EPOCH, LocalTime};
 use locklab_core::wire::ClientId;
-use locklab_core::worker::{Input, Output};
+use locklab_core::worker::{WorkerInput, WorkerOutput};
 use rustix::process::Signal;
 
 use crate::adapter::AdapterGroup;
@@ -100,7 +100,12 @@ impl LiveContext {
     }
 
     /// Passes an optional input to a client and returns its next output.
-    pub fn drive(&mut self, client: ClientId, now: LocalTime, input: Option<Input>) -> Result<Output, LiveError> {
+    pub fn drive(
+        &mut self,
+        client: ClientId,
+        now: LocalTime,
+        input: Option<WorkerInput>,
+    ) -> Result<WorkerOutput, LiveError> {
         // If the lock sends timestamps to Redis, shift the client's clock so that it agrees with the server's.
         let shift =
             if self.plan.topology.is_redis() && self.plan.lock.reads_clock() { self.epoch() - EPOCH } else { 0 };
@@ -143,7 +148,12 @@ macro_rules! delegate_to_context {
             self.context.set_paused(client, paused)
         }
 
-        fn drive(&mut self, client: ClientId, now: LocalTime, input: Option<Input>) -> Result<Output, LiveError> {
+        fn drive(
+            &mut self,
+            client: ClientId,
+            now: LocalTime,
+            input: Option<WorkerInput>,
+        ) -> Result<WorkerOutput, LiveError> {
             self.context.drive(client, now, input)
         }
 

@@ -11,11 +11,11 @@ use std::time::Duration;
 use locklab_core::history::KeyChange;
 use locklab_core::resource::{ResourceRequest, ResourceResponse};
 use locklab_core::simulator::{
-    Backend, Call, Delivery, Executed, FailoverStep, NodeContext, ProgramView, RecordChange, Response,
+    Backend, Delivery, Executed, FailoverStep, NodeContext, ProgramView, RecordChange, ServerCall, ServerResponse,
 };
 use locklab_core::time::{LocalTime, Span, Time};
 use locklab_core::wire::{ClientId, Command, NodeId, Records, Reply, RequestId};
-use locklab_core::worker::{Input, Output};
+use locklab_core::worker::{WorkerInput, WorkerOutput};
 
 use super::context::{Clients, LiveContext, delegate_to_context};
 use crate::clock::source::ClockSource;
@@ -23,7 +23,7 @@ use crate::deadline::{POLL_INTERVAL, wait_for};
 use crate::error::LiveError;
 use crate::net::heartbeat::Heartbeat;
 use crate::proxy::Proxy;
-use crate::redis::deployment::Deployment;
+use crate::redis::deployment::LiveDeployment;
 use crate::redis::deployment::sentinel::Sentinels;
 use crate::redis::node::Node;
 use crate::redis::server_group::ServerGroup;
@@ -37,7 +37,7 @@ const MAX_EXPIRY_POLLS: u32 = 50;
 pub struct RedisBackend {
     nodes: Vec<Node>,
     /// Present if Locklab has started Sentinels or a cluster.
-    deployment: Option<Deployment>,
+    deployment: Option<LiveDeployment>,
     /// Present only with external servers.
     heartbeat: Option<Heartbeat>,
     pub context: LiveContext,
@@ -65,7 +65,7 @@ impl RedisBackend {
     /// Calls `action` if the run has Sentinels or a cluster. Otherwise returns the default value.
     fn with_deployment<T: Default>(
         &mut self,
-        action: impl FnOnce(&mut Deployment, &mut [Node]) -> Result<T, LiveError>,
+        action: impl FnOnce(&mut LiveDeployment, &mut [Node]) -> Result<T, LiveError>,
     ) -> Result<T, LiveError> {
         self.deployment.as_mut().map_or(Ok(T::default()), |deployment| action(deployment, &mut self.nodes))
     }
@@ -167,23 +167,23 @@ impl RedisBackend {
         client: ClientId,
         command: &Command,
         connection: ConnectionId,
-    ) -> Result<Response, LiveError> {
+    ) -> Result<ServerResponse, LiveError> {
         let blocking = parse_blocking(command);
         if blocking.is_some() || self.proxy(client).is_silent(connection) {
             // After two round trips on another connection, the command has run and any immediate reply is written.
             self.node(node).command(&["PING"])?;
             self.node(node).command(&["PING"])?;
         }
-        let Some(blocking) = blocking else { return Ok(Response::Reply(self.reply(node, client, connection)?)) };
+        let Some(blocking) = blocking else { return Ok(ServerResponse::Reply(self.reply(node, client, connection)?)) };
         if let Some(reply) = self.proxy(client).try_reply(connection, Duration::ZERO)? {
-            return Ok(Response::Reply(reply));
+            return Ok(ServerResponse::Reply(reply));
         }
         self.proxy(client).blocked.push((node, connection));
         Ok(match blocking {
             Blocking::Replicas { count, timeout } => {
-                Response::Replicas { count, offset: self.node(node).offset()?, timeout }
+                ServerResponse::Replicas { count, offset: self.node(node).offset()?, timeout }
             }
-            Blocking::Other { timeout } => Response::Blocked { timeout },
+            Blocking::Other { timeout } => ServerResponse::Blocked { timeout },
         })
     }
 
@@ -236,8 +236,8 @@ impl Backend for RedisBackend {
         Ok(self.context.clock.wait_until(now))
     }
 
-    fn execute(&mut self, call: Call<'_>) -> Result<Executed, LiveError> {
-        let Call { at, client, command } = call;
+    fn execute(&mut self, call: ServerCall<'_>) -> Result<Executed, LiveError> {
+        let ServerCall { at, client, command } = call;
         let node = at.node;
         self.sync_clock(at);
         let has_replicas = self.replicas_of(node).next().is_some();
@@ -249,11 +249,11 @@ impl Backend for RedisBackend {
         // A failed cluster must reject a client's reads. They are allowed again below, for the driver's own queries.
         self.allow_reads_while_down(node, false)?;
         let response = match client {
-            None => Response::Reply(self.node(node).run(command)?),
+            None => ServerResponse::Reply(self.node(node).run(command)?),
             Some(client) => {
                 let connection = self.forward(node, client, command)?;
                 let mut response = self.read_response(node, client, command, connection)?;
-                if let Response::Reply(reply) = &mut response {
+                if let ServerResponse::Reply(reply) = &mut response {
                     self.node(node).prepare_reply(reply)?;
                 }
                 response
@@ -361,17 +361,17 @@ impl Backend for RedisBackend {
     }
 
     fn set_server_link(&mut self, from: NodeId, to: NodeId, is_up: bool) -> Result<(), LiveError> {
-        self.with_deployment(Deployment::start_pacing_clock)?;
+        self.with_deployment(LiveDeployment::start_pacing_clock)?;
         self.deployment.iter().for_each(|deployment| deployment.set_link(from, to, is_up));
         Ok(())
     }
 
     fn poll_failover(&mut self) -> Result<Option<Vec<FailoverStep>>, LiveError> {
-        self.with_deployment(Deployment::poll)
+        self.with_deployment(LiveDeployment::poll)
     }
 
     fn stop_server(&mut self, at: NodeContext<'_>) -> Result<Vec<RecordChange>, LiveError> {
-        self.with_deployment(Deployment::start_pacing_clock)?;
+        self.with_deployment(LiveDeployment::start_pacing_clock)?;
         match self.sentinels(at.node) {
             Some(sentinels) => sentinels.crash(),
             None => self.node(at.node).crash(),
@@ -393,7 +393,7 @@ impl Backend for RedisBackend {
             self.node(at.node).process_id().into_iter().collect()
         };
         self.context.supervisor.register_processes(process_ids)?;
-        self.with_deployment(Deployment::start_pacing_clock)
+        self.with_deployment(LiveDeployment::start_pacing_clock)
     }
 
     fn evict(&mut self, at: NodeContext<'_>, key: &str) -> Result<Vec<RecordChange>, LiveError> {

@@ -6,10 +6,10 @@ use std::time::Instant;
 use locklab_core::history::KeyChange;
 use locklab_core::resource::{ResourceRequest, ResourceResponse};
 use locklab_core::servers;
-use locklab_core::simulator::{Backend, Call, Executed, NodeContext, RecordChange, Response};
+use locklab_core::simulator::{Backend, Executed, NodeContext, RecordChange, ServerCall, ServerResponse};
 use locklab_core::time::{LocalTime, Time};
 use locklab_core::wire::{ClientId, Command, NodeId, Records, Reply, RequestId};
-use locklab_core::worker::{Input, Output};
+use locklab_core::worker::{WorkerInput, WorkerOutput};
 
 use super::context::{LiveContext, delegate_to_context};
 use crate::error::LiveError;
@@ -101,12 +101,12 @@ impl Backend for ServiceBackend {
         Ok(self.context.clock.wait_until(now))
     }
 
-    fn execute(&mut self, call: Call<'_>) -> Result<Executed, LiveError> {
-        let Call { at, client, command } = call;
+    fn execute(&mut self, call: ServerCall<'_>) -> Result<Executed, LiveError> {
+        let ServerCall { at, client, command } = call;
         self.sync_clock(at);
         let response = match self.service.execute(self.context.clock.now(at.now), client, command)? {
-            servers::Outcome::Reply(reply) => Response::Reply(reply),
-            servers::Outcome::Blocked { timeout } => Response::Blocked { timeout },
+            servers::CommandOutcome::Reply(reply) => ServerResponse::Reply(reply),
+            servers::CommandOutcome::Blocked { timeout } => ServerResponse::Blocked { timeout },
         };
         let command: &Command = command;
         let classify =

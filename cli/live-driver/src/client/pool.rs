@@ -6,7 +6,7 @@ use std::net::SocketAddr;
 use locklab_core::wire::{Command, Reply, RequestId};
 
 use crate::deadline::IO_TIMEOUT;
-use crate::resp::connection::Connection;
+use crate::resp::connection::RespConnection;
 
 /// Each pending request has exclusive use of one connection. Idle connections are reused.
 #[derive(Debug, Default)]
@@ -18,7 +18,7 @@ pub struct ConnectionPool {
 struct PoolEntry {
     address: SocketAddr,
     local_port: u16,
-    connection: Connection,
+    connection: RespConnection,
     request: Option<RequestId>,
     /// Whether the connection is reserved for Pub/Sub.
     subscribed: bool,
@@ -36,7 +36,7 @@ impl ConnectionPool {
         let index = match self.entries.iter().position(is_usable) {
             Some(index) => index,
             None => {
-                let connection = Connection::connect(address, IO_TIMEOUT)?;
+                let connection = RespConnection::connect(address, IO_TIMEOUT)?;
                 let local_port = connection.local_port()?;
                 self.entries.push(PoolEntry { address, local_port, connection, request: None, subscribed });
                 self.entries.len() - 1

@@ -3,8 +3,8 @@
 use std::io::{self, BufRead, Write};
 use std::net::SocketAddr;
 
-use locklab_core::locks::Client as LockClient;
-use locklab_core::worker::{Input, Output, Worker};
+use locklab_core::locks::AnyLockClient;
+use locklab_core::worker::{Worker, WorkerInput, WorkerOutput};
 
 use super::pool::ConnectionPool;
 use super::protocol::{ClientInput, ClientOutput, Poll, Setup, write_message};
@@ -31,7 +31,7 @@ fn serve(messages: impl BufRead, writer: &mut impl Write) -> io::Result<()> {
 }
 
 struct Client {
-    worker: Worker<LockClient>,
+    worker: Worker<AnyLockClient>,
     nodes: Vec<SocketAddr>,
     pool: ConnectionPool,
 }
@@ -45,22 +45,22 @@ impl Client {
         let output = self.worker.poll(now);
         let mut port = None;
         match &output {
-            Output::Send { to, request, command, .. } => {
+            WorkerOutput::Send { to, request, command, .. } => {
                 port = Some(self.pool.send(self.nodes[usize::from(to.0)], *request, command)?);
             }
-            Output::Cancel { request, .. } => self.pool.close(*request),
+            WorkerOutput::Cancel { request, .. } => self.pool.close(*request),
             _ => {}
         }
         Ok(ClientOutput::Polled { output, port })
     }
 
     /// Completes an input with the message that is waiting on a socket, or closes the socket of a failed request.
-    fn receive(&mut self, input: ClientInput) -> io::Result<Input> {
+    fn receive(&mut self, input: ClientInput) -> io::Result<WorkerInput> {
         Ok(match input {
-            ClientInput::Reply(request) => Input::Reply { request, reply: self.pool.reply(request)? },
-            ClientInput::Push { from, port } => Input::Push { from, message: self.pool.message(port)? },
+            ClientInput::Reply(request) => WorkerInput::Reply { request, reply: self.pool.reply(request)? },
+            ClientInput::Push { from, port } => WorkerInput::Push { from, message: self.pool.message(port)? },
             ClientInput::Other(input) => {
-                if let Input::Refused { request } | Input::Disconnected { request } = input {
+                if let WorkerInput::Refused { request } | WorkerInput::Disconnected { request } = input {
                     self.pool.close(request);
                 }
                 input

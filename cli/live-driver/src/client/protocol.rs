@@ -4,12 +4,12 @@ use std::io::{self, Write};
 use std::net::SocketAddr;
 use std::sync::Arc;
 
-use locklab_core::locks::{self, Client as LockClient, LockSpec};
+use locklab_core::locks::{self, AnyLockClient, LockSpec};
 use locklab_core::scenario::Scenario;
 use locklab_core::simulator::Plan;
 use locklab_core::time::LocalTime;
 use locklab_core::wire::{ClientId, NodeId, RequestId};
-use locklab_core::worker::{Input, Output, Worker};
+use locklab_core::worker::{Worker, WorkerInput, WorkerOutput};
 use serde::{Deserialize, Serialize};
 
 use crate::error::LiveError;
@@ -46,7 +46,7 @@ pub enum ClientInput {
         from: NodeId,
         port: u16,
     },
-    Other(Input),
+    Other(WorkerInput),
 }
 
 /// The answer of a client process to a [`Setup`] or a [`Poll`].
@@ -55,7 +55,7 @@ pub enum ClientOutput {
     /// The process has built its worker.
     Ready,
     /// The worker's next output. If that is a command, it has been written to the connection with this local port.
-    Polled { output: Output, port: Option<u16> },
+    Polled { output: WorkerOutput, port: Option<u16> },
     /// The process is exiting because of an error.
     Failed(String),
 }
@@ -86,7 +86,7 @@ impl WorkerSpec {
 }
 
 impl Setup {
-    pub fn build_worker(&self) -> Result<Worker<LockClient>, LiveError> {
+    pub fn build_worker(&self) -> Result<Worker<AnyLockClient>, LiveError> {
         let WorkerSpec { scenario_name, scenario, transform, lock_name, definition } = &self.spec;
         let mut scenario = Scenario::parse_for(scenario_name, scenario, &[lock_name]).map_err(LiveError::internal)?;
         transform.apply(&mut scenario);

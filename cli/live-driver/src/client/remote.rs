@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use locklab_core::time::LocalTime;
 use locklab_core::wire::RequestId;
-use locklab_core::worker::{Input, Output};
+use locklab_core::worker::{WorkerInput, WorkerOutput};
 use rustix::process::{Pid, Signal, kill_process};
 
 use super::SUBCOMMAND;
@@ -51,41 +51,46 @@ impl RemoteClient {
     }
 
     /// Passes an optional input to the worker and returns its next output.
-    pub fn drive(&mut self, proxy: &mut Proxy, now: LocalTime, input: Option<Input>) -> Result<Output, LiveError> {
+    pub fn drive(
+        &mut self,
+        proxy: &mut Proxy,
+        now: LocalTime,
+        input: Option<WorkerInput>,
+    ) -> Result<WorkerOutput, LiveError> {
         let input = input.map(|input| self.deliver(proxy, input)).transpose()?;
         write_message(&mut self.stdin, &Poll { now, input }).map_err(LiveError::helper_io)?;
         let ClientOutput::Polled { mut output, port } = self.read_answer()? else {
             return Err(LiveError::internal("a client process did not answer with an output"));
         };
         match (&mut output, port) {
-            (Output::Send { to, request, command, .. }, Some(port)) => {
+            (WorkerOutput::Send { to, request, command, .. }, Some(port)) => {
                 let connection = ConnectionId { address: usize::from(to.0), number: port };
                 *command = Arc::new(proxy.read_command(connection).map_err(LiveError::helper_io)?);
                 proxy.sent.push((command.clone(), connection));
                 self.pending.insert(*request, connection);
             }
-            (Output::Cancel { request, .. }, _) => self.close_request(proxy, *request),
+            (WorkerOutput::Cancel { request, .. }, _) => self.close_request(proxy, *request),
             _ => {}
         }
         Ok(output)
     }
 
     /// Writes a server's message to the client's socket, and converts the input into the message for the process.
-    fn deliver(&mut self, proxy: &mut Proxy, input: Input) -> Result<ClientInput, LiveError> {
+    fn deliver(&mut self, proxy: &mut Proxy, input: WorkerInput) -> Result<ClientInput, LiveError> {
         Ok(match input {
-            Input::Reply { request, reply } => {
+            WorkerInput::Reply { request, reply } => {
                 let unknown = || LiveError::internal(format!("request {} is not pending", request.0));
                 proxy.deliver(self.pending.remove(&request).ok_or_else(unknown)?, &reply);
                 ClientInput::Reply(request)
             }
-            Input::Push { from, message } => {
+            WorkerInput::Push { from, message } => {
                 let subscription = proxy.listening.iter().find(|(node, _)| *node == from);
                 let unknown = || LiveError::internal("received a message without a subscription");
                 let (_, connection) = *subscription.ok_or_else(unknown)?;
                 proxy.deliver(connection, &message);
                 ClientInput::Push { from, port: connection.number }
             }
-            Input::Refused { request } | Input::Disconnected { request } => {
+            WorkerInput::Refused { request } | WorkerInput::Disconnected { request } => {
                 self.close_request(proxy, request);
                 ClientInput::Other(input)
             }

@@ -21,8 +21,8 @@ use crate::client::{WorkerGroup, WorkerSpec};
 use crate::clock::source::{Clock, ClockSource};
 use crate::clock::{adjustable_clock, has_clock_faults};
 use crate::error::{FirstFailure, LiveError};
-use crate::etcd::Etcd;
-use crate::postgres::Postgres;
+use crate::etcd::LiveEtcd;
+use crate::postgres::LivePostgres;
 use crate::proxy::Proxy;
 use crate::redis::deployment::sentinel;
 use crate::redis::external::{ExternalRedis, mismatch, versions};
@@ -30,7 +30,7 @@ use crate::redis::server::RedisProgram;
 use crate::redis::server_group::ServerGroup;
 use crate::service::LiveService;
 use crate::supervisor::{CleanupItem, Supervisor};
-use crate::zookeeper::ZooKeeper;
+use crate::zookeeper::LiveZooKeeper;
 
 static START_LIMITER: StartLimiter = StartLimiter::new();
 
@@ -149,8 +149,8 @@ impl Launch<'_> {
                 return self.connect_redis(&server.endpoint, original, supervisor);
             }
             Servers::Postgres => Box::new(self.start_postgres(&supervisor.create_temp_dir()?)?),
-            Servers::Etcd => Box::new(Etcd::start(&supervisor.create_temp_dir()?)?),
-            Servers::ZooKeeper => Box::new(ZooKeeper::start(&supervisor.create_temp_dir()?)?),
+            Servers::Etcd => Box::new(LiveEtcd::start(&supervisor.create_temp_dir()?)?),
+            Servers::ZooKeeper => Box::new(LiveZooKeeper::start(&supervisor.create_temp_dir()?)?),
         };
         supervisor.register_processes(service.process_ids())?;
         Ok(RunningServers::Service(service))
@@ -188,8 +188,8 @@ impl Launch<'_> {
         Ok(RunningServers::Redis { group, name: versions.join(", "), other_deployment })
     }
 
-    fn start_postgres(&self, dir: &Path) -> Result<Postgres, LiveError> {
+    fn start_postgres(&self, dir: &Path) -> Result<LivePostgres, LiveError> {
         let clock = has_clock_faults(&self.plan).then(|| adjustable_clock(dir)).transpose()?;
-        Postgres::start(dir, self.plan.database_settings, clock, self.plan.clients.len())
+        LivePostgres::start(dir, self.plan.database_settings, clock, self.plan.clients.len())
     }
 }

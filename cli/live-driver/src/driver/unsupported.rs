@@ -11,7 +11,7 @@ use locklab_core::tr;
 use locklab_core::wire::{Command, Reply};
 
 use crate::error::LiveError;
-use crate::redis::server::{Persistence, RedisProgram, RedisServer};
+use crate::redis::server::{LivePersistence, RedisProgram, RedisServer};
 
 /// The beginnings of the errors for an unknown command, option or database, in lower case.
 const UNSUPPORTED_ERROR_PREFIXES: [&str; 5] =
@@ -24,7 +24,7 @@ const UNSUPPORTED_ERROR_PREFIXES: [&str; 5] =
 pub fn check_local(plan: &Plan, choices: &Choices, redis: &RedisProgram, dir: &Path) -> Result<(), LiveError> {
     let Some(suspect) = first_unsupported(plan, choices, redis.model().unwrap_or_default()) else { return Ok(()) };
     let args = ["--databases", "1"].map(String::from).into();
-    let server = RedisServer::start(redis, dir.join("scratch"), Persistence::Disabled, args, None)?;
+    let server = RedisServer::start(redis, dir.join("scratch"), LivePersistence::Disabled, args, None)?;
     // Run the command from a script, where it cannot block.
     let script = Command::new(["EVAL", "return redis.pcall(unpack(ARGV))", "0"]);
     let reply = server.connect()?.run(&Command::new(script.args().iter().chain(suspect.command.args())))?;

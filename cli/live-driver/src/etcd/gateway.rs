@@ -15,36 +15,36 @@ const MAX_HEADER_BYTES: usize = 16 << 10;
 
 /// The response to a unary (non-streaming) gRPC request.
 #[derive(Debug)]
-pub enum Response {
+pub enum GatewayResponse {
     Success(Value),
     /// A gRPC status code and message.
     Failure(i64, String),
 }
 
 /// Sends a unary request and waits for the response.
-pub fn call(address: SocketAddr, path: &str, request: &Value) -> io::Result<Response> {
-    let mut stream = Stream::open(address, path, request)?;
+pub fn call(address: SocketAddr, path: &str, request: &Value) -> io::Result<GatewayResponse> {
+    let mut stream = GatewayStream::open(address, path, request)?;
     let body = stream.next_value(IO_TIMEOUT)?.ok_or_else(|| io::Error::new(ErrorKind::TimedOut, "no response"))?;
     Ok(parse_response(body))
 }
 
 /// A streaming response with one JSON value per line.
 #[derive(Debug)]
-pub struct Stream {
+pub struct GatewayStream {
     stream: TcpStream,
     received: Vec<u8>,
     at_eof: bool,
 }
 
-impl Stream {
+impl GatewayStream {
     /// Sends a request and reads the response header.
-    pub fn open(address: SocketAddr, path: &str, request: &Value) -> io::Result<Stream> {
+    pub fn open(address: SocketAddr, path: &str, request: &Value) -> io::Result<GatewayStream> {
         let mut stream = TcpStream::connect_timeout(&address, IO_TIMEOUT)?;
         stream.set_nodelay(true)?;
         let body = request.to_string();
         let length = body.len();
         stream.write_all(format!("POST {path} HTTP/1.0\r\nContent-Length: {length}\r\n\r\n{body}").as_bytes())?;
-        let mut stream = Stream { stream, received: Vec::new(), at_eof: false };
+        let mut stream = GatewayStream { stream, received: Vec::new(), at_eof: false };
         stream.skip_header()?;
         Ok(stream)
     }
@@ -104,13 +104,13 @@ impl Stream {
 }
 
 /// Tells success from failure. A unary error has a top-level `code`; a streaming error is nested under `error`.
-fn parse_response(body: Value) -> Response {
+fn parse_response(body: Value) -> GatewayResponse {
     let status = body.get("code").or_else(|| body.pointer("/error/grpc_code"));
     match status.and_then(Value::as_i64) {
         Some(code) => {
             let message = body.get("message").or_else(|| body.pointer("/error/message"));
-            Response::Failure(code, message.and_then(Value::as_str).unwrap_or_default().to_owned())
+            GatewayResponse::Failure(code, message.and_then(Value::as_str).unwrap_or_default().to_owned())
         }
-        None => Response::Success(body),
+        None => GatewayResponse::Success(body),
     }
 }

@@ -15,8 +15,8 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::process::Command as ProcessCommand;
 
-use locklab_core::servers::etcd::{Operation, Request};
-use locklab_core::servers::{Delivery, Outcome};
+use locklab_core::servers::etcd::{EtcdRequest, KeyValueOperation};
+use locklab_core::servers::{CommandOutcome, Delivery};
 use locklab_core::time::{Span, Time};
 use locklab_core::wire::{ClientId, Command, Record, RecordValue, Records, Reply};
 use serde_json::{Value, json};
@@ -26,8 +26,8 @@ use crate::error::LiveError;
 use crate::process::ports::free_port;
 use crate::process::server::{ServerProcess, find_on_path, version_line};
 use crate::service::{LiveService, next_expiry_poll, reported_expiry};
-use gateway::{Response, Stream, call};
-use translate::{Entry, integer, to_base64, u64_field};
+use gateway::{GatewayResponse, GatewayStream, call};
+use translate::{RangeEntry, integer, to_base64, u64_field};
 
 /// The maximum delay from a lease's expiry to the deletion of its keys.
 const EXPIRY_SLACK: Span = Span::from_millis(1_000);
@@ -43,7 +43,7 @@ pub fn find_etcd() -> Result<(PathBuf, String), LiveError> {
 
 /// A running (or crashed) etcd.
 #[derive(Debug)]
-pub struct Etcd {
+pub struct LiveEtcd {
     program: PathBuf,
     version: String,
     data_dir: PathBuf,
@@ -52,7 +52,7 @@ pub struct Etcd {
     process: ServerProcess,
     leases: BTreeMap<u64, Lease>,
     /// The keys that the last call of `records` read.
-    keys: BTreeMap<String, Entry>,
+    keys: BTreeMap<String, RangeEntry>,
     /// The most recent lease of each key, including deleted keys.
     key_leases: BTreeMap<String, u64>,
     watches: Vec<Watch>,
@@ -72,15 +72,15 @@ struct Watch {
     client: ClientId,
     key: String,
     revision: u64,
-    stream: Stream,
+    stream: GatewayStream,
 }
 
-impl Etcd {
+impl LiveEtcd {
     /// Starts a server that keeps its data in the given directory.
-    pub fn start(dir: &Path) -> Result<Etcd, LiveError> {
+    pub fn start(dir: &Path) -> Result<LiveEtcd, LiveError> {
         let (program, version) = find_etcd()?;
         let loopback = |port| SocketAddr::from((Ipv4Addr::LOCALHOST, port));
-        let mut etcd = Etcd {
+        let mut etcd = LiveEtcd {
             version,
             program,
             data_dir: dir.join("data"),
@@ -106,18 +106,19 @@ impl Etcd {
         command.args(["--initial-cluster", &format!("locklab={peer}")]);
         // A linearizable read succeeds only after a leader is elected.
         let all_keys = all_keys();
-        self.process
-            .launch(&mut command, |_| matches!(call(address, "/v3/kv/range", &all_keys), Ok(Response::Success(_))))
+        self.process.launch(&mut command, |_| {
+            matches!(call(address, "/v3/kv/range", &all_keys), Ok(GatewayResponse::Success(_)))
+        })
     }
 
-    fn call(&self, path: &str, request: &Value) -> Result<Response, LiveError> {
+    fn call(&self, path: &str, request: &Value) -> Result<GatewayResponse, LiveError> {
         call(self.address, path, request).map_err(LiveError::connection(self.address))
     }
 
     fn grant(&mut self, now: Time, seconds: i64) -> Result<Reply, LiveError> {
         let body = match self.call("/v3/lease/grant", &json!({ "TTL": seconds.to_string() }))? {
-            Response::Success(body) => body,
-            Response::Failure(code, message) => return Ok(translate::error_reply(code, &message)),
+            GatewayResponse::Success(body) => body,
+            GatewayResponse::Failure(code, message) => return Ok(translate::error_reply(code, &message)),
         };
         let (lease, seconds) = (u64_field(&body, "ID"), u64_field(&body, "TTL"));
         let ttl = Span::from_secs(seconds);
@@ -127,8 +128,8 @@ impl Etcd {
 
     fn keep_alive(&mut self, now: Time, lease: u64) -> Result<Reply, LiveError> {
         let body = match self.call("/v3/lease/keepalive", &json!({ "ID": lease.to_string() }))? {
-            Response::Success(body) => body,
-            Response::Failure(code, message) => return Ok(translate::error_reply(code, &message)),
+            GatewayResponse::Success(body) => body,
+            GatewayResponse::Failure(code, message) => return Ok(translate::error_reply(code, &message)),
         };
         // The response for an expired lease has no TTL.
         let seconds = body.get("result").map_or(0, |result| u64_field(result, "TTL"));
@@ -141,11 +142,11 @@ impl Etcd {
         Ok(integer(seconds))
     }
 
-    fn execute_operation(&self, operation: Operation<'_>) -> Result<Reply, LiveError> {
+    fn execute_operation(&self, operation: KeyValueOperation<'_>) -> Result<Reply, LiveError> {
         let (path, _, request) = translate::request(operation);
         Ok(match self.call(path, &request)? {
-            Response::Success(body) => translate::reply(operation, &body, revision(&body)),
-            Response::Failure(code, message) => translate::error_reply(code, &message),
+            GatewayResponse::Success(body) => translate::reply(operation, &body, revision(&body)),
+            GatewayResponse::Failure(code, message) => translate::error_reply(code, &message),
         })
     }
 
@@ -153,10 +154,10 @@ impl Etcd {
         &self,
         key: &str,
         create_revision: u64,
-        then: &[Operation<'_>],
-        otherwise: &[Operation<'_>],
+        then: &[KeyValueOperation<'_>],
+        otherwise: &[KeyValueOperation<'_>],
     ) -> Result<Reply, LiveError> {
-        let branch = |operations: &[Operation<'_>]| -> Vec<Value> {
+        let branch = |operations: &[KeyValueOperation<'_>]| -> Vec<Value> {
             let requests = operations.iter().map(|operation| translate::request(*operation));
             requests.map(|(_, field, request)| json!({ field: request })).collect()
         };
@@ -165,8 +166,8 @@ impl Etcd {
         });
         let request = json!({ "compare": [compare], "success": branch(then), "failure": branch(otherwise) });
         let body = match self.call("/v3/kv/txn", &request)? {
-            Response::Success(body) => body,
-            Response::Failure(code, message) => return Ok(translate::error_reply(code, &message)),
+            GatewayResponse::Success(body) => body,
+            GatewayResponse::Failure(code, message) => return Ok(translate::error_reply(code, &message)),
         };
         let succeeded = body.get("succeeded").and_then(Value::as_bool).unwrap_or(false);
         let executed = if succeeded { then } else { otherwise };
@@ -180,26 +181,26 @@ impl Etcd {
         Ok(Reply::Array(replies))
     }
 
-    fn watch(&mut self, client: ClientId, key: &str, start_revision: u64) -> Result<Outcome, LiveError> {
+    fn watch(&mut self, client: ClientId, key: &str, start_revision: u64) -> Result<CommandOutcome, LiveError> {
         let to_error = LiveError::connection(self.address);
         let create =
             json!({ "key": to_base64(key), "start_revision": start_revision.to_string(), "filters": ["NOPUT"] });
-        let stream = Stream::open(self.address, "/v3/watch", &json!({ "create_request": create }));
+        let stream = GatewayStream::open(self.address, "/v3/watch", &json!({ "create_request": create }));
         let mut watch =
             Watch { client, key: key.to_owned(), revision: start_revision, stream: stream.map_err(to_error)? };
         // The first message confirms that the watch was created.
         watch.stream.next_value(IO_TIMEOUT).map_err(LiveError::connection(self.address))?;
         let exists = match self.call("/v3/kv/range", &json!({ "key": to_base64(key) }))? {
-            Response::Success(body) => {
-                body.pointer("/kvs/0").map(Entry::from_json).is_some_and(|entry| watch.matches(&entry))
+            GatewayResponse::Success(body) => {
+                body.pointer("/kvs/0").map(RangeEntry::from_json).is_some_and(|entry| watch.matches(&entry))
             }
-            Response::Failure(..) => false,
+            GatewayResponse::Failure(..) => false,
         };
         if exists {
             self.watches.push(watch);
-            return Ok(Outcome::Blocked { timeout: None });
+            return Ok(CommandOutcome::Blocked { timeout: None });
         }
-        Ok(Outcome::Reply(watch.await_deletion().map_err(LiveError::connection(self.address))?))
+        Ok(CommandOutcome::Reply(watch.await_deletion().map_err(LiveError::connection(self.address))?))
     }
 
     /// Restarts the expiry estimates that a server restart invalidated.
@@ -212,7 +213,7 @@ impl Etcd {
 
 impl Watch {
     /// Returns whether `entry` is the watched key, and not a later key with the same name.
-    fn matches(&self, entry: &Entry) -> bool {
+    fn matches(&self, entry: &RangeEntry) -> bool {
         (1..=self.revision).contains(&entry.create_revision)
     }
 
@@ -230,7 +231,7 @@ impl Watch {
     }
 }
 
-impl LiveService for Etcd {
+impl LiveService for LiveEtcd {
     fn name(&self) -> String {
         self.version.clone()
     }
@@ -239,36 +240,36 @@ impl LiveService for Etcd {
         self.process.id().into_iter().collect()
     }
 
-    fn execute(&mut self, now: Time, client: Option<ClientId>, command: &Command) -> Result<Outcome, LiveError> {
+    fn execute(&mut self, now: Time, client: Option<ClientId>, command: &Command) -> Result<CommandOutcome, LiveError> {
         let args = command.str_args().unwrap_or_default();
-        let reply = match (Request::parse(&args), client) {
-            (None, _) | (Some(Request::Watch { .. }), None) => translate::error_reply(
+        let reply = match (EtcdRequest::parse(&args), client) {
+            (None, _) | (Some(EtcdRequest::Watch { .. }), None) => translate::error_reply(
                 translate::INVALID_ARGUMENT,
                 &format!("invalid or unsupported command: {command}"),
             ),
-            (Some(Request::Watch { key, revision }), Some(client)) => return self.watch(client, key, revision),
-            (Some(Request::Grant { seconds }), _) => self.grant(now, seconds)?,
-            (Some(Request::KeepAlive { lease }), _) => self.keep_alive(now, lease)?,
-            (Some(Request::Revoke { lease }), _) => {
+            (Some(EtcdRequest::Watch { key, revision }), Some(client)) => return self.watch(client, key, revision),
+            (Some(EtcdRequest::Grant { seconds }), _) => self.grant(now, seconds)?,
+            (Some(EtcdRequest::KeepAlive { lease }), _) => self.keep_alive(now, lease)?,
+            (Some(EtcdRequest::Revoke { lease }), _) => {
                 match self.call("/v3/lease/revoke", &json!({ "ID": lease.to_string() }))? {
-                    Response::Success(_) => Reply::ok(),
-                    Response::Failure(code, message) => translate::error_reply(code, &message),
+                    GatewayResponse::Success(_) => Reply::ok(),
+                    GatewayResponse::Failure(code, message) => translate::error_reply(code, &message),
                 }
             }
-            (Some(Request::Single(operation)), _) => self.execute_operation(operation)?,
-            (Some(Request::Transaction { key, create_revision, then, otherwise }), _) => {
+            (Some(EtcdRequest::Single(operation)), _) => self.execute_operation(operation)?,
+            (Some(EtcdRequest::Transaction { key, create_revision, then, otherwise }), _) => {
                 self.transact(key, create_revision, &then, &otherwise)?
             }
         };
-        Ok(Outcome::Reply(reply))
+        Ok(CommandOutcome::Reply(reply))
     }
 
     fn may_remove(&self, command: &Command, key: &str) -> bool {
-        let deletes = |operation: &Operation<'_>| *operation == Operation::Delete { key };
-        match Request::parse(&command.str_args().unwrap_or_default()) {
-            Some(Request::Revoke { lease }) => self.key_leases.get(key) == Some(&lease),
-            Some(Request::Single(operation)) => deletes(&operation),
-            Some(Request::Transaction { then, otherwise, .. }) => then.iter().chain(&otherwise).any(deletes),
+        let deletes = |operation: &KeyValueOperation<'_>| *operation == KeyValueOperation::Delete { key };
+        match EtcdRequest::parse(&command.str_args().unwrap_or_default()) {
+            Some(EtcdRequest::Revoke { lease }) => self.key_leases.get(key) == Some(&lease),
+            Some(EtcdRequest::Single(operation)) => deletes(&operation),
+            Some(EtcdRequest::Transaction { then, otherwise, .. }) => then.iter().chain(&otherwise).any(deletes),
             _ => false,
         }
     }
@@ -294,10 +295,10 @@ impl LiveService for Etcd {
     fn records(&mut self, now: Time) -> Result<Records, LiveError> {
         self.restart_lease_timers(now);
         let body = match self.call("/v3/kv/range", &all_keys())? {
-            Response::Success(body) => body,
-            Response::Failure(_, reply) => return Err(LiveError::refused(self.address, &reply)),
+            GatewayResponse::Success(body) => body,
+            GatewayResponse::Failure(_, reply) => return Err(LiveError::refused(self.address, &reply)),
         };
-        let entries = body.get("kvs").and_then(Value::as_array).into_iter().flatten().map(Entry::from_json);
+        let entries = body.get("kvs").and_then(Value::as_array).into_iter().flatten().map(RangeEntry::from_json);
         self.keys = entries.map(|entry| (entry.key.clone(), entry)).collect();
         self.key_leases.extend(self.keys.values().map(|entry| (entry.key.clone(), entry.lease)));
         let records = self.keys.iter().map(|(key, entry)| {

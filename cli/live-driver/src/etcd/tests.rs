@@ -13,7 +13,7 @@ const B: ClientId = ClientId(1);
 #[ignore = "needs etcd; run by cargo xtask test --all"]
 fn model_matches_etcd() {
     let dir = tempfile::tempdir().unwrap();
-    let mut real = Etcd::start(dir.path()).expect("etcd is installed: apt-get install etcd-server");
+    let mut real = LiveEtcd::start(dir.path()).expect("etcd is installed: apt-get install etcd-server");
     let mut model = Model::default();
     for line in [
         "put lock/9 A",
@@ -46,9 +46,9 @@ fn model_matches_etcd() {
             model.execute(LocalTime::default(), Some(A), &command).outcome,
         );
         // Error codes must match, but messages can differ.
-        let code = |outcome: &Outcome| match outcome {
-            Outcome::Reply(reply) => reply.error_code().map(str::to_owned),
-            Outcome::Blocked { .. } => None,
+        let code = |outcome: &CommandOutcome| match outcome {
+            CommandOutcome::Reply(reply) => reply.error_code().map(str::to_owned),
+            CommandOutcome::Blocked { .. } => None,
         };
         match code(&expected) {
             Some(expected) => assert_eq!(code(&actual), Some(expected), "{line}"),
@@ -61,12 +61,12 @@ fn model_matches_etcd() {
 #[ignore = "needs etcd; run by cargo xtask test --all"]
 fn deletion_notifies_only_connected_watchers() {
     let dir = tempfile::tempdir().unwrap();
-    let mut real = Etcd::start(dir.path()).expect("etcd is installed: apt-get install etcd-server");
+    let mut real = LiveEtcd::start(dir.path()).expect("etcd is installed: apt-get install etcd-server");
     let mut execute =
         |client, line: &str| real.execute(Time::START, Some(client), &Command::new(line.split(' '))).unwrap();
     execute(A, "put lock/1 A");
-    assert_eq!(execute(A, "watch lock/1 --rev=2"), Outcome::Blocked { timeout: None });
-    assert_eq!(execute(B, "watch lock/1 --rev=2"), Outcome::Blocked { timeout: None });
+    assert_eq!(execute(A, "watch lock/1 --rev=2"), CommandOutcome::Blocked { timeout: None });
+    assert_eq!(execute(B, "watch lock/1 --rev=2"), CommandOutcome::Blocked { timeout: None });
     execute(A, "del lock/1");
     real.disconnect(A).unwrap();
     assert!(real.records(Time::START).unwrap().is_empty());

@@ -2,7 +2,7 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use locklab_core::servers::etcd::Operation;
+use locklab_core::servers::etcd::KeyValueOperation;
 use locklab_core::wire::Reply;
 use serde_json::{Value, json};
 
@@ -12,17 +12,19 @@ pub const NOT_FOUND: i64 = 5;
 const UNAVAILABLE: i64 = 14;
 
 /// Returns an operation's URL path, its field name in a transaction and its request body.
-pub fn request(operation: Operation<'_>) -> (&'static str, &'static str, Value) {
+pub fn request(operation: KeyValueOperation<'_>) -> (&'static str, &'static str, Value) {
     let range = |body| ("/v3/kv/range", "request_range", body);
     match operation {
-        Operation::Put { key, value, lease } => {
+        KeyValueOperation::Put { key, value, lease } => {
             let lease = lease.unwrap_or(0).to_string();
             ("/v3/kv/put", "request_put", json!({ "key": to_base64(key), "value": to_base64(value), "lease": lease }))
         }
-        Operation::Delete { key } => ("/v3/kv/deleterange", "request_delete_range", json!({ "key": to_base64(key) })),
-        Operation::Get { key } => range(json!({ "key": to_base64(key) })),
-        Operation::First { prefix } => range(prefix_range(prefix, "ASCEND", None)),
-        Operation::LastBefore { prefix, revision } => {
+        KeyValueOperation::Delete { key } => {
+            ("/v3/kv/deleterange", "request_delete_range", json!({ "key": to_base64(key) }))
+        }
+        KeyValueOperation::Get { key } => range(json!({ "key": to_base64(key) })),
+        KeyValueOperation::First { prefix } => range(prefix_range(prefix, "ASCEND", None)),
+        KeyValueOperation::LastBefore { prefix, revision } => {
             // etcd treats a maximum revision of 0 as unlimited. Use 1 instead, at which the store had no keys.
             range(prefix_range(prefix, "DESCEND", Some(revision.saturating_sub(1).max(1))))
         }
@@ -44,12 +46,12 @@ fn prefix_range(prefix: &str, order: &str, max_revision: Option<u64>) -> Value {
 }
 
 /// Converts the response to an operation that ran at `revision`.
-pub fn reply(operation: Operation<'_>, body: &Value, revision: u64) -> Reply {
+pub fn reply(operation: KeyValueOperation<'_>, body: &Value, revision: u64) -> Reply {
     match operation {
-        Operation::Put { .. } => integer(revision),
-        Operation::Delete { .. } => integer(u64_field(body, "deleted")),
-        Operation::Get { .. } | Operation::First { .. } | Operation::LastBefore { .. } => {
-            body.pointer("/kvs/0").map(Entry::from_json).map_or(Reply::Nil, |entry| entry.to_reply())
+        KeyValueOperation::Put { .. } => integer(revision),
+        KeyValueOperation::Delete { .. } => integer(u64_field(body, "deleted")),
+        KeyValueOperation::Get { .. } | KeyValueOperation::First { .. } | KeyValueOperation::LastBefore { .. } => {
+            body.pointer("/kvs/0").map(RangeEntry::from_json).map_or(Reply::Nil, |entry| entry.to_reply())
         }
     }
 }
@@ -67,7 +69,7 @@ pub fn error_reply(code: i64, message: &str) -> Reply {
 
 /// A key-value pair from a range response.
 #[derive(Clone, Debug)]
-pub struct Entry {
+pub struct RangeEntry {
     pub key: String,
     pub value: String,
     pub create_revision: u64,
@@ -76,11 +78,11 @@ pub struct Entry {
     pub lease: u64,
 }
 
-impl Entry {
+impl RangeEntry {
     /// Parses an element of `kvs`. The gateway omits zero and empty fields.
-    pub fn from_json(kv: &Value) -> Entry {
+    pub fn from_json(kv: &Value) -> RangeEntry {
         let (create_revision, mod_revision) = (u64_field(kv, "create_revision"), u64_field(kv, "mod_revision"));
-        Entry {
+        RangeEntry {
             key: string_field(kv, "key"),
             value: string_field(kv, "value"),
             create_revision,

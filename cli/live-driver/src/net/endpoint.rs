@@ -12,29 +12,29 @@ use crate::deadline::{EXTERNAL_TIMEOUT, IO_TIMEOUT};
 
 /// Where a server listens.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Address {
+pub enum ListenAddress {
     /// A host name or an IP address without brackets, and a port.
     Tcp(String, u16),
     /// The path of a Unix socket.
     Unix(String),
 }
 
-impl Address {
+impl ListenAddress {
     /// Returns the host, which is `localhost` for a Unix socket.
     pub fn host(&self) -> &str {
         match self {
-            Address::Tcp(host, _) => host,
-            Address::Unix(_) => "localhost",
+            ListenAddress::Tcp(host, _) => host,
+            ListenAddress::Unix(_) => "localhost",
         }
     }
 }
 
-impl fmt::Display for Address {
+impl fmt::Display for ListenAddress {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Address::Tcp(host, port) if host.contains(':') => write!(f, "[{host}]:{port}"),
-            Address::Tcp(host, port) => write!(f, "{host}:{port}"),
-            Address::Unix(path) => f.write_str(path),
+            ListenAddress::Tcp(host, port) if host.contains(':') => write!(f, "[{host}]:{port}"),
+            ListenAddress::Tcp(host, port) => write!(f, "{host}:{port}"),
+            ListenAddress::Unix(path) => f.write_str(path),
         }
     }
 }
@@ -42,7 +42,7 @@ impl fmt::Display for Address {
 /// How to reach a server. Endpoints with the same address are equal.
 #[derive(Clone, Serialize, Deserialize)]
 pub struct Endpoint {
-    pub address: Address,
+    pub address: ListenAddress,
     pub tls: Option<Arc<Tls>>,
     pub password: Option<String>,
     /// Whether the server is the user's, as opposed to one that the run started.
@@ -52,7 +52,7 @@ pub struct Endpoint {
 impl Endpoint {
     /// Creates the endpoint of a server that the run started.
     pub fn local(address: SocketAddr) -> Endpoint {
-        let address = Address::Tcp(address.ip().to_string(), address.port());
+        let address = ListenAddress::Tcp(address.ip().to_string(), address.port());
         Endpoint { address, tls: None, password: None, is_external: false }
     }
 

@@ -82,23 +82,23 @@ impl Drop for Listener {
 
 /// A proxied connection. It stays open when this is dropped.
 #[derive(Clone, Debug)]
-pub struct Connection {
+pub struct ProxiedConnection {
     client: Arc<TcpStream>,
     server: Arc<TcpStream>,
 }
 
-impl Connection {
+impl ProxiedConnection {
     /// Connects to `target`, and forwards between it and `client` until both have closed.
     pub fn forward(
         client: TcpStream,
         target: SocketAddr,
         requests: impl Gate,
         replies: impl Gate,
-    ) -> io::Result<Connection> {
+    ) -> io::Result<ProxiedConnection> {
         let server = TcpStream::connect_timeout(&target, IO_TIMEOUT)?;
         client.set_nodelay(true)?;
         server.set_nodelay(true)?;
-        let connection = Connection { client: Arc::new(client), server: Arc::new(server) };
+        let connection = ProxiedConnection { client: Arc::new(client), server: Arc::new(server) };
         connection.pump(&connection.client, &connection.server, requests)?;
         connection.pump(&connection.server, &connection.client, replies)?;
         Ok(connection)
@@ -155,7 +155,8 @@ mod tests {
     fn a_client_that_has_stopped_sending_gets_the_whole_reply() {
         let echo = Listener::open(0, |stream| io::copy(&mut &stream, &mut &stream).map(drop)).unwrap();
         let target = echo.address();
-        let proxy = Listener::open(0, move |client| Connection::forward(client, target, Open, Open).map(drop)).unwrap();
+        let proxy =
+            Listener::open(0, move |client| ProxiedConnection::forward(client, target, Open, Open).map(drop)).unwrap();
         let request = vec![7; 1 << 20];
         let mut client = TcpStream::connect(proxy.address()).unwrap();
         client.write_all(&request).unwrap();

@@ -11,7 +11,7 @@ use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustls::ClientConnection;
 use rustls::pki_types::ServerName;
 
-use super::endpoint::{Address, Endpoint};
+use super::endpoint::{Endpoint, ListenAddress};
 use crate::deadline::{Deadline, IO_TIMEOUT};
 
 trait Socket: Read + Write + AsFd + Debug + Send + Sync {}
@@ -28,14 +28,14 @@ pub struct Stream {
 
 impl Stream {
     /// Connects in plain text, trying each of a host's addresses.
-    pub fn connect(address: &Address, deadline: Deadline) -> io::Result<Stream> {
+    pub fn connect(address: &ListenAddress, deadline: Deadline) -> io::Result<Stream> {
         match address.clone() {
-            Address::Unix(path) => {
+            ListenAddress::Unix(path) => {
                 let socket = deadline.run(move || UnixStream::connect(path))??;
                 socket.set_write_timeout(Some(IO_TIMEOUT))?;
                 Ok(Stream { socket: Box::new(socket), tls: None })
             }
-            Address::Tcp(host, port) => {
+            ListenAddress::Tcp(host, port) => {
                 let mut result = Err(ErrorKind::AddrNotAvailable.into());
                 for ip in resolve(&host, deadline)? {
                     // `connect_timeout` rejects a timeout of zero.

@@ -38,7 +38,7 @@ const INTEGER_TYPES: [Oid; 3] = [20, 21, 23];
 
 /// A connection with at most one statement in flight.
 #[derive(Debug)]
-pub struct Connection {
+pub struct PostgresConnection {
     endpoint: PostgresEndpoint,
     stream: Stream,
     buffer: BytesMut,
@@ -58,11 +58,11 @@ struct Response {
     bytes_received: usize,
 }
 
-impl Connection {
+impl PostgresConnection {
     /// Connects and waits until the server is ready for a query.
-    pub fn open(endpoint: &PostgresEndpoint) -> Result<Connection, LiveError> {
+    pub fn open(endpoint: &PostgresEndpoint) -> Result<PostgresConnection, LiveError> {
         let socket = TcpStream::connect_timeout(&endpoint.address, IO_TIMEOUT);
-        let mut connection = Connection {
+        let mut connection = PostgresConnection {
             endpoint: endpoint.clone(),
             stream: socket.and_then(Stream::from_tcp).map_err(LiveError::connection(endpoint))?,
             buffer: BytesMut::new(),

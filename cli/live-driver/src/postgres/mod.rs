@@ -20,18 +20,18 @@ use std::path::Path;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use locklab_core::servers::database::sql::{Advisory, AdvisoryKey, Statement};
-use locklab_core::servers::database::{ConnectionMode, Settings};
-use locklab_core::servers::{Delivery, Outcome};
+use locklab_core::servers::database::sql::{Advisory, AdvisoryKey, SqlStatement};
+use locklab_core::servers::database::{ConnectionMode, DatabaseConfig};
+use locklab_core::servers::{CommandOutcome, Delivery};
 use locklab_core::time::{Span, Time};
 use locklab_core::wire::{ClientId, Command, Records, Reply};
 
-use self::connection::Connection;
+use self::connection::PostgresConnection;
 use self::endpoint::PostgresEndpoint;
-use self::observer::{Observer, SessionId, Sessions};
+use self::observer::{PostgresObserver, SessionId, SessionsByPid};
 use self::pooler::Pooler;
 use self::server::PostgresServer;
-use self::session::Session;
+use self::session::PostgresSession;
 use crate::clock::shim::ServerClock;
 use crate::deadline::{IO_TIMEOUT, POLL_INTERVAL};
 use crate::error::{LiveError, no_reply};
@@ -46,49 +46,49 @@ const TIMER_POLL_INTERVAL: Span = Span::from_millis(3);
 #[derive(Debug)]
 struct PartitionedConnection {
     until: Instant,
-    _connection: Connection,
+    _connection: PostgresConnection,
     /// The pid of its backend, if it has one.
     pid: Option<u32>,
 }
 
 /// A PostgreSQL server with its clients' sessions.
 #[derive(Debug)]
-pub struct Postgres {
+pub struct LivePostgres {
     server: PostgresServer,
     pooler: Option<Pooler>,
-    settings: Settings,
+    settings: DatabaseConfig,
     /// The injected offset of the server's clock, in microseconds.
     clock_offset: i64,
     version: String,
     /// The driver's own connection. `None` while the server is down.
-    control: Option<Connection>,
+    control: Option<PostgresConnection>,
     /// Here and in the methods, the client `None` is the operator, who runs setup and manual statements.
-    sessions: BTreeMap<Option<ClientId>, Session>,
+    sessions: BTreeMap<Option<ClientId>, PostgresSession>,
     /// Opened in advance, so that connecting does not delay the run.
-    spare_connections: BTreeMap<Option<ClientId>, Connection>,
+    spare_connections: BTreeMap<Option<ClientId>, PostgresConnection>,
     client_count: usize,
     partitioned: Vec<PartitionedConnection>,
     /// The pids of blocked backends whose client has disconnected. They exit once they are granted the lock.
     orphaned: BTreeSet<u32>,
     sessions_opened: u32,
-    observer: Observer,
+    observer: PostgresObserver,
     deliveries: Vec<Delivery>,
 }
 
-impl Postgres {
+impl LivePostgres {
     /// Starts a server, and a pooler if the settings require one.
     pub fn start(
         dir: &Path,
-        settings: Settings,
+        settings: DatabaseConfig,
         clock: Option<ServerClock>,
         client_count: usize,
-    ) -> Result<Postgres, LiveError> {
+    ) -> Result<LivePostgres, LiveError> {
         let server = PostgresServer::start(dir, settings, clock)?;
         let pooler = match settings.connection_mode {
             ConnectionMode::Direct => None,
             ConnectionMode::Pooled { lifetime } => Some(Pooler::start(dir, server.endpoint(), lifetime, client_count)?),
         };
-        let mut postgres = Postgres {
+        let mut postgres = LivePostgres {
             server,
             pooler,
             settings,
@@ -101,7 +101,7 @@ impl Postgres {
             partitioned: Vec::new(),
             orphaned: BTreeSet::new(),
             sessions_opened: 0,
-            observer: Observer::default(),
+            observer: PostgresObserver::default(),
             deliveries: Vec::new(),
         };
         postgres.connect()?;
@@ -123,7 +123,7 @@ impl Postgres {
     }
 
     /// Opens a connection for a client or operator, through the pooler if there is one.
-    fn connect_client(&self, client: Option<ClientId>) -> Result<Connection, LiveError> {
+    fn connect_client(&self, client: Option<ClientId>) -> Result<PostgresConnection, LiveError> {
         match &self.pooler {
             Some(pooler) => open_connection(&pooler.endpoint(client)),
             None => open_connection(self.server.endpoint()),
@@ -143,7 +143,7 @@ impl Postgres {
     }
 
     /// Returns the client and session number of each backend.
-    fn backend_sessions(&mut self) -> Result<Sessions, LiveError> {
+    fn backend_sessions(&mut self) -> Result<SessionsByPid, LiveError> {
         if self.pooler.is_some() {
             let rows = self.query(pooler::SESSIONS_QUERY)?;
             return Ok(self.pooler.as_mut().map(|pooler| pooler.sessions(&rows)).unwrap_or_default());
@@ -173,11 +173,11 @@ impl Postgres {
     }
 
     /// Returns a client's session, opening one if necessary.
-    fn session(&mut self, client: Option<ClientId>) -> Result<&mut Session, LiveError> {
+    fn session(&mut self, client: Option<ClientId>) -> Result<&mut PostgresSession, LiveError> {
         if !self.sessions.contains_key(&client) {
             self.sessions_opened += 1;
             let connection = self.spare_connections.remove(&client).map_or_else(|| self.connect_client(client), Ok)?;
-            self.sessions.insert(client, Session::new(connection, self.sessions_opened));
+            self.sessions.insert(client, PostgresSession::new(connection, self.sessions_opened));
         }
         self.sessions.get_mut(&client).ok_or_else(|| LiveError::internal("missing session"))
     }
@@ -232,7 +232,7 @@ impl Postgres {
         self.sessions
             .values_mut()
             .filter(|session| session.blocked_since.is_none())
-            .for_each(Session::detect_termination);
+            .for_each(PostgresSession::detect_termination);
         std::mem::take(&mut self.orphaned).into_iter().try_for_each(|pid| self.await_exit(pid))
     }
 
@@ -251,7 +251,7 @@ impl Postgres {
     }
 }
 
-impl LiveService for Postgres {
+impl LiveService for LivePostgres {
     fn name(&self) -> String {
         let server = format!("PostgreSQL {}", self.version);
         match &self.pooler {
@@ -264,18 +264,23 @@ impl LiveService for Postgres {
         self.server.process_id().into_iter().chain(self.pooler.as_ref().and_then(Pooler::process_id)).collect()
     }
 
-    fn execute(&mut self, _now: Time, client: Option<ClientId>, command: &Command) -> Result<Outcome, LiveError> {
+    fn execute(
+        &mut self,
+        _now: Time,
+        client: Option<ClientId>,
+        command: &Command,
+    ) -> Result<CommandOutcome, LiveError> {
         let text = sql_text(command);
-        if let Ok(statement) = Statement::parse(&text) {
+        if let Ok(statement) = SqlStatement::parse(&text) {
             self.session(client)?.track_timeout(&statement);
             self.observer.track_table(&statement);
             match &statement {
-                Statement::Advisory(Advisory::Call(_, AdvisoryKey::Text(name))) => {
+                SqlStatement::Advisory(Advisory::Call(_, AdvisoryKey::Text(name))) => {
                     let sql = format!("SELECT hashtext('{}')", name.replace('\'', "''"));
                     let number = self.query(&sql)?.first().and_then(|row| row.first()).and_then(Reply::integer);
                     self.observer.track_advisory_lock(number.unwrap_or_default(), name);
                 }
-                Statement::Advisory(Advisory::Call(_, AdvisoryKey::Number(number))) => {
+                SqlStatement::Advisory(Advisory::Call(_, AdvisoryKey::Number(number))) => {
                     self.observer.track_advisory_lock(*number, &number.to_string().into());
                 }
                 _ => {}
@@ -283,7 +288,7 @@ impl LiveService for Postgres {
         }
         let reply = self.run(client, &text)?;
         self.poll_sessions()?;
-        Ok(reply.map_or(Outcome::Blocked { timeout: None }, Outcome::Reply))
+        Ok(reply.map_or(CommandOutcome::Blocked { timeout: None }, CommandOutcome::Reply))
     }
 
     fn set_clock_offset(&mut self, offset: i64) {
@@ -394,15 +399,15 @@ impl LiveService for Postgres {
     }
 }
 
-impl Drop for Postgres {
+impl Drop for LivePostgres {
     fn drop(&mut self) {
         self.crash();
     }
 }
 
 /// Opens a connection and runs a warm-up query, because a backend's first statement is slow.
-fn open_connection(endpoint: &PostgresEndpoint) -> Result<Connection, LiveError> {
-    let mut connection = Connection::open(endpoint)?;
+fn open_connection(endpoint: &PostgresEndpoint) -> Result<PostgresConnection, LiveError> {
+    let mut connection = PostgresConnection::open(endpoint)?;
     connection.rows("SELECT count(*) FROM pg_locks")?;
     Ok(connection)
 }

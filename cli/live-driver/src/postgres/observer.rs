@@ -4,12 +4,12 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use locklab_core::servers::database::sql::Statement;
+use locklab_core::servers::database::sql::SqlStatement;
 use locklab_core::servers::database::{Datum, Type};
 use locklab_core::time::{EPOCH, Span, Time};
 use locklab_core::wire::{ClientId, Record, RecordValue, Records, Reply};
 
-use super::connection::Connection;
+use super::connection::PostgresConnection;
 use super::record_ids::RecordIds;
 use crate::error::LiveError;
 
@@ -20,11 +20,11 @@ const EXPIRY_SLACK: Span = Span::from_millis(2);
 const MAX_RUN_INTERVAL: &str = "7 days";
 
 /// Maps the pid of each backend (server process) to its session.
-pub type Sessions = BTreeMap<u32, SessionId>;
+pub type SessionsByPid = BTreeMap<u32, SessionId>;
 
 /// Takes snapshots of a database and tracks record identity between them.
 #[derive(Debug, Default)]
-pub struct Observer {
+pub struct PostgresObserver {
     tables: Vec<TableSchema>,
     /// The name of each advisory lock key.
     advisory_names: BTreeMap<i64, Arc<str>>,
@@ -45,10 +45,10 @@ struct TableSchema {
     lease_columns: Option<(usize, usize)>,
 }
 
-impl Observer {
+impl PostgresObserver {
     /// Starts observing a table if the statement creates one.
-    pub fn track_table(&mut self, statement: &Statement) {
-        let Statement::Create { table, columns, primary } = statement else { return };
+    pub fn track_table(&mut self, statement: &SqlStatement) {
+        let SqlStatement::Create { table, columns, primary } = statement else { return };
         let index_of =
             |name: &str, kind: Type| columns.iter().position(|column| *column.name == *name && column.kind == kind);
         self.tables.push(TableSchema {
@@ -86,8 +86,8 @@ impl Observer {
     /// Returns the current rows, row locks and advisory locks.
     pub fn snapshot(
         &mut self,
-        connection: &mut Connection,
-        sessions: &Sessions,
+        connection: &mut PostgresConnection,
+        sessions: &SessionsByPid,
         now: Time,
     ) -> Result<Records, LiveError> {
         let mut records = Records::new();
@@ -107,8 +107,8 @@ impl Observer {
     /// Returns the session of each open write transaction, by transaction id.
     fn open_transactions(
         &mut self,
-        connection: &mut Connection,
-        sessions: &Sessions,
+        connection: &mut PostgresConnection,
+        sessions: &SessionsByPid,
     ) -> Result<BTreeMap<String, SessionId>, LiveError> {
         let query = "SELECT backend_xid::text, pid FROM pg_stat_activity WHERE backend_xid IS NOT NULL";
         let mut open_transactions = BTreeMap::new();
@@ -172,8 +172,8 @@ impl Observer {
 
     fn add_advisory_locks(
         &mut self,
-        connection: &mut Connection,
-        sessions: &Sessions,
+        connection: &mut PostgresConnection,
+        sessions: &SessionsByPid,
         records: &mut Records,
     ) -> Result<(), LiveError> {
         // `pg_locks` splits an advisory lock's 64-bit key between `classid` and `objid`.
@@ -230,7 +230,7 @@ impl SessionId {
 }
 
 /// Looks up the session of a backend. After its client has disconnected, the result has no client and the number 0.
-fn session_of(sessions: &Sessions, pid: i64) -> SessionId {
+fn session_of(sessions: &SessionsByPid, pid: i64) -> SessionId {
     u32::try_from(pid).ok().and_then(|pid| sessions.get(&pid)).copied().unwrap_or_default()
 }
 

@@ -14,10 +14,10 @@ use std::time::{Duration, Instant};
 use locklab_core::time::Span;
 use locklab_core::wire::{ClientId, Reply};
 
-use super::connection::Connection;
+use super::connection::PostgresConnection;
 use super::endpoint::{DATABASE, PostgresEndpoint, USER};
 use super::install::unprivileged_command;
-use super::observer::{SessionId, Sessions};
+use super::observer::{SessionId, SessionsByPid};
 use crate::error::LiveError;
 use crate::process::ports::free_port;
 use crate::process::server::{ServerProcess, find_on_path, version_line};
@@ -94,7 +94,7 @@ impl Pooler {
         let mut command = unprivileged_command(&self.program);
         command.arg("--quiet").arg(&self.config_file);
         let operator = self.endpoint(None);
-        self.process.launch(&mut command, |_| Connection::open(&operator).is_ok())
+        self.process.launch(&mut command, |_| PostgresConnection::open(&operator).is_ok())
     }
 
     pub fn version(&self) -> &str {
@@ -111,8 +111,8 @@ impl Pooler {
     }
 
     /// Maps backends to clients, given the result of [`SESSIONS_QUERY`].
-    pub fn sessions(&mut self, rows: &[Vec<Reply>]) -> Sessions {
-        let mut sessions = Sessions::new();
+    pub fn sessions(&mut self, rows: &[Vec<Reply>]) -> SessionsByPid {
+        let mut sessions = SessionsByPid::new();
         for row in rows {
             let [pid, name] = &row[..] else { continue };
             let pid = pid.integer().and_then(|pid| u32::try_from(pid).ok());

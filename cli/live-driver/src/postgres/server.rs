@@ -4,10 +4,10 @@ use std::fs;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
-use locklab_core::servers::database::Settings;
+use locklab_core::servers::database::DatabaseConfig;
 use rustix::process::{Pid, Signal, kill_process};
 
-use super::connection::Connection;
+use super::connection::PostgresConnection;
 use super::endpoint::{PostgresEndpoint, USER};
 use super::install::{find_bin_dir, unprivileged_command, unprivileged_user};
 use crate::clock::shim::ServerClock;
@@ -23,7 +23,7 @@ pub struct PostgresServer {
     dir: PathBuf,
     port: u16,
     endpoint: PostgresEndpoint,
-    settings: Settings,
+    settings: DatabaseConfig,
     /// Present only if the scenario has clock faults.
     clock: Option<ServerClock>,
     process: ServerProcess,
@@ -31,7 +31,11 @@ pub struct PostgresServer {
 
 impl PostgresServer {
     /// Runs `initdb` in the directory and starts a server.
-    pub fn start(dir: &Path, settings: Settings, clock: Option<ServerClock>) -> Result<PostgresServer, LiveError> {
+    pub fn start(
+        dir: &Path,
+        settings: DatabaseConfig,
+        clock: Option<ServerClock>,
+    ) -> Result<PostgresServer, LiveError> {
         let bin_dir = find_bin_dir()?;
         let data = dir.join("data");
         create_data_dir(dir).map_err(LiveError::temp_file(dir))?;
@@ -78,7 +82,7 @@ impl PostgresServer {
             command.args(["-c", setting]);
         }
         let endpoint = &self.endpoint;
-        self.process.launch(&mut command, |_| Connection::open(endpoint).is_ok())
+        self.process.launch(&mut command, |_| PostgresConnection::open(endpoint).is_ok())
     }
 
     /// Sets the clock offset in microseconds.

@@ -2,10 +2,10 @@
 
 use std::time::{Duration, Instant};
 
-use locklab_core::servers::database::sql::{Setting, Statement};
+use locklab_core::servers::database::sql::{SessionParameter, SqlStatement};
 use locklab_core::wire::Reply;
 
-use super::connection::Connection;
+use super::connection::PostgresConnection;
 use crate::deadline::IO_TIMEOUT;
 
 /// The time to keep polling after a deadlock check is due.
@@ -13,8 +13,8 @@ const GRACE_PERIOD: Duration = Duration::from_millis(500);
 
 /// A client's connection and its state.
 #[derive(Debug)]
-pub struct Session {
-    pub connection: Connection,
+pub struct PostgresSession {
+    pub connection: PostgresConnection,
     /// The session's sequence number in this run.
     pub number: u32,
     /// The start of the current lock wait.
@@ -22,12 +22,12 @@ pub struct Session {
     /// The reply to the next statement, if the server has terminated the session.
     pub termination: Option<Reply>,
     idle_since: Instant,
-    timeouts: Vec<(Setting, Duration)>,
+    timeouts: Vec<(SessionParameter, Duration)>,
 }
 
-impl Session {
-    pub fn new(connection: Connection, number: u32) -> Session {
-        Session {
+impl PostgresSession {
+    pub fn new(connection: PostgresConnection, number: u32) -> PostgresSession {
+        PostgresSession {
             connection,
             number,
             blocked_since: None,
@@ -38,8 +38,8 @@ impl Session {
     }
 
     /// Records the new timeout if the statement is a `SET`.
-    pub fn track_timeout(&mut self, statement: &Statement) {
-        if let Statement::Set(setting, span) = statement {
+    pub fn track_timeout(&mut self, statement: &SqlStatement) {
+        if let SqlStatement::Set(setting, span) = statement {
             self.timeouts.retain(|(existing, _)| existing != setting);
             self.timeouts.push((*setting, Duration::from_micros(span.micros())));
         }
@@ -61,7 +61,7 @@ impl Session {
 
     /// Returns the earliest time at which the server may cancel the statement or terminate the session.
     pub fn next_deadline(&self, deadlock_timeout: Duration) -> Option<Instant> {
-        let timeout = |wanted: Setting| {
+        let timeout = |wanted: SessionParameter| {
             self.timeouts.iter().find(|(setting, span)| *setting == wanted && !span.is_zero()).map(|(_, span)| *span)
         };
         match self.blocked_since {
@@ -69,12 +69,12 @@ impl Session {
                 // The deadlock check runs only once per wait.
                 let deadlock_check =
                     Some(since + deadlock_timeout).filter(|check| *check + GRACE_PERIOD > Instant::now());
-                let lock = timeout(Setting::LockTimeout).map(|span| since + span);
-                let statement = timeout(Setting::StatementTimeout).map(|span| since + span);
+                let lock = timeout(SessionParameter::LockTimeout).map(|span| since + span);
+                let statement = timeout(SessionParameter::StatementTimeout).map(|span| since + span);
                 deadlock_check.into_iter().chain(lock).chain(statement).min()
             }
             None if self.termination.is_none() && self.connection.is_in_transaction() => {
-                timeout(Setting::IdleInTransaction).map(|span| self.idle_since + span)
+                timeout(SessionParameter::IdleInTransaction).map(|span| self.idle_since + span)
             }
             None => None,
         }

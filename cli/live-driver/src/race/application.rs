@@ -8,22 +8,24 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use locklab_core::i18n::Text;
-use locklab_core::race::{Actor, Answer, Event, EventKind, Judge, Label, Origin, PerActor, RaceOptions, Secrets, Spec};
+use locklab_core::race::{
+    Actor, Answer, Judge, Label, Origin, PerActor, RaceOptions, RequestEvent, RequestEventKind, Secrets, Spec,
+};
 use locklab_core::time::Span;
 use locklab_core::tr;
 
 use super::console::Console;
 use super::database::Databases;
-use super::environment::Environment;
-use super::keyspace::{Keyspace, Snapshot};
-use super::link::{Route, lock};
-use super::recorder::Recorder;
+use super::environment::CommandEnvironment;
+use super::keyspace::{KeyspaceClient, KeyspaceSnapshot};
+use super::link::{ServiceProxy, lock};
+use super::recorder::TrafficRecorder;
 use super::shell::{Process, Shell, Variables};
 use super::sqlite::SqliteFiles;
 use super::stop::Stop;
 use crate::error::{LiveError, LiveErrorKind};
-use crate::net::forward::Connection;
-use crate::redis::server::{Persistence, RedisProgram, RedisServer};
+use crate::net::forward::ProxiedConnection;
+use crate::redis::server::{LivePersistence, RedisProgram, RedisServer};
 use crate::supervisor::Supervisor;
 
 /// The pause between two looks at the application.
@@ -43,7 +45,7 @@ pub struct Application<'a> {
     pub spec: &'a Spec,
     pub options: &'a RaceOptions,
     pub console: &'a dyn Console,
-    pub recorder: Arc<Recorder>,
+    pub recorder: Arc<TrafficRecorder>,
     /// The current run of each action.
     actions: PerActor<Option<Action>>,
     /// The exit code and the whole output of each action whose output is in its files.
@@ -52,11 +54,11 @@ pub struct Application<'a> {
     pub servers: Vec<Process>,
     /// Finished commands whose descendants may be services, such as a database that `setup` has started.
     daemons: Vec<Process>,
-    pub environment: Environment,
+    pub environment: CommandEnvironment,
     /// The SQL databases, if they are compared or restored.
     pub databases: Databases,
-    keyspace: Arc<Mutex<Keyspace>>,
-    snapshot: Snapshot,
+    keyspace: Arc<Mutex<KeyspaceClient>>,
+    snapshot: KeyspaceSnapshot,
     /// What the servers send while `state` runs.
     state_labels: Vec<Label>,
     last_keep_alive: Option<Instant>,
@@ -93,7 +95,7 @@ impl<'a> Application<'a> {
         let dir = supervisor.create_temp_dir()?;
         let program = RedisProgram::select(options.server_binary.as_deref())?;
         let arguments = vec!["--databases".to_owned(), "1024".to_owned()];
-        let redis = RedisServer::start(&program, dir.join("redis"), Persistence::Disabled, arguments, None)?;
+        let redis = RedisServer::start(&program, dir.join("redis"), LivePersistence::Disabled, arguments, None)?;
         supervisor.register_processes(redis.process_id())?;
 
         let scratch = dir.join("scratch");
@@ -106,16 +108,16 @@ impl<'a> Application<'a> {
             base.insert(format!("ERRORS_{actor}"), stderr.display().to_string());
         }
 
-        let recorder = Arc::new(Recorder::new());
-        let keyspace = Arc::new(Mutex::new(Keyspace::new(redis.connect()?)));
-        let route = Route {
+        let recorder = Arc::new(TrafficRecorder::new());
+        let keyspace = Arc::new(Mutex::new(KeyspaceClient::new(redis.connect()?)));
+        let route = ServiceProxy {
             service: Some(0),
             origin: Origin::Unknown,
             target: redis.address(),
             recorder: recorder.clone(),
             keyspace: Some(keyspace.clone()),
         };
-        let environment = Environment::open(spec, base, &route, options.allows_remote)?;
+        let environment = CommandEnvironment::open(spec, base, &route, options.allows_remote)?;
         recorder.state().secrets = find_secrets(spec, &environment);
         Ok(Application {
             spec,
@@ -129,7 +131,7 @@ impl<'a> Application<'a> {
             environment,
             databases: Databases::default(),
             keyspace,
-            snapshot: Snapshot::default(),
+            snapshot: KeyspaceSnapshot::default(),
             state_labels: Vec::new(),
             last_keep_alive: None,
             _redis: redis,
@@ -137,7 +139,7 @@ impl<'a> Application<'a> {
         })
     }
 
-    pub fn keyspace(&self) -> MutexGuard<'_, Keyspace> {
+    pub fn keyspace(&self) -> MutexGuard<'_, KeyspaceClient> {
         lock(&self.keyspace)
     }
 
@@ -160,7 +162,7 @@ impl<'a> Application<'a> {
         let open = std::mem::take(&mut self.recorder.state().open);
         open.iter()
             .filter_map(Weak::upgrade)
-            .for_each(|connection| connection.get().into_iter().for_each(Connection::close));
+            .for_each(|connection| connection.get().into_iter().for_each(ProxiedConnection::close));
         self.databases.finish()
     }
 
@@ -211,7 +213,7 @@ impl<'a> Application<'a> {
         self.actions[actor] = None;
         self.recorder.update(|run| {
             run.give_turn(actor);
-            run.record(actor, EventKind::Started);
+            run.record(actor, RequestEventKind::Started);
         });
         let mut variables = self.environment.proxied[&Origin::Action(actor)].clone();
         variables.insert("ACTOR".to_owned(), actor.to_string());
@@ -363,7 +365,7 @@ impl<'a> Application<'a> {
         let mut state = self.recorder.state();
         let answer = Answer { status: exit.code, output: state.secrets.hide(&action.process.message()) };
         let at = state.time_of(exit.at);
-        state.run.trace.events.push(Event { at, actor, kind: EventKind::Ended(answer) });
+        state.run.trace.events.push(RequestEvent { at, actor, kind: RequestEventKind::Ended(answer) });
     }
 
     /// Fails if a server has exited. One that has put itself in the background has not.
@@ -431,7 +433,7 @@ pub fn quote(problem: Text, output: &str) -> Text {
     tr!("{problem}; its output ends with:{output}", problem, output)
 }
 
-fn find_secrets(spec: &Spec, environment: &Environment) -> Secrets {
+fn find_secrets(spec: &Spec, environment: &CommandEnvironment) -> Secrets {
     let mut secrets = Secrets::default();
     for (name, value) in env::vars_os() {
         secrets.add_variable(&name.to_string_lossy(), &value.to_string_lossy());

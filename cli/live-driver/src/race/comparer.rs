@@ -3,7 +3,7 @@
 use std::time::{Instant, SystemTime, UNIX_EPOCH};
 
 use locklab_core::race::{
-    Access, Actor, Baseline, Changes, Comparison, Contents, Experiment, Generator, Judge, Problem, Protocol, Reply,
+    Access, Actor, Baseline, Changes, Comparison, Contents, Experiment, Generator, Judge, Problem, Protocol, ReplyKind,
     SKIPPED_IDS, Step,
 };
 use locklab_core::time::Span;
@@ -134,7 +134,7 @@ impl Comparer {
     /// Fails if a request wrote to a table that is not read, as when it uses another database of the same server.
     pub fn expect_known_tables(&mut self, application: &Application, baseline: &Baseline) -> Result<(), Stop> {
         let has_written_rows =
-            |step: &&Step| step.access == Access::Write && matches!(step.reply, Some(Reply::Rows(1..)));
+            |step: &&Step| step.access == Access::Write && matches!(step.reply, Some(ReplyKind::Rows(1..)));
         let steps = Actor::BOTH.into_iter().flat_map(|actor| baseline.profiles[actor].known_steps());
         for step in steps.filter(has_written_rows) {
             let service = step.label.service;

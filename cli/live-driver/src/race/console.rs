@@ -1,7 +1,7 @@
 //! What a search needs from its front end.
 
 use locklab_core::i18n::Text;
-use locklab_core::race::Progress;
+use locklab_core::race::RaceProgress;
 
 /// The user's side of a search.
 pub trait Console {
@@ -12,7 +12,7 @@ pub trait Console {
     fn show_status(&self, status: &Text);
 
     /// Shows the trial that starts now.
-    fn show_progress(&self, progress: Progress);
+    fn show_progress(&self, progress: RaceProgress);
 
     /// Shows a message, and asks the user to say when to go on.
     fn prompt(&self, message: &Text);

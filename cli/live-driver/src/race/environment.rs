@@ -6,10 +6,10 @@ use std::collections::BTreeMap;
 use std::env;
 use std::net::{Ipv4Addr, SocketAddr, ToSocketAddrs, UdpSocket};
 
-use locklab_core::race::{Actor, Address, Login, Origin, Spec};
+use locklab_core::race::{Actor, Login, Origin, ServiceAddress, Spec};
 use locklab_core::tr;
 
-use super::link::Route;
+use super::link::ServiceProxy;
 use super::shell::Variables;
 use crate::error::{LiveError, describe_io_error};
 use crate::net::forward::Listener;
@@ -24,7 +24,7 @@ const DEFAULT_REDIS_PORT: u16 = 6379;
 
 /// The variables of the user's commands, and the proxies that they name.
 #[derive(Debug)]
-pub struct Environment {
+pub struct CommandEnvironment {
     /// For each `server` and `action`.
     pub proxied: BTreeMap<Origin, Variables>,
     /// For every other command.
@@ -32,7 +32,7 @@ pub struct Environment {
     /// The port of each `server` command.
     pub ports: Vec<u16>,
     /// The proxied services, by their index in labels.
-    pub services: Vec<Target>,
+    pub services: Vec<ProxyTarget>,
     /// The proxied variables that may name a database.
     pub accounts: Vec<Account>,
     listeners: Vec<Listener>,
@@ -49,7 +49,7 @@ pub struct Account {
 
 /// A service behind a proxy.
 #[derive(Debug)]
-pub struct Target {
+pub struct ProxyTarget {
     /// The first variable that names it.
     pub variable: String,
     pub address: SocketAddr,
@@ -65,7 +65,7 @@ struct Source {
 
 enum Form {
     /// The value contains the whole address.
-    Whole(Address),
+    Whole(ServiceAddress),
     /// The value is a port, and another variable may have the host.
     Port { host_variable: String },
 }
@@ -75,19 +75,19 @@ pub fn port_variable(index: usize) -> String {
     if index == 0 { "PORT".to_owned() } else { format!("PORT{}", index + 1) }
 }
 
-impl Environment {
+impl CommandEnvironment {
     /// Opens the proxies of `spec`. `redis` leads to the temporary Redis, and `base` has further variables.
     pub fn open(
         spec: &Spec,
         mut base: Variables,
-        redis: &Route,
+        redis: &ServiceProxy,
         allows_remote: bool,
-    ) -> Result<Environment, LiveError> {
+    ) -> Result<CommandEnvironment, LiveError> {
         for index in 0..spec.servers.len() {
             base.insert(port_variable(index), free_port()?.to_string());
         }
         // Even the direct address is a proxy. It records nothing, but accepts any password, as the other ones do.
-        let direct_redis = Route { service: None, ..redis.clone() }.listen(0).map_err(LiveError::listen)?;
+        let direct_redis = ServiceProxy { service: None, ..redis.clone() }.listen(0).map_err(LiveError::listen)?;
         let redis_port = direct_redis.address().port();
         base.insert(REDIS_URL.to_owned(), format!("redis://{LOOPBACK}:{redis_port}"));
         base.insert("REDIS_HOST".to_owned(), LOOPBACK.to_owned());
@@ -95,7 +95,7 @@ impl Environment {
         let sources = find_sources(spec, &expand(spec, &base, &Variables::new(), Undefined::IsEmpty)?, allows_remote)?;
 
         let mut listeners = vec![direct_redis];
-        let mut services = vec![Target { variable: REDIS_URL.to_owned(), address: redis.target }];
+        let mut services = vec![ProxyTarget { variable: REDIS_URL.to_owned(), address: redis.target }];
         let origins = Actor::BOTH.map(Origin::Action).into_iter().chain((0..spec.servers.len()).map(Origin::Server));
         let mut proxied: BTreeMap<Origin, Variables> = origins.map(|origin| (origin, Variables::new())).collect();
         let mut direct = Variables::new();
@@ -103,12 +103,12 @@ impl Environment {
         for source in &sources {
             let address = source.target.unwrap_or(redis.target);
             let service = services.iter().position(|known| known.address == address).unwrap_or_else(|| {
-                services.push(Target { variable: source.variable.clone(), address });
+                services.push(ProxyTarget { variable: source.variable.clone(), address });
                 services.len() - 1
             });
             named.extend(source.target.map(|_| (source.variable.clone(), service)));
             let keyspace = redis.keyspace.clone().filter(|_| source.target.is_none());
-            let route = Route { service: Some(service), target: address, keyspace, ..redis.clone() };
+            let route = ServiceProxy { service: Some(service), target: address, keyspace, ..redis.clone() };
             listeners.extend(source.open_proxies(spec, &route, &mut proxied)?);
             match source.target {
                 Some(target) => source.describe(target, spec, &mut direct),
@@ -128,7 +128,7 @@ impl Environment {
             let login = Login::find(&variable, |name| lookup(&direct, name))?;
             Some(Account { variable, service, login })
         });
-        Ok(Environment { proxied, accounts: accounts.collect(), direct, ports, services, listeners })
+        Ok(CommandEnvironment { proxied, accounts: accounts.collect(), direct, ports, services, listeners })
     }
 
     /// Makes the proxies refuse new connections.
@@ -150,7 +150,7 @@ impl Source {
     fn open_proxies(
         &self,
         spec: &Spec,
-        route: &Route,
+        route: &ServiceProxy,
         proxied: &mut BTreeMap<Origin, Variables>,
     ) -> Result<Vec<Listener>, LiveError> {
         if let Some((variable, port)) = spec.listen.iter().find(|(variable, _)| *variable == self.variable) {
@@ -160,7 +160,7 @@ impl Source {
         }
         let mut listeners = Vec::new();
         for (origin, variables) in proxied {
-            let listener = Route { origin: *origin, ..route.clone() }.listen(0).map_err(LiveError::listen)?;
+            let listener = ServiceProxy { origin: *origin, ..route.clone() }.listen(0).map_err(LiveError::listen)?;
             self.point_at(listener.address(), spec, variables);
             listeners.push(listener);
         }
@@ -190,7 +190,7 @@ impl Source {
     }
 }
 
-fn listen_on_fixed_port(route: &Route, variable: &str, port: u16) -> Result<Listener, LiveError> {
+fn listen_on_fixed_port(route: &ServiceProxy, variable: &str, port: u16) -> Result<Listener, LiveError> {
     route.clone().listen(port).map_err(|error| {
         let cause = describe_io_error(&error);
         LiveError::unusable(
@@ -209,7 +209,7 @@ fn find_sources(spec: &Spec, values: &Variables, allows_remote: bool) -> Result<
     for variable in implied.chain(listed) {
         // A host stands for the port that goes with it.
         let port_variable = variable.replace("HOST", "PORT");
-        let is_host = lookup(values, variable).is_some_and(|value| Address::find(&value).is_none());
+        let is_host = lookup(values, variable).is_some_and(|value| ServiceAddress::find(&value).is_none());
         let variable = if is_host && lookup(values, &port_variable).is_some() { &port_variable } else { variable };
         if sources.iter().all(|source| source.variable != variable) {
             sources.push(read_source(variable, values, allows_remote)?);
@@ -233,7 +233,7 @@ fn read_source(variable: &str, values: &Variables, allows_remote: bool) -> Resul
     if names_socket(&value) {
         return Err(unix_socket(variable));
     }
-    let (form, host, port) = match (Address::find(&value), value.parse::<u16>()) {
+    let (form, host, port) = match (ServiceAddress::find(&value), value.parse::<u16>()) {
         (Some(address), _) => (Form::Whole(address.clone()), address.host, address.port),
         (None, Ok(port)) if variable.contains("PORT") => {
             let host_variable = variable.replace("PORT", "HOST");

@@ -1,6 +1,6 @@
 //! Locklab's own access to the temporary Redis, in all its databases.
 
-use locklab_core::race::{Entry, Key, KeyChange, Stored, bytes_as_text};
+use locklab_core::race::{Key, ObservedKeyChange, RedisEntry, Stored, bytes_as_text};
 use locklab_core::time::Span;
 use locklab_core::wire::{Command, Reply};
 
@@ -11,37 +11,37 @@ const SCRIPT: &str = include_str!("keyspace.lua");
 
 /// A connection to the temporary Redis.
 #[derive(Debug)]
-pub struct Keyspace(RedisConnection);
+pub struct KeyspaceClient(RedisConnection);
 
 /// Every key with its value and TTL, as the arguments of the script's `restore`.
 #[derive(Debug, Default)]
-pub struct Snapshot(Vec<Vec<u8>>);
+pub struct KeyspaceSnapshot(Vec<Vec<u8>>);
 
 /// The state of a key at one moment.
 #[derive(Debug)]
-pub struct Observation {
+pub struct KeyObservation {
     /// The digest of the value, if the key exists.
     digest: Option<String>,
     ttl: Option<Span>,
     is_collection: bool,
 }
 
-impl Keyspace {
-    pub fn new(connection: RedisConnection) -> Keyspace {
-        Keyspace(connection)
+impl KeyspaceClient {
+    pub fn new(connection: RedisConnection) -> KeyspaceClient {
+        KeyspaceClient(connection)
     }
 
-    pub fn snapshot(&mut self) -> Result<Snapshot, LiveError> {
+    pub fn snapshot(&mut self) -> Result<KeyspaceSnapshot, LiveError> {
         let reply = self.call("snapshot", [])?;
         let values =
             items(&reply).iter().filter_map(|item| if let Reply::Bulk(bytes) = item { Some(bytes) } else { None });
-        Ok(Snapshot(values.cloned().collect()))
+        Ok(KeyspaceSnapshot(values.cloned().collect()))
     }
 
     /// Returns every key with its value.
-    pub fn entries(&mut self) -> Result<Vec<Entry>, LiveError> {
+    pub fn entries(&mut self) -> Result<Vec<RedisEntry>, LiveError> {
         let reply = self.call("entries", [])?;
-        let entries = items(&reply).chunks_exact(5).map(|fields| Entry {
+        let entries = items(&reply).chunks_exact(5).map(|fields| RedisEntry {
             key: Key { database: fields[0].integer().unwrap_or(0) as u32, name: bytes(&fields[1]).to_vec() },
             expires: fields[2].integer().is_some_and(|ttl| ttl >= 0),
             value: stored(&text(&fields[3]), items(&fields[4])),
@@ -56,7 +56,7 @@ impl Keyspace {
     }
 
     /// Replaces all data in one atomic step, so that a blocked consumer never sees its stream or group missing.
-    pub fn restore(&mut self, snapshot: &Snapshot) -> Result<(), LiveError> {
+    pub fn restore(&mut self, snapshot: &KeyspaceSnapshot) -> Result<(), LiveError> {
         self.call("restore", snapshot.0.iter().cloned()).map(drop)
     }
 
@@ -65,9 +65,9 @@ impl Keyspace {
         self.call("keep_alive", []).map(drop)
     }
 
-    pub fn observe(&mut self, keys: &[Key]) -> Result<Vec<Observation>, LiveError> {
+    pub fn observe(&mut self, keys: &[Key]) -> Result<Vec<KeyObservation>, LiveError> {
         let reply = self.call("observe", key_arguments(keys))?;
-        let observations = items(&reply).chunks_exact(3).map(|fields| Observation {
+        let observations = items(&reply).chunks_exact(3).map(|fields| KeyObservation {
             digest: fields[0].text().filter(|digest| !digest.is_empty()),
             ttl: fields[1].integer().and_then(|millis| u64::try_from(millis).ok()).map(Span::from_millis),
             is_collection: !matches!(fields[2].text().as_deref(), Some("none" | "string")),
@@ -95,9 +95,9 @@ impl Keyspace {
 }
 
 /// Compares the observations of `keys` before and after a step.
-pub fn changes(keys: Vec<Key>, before: Vec<Observation>, after: Vec<Observation>) -> Vec<KeyChange> {
+pub fn changes(keys: Vec<Key>, before: Vec<KeyObservation>, after: Vec<KeyObservation>) -> Vec<ObservedKeyChange> {
     let observed = keys.into_iter().zip(before).zip(after);
-    let changes = observed.map(|((key, before), after)| KeyChange {
+    let changes = observed.map(|((key, before), after)| ObservedKeyChange {
         key,
         existed: before.digest.is_some(),
         exists: after.digest.is_some(),

@@ -1,5 +1,5 @@
-//! One proxied connection. Its two gates, one for each direction, report every step and reply to the [`Recorder`], and
-//! wait for as long as the current run holds them back.
+//! One proxied connection. Its two gates, one for each direction, report every step and reply to the
+//! [`TrafficRecorder`], and wait for as long as the current run holds them back.
 //!
 //! A Redis step runs alone, and its keys are read just before and after it. That shows what it did, even if it is a
 //! script.
@@ -11,13 +11,13 @@ use std::sync::{Arc, Condvar, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::{Duration, Instant};
 
 use locklab_core::race::schedule::{Direction, Fate, Ticket};
-use locklab_core::race::{Access, EventKind, Key, Origin, Protocol, Reply};
+use locklab_core::race::{Access, Key, Origin, Protocol, ReplyKind, RequestEventKind};
 use locklab_core::wire::Command;
 
-use super::keyspace::{Keyspace, changes};
-use super::protocol::{Chunk, Conversation, Role};
-use super::recorder::{Bytes, Channel, Recorder, State};
-use crate::net::forward::{Connection, Gate, Listener};
+use super::keyspace::{KeyspaceClient, changes};
+use super::protocol::{Chunk, ChunkRole, Conversation};
+use super::recorder::{Channel, PartialMessage, Traffic, TrafficRecorder};
+use crate::net::forward::{Gate, Listener, ProxiedConnection};
 use crate::resp::encode_command;
 
 /// Redis rejects this command itself, which keeps the replies of a pipeline in order.
@@ -28,18 +28,18 @@ const TURN_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The proxy for one service.
 #[derive(Clone)]
-pub struct Route {
+pub struct ServiceProxy {
     /// The index of the service, or `None` if its traffic is not recorded.
     pub service: Option<usize>,
     /// The process that was given the address of this proxy.
     pub origin: Origin,
     pub target: SocketAddr,
-    pub recorder: Arc<Recorder>,
+    pub recorder: Arc<TrafficRecorder>,
     /// Set if the service is the temporary Redis.
-    pub keyspace: Option<Arc<Mutex<Keyspace>>>,
+    pub keyspace: Option<Arc<Mutex<KeyspaceClient>>>,
 }
 
-impl Route {
+impl ServiceProxy {
     /// Listens on `port`, or on any port if that is 0.
     pub fn listen(self, port: u16) -> io::Result<Listener> {
         Listener::open(port, move |client| self.connect(client))
@@ -57,7 +57,7 @@ impl Route {
             call: Mutex::default(),
         });
         let forwarded =
-            Connection::forward(client, self.target, Requests(Arc::clone(&link)), Replies(Arc::clone(&link)));
+            ProxiedConnection::forward(client, self.target, Requests(Arc::clone(&link)), Replies(Arc::clone(&link)));
         let mut state = self.recorder.state();
         let connection = forwarded.inspect_err(|_| state.unreachable.extend(self.service))?;
         link.connection.get_or_init(|| connection);
@@ -75,15 +75,15 @@ impl Route {
 }
 
 struct Link {
-    route: Route,
+    route: ServiceProxy,
     number: u64,
     conversation: Mutex<Conversation>,
     flight: Mutex<Flight>,
     answered: Condvar,
     /// The sockets, so that the driver can close them for as long as the link exists.
-    connection: Arc<OnceLock<Connection>>,
+    connection: Arc<OnceLock<ProxiedConnection>>,
     /// The HTTP request that is being sent, unless it only reads.
-    call: Mutex<Option<Bytes>>,
+    call: Mutex<Option<PartialMessage>>,
 }
 
 /// What has been passed on, and not yet answered.
@@ -116,7 +116,7 @@ struct Response {
     bytes: Vec<u8>,
     /// The steps whose replies it has a part of.
     tickets: Vec<Ticket>,
-    recorder: Arc<Recorder>,
+    recorder: Arc<TrafficRecorder>,
 }
 
 #[derive(Clone, Copy)]
@@ -217,23 +217,23 @@ impl Link {
             self.record_call(&mut state, &role, &bytes);
         }
         let part = match (role, self.route.service) {
-            (Role::Step(message), Some(service)) => {
+            (ChunkRole::Step(message), Some(service)) => {
                 let known = state.protocols.entry(service).or_insert(Protocol::Unknown);
                 *known = protocol.unwrap_or(Protocol::Unknown).max(*known);
                 let channel = Channel { service, origin: self.route.origin, number: self.number };
                 state.admit(channel, message).map_or(Part::Other, Part::Start)
             }
-            (Role::Continuation, _) => Part::Continuation,
-            (Role::BlockingRead, _) => Part::BlockingRead,
+            (ChunkRole::Continuation, _) => Part::Continuation,
+            (ChunkRole::BlockingRead, _) => Part::BlockingRead,
             _ => Part::Other,
         };
         Request { bytes, part, has_reply, keys, ends_block }
     }
 
-    fn record_call(&self, state: &mut State, role: &Role, bytes: &[u8]) {
+    fn record_call(&self, state: &mut Traffic, role: &ChunkRole, bytes: &[u8]) {
         let mut call = lock(&self.call);
-        if let Role::Step(message) = role {
-            *call = (message.access == Access::Write).then(Bytes::default);
+        if let ChunkRole::Step(message) = role {
+            *call = (message.access == Access::Write).then(PartialMessage::default);
             state.calls.extend(self.route.service.zip(call.clone()));
         }
         call.iter().for_each(|call| lock(call).extend(bytes));
@@ -277,18 +277,20 @@ impl Link {
         server.write_all(&request.bytes)
     }
 
-    fn answer(&self, reply: Reply) {
+    fn answer(&self, reply: ReplyKind) {
         let mut flight = lock(&self.flight);
         let run = &mut self.route.recorder.state().run;
         let Some(request) = flight.unanswered.pop_front() else {
             // MySQL can report an error after the first rows.
-            if let (Reply::Error | Reply::Duplicate | Reply::Deadlock, Some(ticket)) = (reply, flight.last_answered) {
+            if let (ReplyKind::Error | ReplyKind::Duplicate | ReplyKind::Deadlock, Some(ticket)) =
+                (reply, flight.last_answered)
+            {
                 run.answer(ticket, reply);
             }
             return;
         };
-        if let Some(actor) = run.turn.filter(|_| request.is_blocking && reply == Reply::Data) {
-            run.record(actor, EventKind::HandedOff);
+        if let Some(actor) = run.turn.filter(|_| request.is_blocking && reply == ReplyKind::Data) {
+            run.record(actor, RequestEventKind::HandedOff);
         }
         flight.last_answered = request.ticket;
         if let Some(ticket) = request.ticket {

@@ -37,7 +37,7 @@ mod turns;
 
 pub use console::Console;
 
-use locklab_core::race::{Conditions, RaceOptions, RaceReport, Search, Service, Spec};
+use locklab_core::race::{Conditions, ProxiedService, RaceOptions, RaceReport, RaceSearch, Spec};
 use locklab_core::{jobs, tr};
 
 use self::application::Application;
@@ -80,7 +80,7 @@ fn search(application: &mut Application) -> Result<RaceReport, Stop> {
     servers::set_up(application)?;
     let mut comparer = Comparer::new(application);
     let rehearsal = rehearse(application, &mut comparer)?;
-    let mut search = Search::new(&rehearsal.baseline);
+    let mut search = RaceSearch::new(&rehearsal.baseline);
     let mut trials = Trials::new(application, &mut comparer, &rehearsal);
     let result = match &options.trial {
         _ if rehearsal.serial_failure.is_some() => Ok(()),
@@ -110,7 +110,7 @@ fn conditions(
     is_interrupted: bool,
 ) -> Conditions {
     let state = application.recorder.state();
-    let services = application.environment.services.iter().enumerate().map(|(index, target)| Service {
+    let services = application.environment.services.iter().enumerate().map(|(index, target)| ProxiedService {
         variable: target.variable.clone(),
         protocol: state.protocols.get(&index).copied(),
     });

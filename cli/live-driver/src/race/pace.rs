@@ -4,7 +4,7 @@
 //! as [`Finishing`] says.
 
 use locklab_core::race::schedule::{Finishing, QUIET, SHORT_WATCH, WATCH, watch_time};
-use locklab_core::race::{Actor, Noise, SerialRun, Step, Trace};
+use locklab_core::race::{Actor, Noise, RunTrace, SerialRun, Step};
 use locklab_core::time::{Span, Time};
 use locklab_core::tr;
 
@@ -104,7 +104,7 @@ fn await_done(application: &mut Application, actor: Actor) -> Result<(), Stop> {
 }
 
 /// Learns the background traffic, and returns the current trace without it.
-fn remove_background(application: &mut Application, watch: Span) -> Result<Trace, Stop> {
+fn remove_background(application: &mut Application, watch: Span) -> Result<RunTrace, Stop> {
     if await_no_new_label(application, watch)? {
         let start = application.recorder.state().run.trace.steps.len();
         application.wait_until(watch.min(WATCH), |application| application.is_done().map(|_| false))?;

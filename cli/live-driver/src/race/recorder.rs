@@ -1,30 +1,31 @@
-//! The state that the driver shares with the threads of all proxies: the current [`Run`] and its clock, under one lock.
+//! The state that the driver shares with the threads of all proxies: the current [`JsonRun`] and its clock, under one
+//! lock.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, OnceLock, PoisonError, Weak};
 use std::time::Instant;
 
-use locklab_core::race::schedule::{self, Run, Ticket};
+use locklab_core::race::schedule::{self, ScheduledRun, Ticket};
 use locklab_core::race::{
-    Actor, Baseline, Label, Names, Noise, Origin, Protocol, Secrets, Step, StepName, Touch, Trace,
+    Actor, Baseline, Label, Names, Noise, Origin, Protocol, RunTrace, Secrets, Step, StepName, Touch,
 };
 use locklab_core::time::Time;
 
-use super::protocol::Message;
-use crate::net::forward::Connection;
+use super::protocol::ProtocolMessage;
+use crate::net::forward::ProxiedConnection;
 
 /// Shared by the driver and the threads of all proxies.
 #[derive(Debug)]
-pub struct Recorder {
-    state: Mutex<State>,
+pub struct TrafficRecorder {
+    state: Mutex<Traffic>,
     changed: Condvar,
 }
 
 /// What the proxies have seen.
 #[derive(Debug)]
-pub struct State {
+pub struct Traffic {
     /// The current run.
-    pub run: Run,
+    pub run: ScheduledRun,
     /// When it began.
     start: Instant,
     /// The background traffic that has been learned so far.
@@ -39,9 +40,9 @@ pub struct State {
     /// The number of connections so far.
     pub connections: u64,
     /// Those that may still be open.
-    pub open: Vec<Weak<OnceLock<Connection>>>,
+    pub open: Vec<Weak<OnceLock<ProxiedConnection>>>,
     /// The HTTP requests since the last reset that may have had an effect, each with the index of its service.
-    pub calls: Vec<(usize, Bytes)>,
+    pub calls: Vec<(usize, PartialMessage)>,
     /// When the last connection was opened.
     pub last_connection: Instant,
     /// What the serial runs have shown, once they are over.
@@ -49,7 +50,7 @@ pub struct State {
 }
 
 /// What has arrived of a message so far.
-pub type Bytes = Arc<Mutex<Vec<u8>>>;
+pub type PartialMessage = Arc<Mutex<Vec<u8>>>;
 
 /// A proxied connection.
 #[derive(Clone, Copy, Debug)]
@@ -59,10 +60,10 @@ pub struct Channel {
     pub number: u64,
 }
 
-impl Recorder {
-    pub fn new() -> Recorder {
-        let state = State {
-            run: Run::default(),
+impl TrafficRecorder {
+    pub fn new() -> TrafficRecorder {
+        let state = Traffic {
+            run: ScheduledRun::default(),
             start: Instant::now(),
             noise: Noise::default(),
             muted: Vec::new(),
@@ -75,25 +76,25 @@ impl Recorder {
             last_connection: Instant::now(),
             baseline: None,
         };
-        Recorder { state: Mutex::new(state), changed: Condvar::new() }
+        TrafficRecorder { state: Mutex::new(state), changed: Condvar::new() }
     }
 
     /// Locks the state. The time of its run is that of this moment, and stands still until the lock is released.
-    pub fn state(&self) -> MutexGuard<'_, State> {
+    pub fn state(&self) -> MutexGuard<'_, Traffic> {
         let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
         state.advance_clock();
         state
     }
 
     /// Changes the run in a way that may let a waiting message go.
-    pub fn update<T>(&self, change: impl FnOnce(&mut Run) -> T) -> T {
+    pub fn update<T>(&self, change: impl FnOnce(&mut ScheduledRun) -> T) -> T {
         let result = change(&mut self.state().run);
         self.changed.notify_all();
         result
     }
 
     /// Ends the run, lets its messages go, and returns its trace.
-    pub fn next_run(&self) -> Trace {
+    pub fn next_run(&self) -> RunTrace {
         let mut state = self.state();
         let next = state.run.next();
         state.start = Instant::now();
@@ -104,8 +105,8 @@ impl Recorder {
     }
 
     /// Blocks a proxy's thread for as long as `is_held` says.
-    pub fn wait_while(&self, mut is_held: impl FnMut(&mut Run) -> bool) -> MutexGuard<'_, State> {
-        let has_to_wait = |state: &mut State| {
+    pub fn wait_while(&self, mut is_held: impl FnMut(&mut ScheduledRun) -> bool) -> MutexGuard<'_, Traffic> {
+        let has_to_wait = |state: &mut Traffic| {
             state.advance_clock();
             is_held(&mut state.run)
         };
@@ -113,9 +114,9 @@ impl Recorder {
     }
 }
 
-impl State {
+impl Traffic {
     /// Records a message as a step, unless it is background traffic or no request is running.
-    pub fn admit(&mut self, channel: Channel, message: Message) -> Option<Ticket> {
+    pub fn admit(&mut self, channel: Channel, message: ProtocolMessage) -> Option<Ticket> {
         let turn = self.run.turn?;
         let step = self.describe(turn, channel, message);
         if self.muted.contains(&step.label) {
@@ -135,8 +136,8 @@ impl State {
     }
 
     /// Returns a message as the first step of `actor`.
-    fn describe(&self, actor: Actor, channel: Channel, message: Message) -> Step {
-        let Message { verb, object, variant, access, touches, is_conditional } = message;
+    fn describe(&self, actor: Actor, channel: Channel, message: ProtocolMessage) -> Step {
+        let ProtocolMessage { verb, object, variant, access, touches, is_conditional } = message;
         let unmasked = Names::default();
         let names = self.baseline.as_ref().map_or(&unmasked, |baseline| &baseline.names);
         let label = Label { service: channel.service, verb, object: self.secrets.hide_in_name(&object), variant };

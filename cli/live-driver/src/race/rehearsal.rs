@@ -6,7 +6,7 @@
 use locklab_core::i18n::Text;
 use locklab_core::race::schedule::{SHORT_WATCH, WATCH};
 use locklab_core::race::{
-    Actor, Answer, Baseline, Judge, Origin, Problem, SerialFailure, SerialRun, Trace, Unreached, survives_in_state,
+    Actor, Answer, Baseline, Judge, Origin, Problem, RunTrace, SerialFailure, SerialRun, Unreached, survives_in_state,
 };
 use locklab_core::tr;
 
@@ -99,7 +99,7 @@ pub fn rehearse(application: &mut Application, comparer: &mut Comparer) -> Resul
 }
 
 /// Runs each action once, and watches what follows its response. Returns the steps of both.
-fn warm_up(application: &mut Application, pace: &mut Pace, initial: Option<&str>) -> Result<Trace, Stop> {
+fn warm_up(application: &mut Application, pace: &mut Pace, initial: Option<&str>) -> Result<RunTrace, Stop> {
     await_first_answer(application)?;
     let trace = application.recorder.state().run.trace.clone();
     // Nothing that follows could make up for this, and `done` may never succeed.
@@ -190,7 +190,7 @@ fn passes_without(
     Ok(statuses(&again) == statuses(run) && application.read()?.is_some_and(|reading| reading.is_success))
 }
 
-fn answers(trace: &Trace, first: Actor) -> Text {
+fn answers(trace: &RunTrace, first: Actor) -> Text {
     let describe =
         |actor| tr!("{actor}: {answer}", actor, answer = trace.answer(actor).map(Answer::describe).unwrap_or_default());
     Text::join_clauses([first, first.other()].map(describe))

@@ -13,7 +13,7 @@ use super::database::Databases;
 use super::environment::port_variable;
 use super::stop::Stop;
 use crate::error::LiveError;
-use crate::net::forward::{Connection, Listener, Open};
+use crate::net::forward::{Listener, Open, ProxiedConnection};
 
 /// A worker is ready once it has connected to a proxy, and has opened no further connection for this long.
 const WORKER_QUIET: Duration = Duration::from_millis(500);
@@ -77,7 +77,7 @@ fn run_setup(application: &mut Application, command: &str) -> Result<(), Stop> {
         start(application)?;
         for caller in waiting {
             // If this fails, `setup` sees a closed connection.
-            let _ = caller.local_addr().and_then(|server| Connection::forward(caller, server, Open, Open));
+            let _ = caller.local_addr().and_then(|server| ProxiedConnection::forward(caller, server, Open, Open));
         }
         application.wait_until(limit, |_| Ok(setup.exit().is_some()))?;
     }

@@ -37,14 +37,14 @@ pub struct Shell {
 #[derive(Debug)]
 pub struct Process {
     reaper: Child,
-    exit: Arc<OnceLock<Exit>>,
+    exit: Arc<OnceLock<CommandExit>>,
     stdout: PathBuf,
     stderr: PathBuf,
 }
 
 /// The end of a command. Its descendants may still be running.
 #[derive(Clone, Copy, Debug)]
-pub struct Exit {
+pub struct CommandExit {
     pub code: i32,
     pub at: Instant,
 }
@@ -84,14 +84,14 @@ impl Shell {
         thread::spawn(move || {
             let mut lines = reports.lines().map_while(Result::ok);
             let status = lines.find_map(|line| line.strip_prefix(tree::EXITED).map(tree::exit_code));
-            reported.get_or_init(|| Exit { code: status.flatten().unwrap_or(KILLED), at: Instant::now() });
+            reported.get_or_init(|| CommandExit { code: status.flatten().unwrap_or(KILLED), at: Instant::now() });
         });
         Ok(Process { reaper, exit, stdout, stderr })
     }
 }
 
 impl Process {
-    pub fn exit(&self) -> Option<Exit> {
+    pub fn exit(&self) -> Option<CommandExit> {
         self.exit.get().copied()
     }
 

@@ -8,11 +8,12 @@ use std::time::Instant;
 
 use locklab_core::i18n::Text;
 use locklab_core::race::schedule::{
-    Cast, DEADLOCK, Effect, Ending, Run, Status, blocked_after_last_step, patience, patience_with_both, silence_limit,
+    Cast, DEADLOCK, Ending, RequestStatus, ScheduledRun, TrapEffect, blocked_after_last_step, patience,
+    patience_with_both, silence_limit,
 };
 use locklab_core::race::{
-    Actor, Baseline, Blocked, Control, EventKind, Hold, Key, Kind, Lab, Outcome, Pause, Plan, Preemption, Problem,
-    Progress, Trace, Trial,
+    Actor, Baseline, Blocked, Control, Key, Kind, Lab, Pause, Preemption, Problem, RaceProgress, RequestEventKind,
+    RequestHold, RunTrace, Trial, TrialOutcome, TrialPlan,
 };
 use locklab_core::time::Span;
 use locklab_core::tr;
@@ -50,15 +51,15 @@ pub struct Trials<'a, 'r> {
 
 /// The result of a trial, without its plan.
 struct Report {
-    outcome: Outcome,
-    trace: Trace,
+    outcome: TrialOutcome,
+    trace: RunTrace,
     blocked: Option<Blocked>,
 }
 
 impl Lab for Trials<'_, '_> {
     type Error = Stop;
 
-    fn run(&mut self, plan: &Plan) -> Result<Trial, Stop> {
+    fn run(&mut self, plan: &TrialPlan) -> Result<Trial, Stop> {
         let is_hostile = plan.kind != Kind::Pause || self.stops;
         let mut trial = self.guarded(plan, is_hostile, |trials| match plan.kind {
             Kind::Error => trials.fail_step(plan),
@@ -66,7 +67,8 @@ impl Lab for Trials<'_, '_> {
         })?;
         // Repetitions do not stop.
         self.stops = false;
-        if let (Kind::LongPause, Outcome::GaveUp, Some(pause)) = (plan.kind, &trial.outcome, trial.trace.pauses().pop())
+        if let (Kind::LongPause, TrialOutcome::GaveUp, Some(pause)) =
+            (plan.kind, &trial.outcome, trial.trace.pauses().pop())
         {
             // A client has timed out, so try again with a pause that it will sit through.
             let bearable = Span(pause.length().micros() / 3 * 2);
@@ -77,8 +79,8 @@ impl Lab for Trials<'_, '_> {
 
     fn run_control(&mut self, trial: &Trial, control: Control) -> Result<Trial, Stop> {
         self.guarded(&trial.plan, /* is_hostile */ true, |trials| match control {
-            Control::Alone => trials.pause_alone(trial, Effect::Pause),
-            Control::InOrder => trials.pause_alone(trial, Effect::Freeze),
+            Control::Alone => trials.pause_alone(trial, TrapEffect::Pause),
+            Control::InOrder => trials.pause_alone(trial, TrapEffect::Freeze),
             Control::LateStart => {
                 let delay = trial.trace.pauses().first().map_or(Span::ZERO, Pause::length);
                 trials.interleave(&trial.plan, delay, delay)
@@ -94,7 +96,7 @@ impl Lab for Trials<'_, '_> {
         self.application.options.long_pause
     }
 
-    fn show(&mut self, progress: Progress) {
+    fn show(&mut self, progress: RaceProgress) {
         self.application.console.show_progress(progress);
     }
 }
@@ -121,7 +123,7 @@ impl<'a, 'r> Trials<'a, 'r> {
     /// Runs a trial on reset data. A server that a fault makes exit is restarted; any other exit ends the search.
     fn guarded(
         &mut self,
-        plan: &Plan,
+        plan: &TrialPlan,
         is_hostile: bool,
         run: impl FnOnce(&mut Self) -> Result<Report, Stop>,
     ) -> Result<Trial, Stop> {
@@ -138,7 +140,7 @@ impl<'a, 'r> Trials<'a, 'r> {
             Err(Stop::ServerExited(_)) if is_hostile => {
                 let trace = self.application.recorder.next_run();
                 self.restart()?;
-                Report { outcome: Outcome::ServerExited, trace, blocked: None }
+                Report { outcome: TrialOutcome::ServerExited, trace, blocked: None }
             }
             other => other?,
         };
@@ -154,15 +156,15 @@ impl<'a, 'r> Trials<'a, 'r> {
 
     /// Runs both requests under the schedule of `plan`. Each pause starts with `delay`, in which neither moves, and a
     /// long one lasts at most `long_pause`.
-    fn interleave(&mut self, plan: &Plan, delay: Span, long_pause: Span) -> Result<Report, Stop> {
-        self.start(&plan.preemptions, Effect::Pause, plan.first().actor)?;
+    fn interleave(&mut self, plan: &TrialPlan, delay: Span, long_pause: Span) -> Result<Report, Stop> {
+        self.start(&plan.preemptions, TrapEffect::Pause, plan.first().actor)?;
         for (index, preemption) in plan.preemptions.iter().enumerate() {
             match self.run_to_trap(Cast::Both, plan.preemptions.len() - index - 1)? {
                 Ending::Reached => self.prepare_pause(plan, preemption)?,
                 ending => return self.conclude(ending, /* has_waited */ false).map(Report::missed),
             }
             if self.holds_background_traffic(preemption.actor)? {
-                return self.abandon(Outcome::Missed);
+                return self.abandon(TrialOutcome::Missed);
             }
             self.application.wait(delay)?;
             let Preemption { actor, name, .. } = preemption;
@@ -177,14 +179,16 @@ impl<'a, 'r> Trials<'a, 'r> {
         let actor = plan.last().actor;
         let other = actor.other();
         let limit = self.application.options.command_limit();
-        let mut status = self.turns().await_status(other, limit, |status| *status != Status::Working)?;
+        let mut status = self.turns().await_status(other, limit, |status| *status != RequestStatus::Working)?;
         // The last pause goes on until the other request has finished or is blocked, and a long one beyond that.
-        let has_waited = matches!(status, Status::Blocked(_));
-        if plan.kind == Kind::LongPause && status != Status::Finished {
+        let has_waited = matches!(status, RequestStatus::Blocked(_));
+        if plan.kind == Kind::LongPause && status != RequestStatus::Finished {
             let elapsed = self.with_run(|run| run.now().since(run.turn_start));
             let rest = Span(long_pause.micros().saturating_sub(elapsed.micros()));
             // An action that has exited while its request was waiting has given up.
-            let is_over = |status: &Status| *status == Status::Finished || (has_waited && *status == Status::Idle);
+            let is_over = |status: &RequestStatus| {
+                *status == RequestStatus::Finished || (has_waited && *status == RequestStatus::Idle)
+            };
             status = self.turns().await_status(other, rest, is_over)?;
         }
         self.stop_for_user(&tr!("{other} has run as far as it can, and {actor} is still paused.", actor, other))?;
@@ -196,17 +200,17 @@ impl<'a, 'r> Trials<'a, 'r> {
         let ending = self.finish(plan.kind)?;
         let report = self.conclude(ending, has_waited)?;
         let blocked = match status {
-            Status::Blocked(blocked) => Some(blocked),
-            Status::Working | Status::Held => Some(silent),
+            RequestStatus::Blocked(blocked) => Some(blocked),
+            RequestStatus::Working | RequestStatus::Held => Some(silent),
             // It sent more steps after the pause, so its job was waiting, as when the only worker was paused.
-            Status::Idle => (report.trace.steps_of(other).count() > sent).then_some(silent),
-            Status::Finished => None,
+            RequestStatus::Idle => (report.trace.steps_of(other).count() > sent).then_some(silent),
+            RequestStatus::Finished => None,
         };
         Ok(Report { blocked, ..report })
     }
 
     /// Holds the same steps as `trial`, for as long, but runs the second request only after the first.
-    fn pause_alone(&mut self, trial: &Trial, effect: Effect) -> Result<Report, Stop> {
+    fn pause_alone(&mut self, trial: &Trial, effect: TrapEffect) -> Result<Report, Stop> {
         let plan = &trial.plan;
         let mut ending = Ending::Finished;
         for actor in [plan.first().actor, plan.first().actor.other()] {
@@ -233,20 +237,20 @@ impl<'a, 'r> Trials<'a, 'r> {
     /// Makes a step fail. If that leaves a lock behind, tests whether the lock is what keeps the other request out.
     ///
     /// The check alone would not do: a correct program also loses the work of a request that fails.
-    fn fail_step(&mut self, plan: &Plan) -> Result<Report, Stop> {
+    fn fail_step(&mut self, plan: &TrialPlan) -> Result<Report, Stop> {
         let actor = plan.first().actor;
         let other = actor.other();
         let baseline = self.baseline;
-        self.start(&plan.preemptions, Effect::Fail, actor)?;
+        self.start(&plan.preemptions, TrapEffect::Fail, actor)?;
         if self.run_to_trap(Cast::Started, 0)? != Ending::Reached {
-            return self.abandon(Outcome::Missed);
+            return self.abandon(TrialOutcome::Missed);
         }
         // A request that still runs may be about to retry the step.
         if !self
             .application
             .wait_until(DEADLOCK + patience(baseline, actor), |application| Ok(!application.is_running(actor)))?
         {
-            return self.abandon(Outcome::GaveUp);
+            return self.abandon(TrialOutcome::GaveUp);
         }
         let may_work_on = self.with_run(|run| baseline.profiles[actor].may_work_after(run.trace.answer(actor)));
         let grace = if may_work_on { DEADLOCK } else { patience(baseline, actor) };
@@ -254,7 +258,7 @@ impl<'a, 'r> Trials<'a, 'r> {
             .application
             .wait_until(grace, |application| Ok(held_locks(application, baseline, actor, |_| true)?.is_empty()))?
         {
-            return self.abandon(Outcome::Passed);
+            return self.abandon(TrialOutcome::Passed);
         }
 
         // The request has left a lock behind. See whether the other one still gets it.
@@ -263,28 +267,28 @@ impl<'a, 'r> Trials<'a, 'r> {
         let left = held_locks(self.application, baseline, actor, |_| true)?;
         let trace = self.with_run(|run| run.trace.clone());
         if left.is_empty() || baseline.lock_use(&trace).has_acquired_any(other, &left) {
-            return self.abandon(Outcome::Passed);
+            return self.abandon(TrialOutcome::Passed);
         }
         match ending {
             Ending::Finished => self.application.recorder.next_run(),
-            Ending::Stuck(problem) => return self.abandon(Outcome::Failed(problem)),
-            _ => return self.abandon(Outcome::GaveUp),
+            Ending::Stuck(problem) => return self.abandon(TrialOutcome::Failed(problem)),
+            _ => return self.abandon(TrialOutcome::GaveUp),
         };
         // The answer of the request that failed is bound to differ from the serial runs, so answers do not count.
         let Some(problem) = self.problem()?.and_then(Problem::without_answers) else {
-            return Ok(Report { outcome: Outcome::Passed, trace, blocked: None });
+            return Ok(Report { outcome: TrialOutcome::Passed, trace, blocked: None });
         };
         // The lock is the cause if the other request gets in once it has been removed.
         self.application.keyspace().delete(&left)?;
         self.application.start_action(other)?;
         self.finish(Kind::Error)?;
         let is_cause = self.with_run(|run| baseline.lock_use(&run.trace).has_acquired_any(other, &left));
-        self.abandon(if is_cause { Outcome::Failed(problem) } else { Outcome::Passed })
+        self.abandon(if is_cause { TrialOutcome::Failed(problem) } else { TrialOutcome::Passed })
             .map(|report| Report { trace, ..report })
     }
 
     /// Sets the traps, and starts the action of `actor`.
-    fn start(&mut self, traps: &[Preemption], effect: Effect, actor: Actor) -> Result<(), Stop> {
+    fn start(&mut self, traps: &[Preemption], effect: TrapEffect, actor: Actor) -> Result<(), Stop> {
         self.application.recorder.update(|run| {
             run.traps = traps.iter().cloned().collect();
             run.effect = effect;
@@ -299,7 +303,7 @@ impl<'a, 'r> Trials<'a, 'r> {
     }
 
     /// Lets the rest of a request's work go as far as it can while one of its messages is held.
-    fn prepare_pause(&mut self, plan: &Plan, preemption: &Preemption) -> Result<(), Stop> {
+    fn prepare_pause(&mut self, plan: &TrialPlan, preemption: &Preemption) -> Result<(), Stop> {
         let profile = &self.baseline.profiles[preemption.actor];
         let mut rest = profile.steps().iter().skip_while(|step| step.name != preemption.name).peekable();
         let usual_time = rest.peek().zip(profile.steps().last()).map(|(held, last)| last.sent.since(held.sent));
@@ -327,14 +331,14 @@ impl<'a, 'r> Trials<'a, 'r> {
     }
 
     /// Deletes the leases of the paused request, if `plan` asks for that.
-    fn expire_leases(&mut self, plan: &Plan) -> Result<(), Stop> {
+    fn expire_leases(&mut self, plan: &TrialPlan) -> Result<(), Stop> {
         let actor = plan.first().actor;
         if plan.kind == Kind::Expiry {
             let leases = held_locks(self.application, self.baseline, actor, |hold| hold.ttl.is_some())?;
             self.application.keyspace().delete(&leases)?;
             self.application
                 .recorder
-                .update(|run| leases.into_iter().for_each(|key| run.record(actor, EventKind::Expired(key))));
+                .update(|run| leases.into_iter().for_each(|key| run.record(actor, RequestEventKind::Expired(key))));
         }
         Ok(())
     }
@@ -368,29 +372,29 @@ impl<'a, 'r> Trials<'a, 'r> {
             Ending::Finished | Ending::Reached => {
                 let trace = self.application.recorder.next_run();
                 let outcome = match self.judge(&trace, has_waited)? {
-                    Outcome::Failed(problem) => self
+                    TrialOutcome::Failed(problem) => self
                         .comparer
                         .rule_out_noise(self.application, self.baseline, &self.rehearsal.pace, problem)?
-                        .map_or(Outcome::Passed, Outcome::Failed),
+                        .map_or(TrialOutcome::Passed, TrialOutcome::Failed),
                     outcome => outcome,
                 };
                 Ok(Report { outcome, trace, blocked: None })
             }
-            Ending::GaveUp => self.abandon(Outcome::GaveUp),
-            Ending::Stuck(problem) => self.abandon(Outcome::Failed(problem)),
-            Ending::Silent(span) => self.abandon(Outcome::Unfinished(span)),
+            Ending::GaveUp => self.abandon(TrialOutcome::GaveUp),
+            Ending::Stuck(problem) => self.abandon(TrialOutcome::Failed(problem)),
+            Ending::Silent(span) => self.abandon(TrialOutcome::Unfinished(span)),
         }
     }
 
     /// Judges the data. A request that was turned away is sent again, as its user would do, before a failure counts.
-    fn judge(&mut self, trace: &Trace, has_waited: bool) -> Result<Outcome, Stop> {
-        let Some(mut problem) = self.problem()? else { return Ok(Outcome::Passed) };
+    fn judge(&mut self, trace: &RunTrace, has_waited: bool) -> Result<TrialOutcome, Stop> {
+        let Some(mut problem) = self.problem()? else { return Ok(TrialOutcome::Passed) };
         let is_compared = !self.application.spec.judge.is_check();
         let turned_away = self.baseline.turned_away(trace, is_compared);
         if (turned_away.is_empty() || has_waited) && self.application.has_processes() {
             // The action may have timed out while its server went on.
             self.application.wait(if turned_away.is_empty() { SECOND_LOOK } else { DRAIN })?;
-            let Some(lasting) = self.problem()? else { return Ok(Outcome::Passed) };
+            let Some(lasting) = self.problem()? else { return Ok(TrialOutcome::Passed) };
             problem = lasting;
         }
         // A worker may retry a job later. With `done`, that has already been waited for.
@@ -400,7 +404,7 @@ impl<'a, 'r> Trials<'a, 'r> {
             while elapsed(start) < limit {
                 self.application.wait(DRAIN)?;
                 if self.problem()?.is_none() {
-                    return Ok(Outcome::Passed);
+                    return Ok(TrialOutcome::Passed);
                 }
             }
         }
@@ -413,17 +417,17 @@ impl<'a, 'r> Trials<'a, 'r> {
             }
             if self.finish(Kind::Pause)? != Ending::Finished {
                 self.recover()?;
-                return Ok(Outcome::Failed(problem));
+                return Ok(TrialOutcome::Failed(problem));
             }
             self.application.recorder.next_run();
         }
         if turned_away.is_empty() {
-            return Ok(Outcome::Failed(problem));
+            return Ok(TrialOutcome::Failed(problem));
         }
         // The differences are those that the repetition has not mended.
         Ok(self
             .problem()?
-            .map_or(Outcome::TurnedAway, |left| Outcome::Failed(if is_compared { left } else { problem })))
+            .map_or(TrialOutcome::TurnedAway, |left| TrialOutcome::Failed(if is_compared { left } else { problem })))
     }
 
     /// Runs `check` or compares the outcome with the serial orders, and returns what is wrong.
@@ -437,11 +441,11 @@ impl<'a, 'r> Trials<'a, 'r> {
     }
 
     /// Ends a trial whose outcome needs no check.
-    fn abandon(&mut self, outcome: Outcome) -> Result<Report, Stop> {
-        self.application.recorder.update(Run::release_all);
+    fn abandon(&mut self, outcome: TrialOutcome) -> Result<Report, Stop> {
+        self.application.recorder.update(ScheduledRun::release_all);
         let trace = self.with_run(|run| run.trace.clone());
         self.recover()?;
-        if outcome == Outcome::GaveUp && self.application.has_processes() {
+        if outcome == TrialOutcome::GaveUp && self.application.has_processes() {
             self.application.wait(DRAIN)?;
         }
         Ok(Report { outcome, trace, blocked: None })
@@ -449,7 +453,7 @@ impl<'a, 'r> Trials<'a, 'r> {
 
     /// Leaves no request running. If taking the locks away does not achieve that, the servers are restarted.
     fn recover(&mut self) -> Result<(), Stop> {
-        self.application.recorder.update(Run::release_all);
+        self.application.recorder.update(ScheduledRun::release_all);
         let baseline = self.baseline;
         let start = Instant::now();
         let is_over = self.application.wait_until(DRAIN + patience_with_both(baseline), |application| {
@@ -482,7 +486,7 @@ impl<'a, 'r> Trials<'a, 'r> {
         Turns { application: self.application, baseline: self.baseline }
     }
 
-    fn with_run<T>(&self, read: impl FnOnce(&Run) -> T) -> T {
+    fn with_run<T>(&self, read: impl FnOnce(&ScheduledRun) -> T) -> T {
         read(&self.application.recorder.state().run)
     }
 
@@ -513,7 +517,7 @@ fn held_locks(
     application: &Application,
     baseline: &Baseline,
     actor: Actor,
-    is_chosen: fn(&Hold) -> bool,
+    is_chosen: fn(&RequestHold) -> bool,
 ) -> Result<Vec<Key>, Stop> {
     let keys = {
         let run = &application.recorder.state().run;

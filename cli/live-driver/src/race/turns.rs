@@ -1,7 +1,8 @@
 //! Passes the turn between the requests, so that only one of them moves at a time.
 
 use locklab_core::race::schedule::{
-    Cast, Commands, DEADLOCK, Ending, Run, Situation, Standing, Status, has_given_up, patience_with_both, status,
+    Cast, Commands, DEADLOCK, Ending, RequestStatus, RunSituation, ScheduledRun, Standing, has_given_up,
+    patience_with_both, status,
 };
 use locklab_core::race::{Actor, Baseline, PerActor};
 use locklab_core::time::Span;
@@ -18,7 +19,12 @@ pub struct Turns<'a, 'r> {
 
 impl Turns<'_, '_> {
     /// Lets the requests take turns until `is_reached`. They may be silent for `limit`.
-    pub fn take(&mut self, cast: Cast, limit: Span, is_reached: impl Fn(&Run) -> bool) -> Result<Ending, Stop> {
+    pub fn take(
+        &mut self,
+        cast: Cast,
+        limit: Span,
+        is_reached: impl Fn(&ScheduledRun) -> bool,
+    ) -> Result<Ending, Stop> {
         let baseline = self.baseline;
         let slack = patience_with_both(baseline);
         let mut ending = None;
@@ -44,10 +50,10 @@ impl Turns<'_, '_> {
         &mut self,
         actor: Actor,
         limit: Span,
-        is_final: impl Fn(&Status) -> bool,
-    ) -> Result<Status, Stop> {
+        is_final: impl Fn(&RequestStatus) -> bool,
+    ) -> Result<RequestStatus, Stop> {
         let baseline = self.baseline;
-        let mut last = Status::Working;
+        let mut last = RequestStatus::Working;
         self.application.wait_until(limit, |application| {
             let run = &application.recorder.state().run;
             last = status(baseline, run, actor, run.turn_start);
@@ -57,9 +63,9 @@ impl Turns<'_, '_> {
     }
 
     /// Takes the turn away from a request that has this status, and gives it to the other.
-    pub fn switch(&mut self, actor: Actor, status: &Status) -> Result<(), Stop> {
+    pub fn switch(&mut self, actor: Actor, status: &RequestStatus) -> Result<(), Stop> {
         // Both change at once, so that no step arrives while neither request may move.
-        let has_started = self.application.recorder.update(|run| run.switch(actor, *status == Status::Finished));
+        let has_started = self.application.recorder.update(|run| run.switch(actor, *status == RequestStatus::Finished));
         if has_started { Ok(()) } else { self.application.start_action(actor.other()) }
     }
 
@@ -73,9 +79,14 @@ impl Turns<'_, '_> {
     }
 
     /// Passes the turn if the request that has it cannot move, and returns the ending once there is one.
-    fn look(&mut self, cast: Cast, limit: Span, is_reached: impl Fn(&Run) -> bool) -> Result<Option<Ending>, Stop> {
-        let Situation { actor, own, can_other_move, is_over, ending } = self.situation(cast, limit, &is_reached);
-        if ending.is_none() && can_other_move && own != Status::Working {
+    fn look(
+        &mut self,
+        cast: Cast,
+        limit: Span,
+        is_reached: impl Fn(&ScheduledRun) -> bool,
+    ) -> Result<Option<Ending>, Stop> {
+        let RunSituation { actor, own, can_other_move, is_over, ending } = self.situation(cast, limit, &is_reached);
+        if ending.is_none() && can_other_move && own != RequestStatus::Working {
             self.switch(actor, &own)?;
         } else if is_over && !matches!(ending, Some(Ending::Reached | Ending::GaveUp)) {
             if self.application.is_done()? {
@@ -85,19 +96,19 @@ impl Turns<'_, '_> {
                 return Ok((!has_changed).then_some(Ending::Finished));
             }
             self.application.wait(DONE_INTERVAL)?;
-        } else if ending.is_none() && own == Status::Held {
+        } else if ending.is_none() && own == RequestStatus::Held {
             // There is no other request to give the turn to.
             self.pass_to(actor)?;
         }
         Ok(ending)
     }
 
-    fn situation(&self, cast: Cast, limit: Span, is_reached: impl Fn(&Run) -> bool) -> Situation {
+    fn situation(&self, cast: Cast, limit: Span, is_reached: impl Fn(&ScheduledRun) -> bool) -> RunSituation {
         let run = &self.application.recorder.state().run;
         let commands = Commands {
             is_running: PerActor::from_fn(|actor| self.application.is_running(actor)),
             has_done: self.application.spec.done.is_some(),
         };
-        Situation::of(self.baseline, run, &commands, cast, limit, is_reached)
+        RunSituation::of(self.baseline, run, &commands, cast, limit, is_reached)
     }
 }

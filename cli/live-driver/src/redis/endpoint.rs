@@ -14,10 +14,10 @@ use serde::{Deserialize, Serialize};
 use super::messages::{self, invalid_url};
 use crate::deadline::Deadline;
 use crate::error::LiveError;
-use crate::net::endpoint::{Address, Endpoint, shell_word};
+use crate::net::endpoint::{Endpoint, ListenAddress, shell_word};
 use crate::net::tls::{Tls, TlsOptions};
 use crate::net::url::{UrlError, parse_url};
-use crate::resp::connection::Connection;
+use crate::resp::connection::RespConnection;
 
 /// The connection parameters of a Redis server. `Display` and `Debug` omit the password.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -46,19 +46,20 @@ impl RedisEndpoint {
             .into_connection_info()
             .map_err(|error| invalid_url(UrlError::Syntax(error.to_string().replace(" - InvalidClientConfig", ""))))?;
         let (address, tls) = match info.addr() {
-            ConnectionAddr::Tcp(host, port) => (Address::Tcp(host.clone(), *port), None),
+            ConnectionAddr::Tcp(host, port) => (ListenAddress::Tcp(host.clone(), *port), None),
             ConnectionAddr::TcpTls { host, port, insecure, .. } => {
                 let options = TlsOptions { insecure: tls.insecure || *insecure, ..tls.clone() };
-                (Address::Tcp(host.clone(), *port), Some(Tls::load(options)?))
+                (ListenAddress::Tcp(host.clone(), *port), Some(Tls::load(options)?))
             }
-            path => (Address::Unix(path.to_string()), None),
+            path => (ListenAddress::Unix(path.to_string()), None),
         };
         // The `redis` crate ignores other parameters, so `?db=1` or `?ssl=true` would silently have no effect.
-        let is_known =
-            |name: &str| name == "protocol" || matches!((&address, name), (Address::Unix(_), "db" | "user" | "pass"));
+        let is_known = |name: &str| {
+            name == "protocol" || matches!((&address, name), (ListenAddress::Unix(_), "db" | "user" | "pass"))
+        };
         if let Some((name, _)) = url.query_pairs().find(|(name, _)| !is_known(name)) {
             // Do not print the name if it could be the rest of a `pass=` value that contains an unescaped `&`.
-            let may_be_secret = matches!(address, Address::Unix(_)) && info.redis_settings().password().is_some();
+            let may_be_secret = matches!(address, ListenAddress::Unix(_)) && info.redis_settings().password().is_some();
             return Err(invalid_url(if may_be_secret {
                 UrlError::Unescaped
             } else {
@@ -77,9 +78,9 @@ impl RedisEndpoint {
     }
 
     /// Opens the server side of a proxied connection. The proxy logs in for its clients, which never see the password.
-    pub(crate) fn connect_raw(&self) -> Result<Connection, LiveError> {
+    pub(crate) fn connect_raw(&self) -> Result<RespConnection, LiveError> {
         let deadline = Deadline::after(self.server.timeout());
-        let mut connection = Connection::open(&self.server, deadline).map_err(LiveError::connection(self))?;
+        let mut connection = RespConnection::open(&self.server, deadline).map_err(LiveError::connection(self))?;
         let auth = |password| Command::new(["AUTH"].into_iter().chain(self.user.as_deref()).chain([password]));
         let select = (self.database != 0).then(|| Command::new(["SELECT", &self.database.to_string()]));
         for command in self.server.password.as_deref().map(auth).into_iter().chain(select) {
@@ -94,9 +95,9 @@ impl RedisEndpoint {
     pub(super) fn client(&self) -> RedisResult<Client> {
         let Endpoint { address, tls, password, .. } = &self.server;
         let address = match (address.clone(), tls) {
-            (Address::Unix(path), _) => ConnectionAddr::Unix(path.into()),
-            (Address::Tcp(host, port), None) => ConnectionAddr::Tcp(host, port),
-            (Address::Tcp(host, port), Some(tls)) => {
+            (ListenAddress::Unix(path), _) => ConnectionAddr::Unix(path.into()),
+            (ListenAddress::Tcp(host, port), None) => ConnectionAddr::Tcp(host, port),
+            (ListenAddress::Tcp(host, port), Some(tls)) => {
                 ConnectionAddr::TcpTls { host, port, insecure: tls.options.insecure, tls_params: None }
             }
         };
@@ -125,7 +126,7 @@ impl RedisEndpoint {
         let user = self.user.as_ref().map(|user| utf8_percent_encode(user, NON_ALPHANUMERIC).to_string());
         let password = self.has_password_in_url.then_some("PASSWORD");
         let mut url = self.to_string();
-        if let Address::Unix(_) = self.server.address {
+        if let ListenAddress::Unix(_) = self.server.address {
             for parameter in
                 user.map(|user| format!("user={user}")).into_iter().chain(password.map(|word| format!("pass={word}")))
             {
@@ -143,8 +144,8 @@ impl RedisEndpoint {
     pub(super) fn redis_cli(&self) -> String {
         let password = if self.has_password_in_url { "env REDISCLI_AUTH=PASSWORD " } else { "" };
         let address = match &self.server.address {
-            Address::Tcp(..) => format!("-u {}", shell_word(&self.to_string())),
-            Address::Unix(path) => format!("-s {} -n {}", shell_word(path), self.database),
+            ListenAddress::Tcp(..) => format!("-u {}", shell_word(&self.to_string())),
+            ListenAddress::Unix(path) => format!("-s {} -n {}", shell_word(path), self.database),
         };
         let user = self.user.as_ref().map(|user| format!(" --user {}", shell_word(user))).unwrap_or_default();
         let tls = self.server.tls.as_ref().map(|tls| tls.options.cli_flags()).unwrap_or_default();
@@ -164,9 +165,9 @@ impl TlsOptions {
 impl fmt::Display for RedisEndpoint {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (scheme, separator) = match (&self.server.address, &self.server.tls) {
-            (Address::Unix(_), _) => ("unix", "?db="),
-            (Address::Tcp(..), None) => ("redis", "/"),
-            (Address::Tcp(..), Some(_)) => ("rediss", "/"),
+            (ListenAddress::Unix(_), _) => ("unix", "?db="),
+            (ListenAddress::Tcp(..), None) => ("redis", "/"),
+            (ListenAddress::Tcp(..), Some(_)) => ("rediss", "/"),
         };
         write!(f, "{scheme}://{}", self.server.address)?;
         if self.database != 0 {

@@ -14,7 +14,7 @@ use locklab_core::wire::{ClientId, Command, NodeId, Records, Reply};
 use super::connection::RedisConnection;
 use super::endpoint::RedisEndpoint;
 use super::external::keyspace::Keyspace;
-use super::observer::{Observer, Scope};
+use super::observer::{KeyObserver, ObservedKeys};
 use super::relay::{Limit, Relay};
 use super::server::{RedisServer, start_replication};
 use crate::clock::source::ClockSource;
@@ -30,7 +30,7 @@ pub struct Node {
     process: Option<RedisServer>,
     /// The driver's own connection to a local server. `None` while the server is down.
     connection: Option<RedisConnection>,
-    observer: Observer,
+    observer: KeyObserver,
     /// Present only for an external server.
     keyspace: Option<Keyspace>,
     /// The server's replication offset minus the run's.
@@ -66,16 +66,17 @@ struct ReplicationLink {
 
 impl Node {
     /// Wraps a server that the run started.
-    pub fn local(server: RedisServer, scope: Scope, clock_source: &ClockSource) -> Result<Node, LiveError> {
+    pub fn local(server: RedisServer, scope: ObservedKeys, clock_source: &ClockSource) -> Result<Node, LiveError> {
         let is_wall_clock = matches!(clock_source, ClockSource::Wall { .. });
-        let node = Node::new(RedisEndpoint::local(server.address()), Observer::new(scope, is_wall_clock));
+        let node = Node::new(RedisEndpoint::local(server.address()), KeyObserver::new(scope, is_wall_clock));
         Ok(Node { connection: Some(server.connect()?), process: Some(server), ..node })
     }
 
     /// Wraps the run's part of an external deployment.
     pub fn external(keyspace: Keyspace) -> Node {
         let is_wall_clock = true;
-        let node = Node::new(keyspace.deployment.seed.endpoint.clone(), Observer::new(Scope::Run, is_wall_clock));
+        let node =
+            Node::new(keyspace.deployment.seed.endpoint.clone(), KeyObserver::new(ObservedKeys::Run, is_wall_clock));
         Node { keyspace: Some(keyspace), ..node }
     }
 
@@ -102,7 +103,7 @@ impl Node {
         self.keyspace.as_mut().map_or(Ok(()), |keyspace| keyspace.prepare_reply(reply))
     }
 
-    fn new(endpoint: RedisEndpoint, observer: Observer) -> Node {
+    fn new(endpoint: RedisEndpoint, observer: KeyObserver) -> Node {
         Node {
             endpoint,
             process: None,
@@ -154,7 +155,7 @@ impl Node {
         }
     }
 
-    /// Returns the key changes since the last call. See [`Observer::observe`].
+    /// Returns the key changes since the last call. See [`KeyObserver::observe`].
     pub fn observe(
         &mut self,
         at: NodeContext<'_>,

@@ -52,7 +52,7 @@ const JITTER: Duration = Duration::from_millis(5);
 
 /// The keys to observe.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub enum Scope {
+pub enum ObservedKeys {
     /// Every key, on a local server.
     #[default]
     All,
@@ -89,7 +89,7 @@ impl KeyState {
 
 /// The state of the observed keys at one time.
 #[derive(Default)]
-pub struct Snapshot {
+pub struct KeyStates {
     keys: BTreeMap<String, KeyState>,
     /// The `expired_keys` counter, if the server reports it.
     expired_count: Option<u64>,
@@ -97,7 +97,7 @@ pub struct Snapshot {
     now: i64,
 }
 
-impl Snapshot {
+impl KeyStates {
     /// Returns the command that triggers lazy expiry for `touched`, then reads `keys` (all keys if that is empty).
     pub fn command(touched: &[Bytes], keys: &[Bytes]) -> Command {
         let head = ["EVAL", SNAPSHOT_SCRIPT, &touched.len().to_string()].map(Bytes::from);
@@ -105,17 +105,17 @@ impl Snapshot {
     }
 
     /// Parses the reply to [`command`](Self::command).
-    pub fn parse(reply: &Reply) -> Result<Snapshot, LiveError> {
+    pub fn parse(reply: &Reply) -> Result<KeyStates, LiveError> {
         let unexpected = || LiveError::internal(format!("unexpected reply to the snapshot script: {reply}"));
         let [Reply::Integer(now), Reply::Integer(expired), Reply::Array(keys)] = items(reply) else {
             return Err(unexpected());
         };
         let keys = keys.iter().map(parse_key).collect::<Option<_>>().ok_or_else(unexpected)?;
-        Ok(Snapshot { keys, expired_count: u64::try_from(*expired).ok(), now: *now })
+        Ok(KeyStates { keys, expired_count: u64::try_from(*expired).ok(), now: *now })
     }
 
     /// Adds the keys of another hash slot, whose server's clock is `lag` milliseconds behind.
-    pub fn merge(&mut self, mut other: Snapshot, lag: i64) {
+    pub fn merge(&mut self, mut other: KeyStates, lag: i64) {
         for state in other.keys.values_mut() {
             state.expires_at = state.expires_at.map(|expiry| expiry.saturating_add(lag));
         }
@@ -127,7 +127,7 @@ impl Snapshot {
 
 /// Identifies the creation of a key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Origin {
+pub struct KeyOrigin {
     /// `None` for an operator or setup command.
     pub client: Option<ClientId>,
     /// A per-server sequence number.
@@ -136,21 +136,21 @@ pub struct Origin {
 
 /// Tracks the keys of one server.
 #[derive(Debug, Default)]
-pub struct Observer {
-    scope: Scope,
+pub struct KeyObserver {
+    scope: ObservedKeys,
     is_wall_clock: bool,
     /// How far the server's clock is ahead of its simulated one, in microseconds.
     pub clock_shift: i64,
     keys: BTreeMap<String, KeyState>,
     /// The `expired_keys` counter of the last snapshot.
     expired_count: Option<u64>,
-    origins: BTreeMap<String, Origin>,
+    origins: BTreeMap<String, KeyOrigin>,
     last_generation: u64,
 }
 
-impl Observer {
-    pub fn new(scope: Scope, is_wall_clock: bool) -> Observer {
-        Observer { scope, is_wall_clock, ..Observer::default() }
+impl KeyObserver {
+    pub fn new(scope: ObservedKeys, is_wall_clock: bool) -> KeyObserver {
+        KeyObserver { scope, is_wall_clock, ..KeyObserver::default() }
     }
 
     /// Returns the changes since the last snapshot, with removals first.
@@ -158,7 +158,7 @@ impl Observer {
     /// New keys are attributed to `client`. Missing keys are reported as `removal` unless they expired.
     pub fn observe(
         &mut self,
-        mut snapshot: Snapshot,
+        mut snapshot: KeyStates,
         at: NodeContext<'_>,
         client: Option<ClientId>,
         removal: KeyChange,
@@ -196,7 +196,7 @@ impl Observer {
             let is_recreated = client.is_some() && before.get(key).is_some_and(|old| old.is_disjoint_from(state));
             if is_recreated || !self.origins.contains_key(key) {
                 self.last_generation += 1;
-                self.origins.insert(key.clone(), Origin { client, generation: self.last_generation });
+                self.origins.insert(key.clone(), KeyOrigin { client, generation: self.last_generation });
             }
             let record = self.record(key, state, at);
             changes.push(RecordChange { key: Arc::from(key.as_str()), change, record: Some(record) });
@@ -219,7 +219,7 @@ impl Observer {
     /// Records the creator of a replicated key. Call this before observing the replica.
     pub fn record_creation(&mut self, key: &str, client: Option<ClientId>) {
         self.last_generation += 1;
-        self.origins.insert(key.into(), Origin { client, generation: self.last_generation });
+        self.origins.insert(key.into(), KeyOrigin { client, generation: self.last_generation });
     }
 
     /// Records a replicated deletion.
@@ -228,18 +228,18 @@ impl Observer {
     }
 
     /// Copies the key origins from the master after a full sync.
-    pub fn copy_origins(&mut self, master: &Observer) {
+    pub fn copy_origins(&mut self, master: &KeyObserver) {
         self.origins = master.origins.clone();
         self.last_generation = self.last_generation.max(master.last_generation);
     }
 
     /// Reads all keys of a local server.
-    pub fn take_snapshot(&self, connection: &mut RedisConnection) -> Result<Snapshot, LiveError> {
+    pub fn take_snapshot(&self, connection: &mut RedisConnection) -> Result<KeyStates, LiveError> {
         // On the virtual clock, keys cannot expire between snapshots, and touching them would change the replication
         // stream.
         let mut touched: Vec<Bytes> =
             self.keys.keys().filter(|_| self.is_wall_clock).map(|key| key.as_str().into()).collect();
-        if self.scope == Scope::ClusterNode && self.is_wall_clock {
+        if self.scope == ObservedKeys::ClusterNode && self.is_wall_clock {
             // One command cannot name keys in several slots. A key that is gone may get a redirection instead.
             for key in touched.drain(..) {
                 connection.command(&["ASKING"])?;
@@ -247,18 +247,18 @@ impl Observer {
             }
             connection.command(&["ASKING"])?;
         }
-        Snapshot::parse(&connection.run(&Snapshot::command(&touched, &[]))?)
+        KeyStates::parse(&connection.run(&KeyStates::command(&touched, &[]))?)
     }
 
     /// Returns the keys that expired since the last snapshot.
     ///
     /// The candidates are overdue keys that are missing or replaced. If `expired_keys` grew by n, the n candidates with
     /// the earliest expiry are chosen.
-    fn expired_keys(&self, snapshot: &Snapshot) -> BTreeSet<String> {
+    fn expired_keys(&self, snapshot: &KeyStates) -> BTreeSet<String> {
         // An external server's counter includes unrelated keys, so an unchanged value is treated as a renewal.
         let is_replaced = |old: &KeyState, new: &KeyState| match self.scope {
-            Scope::All | Scope::ClusterNode => old != new,
-            Scope::Run => old.value != new.value,
+            ObservedKeys::All | ObservedKeys::ClusterNode => old != new,
+            ObservedKeys::Run => old.value != new.value,
         };
         let is_removed = |key: &str, old: &KeyState| snapshot.keys.get(key).is_none_or(|new| is_replaced(old, new));
         let candidates = self.keys.iter().filter_map(|(key, old)| Some((old.expires_at?, key, old)));
@@ -286,7 +286,7 @@ impl Observer {
                 }
                 _ => Time::NEVER,
             });
-        let Origin { client, generation } = self.origins[key];
+        let KeyOrigin { client, generation } = self.origins[key];
         Record { value: state.value.clone(), expires_at, created_by: client, generation }
     }
 }
@@ -330,14 +330,14 @@ mod tests {
 
     use super::*;
     use crate::clock::source::unix_micros;
-    use crate::redis::server::{Persistence, RedisProgram, RedisServer};
+    use crate::redis::server::{LivePersistence, RedisProgram, RedisServer};
 
     const B: Option<ClientId> = Some(ClientId(1));
 
     /// An observed server on the wall clock.
     struct Harness {
         connection: RedisConnection,
-        observer: Observer,
+        observer: KeyObserver,
         start: Instant,
         _server: RedisServer,
         _dir: tempfile::TempDir,
@@ -348,9 +348,11 @@ mod tests {
             let dir = tempfile::tempdir().unwrap();
             let program = RedisProgram::find().expect("redis-server is installed: apt-get install redis-server");
             let server =
-                RedisServer::start(&program, dir.path().join("node"), Persistence::Disabled, Vec::new(), None).unwrap();
+                RedisServer::start(&program, dir.path().join("node"), LivePersistence::Disabled, Vec::new(), None)
+                    .unwrap();
             let connection = server.connect().unwrap();
-            let observer = Observer { clock_shift: unix_micros() - EPOCH, is_wall_clock: true, ..Observer::default() };
+            let observer =
+                KeyObserver { clock_shift: unix_micros() - EPOCH, is_wall_clock: true, ..KeyObserver::default() };
             Harness { connection, observer, start: Instant::now(), _server: server, _dir: dir }
         }
 

@@ -8,7 +8,7 @@ use std::net::{SocketAddr, TcpStream};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 
-use crate::net::forward::{Connection, Gate, Listener, Open};
+use crate::net::forward::{Gate, Listener, Open, ProxiedConnection};
 
 /// Limits the bytes forwarded to the replica.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -36,7 +36,7 @@ struct Shared {
 struct State {
     /// Incremented on every disconnect, so that the old connection delivers nothing more.
     generation: u64,
-    connection: Option<Connection>,
+    connection: Option<ProxiedConnection>,
     limit: Limit,
     received: u64,
     forwarded: u64,
@@ -57,7 +57,7 @@ impl Relay {
         let listener = Listener::open(0, move |replica| {
             let generation = acceptor.disconnect();
             let gate = LagGate { shared: Arc::clone(&acceptor), generation, has_master_closed: AtomicBool::new(false) };
-            let connection = Connection::forward(replica, target, Open, gate)?;
+            let connection = ProxiedConnection::forward(replica, target, Open, gate)?;
             acceptor.state().connection = Some(connection);
             Ok(())
         })?;
@@ -101,7 +101,7 @@ impl Shared {
     fn disconnect(&self) -> u64 {
         let mut state = self.state();
         state.generation += 1;
-        state.connection.take().iter().for_each(Connection::close);
+        state.connection.take().iter().for_each(ProxiedConnection::close);
         self.changed.notify_all();
         state.generation
     }
@@ -161,14 +161,14 @@ mod tests {
 
     use super::*;
     use crate::deadline::IO_TIMEOUT;
-    use crate::redis::server::{Persistence, RedisProgram, RedisServer, start_replication};
+    use crate::redis::server::{LivePersistence, RedisProgram, RedisServer, start_replication};
 
     /// Client A acquires the lock, the master crashes and the replica is promoted. Returns the reply to B's attempt.
     fn acquire_after_failover() -> Reply {
         let dir = tempfile::tempdir().unwrap();
         let program = RedisProgram::find().expect("redis-server is installed: apt-get install redis-server");
         let start = |name| {
-            RedisServer::start(&program, dir.path().join(name), Persistence::Disabled, Vec::new(), None).unwrap()
+            RedisServer::start(&program, dir.path().join(name), LivePersistence::Disabled, Vec::new(), None).unwrap()
         };
         let (mut master, replica) = (start("master"), start("replica"));
         let relay = Relay::open(master.address()).unwrap();

@@ -76,7 +76,7 @@ impl RedisProgram {
 
 /// The server's persistence mode.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Persistence {
+pub enum LivePersistence {
     /// A restart loses all data.
     Disabled,
     /// The AOF preserves every acknowledged write.
@@ -88,7 +88,7 @@ pub enum Persistence {
 pub struct RedisServer {
     program: RedisProgram,
     dir: PathBuf,
-    persistence: Persistence,
+    persistence: LivePersistence,
     extra_args: Vec<String>,
     clock: Option<ServerClock>,
     port: u16,
@@ -102,7 +102,7 @@ impl RedisServer {
     pub fn start(
         program: &RedisProgram,
         dir: PathBuf,
-        persistence: Persistence,
+        persistence: LivePersistence,
         extra_args: Vec<String>,
         clock: Option<ServerClock>,
     ) -> Result<RedisServer, LiveError> {
@@ -114,7 +114,7 @@ impl RedisServer {
         port: u16,
         program: &RedisProgram,
         dir: PathBuf,
-        persistence: Persistence,
+        persistence: LivePersistence,
         extra_args: Vec<String>,
         clock: Option<ServerClock>,
     ) -> Result<RedisServer, LiveError> {
@@ -168,7 +168,7 @@ impl RedisServer {
         command.args(["--repl-diskless-sync", "no"]);
         // Replication must neither time out nor send pings when the clock jumps: use about 25 days and one day.
         command.args(["--repl-timeout", "2147483", "--repl-ping-replica-period", "86400"]);
-        command.args(["--appendonly", if self.persistence == Persistence::AppendOnly { "yes" } else { "no" }]);
+        command.args(["--appendonly", if self.persistence == LivePersistence::AppendOnly { "yes" } else { "no" }]);
         command.args(&self.extra_args);
         use_clock(&mut command, self.clock.as_ref());
         // `make_expiry_exact` needs `DEBUG`. Redis 6, which has no model, lacks this option and needs no adjustment.
@@ -240,9 +240,9 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let program = RedisProgram::find().expect("redis-server is installed: apt-get install redis-server");
         for (persistence, loses_data, expected) in [
-            (Persistence::Disabled, false, Reply::Nil),
-            (Persistence::AppendOnly, false, Reply::bulk("A")),
-            (Persistence::AppendOnly, true, Reply::Nil),
+            (LivePersistence::Disabled, false, Reply::Nil),
+            (LivePersistence::AppendOnly, false, Reply::bulk("A")),
+            (LivePersistence::AppendOnly, true, Reply::Nil),
         ] {
             let data_dir = dir.path().join(format!("{persistence:?}-{loses_data}"));
             let mut server = RedisServer::start(&program, data_dir, persistence, Vec::new(), None).unwrap();

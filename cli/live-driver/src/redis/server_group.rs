@@ -4,17 +4,17 @@ use std::io;
 use std::path::Path;
 
 use locklab_core::scenario::FaultKind;
-use locklab_core::servers::redis::Memory;
+use locklab_core::servers::redis::MemoryUsage;
 use locklab_core::simulator::Plan;
 use locklab_core::time::{EPOCH, Time};
 use locklab_core::wire::NodeId;
 
 use super::deployment::sentinel::Sentinels;
-use super::deployment::{CLUSTER_HEAD_START, Deployment};
+use super::deployment::{CLUSTER_HEAD_START, LiveDeployment};
 use super::external::keyspace::Keyspace;
 use super::node::Node;
-use super::observer::Scope;
-use super::server::{Persistence, RedisProgram, RedisServer};
+use super::observer::ObservedKeys;
+use super::server::{LivePersistence, RedisProgram, RedisServer};
 use crate::clock::shim::{ServerClock, Shim};
 use crate::clock::source::ClockSource;
 use crate::clock::{has_clock_faults, install_shim, shim_unavailable};
@@ -26,7 +26,7 @@ use crate::net::heartbeat::Heartbeat;
 pub struct ServerGroup {
     pub nodes: Vec<Node>,
     /// Present with Sentinel or Cluster.
-    pub deployment: Option<Deployment>,
+    pub deployment: Option<LiveDeployment>,
     /// Present with external servers.
     pub heartbeat: Option<Heartbeat>,
 }
@@ -53,13 +53,13 @@ impl ServerGroup {
         if shim.is_none() && (matches!(clock, ClockSource::Virtual) || has_clock_faults(plan)) {
             return Err(shim_unavailable());
         }
-        let mut deployment = plan.replication.is_automatic().then(|| Deployment::new(plan, clock)).transpose()?;
+        let mut deployment = plan.replication.is_automatic().then(|| LiveDeployment::new(plan, clock)).transpose()?;
         let mut nodes = start_nodes(redis, dir, plan, shim.as_ref(), clock, deployment.as_ref())?;
         connect_replicas(plan, &mut nodes, deployment.as_ref())?;
         if let (Some(deployment), Some(_)) = (&mut deployment, plan.sentinels()) {
             deployment.start_sentinels(redis, dir, shim.as_ref())?;
         }
-        if plan.redis_settings.memory == Memory::Full {
+        if plan.redis_settings.memory == MemoryUsage::Full {
             for node in &mut nodes {
                 // With a limit of one byte, every write that allocates fails.
                 node.command(&["CONFIG", "SET", "maxmemory", "1"])?;
@@ -81,14 +81,14 @@ fn start_nodes(
     plan: &Plan,
     shim: Option<&Shim>,
     clock_source: &ClockSource,
-    deployment: Option<&Deployment>,
+    deployment: Option<&LiveDeployment>,
 ) -> Result<Vec<Node>, LiveError> {
     // Writing the AOF makes a restart slow, so it is only enabled if some restart needs the data.
     let needs_data_after_restart = plan
         .faults
         .iter()
         .any(|fault| matches!(fault.kind, FaultKind::Down { restart: Some(_), data_kept: None | Some(true), .. }));
-    let persistence = if needs_data_after_restart { Persistence::AppendOnly } else { Persistence::Disabled };
+    let persistence = if needs_data_after_restart { LivePersistence::AppendOnly } else { LivePersistence::Disabled };
     let servers = (0..).map(NodeId).zip(&plan.nodes).filter(|(id, _)| Some(*id) != plan.sentinels());
     let servers = servers.map(|(id, server)| {
         let name = format!("node-{}", id.0);
@@ -101,7 +101,7 @@ fn start_nodes(
         let mut args = deployment.map_or(Ok(Vec::new()), |deployment| deployment.configure(dir, id))?;
         // Only database 0 is observed, so a lock must not be able to select another.
         args.extend(["--databases", "1"].map(String::from));
-        let scope = if plan.replication.is_cluster() { Scope::ClusterNode } else { Scope::All };
+        let scope = if plan.replication.is_cluster() { ObservedKeys::ClusterNode } else { ObservedKeys::All };
         Node::local(RedisServer::start(redis, dir.join(&name), persistence, args, clock)?, scope, clock_source)
     });
     servers.collect()
@@ -120,7 +120,7 @@ fn create_clock(shim: &Shim, name: &str, clock_source: &ClockSource, offset: i64
     }
 }
 
-fn connect_replicas(plan: &Plan, nodes: &mut [Node], deployment: Option<&Deployment>) -> Result<(), LiveError> {
+fn connect_replicas(plan: &Plan, nodes: &mut [Node], deployment: Option<&LiveDeployment>) -> Result<(), LiveError> {
     for id in (0..).map(NodeId).take(nodes.len()) {
         let (earlier, rest) = nodes.split_at_mut(usize::from(id.0));
         let node = &mut rest[0];

@@ -27,27 +27,27 @@ pub struct ConnectionId {
 
 /// A stream that sends and receives whole RESP frames.
 #[derive(Debug)]
-pub struct Connection {
+pub struct RespConnection {
     stream: Stream,
     decoder: Decoder,
 }
 
-impl Connection {
+impl RespConnection {
     /// Connects to a server. Fails after `timeout`.
-    pub fn connect(address: SocketAddr, timeout: Duration) -> io::Result<Connection> {
-        Connection::from_stream(TcpStream::connect_timeout(&address, timeout)?)
+    pub fn connect(address: SocketAddr, timeout: Duration) -> io::Result<RespConnection> {
+        RespConnection::from_stream(TcpStream::connect_timeout(&address, timeout)?)
     }
 
     /// Connects to a server over TCP, TLS or a Unix socket.
-    pub(crate) fn open(server: &Endpoint, deadline: Deadline) -> io::Result<Connection> {
+    pub(crate) fn open(server: &Endpoint, deadline: Deadline) -> io::Result<RespConnection> {
         let mut stream = Stream::connect(&server.address, deadline)?;
         stream.start_tls(server, deadline)?;
-        Ok(Connection { stream, decoder: Decoder::default() })
+        Ok(RespConnection { stream, decoder: Decoder::default() })
     }
 
     /// Wraps an established stream.
-    pub fn from_stream(stream: TcpStream) -> io::Result<Connection> {
-        Ok(Connection { stream: Stream::from_tcp(stream)?, decoder: Decoder::default() })
+    pub fn from_stream(stream: TcpStream) -> io::Result<RespConnection> {
+        Ok(RespConnection { stream: Stream::from_tcp(stream)?, decoder: Decoder::default() })
     }
 
     /// Returns the local port.
@@ -121,7 +121,7 @@ impl Connection {
     }
 }
 
-impl AsFd for Connection {
+impl AsFd for RespConnection {
     fn as_fd(&self) -> BorrowedFd<'_> {
         self.stream.as_fd()
     }
@@ -141,7 +141,7 @@ mod tests {
 
     /// Sends `PING` to the port and returns the kind of error that results.
     fn ping(port: u16, timeout: Duration) -> ErrorKind {
-        let mut connection = Connection::connect((Ipv4Addr::LOCALHOST, port).into(), IO_TIMEOUT).unwrap();
+        let mut connection = RespConnection::connect((Ipv4Addr::LOCALHOST, port).into(), IO_TIMEOUT).unwrap();
         connection.call(&Command::new(["PING"]), timeout).unwrap_err().kind()
     }
 

@@ -8,7 +8,7 @@ use super::Frame;
 
 /// What the commands and frames so far imply for the next frame.
 #[derive(Debug, Default)]
-pub struct Conversation {
+pub struct RespConversation {
     mode: ReplyMode,
     /// The number of frames that the last command has yet to get.
     expected: usize,
@@ -29,7 +29,7 @@ enum ReplyMode {
     Skip,
 }
 
-impl Conversation {
+impl RespConversation {
     /// Records a command. Any earlier one must have got its reply, or been abandoned.
     pub fn send(&mut self, command: &Command) {
         let word = |index| command.arg(index).unwrap_or_default().to_ascii_lowercase();

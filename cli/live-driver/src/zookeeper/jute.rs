@@ -4,28 +4,28 @@ use std::io::{self, ErrorKind};
 
 /// Builds a message.
 #[derive(Debug, Default)]
-pub struct Writer {
+pub struct JuteWriter {
     bytes: Vec<u8>,
 }
 
-impl Writer {
-    pub fn int(mut self, number: i32) -> Writer {
+impl JuteWriter {
+    pub fn int(mut self, number: i32) -> JuteWriter {
         self.bytes.extend_from_slice(&number.to_be_bytes());
         self
     }
 
-    pub fn long(mut self, number: i64) -> Writer {
+    pub fn long(mut self, number: i64) -> JuteWriter {
         self.bytes.extend_from_slice(&number.to_be_bytes());
         self
     }
 
-    pub fn bool(mut self, value: bool) -> Writer {
+    pub fn bool(mut self, value: bool) -> JuteWriter {
         self.bytes.push(u8::from(value));
         self
     }
 
     /// Appends a length-prefixed string or byte array.
-    pub fn buffer(mut self, content: impl AsRef<[u8]>) -> Writer {
+    pub fn buffer(mut self, content: impl AsRef<[u8]>) -> JuteWriter {
         let content = content.as_ref();
         self = self.int(i32::try_from(content.len()).expect("buffer lengths fit in i32"));
         self.bytes.extend_from_slice(content);
@@ -33,26 +33,26 @@ impl Writer {
     }
 
     /// Appends another message without a length prefix.
-    pub fn append(mut self, other: &Writer) -> Writer {
+    pub fn append(mut self, other: &JuteWriter) -> JuteWriter {
         self.bytes.extend_from_slice(&other.bytes);
         self
     }
 
     /// Returns the message with its length prefix.
     pub fn frame(self) -> Vec<u8> {
-        Writer::default().buffer(self.bytes).bytes
+        JuteWriter::default().buffer(self.bytes).bytes
     }
 }
 
 /// Reads the fields of a message in order.
 #[derive(Debug)]
-pub struct Reader<'a> {
+pub struct JuteReader<'a> {
     bytes: &'a [u8],
 }
 
-impl<'a> Reader<'a> {
-    pub fn new(bytes: &'a [u8]) -> Reader<'a> {
-        Reader { bytes }
+impl<'a> JuteReader<'a> {
+    pub fn new(bytes: &'a [u8]) -> JuteReader<'a> {
+        JuteReader { bytes }
     }
 
     pub fn int(&mut self) -> io::Result<i32> {
@@ -97,16 +97,17 @@ mod tests {
 
     #[test]
     fn values_round_trip_and_truncation_is_an_error() {
-        let frame = Writer::default().int(-2).long(1 << 40).buffer("lock/n-").int(2).buffer("a").buffer("b").frame();
+        let frame =
+            JuteWriter::default().int(-2).long(1 << 40).buffer("lock/n-").int(2).buffer("a").buffer("b").frame();
         let (length, message) = frame.split_at(4);
         assert_eq!(length, i32::try_from(message.len()).unwrap().to_be_bytes());
-        let mut reader = Reader::new(message);
+        let mut reader = JuteReader::new(message);
         assert_eq!((reader.int().unwrap(), reader.long().unwrap()), (-2, 1 << 40));
         assert_eq!(
             (reader.string().unwrap(), reader.strings().unwrap()),
             ("lock/n-".into(), vec!["a".into(), "b".into()])
         );
         assert!(reader.int().is_err());
-        assert!(Reader::new(&[0, 0, 0, 9, 1]).buffer().is_err(), "a length beyond the end");
+        assert!(JuteReader::new(&[0, 0, 0, 9, 1]).buffer().is_err(), "a length beyond the end");
     }
 }

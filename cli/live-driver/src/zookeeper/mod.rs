@@ -17,7 +17,7 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use locklab_core::servers::{Delivery, Outcome};
+use locklab_core::servers::{CommandOutcome, Delivery};
 use locklab_core::time::{Span, Time};
 use locklab_core::wire::{ClientId, Command, Record, RecordValue, Records, Reply};
 
@@ -27,7 +27,7 @@ use crate::process::ports::free_port;
 use crate::process::server::ServerProcess;
 use crate::service::{LiveService, next_expiry_poll, reported_expiry};
 pub use program::ZooKeeperProgram;
-use session::{NO_NODE, NO_WATCH, NODE_EXISTS, RequestError, Session, Znode};
+use session::{NO_NODE, NO_WATCH, NODE_EXISTS, RequestError, ZnodeData, ZooKeeperSession};
 
 /// The server's basic time unit, `tickTime`. The minimum session timeout is two ticks.
 const TICK: Span = Span::from_millis(100);
@@ -40,18 +40,18 @@ const MAX_SESSION_TIMEOUT_MS: i32 = 24 * 60 * 60 * 1_000;
 
 /// A running (or crashed) ZooKeeper.
 #[derive(Debug)]
-pub struct ZooKeeper {
+pub struct LiveZooKeeper {
     program: ZooKeeperProgram,
     dir: PathBuf,
     address: SocketAddr,
     process: ServerProcess,
     /// The driver's session, opened at launch.
-    control: Option<Session>,
+    control: Option<ZooKeeperSession>,
     sessions: BTreeMap<i64, ClientSession>,
     /// The parent znodes that were created implicitly.
     parents: BTreeSet<String>,
     /// The znodes that the last call of `records` read.
-    znodes: BTreeMap<String, Znode>,
+    znodes: BTreeMap<String, ZnodeData>,
     /// The most recent owning session of each znode, including deleted ones.
     owners: BTreeMap<String, i64>,
     watches: Vec<Watch>,
@@ -60,7 +60,7 @@ pub struct ZooKeeper {
 #[derive(Debug)]
 struct ClientSession {
     client: Option<ClientId>,
-    session: Session,
+    session: ZooKeeperSession,
     /// The earliest expiry. `None` from a restart until `records` runs.
     expiry: Option<Time>,
 }
@@ -74,9 +74,9 @@ struct Watch {
     czxid: u64,
 }
 
-impl ZooKeeper {
+impl LiveZooKeeper {
     /// Starts a server that keeps its data in the given directory.
-    pub fn start(dir: &Path) -> Result<ZooKeeper, LiveError> {
+    pub fn start(dir: &Path) -> Result<LiveZooKeeper, LiveError> {
         let program = ZooKeeperProgram::find()?;
         let address = SocketAddr::from((Ipv4Addr::LOCALHOST, free_port()?));
         let configuration = format!(
@@ -89,7 +89,7 @@ impl ZooKeeper {
         );
         let file = dir.join("zoo.cfg");
         fs::write(&file, configuration).map_err(LiveError::temp_file(&file))?;
-        let mut zookeeper = ZooKeeper {
+        let mut zookeeper = LiveZooKeeper {
             program,
             dir: dir.to_owned(),
             address,
@@ -111,19 +111,19 @@ impl ZooKeeper {
         self.process.launch(&mut command, |_| match control {
             Some(session) => session.connect(HANDSHAKE_TIMEOUT).unwrap_or(false),
             None => {
-                *control = Session::open(address, MAX_SESSION_TIMEOUT_MS, HANDSHAKE_TIMEOUT).ok();
+                *control = ZooKeeperSession::open(address, MAX_SESSION_TIMEOUT_MS, HANDSHAKE_TIMEOUT).ok();
                 control.is_some()
             }
         })
     }
 
-    fn control(&mut self) -> &mut Session {
+    fn control(&mut self) -> &mut ZooKeeperSession {
         self.control.as_mut().expect("launch opens the control session")
     }
 
     fn connect(&mut self, now: Time, client: Option<ClientId>, timeout_ms: i32) -> Result<Reply, LiveError> {
-        let session =
-            Session::open(self.address, timeout_ms, IO_TIMEOUT).map_err(LiveError::connection(self.address))?;
+        let session = ZooKeeperSession::open(self.address, timeout_ms, IO_TIMEOUT)
+            .map_err(LiveError::connection(self.address))?;
         let id = session.id();
         let expiry = Some(now + session_timeout(&session));
         self.sessions.insert(id, ClientSession { client, session, expiry });
@@ -137,7 +137,7 @@ impl ZooKeeper {
         client: Option<ClientId>,
         args: &[&str],
         id: Option<i64>,
-    ) -> Result<Result<Outcome, RequestError>, LiveError> {
+    ) -> Result<Result<CommandOutcome, RequestError>, LiveError> {
         if let ["create", .., path, _data] = args {
             self.create_parents(path)?;
         }
@@ -160,14 +160,14 @@ impl ZooKeeper {
             ["exists", "-w", path] => match (session.read(&absolute_path(path), client.is_some()), client, id) {
                 (Ok(Some(znode)), Some(client), Some(session)) => {
                     self.watches.push(Watch { client, session, path: path.to_owned(), czxid: znode.czxid });
-                    return Ok(Ok(Outcome::Blocked { timeout: None }));
+                    return Ok(Ok(CommandOutcome::Blocked { timeout: None }));
                 }
                 (znode, ..) => znode.map(exists_reply),
             },
             ["delete", path] => session.delete(&absolute_path(path)).map(|()| Reply::ok()),
             _ => Ok(Reply::Error(format!("BADARGUMENTS invalid or unsupported command: {}", args.join(" ")))),
         };
-        Ok(reply.map(Outcome::Reply))
+        Ok(reply.map(CommandOutcome::Reply))
     }
 
     /// Creates the missing ancestors of a path.
@@ -188,7 +188,7 @@ impl ZooKeeper {
     }
 
     /// Adds all descendants of `path` to `found`.
-    fn walk(&mut self, path: &str, found: &mut BTreeMap<String, Znode>) -> Result<(), RequestError> {
+    fn walk(&mut self, path: &str, found: &mut BTreeMap<String, ZnodeData>) -> Result<(), RequestError> {
         let children = match self.control().children(&absolute_path(path)) {
             // The znode was deleted during the walk.
             Err(RequestError::Code(NO_NODE)) => return Ok(()),
@@ -214,12 +214,12 @@ impl ZooKeeper {
 
 impl Watch {
     /// Returns whether `znode` is the watched one, and not a later znode with the same path.
-    fn matches(&self, znode: &Znode) -> bool {
+    fn matches(&self, znode: &ZnodeData) -> bool {
         znode.czxid == self.czxid
     }
 }
 
-impl LiveService for ZooKeeper {
+impl LiveService for LiveZooKeeper {
     fn name(&self) -> String {
         self.program.version()
     }
@@ -228,12 +228,12 @@ impl LiveService for ZooKeeper {
         self.process.id().into_iter().collect()
     }
 
-    fn execute(&mut self, now: Time, client: Option<ClientId>, command: &Command) -> Result<Outcome, LiveError> {
+    fn execute(&mut self, now: Time, client: Option<ClientId>, command: &Command) -> Result<CommandOutcome, LiveError> {
         let args = command.str_args().unwrap_or_default();
         if let ["connect", timeout_ms] = args[..]
             && let Ok(timeout_ms) = timeout_ms.parse()
         {
-            return self.connect(now, client, timeout_ms).map(Outcome::Reply);
+            return self.connect(now, client, timeout_ms).map(CommandOutcome::Reply);
         }
         let session_id = args.last().and_then(|last| last.strip_prefix('@')).and_then(|id| id.parse().ok());
         let args = if session_id.is_some() { &args[..args.len() - 1] } else { &args[..] };
@@ -244,7 +244,7 @@ impl LiveService for ZooKeeper {
         match outcome {
             Err(RequestError::Io(error)) => Err(LiveError::connection(self.address)(error)),
             Err(refused) => {
-                Ok(Outcome::Reply(refused.to_reply(args.iter().find(|arg| arg.contains('/')).unwrap_or(&""))))
+                Ok(CommandOutcome::Reply(refused.to_reply(args.iter().find(|arg| arg.contains('/')).unwrap_or(&""))))
             }
             Ok(outcome) => Ok(outcome),
         }
@@ -319,7 +319,7 @@ impl LiveService for ZooKeeper {
             .values_mut()
             .map(|entry| &mut entry.session)
             .chain(&mut self.control)
-            .for_each(Session::disconnect);
+            .for_each(ZooKeeperSession::disconnect);
         self.process.crash();
     }
 
@@ -357,7 +357,7 @@ impl RequestError {
     }
 }
 
-fn session_timeout(session: &Session) -> Span {
+fn session_timeout(session: &ZooKeeperSession) -> Span {
     Span::from_millis(u64::try_from(session.timeout_ms()).unwrap_or(0))
 }
 
@@ -365,11 +365,11 @@ fn absolute_path(path: &str) -> String {
     format!("/{path}")
 }
 
-fn create_reply((path, znode): (String, Znode)) -> Reply {
+fn create_reply((path, znode): (String, ZnodeData)) -> Reply {
     Reply::Array(vec![Reply::bulk(path.trim_start_matches('/')), zxid_reply(znode.czxid)])
 }
 
-fn exists_reply(znode: Option<Znode>) -> Reply {
+fn exists_reply(znode: Option<ZnodeData>) -> Reply {
     znode.map_or(Reply::Nil, |znode| Reply::Array(vec![Reply::bulk(znode.data), zxid_reply(znode.czxid)]))
 }
 

@@ -7,7 +7,7 @@ use std::io::{self, ErrorKind, Read, Write};
 use std::net::{SocketAddr, TcpStream};
 use std::time::Duration;
 
-use super::jute::{Reader, Writer};
+use super::jute::{JuteReader, JuteWriter};
 use crate::deadline::IO_TIMEOUT;
 
 const MAX_FRAME_BYTES: usize = 16 << 20;
@@ -37,7 +37,7 @@ const NODE_DELETED: i32 = 2;
 
 /// A session, which can outlive its connection.
 #[derive(Debug)]
-pub struct Session {
+pub struct ZooKeeperSession {
     address: SocketAddr,
     id: i64,
     password: Vec<u8>,
@@ -64,7 +64,7 @@ const SESSION_EXPIRED: i32 = -112;
 
 /// A znode's data and the relevant fields of its `Stat`.
 #[derive(Clone, Debug)]
-pub struct Znode {
+pub struct ZnodeData {
     pub data: String,
     /// The zxid that created the znode.
     pub czxid: u64,
@@ -72,11 +72,12 @@ pub struct Znode {
     pub owner: i64,
 }
 
-impl Session {
+impl ZooKeeperSession {
     /// Opens a session. The server can adjust the requested session timeout.
-    pub fn open(address: SocketAddr, timeout_ms: i32, handshake_timeout: Duration) -> io::Result<Session> {
+    pub fn open(address: SocketAddr, timeout_ms: i32, handshake_timeout: Duration) -> io::Result<ZooKeeperSession> {
         let password = vec![0; PASSWORD_BYTES];
-        let mut session = Session { address, id: 0, password, timeout_ms, stream: None, xid: 0, deleted: Vec::new() };
+        let mut session =
+            ZooKeeperSession { address, id: 0, password, timeout_ms, stream: None, xid: 0, deleted: Vec::new() };
         if !session.connect(handshake_timeout)? {
             return Err(io::Error::new(ErrorKind::ConnectionRefused, "ZooKeeper rejected the session"));
         }
@@ -98,54 +99,54 @@ impl Session {
     }
 
     pub fn ping(&mut self) -> Result<(), RequestError> {
-        self.request(PING, Writer::default()).map(drop)
+        self.request(PING, JuteWriter::default()).map(drop)
     }
 
     /// Closes the session, which deletes its ephemeral znodes.
     pub fn close(&mut self) -> Result<(), RequestError> {
-        self.request(CLOSE, Writer::default())?;
+        self.request(CLOSE, JuteWriter::default())?;
         self.stream = None;
         Ok(())
     }
 
     /// Creates a persistent znode.
-    pub fn create(&mut self, path: &str, data: &str) -> Result<(String, Znode), RequestError> {
+    pub fn create(&mut self, path: &str, data: &str) -> Result<(String, ZnodeData), RequestError> {
         self.create_with_flags(path, data, PERSISTENT)
     }
 
     /// Creates an ephemeral sequential znode. The returned path includes the sequence number.
-    pub fn create_ephemeral_sequential(&mut self, path: &str, data: &str) -> Result<(String, Znode), RequestError> {
+    pub fn create_ephemeral_sequential(&mut self, path: &str, data: &str) -> Result<(String, ZnodeData), RequestError> {
         self.create_with_flags(path, data, EPHEMERAL_SEQUENTIAL)
     }
 
-    fn create_with_flags(&mut self, path: &str, data: &str, flags: i32) -> Result<(String, Znode), RequestError> {
-        let body = Writer::default().buffer(path).buffer(data);
+    fn create_with_flags(&mut self, path: &str, data: &str, flags: i32) -> Result<(String, ZnodeData), RequestError> {
+        let body = JuteWriter::default().buffer(path).buffer(data);
         // The access control list has one entry.
         let body = body.int(1).int(ALL_PERMISSIONS).buffer("world").buffer("anyone").int(flags);
         let response = self.request(CREATE, body)?;
-        let mut response = Reader::new(&response);
+        let mut response = JuteReader::new(&response);
         let path = response.string()?;
         Ok((path, read_znode(data.to_owned(), &mut response)?))
     }
 
     /// Deletes a znode.
     pub fn delete(&mut self, path: &str) -> Result<(), RequestError> {
-        self.request(DELETE, Writer::default().buffer(path).int(ANY_VERSION)).map(drop)
+        self.request(DELETE, JuteWriter::default().buffer(path).int(ANY_VERSION)).map(drop)
     }
 
     /// Returns the names of a znode's children.
     pub fn children(&mut self, path: &str) -> Result<Vec<String>, RequestError> {
-        let response = self.request(GET_CHILDREN, Writer::default().buffer(path).bool(NO_WATCH))?;
-        Ok(Reader::new(&response).strings()?)
+        let response = self.request(GET_CHILDREN, JuteWriter::default().buffer(path).bool(NO_WATCH))?;
+        Ok(JuteReader::new(&response).strings()?)
     }
 
     /// Reads a znode and optionally sets a watch. Returns `None`, without a watch, if it does not exist.
-    pub fn read(&mut self, path: &str, watch: bool) -> Result<Option<Znode>, RequestError> {
-        let response = match self.request(GET_DATA, Writer::default().buffer(path).bool(watch)) {
+    pub fn read(&mut self, path: &str, watch: bool) -> Result<Option<ZnodeData>, RequestError> {
+        let response = match self.request(GET_DATA, JuteWriter::default().buffer(path).bool(watch)) {
             Err(RequestError::Code(NO_NODE)) => return Ok(None),
             response => response?,
         };
-        let mut response = Reader::new(&response);
+        let mut response = JuteReader::new(&response);
         let data = response.string()?;
         Ok(Some(read_znode(data, &mut response)?))
     }
@@ -166,7 +167,7 @@ impl Session {
     }
 
     /// Sends a request, reconnecting if necessary, and returns the response body.
-    fn request(&mut self, opcode: i32, body: Writer) -> Result<Vec<u8>, RequestError> {
+    fn request(&mut self, opcode: i32, body: JuteWriter) -> Result<Vec<u8>, RequestError> {
         if self.stream.is_some() {
             match self.exchange(opcode, &body) {
                 // The server closes the connection of an expired session. Reconnecting reveals whether it expired.
@@ -180,7 +181,7 @@ impl Session {
         self.exchange(opcode, &body)
     }
 
-    fn exchange(&mut self, opcode: i32, body: &Writer) -> Result<Vec<u8>, RequestError> {
+    fn exchange(&mut self, opcode: i32, body: &JuteWriter) -> Result<Vec<u8>, RequestError> {
         let closed = || io::Error::from(ErrorKind::NotConnected);
         let xid = if opcode == PING {
             PING_XID
@@ -189,14 +190,14 @@ impl Session {
             self.xid
         };
         let stream = self.stream.as_mut().ok_or_else(closed)?;
-        stream.write_all(&Writer::default().int(xid).int(opcode).append(body).frame())?;
+        stream.write_all(&JuteWriter::default().int(xid).int(opcode).append(body).frame())?;
         loop {
             let stream = self.stream.as_mut().ok_or_else(closed)?;
             let message = receive(stream)?;
             if self.handle_event(&message)? {
                 continue;
             }
-            let mut header = Reader::new(&message);
+            let mut header = JuteReader::new(&message);
             let (response_xid, _zxid, code) = (header.int()?, header.long()?, header.int()?);
             if response_xid != xid {
                 continue;
@@ -211,7 +212,7 @@ impl Session {
 
     /// Returns whether the message is a watch event, and records it if it is a deletion.
     fn handle_event(&mut self, message: &[u8]) -> io::Result<bool> {
-        let mut event = Reader::new(message);
+        let mut event = JuteReader::new(message);
         let (xid, _zxid, _code) = (event.int()?, event.long()?, event.int()?);
         if xid != EVENT_XID {
             return Ok(false);
@@ -229,10 +230,10 @@ impl Session {
         stream.set_nodelay(true)?;
         stream.set_read_timeout(Some(handshake_timeout))?;
         let (version, last_zxid, is_read_only) = (0, 0, false);
-        let handshake = Writer::default().int(version).long(last_zxid).int(self.timeout_ms).long(self.id);
+        let handshake = JuteWriter::default().int(version).long(last_zxid).int(self.timeout_ms).long(self.id);
         stream.write_all(&handshake.buffer(&self.password).bool(is_read_only).frame())?;
         let response = receive(&mut stream)?;
-        let mut response = Reader::new(&response);
+        let mut response = JuteReader::new(&response);
         let (_version, timeout_ms, id) = (response.int()?, response.int()?, response.long()?);
         if id == 0 || timeout_ms <= 0 {
             return Ok(false);
@@ -251,11 +252,11 @@ impl From<io::Error> for RequestError {
 }
 
 /// Parses a `Stat` structure.
-fn read_znode(data: String, stat: &mut Reader<'_>) -> io::Result<Znode> {
+fn read_znode(data: String, stat: &mut JuteReader<'_>) -> io::Result<ZnodeData> {
     let czxid = u64::try_from(stat.long()?).unwrap_or(0);
     let (_mzxid, _ctime, _mtime) = (stat.long()?, stat.long()?, stat.long()?);
     let (_version, _cversion, _aversion) = (stat.int()?, stat.int()?, stat.int()?);
-    Ok(Znode { data, czxid, owner: stat.long()? })
+    Ok(ZnodeData { data, czxid, owner: stat.long()? })
 }
 
 fn receive(stream: &mut TcpStream) -> io::Result<Vec<u8>> {

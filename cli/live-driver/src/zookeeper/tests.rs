@@ -9,14 +9,14 @@ use super::*;
 const A: ClientId = ClientId(0);
 
 /// Formats an outcome without zxids (transaction ids), which differ because the driver also writes to the server.
-fn normalize(outcome: &Outcome) -> String {
+fn normalize(outcome: &CommandOutcome) -> String {
     match outcome {
-        Outcome::Blocked { .. } => "(blocked)".into(),
-        Outcome::Reply(Reply::Array(items)) => {
+        CommandOutcome::Blocked { .. } => "(blocked)".into(),
+        CommandOutcome::Reply(Reply::Array(items)) => {
             let kept = items.iter().filter(|item| !matches!(item, Reply::Integer(_)));
             format!("{:?}", kept.map(Reply::to_string).collect::<Vec<_>>())
         }
-        Outcome::Reply(reply) => reply.error_code().map_or_else(|| reply.to_string(), str::to_owned),
+        CommandOutcome::Reply(reply) => reply.error_code().map_or_else(|| reply.to_string(), str::to_owned),
     }
 }
 
@@ -24,7 +24,7 @@ fn normalize(outcome: &Outcome) -> String {
 #[ignore = "needs ZooKeeper; run by cargo xtask test --all"]
 fn model_matches_zookeeper() {
     let dir = tempfile::tempdir().unwrap();
-    let mut real = ZooKeeper::start(dir.path()).expect("ZooKeeper is installed: apt-get install zookeeper");
+    let mut real = LiveZooKeeper::start(dir.path()).expect("ZooKeeper is installed: apt-get install zookeeper");
     let mut model = Model::default();
     // The lines name the model's session, `@1`. The real server assigns a different id.
     let mut run_both = |line: &str, real_session: &str| {
@@ -33,8 +33,8 @@ fn model_matches_zookeeper() {
         (actual, model.execute(LocalTime::default(), Some(A), &command("@1")).outcome)
     };
     let (actual, expected) = run_both("connect 10000", "");
-    assert_eq!(expected, Outcome::Reply(Reply::bulk("1")));
-    let Outcome::Reply(reply) = actual else { panic!("connect must not block") };
+    assert_eq!(expected, CommandOutcome::Reply(Reply::bulk("1")));
+    let CommandOutcome::Reply(reply) = actual else { panic!("connect must not block") };
     let real_session = format!("@{}", reply.text().unwrap());
     for line in [
         "ls lock @1",

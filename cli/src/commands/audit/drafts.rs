@@ -10,7 +10,7 @@ use locklab_core::tr;
 
 use crate::error::CliError;
 use crate::output::note::note;
-use crate::output::{Output, write_error};
+use crate::output::{ReportOutput, write_error};
 
 const MAX_NAME_CHARS: usize = 60;
 
@@ -33,7 +33,7 @@ pub fn write(report: &AuditReport, dir: &Path, language: Language) -> Result<(),
         let is_free = |path: &_| !Path::exists(path) || fs::read_to_string(path).is_ok_and(|old| old == text);
         let path = names.map(|name| dir.join(name)).find(|path| is_free(path) && used.insert(path.clone()));
         let path = path.expect("some name is free");
-        Output::create(Some(&path))?.finish(text)?;
+        ReportOutput::create(Some(&path))?.finish(text)?;
         let command = draft.review_command(&path.to_string_lossy());
         let message = match draft.gaps.is_empty() {
             true => tr!("check the assumptions in the draft of {name}, then run: {command}", name, command),

@@ -15,7 +15,7 @@ use locklab_core::view::document::Extent;
 
 use self::args::AuditFormat;
 use crate::error::{CliError, Exit};
-use crate::output::{Output, data, format, terminal};
+use crate::output::{ReportOutput, data, format, terminal};
 use crate::{input, platform};
 
 const DEFAULT_DURATION: Span = Span::from_secs(60);
@@ -41,7 +41,7 @@ pub fn audit(args: &AuditArgs, language: Language) -> Result<Exit, CliError> {
     let report = audit.finish().map_err(|error| lost_server.take().unwrap_or(error.into()))?;
 
     for (path, format) in outputs {
-        Output::create(path)?.finish(&match format {
+        ReportOutput::create(path)?.finish(&match format {
             AuditFormat::Text => terminal::render(&report.document(Extent::from_verbose(args.verbose)), language),
             AuditFormat::Md => report.document(Extent::Full).markdown(language),
             AuditFormat::Html => report.document(Extent::Full).html(language),

@@ -14,14 +14,14 @@ use crate::execution::Executor;
 use crate::execution::interrupt::Interrupt;
 use crate::input::{self, lock_file};
 use crate::output::compare::CompareFormat;
-use crate::output::{Output, data, terminal};
+use crate::output::{ReportOutput, data, terminal};
 
 /// Reviews the scenario and writes the report. The exit status says whether the system passes as it is.
 pub fn review(
     file: &Path,
     args: &CompareArgs,
     format: CompareFormat,
-    output: Output,
+    output: ReportOutput,
     language: Language,
 ) -> Result<Exit, CliError> {
     let mut job = DesignJob::new(&request(file, args)?)?;

@@ -16,12 +16,12 @@ use crate::execution::Executor;
 use crate::execution::interrupt::Interrupt;
 use crate::execution::shard_file::{JobKind, ShardFile};
 use crate::input::lock_file;
-use crate::output::{self, Output, format};
+use crate::output::{self, ReportOutput, format};
 
 /// Runs the comparison and writes its report or shard file.
 pub fn compare(args: &CompareArgs, language: Language) -> Result<Exit, CliError> {
     let format = format::resolve_sharded(args.format, args.output.as_deref(), args.shard)?;
-    let output = Output::create(args.output.as_deref())?;
+    let output = ReportOutput::create(args.output.as_deref())?;
     if let Some(file) = &args.file {
         return design::review(file, args, format, output, language);
     }

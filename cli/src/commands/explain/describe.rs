@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use locklab_core::catalog::{Entry, GuardInfo, Topic};
+use locklab_core::catalog::{CatalogEntry, GuardInfo, Topic};
 use locklab_core::checker::Property;
 use locklab_core::compare::FailureMode;
 use locklab_core::explain::{CauseKind, Rule};
@@ -12,7 +12,7 @@ use locklab_core::review::REFERENCE_LOCK;
 use locklab_core::scenario::{FaultType, Scenario, library};
 use locklab_core::simulator::FaultClass;
 use locklab_core::tr;
-use locklab_core::view::document::{Document, Priority, Tone};
+use locklab_core::view::document::{Document, Priority, TextTone};
 use locklab_core::view::translate_code;
 
 use super::markdown;
@@ -143,9 +143,9 @@ pub fn custom_lock(doc: &mut Document, path: &str) -> Result<(), CliError> {
     Ok(())
 }
 
-pub fn entry(doc: &mut Document, topic: Topic, entry: &Entry) {
+pub fn entry(doc: &mut Document, topic: Topic, entry: &CatalogEntry) {
     title(doc, &entry.name, &entry.summary);
-    doc.line(Tone::Muted.text(topic.heading()));
+    doc.line(TextTone::Muted.text(topic.heading()));
 }
 
 /// Lists how a library preset differs from its base lock.

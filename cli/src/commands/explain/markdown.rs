@@ -2,7 +2,7 @@
 
 use std::mem::take;
 
-use locklab_core::view::document::{Document, Inline, Priority, Tone};
+use locklab_core::view::document::{Document, Inline, Priority, TextTone};
 use pulldown_cmark::{Event, Parser, Tag, TagEnd};
 use unicode_width::UnicodeWidthChar;
 
@@ -39,7 +39,9 @@ fn append_blocks(doc: &mut Document, events: &mut Parser, is_numbered: bool) {
             Event::SoftBreak if !text.ends_with(|last: char| last.width() == Some(2)) => text.push(' '),
             Event::HardBreak => text.push('\n'),
             Event::Start(Tag::Emphasis | Tag::Strong) => finished = finished + take(&mut text),
-            Event::End(TagEnd::Emphasis | TagEnd::Strong) => finished = finished + Tone::Strong.text(take(&mut text)),
+            Event::End(TagEnd::Emphasis | TagEnd::Strong) => {
+                finished = finished + TextTone::Strong.text(take(&mut text))
+            }
             Event::Start(Tag::List(first_number)) => append_blocks(doc, events, first_number.is_some()),
             Event::Start(Tag::Item) if is_numbered => doc.step(|doc| append_blocks(doc, events, false)),
             Event::Start(Tag::Item) => doc.bullet(|doc| append_blocks(doc, events, false)),

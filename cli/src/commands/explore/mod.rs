@@ -21,14 +21,14 @@ use crate::execution::shard_file::{JobKind, ShardFile};
 use crate::input::{self, lock_file};
 use crate::output::analysis::explore::SearchReporter;
 use crate::output::note::note;
-use crate::output::{Output, format};
+use crate::output::{ReportOutput, format};
 
 /// Searches the scenario with each selected lock.
 pub fn explore(args: &ExploreArgs, language: Language) -> Result<Exit, CliError> {
     let format = format::resolve_sharded(args.format, args.output.as_deref(), args.shard)?;
     let executor = Executor::new(args.threads, Interrupt::install(), language).with_limits(args.timeout, args.memory);
     let requests = requests(args, language)?;
-    let output = Output::create(args.output.as_deref())?;
+    let output = ReportOutput::create(args.output.as_deref())?;
     if let Some(shard) = args.shard {
         return write_shard(requests, shard, &executor, output);
     }
@@ -81,7 +81,7 @@ fn write_shard(
     mut requests: Vec<ExploreRequest>,
     shard: Shard,
     executor: &Executor,
-    output: Output,
+    output: ReportOutput,
 ) -> Result<Exit, CliError> {
     let mut results = Vec::new();
     for request in &mut requests {

@@ -14,7 +14,7 @@ use locklab_core::jobs::explore::{ExploreJob, ExploreRequest, ExploreShard};
 use crate::error::{CliError, Exit};
 use crate::execution::shard_file::{JobKind, ShardFile};
 use crate::output::analysis::explore::SearchReporter;
-use crate::output::{Output, compare, format};
+use crate::output::{ReportOutput, compare, format};
 use files::{RawShard, different_commands, parse_shards};
 
 /// Writes the report that the unsharded command would have written.
@@ -24,7 +24,7 @@ pub fn merge(args: &MergeArgs, language: Language) -> Result<Exit, CliError> {
     if let Some(other) = files.iter().find(|file| file.header.kind != first.header.kind) {
         return Err(different_commands(first, other));
     }
-    let output = || Output::create(args.output.as_deref());
+    let output = || ReportOutput::create(args.output.as_deref());
     let extent = args.verbose.extent();
     match first.header.kind {
         JobKind::Explore => merge_searches(

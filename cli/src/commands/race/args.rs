@@ -3,11 +3,11 @@
 use std::path::PathBuf;
 
 use clap::{Args, ValueEnum};
-use locklab_core::race::{Settings, TrialId};
+use locklab_core::race::{PartialSpec, TrialId};
 use locklab_core::time::Span;
 use locklab_core::tr;
 
-use crate::input::options::InvalidValue;
+use crate::input::options::InvalidOptionValue;
 
 /// Options for a search for races.
 #[derive(Debug, Args)]
@@ -25,7 +25,7 @@ pub struct RaceArgs {
     pub long_pause: Option<Span>,
     /// Also exit with 1 for this kind of failure.
     #[arg(long, value_enum, value_name = "KIND")]
-    pub deny: Option<Denied>,
+    pub deny: Option<DeniedFailure>,
     /// Allow a proxied service on another machine. Trials corrupt its data on purpose.
     #[arg(long)]
     pub allow_remote: bool,
@@ -92,7 +92,7 @@ pub struct ApplicationArgs {
 
 /// A failure that is not a race by default.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub enum Denied {
+pub enum DeniedFailure {
     Expiry,
 }
 
@@ -109,8 +109,8 @@ pub enum RaceFormat {
 }
 
 impl ApplicationArgs {
-    pub fn settings(&self) -> Settings {
-        Settings {
+    pub fn settings(&self) -> PartialSpec {
+        PartialSpec {
             servers: self.server.clone(),
             setup: self.setup.clone(),
             has_snapshot: self.snapshot,
@@ -147,7 +147,7 @@ impl RaceArgs {
             ("--env", flags.env.iter().map(|(name, value)| format!("{name}={value}")).collect()),
             ("--budget", Vec::from_iter(self.budget.map(|budget| budget.to_string()))),
             ("--long-pause", Vec::from_iter(self.long_pause.map(|pause| pause.to_string()))),
-            ("--deny", Vec::from_iter(self.deny.map(|Denied::Expiry| "expiry".to_owned()))),
+            ("--deny", Vec::from_iter(self.deny.map(|DeniedFailure::Expiry| "expiry".to_owned()))),
             ("--server-binary", self.server_binary.iter().map(|file| file.display().to_string()).collect()),
         ];
         for (flag, values) in options {
@@ -159,17 +159,17 @@ impl RaceArgs {
     }
 }
 
-fn parse_trial(text: &str) -> Result<TrialId, InvalidValue> {
-    text.parse().map_err(InvalidValue)
+fn parse_trial(text: &str) -> Result<TrialId, InvalidOptionValue> {
+    text.parse().map_err(InvalidOptionValue)
 }
 
-/// Without a `=`, the name is empty. `Settings` rejects that without quoting the text, which `clap` would do.
-fn parse_variable(text: &str) -> Result<(String, String), InvalidValue> {
+/// Without a `=`, the name is empty. `PartialSpec` rejects that without quoting the text, which `clap` would do.
+fn parse_variable(text: &str) -> Result<(String, String), InvalidOptionValue> {
     let (name, value) = text.split_once('=').unwrap_or_default();
     Ok((name.to_owned(), value.to_owned()))
 }
 
-fn parse_port(text: &str) -> Result<(String, u16), InvalidValue> {
+fn parse_port(text: &str) -> Result<(String, u16), InvalidOptionValue> {
     let parsed = text.split_once('=').and_then(|(name, port)| Some((name.to_owned(), port.parse().ok()?)));
-    parsed.ok_or_else(|| InvalidValue(tr!("expected a variable and a port, such as REDIS_URL=6379")))
+    parsed.ok_or_else(|| InvalidOptionValue(tr!("expected a variable and a port, such as REDIS_URL=6379")))
 }

@@ -1,20 +1,20 @@
 //! The JUnit report of a search for races, with a test case for each trial and one for the whole search.
 
 use locklab_core::i18n::{Language, Text};
-use locklab_core::race::{Finding, RaceReport, TrialSummary, Verdict};
+use locklab_core::race::{RaceFinding, RaceReport, RaceVerdict, TrialSummary};
 use locklab_core::tr;
 use locklab_core::view::document::Remark;
 
-use crate::output::junit::{self, Case, Status};
+use crate::output::junit::{self, JunitCase, JunitStatus};
 
 /// Renders the XML document. A trial that showed nothing, or only the limit of a lease, is skipped.
 pub fn render(report: &RaceReport, class: &str, language: Language) -> String {
     let findings = report.races.iter().chain(&report.limits).flat_map(describe);
     let details: Vec<Text> = findings.chain(report.warnings.iter().map(Remark::full_text)).collect();
-    let search = Case {
+    let search = JunitCase {
         class: class.to_owned(),
         name: "search".to_owned(),
-        status: if report.verdict == Verdict::NoRaceFound { Status::Passed } else { Status::Failed },
+        status: if report.verdict == RaceVerdict::NoRaceFound { JunitStatus::Passed } else { JunitStatus::Failed },
         message: report.headline(),
         output: Some(Text::from_fn(|language| {
             let lines = [report.headline()]
@@ -28,7 +28,7 @@ pub fn render(report: &RaceReport, class: &str, language: Language) -> String {
     junit::render([search].into_iter().chain(report.trials.iter().map(|trial| case(trial, class))), language)
 }
 
-fn describe(finding: &Finding) -> Vec<Text> {
+fn describe(finding: &RaceFinding) -> Vec<Text> {
     let mut lines = vec![finding.message.clone()];
     lines.extend(finding.differences.iter().skip(1).map(|difference| difference.description.clone()));
     lines.extend(finding.differences.iter().flat_map(|difference| difference.diff.iter().map(Text::same)));
@@ -42,13 +42,13 @@ fn describe(finding: &Finding) -> Vec<Text> {
     lines
 }
 
-fn case(trial: &TrialSummary, class: &str) -> Case {
+fn case(trial: &TrialSummary, class: &str) -> JunitCase {
     let status = match trial {
-        TrialSummary { is_race: true, .. } => Status::Failed,
-        TrialSummary { is_conclusive: true, has_failed: false, .. } => Status::Passed,
-        _ => Status::Skipped,
+        TrialSummary { is_race: true, .. } => JunitStatus::Failed,
+        TrialSummary { is_conclusive: true, has_failed: false, .. } => JunitStatus::Passed,
+        _ => JunitStatus::Skipped,
     };
-    Case {
+    JunitCase {
         class: class.to_owned(),
         name: trial.id.clone(),
         status,

@@ -7,13 +7,13 @@ mod junit;
 use std::path::Path;
 
 use locklab_core::i18n::Language;
-use locklab_core::race::{RaceOptions, Settings, Verdict};
+use locklab_core::race::{PartialSpec, RaceOptions, RaceVerdict};
 use locklab_core::time::Span;
 use locklab_core::view::document::Extent;
 
-use self::args::{Denied, RaceFormat};
+use self::args::{DeniedFailure, RaceFormat};
 use crate::error::{CliError, Exit};
-use crate::output::{Output, data, format, terminal};
+use crate::output::{ReportOutput, data, format, terminal};
 use crate::{input, platform};
 
 const DEFAULT_BUDGET: Span = Span::from_secs(120);
@@ -33,7 +33,7 @@ pub fn race(args: &RaceArgs, language: Language) -> Result<Exit, CliError> {
         folder: folder.unwrap_or(Path::new(".")).to_owned(),
         budget: args.budget.unwrap_or(DEFAULT_BUDGET),
         long_pause: args.long_pause.unwrap_or(DEFAULT_LONG_PAUSE),
-        denies_expiry: args.deny == Some(Denied::Expiry),
+        denies_expiry: args.deny == Some(DeniedFailure::Expiry),
         allows_remote: args.allow_remote,
         shows_text: args.verbose,
         trial: args.trial.clone(),
@@ -46,7 +46,7 @@ pub fn race(args: &RaceArgs, language: Language) -> Result<Exit, CliError> {
     let name = args.file.as_deref().map_or("race".into(), Path::to_string_lossy);
     let screen = terminal::render(&report.document(Extent::from_verbose(args.verbose)), language);
     for (path, format) in outputs {
-        Output::create(path)?.finish(&match format {
+        ReportOutput::create(path)?.finish(&match format {
             RaceFormat::Text => screen.clone(),
             RaceFormat::Md => report.document(Extent::Full).markdown(language),
             RaceFormat::Html => report.document(Extent::Full).html(language),
@@ -56,16 +56,16 @@ pub fn race(args: &RaceArgs, language: Language) -> Result<Exit, CliError> {
     }
     // A search takes too long to be run again just to read its result.
     if !args.output.is_empty() && args.output.iter().all(|path| path.is_file()) {
-        Output::stdout().finish(&screen)?;
+        ReportOutput::stdout().finish(&screen)?;
     }
     Ok(match report.verdict {
-        Verdict::Race => Exit::Failure,
-        Verdict::NoRaceFound => Exit::Success,
-        Verdict::Inconclusive => Exit::NoResult,
+        RaceVerdict::Race => Exit::Failure,
+        RaceVerdict::NoRaceFound => Exit::Success,
+        RaceVerdict::Inconclusive => Exit::NoResult,
     })
 }
 
-fn read_settings(path: &Path) -> Result<Settings, CliError> {
+fn read_settings(path: &Path) -> Result<PartialSpec, CliError> {
     let bytes = input::read_bytes(path, MAX_FILE_BYTES)?;
-    Settings::parse(&path.to_string_lossy(), &String::from_utf8_lossy(&bytes)).map_err(CliError::File)
+    PartialSpec::parse(&path.to_string_lossy(), &String::from_utf8_lossy(&bytes)).map_err(CliError::File)
 }

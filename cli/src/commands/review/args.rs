@@ -31,7 +31,7 @@ pub struct ReviewArgs {
     pub replicas: Option<u8>,
     /// Run every trial on this deployment, and try its failovers.
     #[arg(long, value_enum, conflicts_with = "nodes")]
-    pub topology: Option<Topology>,
+    pub topology: Option<TopologyArgument>,
     /// Run all trials on a program, not only the most informative ones.
     #[arg(long, conflicts_with = "lock")]
     pub thorough: bool,
@@ -43,7 +43,7 @@ pub struct ReviewArgs {
     pub accept: Vec<String>,
     /// Also fail because of these findings.
     #[arg(long, value_enum, value_name = "CLASS")]
-    pub deny: Option<Denied>,
+    pub deny: Option<DeniedFinding>,
     /// Write the definition with its verified fixes to a new file [default: stdout].
     #[arg(long, value_name = "FILE", num_args = 0..=1, default_missing_value = "-", conflicts_with = "exec")]
     pub fix: Option<String>,
@@ -69,14 +69,14 @@ pub struct ReviewArgs {
 
 /// A Redis deployment that fails over by itself.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub enum Topology {
+pub enum TopologyArgument {
     Sentinel,
     Cluster,
 }
 
 /// A class of findings that fails a review only on request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub enum Denied {
+pub enum DeniedFinding {
     Warnings,
 }
 

@@ -8,7 +8,7 @@ use locklab_core::tr;
 
 use super::ReviewArgs;
 use crate::error::{CliError, Exit};
-use crate::output::{Output, note};
+use crate::output::{ReportOutput, note};
 
 /// Returns the lock to review and the file to write. In `review --fix our.lock`, the only name is the lock.
 ///
@@ -32,7 +32,7 @@ pub fn write(report: &ReviewReport, file: &Path, language: Language) -> Result<E
     let fixed: Vec<&String> = failing.iter().filter(|key| !remaining.contains(key)).collect();
     let mut notes = Vec::new();
     if let Some(patched) = report.patched.as_ref().filter(|_| !fixed.is_empty() || remaining.is_empty()) {
-        Output::create(Some(file))?.finish(&patched.definition)?;
+        ReportOutput::create(Some(file))?.finish(&patched.definition)?;
     }
     notes.extend((!fixed.is_empty()).then(|| tr!("Fixed and verified: {ids}.", ids = Text::list(&fixed))));
     notes.extend(

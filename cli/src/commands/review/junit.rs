@@ -4,11 +4,11 @@ use locklab_core::i18n::{Language, Text};
 use locklab_core::review::ReviewReport;
 use locklab_core::tr;
 
-use crate::output::junit::{self, Case, Status};
+use crate::output::junit::{self, JunitCase, JunitStatus};
 
 /// Renders the XML document. The findings that do not fail the review are skipped.
 pub fn render(report: &ReviewReport, language: Language) -> String {
-    let case = |name: &str, status, message, details| Case {
+    let case = |name: &str, status, message, details| JunitCase {
         class: report.subject.clone(),
         name: name.to_owned(),
         status,
@@ -17,7 +17,7 @@ pub fn render(report: &ReviewReport, language: Language) -> String {
         output: None,
     };
     let findings = report.findings.iter().map(|finding| {
-        let status = if report.fails(finding) { Status::Failed } else { Status::Skipped };
+        let status = if report.fails(finding) { JunitStatus::Failed } else { JunitStatus::Skipped };
         let fields = finding.details().into_iter().chain([(tr!("Fix"), finding.fix.clone())]);
         let mut details = Vec::from_iter(report.excerpt(&finding.lines).map(|lines| Text::same(lines.to_string())));
         details.push(finding.cause.clone());
@@ -25,6 +25,6 @@ pub fn render(report: &ReviewReport, language: Language) -> String {
         details.extend(finding.patch.iter().chain([&finding.reproduce]).map(Text::same));
         case(&finding.key(), status, finding.heading(), details)
     });
-    let status = if report.incomplete.is_empty() { Status::Passed } else { Status::Failed };
+    let status = if report.incomplete.is_empty() { JunitStatus::Passed } else { JunitStatus::Failed };
     junit::render(findings.chain([case("complete", status, report.headline(), report.incomplete.clone())]), language)
 }

@@ -7,16 +7,16 @@ mod junit;
 
 use locklab_core::i18n::Language;
 use locklab_core::jobs::{self, Job};
-use locklab_core::review::{Deployment, ReviewJob, ReviewReport, ReviewRequest, ReviewVerdict, Subject};
+use locklab_core::review::{Deployment, ReviewJob, ReviewReport, ReviewRequest, ReviewVerdict, ReviewedLock};
 use locklab_core::tr;
 use locklab_core::view::document::Extent;
 
-use self::args::{ReviewFormat, Topology};
+use self::args::{ReviewFormat, TopologyArgument};
 use crate::error::{CliError, Exit};
 use crate::execution::Executor;
 use crate::execution::interrupt::Interrupt;
 use crate::input::lock_file;
-use crate::output::{Output, format, terminal};
+use crate::output::{ReportOutput, format, terminal};
 use crate::platform;
 
 /// A real trial mostly sleeps, so many can share a CPU.
@@ -32,7 +32,7 @@ pub fn review(args: &ReviewArgs, language: Language) -> Result<Exit, CliError> {
     let report = execute(args, &request, language)?;
     let extent = Extent::from_verbose(args.verbose || !args.only.is_empty());
     for (path, format) in outputs {
-        Output::create(path)?.finish(&match format {
+        ReportOutput::create(path)?.finish(&match format {
             ReviewFormat::Text => terminal::render(&report.document(extent), language),
             ReviewFormat::Md => report.markdown(language),
             ReviewFormat::Html => report.html(language),
@@ -49,15 +49,15 @@ pub fn review(args: &ReviewArgs, language: Language) -> Result<Exit, CliError> {
 fn request(args: &ReviewArgs, lock: Option<&str>) -> Result<ReviewRequest, CliError> {
     let subject = match lock.map(str::to_owned) {
         Some(name) if lock_file::is_file(&name) => {
-            Subject::Definition { text: lock_file::read(&name)?.source.to_string(), name }
+            ReviewedLock::Definition { text: lock_file::read(&name)?.source.to_string(), name }
         }
-        Some(name) => Subject::BuiltIn(name),
-        None => Subject::Program(args.exec.clone().expect("clap requires a lock or --exec")),
+        Some(name) => ReviewedLock::BuiltIn(name),
+        None => ReviewedLock::Program(args.exec.clone().expect("clap requires a lock or --exec")),
     };
     let &ReviewArgs { ttl, work, nodes, replicas, thorough: is_thorough, .. } = args;
     let topology = args.topology.map(|topology| match topology {
-        Topology::Sentinel => Deployment::Sentinel,
-        Topology::Cluster => Deployment::Cluster,
+        TopologyArgument::Sentinel => Deployment::Sentinel,
+        TopologyArgument::Cluster => Deployment::Cluster,
     });
     let (overrides, only, accepted) = (jobs::parse_overrides(&args.overrides)?, args.only.clone(), args.accept.clone());
     let (denies_warnings, patches) = (args.deny.is_some(), args.fix.is_some());

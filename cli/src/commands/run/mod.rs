@@ -14,7 +14,7 @@ use unicode_width::UnicodeWidthStr;
 use self::unavailable::ServerErrors;
 use crate::error::{CliError, Exit, collect_all};
 use crate::input::{self, lock_file};
-use crate::output::Output;
+use crate::output::ReportOutput;
 use crate::output::note::note;
 use crate::output::page::PageServer;
 use crate::output::report::{Batch, Reporter};
@@ -22,7 +22,7 @@ use crate::runner::RunMode;
 
 /// Runs each scenario with each selected lock. All inputs are validated before the first run.
 pub fn run(args: &RunArgs, language: Language) -> Result<Exit, CliError> {
-    let output = Output::new(&args.output)?;
+    let output = ReportOutput::new(&args.output)?;
     let server = args.open.then(|| PageServer::bind(PageServer::FREE_LOCAL_PORT)).transpose()?;
     let mode = match &args.exec {
         Some(command) => RunMode::program(command, args.nodes, &args.live)?,

@@ -6,19 +6,19 @@ use locklab_core::jobs::explore::{ExploreReport, SearchVerdict};
 use locklab_core::jobs::{ScenarioSource, Verdicts, subject};
 use locklab_core::search::Bound;
 use locklab_core::tr;
-use locklab_core::view::document::{Document, Extent, Inline, Tone};
+use locklab_core::view::document::{Document, Extent, Inline, TextTone};
 use serde_json::json;
 
 use super::{group_by_key, reproduction};
 use crate::error::{CliError, Exit};
 use crate::input::options::PlainFormat;
-use crate::output::{Output, data, terminal};
+use crate::output::{ReportOutput, data, terminal};
 
 /// Writes the reports of the searches of one scenario, one for each lock.
 pub struct SearchReporter {
     format: PlainFormat,
     extent: Extent,
-    output: Output,
+    output: ReportOutput,
     language: Language,
     reports: Vec<ExploreReport>,
     /// On a screen, the document of the worst report so far. Full reports are written as each search finishes.
@@ -27,7 +27,7 @@ pub struct SearchReporter {
 
 impl SearchReporter {
     /// Creates an empty reporter.
-    pub fn new(format: PlainFormat, extent: Extent, output: Output, language: Language) -> SearchReporter {
+    pub fn new(format: PlainFormat, extent: Extent, output: ReportOutput, language: Language) -> SearchReporter {
         SearchReporter { format, extent, output, language, reports: Vec::new(), held: Document::default() }
     }
 
@@ -61,7 +61,7 @@ impl SearchReporter {
 }
 
 fn headline(report: &ExploreReport) -> Inline {
-    let tone = if report.contradiction().is_some() { Tone::Warning } else { report.run_verdict.into() };
+    let tone = if report.contradiction().is_some() { TextTone::Warning } else { report.run_verdict.into() };
     tone.text(report.headline())
 }
 
@@ -69,7 +69,7 @@ fn headline(report: &ExploreReport) -> Inline {
 fn conclusion(report: &ExploreReport) -> Inline {
     match report.stopped {
         Some(reason) if report.verdict == SearchVerdict::Violated => {
-            headline(report) + Tone::Warning.text(tr!(" (incomplete: {reason})", reason = reason.description()))
+            headline(report) + TextTone::Warning.text(tr!(" (incomplete: {reason})", reason = reason.description()))
         }
         _ => headline(report),
     }
@@ -82,7 +82,8 @@ fn document(report: &ExploreReport, source: &ScenarioSource, extent: Extent) -> 
     doc.paragraph(report.extent());
     if report.bounds.contains(&Bound::NoFaults) {
         doc.paragraph(
-            Tone::Warning.text(tr!("No faults were injected. To add some, use for example --faults pause=1,crash=1.")),
+            TextTone::Warning
+                .text(tr!("No faults were injected. To add some, use for example --faults pause=1,crash=1.")),
         );
     }
     let verdicts = Verdicts {

@@ -4,7 +4,7 @@ use locklab_core::checker::Amount;
 use locklab_core::compare::{CellVerdict, FailureMode, Timing, counter_note, failover_note, workload_note};
 use locklab_core::i18n::{Language, Text};
 use locklab_core::jobs::compare::{CompareCell, CompareReport, CompareRequest, CompareRow};
-use locklab_core::view::document::{Document, Extent, Inline, Priority, Table, Tone};
+use locklab_core::view::document::{Document, Extent, Inline, Priority, Table, TextTone};
 use locklab_core::{jobs, tr};
 
 use super::messages;
@@ -15,18 +15,22 @@ use crate::input::replay;
 const MAX_DETAILED_CELLS: usize = 24;
 
 /// A finished comparison.
-pub struct Comparison<'a> {
+pub struct FinishedComparison<'a> {
     report: &'a CompareReport,
     timing: Timing,
     /// The summary labels its columns v1 to v5 and omits the overhead.
     is_summary: bool,
 }
 
-impl<'a> Comparison<'a> {
+impl<'a> FinishedComparison<'a> {
     /// Pairs a report with its request.
-    pub fn new(request: &CompareRequest, report: &'a CompareReport) -> Comparison<'a> {
+    pub fn new(request: &CompareRequest, report: &'a CompareReport) -> FinishedComparison<'a> {
         let timing = request.timing;
-        Comparison { report, timing, is_summary: *request == CompareRequest { timing, ..CompareRequest::summary() } }
+        FinishedComparison {
+            report,
+            timing,
+            is_summary: *request == CompareRequest { timing, ..CompareRequest::summary() },
+        }
     }
 
     /// Adds the table and its notes. `option` is the command-line option that selects a row, to show in the corner.
@@ -91,12 +95,12 @@ impl<'a> Comparison<'a> {
     /// Names the mechanisms that fail under the fewest faults.
     fn conclusion(&self) -> Inline {
         if let Some(warning) = messages::stopped(self.report) {
-            return Tone::Error.text(warning);
+            return TextTone::Error.text(warning);
         }
         let columns = self.report.rows.iter().zip(self.headings());
         let tested: Vec<_> = columns.filter(|(row, _)| decided_cells(row) > 0).collect();
         let Some(fewest) = tested.iter().map(|(row, _)| row.failures()).min() else {
-            return Tone::Warning.text(tr!("Nothing was tested: no fault gave a verdict for any lock"));
+            return TextTone::Warning.text(tr!("Nothing was tested: no fault gave a verdict for any lock"));
         };
         let best = tested.iter().filter(|(row, _)| row.failures() == fewest).map(|(row, (name, detail))| {
             let name =
@@ -107,15 +111,15 @@ impl<'a> Comparison<'a> {
         let is_tie = best.len() == tested.len();
         let names = Text::join_clauses(best);
         let conclusion = match fewest {
-            0 => Tone::Success.text(tr!("No failure under the tested faults: {names}", names)),
-            _ if is_tie => Tone::Error.text(tr!("Every tested lock fails: {names}", names)),
-            _ => Tone::Error.text(tr!("Every tested lock fails under some fault. Fewest failures: {names}", names)),
+            0 => TextTone::Success.text(tr!("No failure under the tested faults: {names}", names)),
+            _ if is_tie => TextTone::Error.text(tr!("Every tested lock fails: {names}", names)),
+            _ => TextTone::Error.text(tr!("Every tested lock fails under some fault. Fewest failures: {names}", names)),
         };
         match (self.report.rows.len() - tested.len()) as u64 {
             0 => conclusion,
             count => {
                 conclusion
-                    + Tone::Warning
+                    + TextTone::Warning
                         .text(tr!("; {count} lock has no verdict" | "; {count} locks have no verdict", count))
             }
         }
@@ -127,7 +131,7 @@ impl<'a> Comparison<'a> {
 
     /// Adds a warning if the comparison was stopped early.
     fn write_warning(&self, doc: &mut Document) {
-        doc.paragraph(Tone::Error.text(messages::stopped(self.report).unwrap_or_default()));
+        doc.paragraph(TextTone::Error.text(messages::stopped(self.report).unwrap_or_default()));
         doc.gap();
     }
 
@@ -155,8 +159,10 @@ impl<'a> Comparison<'a> {
             table.row_with_id(&mode.name(), mode.title(), cells);
         }
         if self.report.faults.len() > 1 {
-            table
-                .row(tr!("faults not tolerated"), rows.iter().map(|row| Tone::Strong.text(row.failures().to_string())));
+            table.row(
+                tr!("faults not tolerated"),
+                rows.iter().map(|row| TextTone::Strong.text(row.failures().to_string())),
+            );
         }
         if self.has_counter() {
             let counter = |row: &CompareRow| row.fencing_counter.clone().unwrap_or("-".to_owned());
@@ -200,13 +206,13 @@ fn details(doc: &mut Document, row: &CompareRow, cell: &CompareCell, verbose: bo
     });
 }
 
-fn tone(cell: &CompareCell) -> Tone {
+fn tone(cell: &CompareCell) -> TextTone {
     match cell.result.verdict {
-        CellVerdict::Safe => Tone::Success,
+        CellVerdict::Safe => TextTone::Success,
         // All failures stand out alike, because a reader counts them.
-        CellVerdict::Corrupted | CellVerdict::Stuck | CellVerdict::Unavailable => Tone::Error,
-        CellVerdict::NotTested { .. } | CellVerdict::Unknown => Tone::Warning,
-        CellVerdict::NotApplicable { .. } => Tone::Muted,
+        CellVerdict::Corrupted | CellVerdict::Stuck | CellVerdict::Unavailable => TextTone::Error,
+        CellVerdict::NotTested { .. } | CellVerdict::Unknown => TextTone::Warning,
+        CellVerdict::NotApplicable { .. } => TextTone::Muted,
     }
 }
 

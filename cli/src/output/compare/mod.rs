@@ -9,8 +9,8 @@ use locklab_core::i18n::Language;
 use locklab_core::jobs::compare::{CompareReport, CompareRequest};
 use locklab_core::view::document::{Document, Extent};
 
-use self::document::Comparison;
-use super::{Output, data, terminal};
+use self::document::FinishedComparison;
+use super::{ReportOutput, data, terminal};
 use crate::error::{CliError, Exit};
 
 /// The output format of a comparison.
@@ -35,10 +35,10 @@ pub fn write(
     report: &CompareReport,
     format: CompareFormat,
     extent: Extent,
-    output: Output,
+    output: ReportOutput,
     language: Language,
 ) -> Result<Exit, CliError> {
-    let comparison = Comparison::new(request, report);
+    let comparison = FinishedComparison::new(request, report);
     output.finish(&match format {
         CompareFormat::Text => terminal::render(&comparison.text(extent, language)?, language),
         CompareFormat::Md => Document::build(|doc| comparison.write_overview(doc, None)).markdown(language),

@@ -10,7 +10,7 @@ use locklab_core::time::SpanError;
 use locklab_core::tr;
 
 use crate::error::CliError;
-use crate::input::options::InvalidValue;
+use crate::input::options::InvalidOptionValue;
 
 /// Former subcommands, whose questions `compare` now answers.
 const REPLACED_BY_COMPARE: [&str; 2] = ["advise", "envelope"];
@@ -81,7 +81,7 @@ fn hint(error: &Error) -> Text {
 /// Returns the value parser's description of valid input, if it has one.
 fn constraint(error: &Error) -> Option<Text> {
     let source = error.source()?;
-    if let Some(InvalidValue(constraint)) = source.downcast_ref() {
+    if let Some(InvalidOptionValue(constraint)) = source.downcast_ref() {
         return Some(constraint.clone());
     }
     if let Some(error) = source.downcast_ref::<SpanError>() {

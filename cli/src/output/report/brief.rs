@@ -1,20 +1,20 @@
 //! The compact reports of a run: one line of text, or one JUnit test case.
 
 use locklab_core::i18n::Text;
-use locklab_core::jobs::{CheckedRun, Outcome, RunResult};
+use locklab_core::jobs::{CheckedRun, RunResult, RunStatus};
 use locklab_core::tr;
-use locklab_core::view::document::{Inline, Tone};
+use locklab_core::view::document::{Inline, TextTone};
 use unicode_width::UnicodeWidthStr;
 
 use super::tally::Batch;
-use crate::output::junit::{Case, Status};
+use crate::output::junit::{JunitCase, JunitStatus};
 
 /// Returns a run's pass/fail mark, its lock and its verdict. In a suite, it also names the scenario.
 pub fn line(result: &RunResult, batch: &Batch) -> Inline {
     let mark = match result.passed() {
-        Some(true) => Tone::Success.text("✓"),
-        Some(false) => Tone::Error.text("✗"),
-        None => Tone::Muted.text("·"),
+        Some(true) => TextTone::Success.text("✓"),
+        Some(false) => TextTone::Error.text("✗"),
+        None => TextTone::Muted.text("·"),
     };
     let pad = |name: &str, width: usize| format!("{name}{}", " ".repeat(width.saturating_sub(name.width())));
     let lock = pad(&result.lock, batch.lock_width);
@@ -27,11 +27,11 @@ pub fn line(result: &RunResult, batch: &Batch) -> Inline {
 }
 
 /// Converts a run to a test case. The class name is the scenario and the test name is the lock.
-pub fn test_case(result: &RunResult, replay_flags: &str) -> Case {
+pub fn test_case(result: &RunResult, replay_flags: &str) -> JunitCase {
     let status = match result.passed() {
-        Some(false) => Status::Failed,
-        Some(true) => Status::Passed,
-        None => Status::Skipped,
+        Some(false) => JunitStatus::Failed,
+        Some(true) => JunitStatus::Passed,
+        None => JunitStatus::Skipped,
     };
     let join = |texts: &[Text], separator| {
         Text::from_fn(|language| {
@@ -39,8 +39,13 @@ pub fn test_case(result: &RunResult, replay_flags: &str) -> Case {
         })
     };
     let message = join(&[result.headline().0, headline_details(result)], "");
-    let mut case =
-        Case { class: result.scenario.clone(), name: result.lock.clone(), status, message, ..Case::default() };
+    let mut case = JunitCase {
+        class: result.scenario.clone(),
+        name: result.lock.clone(),
+        status,
+        message,
+        ..JunitCase::default()
+    };
     if let Some(run) = result.checked() {
         let command = Text::same(run.replay_command(replay_flags).unwrap_or_default());
         let warnings = run.cut_off_warning().into_iter().chain(run.other_deployment.clone());
@@ -57,11 +62,11 @@ pub fn test_case(result: &RunResult, replay_flags: &str) -> Case {
 /// Returns the suffix of a one-line headline: the violations and the implied guard, or why the run was skipped.
 fn headline_details(result: &RunResult) -> Text {
     match &result.outcome {
-        Outcome::NotApplicable { reason, .. } => tr!(": {details}", details = reason),
-        Outcome::Checked(run) if run.report.run_verdict.is_violation() => {
+        RunStatus::NotApplicable { reason, .. } => tr!(": {details}", details = reason),
+        RunStatus::Checked(run) if run.report.run_verdict.is_violation() => {
             with_guard(tr!(": {details}", details = run.report.violation_names()), run)
         }
-        Outcome::Checked(run) => with_guard(Text::default(), run),
+        RunStatus::Checked(run) => with_guard(Text::default(), run),
     }
 }
 

@@ -4,7 +4,7 @@ use locklab_core::checker::{Amount, IneffectiveFault, METRICS, RunVerdict, Viola
 use locklab_core::explain::RootCause;
 use locklab_core::history::{Header, VERSION as HISTORY_VERSION};
 use locklab_core::i18n::Text;
-use locklab_core::jobs::{CheckedRun, CoverageReport, Outcome, RunResult};
+use locklab_core::jobs::{CheckedRun, CoverageReport, RunResult, RunStatus};
 use locklab_core::time::Time;
 use serde::Serialize;
 use serde_json::{Map, Value, json};
@@ -19,12 +19,12 @@ struct Document {
     version: u32,
     locklab: &'static str,
     history_version: u32,
-    runs: Vec<Run>,
+    runs: Vec<JsonRun>,
 }
 
 /// An element of the `runs` array.
 #[derive(Debug, Default, Serialize)]
-pub struct Run {
+pub struct JsonRun {
     scenario: String,
     lock: String,
     verdict: Option<RunVerdict>,
@@ -53,19 +53,19 @@ pub struct Run {
     replay_code: Option<String>,
 }
 
-impl Run {
+impl JsonRun {
     /// Converts a result to its JSON representation.
-    pub fn new(result: &RunResult) -> Run {
-        let base = Run {
+    pub fn new(result: &RunResult) -> JsonRun {
+        let base = JsonRun {
             scenario: result.scenario.clone(),
             lock: result.lock.clone(),
             passed: result.passed(),
             expected: result.as_expected(),
-            ..Run::default()
+            ..JsonRun::default()
         };
         match &result.outcome {
-            Outcome::NotApplicable { reason, .. } => Run { not_applicable: Some(reason.clone()), ..base },
-            Outcome::Checked(run) => Run {
+            RunStatus::NotApplicable { reason, .. } => JsonRun { not_applicable: Some(reason.clone()), ..base },
+            RunStatus::Checked(run) => JsonRun {
                 verdict: Some(run.report.run_verdict),
                 properties: verdicts(run),
                 coverage: Some(run.coverage()),
@@ -109,7 +109,7 @@ struct Evidence {
 }
 
 /// Renders the JSON document.
-pub fn render(runs: Vec<Run>) -> String {
+pub fn render(runs: Vec<JsonRun>) -> String {
     data::json(&Document {
         version: VERSION,
         locklab: env!("CARGO_PKG_VERSION"),

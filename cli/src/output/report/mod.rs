@@ -8,7 +8,7 @@ mod text;
 pub use tally::{Batch, Counts};
 
 use locklab_core::i18n::Language;
-use locklab_core::jobs::{CheckedRun, Outcome, RunResult};
+use locklab_core::jobs::{CheckedRun, RunResult, RunStatus};
 use locklab_core::tr;
 use locklab_core::view::document::Extent;
 use locklab_core::view::{mermaid, svg};
@@ -18,19 +18,19 @@ use self::text::TextReport;
 use crate::error::{CliError, Exit};
 use crate::input::options::{Format, OutputArgs};
 use crate::output::note::note;
-use crate::output::{Output, format, junit};
+use crate::output::{ReportOutput, format, junit};
 
 /// Reports runs as they finish. JSON and JUnit output is buffered until [`Reporter::finish`].
 pub struct Reporter {
-    output: Output,
+    output: ReportOutput,
     format: Format,
     language: Language,
     replay_flags: String,
     batch: Batch,
     counts: Counts,
     text: TextReport,
-    json_runs: Vec<json::Run>,
-    test_cases: Vec<junit::Case>,
+    json_runs: Vec<json::JsonRun>,
+    test_cases: Vec<junit::JunitCase>,
 }
 
 impl Reporter {
@@ -38,7 +38,7 @@ impl Reporter {
     ///
     /// Fails if the format supports only one run and the batch has several.
     pub fn new(
-        output: Output,
+        output: ReportOutput,
         args: &OutputArgs,
         batch: Batch,
         replay_flags: String,
@@ -70,7 +70,7 @@ impl Reporter {
         let language = self.language;
         match self.format {
             Format::Text => self.output.write(&self.text.add(result, language))?,
-            Format::Json => self.json_runs.push(json::Run::new(result)),
+            Format::Json => self.json_runs.push(json::JsonRun::new(result)),
             Format::Junit => self.test_cases.push(brief::test_case(result, &self.replay_flags)),
             Format::Svg => {
                 let run = require_checked(result)?;
@@ -98,8 +98,8 @@ impl Reporter {
         // CI systems show a suite without a failed case as green.
         let not_run = (self.counts.total() < self.batch.runs).then(|| tr!("some runs could not be executed"));
         if let Some(message) = not_run.or_else(|| exit.is_err().then(nothing_tested)) {
-            let (class, name, status) = ("locklab".into(), "complete".into(), junit::Status::Failed);
-            self.test_cases.push(junit::Case { class, name, status, message, ..junit::Case::default() });
+            let (class, name, status) = ("locklab".into(), "complete".into(), junit::JunitStatus::Failed);
+            self.test_cases.push(junit::JunitCase { class, name, status, message, ..junit::JunitCase::default() });
         }
         self.output.finish(&match self.format {
             Format::Text => self.text.finish(&self.counts, self.language),
@@ -119,7 +119,7 @@ pub fn write_one(
     language: Language,
 ) -> Result<Exit, CliError> {
     let batch = Batch { scenarios: 1, runs: 1, is_selection: false, scenario_width: 0, lock_width: 0 };
-    let mut reporter = Reporter::new(Output::new(args)?, args, batch, replay_flags, language)?;
+    let mut reporter = Reporter::new(ReportOutput::new(args)?, args, batch, replay_flags, language)?;
     reporter.add(result)?;
     reporter.finish()
 }
@@ -132,7 +132,7 @@ fn single_run_format(runs: usize) -> CliError {
 
 fn require_checked(result: &RunResult) -> Result<&CheckedRun, CliError> {
     match &result.outcome {
-        Outcome::Checked(run) => Ok(run),
-        Outcome::NotApplicable { reason, .. } => Err(CliError::input(reason.clone())),
+        RunStatus::Checked(run) => Ok(run),
+        RunStatus::NotApplicable { reason, .. } => Err(CliError::input(reason.clone())),
     }
 }

@@ -4,7 +4,7 @@ use locklab_core::checker::DataOutcome;
 use locklab_core::i18n::Text;
 use locklab_core::jobs::RunResult;
 use locklab_core::tr;
-use locklab_core::view::document::{Inline, Tone};
+use locklab_core::view::document::{Inline, TextTone};
 
 use crate::error::{CliError, Exit};
 
@@ -92,15 +92,15 @@ impl Counts {
         push_nonzero(&mut parts, self.not_applicable, tr!("not applicable"));
         push_nonzero(&mut parts, not_run, tr!("not run"));
         let scenarios = tr!("{n} scenario" | "{n} scenarios", n = batch.scenarios as u64);
-        let tone = if self.failed + not_run > 0 { Tone::Error } else { Tone::Strong };
-        tone.text(Text::join_clauses(parts)) + Tone::Muted.text(tr!(" ({scenarios})", scenarios))
+        let tone = if self.failed + not_run > 0 { TextTone::Error } else { TextTone::Strong };
+        tone.text(Text::join_clauses(parts)) + TextTone::Muted.text(tr!(" ({scenarios})", scenarios))
     }
 
     /// Returns the last line for the `planned` runs of one scenario, such as `Data corrupted in 1 of 2 runs`.
     pub fn data_conclusion(&self, planned: usize) -> Inline {
         let total = self.checked as u64;
         let data = if total == 0 {
-            return Tone::Warning.text(nothing_tested());
+            return TextTone::Warning.text(nothing_tested());
         } else if self.corrupted > 0 {
             let n = self.corrupted as u64;
             tr!("Data corrupted in {n} of {total} run" | "Data corrupted in {n} of {total} runs", total, n)
@@ -117,11 +117,11 @@ impl Counts {
         push_nonzero(&mut caveats, planned - self.total(), tr!("not run"));
         push_nonzero(&mut caveats, self.unexpected, tr!("not as expected"));
         let tone = if self.corrupted > 0 {
-            Tone::Error
+            TextTone::Error
         } else if self.intact == self.checked && caveats.is_empty() {
-            Tone::Success
+            TextTone::Success
         } else {
-            Tone::Warning
+            TextTone::Warning
         };
         if caveats.is_empty() {
             return tone.text(data);

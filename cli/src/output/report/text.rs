@@ -10,7 +10,7 @@ use std::cmp::Ordering;
 use locklab_core::i18n::{Language, Text};
 use locklab_core::jobs::RunResult;
 use locklab_core::tr;
-use locklab_core::view::document::{Document, Extent, Inline, Tone};
+use locklab_core::view::document::{Document, Extent, Inline, TextTone};
 
 use super::brief;
 use super::tally::{Batch, Counts};
@@ -108,14 +108,16 @@ impl TextReport {
     /// Adds the line of a run. A failed run also says what differs from the expectation, and how to see it.
     fn write_suite_entry(&self, doc: &mut Document, result: &RunResult) {
         doc.line(brief::line(result, &self.batch));
-        let mut notes: Vec<Inline> = result.ignored_note().map(|note| Tone::Muted.text(note)).into_iter().collect();
+        let mut notes: Vec<Inline> = result.ignored_note().map(|note| TextTone::Muted.text(note)).into_iter().collect();
         if let Some(run) = result.checked().filter(|_| result.passed() == Some(false)) {
-            notes.extend(run.expectation.differences().iter().map(|difference| Tone::Error.text(difference)));
-            notes.extend(run.cut_off_warning().iter().chain(&run.lateness).map(|warning| Tone::Warning.text(warning)));
+            notes.extend(run.expectation.differences().iter().map(|difference| TextTone::Error.text(difference)));
+            notes.extend(
+                run.cut_off_warning().iter().chain(&run.lateness).map(|warning| TextTone::Warning.text(warning)),
+            );
             notes.extend(run.replay_command(&self.replay_flags).map(Inline::from));
         }
         let other_deployment = result.checked().and_then(|run| run.other_deployment.as_ref());
-        notes.extend(other_deployment.map(|warning| Tone::Warning.text(warning)));
+        notes.extend(other_deployment.map(|warning| TextTone::Warning.text(warning)));
         for note in notes {
             doc.line(Inline::from("  ") + note);
         }
@@ -149,7 +151,7 @@ impl TextReport {
         }
         let mut line = brief::line(result, &self.batch);
         if let Some(note) = result.ignored_note() {
-            line = line + Tone::Muted.text(tr!(" ({note})", note));
+            line = line + TextTone::Muted.text(tr!(" ({note})", note));
         }
         match self.others.iter_mut().find(|other| other.line == line) {
             Some(other) => other.count += 1,
@@ -161,11 +163,11 @@ impl TextReport {
         self.others.sort_by_key(|run| run.relevance);
         for run in self.others.iter().take(MAX_OTHER_RUNS) {
             let repeats = if run.count > 1 { tr!(" ({count} runs)", count = run.count) } else { Text::default() };
-            doc.line(run.line.clone() + Tone::Muted.text(repeats));
+            doc.line(run.line.clone() + TextTone::Muted.text(repeats));
         }
         let count: u64 = self.others.iter().skip(MAX_OTHER_RUNS).map(|run| run.count).sum();
         if count > 0 {
-            doc.line(Tone::Muted.text(tr!("and {count} more", count)));
+            doc.line(TextTone::Muted.text(tr!("and {count} more", count)));
         }
     }
 }

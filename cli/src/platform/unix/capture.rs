@@ -6,7 +6,7 @@ use std::time::Duration;
 use locklab_core::i18n::Language;
 use locklab_core::time::Span;
 use locklab_core::tr;
-use locklab_live_driver::{CaptureEnd, Sink};
+use locklab_live_driver::{CaptureEnd, LogSink};
 
 use super::external::external_redis;
 use crate::error::CliError;
@@ -18,7 +18,7 @@ use crate::output::note::note;
 pub fn capture(
     args: &ExternalArgs,
     limits: (Duration, u64),
-    sink: Sink<'_>,
+    sink: LogSink<'_>,
     language: Language,
 ) -> Result<Option<CliError>, CliError> {
     if args.redis.len() > 1 {
@@ -49,7 +49,7 @@ pub fn capture(
 pub fn capture_program(
     command: &str,
     binary: Option<&Path>,
-    sink: Sink<'_>,
+    sink: LogSink<'_>,
     language: Language,
 ) -> Result<bool, CliError> {
     let mut is_empty = true;

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use locklab_core::i18n::{Language, Text};
 use locklab_core::tr;
-use locklab_core::view::document::{Document, Inline, Tone};
+use locklab_core::view::document::{Document, Inline, TextTone};
 use locklab_live_driver::{Capabilities, Diagnosis, LiveError, LiveErrorKind, Risk, probe};
 
 use super::external::external_redis;
@@ -39,7 +39,7 @@ fn deployments(doc: &mut Document, diagnoses: &[Diagnosis]) {
         diagnoses.iter().flat_map(risks).map(|risk| &risk.scenario).collect::<BTreeSet<_>>().len() as u64
     };
     let found = tr!("{n} risk found" | "{n} risks found", n = count(|diagnosis| &diagnosis.risks));
-    doc.conclude(Tone::Warning.text(match count(|diagnosis| &diagnosis.unchecked) {
+    doc.conclude(TextTone::Warning.text(match count(|diagnosis| &diagnosis.unchecked) {
         0 => found,
         unchecked => tr!("{found}, and {unchecked} could not be checked", found, unchecked),
     }));
@@ -84,9 +84,9 @@ fn installed_servers(doc: &mut Document) {
     let Capabilities { redis, virtual_clock, etcd, zookeeper, postgresql, pgbouncer } = probe();
 
     doc.conclude(match (&redis, &virtual_clock) {
-        (Ok(_), Ok(())) => Tone::Success.text(tr!("Ready for simulated runs and for live runs with Redis")),
-        (Ok(_), Err(_)) => Tone::Warning.text(tr!("Ready for simulated runs, and for live runs with --clock wall")),
-        (Err(_), _) => Tone::Warning.text(tr!("Ready for simulated runs. Live runs with Redis need redis-server")),
+        (Ok(_), Ok(())) => TextTone::Success.text(tr!("Ready for simulated runs and for live runs with Redis")),
+        (Ok(_), Err(_)) => TextTone::Warning.text(tr!("Ready for simulated runs, and for live runs with --clock wall")),
+        (Err(_), _) => TextTone::Warning.text(tr!("Ready for simulated runs. Live runs with Redis need redis-server")),
     });
 
     doc.heading(tr!("Simulation"));
@@ -104,17 +104,17 @@ fn installed_servers(doc: &mut Document) {
     status(doc, "ZooKeeper", zookeeper.map(wall_clock), None);
     status(doc, "PostgreSQL", postgresql.map(|path| Text::same(path.display().to_string())), Some("postgresql"));
     status(doc, "PgBouncer", pgbouncer.map(Text::same), None);
-    row(doc, Tone::Muted.text("-"), "Kubernetes", &tr!("simulation only"));
+    row(doc, TextTone::Muted.text("-"), "Kubernetes", &tr!("simulation only"));
 }
 
 /// Adds the result of one probe. `package` is the Debian package to suggest if the error does not name one.
 fn status(doc: &mut Document, name: &str, probe: Result<Text, LiveError>, package: Option<&str>) {
     let (problem, packages) = match probe {
-        Ok(details) => return row(doc, Tone::Success.text("✓"), name, &details),
+        Ok(details) => return row(doc, TextTone::Success.text("✓"), name, &details),
         Err(LiveError { kind: LiveErrorKind::NotInstalled { packages }, .. }) => (tr!("not installed"), Some(packages)),
         Err(error) => (error.message, package),
     };
-    row(doc, Tone::Error.text("✗"), name, &problem);
+    row(doc, TextTone::Error.text("✗"), name, &problem);
     if let Some(packages) = packages {
         row(doc, " ".into(), "", &Text::same(format!("Debian/Ubuntu: apt-get install {packages}")));
     }

@@ -14,7 +14,7 @@ use std::sync::Arc;
 
 use locklab_core::history::History;
 use locklab_core::i18n::Text;
-use locklab_core::jobs::{LoadedScenario, PreparedRun, RunResult, Timing};
+use locklab_core::jobs::{LoadedScenario, PreparedRun, Reproducibility, RunResult};
 use locklab_core::locks::LockSpec;
 use locklab_core::replay::ChoiceSpec;
 use locklab_core::review::Program;
@@ -126,8 +126,8 @@ fn run_lock(
     };
     let plan = prepared.plan();
     let timing = match options.clock(plan) {
-        Clock::Virtual => Timing::Deterministic,
-        Clock::Wall { .. } => Timing::WallClock,
+        Clock::Virtual => Reproducibility::Deterministic,
+        Clock::Wall { .. } => Reproducibility::WallClock,
     };
     let source = loaded.text();
     let request =

@@ -5,7 +5,7 @@ use std::io;
 use std::thread::{self, JoinHandle};
 
 use locklab_core::i18n::{Language, Text};
-use locklab_core::race::{Progress, RaceOptions, RaceReport, Spec};
+use locklab_core::race::{RaceOptions, RaceProgress, RaceReport, Spec};
 use locklab_core::tr;
 use locklab_live_driver::Console;
 
@@ -42,7 +42,7 @@ impl Console for Terminal {
         self.line.borrow().replace_message(status);
     }
 
-    fn show_progress(&self, Progress { trial, done, planned, has_found_race }: Progress) {
+    fn show_progress(&self, RaceProgress { trial, done, planned, has_found_race }: RaceProgress) {
         let trial = trial.to_string();
         let number = done as u64 + 1;
         let planned = planned as u64;

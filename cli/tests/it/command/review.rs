@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use locklab_core::review::{Fencing, FindingClass, ReviewJob, ReviewReport, ReviewRequest, Subject};
+use locklab_core::review::{Fencing, FindingClass, ReviewJob, ReviewReport, ReviewRequest, ReviewedLock};
 
 use super::locklab;
 
@@ -165,7 +165,7 @@ fn invalid_options_are_rejected() {
 
 #[test]
 fn request_alone_cannot_start_a_program() {
-    assert!(ReviewJob::new(&ReviewRequest::new(Subject::Program("true".into()))).is_err());
+    assert!(ReviewJob::new(&ReviewRequest::new(ReviewedLock::Program("true".into()))).is_err());
 }
 
 #[test]

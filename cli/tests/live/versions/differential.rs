@@ -2,10 +2,10 @@
 
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
-use locklab_core::servers::redis::{Outcome, Redis, ScriptBudget, Scripting, Settings, Subscriptions, Version};
+use locklab_core::servers::redis::{Redis, RedisConfig, RedisOutcome, ScriptBudget, Scripting, Subscriptions, Version};
 use locklab_core::time::LocalTime;
 use locklab_core::wire::{ClientId, Command, Reply};
-use locklab_live_driver::testing::{Random, RedisConnection, TestRedis};
+use locklab_live_driver::testing::{Random, RespConnection, TestRedis};
 
 use super::commands::command;
 
@@ -53,12 +53,12 @@ pub fn compare(server: &TestRedis, version: Version) -> usize {
 /// Runs one round and describes the first mismatch, if any.
 fn run_round(server: &TestRedis, version: Version, round: usize) -> Option<String> {
     let mut random = Random(round as u64);
-    let mut connections: Vec<RedisConnection> = (0..2).map(|_| server.connect()).collect();
+    let mut connections: Vec<RespConnection> = (0..2).map(|_| server.connect()).collect();
     let flush = ["FLUSHALL", "SCRIPT FLUSH"].map(|line| Command::new(line.split(' ')));
     for command in &flush {
         connections[0].call(command, IO_TIMEOUT).expect("the server replies");
     }
-    let settings = Settings { version, subscriptions: Subscriptions::SameConnection, ..Settings::default() };
+    let settings = RedisConfig { version, subscriptions: Subscriptions::SameConnection, ..RedisConfig::default() };
     // Disable script memoization in every other round.
     let budget = ScriptBudget::default();
     let scripting =
@@ -72,9 +72,9 @@ fn run_round(server: &TestRedis, version: Version, round: usize) -> Option<Strin
         let real = connections[client].call(&command, IO_TIMEOUT).expect("the server replies");
         let execution = model.execute(wall_clock(), Some(ClientId(client as u16)), &command);
         let modelled = match execution.outcome {
-            Outcome::Reply(reply) => reply,
-            Outcome::Subscribed(replies) => replies[0].clone(),
-            Outcome::Blocked(blocked) => panic!("{command} blocked: {blocked:?}"),
+            RedisOutcome::Reply(reply) => reply,
+            RedisOutcome::Subscribed(replies) => replies[0].clone(),
+            RedisOutcome::Blocked(blocked) => panic!("{command} blocked: {blocked:?}"),
         };
         transcript.push(format!("{client}> {command}"));
         let [real, modelled] = [real, modelled].map(|reply| if is_reference { reply } else { error_codes_only(reply) });

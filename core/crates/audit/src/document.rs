@@ -5,13 +5,13 @@ use locklab_history::Phase;
 use locklab_i18n::{Text, tr};
 use locklab_review::{FindingClass, write_timeline};
 use locklab_view::document::{
-    Bucket, Document, Extent, FindingHeading, Histogram, Inline, Medium, Priority, Remark, Tone,
+    Bucket, Document, Extent, FindingHeading, Histogram, Inline, Medium, Priority, Remark, TextTone,
 };
 
 use super::clock::{date_and_time, time_of_day};
 use super::durations::Quantiles;
 use super::excerpt::LogLine;
-use super::finding::{AuditFinding, Status};
+use super::finding::{AuditFinding, Certainty};
 use super::report::{AuditReport, FamilyReport, LogSummary, NotUnderstood};
 use super::statistics::{BUCKETS_PER_TTL, HoldTime, Longest, Margin, Statistics};
 
@@ -33,7 +33,7 @@ impl AuditReport {
         let mut doc = Document::new(extent);
         doc.title(self.headline());
         let size = self.log.description();
-        let with_totals = Tone::Muted.text(tr!("{text} ({totals})", text = size, totals = self.totals()));
+        let with_totals = TextTone::Muted.text(tr!("{text} ({totals})", text = size, totals = self.totals()));
         doc.paragraph(Inline::from(size).or_on_web(with_totals));
         let count = if doc.is_full() { self.families.len() } else { self.families_on_screen() };
         let (shown, omitted) = self.families.split_at(count);
@@ -43,13 +43,13 @@ impl AuditReport {
         doc.gap();
         doc.only(Medium::Web, |doc| doc.heading(tr!("Scope of this audit")));
         let limit = if doc.is_full() { usize::MAX } else { MAX_NOT_UNDERSTOOD };
-        doc.field_with(Tone::Warning.text(tr!("Not understood")), |doc| {
+        doc.field_with(TextTone::Warning.text(tr!("Not understood")), |doc| {
             for lock in self.not_understood.iter().take(limit) {
                 doc.paragraph(lock.description());
             }
         });
         for note in &self.notes {
-            doc.field(Tone::Muted.text(tr!("Note")), note);
+            doc.field(TextTone::Muted.text(tr!("Note")), note);
         }
         if !omitted.is_empty() {
             let names: Vec<String> = omitted.iter().map(|family| family.name.clone()).collect();
@@ -58,14 +58,14 @@ impl AuditReport {
                 count = names.len() as u64,
                 names = list_names(&names)
             );
-            doc.field(Tone::Muted.text(tr!("Not shown")), text);
+            doc.field(TextTone::Muted.text(tr!("Not shown")), text);
         }
         if !self.other_families.is_empty() {
             let text = tr!(
                 "{names}. They are not released by their writer, or their values are read.",
                 names = list_names(&self.other_families)
             );
-            doc.field(Tone::Muted.text(tr!("Not locks")), Remark::new(text, tr!("If one is a lock, use `--key`.")));
+            doc.field(TextTone::Muted.text(tr!("Not locks")), Remark::new(text, tr!("If one is a lock, use `--key`.")));
         }
         let limits = tr!(
             "Replies, expiries, failovers, and whether data was damaged. A holder is taken to work until its release, \
@@ -75,7 +75,7 @@ impl AuditReport {
         let advice =
             Inline::from(tr!("{limits}: use `--draft DIR` and `locklab review` to try it under faults.", limits))
                 .or_on_web(tr!("{limits}: a review tries it under faults.", limits));
-        doc.field(Tone::Muted.text(tr!("Not in a log")), advice);
+        doc.field(TextTone::Muted.text(tr!("Not in a log")), advice);
         doc.conclude(self.conclusion());
         doc
     }
@@ -94,7 +94,7 @@ impl AuditReport {
     fn conclusion(&self) -> Inline {
         for family in &self.families {
             if let Some(finding) =
-                family.findings.iter().find(|finding| finding.status != Status::Possible && !finding.accepted)
+                family.findings.iter().find(|finding| finding.status != Certainty::Possible && !finding.accepted)
             {
                 let seen = tr!(
                     ". In `{name}`: {title} ({status})",
@@ -102,7 +102,7 @@ impl AuditReport {
                     title = finding.title(),
                     status = finding.status.description()
                 );
-                return self.headline() + Tone::Warning.text(seen);
+                return self.headline() + TextTone::Warning.text(seen);
             }
         }
         self.headline()
@@ -114,7 +114,7 @@ impl AuditReport {
         if defects > 0 {
             let sentence = tr!("The audit found {defects} defect" | "The audit found {defects} defects", defects);
             let counts = tr!("Defects: {defects} ({totals})", defects, totals);
-            return Inline::from(counts).or_on_web(sentence).with_tone(Tone::Error);
+            return Inline::from(counts).or_on_web(sentence).with_tone(TextTone::Error);
         }
         let is_incomplete = self
             .families
@@ -131,7 +131,7 @@ impl AuditReport {
         } else {
             tr!("No defect in this log")
         };
-        Inline::from(tr!("{text} ({totals})", text, totals)).or_on_web(text).with_tone(Tone::Warning)
+        Inline::from(tr!("{text} ({totals})", text, totals)).or_on_web(text).with_tone(TextTone::Warning)
     }
 
     fn totals(&self) -> Text {
@@ -215,14 +215,17 @@ impl FamilyReport {
         self.write_unexamined(doc);
         for (index, finding) in self.findings.iter().enumerate() {
             // The measurements matter more than the details of a further thing that has not happened.
-            let is_background = finding.accepted || (index > 0 && finding.status == Status::Possible);
-            let tone =
-                if finding.class == FindingClass::Defect && !finding.accepted { Tone::Error } else { Tone::Warning };
+            let is_background = finding.accepted || (index > 0 && finding.status == Certainty::Possible);
+            let tone = if finding.class == FindingClass::Defect && !finding.accepted {
+                TextTone::Error
+            } else {
+                TextTone::Warning
+            };
             let heading = finding.heading(tone);
             doc.shortenable(
                 if is_background { Priority::Low } else { Priority::High },
                 |doc| {
-                    if finding.status == Status::Possible {
+                    if finding.status == Certainty::Possible {
                         doc.paragraph(heading.title.clone());
                     } else {
                         doc.finding(heading.clone(), true, |doc| finding.write_origin(doc));
@@ -240,7 +243,7 @@ impl FamilyReport {
         if self.unexamined.is_empty() {
             return;
         }
-        let label = Tone::Warning.text(tr!("Not examined"));
+        let label = TextTone::Warning.text(tr!("Not examined"));
         doc.shortenable(
             Priority::Low,
             |doc| doc.field(label.clone(), tr!("Whether the commands allow other defects. `-v` says why.")),
@@ -259,25 +262,25 @@ impl FamilyReport {
                 Phase::Renew => tr!("Renew"),
                 Phase::Release | Phase::Check | Phase::Resource => tr!("Release"),
             };
-            doc.field(Tone::Muted.text(label), Text::list(commands.iter().map(|command| format!("`{command}`"))));
+            doc.field(TextTone::Muted.text(label), Text::list(commands.iter().map(|command| format!("`{command}`"))));
         }
         self.statistics.write(doc);
         if let Some(plot) = self.statistics.plot() {
-            doc.in_full(|doc| doc.field_with(Tone::Muted.text(tr!("Hold time / TTL")), |doc| doc.histogram(plot)));
+            doc.in_full(|doc| doc.field_with(TextTone::Muted.text(tr!("Hold time / TTL")), |doc| doc.histogram(plot)));
         }
     }
 }
 
 impl Statistics {
     fn write(&self, doc: &mut Document) {
-        doc.field(Tone::Muted.text(tr!("Times held")), self.describe_holds());
-        doc.field(Tone::Muted.text(tr!("Hold time")), self.hold_time.description());
+        doc.field(TextTone::Muted.text(tr!("Times held")), self.describe_holds());
+        doc.field(TextTone::Muted.text(tr!("Hold time")), self.hold_time.description());
         if self.wait_time.is_some() || self.refused > 0 {
             let times = self.wait_time.map_or_else(|| tr!("the longest wait is unknown"), describe_times);
             let waits = clauses([Some(times), nonzero(tr!("refused attempts"), self.refused)]);
-            doc.field(Tone::Muted.text(tr!("Wait time")), waits);
+            doc.field(TextTone::Muted.text(tr!("Wait time")), waits);
         }
-        doc.field(Tone::Muted.text(tr!("Lease")), self.describe_lease());
+        doc.field(TextTone::Muted.text(tr!("Lease")), self.describe_lease());
         if self.renewals + self.failed_renewals > 0 {
             let renewals = tr!(
                 "{count} (late: {late}), failed: {failed}",
@@ -285,7 +288,7 @@ impl Statistics {
                 late = self.late_renewals,
                 failed = self.failed_renewals
             );
-            doc.field(Tone::Muted.text(tr!("Renewals")), renewals);
+            doc.field(TextTone::Muted.text(tr!("Renewals")), renewals);
         }
     }
 
@@ -355,12 +358,12 @@ impl HoldTime {
     }
 }
 
-impl Status {
+impl Certainty {
     fn description(self) -> Text {
         match self {
-            Status::Certain => tr!("happened"),
-            Status::Probable => tr!("probably happened"),
-            Status::Possible => tr!("possible with these commands"),
+            Certainty::Certain => tr!("happened"),
+            Certainty::Probable => tr!("probably happened"),
+            Certainty::Possible => tr!("possible with these commands"),
         }
     }
 }
@@ -368,7 +371,7 @@ impl Status {
 impl AuditFinding {
     fn title(&self) -> Text {
         // A review knows that a holder has stopped, or that an operator has acted, and a log may not.
-        let is_ambiguous = self.class == FindingClass::Warning && self.status == Status::Probable;
+        let is_ambiguous = self.class == FindingClass::Warning && self.status == Certainty::Probable;
         match self.id {
             CauseKind::Abandoned => tr!("A lease ran out unreleased"),
             CauseKind::Operator if is_ambiguous => tr!("A lease was ended without its token"),
@@ -376,7 +379,7 @@ impl AuditFinding {
         }
     }
 
-    fn heading(&self, tone: Tone) -> FindingHeading {
+    fn heading(&self, tone: TextTone) -> FindingHeading {
         let status = clauses([Some(self.status.description()), self.accepted.then(|| tr!("accepted"))]);
         let line =
             tr!("{heading} ({status})", heading = self.class.label(self.id, self.operation, &self.title()), status);
@@ -393,12 +396,12 @@ impl AuditFinding {
             Some(tr!("{time}, line {number}", time = first.time, number = first.number)),
             address.map(|address| tr!("client `{address}`", address = address.as_str())),
         ]);
-        doc.field(Tone::Muted.text(tr!("Began")), origin);
+        doc.field(TextTone::Muted.text(tr!("Began")), origin);
     }
 
     fn write(&self, doc: &mut Document) {
         doc.paragraph(&self.cause);
-        if self.status != Status::Possible {
+        if self.status != Certainty::Possible {
             self.write_origin(doc);
         }
         // Of a run of equal commands, such as renewals, a screen has only the last.
@@ -407,11 +410,11 @@ impl AuditFinding {
             .chunk_by(|line, next| !doc.is_full() && line.client == next.client && line.command == next.command);
         let lines: Vec<&LogLine> = runs.filter_map(<[LogLine]>::last).collect();
         if !lines.is_empty() {
-            doc.field_with(Tone::Muted.text(tr!("Log lines")), |doc| doc.figure(&excerpt(&lines)));
+            doc.field_with(TextTone::Muted.text(tr!("Log lines")), |doc| doc.figure(&excerpt(&lines)));
         }
-        doc.field(Tone::Hint.text(tr!("Fix")), &self.fix);
+        doc.field(TextTone::Hint.text(tr!("Fix")), &self.fix);
         doc.only(Medium::Web, |doc| {
-            doc.field(Tone::Muted.text(tr!("Id")), Tone::Muted.text(format!("`{}`", self.key())));
+            doc.field(TextTone::Muted.text(tr!("Id")), TextTone::Muted.text(format!("`{}`", self.key())));
             self.simulation.iter().for_each(|history| write_timeline(doc, history, &self.commands));
         });
         if let Some(history) = &self.history {

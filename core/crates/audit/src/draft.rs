@@ -15,7 +15,7 @@ use super::statistics::Longest;
 
 /// A lock definition for `locklab review`.
 #[derive(Clone, Debug, Serialize)]
-pub struct Draft {
+pub struct DraftDefinition {
     /// The definition, with its comments in each language. It can contain the source of scripts, so no report has it.
     #[serde(skip)]
     pub definition: Text,
@@ -27,9 +27,14 @@ pub struct Draft {
     pub gaps: Vec<Remark>,
 }
 
-impl Draft {
+impl DraftDefinition {
     /// Drafts the lock of which `hold` is the sample. `sources` has the scripts of the log, by digest.
-    pub(super) fn new(family: &Family, hold: &Hold, longest: Longest, sources: &BTreeMap<String, String>) -> Draft {
+    pub(super) fn new(
+        family: &Family,
+        hold: &Hold,
+        longest: Longest,
+        sources: &BTreeMap<String, String>,
+    ) -> DraftDefinition {
         let Definition { text, gaps } = Definition::write(family, hold, sources);
         let work = match longest {
             Longest::Exactly(time) | Longest::AtLeast(time) => Some(time),
@@ -37,7 +42,7 @@ impl Draft {
             Longest::Unknown => family.returns().hold_times.maximum(),
         };
         let work = work.map(|time| Span::from_millis(time.as_millis().max(1)));
-        Draft { definition: text, ttl: family.ttls.median(), work, gaps }
+        DraftDefinition { definition: text, ttl: family.ttls.median(), work, gaps }
     }
 
     /// Returns the shell command that reviews the draft in `file`, with the observed times.

@@ -11,7 +11,7 @@ use super::lapse::{Lapse, Returns};
 /// The reason to take a family for a lock, strongest first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Evidence {
+pub enum LockEvidence {
     /// The user has named the keys.
     Named,
     /// Holders present their owner token in order to renew or release.
@@ -26,9 +26,9 @@ pub enum Evidence {
     Polled,
 }
 
-impl Evidence {
+impl LockEvidence {
     /// Returns the strongest evidence in a family, of which `sample` is a hold.
-    pub(super) fn of(family: &Family, sample: &Hold) -> Option<Evidence> {
+    pub(super) fn of(family: &Family, sample: &Hold) -> Option<LockEvidence> {
         let usage = Usage { family, sample, returns: family.returns() };
         let signs =
             [usage.tokens(), usage.exclusive_writes(), usage.removal_by_writer(), usage.renewals(), usage.polling()];
@@ -37,12 +37,12 @@ impl Evidence {
 
     /// Returns whether only a lock can look like this.
     pub fn is_certain(self) -> bool {
-        matches!(self, Evidence::Named | Evidence::OwnerToken)
+        matches!(self, LockEvidence::Named | LockEvidence::OwnerToken)
     }
 
     /// Returns whether ordinary data can look the same, so that all findings are warnings.
     pub fn is_doubtful(self) -> bool {
-        matches!(self, Evidence::Released | Evidence::Renewed | Evidence::Polled)
+        matches!(self, LockEvidence::Released | LockEvidence::Renewed | LockEvidence::Polled)
     }
 }
 
@@ -54,7 +54,7 @@ struct Usage<'a> {
 
 impl Usage<'_> {
     /// The holders present their tokens.
-    fn tokens(&self) -> Option<Evidence> {
+    fn tokens(&self) -> Option<LockEvidence> {
         // Every use of a collection names a member, so an item of a cart or a queue would pass for a token.
         let may_be_item = self.sample.is_in_collection && !self.family.has(Count::Refused);
         if !self.family.has_tokens() || (may_be_item && self.is_used_as_data()) {
@@ -63,11 +63,11 @@ impl Usage<'_> {
         let has_ttl = self.family.ttls.count() > 0;
         // A claim on a user name is also removed by its owner, but most of them stay.
         let is_temporary = has_ttl || (self.is_usual(self.releases()) && !may_be_item);
-        Some(if is_temporary { Evidence::OwnerToken } else { Evidence::Released })
+        Some(if is_temporary { LockEvidence::OwnerToken } else { LockEvidence::Released })
     }
 
     /// The server lets one client write the entry, nobody uses its value, and it is released.
-    fn exclusive_writes(&self) -> Option<Evidence> {
+    fn exclusive_writes(&self) -> Option<LockEvidence> {
         let family = self.family;
         // A deduplication key is left to expire.
         let is_released = self.releases() > 0 && self.releases() >= family.abandoned(&self.returns);
@@ -85,13 +85,13 @@ impl Usage<'_> {
         // A one-time code is read before it is deleted, like a token. But it is short, and is also read in vain.
         let may_be_code = !self.sample.has_unique_token() && family.has(Count::WithCheck) && family.has(Count::Reads);
         if is_contended && self.is_usual(self.releases()) && !may_be_code {
-            return Some(Evidence::Contention);
+            return Some(LockEvidence::Contention);
         }
-        (has_owner || is_contended).then_some(Evidence::Released)
+        (has_owner || is_contended).then_some(LockEvidence::Released)
     }
 
     /// Adding and removing members is what collections are for, so a member also has to be used again and again.
-    fn exclusive_member(&self) -> Option<Evidence> {
+    fn exclusive_member(&self) -> Option<LockEvidence> {
         let family = self.family;
         // A queue's items are removed by their consumers.
         let is_removed_by_writer = family.total(Count::SameConnection) > family.total(Count::OtherConnection);
@@ -101,7 +101,11 @@ impl Usage<'_> {
         let is_contended = family.has(Count::FoundHeldByOther)
             && !family.has(Count::ChangesWithoutHolder)
             && !family.has(Count::Reads);
-        Some(if is_contended && !self.sample.token.is_empty() { Evidence::Contention } else { Evidence::Released })
+        Some(if is_contended && !self.sample.token.is_empty() {
+            LockEvidence::Contention
+        } else {
+            LockEvidence::Released
+        })
     }
 
     /// Returns whether two holders overlapped on an entry that turns clients away, or whose values nobody reads.
@@ -118,7 +122,7 @@ impl Usage<'_> {
     }
 
     /// The entry is read before it is written, like a cached value. But only its writer removes it, without using it.
-    fn removal_by_writer(&self) -> Option<Evidence> {
+    fn removal_by_writer(&self) -> Option<LockEvidence> {
         let family = self.family;
         let sample = self.sample;
         let is_string = !sample.is_in_collection && sample.entry().member.is_none();
@@ -131,14 +135,14 @@ impl Usage<'_> {
         let is_watched_flag = is_watched && !sample.has_unique_token() && !self.is_used_as_data();
         // The key of a job is not taken in turns. But a client that was kept out until the expiry has competed for it.
         if is_watched_flag && self.has_telling_overlap() {
-            return Some(if self.may_be_invalidated() { Evidence::Released } else { Evidence::Contention });
+            return Some(if self.may_be_invalidated() { LockEvidence::Released } else { LockEvidence::Contention });
         }
         if self.releases() < MIN_REPETITIONS {
-            return (is_watched_flag && self.may_have_overlapped()).then_some(Evidence::Released);
+            return (is_watched_flag && self.may_have_overlapped()).then_some(LockEvidence::Released);
         }
         if family.is_common_property() {
             // Through a pool, any connection removes it.
-            return is_watched_flag.then_some(Evidence::Released);
+            return is_watched_flag.then_some(LockEvidence::Released);
         }
         // A value that is always the same says only that the entry is taken, or is a cached flag.
         let is_flag =
@@ -146,7 +150,7 @@ impl Usage<'_> {
         let is_atomic = sample.access() == Some(Access::Checked) || sample.acquire().is_in_transaction;
         let takes_turns = family.has(Count::RetakenOnOtherConnection)
             && ((is_flag && self.returns.overlaps > 0) || is_atomic || family.has(Count::RefusedWithOtherToken));
-        Some(if takes_turns { Evidence::Contention } else { Evidence::Released })
+        Some(if takes_turns { LockEvidence::Contention } else { LockEvidence::Released })
     }
 
     /// Returns whether the removals do not pair up with the holds, as when any writer invalidates a cache.
@@ -159,7 +163,7 @@ impl Usage<'_> {
     }
 
     /// A leader renews its entry and never releases it.
-    fn renewals(&self) -> Option<Evidence> {
+    fn renewals(&self) -> Option<LockEvidence> {
         let family = self.family;
         let is_tested = self.sample.access() == Some(Access::Checked) && self.sample.has_unique_token();
         let has_rivals =
@@ -170,15 +174,15 @@ impl Usage<'_> {
             return None;
         }
         if has_rivals && (is_tested || self.returns.overlaps > 0) {
-            return Some(Evidence::Contention);
+            return Some(LockEvidence::Contention);
         }
-        (is_tested || has_rivals).then_some(Evidence::Renewed)
+        (is_tested || has_rivals).then_some(LockEvidence::Renewed)
     }
 
     /// The lock is stuck, or its holders let it expire.
-    fn polling(&self) -> Option<Evidence> {
+    fn polling(&self) -> Option<LockEvidence> {
         let is_polled = self.family.total(Count::RefusedWithOtherToken) >= MIN_REPETITIONS.max(self.family.holds());
-        (is_polled && !self.is_used_as_data()).then_some(Evidence::Polled)
+        (is_polled && !self.is_used_as_data()).then_some(LockEvidence::Polled)
     }
 
     /// Returns the number of holds that were released, in time or late.

@@ -32,7 +32,7 @@ pub struct AuditFinding {
     /// Whether the user has accepted it, so that it does not fail the audit.
     pub accepted: bool,
     /// How well the log supports it.
-    pub status: Status,
+    pub status: Certainty,
     /// What happened or, if nothing did, what happens in a simulation of the draft.
     pub cause: Text,
     /// The remedy.
@@ -52,7 +52,7 @@ pub struct AuditFinding {
 /// How well a log supports a finding, strongest first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Status {
+pub enum Certainty {
     /// It happened: an owner token identifies the client, or it does not matter who the client was.
     Certain,
     /// It happened, if the commands came from the clients that their connections and their order suggest.
@@ -61,9 +61,9 @@ pub enum Status {
     Possible,
 }
 
-impl Status {
-    fn of(lapse: &Lapse) -> Status {
-        if lapse.basis == Some(Basis::Token) { Status::Certain } else { Status::Probable }
+impl Certainty {
+    fn of(lapse: &Lapse) -> Certainty {
+        if lapse.basis == Some(Basis::Token) { Certainty::Certain } else { Certainty::Probable }
     }
 }
 
@@ -82,7 +82,7 @@ impl AuditFinding {
             operation: defect.operation,
             class: if is_doubtful { FindingClass::Warning } else { FindingClass::Defect },
             accepted: false,
-            status: Status::Possible,
+            status: Certainty::Possible,
             cause: tr!("In a simulation of the draft: {cause}", cause = defect.cause),
             fix: defect.fix.clone(),
             lines: steps.map(|step| LogLine::new(&[sample], 0, &step.request)).collect(),
@@ -134,7 +134,7 @@ fn no_expiry(family: &Family, is_doubtful: bool) -> Option<AuditFinding> {
         operation: Phase::Acquire,
         class: if is_doubtful || hold.is_doubtful { FindingClass::Warning } else { FindingClass::Defect },
         accepted: false,
-        status: if hold.is_doubtful { Status::Probable } else { Status::Certain },
+        status: if hold.is_doubtful { Certainty::Probable } else { Certainty::Certain },
         cause,
         fix: CauseKind::NoExpiry.remedy(),
         lines: vec![LogLine::new(&[hold], 0, hold.acquire())],
@@ -217,7 +217,7 @@ fn ambiguous(lapse: &Lapse, statistics: &Statistics) -> Option<AuditFinding> {
         operation: Phase::Release,
         class: FindingClass::Warning,
         accepted: false,
-        status: Status::Probable,
+        status: Certainty::Probable,
         cause,
         fix: tr!("Look up in A's own log when its work ended. {remedy}", remedy),
         lines,
@@ -249,7 +249,7 @@ fn check_example(lapse: &Lapse, family: &Family, is_doubtful: bool) -> Vec<Audit
             operation: cause.operation,
             class: if is_defect { FindingClass::Defect } else { FindingClass::Warning },
             accepted: false,
-            status: Status::of(lapse),
+            status: Certainty::of(lapse),
             cause: if overlaps { with_overlap(&cause.summary, lapse, family) } else { cause.summary },
             fix: cause.fix,
             lines: lines.clone(),
@@ -288,7 +288,7 @@ fn cleared(lapse: &Lapse, request: &Request, family: &Family, is_doubtful: bool)
         operation: Phase::Release,
         class: if lapse.has_rival() && !is_doubtful { FindingClass::Defect } else { FindingClass::Warning },
         accepted: false,
-        status: if is_shortening { Status::Probable } else { Status::of(lapse) },
+        status: if is_shortening { Certainty::Probable } else { Certainty::of(lapse) },
         cause: if lapse.has_rival() { with_overlap(&cause, lapse, family) } else { cause },
         fix,
         lines,

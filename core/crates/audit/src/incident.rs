@@ -39,7 +39,7 @@ pub(super) struct Incident {
     pub lines: Vec<LogLine>,
 }
 
-struct ClientStep<'a> {
+struct LoggedStep<'a> {
     client: ClientId,
     step: &'a Step,
 }
@@ -53,7 +53,7 @@ impl Incident {
         let ttl = lapse.hold.ttl;
         let mut builder =
             Builder { holds: &holds, start, now: start, events: Vec::new(), lines: Vec::new(), lease: None, ttl };
-        for ClientStep { client, step } in steps {
+        for LoggedStep { client, step } in steps {
             builder.step(client, step);
         }
         builder.add(EventKind::End(EndReason::TimeLimit));
@@ -65,11 +65,11 @@ impl Incident {
 }
 
 /// Returns the steps of all clients up to a line of the log, in the order of the log.
-fn steps_until<'a>(last_line: u64, holds: &[&'a Hold]) -> Vec<ClientStep<'a>> {
+fn steps_until<'a>(last_line: u64, holds: &[&'a Hold]) -> Vec<LoggedStep<'a>> {
     let mut steps = Vec::new();
     for (id, hold) in (0..).zip(holds) {
         for step in hold.test.iter().chain(&hold.steps).filter(|step| step.request.line <= last_line) {
-            steps.push(ClientStep { client: ClientId(id), step });
+            steps.push(LoggedStep { client: ClientId(id), step });
         }
     }
     steps.sort_by_key(|entry| entry.step.request.line);
@@ -167,7 +167,7 @@ impl<'a> Builder<'a> {
         let ttl = Span::from_millis(end.since(step.request.at).as_millis());
         if self.ttl.is_some_and(|stated| stated.0.abs_diff(ttl.0) > MICROS_PER_MILLI) {
             self.ttl = Some(ttl);
-            let step = locklab_history::Step::Extend { slot: 0, ttl: self.ttl };
+            let step = locklab_history::ClientStep::Extend { slot: 0, ttl: self.ttl };
             self.add_client_event(LATE_HOLDER, ClientEvent::Step { step });
         }
     }

@@ -53,11 +53,11 @@ mod tally;
 mod tracker;
 mod waiters;
 
-pub use draft::Draft;
+pub use draft::DraftDefinition;
 pub use durations::Quantiles;
-pub use evidence::Evidence;
+pub use evidence::LockEvidence;
 pub use excerpt::LogLine;
-pub use finding::{AuditFinding, Status};
+pub use finding::{AuditFinding, Certainty};
 pub use report::{AuditReport, FamilyReport, LogSummary, NotUnderstood};
 pub use session::Audit;
 pub use statistics::{HoldTime, Longest, Margin, Statistics};

@@ -6,15 +6,15 @@ use locklab_history::Phase;
 use locklab_history::time::{Span, Time};
 use locklab_i18n::{Text, tr};
 use locklab_jobs::{Job, run_job};
-use locklab_review::{Extent, FindingClass, ReviewJob, ReviewRequest, Subject, accepted_key};
+use locklab_review::{FindingClass, ReviewExtent, ReviewJob, ReviewRequest, ReviewedLock, accepted_key};
 use locklab_view::document::Remark;
 use serde::Serialize;
 
 use super::argument::describe;
 use super::count::Count;
 use super::cycle::{Operation, cycle};
-use super::draft::Draft;
-use super::evidence::Evidence;
+use super::draft::DraftDefinition;
+use super::evidence::LockEvidence;
 use super::family::{Family, FamilyId};
 use super::finding::{AuditFinding, follows_from_commands, observed_findings};
 use super::hold::Hold;
@@ -85,7 +85,7 @@ pub struct FamilyReport {
     /// The database number.
     pub database: u32,
     /// Why the keys are taken for locks.
-    pub evidence: Evidence,
+    pub evidence: LockEvidence,
     /// The commands of one acquire, renewal and release. An operation that the log does not show is absent.
     pub commands: BTreeMap<Phase, Vec<String>>,
     /// The measurements.
@@ -95,7 +95,7 @@ pub struct FamilyReport {
     /// Why the audit cannot tell what the commands make possible. Empty if it can.
     pub unexamined: Vec<Remark>,
     /// A definition of the lock.
-    pub draft: Draft,
+    pub draft: DraftDefinition,
     #[serde(skip)]
     sample: Hold,
 }
@@ -146,12 +146,12 @@ impl FamilyReport {
         id: FamilyId,
         family: &Family,
         hold: &Hold,
-        evidence: Evidence,
+        evidence: LockEvidence,
         sources: &BTreeMap<String, String>,
     ) -> FamilyReport {
         let returns = family.returns();
         let statistics = Statistics::new(family, &returns);
-        let draft = Draft::new(family, hold, statistics.hold_time.maximum, sources);
+        let draft = DraftDefinition::new(family, hold, statistics.hold_time.maximum, sources);
         FamilyReport {
             name: id.name,
             database: id.database,
@@ -168,9 +168,9 @@ impl FamilyReport {
     /// Reviews the draft, and adds the defects that follow from its commands.
     pub(super) fn add_possible_findings(&mut self) {
         let text = self.draft.definition.english().to_owned();
-        let request = ReviewRequest::new(Subject::Definition { name: "draft.lock".to_owned(), text });
+        let request = ReviewRequest::new(ReviewedLock::Definition { name: "draft.lock".to_owned(), text });
         let review = ReviewJob::new(&request).and_then(|job| {
-            let mut job = job.limited_to(Extent::Sweep);
+            let mut job = job.limited_to(ReviewExtent::Sweep);
             run_job(&mut job, &mut |_| None);
             job.report()
         });

@@ -10,7 +10,7 @@ use locklab_view::document::Remark;
 
 use super::count::Count;
 use super::document::list_names;
-use super::evidence::Evidence;
+use super::evidence::LockEvidence;
 use super::family::Family;
 use super::line::Reader;
 use super::replay::Replay;
@@ -100,7 +100,7 @@ fn classify(tally: Tally) -> AuditReport {
     for (id, family) in tally.families {
         let sample = family.sample.as_ref();
         let evidence =
-            if is_named { Some(Evidence::Named) } else { sample.and_then(|hold| Evidence::of(&family, hold)) };
+            if is_named { Some(LockEvidence::Named) } else { sample.and_then(|hold| LockEvidence::of(&family, hold)) };
         match (evidence, NotUnderstood::of(&id.name, &family), sample) {
             (Some(evidence), None, Some(sample)) => {
                 families.push(FamilyReport::new(id, &family, sample, evidence, &tally.sources));

@@ -2,7 +2,7 @@
 
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::{Bytes, Command, Reply};
-use locklab_servers::redis::{Redis, Value};
+use locklab_servers::redis::{Redis, RedisValue};
 
 use super::clock::{as_time, local, time_within};
 use super::durations::MICROS_PER_MILLI;
@@ -61,26 +61,26 @@ impl Store {
         self.server.execute(local(at), None, command).reply().cloned()
     }
 
-    pub fn value(&self) -> Option<&Value> {
+    pub fn value(&self) -> Option<&RedisValue> {
         self.server.entry(&self.entry.key).map(|stored| &stored.value)
     }
 
     /// Returns whether the entry is a collection, whose members are then its owners.
     pub fn is_collection(&self) -> bool {
-        self.entry.member.is_none() && !matches!(self.value(), None | Some(Value::Text(_)))
+        self.entry.member.is_none() && !matches!(self.value(), None | Some(RedisValue::Text(_)))
     }
 
     /// Returns what may name an owner: the entry's value, or its members. A member of a set has the empty value.
     pub fn owners(&self) -> Vec<Bytes> {
         let members: Vec<Bytes> = match (self.value(), &self.entry.member) {
-            (Some(Value::Text(value)), None) => return vec![value.clone()],
-            (Some(Value::Hash(fields)), Some(member)) => {
+            (Some(RedisValue::Text(value)), None) => return vec![value.clone()],
+            (Some(RedisValue::Hash(fields)), Some(member)) => {
                 return fields.iter().filter(|(field, _)| field == member).map(|(_, value)| value.clone()).collect();
             }
-            (Some(Value::Hash(fields)), None) => fields.iter().map(|(field, _)| field.clone()).collect(),
-            (Some(Value::Set(members)), _) => members.iter().cloned().collect(),
-            (Some(Value::SortedSet(members)), _) => members.iter().map(|(_, member)| member.clone()).collect(),
-            (None | Some(Value::Text(_) | Value::List(_)), _) => Vec::new(),
+            (Some(RedisValue::Hash(fields)), None) => fields.iter().map(|(field, _)| field.clone()).collect(),
+            (Some(RedisValue::Set(members)), _) => members.iter().cloned().collect(),
+            (Some(RedisValue::SortedSet(members)), _) => members.iter().map(|(_, member)| member.clone()).collect(),
+            (None | Some(RedisValue::Text(_) | RedisValue::List(_)), _) => Vec::new(),
         };
         match &self.entry.member {
             None => members,
@@ -103,7 +103,7 @@ impl Store {
     }
 
     fn score(&self, token: &Bytes, now: Time) -> Option<Time> {
-        let Value::SortedSet(members) = self.value()? else { return None };
+        let RedisValue::SortedSet(members) = self.value()? else { return None };
         let name = self.entry.member.as_ref().unwrap_or(token);
         let (score, _) = members.iter().find(|(_, member)| member == name)?;
         as_time(score.to_string().as_bytes(), now)
@@ -111,7 +111,7 @@ impl Store {
 
     /// Returns whether the lease has a time in it, by which clients may decide that it has ended.
     pub fn has_time(&self, token: &Bytes, now: Time) -> bool {
-        if let Some(Value::Hash(fields)) = self.value()
+        if let Some(RedisValue::Hash(fields)) = self.value()
             && fields.iter().filter_map(|(_, value)| time_within(value, now)).any(|time| time >= now + MIN_DEADLINE)
         {
             return true;

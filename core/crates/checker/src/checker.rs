@@ -8,7 +8,7 @@ use locklab_history::{ActiveFaults, EndReason, Event, EventKind, Header};
 
 use super::coverage_tracker::CoverageTracker;
 use super::dispatch::Monitor;
-use super::monitor::{PropertyMonitor, Status};
+use super::monitor::{MonitorStatus, PropertyMonitor};
 use super::state::RunState;
 use super::{Coverage, Property, Situation, Verdict, Violation};
 
@@ -64,12 +64,12 @@ impl Checker {
         let Some(monitor) = self.monitor(property) else { return Verdict::Unknown };
         let has_ended = matches!(self.state.end_reason, Some(EndReason::Idle | EndReason::TimeLimit));
         match self.monitor_status(property, monitor) {
-            Status::Violated => Verdict::Violated { evidence: monitor.violations() },
-            Status::Undecided => Verdict::Unknown,
+            MonitorStatus::Violated => Verdict::Violated { evidence: monitor.violations() },
+            MonitorStatus::Undecided => Verdict::Unknown,
             _ if !has_ended => Verdict::Unknown,
-            Status::NotApplicable => Verdict::NotApplicable,
-            Status::Holds if self.coverage().has_tested(property) => Verdict::Holds,
-            Status::Holds | Status::NotExercised => Verdict::NotTested,
+            MonitorStatus::NotApplicable => Verdict::NotApplicable,
+            MonitorStatus::Holds if self.coverage().has_tested(property) => Verdict::Holds,
+            MonitorStatus::Holds | MonitorStatus::NotExercised => Verdict::NotTested,
         }
     }
 
@@ -86,7 +86,7 @@ impl Checker {
         let violated = self
             .monitors
             .iter()
-            .filter(|(property, monitor)| self.monitor_status(*property, monitor) == Status::Violated);
+            .filter(|(property, monitor)| self.monitor_status(*property, monitor) == MonitorStatus::Violated);
         violated.map(|(property, _)| *property)
     }
 
@@ -99,7 +99,7 @@ impl Checker {
 
     /// Returns whether the events so far violate `property`.
     pub fn is_violated(&self, property: Property) -> bool {
-        self.monitor(property).is_some_and(|monitor| self.monitor_status(property, monitor) == Status::Violated)
+        self.monitor(property).is_some_and(|monitor| self.monitor_status(property, monitor) == MonitorStatus::Violated)
     }
 
     /// Returns the start time of the first violation of `property`, including one that would be detected if the run
@@ -109,7 +109,7 @@ impl Checker {
     pub fn first_violation_time(&self, property: Property, end: EndReason) -> Option<Time> {
         let monitor = self.monitor(property)?;
         let first = |monitor: &Monitor| monitor.violations().first().map(|violation| violation.from);
-        if self.monitor_status(property, monitor) == Status::Violated {
+        if self.monitor_status(property, monitor) == MonitorStatus::Violated {
             return first(monitor);
         }
         if self.state.end_reason.is_some() {
@@ -117,7 +117,7 @@ impl Checker {
         }
         let mut monitor = monitor.clone();
         monitor.step(&self.state, &Event { at: self.state.now, kind: EventKind::End(end) });
-        (self.monitor_status(property, &monitor) == Status::Violated).then(|| first(&monitor)).flatten()
+        (self.monitor_status(property, &monitor) == MonitorStatus::Violated).then(|| first(&monitor)).flatten()
     }
 
     /// Returns what the run has reached so far.
@@ -136,7 +136,10 @@ impl Checker {
         }
         for (property, monitor) in &self.monitors {
             if !total.has_exercised(*property)
-                && !matches!(self.monitor_status(*property, monitor), Status::NotApplicable | Status::NotExercised)
+                && !matches!(
+                    self.monitor_status(*property, monitor),
+                    MonitorStatus::NotApplicable | MonitorStatus::NotExercised
+                )
             {
                 total.exercise(*property);
             }
@@ -185,7 +188,7 @@ impl Checker {
     }
 
     /// The monitors of properties that do not apply only supply metrics.
-    fn monitor_status(&self, property: Property, monitor: &Monitor) -> Status {
-        if self.applies[property as usize] { monitor.status() } else { Status::NotApplicable }
+    fn monitor_status(&self, property: Property, monitor: &Monitor) -> MonitorStatus {
+        if self.applies[property as usize] { monitor.status() } else { MonitorStatus::NotApplicable }
     }
 }

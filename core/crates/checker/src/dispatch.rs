@@ -5,22 +5,34 @@ use std::hash::Hasher;
 use locklab_history::time::Time;
 use locklab_history::{Event, Header};
 
-use super::monitor::{PropertyMonitor, Status};
-use super::properties::{
-    available, continuity, exactly_once, fairness, false_success, fencing_monotonic, foreign_release, leak,
-    lost_update, missed_run, mutual_exclusion, no_deadlock, overrun, oversell, progress, stale_write,
-};
+use super::monitor::{MonitorStatus, PropertyMonitor};
+use super::properties::available::AvailableMonitor;
+use super::properties::continuity::ContinuityMonitor;
+use super::properties::exactly_once::ExactlyOnceMonitor;
+use super::properties::fairness::FairnessMonitor;
+use super::properties::false_success::FalseSuccessMonitor;
+use super::properties::fencing_monotonic::FencingMonotonicMonitor;
+use super::properties::foreign_release::ForeignReleaseMonitor;
+use super::properties::leak::LeakMonitor;
+use super::properties::lost_update::LostUpdateMonitor;
+use super::properties::missed_run::MissedRunMonitor;
+use super::properties::mutual_exclusion::MutualExclusionMonitor;
+use super::properties::no_deadlock::NoDeadlockMonitor;
+use super::properties::overrun::OverrunMonitor;
+use super::properties::oversell::OversellMonitor;
+use super::properties::progress::ProgressMonitor;
+use super::properties::stale_write::StaleWriteMonitor;
 use super::state::RunState;
 use super::{Property, Violation};
 
 macro_rules! monitors {
-    ($($property:ident => $module:ident),* $(,)?) => {
+    ($($property:ident => $monitor:ty),* $(,)?) => {
         /// Static dispatch over all monitors.
         #[derive(Clone, Debug, PartialEq, Eq)]
         pub enum Monitor {
             /// Stands in for a property that depends on unknown holders.
             Untracked,
-            $($property($module::Monitor)),*
+            $($property($monitor)),*
         }
 
         impl PropertyMonitor for Monitor {
@@ -38,9 +50,9 @@ macro_rules! monitors {
                 }
             }
 
-            fn status(&self) -> Status {
+            fn status(&self) -> MonitorStatus {
                 match self {
-                    Monitor::Untracked => Status::Undecided,
+                    Monitor::Untracked => MonitorStatus::Undecided,
                     $(Monitor::$property(monitor) => monitor.status()),*
                 }
             }
@@ -63,22 +75,22 @@ macro_rules! monitors {
 }
 
 monitors! {
-    MutualExclusion => mutual_exclusion,
-    NoOverrun => overrun,
-    NoStaleWrite => stale_write,
-    NoLostUpdate => lost_update,
-    NoForeignRelease => foreign_release,
-    NoFalseSuccess => false_success,
-    Continuity => continuity,
-    NoDeadlock => no_deadlock,
-    NoLeak => leak,
-    Progress => progress,
-    Available => available,
-    FencingMonotonic => fencing_monotonic,
-    NoOversell => oversell,
-    ExactlyOnce => exactly_once,
-    NoMissedRun => missed_run,
-    Fairness => fairness,
+    MutualExclusion => MutualExclusionMonitor,
+    NoOverrun => OverrunMonitor,
+    NoStaleWrite => StaleWriteMonitor,
+    NoLostUpdate => LostUpdateMonitor,
+    NoForeignRelease => ForeignReleaseMonitor,
+    NoFalseSuccess => FalseSuccessMonitor,
+    Continuity => ContinuityMonitor,
+    NoDeadlock => NoDeadlockMonitor,
+    NoLeak => LeakMonitor,
+    Progress => ProgressMonitor,
+    Available => AvailableMonitor,
+    FencingMonotonic => FencingMonotonicMonitor,
+    NoOversell => OversellMonitor,
+    ExactlyOnce => ExactlyOnceMonitor,
+    NoMissedRun => MissedRunMonitor,
+    Fairness => FairnessMonitor,
 }
 
 impl Monitor {
@@ -86,22 +98,22 @@ impl Monitor {
     pub fn new(property: Property, header: &Header) -> Monitor {
         match property {
             _ if property.is_untracked(header) => Monitor::Untracked,
-            Property::MutualExclusion => Monitor::MutualExclusion(mutual_exclusion::Monitor::default()),
-            Property::NoOverrun => Monitor::NoOverrun(overrun::Monitor::default()),
-            Property::NoStaleWrite => Monitor::NoStaleWrite(stale_write::Monitor::default()),
-            Property::NoLostUpdate => Monitor::NoLostUpdate(lost_update::Monitor::default()),
-            Property::NoForeignRelease => Monitor::NoForeignRelease(foreign_release::Monitor::default()),
-            Property::NoFalseSuccess => Monitor::NoFalseSuccess(false_success::Monitor::default()),
-            Property::Continuity => Monitor::Continuity(continuity::Monitor::default()),
-            Property::NoDeadlock => Monitor::NoDeadlock(no_deadlock::Monitor::default()),
-            Property::NoLeak => Monitor::NoLeak(leak::Monitor::new(header)),
-            Property::Progress => Monitor::Progress(progress::Monitor::new(header)),
-            Property::Available => Monitor::Available(available::Monitor::new(header)),
-            Property::FencingMonotonic => Monitor::FencingMonotonic(fencing_monotonic::Monitor::new(header)),
-            Property::NoOversell => Monitor::NoOversell(oversell::Monitor::new(header)),
-            Property::ExactlyOnce => Monitor::ExactlyOnce(exactly_once::Monitor::new(header)),
-            Property::NoMissedRun => Monitor::NoMissedRun(missed_run::Monitor::new(header)),
-            Property::Fairness => Monitor::Fairness(fairness::Monitor::new(header)),
+            Property::MutualExclusion => Monitor::MutualExclusion(MutualExclusionMonitor::default()),
+            Property::NoOverrun => Monitor::NoOverrun(OverrunMonitor::default()),
+            Property::NoStaleWrite => Monitor::NoStaleWrite(StaleWriteMonitor::default()),
+            Property::NoLostUpdate => Monitor::NoLostUpdate(LostUpdateMonitor::default()),
+            Property::NoForeignRelease => Monitor::NoForeignRelease(ForeignReleaseMonitor::default()),
+            Property::NoFalseSuccess => Monitor::NoFalseSuccess(FalseSuccessMonitor::default()),
+            Property::Continuity => Monitor::Continuity(ContinuityMonitor::default()),
+            Property::NoDeadlock => Monitor::NoDeadlock(NoDeadlockMonitor::default()),
+            Property::NoLeak => Monitor::NoLeak(LeakMonitor::new(header)),
+            Property::Progress => Monitor::Progress(ProgressMonitor::new(header)),
+            Property::Available => Monitor::Available(AvailableMonitor::new(header)),
+            Property::FencingMonotonic => Monitor::FencingMonotonic(FencingMonotonicMonitor::new(header)),
+            Property::NoOversell => Monitor::NoOversell(OversellMonitor::new(header)),
+            Property::ExactlyOnce => Monitor::ExactlyOnce(ExactlyOnceMonitor::new(header)),
+            Property::NoMissedRun => Monitor::NoMissedRun(MissedRunMonitor::new(header)),
+            Property::Fairness => Monitor::Fairness(FairnessMonitor::new(header)),
         }
     }
 }

@@ -4,16 +4,16 @@ use std::hash::{Hash, Hasher};
 
 use super::Violation;
 
-/// How many recent violations [`Evidence::extend`] searches. Older ones are assumed to have ended.
+/// How many recent violations [`ViolationLog::extend`] searches. Older ones are assumed to have ended.
 const MERGE_WINDOW: usize = 1_000;
 
 /// The violations that a monitor has found.
 ///
 /// All values compare equal and hash to nothing, so evidence never distinguishes two search states.
 #[derive(Clone, Debug, Default)]
-pub struct Evidence(Vec<Violation>);
+pub struct ViolationLog(Vec<Violation>);
 
-impl Evidence {
+impl ViolationLog {
     /// Adds a violation.
     pub fn add(&mut self, violation: Violation) {
         self.0.push(violation);
@@ -41,14 +41,14 @@ impl Evidence {
     }
 }
 
-impl PartialEq for Evidence {
-    fn eq(&self, _: &Evidence) -> bool {
+impl PartialEq for ViolationLog {
+    fn eq(&self, _: &ViolationLog) -> bool {
         true
     }
 }
 
-impl Eq for Evidence {}
+impl Eq for ViolationLog {}
 
-impl Hash for Evidence {
+impl Hash for ViolationLog {
     fn hash<H: Hasher>(&self, _: &mut H) {}
 }

@@ -10,7 +10,7 @@ use super::state::RunState;
 
 /// A monitor's result so far.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Status {
+pub enum MonitorStatus {
     /// The lock or the resource makes no such promise.
     NotApplicable,
     /// Nothing has happened that could violate the property.
@@ -25,7 +25,7 @@ pub enum Status {
 
 /// A state machine that checks one property.
 ///
-/// Its checking state should be bounded, because searches hash it. Details for reports belong in `Evidence`.
+/// Its checking state should be bounded, because searches hash it. Details for reports belong in `ViolationLog`.
 ///
 /// Its result must not depend on the order of a grant event and a simultaneous event of a client other than the holder,
 /// unless that is a grant event too. Node symmetry tries only some of those orders.
@@ -37,7 +37,7 @@ pub trait PropertyMonitor {
     fn step(&mut self, before: &RunState, event: &Event);
 
     /// Returns the result so far.
-    fn status(&self) -> Status;
+    fn status(&self) -> MonitorStatus;
 
     /// Returns the violations so far, ordered by start time.
     fn violations(&self) -> Vec<Violation>;
@@ -47,10 +47,10 @@ pub trait PropertyMonitor {
 }
 
 /// Returns the status of a monitor that is never undecided.
-pub fn status(violated: bool, exercised: bool) -> Status {
+pub fn status(violated: bool, exercised: bool) -> MonitorStatus {
     match (violated, exercised) {
-        (true, _) => Status::Violated,
-        (false, true) => Status::Holds,
-        (false, false) => Status::NotExercised,
+        (true, _) => MonitorStatus::Violated,
+        (false, true) => MonitorStatus::Holds,
+        (false, false) => MonitorStatus::NotExercised,
     }
 }

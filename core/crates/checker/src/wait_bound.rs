@@ -6,8 +6,8 @@ use locklab_history::time::Time;
 use locklab_history::wire::{ClientId, LockId};
 use locklab_history::{EndReason, Header};
 
-use super::evidence::Evidence;
-use super::monitor::Status;
+use super::evidence::ViolationLog;
+use super::monitor::MonitorStatus;
 use super::state::RunState;
 use super::{Property, Violation};
 
@@ -25,7 +25,7 @@ pub struct WaitBound {
     since: Vec<Option<Time>>,
     violated: bool,
     truncated: bool,
-    evidence: Evidence,
+    evidence: ViolationLog,
 }
 
 impl WaitBound {
@@ -36,7 +36,7 @@ impl WaitBound {
             since: vec![None; header.locks.len()],
             violated: false,
             truncated: false,
-            evidence: Evidence::default(),
+            evidence: ViolationLog::default(),
         }
     }
 
@@ -99,12 +99,12 @@ impl WaitBound {
         self.evidence.extend(Violation { until, ..violation });
     }
 
-    pub fn status(&self) -> Status {
+    pub fn status(&self) -> MonitorStatus {
         match (self.exercised, self.violated, self.truncated) {
-            (false, ..) => Status::NotExercised,
-            (true, true, _) => Status::Violated,
-            (true, false, true) => Status::Undecided,
-            (true, false, false) => Status::Holds,
+            (false, ..) => MonitorStatus::NotExercised,
+            (true, true, _) => MonitorStatus::Violated,
+            (true, false, true) => MonitorStatus::Undecided,
+            (true, false, false) => MonitorStatus::Holds,
         }
     }
 

@@ -2,7 +2,7 @@
 
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::NodeId;
-use locklab_history::{Machine, Step};
+use locklab_history::{ClientStep, Machine};
 use locklab_locks::ServerRequirement;
 use locklab_scenario::{FailoverMode, LinkSettings, Replication, Scenario, Topology};
 use locklab_simulator::planner::Fraction;
@@ -59,12 +59,14 @@ impl Setup<'_> {
         scenario
     }
 
-    fn faulty_client_steps(&self, work: Span) -> Vec<Step> {
+    fn faulty_client_steps(&self, work: Span) -> Vec<ClientStep> {
         let steps = |ownership| self.cell.mechanism.protection.workload().steps(work, ownership);
         match self.cell.failure_mode {
             FailureMode::DelayRelease => Workload::Queue.steps(work, Ownership::Assumed),
             FailureMode::PauseAfterCheck => steps(Ownership::Checked),
-            FailureMode::Reentry => [vec![Step::lock(0)], steps(Ownership::Assumed), vec![Step::unlock(0)]].concat(),
+            FailureMode::Reentry => {
+                [vec![ClientStep::lock(0)], steps(Ownership::Assumed), vec![ClientStep::unlock(0)]].concat()
+            }
             _ => steps(Ownership::Assumed),
         }
     }

@@ -2,7 +2,7 @@
 //!
 //! Client A starts first and is the target of client faults. B, and C if there is one, compete with it for the lock.
 
-use locklab_history::Step;
+use locklab_history::ClientStep;
 use locklab_history::time::Span;
 use locklab_locks::LockSpec;
 use locklab_scenario::{Scenario, library};
@@ -53,13 +53,20 @@ impl Workload {
     }
 
     /// Returns a client's steps.
-    pub(super) fn steps(self, work: Span, ownership: Ownership) -> Vec<Step> {
+    pub(super) fn steps(self, work: Span, ownership: Ownership) -> Vec<ClientStep> {
         let (read, update) = match self {
-            Workload::Update | Workload::Queue | Workload::Once => (Some(Step::Read), Step::Write),
-            Workload::Stock => (None, Step::Atomic),
+            Workload::Update | Workload::Queue | Workload::Once => (Some(ClientStep::Read), ClientStep::Write),
+            Workload::Stock => (None, ClientStep::Atomic),
         };
-        let check = (ownership == Ownership::Checked).then_some(Step::Check { slot: 0 });
-        let steps = [Some(Step::lock(0)), read, Some(Step::Work(work)), check, Some(update), Some(Step::unlock(0))];
+        let check = (ownership == Ownership::Checked).then_some(ClientStep::Check { slot: 0 });
+        let steps = [
+            Some(ClientStep::lock(0)),
+            read,
+            Some(ClientStep::Work(work)),
+            check,
+            Some(update),
+            Some(ClientStep::unlock(0)),
+        ];
         steps.into_iter().flatten().collect()
     }
 }

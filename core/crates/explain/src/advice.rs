@@ -1,6 +1,6 @@
 //! The usual remedy for each kind of cause, in the terms of the lock's service and topology.
 
-use locklab_history::{Header, Service};
+use locklab_history::{Header, ServiceKind};
 use locklab_i18n::{Text, tr};
 
 use super::CauseKind;
@@ -9,10 +9,10 @@ use super::trace::Call;
 /// Returns the remedy for a cause that cites `calls`.
 pub fn fix(kind: CauseKind, header: &Header, calls: &[Call]) -> Text {
     let specific = match header.service() {
-        Service::Redis if header.uses_quorum() => for_quorum(kind).or_else(|| for_redis(kind)),
-        Service::Redis => for_redis(kind),
-        Service::Database => for_database(kind),
-        Service::Coordinator => None,
+        ServiceKind::Redis if header.uses_quorum() => for_quorum(kind).or_else(|| for_redis(kind)),
+        ServiceKind::Redis => for_redis(kind),
+        ServiceKind::Database => for_database(kind),
+        ServiceKind::Coordinator => None,
     };
     let is_failure = [CauseKind::AcquireError, CauseKind::IneffectiveRelease, CauseKind::IneffectiveRenewal];
     let error = calls.last().and_then(|call| call.reply?.error_code()).filter(|_| is_failure.contains(&kind));

@@ -5,7 +5,7 @@ use locklab_history::time::Time;
 use locklab_history::{Effect, Guard, Operation, Outcome, ResourceKind, Token, VersionedValue};
 use locklab_i18n::{Text, tr};
 
-use super::explainer::{Belief, Explainer, Source};
+use super::explainer::{Explainer, HolderBelief, ValueSource};
 use super::names;
 
 /// Describes a resource request. An accepted read is mentioned only with the write that depends on it.
@@ -50,10 +50,10 @@ fn opening(explainer: &Explainer, at: Time, effect: &Effect, resumed_at: Option<
         && explainer.scope.knows_holders;
     let in_section = held.is_some_and(|lock| explainer.state.section(effect.client, lock).is_some());
     match (lapsed, in_section, resumed_at) {
-        (true, true, _) if explainer.context(effect.client).belief == Belief::HasLost => {
+        (true, true, _) if explainer.context(effect.client).belief == HolderBelief::HasLost => {
             tr!("At {at}, {name} {action} despite knowing that it had lost the lock", at, name, action)
         }
-        (true, true, _) if explainer.context(effect.client).belief == Belief::NeverAcquired => {
+        (true, true, _) if explainer.context(effect.client).belief == HolderBelief::NeverAcquired => {
             tr!("At {at}, {name} {action} without having acquired the lock", at, name, action)
         }
         (true, true, Some(resumed_at)) if resumed_at == at => {
@@ -82,19 +82,19 @@ fn describe_accepted(
     let oversold = explainer.scope.violation(position, Property::NoOversell);
     let duplicate = explainer.scope.violation(position, Property::ExactlyOnce);
     let first = match (base.copied(), lost) {
-        (Some((read, Source::UnlockedRead)), Some(lost)) => tr!(
+        (Some((read, ValueSource::UnlockedRead)), Some(lost)) => tr!(
             "{opening}. The write was based on a value read without the lock at {read}, before {victim}'s write.",
             opening,
             read,
             victim = victim(explainer, lost)
         ),
-        (Some((read, Source::Read)), Some(lost)) => tr!(
+        (Some((read, ValueSource::Read)), Some(lost)) => tr!(
             "{opening}. The write was based on a value read at {read}, before {victim}'s write.",
             opening,
             read,
             victim = victim(explainer, lost)
         ),
-        (Some((at, Source::OwnUpdate)), Some(lost)) => tr!(
+        (Some((at, ValueSource::OwnUpdate)), Some(lost)) => tr!(
             "{opening}. The write was based on the result of its own update at {at}, before {victim}'s write.",
             opening,
             at,

@@ -18,19 +18,19 @@ use super::trace::{Call, Trace};
 #[derive(Clone, Debug, Default)]
 pub struct ClientContext {
     /// When and how the client last learned each version of its cell.
-    pub known: BTreeMap<u32, (Time, Source)>,
+    pub known: BTreeMap<u32, (Time, ValueSource)>,
     /// The time at which the client resumed, until a sentence mentions it.
     pub resumed_at: Option<Time>,
     /// The position of the start of the client's last acquire.
     pub requested: usize,
-    pub belief: Belief,
+    pub belief: HolderBelief,
     /// What has been said since the client last entered the critical section.
-    described: BTreeSet<Topic>,
+    described: BTreeSet<RepeatedTopic>,
 }
 
 /// How a client learned a value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Source {
+pub enum ValueSource {
     Read,
     UnlockedRead,
     OwnUpdate,
@@ -38,7 +38,7 @@ pub enum Source {
 
 /// Something that a retry or renewal loop repeats, and that is described only the first time.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Topic {
+pub enum RepeatedTopic {
     Contention { own: bool },
     UnusedGrant,
     UnusedGrantEnd,
@@ -50,7 +50,7 @@ pub enum Topic {
 
 /// A client's view of its lock while in the critical section.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Belief {
+pub enum HolderBelief {
     /// The client believes that it holds the lock.
     #[default]
     Holds,
@@ -104,7 +104,7 @@ impl<'a> Explainer<'a> {
     }
 
     /// Marks a topic as described, and returns whether this is the first time.
-    pub fn is_new(&mut self, client: ClientId, topic: Topic) -> bool {
+    pub fn is_new(&mut self, client: ClientId, topic: RepeatedTopic) -> bool {
         self.clients[usize::from(client.0)].described.insert(topic)
     }
 
@@ -127,9 +127,9 @@ impl<'a> Explainer<'a> {
             EventKind::Effect(effect) => {
                 let Outcome::Accepted(result) = &effect.outcome else { return };
                 let source = match effect.operation {
-                    Operation::Read if self.is_unlocked(effect) => Source::UnlockedRead,
-                    Operation::Read => Source::Read,
-                    Operation::Write | Operation::Atomic => Source::OwnUpdate,
+                    Operation::Read if self.is_unlocked(effect) => ValueSource::UnlockedRead,
+                    Operation::Read => ValueSource::Read,
+                    Operation::Write | Operation::Atomic => ValueSource::OwnUpdate,
                     Operation::Call => return,
                 };
                 self.clients[usize::from(effect.client.0)].known.insert(result.version, (event.at, source));
@@ -141,10 +141,10 @@ impl<'a> Explainer<'a> {
                 let context = &mut self.clients[usize::from(client.0)];
                 match event {
                     LockEvent::Acquiring => context.requested = position,
-                    LockEvent::Acquired { .. } => context.belief = Belief::Holds,
-                    LockEvent::AcquireFailed { .. } => context.belief = Belief::NeverAcquired,
+                    LockEvent::Acquired { .. } => context.belief = HolderBelief::Holds,
+                    LockEvent::AcquireFailed { .. } => context.belief = HolderBelief::NeverAcquired,
                     LockEvent::Lost | LockEvent::OwnershipChecked { is_owner: false } => {
-                        context.belief = Belief::HasLost
+                        context.belief = HolderBelief::HasLost
                     }
                     _ => {}
                 }

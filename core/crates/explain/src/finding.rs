@@ -9,7 +9,7 @@ use locklab_history::{EventKind, Guard, Lease, NEVER, Outcome, Phase};
 use locklab_i18n::{Text, tr};
 use serde::{Deserialize, Serialize};
 
-use super::trace::{Call, Operation, Trace};
+use super::trace::{Call, LockOperation, Trace};
 use super::{CauseClass, CauseKind, Rule, advice};
 
 /// A broken rule of the contract, or a circumstance that explains violations.
@@ -77,7 +77,7 @@ impl RootCause {
 
 /// A [`RootCause`] that is still linked to the trace.
 #[derive(Clone)]
-pub struct Finding<'a> {
+pub struct TracedCause<'a> {
     pub kind: CauseKind,
     pub rule: Option<Rule>,
     pub operation: Phase,
@@ -98,8 +98,8 @@ pub struct Finding<'a> {
 
 impl CauseKind {
     /// Returns a finding that takes effect at the position `event`.
-    pub(super) fn at<'a>(self, event: usize, claim: Text) -> Finding<'a> {
-        Finding {
+    pub(super) fn at<'a>(self, event: usize, claim: Text) -> TracedCause<'a> {
+        TracedCause {
             kind: self,
             rule: None,
             operation: Phase::Acquire,
@@ -115,24 +115,24 @@ impl CauseKind {
     }
 
     /// Returns a finding about one command.
-    pub(super) fn at_call(self, call: Call<'_>, claim: Text) -> Finding<'_> {
+    pub(super) fn at_call(self, call: Call<'_>, claim: Text) -> TracedCause<'_> {
         self.at(call.position(), claim).by(call.client, call.phase).citing([call])
     }
 }
 
-impl<'a> Finding<'a> {
+impl<'a> TracedCause<'a> {
     /// Names the client and the operation at fault.
-    pub fn by(self, client: ClientId, operation: Phase) -> Finding<'a> {
-        Finding { client: Some(client), operation, ..self }
+    pub fn by(self, client: ClientId, operation: Phase) -> TracedCause<'a> {
+        TracedCause { client: Some(client), operation, ..self }
     }
 
     /// Names the lease that was affected.
-    pub fn affecting(self, lease: &Lease) -> Finding<'a> {
-        Finding { lease: Some(lease.start), ..self }
+    pub fn affecting(self, lease: &Lease) -> TracedCause<'a> {
+        TracedCause { lease: Some(lease.start), ..self }
     }
 
     /// Adds commands to the evidence.
-    pub fn citing(mut self, calls: impl IntoIterator<Item = Call<'a>>) -> Finding<'a> {
+    pub fn citing(mut self, calls: impl IntoIterator<Item = Call<'a>>) -> TracedCause<'a> {
         self.calls.extend(calls);
         self.calls.sort_by_key(Call::position);
         self.calls.dedup_by_key(|call| call.position());
@@ -140,32 +140,32 @@ impl<'a> Finding<'a> {
     }
 
     /// Adds a sentence to the claim.
-    pub fn adding(self, sentence: Text) -> Finding<'a> {
-        Finding { claim: join(&self.claim, &sentence), ..self }
+    pub fn adding(self, sentence: Text) -> TracedCause<'a> {
+        TracedCause { claim: join(&self.claim, &sentence), ..self }
     }
 
     /// Makes this a defect if `is_serious`, and otherwise a warning.
-    pub fn defect_if(self, is_serious: bool) -> Finding<'a> {
-        Finding { class: if is_serious { CauseClass::Defect } else { CauseClass::Warning }, ..self }
+    pub fn defect_if(self, is_serious: bool) -> TracedCause<'a> {
+        TracedCause { class: if is_serious { CauseClass::Defect } else { CauseClass::Warning }, ..self }
     }
 
     /// Makes this a warning.
-    pub fn warning(self) -> Finding<'a> {
-        Finding { class: CauseClass::Warning, ..self }
+    pub fn warning(self) -> TracedCause<'a> {
+        TracedCause { class: CauseClass::Warning, ..self }
     }
 
     /// Makes this a negligible warning if `is_negligible`, and otherwise leaves it as it is.
-    pub fn negligible_if(self, is_negligible: bool) -> Finding<'a> {
-        if is_negligible { Finding { is_negligible, ..self.warning() } } else { self }
+    pub fn negligible_if(self, is_negligible: bool) -> TracedCause<'a> {
+        if is_negligible { TracedCause { is_negligible, ..self.warning() } } else { self }
     }
 
     /// Replaces the usual remedy for the kind.
-    pub fn with_fix(self, fix: Text) -> Finding<'a> {
-        Finding { fix: Some(fix), ..self }
+    pub fn with_fix(self, fix: Text) -> TracedCause<'a> {
+        TracedCause { fix: Some(fix), ..self }
     }
 
     /// Returns whether the client of `operation` broke the rule in the course of it.
-    pub fn is_during(&self, operation: &Operation) -> bool {
+    pub fn is_during(&self, operation: &LockOperation) -> bool {
         self.client == Some(operation.client) && (operation.start..=operation.end).contains(&self.event)
     }
 
@@ -185,7 +185,7 @@ impl<'a> Finding<'a> {
 
     /// Returns the public form, as the cause of the violations of `properties`.
     pub fn into_cause(self, trace: &Trace, report: &Report, properties: Vec<Property>) -> RootCause {
-        let Finding { kind, rule, operation, class, is_negligible, event, claim, calls, fix, .. } = self;
+        let TracedCause { kind, rule, operation, class, is_negligible, event, claim, calls, fix, .. } = self;
         let scripts = calls.iter().filter_map(|call| trace.script_lines(call)).flatten();
         let lines: BTreeSet<u16> = calls.iter().filter_map(|call| Some(call.location?.line)).chain(scripts).collect();
         let mut fix = fix.unwrap_or_else(|| advice::fix(kind, trace.header, &calls));

@@ -4,7 +4,7 @@ use locklab_history::wire::{ClientId, LockId};
 use locklab_history::{GrantEnd, GrantEvent, Lease, Mode, Phase, Term, Token};
 use locklab_i18n::{Text, tr};
 
-use super::explainer::{Explainer, Topic};
+use super::explainer::{Explainer, RepeatedTopic};
 use super::names;
 use super::trace::{Hold, Trace};
 
@@ -28,7 +28,7 @@ fn start(explainer: &mut Explainer, lease: &Lease, mode: Mode) -> Option<Text> {
     let later = &trace.holds[trace.holds.partition_point(|hold| hold.entered < lease.start)..];
     let mut during = later.iter().take_while(|hold| hold.entered < lease.end);
     let hold = during.find(|hold| hold.client == lease.holder && hold.lock == lease.lock && hold.acquired);
-    if hold.is_none() && !explainer.is_new(lease.holder, Topic::UnusedGrant) {
+    if hold.is_none() && !explainer.is_new(lease.holder, RepeatedTopic::UnusedGrant) {
         return None;
     }
     let mut terms = match trace.length(&lease.terms[0]) {
@@ -86,7 +86,7 @@ fn change(explainer: &mut Explainer, lease: &Lease, term: Term) -> Option<Text> 
     let is_vote = trace.header.uses_quorum() && term.by == Some(lease.holder) && phase != Some(Phase::Renew);
     // A stopped server has no expiry times until it restarts.
     let is_suspended = term.by.is_none() && term.expires_at.is_none();
-    if is_vote || is_suspended || !explainer.is_new(lease.holder, Topic::Change(lease.lock, term.by, phase)) {
+    if is_vote || is_suspended || !explainer.is_new(lease.holder, RepeatedTopic::Change(lease.lock, term.by, phase)) {
         return None;
     }
     let holder = trace.name(lease.holder);
@@ -120,7 +120,7 @@ fn end(explainer: &mut Explainer, lease: &Lease, reason: GrantEnd, by: Option<Cl
     let key = names::key_suffix(trace.header, lease.lock);
     let is_waiting = explainer.state.client(lease.holder)?.waiting.is_some();
     let is_inside = explainer.state.section(lease.holder, lease.lock).is_some();
-    if is_waiting && !is_inside && !explainer.is_new(lease.holder, Topic::UnusedGrantEnd) {
+    if is_waiting && !is_inside && !explainer.is_new(lease.holder, RepeatedTopic::UnusedGrantEnd) {
         return None;
     }
     let clause = match (reason, by.and(trace.origin(lease.end))) {

@@ -5,7 +5,7 @@ use locklab_history::wire::{ClientId, LockId, Reply};
 use locklab_history::{ClientEvent, LeaveReason, LockEvent, LockFailure, Phase};
 use locklab_i18n::{Text, tr};
 
-use super::explainer::{Belief, Explainer, Topic};
+use super::explainer::{Explainer, HolderBelief, RepeatedTopic};
 use super::names;
 use super::trace::Call;
 
@@ -53,7 +53,7 @@ fn contention(explainer: &mut Explainer, call: Call) -> Option<Text> {
         }
     };
     let is_reentry = call.wrote && explainer.state.section(client, lock).is_some();
-    if !is_attempt || is_reentry || !explainer.is_new(client, Topic::Contention { own: own.is_some() }) {
+    if !is_attempt || is_reentry || !explainer.is_new(client, RepeatedTopic::Contention { own: own.is_some() }) {
         return None;
     }
     let name = trace.name(client);
@@ -75,14 +75,14 @@ pub fn describe(explainer: &mut Explainer, position: usize, client: ClientId, ev
     let name = trace.name(client);
     let Action { clause, phase } = match event {
         ClientEvent::Lock { lock, event } => result(explainer, client, *lock, event)?,
-        ClientEvent::Entered { .. } if explainer.context(client).belief == Belief::NeverAcquired => {
+        ClientEvent::Entered { .. } if explainer.context(client).belief == HolderBelief::NeverAcquired => {
             Action { clause: tr!("{name} entered the critical section anyway", name), phase: None }
         }
         ClientEvent::AlreadyDone { .. } => {
             Action { clause: tr!("{name} read that the job was already done, and skipped it", name), phase: None }
         }
         ClientEvent::Left { reason: LeaveReason::Aborted, .. } => match explainer.context(client).belief {
-            Belief::Holds if trace.header.guarantees.exclusion => {
+            HolderBelief::Holds if trace.header.guarantees.exclusion => {
                 Action { clause: tr!("{name} finished its work without releasing the lock", name), phase: None }
             }
             _ => Action { clause: tr!("{name} stopped working", name), phase: None },
@@ -115,13 +115,15 @@ fn result(explainer: &mut Explainer, client: ClientId, lock: LockId, event: &Loc
         LockEvent::Reentered { count } => {
             (tr!("{name} re-entered the lock (hold count {count})", name, count), Phase::Acquire)
         }
-        LockEvent::AcquireFailed { reason } if explainer.is_new(client, Topic::AcquireFailure(reason.clone())) => {
+        LockEvent::AcquireFailed { reason }
+            if explainer.is_new(client, RepeatedTopic::AcquireFailure(reason.clone())) =>
+        {
             (failure(&name, Phase::Acquire, reason), Phase::Acquire)
         }
-        LockEvent::RenewFailed { reason } if explainer.is_new(client, Topic::RenewFailure) => {
+        LockEvent::RenewFailed { reason } if explainer.is_new(client, RepeatedTopic::RenewFailure) => {
             (failure(&name, Phase::Renew, reason), Phase::Renew)
         }
-        LockEvent::Renewed { .. } if lacks_lease && explainer.is_new(client, Topic::FalseRenewal) => {
+        LockEvent::Renewed { .. } if lacks_lease && explainer.is_new(client, RepeatedTopic::FalseRenewal) => {
             (tr!("{name}'s renewal reported success, although it had no lease", name), Phase::Renew)
         }
         LockEvent::OwnershipChecked { is_owner } => {

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::{CellId, Effect, FaultEvent, GrantEvent, LockEvent, Machine, Mode, Operation, Step};
+use super::{CellId, ClientStep, Effect, FaultEvent, GrantEvent, LockEvent, Machine, Mode, Operation};
 use crate::time::Time;
 use crate::wire::{ClientId, Command, LockId, NodeId, Record, Reply, RequestId};
 
@@ -153,7 +153,7 @@ pub enum ClientEvent {
     /// The client started its steps. `run` is the iteration, starting at 1.
     Started { run: u32 },
     /// The client began a step.
-    Step { step: Step },
+    Step { step: ClientStep },
     /// The client entered the critical section. `hold` numbers its critical sections from 1; a reentrant acquisition
     /// does not start a new one.
     Entered { lock: LockId, hold: u32, mode: Mode },

@@ -104,11 +104,11 @@ impl Header {
     }
 
     /// Returns the type of the lock service, which determines the names of its servers.
-    pub fn service(&self) -> Service {
+    pub fn service(&self) -> ServiceKind {
         match self.nodes.first().map(|node| node.name.as_str()) {
-            Some("database") => Service::Database,
-            Some("zookeeper" | "etcd" | "kubernetes") => Service::Coordinator,
-            _ => Service::Redis,
+            Some("database") => ServiceKind::Database,
+            Some("zookeeper" | "etcd" | "kubernetes") => ServiceKind::Coordinator,
+            _ => ServiceKind::Redis,
         }
     }
 
@@ -126,7 +126,7 @@ impl Header {
 
 /// The type of a lock service.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Service {
+pub enum ServiceKind {
     /// Redis or Valkey, in any topology.
     Redis,
     /// A relational database.

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{ClientEvent, Event, EventKind, History, Lease, LeaseIndex, LockEvent, Phase, Step};
+use super::{ClientEvent, ClientStep, Event, EventKind, History, Lease, LeaseIndex, LockEvent, Phase};
 use crate::time::{Span, Time};
 use crate::wire::ClientId;
 
@@ -58,7 +58,7 @@ impl<'a> Hold<'a> {
         let terms = self.lease.iter().flat_map(|lease| &lease.terms);
         terms.filter(|term| (self.entered..self.left).contains(&term.position)).any(|term| {
             let step = self.history.events[..term.position].iter().rev().find_map(|event| self.step(event));
-            term.by == Some(self.client) && !matches!(step, Some(Step::Extend { .. } | Step::Lock { .. }))
+            term.by == Some(self.client) && !matches!(step, Some(ClientStep::Extend { .. } | ClientStep::Lock { .. }))
         })
     }
 
@@ -141,7 +141,7 @@ impl<'a> Hold<'a> {
         let is_vote = |event: &&Event| matches!(event.kind, EventKind::Received { client, phase: Phase::Acquire, .. } if client == self.client);
         let until_next_step = self.history.events[self.entered..]
             .iter()
-            .take_while(|event| !matches!(self.step(event), Some(Step::Lock { .. })));
+            .take_while(|event| !matches!(self.step(event), Some(ClientStep::Lock { .. })));
         until_next_step.filter(is_vote).last().map_or(Span::ZERO, |vote| vote.at.since(self.time(self.entered)))
     }
 
@@ -157,11 +157,11 @@ impl<'a> Hold<'a> {
         let events = &self.history.events[self.entered..self.left];
         let steps: Vec<_> = events.iter().filter_map(|event| Some((event.at, self.step(event)?))).collect();
         let ends = steps.iter().skip(1).map(|(at, _)| *at).chain([self.time(self.left)]);
-        let work = steps.iter().zip(ends).filter(|((_, step), _)| matches!(step, Step::Work(_)));
+        let work = steps.iter().zip(ends).filter(|((_, step), _)| matches!(step, ClientStep::Work(_)));
         work.fold(Span::ZERO, |total, ((start, _), end)| total + end.since(*start))
     }
 
-    fn step(&self, event: &Event) -> Option<Step> {
+    fn step(&self, event: &Event) -> Option<ClientStep> {
         let ClientEvent::Step { step } = event_of(self.client, event)? else { return None };
         Some(*step)
     }

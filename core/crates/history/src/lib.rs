@@ -37,14 +37,15 @@ pub use event::{
 pub use fault::{ActiveFault, FaultChange, FaultEvent, Machine, MessageFault, WriteError};
 pub use grant::{GrantEnd, GrantEvent, GrantId};
 pub use header::{
-    ClientInfo, Guarantees, Guard, Header, LockInfo, NodeInfo, NodeRole, ResourceInfo, ResourceKind, Script, Service,
+    ClientInfo, Guarantees, Guard, Header, LockInfo, NodeInfo, NodeRole, ResourceInfo, ResourceKind, Script,
+    ServiceKind,
 };
 pub use jsonl::{HistoryError, HistoryErrorKind};
 pub use lease::{ActiveLease, ActiveLeases};
 pub use lease_index::{Lease, LeaseIndex, NEVER, Term};
 pub use lock::{InvalidValue, LockEvent, LockFailure, Mode, ValueUse};
-pub use margins::{Margins, Renewal};
-pub use step::{InvalidStep, Step};
+pub use margins::{Margins, RenewalMargin};
+pub use step::{ClientStep, InvalidStep};
 
 locklab_i18n::translations!();
 

@@ -18,7 +18,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::hold::Hold;
-use super::{EventKind, History, LeaseIndex, Service};
+use super::{EventKind, History, LeaseIndex, ServiceKind};
 use crate::time::Span;
 use crate::wire::ClientId;
 
@@ -37,7 +37,7 @@ pub struct Margins {
     /// The longest work of a critical section that is known to fit. See [`Margins::renewal`] for whether more does.
     pub longest_work: Span,
     /// Whether a watchdog lifts the limit on the work.
-    pub renewal: Renewal,
+    pub renewal: RenewalMargin,
     /// The largest forward jump of the servers' clocks, or `None` if the lease does not depend on their wall clocks.
     pub server_clock_jump: Option<Span>,
     /// The largest jump of a client's clock, or `None` if the lease does not depend on the clients' wall clocks.
@@ -49,7 +49,7 @@ pub struct Margins {
 /// What a run shows about the automatic renewal of its leases.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Renewal {
+pub enum RenewalMargin {
     /// The lock has no watchdog, or the lease ran out in spite of it.
     Absent,
     /// The lock has a watchdog, but the work ended before the first renewal. Longer work has a smaller margin.
@@ -87,15 +87,15 @@ impl Margins {
             longest_pause: spare,
             longest_work: safe(holds.iter().filter_map(Hold::longest_work).min()?),
             renewal: if ran_out {
-                Renewal::Absent
+                RenewalMargin::Absent
             } else if holds.iter().any(Hold::was_renewed) {
-                Renewal::Kept
+                RenewalMargin::Kept
             } else if header.has_watchdog {
-                Renewal::NotReached
+                RenewalMargin::NotReached
             } else {
-                Renewal::Absent
+                RenewalMargin::Absent
             },
-            server_clock_jump: (header.service() != Service::Coordinator).then_some(spare),
+            server_clock_jump: (header.service() != ServiceKind::Coordinator).then_some(spare),
             client_clock_jump: uses_client_clocks.then_some(spare),
             ran_out,
         })

@@ -11,7 +11,7 @@ use crate::time::Span;
 /// A history file stores a step as it is displayed, such as `unlock 2 cancel=1s` for the lock in slot 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(into = "String", try_from = "String")]
-pub enum Step {
+pub enum ClientStep {
     /// `lock`: acquires or re-enters the lock. By default, a failure skips the remaining steps.
     Lock {
         /// An index into the client's locks.
@@ -52,47 +52,48 @@ pub enum Step {
     Call,
 }
 
-impl Step {
+impl ClientStep {
     /// Returns a `lock` step without options.
-    pub const fn lock(slot: u8) -> Step {
-        Step::Lock { slot, ttl: None, cancel: None }
+    pub const fn lock(slot: u8) -> ClientStep {
+        ClientStep::Lock { slot, ttl: None, cancel: None }
     }
 
     /// Returns an `unlock` step without options.
-    pub const fn unlock(slot: u8) -> Step {
-        Step::Unlock { slot, cancel: None }
+    pub const fn unlock(slot: u8) -> ClientStep {
+        ClientStep::Unlock { slot, cancel: None }
     }
 
     /// Returns the usual steps of a client: lock, read, work for `work`, write and unlock.
-    pub const fn read_modify_write(work: Span) -> [Step; 5] {
-        [Step::lock(0), Step::Read, Step::Work(work), Step::Write, Step::unlock(0)]
+    pub const fn read_modify_write(work: Span) -> [ClientStep; 5] {
+        [ClientStep::lock(0), ClientStep::Read, ClientStep::Work(work), ClientStep::Write, ClientStep::unlock(0)]
     }
 
-    /// Returns the duration of the work if `steps` are those of [`Step::read_modify_write`].
-    pub fn usual_work(steps: &[Step]) -> Option<Span> {
-        let [_, _, Step::Work(work), ..] = *steps else { return None };
-        (*steps == Step::read_modify_write(work)).then_some(work)
+    /// Returns the duration of the work if `steps` are those of [`ClientStep::read_modify_write`].
+    pub fn usual_work(steps: &[ClientStep]) -> Option<Span> {
+        let [_, _, ClientStep::Work(work), ..] = *steps else { return None };
+        (*steps == ClientStep::read_modify_write(work)).then_some(work)
     }
 
     /// Returns whether the step has an effect on the resource.
     pub fn is_write(self) -> bool {
-        matches!(self, Step::Write | Step::Atomic | Step::Call)
+        matches!(self, ClientStep::Write | ClientStep::Atomic | ClientStep::Call)
     }
 
     /// Returns the slot of the lock that the step uses, if any.
     pub fn slot(self) -> Option<u8> {
         match self {
-            Step::Lock { slot, .. } | Step::Unlock { slot, .. } | Step::Extend { slot, .. } | Step::Check { slot } => {
-                Some(slot)
-            }
-            Step::Read | Step::Work(_) | Step::Write | Step::Atomic | Step::Call => None,
+            ClientStep::Lock { slot, .. }
+            | ClientStep::Unlock { slot, .. }
+            | ClientStep::Extend { slot, .. }
+            | ClientStep::Check { slot } => Some(slot),
+            ClientStep::Read | ClientStep::Work(_) | ClientStep::Write | ClientStep::Atomic | ClientStep::Call => None,
         }
     }
 
     /// Returns the `ttl` option.
     pub fn ttl(self) -> Option<Span> {
         match self {
-            Step::Lock { ttl, .. } | Step::Extend { ttl, .. } => ttl,
+            ClientStep::Lock { ttl, .. } | ClientStep::Extend { ttl, .. } => ttl,
             _ => None,
         }
     }
@@ -100,7 +101,7 @@ impl Step {
     /// Returns the `cancel` option.
     pub fn cancel(self) -> Option<Span> {
         match self {
-            Step::Lock { cancel, .. } | Step::Unlock { cancel, .. } => cancel,
+            ClientStep::Lock { cancel, .. } | ClientStep::Unlock { cancel, .. } => cancel,
             _ => None,
         }
     }
@@ -108,10 +109,12 @@ impl Step {
     /// Iterates over the durations in the step.
     pub fn durations_mut(&mut self) -> impl Iterator<Item = &mut Span> {
         let durations = match self {
-            Step::Lock { ttl, cancel, .. } => [ttl.as_mut(), cancel.as_mut()],
-            Step::Unlock { cancel: span, .. } | Step::Extend { ttl: span, .. } => [span.as_mut(), None],
-            Step::Work(span) => [Some(span), None],
-            Step::Check { .. } | Step::Read | Step::Write | Step::Atomic | Step::Call => [None, None],
+            ClientStep::Lock { ttl, cancel, .. } => [ttl.as_mut(), cancel.as_mut()],
+            ClientStep::Unlock { cancel: span, .. } | ClientStep::Extend { ttl: span, .. } => [span.as_mut(), None],
+            ClientStep::Work(span) => [Some(span), None],
+            ClientStep::Check { .. } | ClientStep::Read | ClientStep::Write | ClientStep::Atomic | ClientStep::Call => {
+                [None, None]
+            }
         };
         durations.into_iter().flatten()
     }
@@ -119,15 +122,15 @@ impl Step {
     /// Formats the step with `lock` as the words that identify its lock, such as `["orders", "shared"]`.
     pub fn format(self, lock: impl IntoIterator<Item = String>) -> String {
         let verb = match self {
-            Step::Lock { .. } => "lock",
-            Step::Extend { .. } => "extend",
-            Step::Unlock { .. } => "unlock",
-            Step::Check { .. } => "check",
-            Step::Read => "read",
-            Step::Work(span) => return span.to_string(),
-            Step::Write => "write",
-            Step::Atomic => "atomic",
-            Step::Call => "call",
+            ClientStep::Lock { .. } => "lock",
+            ClientStep::Extend { .. } => "extend",
+            ClientStep::Unlock { .. } => "unlock",
+            ClientStep::Check { .. } => "check",
+            ClientStep::Read => "read",
+            ClientStep::Work(span) => return span.to_string(),
+            ClientStep::Write => "write",
+            ClientStep::Atomic => "atomic",
+            ClientStep::Call => "call",
         };
         let mut words = vec![verb.to_owned()];
         words.extend(lock);
@@ -137,34 +140,34 @@ impl Step {
     }
 
     /// Parses the displayed form, skipping any words that do not belong to it.
-    fn parse_leniently(text: &str) -> Option<Step> {
+    fn parse_leniently(text: &str) -> Option<ClientStep> {
         let words: Vec<&str> = text.split(' ').collect();
         let slot = words.get(1).and_then(|number| number.parse::<u8>().ok()?.checked_sub(1)).unwrap_or(0);
         let option = |prefix| words.iter().find_map(|word| word.strip_prefix(prefix)?.parse::<Span>().ok());
         let (ttl, cancel) = (option("ttl="), option("cancel="));
         Some(match words[0] {
-            "lock" => Step::Lock { slot, ttl, cancel },
-            "extend" => Step::Extend { slot, ttl },
-            "unlock" => Step::Unlock { slot, cancel },
-            "check" => Step::Check { slot },
-            "read" => Step::Read,
-            "write" => Step::Write,
-            "atomic" => Step::Atomic,
-            "call" => Step::Call,
-            duration => Step::Work(duration.parse().ok()?),
+            "lock" => ClientStep::Lock { slot, ttl, cancel },
+            "extend" => ClientStep::Extend { slot, ttl },
+            "unlock" => ClientStep::Unlock { slot, cancel },
+            "check" => ClientStep::Check { slot },
+            "read" => ClientStep::Read,
+            "write" => ClientStep::Write,
+            "atomic" => ClientStep::Atomic,
+            "call" => ClientStep::Call,
+            duration => ClientStep::Work(duration.parse().ok()?),
         })
     }
 }
 
-impl fmt::Display for Step {
+impl fmt::Display for ClientStep {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let number = self.slot().filter(|slot| *slot > 0).map(|slot| u16::from(slot) + 1);
         f.write_str(&self.format(number.map(|number| number.to_string())))
     }
 }
 
-impl From<Step> for String {
-    fn from(step: Step) -> String {
+impl From<ClientStep> for String {
+    fn from(step: ClientStep) -> String {
         step.to_string()
     }
 }
@@ -174,12 +177,12 @@ impl From<Step> for String {
 #[error("invalid step \"{0}\"")]
 pub struct InvalidStep(String);
 
-impl TryFrom<String> for Step {
+impl TryFrom<String> for ClientStep {
     type Error = InvalidStep;
 
-    fn try_from(text: String) -> Result<Step, InvalidStep> {
-        let is_complete = |step: &Step| step.to_string().split(' ').count() == text.split(' ').count();
-        Step::parse_leniently(&text).filter(is_complete).ok_or(InvalidStep(text))
+    fn try_from(text: String) -> Result<ClientStep, InvalidStep> {
+        let is_complete = |step: &ClientStep| step.to_string().split(' ').count() == text.split(' ').count();
+        ClientStep::parse_leniently(&text).filter(is_complete).ok_or(InvalidStep(text))
     }
 }
 
@@ -191,14 +194,14 @@ mod tests {
     fn steps_round_trip_through_their_text() {
         for text in ["lock", "lock 2 ttl=5s cancel=0s", "extend ttl=1.5s", "unlock 3", "check", "read", "250ms", "call"]
         {
-            assert_eq!(Step::try_from(text.to_owned()).map(String::from).as_deref(), Ok(text));
+            assert_eq!(ClientStep::try_from(text.to_owned()).map(String::from).as_deref(), Ok(text));
         }
     }
 
     #[test]
     fn other_text_is_not_a_step() {
         for text in ["", "sleep", "read 2", "lock 0", "unlock ttl=5s", "3s 4s"] {
-            assert!(Step::try_from(text.to_owned()).is_err(), "{text}");
+            assert!(ClientStep::try_from(text.to_owned()).is_err(), "{text}");
         }
     }
 }

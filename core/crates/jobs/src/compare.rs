@@ -5,7 +5,7 @@ use locklab_i18n::Text;
 use locklab_locks::LockSpec;
 use serde::{Deserialize, Serialize};
 
-use super::{Checkpoint, Error, Job, RunSpec, ScenarioSource, Shard, Step, StopReason, messages};
+use super::{Checkpoint, Error, Job, RunSpec, ScenarioSource, Shard, StopReason, TaskProgress, messages};
 use crate::replay::{ChoiceSpec, Override};
 
 /// The mechanisms and failure modes to compare. The default is the full matrix.
@@ -329,7 +329,7 @@ impl Job for CompareJob {
     }
 
     fn execute(&self, index: usize, checkpoint: Checkpoint<'_>) -> Self::Output {
-        if let Some(reason) = checkpoint(Step::new(1)) {
+        if let Some(reason) = checkpoint(TaskProgress::new(1)) {
             return Ok(CompareShard { cells: Vec::new(), stopped: Some(reason) });
         }
         let columns = self.failure_modes.len();

@@ -10,7 +10,7 @@ use locklab_search::{Cost, Counterexample};
 use locklab_simulator::Plan;
 use serde::{Deserialize, Serialize};
 
-use super::{Error, LoadedScenario, Outcome, RunResult, RunSpec, ScenarioSource};
+use super::{Error, LoadedScenario, RunResult, RunSpec, RunStatus, ScenarioSource};
 use crate::replay::{ChoiceSpec, ReplayCode};
 
 /// A counterexample that has been replayed and checked as an ordinary run.
@@ -70,7 +70,7 @@ impl StoredCounterexample {
         let (loaded, lock) = self.spec.load()?;
         let moved = loaded.scenario.clients.iter().filter(|_| self.moves_starts);
         match loaded.run(&lock, self.spec.resolve_choices(&loaded))?.outcome {
-            Outcome::Checked(run) => Ok(CounterexampleReport {
+            RunStatus::Checked(run) => Ok(CounterexampleReport {
                 faults: format_faults(&loaded.scenario.faults, &run.history.header),
                 starts: moved.map(|client| (client.name.to_string(), client.starts.since(Time::START))).collect(),
                 cost: self.cost,
@@ -80,7 +80,7 @@ impl StoredCounterexample {
                 root_causes: run.explanation.causes,
                 replay_code: run.replay_code.expect("a simulated run has a replay code"),
             }),
-            Outcome::NotApplicable { reason, .. } => Err(Error::new(reason)),
+            RunStatus::NotApplicable { reason, .. } => Err(Error::new(reason)),
         }
     }
 }

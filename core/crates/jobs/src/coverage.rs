@@ -5,11 +5,11 @@ use std::collections::BTreeSet;
 use locklab_checker::{Coverage, Situation};
 use locklab_history::{Event, EventKind, Header, History};
 use locklab_i18n::{Text, tr};
-use locklab_locks::dsl::{Definition, Line};
+use locklab_locks::dsl::{Definition, DefinitionLine};
 use locklab_scenario::{FaultType, IgnoredSetting};
 use locklab_search::SearchCoverage;
 use locklab_simulator::{FaultBudget, FaultClass, Plan};
-use locklab_view::document::{Document, Tone};
+use locklab_view::document::{Document, TextTone};
 use serde::{Deserialize, Serialize};
 
 /// What the checked runs exercised, and what they could have exercised but did not.
@@ -39,8 +39,11 @@ impl CoverageReport {
         let situations = Situation::ALL.into_iter().filter(is_relevant);
         let (reached, not_reached) = situations.partition(|situation| coverage.has_reached(*situation));
         let lines = Definition::parse(&header.definition).into_iter().flat_map(|definition| definition.lines);
-        let mut lines_not_run: Vec<u16> =
-            lines.filter(Line::is_command).map(|line| line.number).filter(|line| !coverage.has_run(*line)).collect();
+        let mut lines_not_run: Vec<u16> = lines
+            .filter(DefinitionLine::is_command)
+            .map(|line| line.number)
+            .filter(|line| !coverage.has_run(*line))
+            .collect();
         lines_not_run.sort_unstable();
         CoverageReport { reached, not_reached, lines_not_run, ..CoverageReport::default() }
     }
@@ -79,14 +82,14 @@ impl CoverageReport {
     /// Adds what was reached and what was not to a report.
     pub fn write_situations(&self, doc: &mut Document) {
         for (label, list) in self.situations() {
-            doc.field(Tone::Muted.text(label), list);
+            doc.field(TextTone::Muted.text(label), list);
         }
     }
 
     /// Adds the settings that had no effect to a report.
     pub fn write_ignored(&self, doc: &mut Document) {
         let (label, list) = IgnoredSetting::labelled(&self.ignored_settings);
-        doc.field(Tone::Muted.text(label), list);
+        doc.field(TextTone::Muted.text(label), list);
     }
 
     fn situations(&self) -> [(Text, Text); 2] {

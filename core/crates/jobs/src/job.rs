@@ -37,7 +37,7 @@ pub trait Job: Sync {
     /// Fails if a scenario derived from the request, such as a counterexample, is invalid.
     fn report(&self) -> Result<Self::Report, Error>;
 
-    /// Returns the sum of all [`Step::work`], if it is known in advance.
+    /// Returns the sum of all [`TaskProgress::work`], if it is known in advance.
     fn total_work(&self) -> Option<u64> {
         None
     }
@@ -49,11 +49,11 @@ pub trait Job: Sync {
 }
 
 /// A callback that receives a task's progress every few milliseconds. Returning a reason stops the task.
-pub type Checkpoint<'a> = &'a mut dyn FnMut(Step) -> Option<StopReason>;
+pub type Checkpoint<'a> = &'a mut dyn FnMut(TaskProgress) -> Option<StopReason>;
 
 /// A progress update that a task passes to its [`Checkpoint`].
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Step {
+pub struct TaskProgress {
     /// The work done since the previous checkpoint, in the job's unit, such as states or runs.
     pub work: u64,
     /// The approximate memory use of the task in bytes.
@@ -64,10 +64,10 @@ pub struct Step {
     pub reached: Cost,
 }
 
-impl Step {
+impl TaskProgress {
     /// Creates a step that reports only an amount of work.
-    pub fn new(work: u64) -> Step {
-        Step { work, ..Step::default() }
+    pub fn new(work: u64) -> TaskProgress {
+        TaskProgress { work, ..TaskProgress::default() }
     }
 }
 

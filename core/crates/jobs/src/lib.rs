@@ -31,7 +31,7 @@ mod error;
 pub use error::Error;
 
 mod job;
-pub use job::{Checkpoint, Job, Step, StopReason, run_job};
+pub use job::{Checkpoint, Job, StopReason, TaskProgress, run_job};
 
 mod messages;
 
@@ -40,8 +40,8 @@ pub use properties::parse_properties;
 
 mod run;
 pub use run::{
-    CheckedRun, ExpectationResult, LoadedScenario, Outcome, PreparedRun, ReplayWarning, RunResult, RunSpec,
-    ScenarioSource, Timing, Verdicts, history_checksum, parse_overrides, run, subject,
+    CheckedRun, ExpectationResult, LoadedScenario, PreparedRun, ReplayWarning, Reproducibility, RunResult, RunSpec,
+    RunStatus, ScenarioSource, Verdicts, history_checksum, parse_overrides, run, subject,
 };
 
 mod shard;

@@ -7,17 +7,17 @@ use locklab_history::LockEvent;
 use locklab_history::time::{LocalTime, Span};
 
 use super::dsl::interpreter::Interpreter;
-use super::etcd::Etcd;
-use super::kubernetes::Kubernetes;
-use super::machine::{Context, Instant, Origin, RelativeHasher, Response, StateMachine, WallTime};
+use super::etcd::EtcdLock;
+use super::kubernetes::KubernetesLock;
+use super::machine::{Context, HashOrigin, Instant, RelativeHasher, Response, StateMachine, WallTime};
 use super::redisson::{MultiLock, Redisson};
 use super::redlock::Redlock;
-use super::zookeeper::ZooKeeper;
+use super::zookeeper::ZooKeeperLock;
 use super::{Capability, Input, LockClient, Output};
 
 /// A client of any lock.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Client {
+pub struct AnyLockClient {
     machine: Machine,
     context: Context,
 }
@@ -52,19 +52,19 @@ macro_rules! machines {
     };
 }
 
-machines!(Interpreter, Redlock, Redisson, MultiLock, ZooKeeper, Etcd, Kubernetes);
+machines!(Interpreter, Redlock, Redisson, MultiLock, ZooKeeperLock, EtcdLock, KubernetesLock);
 
-impl Client {
-    pub(super) fn new(machine: impl Into<Machine>) -> Client {
+impl AnyLockClient {
+    pub(super) fn new(machine: impl Into<Machine>) -> AnyLockClient {
         let machine: Machine = machine.into();
-        Client { context: Context::new(machine.as_dyn().first_request_ids()), machine }
+        AnyLockClient { context: Context::new(machine.as_dyn().first_request_ids()), machine }
     }
 
     /// Returns this client's state after a crash and restart. Unique owner tokens are never reused.
-    pub fn restarted(&self) -> Client {
+    pub fn restarted(&self) -> AnyLockClient {
         let mut machine = self.machine.clone();
         machine.as_dyn_mut().restart();
-        Client::new(machine)
+        AnyLockClient::new(machine)
     }
 
     /// Hashes the state that determines the client's future behavior.
@@ -72,8 +72,8 @@ impl Client {
     /// Times are relative to `now` and request IDs are relative to the latest request, so that the search recognizes
     /// the same state at a different time.
     pub fn hash_state(&self, now: LocalTime, hasher: &mut impl Hasher) {
-        let hasher = RelativeHasher { origin: Origin::WallClock, current: now.wall, hasher };
-        self.hash(&mut RelativeHasher { origin: Origin::MonotonicClock, current: now.monotonic, hasher });
+        let hasher = RelativeHasher { origin: HashOrigin::WallClock, current: now.wall, hasher };
+        self.hash(&mut RelativeHasher { origin: HashOrigin::MonotonicClock, current: now.monotonic, hasher });
     }
 
     /// Returns an upper bound on the request IDs used so far. Subtracting an ID from it gives the request's age.
@@ -110,7 +110,7 @@ impl Client {
     }
 }
 
-impl LockClient for Client {
+impl LockClient for AnyLockClient {
     fn handle(&mut self, now: LocalTime, input: Input) {
         let (machine, cx) = (self.machine.as_dyn_mut(), &mut self.context);
         (cx.now, cx.wall) = (Instant(now.monotonic), WallTime(now.wall));
@@ -154,11 +154,11 @@ impl LockClient for Client {
     }
 }
 
-impl Hash for Client {
+impl Hash for AnyLockClient {
     fn hash<H: Hasher>(&self, hasher: &mut H) {
         // Each input overwrites the time before it is used.
         let Context { now: _, wall: _, renewal_starved, request_ids, outputs } = &self.context;
-        let hasher = &mut RelativeHasher { origin: Origin::NextRequest, current: request_ids.next.into(), hasher };
+        let hasher = &mut RelativeHasher { origin: HashOrigin::NextRequest, current: request_ids.next.into(), hasher };
         (renewal_starved, outputs.len()).hash(hasher);
         for output in outputs {
             match output {

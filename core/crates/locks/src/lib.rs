@@ -5,14 +5,15 @@
 //!
 //! # Adding a lock
 //!
-//! Write its page in `core/crates/locks/content`: a one-line summary, then the explanation. Then choose one of three forms:
+//! Write its page in `core/crates/locks/content`: a one-line summary, then the explanation. Then choose one of three
+//! forms:
 //!
 //! - A sequence of commands: add a [lock definition](dsl) to `registry/definitions` and list it in
 //!   `registry/builtin.rs`.
 //! - A library's configuration of an existing lock: add a [`Preset`] to `registry/libraries.rs`.
 //! - A state machine in Rust: add a folder with a `machine::StateMachine` and a `spec()` function, list them in
 //!   `dispatch.rs` and `registry/builtin.rs`, and add a [`HolderRule`] if none fits. A lock that talks to one
-//!   coordination service only needs to implement `single_service::Protocol`.
+//!   coordination service only needs to implement `single_service::LockProtocol`.
 
 mod client;
 mod connection;
@@ -40,14 +41,14 @@ mod zookeeper;
 
 pub use client::{Capability, Input, LockClient, LockRequestId, Output};
 pub use connection::ConnectionPolicy;
-pub use dispatch::Client;
+pub use dispatch::AnyLockClient;
 pub use dsl::interpreter::{MAX_RENEWALS, RENEW_EVERY};
 pub use holder::{
-    Acquisition, ChangeCause, DeclaredLayout, EntryRule, ExpiryClock, GrantTracker, HolderRule, KeyWrite, Mismatch,
-    NodeRecords, Observation, Ownership, Probe, Trial, Undo, infer_holder_rule,
+    Acquisition, ChangeCause, DeclaredLayout, EntryRule, ExpiryClock, GrantTracker, HolderRule, InferenceTrial,
+    KeyWrite, NodeRecords, Observation, Ownership, Probe, RuleMismatch, Undo, infer_holder_rule,
 };
 pub use parameter::{ParamError, ParamErrorKind, Parameter, Range};
-pub use params::{Identity, MAX_TTL, Params, TokenFormat, Value};
+pub use params::{Identity, LockParameter, MAX_TTL, Params, TokenFormat};
 pub use registry::{Preset, PresetOverride, UNCHECKED_MODELS, UnknownLock, all_specs, find, lookup, preset};
 pub use spec::{Defaults, Implementation, LockCategory, LockSpec, ServerRequirement};
 pub use tables::tables;

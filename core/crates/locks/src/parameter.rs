@@ -5,7 +5,7 @@ use std::ops::RangeInclusive;
 use locklab_history::time::Span;
 use locklab_i18n::Text;
 
-use super::{MAX_TTL, Value};
+use super::{LockParameter, MAX_TTL};
 
 /// The declaration of a lock-specific parameter.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -15,7 +15,7 @@ pub struct Parameter {
     /// The accepted values.
     pub range: Range,
     /// The default value. If `None`, the summary describes the behavior when the parameter is unset.
-    pub default: Option<Value>,
+    pub default: Option<LockParameter>,
     /// A one-line description.
     pub summary: Text,
     /// Whether setting the parameter replaces a feature of the lock. [`Parameter::is_unset_by`] then applies.
@@ -46,29 +46,29 @@ pub enum Range {
 }
 
 impl Parameter {
-    pub(super) fn new(name: &str, range: Range, default: Option<Value>, summary: Text) -> Parameter {
+    pub(super) fn new(name: &str, range: Range, default: Option<LockParameter>, summary: Text) -> Parameter {
         Parameter { name: name.into(), range, default, summary, replaces_feature: false }
     }
 
     pub(super) fn flag(name: &str, default: bool, summary: Text) -> Parameter {
-        Parameter::new(name, Range::Bool, Some(Value::Bool(default)), summary)
+        Parameter::new(name, Range::Bool, Some(LockParameter::Bool(default)), summary)
     }
 
     /// Declares a parameter whose default is the first keyword.
     pub(super) fn keyword(name: &str, keywords: &'static [&'static str], summary: Text) -> Parameter {
-        let default = keywords.first().map(|keyword| Value::Keyword((*keyword).into()));
+        let default = keywords.first().map(|keyword| LockParameter::Keyword((*keyword).into()));
         Parameter::new(name, Range::Keyword(keywords), default, summary)
     }
 
     pub(super) fn integer(name: &str, range: RangeInclusive<i64>, default: Option<i64>, summary: Text) -> Parameter {
         let range = Range::Integer { min: *range.start(), max: *range.end() };
-        Parameter::new(name, range, default.map(Value::Integer), summary)
+        Parameter::new(name, range, default.map(LockParameter::Integer), summary)
     }
 
     /// Declares a duration of at least 1 ms.
     pub(super) fn span(name: &str, default: Option<Span>, summary: Text) -> Parameter {
         let range = Range::Span { min: Span::from_millis(1), max: MAX_TTL };
-        Parameter::new(name, range, default.map(Value::Span), summary)
+        Parameter::new(name, range, default.map(LockParameter::Span), summary)
     }
 
     /// Declares a duration that may be zero.
@@ -79,12 +79,12 @@ impl Parameter {
     /// Returns whether `value` means the same as omitting the parameter, as -1, zero and "none" do in libraries.
     ///
     /// For other parameters these values are errors, because `max_renewals = 0` must not come to mean "unlimited".
-    pub fn is_unset_by(&self, value: &Value) -> bool {
+    pub fn is_unset_by(&self, value: &LockParameter) -> bool {
         let is_nothing = match value {
-            Value::Integer(number) => matches!(number, -1 | 0),
-            Value::Span(span) => *span == Span::ZERO,
-            Value::Keyword(keyword) => keyword == "none",
-            Value::Bool(_) => false,
+            LockParameter::Integer(number) => matches!(number, -1 | 0),
+            LockParameter::Span(span) => *span == Span::ZERO,
+            LockParameter::Keyword(keyword) => keyword == "none",
+            LockParameter::Bool(_) => false,
         };
         self.replaces_feature && is_nothing
     }
@@ -93,12 +93,12 @@ impl Parameter {
     ///
     /// # Errors
     /// Fails if the value has the wrong type or is out of range.
-    pub fn parse(&self, text: &str) -> Result<Value, ParamError> {
+    pub fn parse(&self, text: &str) -> Result<LockParameter, ParamError> {
         let value = match &self.range {
-            Range::Bool => text.parse().ok().map(Value::Bool),
-            Range::Integer { .. } => text.parse().ok().map(Value::Integer),
-            Range::Span { .. } => text.parse().ok().map(Value::Span),
-            Range::Keyword(_) => Some(Value::Keyword(text.to_owned())),
+            Range::Bool => text.parse().ok().map(LockParameter::Bool),
+            Range::Integer { .. } => text.parse().ok().map(LockParameter::Integer),
+            Range::Span { .. } => text.parse().ok().map(LockParameter::Span),
+            Range::Keyword(_) => Some(LockParameter::Keyword(text.to_owned())),
         };
         let value = value.ok_or_else(|| self.out_of_range())?;
         self.check(&value)?;
@@ -109,7 +109,7 @@ impl Parameter {
     ///
     /// # Errors
     /// Fails if the value has the wrong type or is out of range.
-    pub fn check(&self, value: &Value) -> Result<(), ParamError> {
+    pub fn check(&self, value: &LockParameter) -> Result<(), ParamError> {
         if self.range.contains(value) { Ok(()) } else { Err(self.out_of_range()) }
     }
 
@@ -120,12 +120,12 @@ impl Parameter {
 
 impl Range {
     /// Returns whether `value` has the right type and is within the bounds.
-    pub fn contains(&self, value: &Value) -> bool {
+    pub fn contains(&self, value: &LockParameter) -> bool {
         match (self, value) {
-            (Range::Bool, Value::Bool(_)) => true,
-            (Range::Integer { min, max }, Value::Integer(number)) => (min..=max).contains(&number),
-            (Range::Span { min, max }, Value::Span(span)) => (min..=max).contains(&span),
-            (Range::Keyword(keywords), Value::Keyword(keyword)) => keywords.contains(&keyword.as_str()),
+            (Range::Bool, LockParameter::Bool(_)) => true,
+            (Range::Integer { min, max }, LockParameter::Integer(number)) => (min..=max).contains(&number),
+            (Range::Span { min, max }, LockParameter::Span(span)) => (min..=max).contains(&span),
+            (Range::Keyword(keywords), LockParameter::Keyword(keyword)) => keywords.contains(&keyword.as_str()),
             _ => false,
         }
     }

@@ -32,7 +32,7 @@ pub struct Params {
     /// The nodes that store the lock: one for most locks, several for Redlock.
     pub nodes: Vec<NodeId>,
     /// Lock-specific parameters by name, such as `renew_every` or `drift`.
-    pub extra: BTreeMap<String, Value>,
+    pub extra: BTreeMap<String, LockParameter>,
 }
 
 impl Params {
@@ -43,14 +43,14 @@ impl Params {
 
     pub(super) fn flag(&self, name: &str) -> Option<bool> {
         match self.extra.get(name) {
-            Some(Value::Bool(on)) => Some(*on),
+            Some(LockParameter::Bool(on)) => Some(*on),
             _ => None,
         }
     }
 
     pub(super) fn integer(&self, name: &str) -> Option<i64> {
         match self.extra.get(name) {
-            Some(Value::Integer(number)) => Some(*number),
+            Some(LockParameter::Integer(number)) => Some(*number),
             _ => None,
         }
     }
@@ -58,14 +58,14 @@ impl Params {
     /// Returns a parameter of the lock, if it is set and is a duration.
     pub fn span(&self, name: &str) -> Option<Span> {
         match self.extra.get(name) {
-            Some(Value::Span(span)) => Some(*span),
+            Some(LockParameter::Span(span)) => Some(*span),
             _ => None,
         }
     }
 
     pub(super) fn keyword(&self, name: &str) -> Option<&str> {
         match self.extra.get(name) {
-            Some(Value::Keyword(keyword)) => Some(keyword),
+            Some(LockParameter::Keyword(keyword)) => Some(keyword),
             _ => None,
         }
     }
@@ -100,7 +100,7 @@ impl Identity {
 
 /// A parameter's value.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum Value {
+pub enum LockParameter {
     /// `true` or `false`.
     Bool(bool),
     /// An integer.

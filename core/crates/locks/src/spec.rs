@@ -9,12 +9,12 @@ use locklab_history::{Guarantees, LockInfo, Mode, Section};
 use locklab_i18n::{Text, nearest, tr};
 
 use super::dsl::interpreter::Interpreter;
-use super::dsl::{Definition, DefinitionError, MAX_PERMITS, Outcome, Part};
+use super::dsl::{CaseAction, Definition, DefinitionError, MAX_PERMITS, Part};
 use super::params::MAX_TTL;
 use super::redlock::Redlock;
 use super::{
-    Capability, Client, ConnectionPolicy, HolderRule, Identity, LockClient, MAX_RENEWALS, ParamError, ParamErrorKind,
-    Parameter, Params, RENEW_EVERY, Range, TokenFormat, Value,
+    AnyLockClient, Capability, ConnectionPolicy, HolderRule, Identity, LockClient, LockParameter, MAX_RENEWALS,
+    ParamError, ParamErrorKind, Parameter, Params, RENEW_EVERY, Range, TokenFormat,
 };
 
 /// A lock that a scenario can select, either built in or user-defined.
@@ -118,7 +118,7 @@ pub enum Implementation {
     /// A state machine in Rust.
     Native {
         /// Builds a client.
-        build: fn(&Params, Identity) -> Client,
+        build: fn(&Params, Identity) -> AnyLockClient,
         /// Builds the rule that identifies the lock's holder.
         holder_rule: fn(&Params) -> HolderRule,
         /// The names of the commands that the client sends, or `None` if it may send any.
@@ -179,7 +179,7 @@ impl LockSpec {
     }
 
     /// Builds a client, using defaults for unset parameters. `params` must have passed [`check`](Self::check).
-    pub fn build(&self, params: &Params, identity: Identity) -> Client {
+    pub fn build(&self, params: &Params, identity: Identity) -> AnyLockClient {
         let mut params = params.clone();
         for Parameter { name, default, .. } in &self.parameters {
             if let (Some(default), false) = (default, params.extra.contains_key(name)) {
@@ -188,12 +188,12 @@ impl LockSpec {
         }
         match &self.implementation {
             Implementation::Interpreted(definition) if definition.quorum => {
-                Client::new(Redlock::new(Some(definition.clone()), &params, identity))
+                AnyLockClient::new(Redlock::new(Some(definition.clone()), &params, identity))
             }
             Implementation::Interpreted(definition) => {
                 let definition =
                     definition.shared.as_ref().filter(|_| identity.mode == Mode::Shared).unwrap_or(definition);
-                Client::new(Interpreter::new(definition.clone(), params, identity))
+                AnyLockClient::new(Interpreter::new(definition.clone(), params, identity))
             }
             Implementation::Native { build, .. } => build(&params, identity),
         }
@@ -252,12 +252,15 @@ impl LockSpec {
             || definition.sends(Section::Acquire, |part| *part == Part::WaitSeconds)
             || lines.any(|line| {
                 line.is_await()
-                    || line.cases.iter().any(|case| matches!(case.outcome, Outcome::Retry | Outcome::ReleaseThenRetry))
+                    || line
+                        .cases
+                        .iter()
+                        .any(|case| matches!(case.outcome, CaseAction::Retry | CaseAction::ReleaseThenRetry))
             })
     }
 
     /// Returns whether the lock can tell a client that does not call it that the lease is lost.
-    pub fn reports_loss(&self, extra: &BTreeMap<String, Value>) -> bool {
+    pub fn reports_loss(&self, extra: &BTreeMap<String, LockParameter>) -> bool {
         let mut params = self.default_params("lock".into(), vec![NodeId(0)]);
         params.extra = extra.clone();
         params.extra.retain(|name, value| self.parameter(name).is_ok_and(|known| known.check(value).is_ok()));
@@ -298,7 +301,7 @@ impl LockSpec {
     pub fn check(&self, params: &Params) -> Result<(), ParamError> {
         let invalid = |name: &str, kind| Err(ParamError { name: name.to_owned(), kind });
         let range = Range::Span { min: Span::from_millis(1), max: MAX_TTL };
-        if !range.contains(&Value::Span(params.ttl)) {
+        if !range.contains(&LockParameter::Span(params.ttl)) {
             return invalid("ttl", ParamErrorKind::OutOfRange(range));
         }
         if !params.ttl.micros().is_multiple_of(1_000) {
@@ -311,7 +314,7 @@ impl LockSpec {
             [("retry", params.retry, 1), ("backoff", params.backoff, 0), ("jitter", params.jitter, 0)]
         {
             let range = Range::Span { min: Span(min), max: Span::from_secs(3_600) };
-            if !range.contains(&Value::Span(span)) {
+            if !range.contains(&LockParameter::Span(span)) {
                 return invalid(name, ParamErrorKind::OutOfRange(range));
             }
         }
@@ -387,7 +390,7 @@ impl LockSpec {
 pub(super) fn definition_parameters(definition: &Definition) -> Vec<Parameter> {
     let declared = definition.parameters.iter().enumerate().map(|(index, (name, default))| {
         let range = match default {
-            Value::Span(_) => Range::Span { min: Span::ZERO, max: MAX_TTL },
+            LockParameter::Span(_) => Range::Span { min: Span::ZERO, max: MAX_TTL },
             _ if definition.holder.permits_parameter() == Some(index) => {
                 Range::Integer { min: 1, max: MAX_PERMITS.into() }
             }

@@ -8,11 +8,11 @@ use locklab_history::time::{LocalTime, Span};
 use locklab_history::wire::{NodeId, Reply};
 
 use super::single_service::ServiceOperation;
-use super::{Client, Identity, Input, LockClient, LockRequestId, Output, Params, find};
+use super::{AnyLockClient, Identity, Input, LockClient, LockRequestId, Output, Params, find};
 
 /// Drives a lock client and logs its outputs.
 pub(super) struct Harness {
-    pub client: Client,
+    pub client: AnyLockClient,
     /// The monotonic clock, in microseconds.
     pub now: i64,
     /// The wall clock's offset from the monotonic clock, in microseconds.
@@ -46,7 +46,7 @@ impl Harness {
     }
 
     /// Creates a harness that logs each request using `format_request`.
-    pub fn with_client(client: Client, format_request: fn(&Output) -> String) -> Harness {
+    pub fn with_client(client: AnyLockClient, format_request: fn(&Output) -> String) -> Harness {
         let (log, in_flight) = (String::new(), Vec::new());
         Harness { client, now: 0, wall_offset: 0, log, in_flight, until: None, choose: |_| 0, format_request }
     }
@@ -204,7 +204,7 @@ impl Harness {
 }
 
 /// Builds a client named A for a built-in lock. `configure` adjusts the default parameters.
-pub(super) fn client(lock: &str, nodes: u8, configure: impl FnOnce(&mut Params)) -> Client {
+pub(super) fn client(lock: &str, nodes: u8, configure: impl FnOnce(&mut Params)) -> AnyLockClient {
     let spec = find(lock).expect("the lock is built in");
     let mut params = spec.default_params("lock".into(), (0..nodes).map(NodeId).collect());
     configure(&mut params);

@@ -22,7 +22,7 @@ const DEFAULT_PORTS: [(&str, u16); 12] = [
 
 /// The address within a connection string.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Address {
+pub struct ServiceAddress {
     /// A host name, or an IP address without brackets.
     pub host: String,
     /// The TCP port.
@@ -41,31 +41,31 @@ enum Position {
     },
 }
 
-impl Address {
+impl ServiceAddress {
     /// Reads `scheme://user@host:port/...` (also after `jdbc:`), `user@tcp(host:port)/...`, `host=... port=...` or
     /// `host:port`. Returns `None` for any other text, and for a list of hosts.
-    pub fn find(text: &str) -> Option<Address> {
+    pub fn find(text: &str) -> Option<ServiceAddress> {
         if let Some((scheme, rest)) = text.split_once("://") {
             let authority = rest.split(['/', '?', '#', ';']).next()?;
             let offset = text.len() - rest.len();
             let start = authority.rfind('@').map_or(0, |at| at + 1);
-            return Address::together(text, offset + start..offset + authority.len(), default_port(scheme));
+            return ServiceAddress::together(text, offset + start..offset + authority.len(), default_port(scheme));
         }
         if let Some(at) = text.rfind("tcp(") {
             let start = at + "tcp(".len();
-            return Address::together(text, start..start + text[start..].find(')')?, None);
+            return ServiceAddress::together(text, start..start + text[start..].find(')')?, None);
         }
         if text.contains('=') {
             let host = keyword(text, "host").or_else(|| keyword(text, "server"))?;
             let port = keyword(text, "port")?;
-            return Some(Address {
+            return Some(ServiceAddress {
                 host: text[host.clone()].to_owned(),
                 port: text[port.clone()].parse().ok()?,
                 text: text.to_owned(),
                 position: Position::Apart { host, port },
             });
         }
-        Address::together(text, 0..text.len(), None)
+        ServiceAddress::together(text, 0..text.len(), None)
     }
 
     /// Returns the connection string with another address.
@@ -82,7 +82,7 @@ impl Address {
         text
     }
 
-    fn together(text: &str, range: Range<usize>, default_port: Option<u16>) -> Option<Address> {
+    fn together(text: &str, range: Range<usize>, default_port: Option<u16>) -> Option<ServiceAddress> {
         let address = &text[range.clone()];
         let (host, port) = match address.rsplit_once(':') {
             Some((host, port)) if !address.ends_with(']') => (host, port.parse().ok()?),
@@ -92,7 +92,7 @@ impl Address {
             return None;
         }
         let host = host.trim_matches(['[', ']']).to_owned();
-        Some(Address { host, port, text: text.to_owned(), position: Position::Together(range) })
+        Some(ServiceAddress { host, port, text: text.to_owned(), position: Position::Together(range) })
     }
 }
 
@@ -133,7 +133,7 @@ mod tests {
             ("mysql:host=db;port=3306;dbname=shop", "db", 3306, "mysql:host=H;port=1;dbname=shop"),
             ("localhost:11211", "localhost", 11211, "H:1"),
         ] {
-            let address = Address::find(text).expect(text);
+            let address = ServiceAddress::find(text).expect(text);
             assert_eq!((address.host.as_str(), address.port, address.replaced("H", 1)), (host, port, replaced.into()));
         }
     }
@@ -141,7 +141,7 @@ mod tests {
     #[test]
     fn a_text_without_one_tcp_address_has_none() {
         for text in ["", "5432", "db", "postgresql:///shop", "sqlite:///a.db", "mongodb://a:1,b:2/x", "x://db", "a=b"] {
-            assert_eq!(Address::find(text), None, "{text}");
+            assert_eq!(ServiceAddress::find(text), None, "{text}");
         }
     }
 }

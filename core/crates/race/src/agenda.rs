@@ -7,13 +7,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::actor::Actor;
 use crate::baseline::Baseline;
-use crate::locks::{Hold, LockEvent};
-use crate::plan::{Kind, Plan, Preemption};
+use crate::locks::{LockAction, RequestHold};
+use crate::plan::{Kind, Preemption, TrialPlan};
 use crate::preemptions::{Continuation, continuations, with_held_reply};
 use crate::profile::Profile;
 use crate::requirement::{Requirement, Wait, first_in_loop};
 use crate::step::{Access, Step};
-use crate::trial::{Blocked, Outcome, Trial};
+use crate::trial::{Blocked, Trial, TrialOutcome};
 
 /// The most long pauses for one requirement. Each takes seconds.
 const MAX_LONG_PAUSES: usize = 3;
@@ -41,7 +41,7 @@ pub(crate) enum Rank {
 /// A trial that has been planned.
 #[derive(Clone, Debug)]
 pub(crate) struct Candidate {
-    pub plan: Plan,
+    pub plan: TrialPlan,
     pub rank: Rank,
     /// What it meets if it is conclusive.
     pub requirement: Option<Requirement>,
@@ -56,7 +56,7 @@ pub(crate) struct Agenda<'a> {
     paused: &'a [Actor],
     pending: Vec<Candidate>,
     /// Every plan that has been pending.
-    planned: BTreeSet<Plan>,
+    planned: BTreeSet<TrialPlan>,
     /// Every requirement so far, and whether it has been met.
     pub requirements: BTreeMap<Requirement, bool>,
     /// The requirements that were dropped, because their write never came when a trial was to pause at it.
@@ -137,14 +137,14 @@ impl<'a> Agenda<'a> {
                     let kind = requirement.kind();
                     let is_useful = kind == Kind::Error || self.baseline.can_conflict(step);
                     if is_useful && faulty_holds(profile, kind, index).any(|hold| hold.name == lock) {
-                        self.add(Plan::new(kind, Preemption::before(step, index)), Rank::Fault, Some(requirement));
+                        self.add(TrialPlan::new(kind, Preemption::before(step, index)), Rank::Fault, Some(requirement));
                     }
                 }
             }
         }
     }
 
-    fn add(&mut self, plan: Plan, rank: Rank, requirement: Option<Requirement>) {
+    fn add(&mut self, plan: TrialPlan, rank: Rank, requirement: Option<Requirement>) {
         if self.planned.insert(plan.clone()) {
             if let Some(requirement) = requirement.clone().filter(|requirement| !self.vanished.contains(requirement)) {
                 self.requirements.entry(requirement).or_insert(false);
@@ -162,7 +162,7 @@ impl<'a> Agenda<'a> {
         let steps = usual.iter().chain(&profile.occasional_steps).enumerate();
         let conflicting = steps.filter(|(_, step)| baseline.can_conflict(step));
         for (number, (index, step)) in conflicting.enumerate() {
-            let plan = Plan::new(Kind::Pause, Preemption::before(step, index));
+            let plan = TrialPlan::new(Kind::Pause, Preemption::before(step, index));
             if index >= usual.len() {
                 // Only some serial runs sent this step.
                 if step.took_effect() && usual.iter().all(|other| other.name.label != step.name.label) {
@@ -184,7 +184,7 @@ impl<'a> Agenda<'a> {
         for (index, step) in profile.steps().iter().enumerate() {
             let is_likely = rank(profile, index) <= Rank::Commit && first_in_loop(profile, index).name == step.name;
             if is_likely && baseline.can_conflict(step) {
-                self.add(Plan::new(Kind::Pause, Preemption::before(step, index)), Rank::Write, None);
+                self.add(TrialPlan::new(Kind::Pause, Preemption::before(step, index)), Rank::Write, None);
             }
         }
     }
@@ -199,7 +199,7 @@ impl<'a> Agenda<'a> {
             }
             return;
         }
-        if !self.is_required(candidate) || (trial.plan.kind != Kind::Pause && trial.outcome != Outcome::Missed) {
+        if !self.is_required(candidate) || (trial.plan.kind != Kind::Pause && trial.outcome != TrialOutcome::Missed) {
             return;
         }
         let last = trial.plan.last();
@@ -211,15 +211,15 @@ impl<'a> Agenda<'a> {
         let is_doubtful = !is_usual || steps[last.index].is_like_background;
         match trial.outcome {
             // With nothing before it that conflicts, the trial would only have repeated a serial order.
-            Outcome::GaveUp if is_serial => _ = self.requirements.insert(requirement.clone(), true),
-            Outcome::Missed | Outcome::GaveUp | Outcome::Failed(_) if !candidate.is_retry => {
+            TrialOutcome::GaveUp if is_serial => _ = self.requirements.insert(requirement.clone(), true),
+            TrialOutcome::Missed | TrialOutcome::GaveUp | TrialOutcome::Failed(_) if !candidate.is_retry => {
                 self.pending.push(Candidate {
                     rank: candidate.rank.max(Rank::Fault),
                     is_retry: true,
                     ..candidate.clone()
                 });
             }
-            Outcome::Missed
+            TrialOutcome::Missed
                 if is_doubtful && self.pending.iter().all(|other| other.requirement != candidate.requirement) =>
             {
                 self.requirements.remove(requirement);
@@ -242,7 +242,7 @@ impl<'a> Agenda<'a> {
         };
         let requirement = Requirement::LongPause(preemption.actor, wait);
         if !self.long_pauses.contains_key(&requirement) {
-            self.add(Plan::new(Kind::LongPause, preemption.clone()), Rank::LongPause, Some(requirement));
+            self.add(TrialPlan::new(Kind::LongPause, preemption.clone()), Rank::LongPause, Some(requirement));
         }
     }
 
@@ -252,7 +252,7 @@ impl<'a> Agenda<'a> {
         let locks = self.baseline.lock_use(&trial.trace);
         let mut steps = locks.steps_of(&trial.trace, trial.plan.first().actor.other());
         let has_written = steps.any(|(step, event)| event.is_none() && step.may_have_written());
-        let has_gone_on = trial.outcome == Outcome::Passed && trial.blocked.is_none() && has_written;
+        let has_gone_on = trial.outcome == TrialOutcome::Passed && trial.blocked.is_none() && has_written;
         let count = self.long_pauses.entry(requirement.clone()).or_default();
         *count += 1;
         if !has_gone_on || *count == MAX_LONG_PAUSES {
@@ -281,12 +281,12 @@ impl<'a> Agenda<'a> {
 }
 
 /// Returns the locks under which an error or an expiry at the step at `index` can show something.
-pub(crate) fn faulty_holds(profile: &Profile, kind: Kind, index: usize) -> impl Iterator<Item = &Hold> {
+pub(crate) fn faulty_holds(profile: &Profile, kind: Kind, index: usize) -> impl Iterator<Item = &RequestHold> {
     let step = &profile.steps()[index];
     let event = profile.locks.events[index].as_ref();
     profile.locks.held_by(step.actor, step.sent).filter(move |hold| match kind {
         // No program can release a lock if the release itself fails.
-        Kind::Error => matches!(event, None | Some(LockEvent::Acquired(_))),
+        Kind::Error => matches!(event, None | Some(LockAction::Acquired(_))),
         Kind::Expiry => event.is_none() && hold.ttl.is_some(),
         Kind::Pause | Kind::LongPause => false,
     })

@@ -5,12 +5,12 @@ use std::collections::BTreeSet;
 use locklab_i18n::Text;
 
 use crate::actor::{Actor, PerActor};
-use crate::locks::{LockEvent, LockUse, Locks};
+use crate::locks::{LockAction, LockUse, Locks};
 use crate::names::Names;
 use crate::profile::Profile;
 use crate::secrets::without_tokens;
-use crate::step::{Reply, Step};
-use crate::trace::{Answer, SerialRun, Trace};
+use crate::step::{ReplyKind, Step};
+use crate::trace::{Answer, RunTrace, SerialRun};
 use crate::unreached::{self, Unreached};
 
 /// What the serial runs showed.
@@ -34,7 +34,7 @@ impl Baseline {
     ///
     /// `warm_up` is the run before them, in which A was the first request that the application ever got.
     /// `has_same_command` is whether nothing in the two actions tells the requests apart.
-    pub fn learn(warm_up: &Trace, runs: &[SerialRun], has_same_command: bool) -> Baseline {
+    pub fn learn(warm_up: &RunTrace, runs: &[SerialRun], has_same_command: bool) -> Baseline {
         let mut names = Names::default();
         for actor in Actor::BOTH {
             let solos: Vec<Vec<&Step>> =
@@ -62,7 +62,7 @@ impl Baseline {
     }
 
     /// Returns how the steps of `trace` used the keys that are used like locks.
-    pub fn lock_use(&self, trace: &Trace) -> LockUse {
+    pub fn lock_use(&self, trace: &RunTrace) -> LockUse {
         self.locks.read(trace, &self.names)
     }
 
@@ -94,7 +94,7 @@ impl Baseline {
     }
 
     /// Masks the tokens of the answers in `trace` in a text that quotes the check.
-    pub(crate) fn mask_text(&self, text: &Text, trace: &Trace) -> Text {
+    pub(crate) fn mask_text(&self, text: &Text, trace: &RunTrace) -> Text {
         let answers = Actor::BOTH.map(|actor| trace.answer(actor));
         Text::from_fn(|language| self.mask_tokens(text.in_language(language), answers.into_iter().flatten()))
     }
@@ -110,12 +110,12 @@ impl Baseline {
             let events = profile.locks.clone().only(locks).events;
             let mut on_data = profile.steps().iter().zip(events).filter(|(_, event)| event.is_none());
             // Any call of an API may have an effect, whatever its method.
-            on_data.any(|(step, _)| step.may_have_written() || matches!(step.reply, Some(Reply::Status(_))))
+            on_data.any(|(step, _)| step.may_have_written() || matches!(step.reply, Some(ReplyKind::Status(_))))
         })
     }
 
     /// Returns whether a request that works on after its response has left out one of its usual writes in `trace`.
-    pub fn has_unfinished_job(&self, trace: &Trace) -> bool {
+    pub fn has_unfinished_job(&self, trace: &RunTrace) -> bool {
         let mut profiles = Actor::BOTH.into_iter().map(|actor| &self.profiles[actor]);
         profiles.any(|profile| profile.has_late_steps && profile.has_missing_write(trace))
     }
@@ -126,7 +126,7 @@ impl Baseline {
     /// scheduled job may instead skip its work without a word. That counts only with `counts_silence`.
     ///
     /// No request was turned away if both made all their writes, or if they were in a deadlock.
-    pub fn turned_away(&self, trace: &Trace, counts_silence: bool) -> Vec<Actor> {
+    pub fn turned_away(&self, trace: &RunTrace, counts_silence: bool) -> Vec<Actor> {
         let locks = self.lock_use(trace);
         let has_waited_in_cycle = locks.cycle(trace).is_some() && trace.pauses().len() == 1;
         let is_deadlock = has_waited_in_cycle || trace.deadlock_victim().is_some();
@@ -140,7 +140,7 @@ impl Baseline {
             let says_so =
                 !profile.is_usual(answer) && (answer.is_failure() || !profile.made_all_writes(actor, trace, &locks));
             let was_refused =
-                locks.steps_of(trace, actor).any(|(_, event)| matches!(event, Some(LockEvent::Refused(_))));
+                locks.steps_of(trace, actor).any(|(_, event)| matches!(event, Some(LockAction::Refused(_))));
             let has_skipped = was_refused && answer.output.is_empty() && locks.writes_of(trace, actor).next().is_none();
             if says_so || (counts_silence && has_skipped) {
                 turned_away.push(actor);

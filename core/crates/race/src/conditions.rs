@@ -3,16 +3,16 @@
 use locklab_history::time::Span;
 use serde::Serialize;
 
-use crate::comparison::Scope;
+use crate::comparison::ComparedScope;
 use crate::problem::Problem;
 use crate::spec::Judge;
-use crate::trace::Trace;
+use crate::trace::RunTrace;
 
 /// The circumstances of a search, which the live driver observes.
 #[derive(Clone, Debug, Default)]
 pub struct Conditions {
     /// The proxied services, by the index that labels use.
-    pub services: Vec<Service>,
+    pub services: Vec<ProxiedService>,
     /// Whether both requests seem to go to the same server process.
     pub has_one_server: bool,
     /// The labels of the background traffic.
@@ -22,7 +22,7 @@ pub struct Conditions {
     /// What gives the verdict.
     pub judge: Judge,
     /// What has been compared, which is nothing if there is a `check`.
-    pub scope: Scope,
+    pub scope: ComparedScope,
     /// Whether the verdict depends on the answers of the actions.
     pub judges_answers: bool,
     /// Whether the `state` command printed the same before and after the requests.
@@ -45,14 +45,14 @@ pub struct Conditions {
 #[derive(Clone, Debug)]
 pub struct SerialFailure {
     /// The run.
-    pub trace: Trace,
+    pub trace: RunTrace,
     /// What the check said.
     pub problem: Problem,
 }
 
 /// A proxied service.
 #[derive(Clone, Debug, Serialize)]
-pub struct Service {
+pub struct ProxiedService {
     /// The variable that holds its address.
     pub variable: String,
     /// What its clients spoke, or `None` if none sent a step.
@@ -77,7 +77,7 @@ pub enum Protocol {
     Encrypted,
 }
 
-impl Service {
+impl ProxiedService {
     /// Returns the name of the service's lane in a timeline.
     pub(crate) fn name(&self) -> String {
         match self.protocol {

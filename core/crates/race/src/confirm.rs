@@ -15,13 +15,13 @@
 use crate::comparison::Reason;
 use crate::plan::Kind;
 use crate::problem::Problem;
-use crate::search::{Control, Lab, Search};
-use crate::trial::{Outcome, Trial};
+use crate::search::{Control, Lab, RaceSearch};
+use crate::trial::{Trial, TrialOutcome};
 
 /// A failure that does not come again in this many repetitions is not reported as a race.
 const MAX_REPETITIONS: usize = 3;
 
-impl Search<'_> {
+impl RaceSearch<'_> {
     /// Returns whether the last trial failed and experiments confirm that. Corrects its outcome by what they show.
     pub(crate) fn confirm<L: Lab>(&mut self, lab: &mut L) -> Result<bool, L::Error> {
         let index = self.trials.len() - 1;
@@ -30,7 +30,7 @@ impl Search<'_> {
             return Ok(false);
         };
         // This outcome stays if the search is interrupted now.
-        self.trials[index].outcome = Outcome::Unconfirmed(problem.clone());
+        self.trials[index].outcome = TrialOutcome::Unconfirmed(problem.clone());
         trial.outcome = self.repeat(&trial, class, problem, lab)?;
         // An error trial is its own experiment: it removes the lock and tries again.
         if let Some(problem) = trial.outcome.problem().cloned().filter(|_| trial.plan.kind != Kind::Error) {
@@ -51,13 +51,13 @@ impl Search<'_> {
         class: Kind,
         problem: Problem,
         lab: &mut L,
-    ) -> Result<Outcome, L::Error> {
-        let mut last = Outcome::NotRepeated(problem.clone());
+    ) -> Result<TrialOutcome, L::Error> {
+        let mut last = TrialOutcome::NotRepeated(problem.clone());
         for _ in 0..MAX_REPETITIONS {
             let again = lab.run(&trial.plan)?;
             let repeated = again.outcome.problem().filter(|_| self.class(&again) == Some(class));
             if let Some(shared) = problem.split_by(repeated).shared {
-                return Ok(Outcome::Failed(shared));
+                return Ok(TrialOutcome::Failed(shared));
             }
             last = again.outcome;
         }
@@ -67,7 +67,7 @@ impl Search<'_> {
             self.excuse(&problem, Reason::Sporadic);
             return Ok(last);
         }
-        Ok(Outcome::NotRepeated(problem))
+        Ok(TrialOutcome::NotRepeated(problem))
     }
 
     /// Runs the controls for a failure that has come again, and returns the trial to report with its corrected outcome.
@@ -76,7 +76,7 @@ impl Search<'_> {
         let has_result = |control: &Trial| control.outcome.is_conclusive();
         let alone = lab.run_control(&trial, Control::Alone)?;
         if !has_result(&alone) {
-            return Ok(Trial { outcome: Outcome::Unconfirmed(problem), ..trial });
+            return Ok(Trial { outcome: TrialOutcome::Unconfirmed(problem), ..trial });
         }
         if problem.split_by(alone.outcome.problem()).shared.is_none() {
             return Ok(trial);
@@ -87,17 +87,22 @@ impl Search<'_> {
         let excused = by_delay.shared.iter().filter(|_| trial.plan.kind != Kind::Expiry);
         excused.for_each(|excused| self.excuse(excused, Reason::Delay));
         let Some(rest) = by_delay.rest else {
-            let outcome =
-                if self.is_only_slower(&in_order, &problem) { Outcome::Passed } else { Outcome::FailsByDelay(problem) };
+            let outcome = if self.is_only_slower(&in_order, &problem) {
+                TrialOutcome::Passed
+            } else {
+                TrialOutcome::FailsByDelay(problem)
+            };
             return Ok(Trial { outcome, ..trial });
         };
         Ok(match rest.split_by(alone.outcome.problem()).rest {
-            Some(needs_rival) if !has_result(&in_order) => Trial { outcome: Outcome::Failed(needs_rival), ..trial },
-            Some(_) => Trial { outcome: Outcome::Failed(rest), ..trial },
-            None if !has_result(&in_order) => Trial { outcome: Outcome::Unconfirmed(rest), ..trial },
+            Some(needs_rival) if !has_result(&in_order) => {
+                Trial { outcome: TrialOutcome::Failed(needs_rival), ..trial }
+            }
+            Some(_) => Trial { outcome: TrialOutcome::Failed(rest), ..trial },
+            None if !has_result(&in_order) => Trial { outcome: TrialOutcome::Unconfirmed(rest), ..trial },
             None => {
                 let own = alone.outcome.problem().and_then(|own| own.split_by(Some(&rest)).shared);
-                Trial { outcome: Outcome::Failed(own.unwrap_or(rest)), ..alone }
+                Trial { outcome: TrialOutcome::Failed(own.unwrap_or(rest)), ..alone }
             }
         })
     }

@@ -6,20 +6,20 @@ use serde::Serialize;
 
 use crate::actor::Actor;
 use crate::conditions::Conditions;
-use crate::locks::LockEvent;
+use crate::locks::LockAction;
 use crate::plan::Kind;
 use crate::requirement::Requirement;
-use crate::search::Search;
-use crate::step::{Access, Reply, Step};
-use crate::trace::Trace;
-use crate::trial::Outcome;
+use crate::search::RaceSearch;
+use crate::step::{Access, ReplyKind, Step};
+use crate::trace::RunTrace;
+use crate::trial::TrialOutcome;
 
 /// An estimate of the budget is rounded up to a multiple of this.
 const BUDGET_STEP: Span = Span::from_secs(10);
 
 /// How much of what a pass needs has had a conclusive trial.
 #[derive(Clone, Debug, Serialize)]
-pub struct Coverage {
+pub struct ScheduleCoverage {
     /// The number of conflicting writes and commits. Those that a loop repeats count once.
     pub writes: u64,
     /// How many of them were tested.
@@ -50,8 +50,8 @@ pub struct Tally {
     pub left_out: u64,
 }
 
-impl Coverage {
-    pub(crate) fn new(search: &Search, conditions: &Conditions) -> Coverage {
+impl ScheduleCoverage {
+    pub(crate) fn new(search: &RaceSearch, conditions: &Conditions) -> ScheduleCoverage {
         let requirements = search.agenda.requirements.iter();
         let mut required: Vec<(&Requirement, &bool)> = requirements
             .filter(|(requirement, _)| requirement.kind() != Kind::Expiry || conditions.denies_expiry)
@@ -62,7 +62,7 @@ impl Coverage {
         let time_needed = search.time_needed(conditions.long_pause);
         // The trials that are still to run can reveal further locks and branches.
         let estimate = conditions.budget + time_needed + time_needed;
-        Coverage {
+        ScheduleCoverage {
             writes: writes().count() as u64,
             tested_writes: writes().filter(|(_, is_met)| **is_met).count() as u64,
             locks: search.locks.iter().map(|lock| search.baseline.mask_tokens(lock, [])).collect(),
@@ -73,7 +73,7 @@ impl Coverage {
     }
 
     /// Returns why the search cannot pass although it found no race, if there is a reason.
-    pub(crate) fn why_no_result(&self, search: &Search, conditions: &Conditions) -> Option<Text> {
+    pub(crate) fn why_no_result(&self, search: &RaceSearch, conditions: &Conditions) -> Option<Text> {
         let baseline = search.baseline;
         if conditions.is_interrupted {
             return Some(tr!("interrupted before any race was found"));
@@ -134,16 +134,16 @@ impl Coverage {
     }
 }
 
-pub(crate) fn tallies(search: &Search) -> Vec<Tally> {
+pub(crate) fn tallies(search: &RaceSearch) -> Vec<Tally> {
     let remaining = search.remaining();
     let mut tallies = Vec::new();
     for kind in Kind::ALL {
         let outcomes = || search.trials.iter().filter(|trial| trial.plan.kind == kind).map(|trial| &trial.outcome);
-        let missed = outcomes().filter(|outcome| **outcome == Outcome::Missed).count() as u64;
+        let missed = outcomes().filter(|outcome| **outcome == TrialOutcome::Missed).count() as u64;
         tallies.push(Tally {
             kind,
             run: outcomes().count() as u64,
-            failed: outcomes().filter_map(Outcome::problem).count() as u64,
+            failed: outcomes().filter_map(TrialOutcome::problem).count() as u64,
             missed,
             inconclusive: outcomes().filter(|outcome| !outcome.is_conclusive()).count() as u64 - missed,
             left_out: remaining.iter().filter(|candidate| candidate.plan.kind == kind).count() as u64,
@@ -157,9 +157,11 @@ pub(crate) fn tallies(search: &Search) -> Vec<Tally> {
 /// Say that B fails on a duplicate key. That is a deliberate refusal in one application, and an unhandled error in the
 /// next. The same goes for an unusual answer that no lock explains, which the repetition has replaced. Only the user
 /// can tell, so the search has no result.
-pub(crate) fn rejection(search: &Search, conditions: &Conditions) -> Option<Text> {
-    let mut healed =
-        search.trials.iter().filter(|trial| trial.outcome == Outcome::TurnedAway && trial.plan.kind != Kind::Expiry);
+pub(crate) fn rejection(search: &RaceSearch, conditions: &Conditions) -> Option<Text> {
+    let mut healed = search
+        .trials
+        .iter()
+        .filter(|trial| trial.outcome == TrialOutcome::TurnedAway && trial.plan.kind != Kind::Expiry);
     healed.find_map(|trial| {
         let trace = &trial.trace;
         let actor = search.baseline.turned_away(trace, !conditions.judge.is_check()).into_iter().find(|actor| {
@@ -181,18 +183,18 @@ pub(crate) fn rejection(search: &Search, conditions: &Conditions) -> Option<Text
 
 /// Returns whether `step` hit a duplicate key. A table from which the request also deletes does not count, because its
 /// rows may be locks.
-fn is_unexpected_duplicate(search: &Search, step: &Step) -> bool {
+fn is_unexpected_duplicate(search: &RaceSearch, step: &Step) -> bool {
     let mut usual = search.baseline.profiles[step.actor].steps().iter();
-    step.reply == Some(Reply::Duplicate)
+    step.reply == Some(ReplyKind::Duplicate)
         && !usual.any(|usual| usual.label.verb == "DELETE" && usual.writes_object_of(step))
 }
 
 /// Returns whether `actor` found a lock taken, or a service declined one of its writes.
-fn was_refused(search: &Search, trace: &Trace, actor: Actor) -> bool {
+fn was_refused(search: &RaceSearch, trace: &RunTrace, actor: Actor) -> bool {
     let locks = search.baseline.lock_use(trace);
     locks.steps_of(trace, actor).any(|(step, event)| {
-        let is_redis_error = step.reply == Some(Reply::Error) && !step.keys.is_empty();
+        let is_redis_error = step.reply == Some(ReplyKind::Error) && !step.keys.is_empty();
         let is_declined = step.may_write() && !step.took_effect() && step.access != Access::Unknown && !is_redis_error;
-        is_declined || matches!(event, Some(LockEvent::Refused(_) | LockEvent::Touched(_)))
+        is_declined || matches!(event, Some(LockAction::Refused(_) | LockAction::Touched(_)))
     })
 }

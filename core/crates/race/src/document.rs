@@ -1,12 +1,12 @@
 //! The report of a search as a document.
 
 use locklab_i18n::{Text, tr};
-use locklab_view::document::{Document, Extent, FindingHeading, Inline, Medium, Priority, Table, Tone};
+use locklab_view::document::{Document, Extent, FindingHeading, Inline, Medium, Priority, Table, TextTone};
 
 use crate::comparison::Difference;
 use crate::coverage::Tally;
-use crate::finding::Finding;
-use crate::report::{RaceReport, RequestSummary, TrialSummary, Verdict};
+use crate::finding::RaceFinding;
+use crate::report::{RaceReport, RaceVerdict, RequestSummary, TrialSummary};
 use crate::step::list_labels;
 use crate::trace::{Answer, EXCERPT_CHARS, excerpt};
 
@@ -21,12 +21,14 @@ impl RaceReport {
     pub fn document(&self, extent: Extent) -> Document {
         let mut doc = Document::new(extent);
         let tone = match self.verdict {
-            Verdict::Race => Tone::Error,
-            Verdict::NoRaceFound if self.limits.is_empty() && self.warnings.is_empty() => Tone::Success,
-            Verdict::NoRaceFound | Verdict::Inconclusive => Tone::Warning,
+            RaceVerdict::Race => TextTone::Error,
+            RaceVerdict::NoRaceFound if self.limits.is_empty() && self.warnings.is_empty() => TextTone::Success,
+            RaceVerdict::NoRaceFound | RaceVerdict::Inconclusive => TextTone::Warning,
         };
         doc.title(tone.text(self.headline()));
-        self.warnings.iter().for_each(|warning| doc.paragraph(Inline::from(warning.clone()).with_tone(Tone::Warning)));
+        self.warnings
+            .iter()
+            .for_each(|warning| doc.paragraph(Inline::from(warning.clone()).with_tone(TextTone::Warning)));
         match self.races.split_first() {
             Some((race, others)) => self.write_races(&mut doc, race, others),
             None => self.write_absence(&mut doc),
@@ -36,7 +38,7 @@ impl RaceReport {
         doc
     }
 
-    fn write_races(&self, doc: &mut Document, race: &Finding, others: &[Finding]) {
+    fn write_races(&self, doc: &mut Document, race: &RaceFinding, others: &[RaceFinding]) {
         doc.gap();
         write_finding(doc, race, tr!("Add `--stop` to look at the data, or attach a debugger, during the pause."));
         self.write_left_out(doc);
@@ -145,7 +147,7 @@ impl RaceReport {
 }
 
 /// Adds the fields of a finding. `hint` follows the command that repeats its trial; a web page has only the trial's id.
-fn write_finding(doc: &mut Document, finding: &Finding, hint: Text) {
+fn write_finding(doc: &mut Document, finding: &RaceFinding, hint: Text) {
     write_differences(doc, &finding.differences);
     if let Some(place) = &finding.place {
         doc.field(tr!("Window"), &place.window);
@@ -162,7 +164,7 @@ fn write_finding(doc: &mut Document, finding: &Finding, hint: Text) {
     doc.field_with(Inline::from(tr!("Replay")).or_on_web(tr!("Trial id")), |doc| {
         doc.only(Medium::CommandLine, |doc| {
             doc.command(&place.replay);
-            doc.paragraph(Tone::Muted.text(hint));
+            doc.paragraph(TextTone::Muted.text(hint));
         });
         doc.only(Medium::Web, |doc| doc.paragraph(format!("`{}`", place.trial_id)));
     });
@@ -175,7 +177,7 @@ fn write_differences(doc: &mut Document, differences: &[Difference]) {
         let write = |doc: &mut Document, diff: &str| {
             doc.field_with(tr!("State"), |doc| {
                 doc.diff(diff);
-                doc.paragraph(Tone::Muted.text(tr!("`-` is the nearest serial run, and `+` is this trial.")));
+                doc.paragraph(TextTone::Muted.text(tr!("`-` is the nearest serial run, and `+` is this trial.")));
             });
         };
         let start: String = diff.split_inclusive('\n').take(LISTED_STEPS).collect();
@@ -194,20 +196,20 @@ fn write_differences(doc: &mut Document, differences: &[Difference]) {
     }
 }
 
-fn write_timeline(doc: &mut Document, finding: &Finding) {
+fn write_timeline(doc: &mut Document, finding: &RaceFinding) {
     doc.only(Medium::CommandLine, |doc| doc.timeline(finding.timeline.scene.clone()));
     doc.only(Medium::Web, |doc| {
         doc.table(finding.timeline.columns());
-        doc.paragraph(Tone::Muted.text(tr!("The conflicting steps are red, and the commands of a lock are bold.")));
+        doc.paragraph(TextTone::Muted.text(tr!("The conflicting steps are red, and the commands of a lock are bold.")));
     });
     if finding.has_inferred_senders {
         let note =
             tr!("While a request is blocked, a server can work for either, and the sender of a step is inferred.");
-        doc.paragraph(Tone::Muted.text(note));
+        doc.paragraph(TextTone::Muted.text(note));
     }
 }
 
-fn write_secondary(doc: &mut Document, title: Text, finding: &Finding) {
+fn write_secondary(doc: &mut Document, title: Text, finding: &RaceFinding) {
     let key = finding.place.as_ref().map(|place| place.trial_id.clone()).unwrap_or_default();
     doc.finding(FindingHeading { key, title: title.into(), tags: Vec::new() }, true, |doc| {
         write_finding(doc, finding, Text::default());
@@ -219,7 +221,7 @@ fn write_secondary(doc: &mut Document, title: Text, finding: &Finding) {
 }
 
 fn describe_trial(trial: &TrialSummary) -> Inline {
-    let tone = if trial.has_failed { Tone::Error } else { Tone::Plain };
+    let tone = if trial.has_failed { TextTone::Error } else { TextTone::Plain };
     tone.text(tr!("{step}: {outcome}", step = trial.step, outcome = trial.description))
 }
 
@@ -251,15 +253,15 @@ mod tests {
     use locklab_view::document::Embedding;
 
     use super::*;
-    use crate::model::{ModelLab, Program};
-    use crate::{Conditions, Search};
+    use crate::model::{ModelLab, ModelProgram};
+    use crate::{Conditions, RaceSearch};
 
     #[test]
     fn only_a_command_line_is_told_to_raise_the_budget() {
-        let mut lab = ModelLab::new(&Program::parse("add x; add y; add z", "add x; add y; add z"));
+        let mut lab = ModelLab::new(&ModelProgram::parse("add x; add y; add z", "add x; add y; add z"));
         lab.runs_left = 1;
         let baseline = lab.baseline();
-        let mut search = Search::new(&baseline);
+        let mut search = RaceSearch::new(&baseline);
         search.run(&mut lab).unwrap();
         let document = RaceReport::new(&search, &Conditions::default(), "locklab race").document(Extent::Full);
         for language in Language::ALL {

@@ -3,9 +3,9 @@
 use locklab_history::time::Span;
 
 use crate::agenda::faulty_holds;
-use crate::plan::{Kind, Plan, Preemption};
+use crate::plan::{Kind, Preemption, TrialPlan};
 use crate::preemptions::with_held_reply;
-use crate::search::{Lab, Search};
+use crate::search::{Lab, RaceSearch};
 use crate::window::Window;
 
 /// How many of the positions on one side of a failure belong to its window.
@@ -14,7 +14,7 @@ struct Edge {
     is_exact: bool,
 }
 
-impl Search<'_> {
+impl RaceSearch<'_> {
     /// Widens the newest window in both directions.
     ///
     /// A pause at a step that cannot conflict has the same result as one at the next step that can, so it is not tried.
@@ -80,9 +80,9 @@ impl Search<'_> {
     }
 
     /// Returns the trial that decides whether a position belongs to `window`.
-    fn plan_at(&self, window: &Window, position: usize) -> Plan {
+    fn plan_at(&self, window: &Window, position: usize) -> TrialPlan {
         let step = &self.baseline.profiles[window.plan.first().actor].steps()[position];
-        let plan = Plan::new(window.plan.kind, Preemption::before(step, position));
+        let plan = TrialPlan::new(window.plan.kind, Preemption::before(step, position));
         let unsuitable = self.result(&plan).filter(|trial| plan.kind != Kind::Error && trial.calls_for_held_reply());
         unsuitable.and_then(|trial| with_held_reply(self.baseline, trial)).unwrap_or(plan)
     }

@@ -1,21 +1,21 @@
 //! Tells a lock from a cached value or a marker: a key is a lock if it has kept a request out.
 
 use crate::baseline::Baseline;
-use crate::locks::{Hold, LockEvent};
+use crate::locks::{LockAction, RequestHold};
 use crate::profile::Profile;
 use crate::step::Step;
-use crate::trace::Trace;
+use crate::trace::RunTrace;
 
 /// Returns the names of the keys that kept a request out in `trace`.
 ///
 /// Say that B's `SETNX k` finds the key that A has set. If B then retries, or ends without its usual work, `k` has kept
 /// it out. If B goes on as usual, `k` is something like a cache entry.
-pub(crate) fn locks_shown_by(baseline: &Baseline, trace: &Trace) -> Vec<String> {
+pub(crate) fn locks_shown_by(baseline: &Baseline, trace: &RunTrace) -> Vec<String> {
     let usage = baseline.lock_use(trace);
-    let keeps_out = |hold: &&Hold| {
+    let keeps_out = |hold: &&RequestHold| {
         let actor = hold.actor.other();
         let profile = &baseline.profiles[actor];
-        let steps: Vec<(&Step, Option<&LockEvent>)> = usage.steps_of(trace, actor).collect();
+        let steps: Vec<(&Step, Option<&LockAction>)> = usage.steps_of(trace, actor).collect();
         let Some(found) = steps.iter().position(|(step, event)| finds_taken(step, *event, hold)) else { return false };
         let mut until_next_attempt =
             steps[found + 1..].iter().map(|(step, _)| *step).take_while(|step| step.label != steps[found].0.label);
@@ -27,14 +27,14 @@ pub(crate) fn locks_shown_by(baseline: &Baseline, trace: &Trace) -> Vec<String> 
     usage.holds.iter().filter(keeps_out).map(|hold| hold.name.clone()).collect()
 }
 
-fn finds_taken(step: &Step, event: Option<&LockEvent>, hold: &Hold) -> bool {
-    matches!(event, Some(LockEvent::Refused(_) | LockEvent::Touched(_)))
+fn finds_taken(step: &Step, event: Option<&LockAction>, hold: &RequestHold) -> bool {
+    matches!(event, Some(LockAction::Refused(_) | LockAction::Touched(_)))
         && step.keys.iter().any(|change| change.key == hold.key && change.existed)
         && step.delivered.is_some_and(|at| hold.covers(at))
 }
 
 /// Returns the first step on other data that the request sends once it has the key of `hold`, or else its release.
-fn next_work<'a>(profile: &'a Profile, hold: &Hold) -> Option<&'a Step> {
+fn next_work<'a>(profile: &'a Profile, hold: &RequestHold) -> Option<&'a Step> {
     let usual = profile.locks.holds.iter().find(|usual| usual.name == hold.name)?;
     let mut later = profile.steps()[usual.acquire + 1..].iter();
     let work = later.find(|step| step.touches.iter().any(|touch| touch.name != hold.name));

@@ -8,16 +8,16 @@
 use locklab_history::time::Span;
 
 use crate::baseline::Baseline;
-use crate::locks::Hold;
-use crate::search::{Control, Lab, Search};
+use crate::locks::RequestHold;
+use crate::search::{Control, Lab, RaceSearch};
 use crate::step::Step;
-use crate::trace::Trace;
+use crate::trace::RunTrace;
 use crate::trial::Trial;
 
 /// A wait must be shorter by this much to count as shorter. A smaller saving can come from the load of the machine.
 const MIN_SAVING: Span = Span::from_millis(300);
 
-impl Search<'_> {
+impl RaceSearch<'_> {
     /// Returns the key or table of the lease that ran out by itself in `trial`, if one did.
     pub(crate) fn expired_lease(&self, trial: &Trial) -> Option<String> {
         self.deadlines.get(&trial.plan).cloned().or_else(|| expired_key(self.baseline, trial))
@@ -39,26 +39,26 @@ impl Search<'_> {
 
 /// Returns whether the other request waited less in `late` than in `original`. A waiter that only counts its attempts
 /// is also quicker on an idle machine, but makes as many.
-fn gets_in_sooner(late: &Trace, original: &Trace) -> bool {
+fn gets_in_sooner(late: &RunTrace, original: &RunTrace) -> bool {
     let time = time_in_pause(late);
     let has_fewer_steps = steps_in_pause(late).len() < steps_in_pause(original).len();
     time + MIN_SAVING < time_in_pause(original) && (has_fewer_steps || time + time < time_in_pause(original))
 }
 
 /// Returns the steps that the other request sent during the first pause.
-fn steps_in_pause(trace: &Trace) -> Vec<&Step> {
+fn steps_in_pause(trace: &RunTrace) -> Vec<&Step> {
     let Some(pause) = trace.pauses().first().copied() else { return Vec::new() };
     trace.steps_of(pause.actor.other()).filter(|step| step.sent < pause.until && !step.is_like_background).collect()
 }
 
 /// Returns the time from the first of those steps to the last.
-fn time_in_pause(trace: &Trace) -> Span {
+fn time_in_pause(trace: &RunTrace) -> Span {
     let steps = steps_in_pause(trace);
     steps.first().zip(steps.last()).map_or(Span::ZERO, |(first, last)| last.sent.since(first.sent))
 }
 
 /// Returns the key or table that the paused request had written, and that the other then used most often.
-fn contended_object(trace: &Trace) -> Option<String> {
+fn contended_object(trace: &RunTrace) -> Option<String> {
     let pause = trace.pauses().first().copied()?;
     let attempts = steps_in_pause(trace);
     let writes = trace.steps_of(pause.actor).filter(|step| step.sent < pause.from && step.took_effect());
@@ -75,7 +75,7 @@ fn contended_object(trace: &Trace) -> Option<String> {
 /// A lease that also runs out when nothing disturbs its holder is too short, and excuses nothing.
 fn expired_key(baseline: &Baseline, trial: &Trial) -> Option<String> {
     let holds = baseline.lock_use(&trial.trace).holds;
-    let has_run_out = |first: &Hold, second: &Hold| {
+    let has_run_out = |first: &RequestHold, second: &RequestHold| {
         let usual = &baseline.profiles[first.actor].locks.holds;
         let is_too_short = usual.iter().any(|usual| usual.name == first.name && usual.has_expired);
         first.has_expired && !is_too_short && first.ttl.is_some_and(|ttl| first.from + ttl <= second.from)

@@ -7,21 +7,21 @@ use crate::actor::Actor;
 use crate::cause::{Cause, Evidence};
 use crate::comparison::Difference;
 use crate::conditions::{Conditions, SerialFailure};
-use crate::locks::{LockEvent, LockUse};
+use crate::locks::{LockAction, LockUse};
 use crate::plan::Kind;
 use crate::preemptions::numbered_steps;
 use crate::problem::Problem;
 use crate::profile::Profile;
-use crate::search::Search;
+use crate::search::RaceSearch;
 use crate::step::{Access, Step, StepName};
 use crate::timeline::{self, Timeline};
-use crate::trace::Trace;
+use crate::trace::RunTrace;
 use crate::trial::{Blocked, Trial};
 use crate::window::Window;
 
 /// A race, or the limit of a lease.
 #[derive(Clone, Debug, Serialize)]
-pub struct Finding {
+pub struct RaceFinding {
     /// What was wrong: the check's own words if it printed any, or the worst difference.
     pub message: Text,
     /// How the outcome differs from the serial orders, the worst first. A check gives none.
@@ -75,9 +75,9 @@ struct Range<'a> {
     last: usize,
 }
 
-impl Finding {
+impl RaceFinding {
     /// Describes a window. `command` is the one that started the search.
-    pub(crate) fn new(search: &Search, window: &Window, conditions: &Conditions, command: &str) -> Finding {
+    pub(crate) fn new(search: &RaceSearch, window: &Window, conditions: &Conditions, command: &str) -> RaceFinding {
         let trial = search.result(&window.plan).expect("a window has a trial");
         let range = Range::new(search, window, trial);
         let after = range.first.checked_sub(1).map(|index| range.steps[index]);
@@ -96,26 +96,26 @@ impl Finding {
         let edges = after.into_iter().chain(before).collect();
         let problem = trial.outcome.problem().expect("the trial failed");
         let expired = search.expired_lease(trial).filter(|_| window.class == Kind::Expiry);
-        let finding = Finding::of_run(search, &trial.trace, problem, edges, expired, conditions);
-        Finding { place: Some(place), trial: describe_run(search, trial), ..finding }
+        let finding = RaceFinding::of_run(search, &trial.trace, problem, edges, expired, conditions);
+        RaceFinding { place: Some(place), trial: describe_run(search, trial), ..finding }
     }
 
     /// Describes a race between workers that needed no trial.
-    pub(crate) fn of_serial_run(search: &Search, failure: &SerialFailure, conditions: &Conditions) -> Finding {
+    pub(crate) fn of_serial_run(search: &RaceSearch, failure: &SerialFailure, conditions: &Conditions) -> RaceFinding {
         let trace = failure.trace.renamed(&search.baseline.names);
         let trial =
             tr!("The requests run one after the other, and nothing is paused. With one worker less, the check passes.");
-        Finding { trial, ..Finding::of_run(search, &trace, &failure.problem, Vec::new(), None, conditions) }
+        RaceFinding { trial, ..RaceFinding::of_run(search, &trace, &failure.problem, Vec::new(), None, conditions) }
     }
 
     fn of_run(
-        search: &Search,
-        trace: &Trace,
+        search: &RaceSearch,
+        trace: &RunTrace,
         problem: &Problem,
         edges: Vec<&Step>,
         expired_lease: Option<String>,
         conditions: &Conditions,
-    ) -> Finding {
+    ) -> RaceFinding {
         let baseline = search.baseline;
         let message = baseline.mask_text(&problem.describe(), trace);
         let locks = search.lock_use(trace);
@@ -124,7 +124,7 @@ impl Finding {
         let cited = cause.iter().flat_map(|cause| cause.steps.iter().copied());
         let at_edges = (0..trace.steps.len())
             .filter(|index| evidence.edges.iter().any(|edge| edge.name == trace.steps[*index].name));
-        Finding {
+        RaceFinding {
             timeline: timeline::draw(&evidence, cited.chain(at_edges).collect(), &conditions.services, &message),
             has_inferred_senders: trace.steps.iter().any(|step| step.is_inferred),
             differences: problem.differences().to_vec(),
@@ -143,7 +143,7 @@ impl Finding {
 }
 
 impl<'a> Range<'a> {
-    fn new(search: &'a Search, window: &Window, trial: &'a Trial) -> Range<'a> {
+    fn new(search: &'a RaceSearch, window: &Window, trial: &'a Trial) -> Range<'a> {
         let held = trial.preemptions().last().expect("a plan has a preemption");
         let profile: &Profile = &search.baseline.profiles[held.actor];
         let (trace, steps, range) = match &window.steps {
@@ -201,20 +201,20 @@ fn accept_line(differences: &[Difference], ignore: &[String]) -> Option<String> 
 }
 
 /// Returns the label of a step of `trace` as code, with its role if it takes or releases a lock.
-fn step_text(trace: &Trace, locks: &LockUse, actor: Actor, name: &StepName) -> Text {
+fn step_text(trace: &RunTrace, locks: &LockUse, actor: Actor, name: &StepName) -> Text {
     let Some(index) = trace.steps.iter().position(|step| step.actor == actor && step.name == *name) else {
         return Text::same(format!("`{}`", name.label));
     };
     let label = trace.steps[index].text();
     match (&locks.events[index], trace.steps[index].access) {
-        (Some(LockEvent::Acquired(_)), _) => tr!("`{label}` (lock)", label),
-        (Some(LockEvent::Released(_)), _) | (_, Access::Unlock) => tr!("`{label}` (unlock)", label),
+        (Some(LockAction::Acquired(_)), _) => tr!("`{label}` (lock)", label),
+        (Some(LockAction::Released(_)), _) | (_, Access::Unlock) => tr!("`{label}` (unlock)", label),
         _ => Text::same(format!("`{label}`")),
     }
 }
 
 /// Says where each preemption of `trial` holds a request: `A before X, B after Y`.
-pub(crate) fn describe_preemptions(search: &Search, trial: &Trial) -> Text {
+pub(crate) fn describe_preemptions(search: &RaceSearch, trial: &Trial) -> Text {
     let locks = search.lock_use(&trial.trace);
     Text::join_clauses(trial.preemptions().iter().map(|preemption| {
         let actor = preemption.actor;
@@ -228,7 +228,7 @@ pub(crate) fn describe_preemptions(search: &Search, trial: &Trial) -> Text {
 }
 
 /// Describes a trial, with any request that was sent again before the outcome was compared.
-fn describe_run(search: &Search, trial: &Trial) -> Text {
+fn describe_run(search: &RaceSearch, trial: &Trial) -> Text {
     let is_compared = !trial.outcome.differences().is_empty() && trial.plan.kind != Kind::Error;
     let repeated =
         search.baseline.turned_away(&trial.trace, /* counts_silence */ true).into_iter().filter(|_| is_compared);
@@ -237,7 +237,7 @@ fn describe_run(search: &Search, trial: &Trial) -> Text {
     })
 }
 
-fn describe_trial(search: &Search, trial: &Trial) -> Text {
+fn describe_trial(search: &RaceSearch, trial: &Trial) -> Text {
     let actor = trial.plan.first().actor;
     let other = actor.other();
     let pauses = describe_preemptions(search, trial);

@@ -20,7 +20,7 @@
 //! ```
 //!
 //! This crate does no I/O and reads no clock. The live driver is the [`Lab`]: it runs the processes and proxies by the
-//! rules in [`schedule`], and returns a [`Trace`] of each run.
+//! rules in [`schedule`], and returns a [`RunTrace`] of each run.
 //!
 //! 1. The [`Baseline`] learns from the serial runs which steps each request sends, which parts of their keys are random
 //!    (`names`), and which messages are background traffic (`noise`).
@@ -52,7 +52,7 @@
 //! | `expiry` | That a failure is the limit of a lease and no race, because a key vanished after its TTL |
 //! | `comparison::masks` | How much of a value that varies between runs is hidden |
 //! | `comparison::expiring` | That a key with a TTL may be missing |
-//! | `unreached`, `Coverage::why_no_result` | That a search has seen too little to pass |
+//! | `unreached`, `ScheduleCoverage::why_no_result` | That a search has seen too little to pass |
 //!
 //! # Tests
 //!
@@ -106,32 +106,32 @@ mod window;
 mod words;
 
 pub use actor::{Actor, PerActor};
-pub use address::Address;
+pub use address::ServiceAddress;
 pub use baseline::Baseline;
 pub use cause::{Cause, CauseKind};
 pub use comparison::{
-    ANSWERS, Call, Changes, Comparison, Contents, Counter, Difference, Entry, Experiment, Generator, Reason,
-    SKIPPED_IDS, Scope, Stored, Table, bytes_as_text, survives_in_state,
+    ANSWERS, ApiCall, Changes, ComparedScope, Comparison, Contents, Counter, Difference, Experiment, Generator, Reason,
+    RedisEntry, SKIPPED_IDS, Stored, TableRows, bytes_as_text, survives_in_state,
 };
-pub use conditions::{Conditions, Protocol, SerialFailure, Service};
-pub use coverage::{Coverage, Tally};
-pub use finding::{Finding, Place};
-pub use locks::{Hold, LockEvent, LockUse};
+pub use conditions::{Conditions, Protocol, ProxiedService, SerialFailure};
+pub use coverage::{ScheduleCoverage, Tally};
+pub use finding::{Place, RaceFinding};
+pub use locks::{LockAction, LockUse, RequestHold};
 pub use login::Login;
 pub use names::Names;
 pub use noise::Noise;
 pub use options::RaceOptions;
-pub use plan::{Kind, Plan, Preemption, TrialId};
+pub use plan::{Kind, Preemption, TrialId, TrialPlan};
 pub use problem::Problem;
 pub use profile::Profile;
-pub use report::{RaceReport, RequestSummary, TrialSummary, Verdict};
-pub use search::{Control, Lab, Progress, Search};
+pub use report::{RaceReport, RaceVerdict, RequestSummary, TrialSummary};
+pub use search::{Control, Lab, RaceProgress, RaceSearch};
 pub use secrets::Secrets;
-pub use spec::{Judge, Settings, Spec};
-pub use step::{Access, Key, KeyChange, Label, MULTI, Origin, Reply, Step, StepName};
+pub use spec::{Judge, PartialSpec, Spec};
+pub use step::{Access, Key, Label, MULTI, ObservedKeyChange, Origin, ReplyKind, Step, StepName};
 pub use touch::Touch;
-pub use trace::{Answer, Event, EventKind, Pause, SerialRun, Trace};
-pub use trial::{Blocked, Outcome, Trial};
+pub use trace::{Answer, Pause, RequestEvent, RequestEventKind, RunTrace, SerialRun};
+pub use trial::{Blocked, Trial, TrialOutcome};
 pub use unreached::Unreached;
 
 locklab_i18n::translations!();

@@ -11,8 +11,8 @@ use locklab_history::time::{Span, Time};
 use crate::actor::Actor;
 use crate::names::Names;
 use crate::secrets::without_tokens;
-use crate::step::{Key, KeyChange, Label, Reply, Step};
-use crate::trace::{EventKind, Trace};
+use crate::step::{Key, Label, ObservedKeyChange, ReplyKind, Step};
+use crate::trace::{RequestEventKind, RunTrace};
 
 /// The locks of an application, and the labels of the steps that take and release them. Names are masked.
 #[derive(Clone, Debug, Default)]
@@ -24,7 +24,7 @@ pub(crate) struct Locks {
 
 /// What a step did with a lock.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum LockEvent {
+pub enum LockAction {
     /// It took the lock.
     Acquired(Key),
     /// It tried to take a lock that was held.
@@ -35,20 +35,21 @@ pub enum LockEvent {
     Touched(Key),
 }
 
-impl LockEvent {
+impl LockAction {
     /// Returns the lock's key.
     pub fn key(&self) -> &Key {
         match self {
-            LockEvent::Acquired(key) | LockEvent::Refused(key) | LockEvent::Released(key) | LockEvent::Touched(key) => {
-                key
-            }
+            LockAction::Acquired(key)
+            | LockAction::Refused(key)
+            | LockAction::Released(key)
+            | LockAction::Touched(key) => key,
         }
     }
 }
 
 /// The time for which a request had a lock.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Hold {
+pub struct RequestHold {
     /// The holder.
     pub actor: Actor,
     /// The lock's key.
@@ -69,7 +70,7 @@ pub struct Hold {
     pub has_expired: bool,
 }
 
-impl Hold {
+impl RequestHold {
     /// Returns whether the holder has the lock at the time `at`.
     pub fn covers(&self, at: Time) -> bool {
         self.from <= at && self.until.is_none_or(|until| at < until)
@@ -86,15 +87,15 @@ impl Hold {
 #[derive(Clone, Debug, Default)]
 pub struct LockUse {
     /// For each step of the trace, what it did with a lock.
-    pub events: Vec<Option<LockEvent>>,
+    pub events: Vec<Option<LockAction>>,
     /// The holds, in the order in which they began.
-    pub holds: Vec<Hold>,
+    pub holds: Vec<RequestHold>,
 }
 
 impl Locks {
     /// Learns from a run in which the requests did not overlap.
-    pub fn learn(&mut self, trace: &Trace, names: &Names) {
-        let changes: Vec<(&Step, &KeyChange)> =
+    pub fn learn(&mut self, trace: &RunTrace, names: &Names) {
+        let changes: Vec<(&Step, &ObservedKeyChange)> =
             trace.steps.iter().flat_map(|step| step.keys.iter().map(move |change| (step, change))).collect();
         for (index, (creator, creation)) in changes.iter().enumerate() {
             // What a release leaves behind for a moment, such as a signal for waiters, is not a lock.
@@ -109,7 +110,7 @@ impl Locks {
             {
                 continue;
             }
-            let later: Vec<&(&Step, &KeyChange)> = changes[index..]
+            let later: Vec<&(&Step, &ObservedKeyChange)> = changes[index..]
                 .iter()
                 .filter(|(step, change)| step.actor == creator.actor && change.key == creation.key)
                 .collect();
@@ -128,7 +129,7 @@ impl Locks {
     }
 
     /// Returns how the steps of `trace` used the locks.
-    pub fn read(&self, trace: &Trace, names: &Names) -> LockUse {
+    pub fn read(&self, trace: &RunTrace, names: &Names) -> LockUse {
         let mut usage = LockUse { events: vec![None; trace.steps.len()], holds: Vec::new() };
         let mut order: Vec<usize> = (0..trace.steps.len()).collect();
         order.sort_by_key(|index| trace.steps[*index].delivered);
@@ -140,7 +141,7 @@ impl Locks {
             for change in step.keys.iter().rev() {
                 let name = names.mask(&change.key.text());
                 if self.keys.contains(&name) {
-                    let attempt = Hold {
+                    let attempt = RequestHold {
                         actor: step.actor,
                         key: change.key.clone(),
                         name,
@@ -160,9 +161,9 @@ impl Locks {
     }
 
     /// Updates the holds for one step on one lock. `attempt` is the hold that begins if the step takes the lock.
-    fn apply(&self, step: &Step, change: &KeyChange, attempt: Hold, usage: &mut LockUse) -> LockEvent {
+    fn apply(&self, step: &Step, change: &ObservedKeyChange, attempt: RequestHold, usage: &mut LockUse) -> LockAction {
         let key = change.key.clone();
-        let release = |hold: &mut Hold| {
+        let release = |hold: &mut RequestHold| {
             hold.until = Some(attempt.from);
             hold.release = Some(attempt.acquire);
         };
@@ -171,33 +172,33 @@ impl Locks {
         }
         if change.existed && !change.exists {
             usage.open_holds(&key).for_each(release);
-            return LockEvent::Released(key);
+            return LockAction::Released(key);
         }
-        let is_written = change.is_changed || (step.took_effect() && step.reply == Some(Reply::Confirmed));
+        let is_written = change.is_changed || (step.took_effect() && step.reply == Some(ReplyKind::Confirmed));
         let is_release = self.releases.contains(&step.name.label);
         let is_shared = usage.open_holds(&key).count() > 1;
         if let Some(own) = usage.open_holds(&change.key).find(|hold| hold.actor == step.actor) {
             own.ttl = own.ttl.or(change.ttl);
             if is_shared && is_written && is_release {
                 release(own);
-                return LockEvent::Released(key);
+                return LockAction::Released(key);
             }
-            return LockEvent::Touched(key);
+            return LockAction::Touched(key);
         }
         if change.exists && is_written && !is_release {
             usage.holds.push(attempt);
-            return LockEvent::Acquired(key);
+            return LockAction::Acquired(key);
         }
         if change.exists && self.acquires.contains(&step.name.label) {
-            return LockEvent::Refused(key);
+            return LockAction::Refused(key);
         }
-        LockEvent::Touched(key)
+        LockAction::Touched(key)
     }
 }
 
 impl LockUse {
     /// Returns the locks that `actor` has at the time `at`.
-    pub fn held_by(&self, actor: Actor, at: Time) -> impl Iterator<Item = &Hold> {
+    pub fn held_by(&self, actor: Actor, at: Time) -> impl Iterator<Item = &RequestHold> {
         self.holds.iter().filter(move |hold| hold.actor == actor && hold.covers(at))
     }
 
@@ -218,26 +219,26 @@ impl LockUse {
     /// Returns the steps of `actor` in `trace`, each with what it did with a lock.
     pub fn steps_of<'a>(
         &'a self,
-        trace: &'a Trace,
+        trace: &'a RunTrace,
         actor: Actor,
-    ) -> impl DoubleEndedIterator<Item = (&'a Step, Option<&'a LockEvent>)> {
+    ) -> impl DoubleEndedIterator<Item = (&'a Step, Option<&'a LockAction>)> {
         trace.steps.iter().zip(self.events.iter().map(Option::as_ref)).filter(move |(step, _)| step.actor == actor)
     }
 
     /// Returns the steps with which `actor` changed something other than a lock.
-    pub fn writes_of<'a>(&'a self, trace: &'a Trace, actor: Actor) -> impl Iterator<Item = &'a Step> {
+    pub fn writes_of<'a>(&'a self, trace: &'a RunTrace, actor: Actor) -> impl Iterator<Item = &'a Step> {
         self.steps_of(trace, actor).filter(|(step, event)| event.is_none() && step.took_effect()).map(|(step, _)| step)
     }
 
     /// Returns the lock that `actor` was refused, if it has not taken or released any since.
-    pub fn wanted_by<'a>(&'a self, trace: &'a Trace, actor: Actor) -> Option<&'a Key> {
+    pub fn wanted_by<'a>(&'a self, trace: &'a RunTrace, actor: Actor) -> Option<&'a Key> {
         let mut events = self.steps_of(trace, actor).rev().filter_map(|(_, event)| event);
-        let last = events.find(|event| !matches!(event, LockEvent::Touched(_)))?;
-        matches!(last, LockEvent::Refused(_)).then(|| last.key())
+        let last = events.find(|event| !matches!(event, LockAction::Touched(_)))?;
+        matches!(last, LockAction::Refused(_)).then(|| last.key())
     }
 
     /// Returns the hold that A waited for and the one that B waited for, if each had the other's lock at one moment.
-    pub fn cycle(&self, trace: &Trace) -> Option<[&Hold; 2]> {
+    pub fn cycle(&self, trace: &RunTrace) -> Option<[&RequestHold; 2]> {
         for (at, wanted_by_a) in self.refusals(trace, Actor::A) {
             for (other_at, wanted_by_b) in self.refusals(trace, Actor::B) {
                 let both_waiting = at.max(other_at);
@@ -251,14 +252,14 @@ impl LockUse {
         None
     }
 
-    fn refusals<'a>(&'a self, trace: &'a Trace, actor: Actor) -> impl Iterator<Item = (Time, &'a Key)> {
+    fn refusals<'a>(&'a self, trace: &'a RunTrace, actor: Actor) -> impl Iterator<Item = (Time, &'a Key)> {
         self.steps_of(trace, actor).filter_map(|(step, event)| match event {
-            Some(LockEvent::Refused(key)) => Some((step.delivered?, key)),
+            Some(LockAction::Refused(key)) => Some((step.delivered?, key)),
             _ => None,
         })
     }
 
-    fn open_holds(&mut self, key: &Key) -> impl Iterator<Item = &mut Hold> {
+    fn open_holds(&mut self, key: &Key) -> impl Iterator<Item = &mut RequestHold> {
         self.holds.iter_mut().filter(move |hold| hold.key == *key && hold.until.is_none())
     }
 
@@ -271,9 +272,9 @@ impl LockUse {
     }
 
     /// Ends the leases that Locklab made expire up to the time `now`.
-    fn apply_expiries(&mut self, trace: &Trace, now: Time) {
+    fn apply_expiries(&mut self, trace: &RunTrace, now: Time) {
         for event in trace.events.iter().filter(|event| event.at <= now) {
-            if let EventKind::Expired(key) = &event.kind {
+            if let RequestEventKind::Expired(key) = &event.kind {
                 self.expire(key, event.at);
             }
         }

@@ -26,8 +26,9 @@ pub struct Login {
 }
 
 impl Login {
-    /// Reads the connection string or the port in `variable`, in the forms of [`Address`](crate::Address). What that
-    /// lacks comes from the variables beside it: `DB_USER`, `DB_PASSWORD` and `DB_NAME` for `DB_URL` or `DB_PORT`.
+    /// Reads the connection string or the port in `variable`, in the forms of
+    /// [`ServiceAddress`](crate::ServiceAddress). What that lacks comes from the variables beside it: `DB_USER`,
+    /// `DB_PASSWORD` and `DB_NAME` for `DB_URL` or `DB_PORT`.
     ///
     /// Returns `None` for the URL of an HTTP API.
     pub fn find(variable: &str, lookup: impl Fn(&str) -> Option<String>) -> Option<Login> {

@@ -10,7 +10,7 @@ use locklab_history::time::Span;
 use crate::actor::Actor;
 use crate::names::{has_long_number, shape};
 use crate::step::{Access, Label, Origin, Step};
-use crate::trace::{EventKind, SerialRun, Trace};
+use crate::trace::{RequestEventKind, RunTrace, SerialRun};
 
 /// The labels that were seen while the application was idle.
 #[derive(Clone, Debug, Default)]
@@ -53,9 +53,9 @@ impl Noise {
 
     /// Returns `trace` without the background traffic. It must have no pauses or failed steps, because their events
     /// refer to steps by index.
-    pub fn remove_from(&self, trace: &Trace) -> Trace {
+    pub fn remove_from(&self, trace: &RunTrace) -> RunTrace {
         let steps = trace.steps.iter().filter(|step| !self.contains(step));
-        Trace { steps: steps.cloned().collect(), events: trace.events.clone() }
+        RunTrace { steps: steps.cloned().collect(), events: trace.events.clone() }
     }
 
     /// Removes the background traffic from serial runs, except for the labels that the requests send as well.
@@ -106,7 +106,7 @@ impl Noise {
     fn is_frequent(&self, run: &SerialRun, like: &Step) -> bool {
         let family = &without_numbers(&like.label);
         let trace = &run.trace;
-        let times = trace.time_of(run.first, &EventKind::Started).zip(trace.ending(run.first));
+        let times = trace.time_of(run.first, &RequestEventKind::Started).zip(trace.ending(run.first));
         let duration = times.map_or(Span::ZERO, |(started, (ended, _))| ended.since(started));
         // What a dedicated connection sends is no longer in the run.
         let remaining = self.families.get(family).filter(|family| !family.connections.is_subset(&self.dedicated));

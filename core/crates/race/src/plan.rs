@@ -63,7 +63,7 @@ impl Serialize for Kind {
 /// One request moves at a time, starting with that of the first preemption. It keeps its turn until it comes to the
 /// next preemption, ends or is blocked.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Plan {
+pub struct TrialPlan {
     /// What to do.
     pub kind: Kind,
     /// The preemptions, in order. There is at least one, and only a [`Kind::Pause`] has more.
@@ -101,9 +101,9 @@ impl Preemption {
     }
 }
 
-impl Plan {
-    pub(crate) fn new(kind: Kind, preemption: Preemption) -> Plan {
-        Plan { kind, preemptions: vec![preemption] }
+impl TrialPlan {
+    pub(crate) fn new(kind: Kind, preemption: Preemption) -> TrialPlan {
+        TrialPlan { kind, preemptions: vec![preemption] }
     }
 
     /// Returns the first preemption.
@@ -117,8 +117,8 @@ impl Plan {
     }
 
     /// Returns the plan that keeps the first `count` preemptions, and then has `next`.
-    pub(crate) fn continued(&self, count: usize, next: Preemption) -> Plan {
-        Plan { kind: self.kind, preemptions: [&self.preemptions[..count], &[next]].concat() }
+    pub(crate) fn continued(&self, count: usize, next: Preemption) -> TrialPlan {
+        TrialPlan { kind: self.kind, preemptions: [&self.preemptions[..count], &[next]].concat() }
     }
 
     /// Returns the id by which the user can replay the trial.

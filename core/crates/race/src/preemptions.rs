@@ -7,19 +7,19 @@
 
 use crate::actor::Actor;
 use crate::baseline::Baseline;
-use crate::plan::{MAX_PREEMPTIONS, Plan, Preemption};
+use crate::plan::{MAX_PREEMPTIONS, Preemption, TrialPlan};
 use crate::step::Step;
-use crate::trace::Trace;
+use crate::trace::RunTrace;
 use crate::trial::Trial;
 
 /// A schedule, and the step before which its last preemption holds a request.
 pub(crate) struct Continuation<'a> {
-    pub plan: Plan,
+    pub plan: TrialPlan,
     pub step: &'a Step,
 }
 
 /// Returns the steps of `actor` by which the later preemptions of a schedule are numbered.
-pub(crate) fn numbered_steps<'a>(baseline: &Baseline, trace: &'a Trace, actor: Actor) -> Vec<&'a Step> {
+pub(crate) fn numbered_steps<'a>(baseline: &Baseline, trace: &'a RunTrace, actor: Actor) -> Vec<&'a Step> {
     trace.steps_of(actor).filter(|step| baseline.profiles[actor].is_progress(step)).collect()
 }
 
@@ -63,13 +63,13 @@ pub(crate) fn continuations<'a>(
 ///
 /// The request stops at the same point, but on a shared connection, the steps of the other request can still reach the
 /// service.
-pub(crate) fn with_held_reply(baseline: &Baseline, trial: &Trial) -> Option<Plan> {
+pub(crate) fn with_held_reply(baseline: &Baseline, trial: &Trial) -> Option<TrialPlan> {
     let last = trial.plan.last();
     let count = trial.plan.preemptions.len() - 1;
     let index = last.index.checked_sub(1)?;
     let Some(earlier) = count.checked_sub(1) else {
         let previous = baseline.profiles[last.actor].steps().get(..=last.index)?.get(index)?;
-        return Some(Plan::new(trial.plan.kind, Preemption::after(previous, index)));
+        return Some(TrialPlan::new(trial.plan.kind, Preemption::after(previous, index)));
     };
     let previous = *numbered_steps(baseline, &trial.trace, last.actor).get(index)?;
     let is_in_turn = previous.sent > trial.trace.pauses().get(earlier)?.from;

@@ -6,16 +6,16 @@ use locklab_history::time::{Span, Time};
 
 use crate::actor::Actor;
 use crate::answers::Likeness;
-use crate::locks::{LockEvent, LockUse, Locks};
+use crate::locks::{LockAction, LockUse, Locks};
 use crate::names::Names;
 use crate::step::{Access, Step, StepName};
-use crate::trace::{Answer, EventKind, SerialRun, Trace};
+use crate::trace::{Answer, RequestEventKind, RunTrace, SerialRun};
 
 /// One request, when nothing disturbs it.
 #[derive(Clone, Debug)]
 pub struct Profile {
     /// The steps that it sent whenever it ran first, in order, and the other events of its last such run.
-    pub trace: Trace,
+    pub trace: RunTrace,
     /// The steps that it sent in only some of those runs.
     pub occasional_steps: Vec<Step>,
     /// The steps that it sent when it last ran after the other request.
@@ -40,10 +40,10 @@ pub struct Profile {
 
 impl Profile {
     pub(crate) fn learn(actor: Actor, runs: &[SerialRun], locks: &Locks, names: &Names) -> Profile {
-        let solos: Vec<&Trace> = runs.iter().filter(|run| run.first == actor).map(|run| &run.trace).collect();
+        let solos: Vec<&RunTrace> = runs.iter().filter(|run| run.first == actor).map(|run| &run.trace).collect();
         let sent: Vec<BTreeSet<&StepName>> =
             solos.iter().map(|trace| trace.steps_of(actor).map(|step| &step.name).collect()).collect();
-        let stable: Vec<Trace> = solos.iter().map(|trace| only_steps_in(trace, actor, &sent)).collect();
+        let stable: Vec<RunTrace> = solos.iter().map(|trace| only_steps_in(trace, actor, &sent)).collect();
         let trace = stable.last().cloned().unwrap_or_default();
         let seconds = || runs.iter().filter(|run| run.first != actor).map(|run| &run.trace);
         let mut seen: BTreeSet<&StepName> = trace.steps.iter().map(|step| &step.name).collect();
@@ -100,7 +100,7 @@ impl Profile {
     }
 
     /// Returns whether `trace` lacks a write that the request makes when it runs first.
-    pub fn has_missing_write(&self, trace: &Trace) -> bool {
+    pub fn has_missing_write(&self, trace: &RunTrace) -> bool {
         let is_made = |usual: &Step| {
             trace.steps_of(usual.actor).any(|step| step.name.label == usual.name.label && step.took_effect())
         };
@@ -121,16 +121,17 @@ impl Profile {
 
     /// Returns whether the step at `index` takes a lock, of Redis or of the database.
     pub(crate) fn acquires(&self, index: usize) -> bool {
-        matches!(self.locks.events[index], Some(LockEvent::Acquired(_))) || self.steps()[index].access == Access::Lock
+        matches!(self.locks.events[index], Some(LockAction::Acquired(_))) || self.steps()[index].access == Access::Lock
     }
 
     /// Returns whether the step at `index` releases a lock, of Redis or of the database.
     pub(crate) fn releases(&self, index: usize) -> bool {
-        matches!(self.locks.events[index], Some(LockEvent::Released(_))) || self.steps()[index].access == Access::Unlock
+        matches!(self.locks.events[index], Some(LockAction::Released(_)))
+            || self.steps()[index].access == Access::Unlock
     }
 
     /// Returns whether the request certainly wrote the same in `trace` as it does alone.
-    pub(crate) fn made_all_writes(&self, actor: Actor, trace: &Trace, locks: &LockUse) -> bool {
+    pub(crate) fn made_all_writes(&self, actor: Actor, trace: &RunTrace, locks: &LockUse) -> bool {
         let usual: BTreeSet<&StepName> = self.locks.writes_of(&self.trace, actor).map(|step| &step.name).collect();
         let made: BTreeSet<&StepName> = locks.writes_of(trace, actor).map(|step| &step.name).collect();
         made == usual && self.steps().iter().all(|step| step.access != Access::Unknown)
@@ -138,31 +139,34 @@ impl Profile {
 }
 
 /// Returns the part of `trace` that concerns `actor`, without the steps that some run did not send.
-fn only_steps_in(trace: &Trace, actor: Actor, runs: &[BTreeSet<&StepName>]) -> Trace {
+fn only_steps_in(trace: &RunTrace, actor: Actor, runs: &[BTreeSet<&StepName>]) -> RunTrace {
     let steps = trace.steps_of(actor).filter(|step| runs.iter().all(|sent| sent.contains(&step.name)));
     let events = trace.events.iter().filter(|event| event.actor == actor);
-    Trace { steps: steps.cloned().collect(), events: events.cloned().collect() }
+    RunTrace { steps: steps.cloned().collect(), events: events.cloned().collect() }
 }
 
-fn has_late_steps(trace: &Trace, actor: Actor) -> bool {
+fn has_late_steps(trace: &RunTrace, actor: Actor) -> bool {
     trace.ending(actor).is_some_and(|(ended, _)| trace.steps.iter().any(|step| step.sent > ended))
 }
 
 /// Returns whether the request handed work to a consumer, worked on after its answer, used several processes, or sent
 /// a step before the previous one had been answered.
-fn has_background_work(trace: &Trace, actor: Actor) -> bool {
+fn has_background_work(trace: &RunTrace, actor: Actor) -> bool {
     let is_parallel = |two: &[Step]| {
         let overlaps = two[0].connection != two[1].connection && two[1].sent < two[0].last_time();
         overlaps || two[0].origin != two[1].origin
     };
-    trace.time_of(actor, &EventKind::HandedOff).is_some()
+    trace.time_of(actor, &RequestEventKind::HandedOff).is_some()
         || has_late_steps(trace, actor)
         || trace.steps.windows(2).any(is_parallel)
 }
 
 /// Returns the times of the steps, and of the start and the exit of the action.
-fn all_times(trace: &Trace) -> Vec<Time> {
-    let events = trace.events.iter().filter(|event| matches!(event.kind, EventKind::Started | EventKind::Ended(_)));
+fn all_times(trace: &RunTrace) -> Vec<Time> {
+    let events = trace
+        .events
+        .iter()
+        .filter(|event| matches!(event.kind, RequestEventKind::Started | RequestEventKind::Ended(_)));
     events.map(|event| event.at).chain(trace.steps.iter().map(|step| step.sent)).collect()
 }
 

@@ -4,15 +4,15 @@ use locklab_history::time::Rounded;
 use locklab_i18n::{Text, tr};
 use locklab_view::document::Remark;
 
-use crate::conditions::{Conditions, Protocol, Service};
-use crate::coverage::{Coverage, rejection};
-use crate::finding::Finding;
+use crate::conditions::{Conditions, Protocol, ProxiedService};
+use crate::coverage::{ScheduleCoverage, rejection};
+use crate::finding::RaceFinding;
 use crate::plan::Kind;
-use crate::search::Search;
+use crate::search::RaceSearch;
 use crate::spec::Judge;
 use crate::step::list_labels;
 use crate::trace::{EXCERPT_CHARS, excerpt};
-use crate::trial::{Blocked, Outcome, Trial};
+use crate::trial::{Blocked, Trial, TrialOutcome};
 
 /// The number of labels of background traffic that a report names.
 const BACKGROUND_SAMPLE: usize = 4;
@@ -22,10 +22,10 @@ const UNTESTED_SAMPLE: usize = 6;
 
 /// Returns what qualifies the result.
 pub(crate) fn warnings(
-    search: &Search,
-    coverage: &Coverage,
+    search: &RaceSearch,
+    coverage: &ScheduleCoverage,
     conditions: &Conditions,
-    races: &[Finding],
+    races: &[RaceFinding],
 ) -> Vec<Remark> {
     let mut warnings = Vec::new();
     // State that no proxy sees is also why a race can have no cause.
@@ -45,7 +45,7 @@ pub(crate) fn warnings(
             false => tr!("In `ignore`, these match nothing: {entries}.", entries).into(),
         });
     }
-    for Service { variable, protocol } in &conditions.services {
+    for ProxiedService { variable, protocol } in &conditions.services {
         let warning = match protocol {
             Some(Protocol::Encrypted) => tr!(
                 "The traffic to {variable} is encrypted, so its steps have no labels and a window is approximate. Turn \
@@ -63,12 +63,12 @@ pub(crate) fn warnings(
 }
 
 /// Describes a trial in which the check passed with an output that no serial run gives, as one that cannot fail would.
-fn unusual_reading(search: &Search, conditions: &Conditions) -> Option<Text> {
+fn unusual_reading(search: &RaceSearch, conditions: &Conditions) -> Option<Text> {
     let serial = &conditions.serial_readings;
     let is_repeatable =
         conditions.judge.is_check() && serial.iter().zip(serial.iter().skip(2)).all(|(first, again)| first == again);
     let mut passed =
-        search.trials.iter().filter(|trial| trial.outcome == Outcome::Passed && trial.plan.kind == Kind::Pause);
+        search.trials.iter().filter(|trial| trial.outcome == TrialOutcome::Passed && trial.plan.kind == Kind::Pause);
     passed.find_map(|trial| {
         let reading = trial.reading.as_ref().filter(|reading| is_repeatable && !serial.contains(reading))?;
         search.baseline.turned_away(&trial.trace, /* counts_silence */ true).is_empty().then(|| {
@@ -83,7 +83,7 @@ fn unusual_reading(search: &Search, conditions: &Conditions) -> Option<Text> {
 }
 
 /// Says what was not tested, and why.
-fn gaps(search: &Search, coverage: &Coverage, conditions: &Conditions) -> Vec<Remark> {
+fn gaps(search: &RaceSearch, coverage: &ScheduleCoverage, conditions: &Conditions) -> Vec<Remark> {
     let mut gaps = Vec::new();
     if !coverage.untested.is_empty() {
         gaps.push(tr!("Not tested: {items}.", items = sample(&coverage.untested)).into());
@@ -118,7 +118,7 @@ fn sample(items: &[Text]) -> Text {
 }
 
 /// Returns a sign that the commands do not test what the user means them to.
-fn doubt(search: &Search, conditions: &Conditions) -> Option<Text> {
+fn doubt(search: &RaceSearch, conditions: &Conditions) -> Option<Text> {
     let baseline = search.baseline;
     if !baseline.unreached.is_empty() {
         None
@@ -144,7 +144,7 @@ fn doubt(search: &Search, conditions: &Conditions) -> Option<Text> {
 }
 
 /// Returns what a search that found no race observed on the way, and that a reader should weigh.
-pub(crate) fn observations(search: &Search, conditions: &Conditions) -> Vec<Remark> {
+pub(crate) fn observations(search: &RaceSearch, conditions: &Conditions) -> Vec<Remark> {
     let mut notes = Vec::new();
     let trials: Vec<&Trial> = search.trials.iter().collect();
     notes.extend(outcome_notes(search, &trials).into_iter().map(Remark::from));
@@ -160,31 +160,31 @@ pub(crate) fn observations(search: &Search, conditions: &Conditions) -> Vec<Rema
     notes
 }
 
-fn outcome_notes(search: &Search, trials: &[&Trial]) -> Vec<Text> {
+fn outcome_notes(search: &RaceSearch, trials: &[&Trial]) -> Vec<Text> {
     let mut notes = Vec::new();
-    let with_outcome = |outcome: Outcome| trials.iter().filter(|trial| trial.outcome == outcome).count() as u64;
-    if let count @ 1.. = with_outcome(Outcome::TurnedAway) {
+    let with_outcome = |outcome: TrialOutcome| trials.iter().filter(|trial| trial.outcome == outcome).count() as u64;
+    if let count @ 1.. = with_outcome(TrialOutcome::TurnedAway) {
         notes.push(tr!(
             "In {count} trial a request was turned away. The data was right once it had been sent again."
                 | "In {count} trials a request was turned away. The data was right once it had been sent again.",
             count
         ));
     }
-    if let count @ 1.. = with_outcome(Outcome::GaveUp) {
+    if let count @ 1.. = with_outcome(TrialOutcome::GaveUp) {
         notes.push(tr!(
             "In {count} trial a client gave up during the pause."
                 | "In {count} trials a client gave up during the pause.",
             count
         ));
     }
-    if let count @ 1.. = with_outcome(Outcome::ServerExited) {
+    if let count @ 1.. = with_outcome(TrialOutcome::ServerExited) {
         notes.push(tr!(
             "In {count} trial a server exited, and was restarted."
                 | "In {count} trials a server exited, and was restarted.",
             count
         ));
     }
-    if let Some(trial) = trials.iter().find(|trial| matches!(trial.outcome, Outcome::FailsByDelay(_))) {
+    if let Some(trial) = trials.iter().find(|trial| matches!(trial.outcome, TrialOutcome::FailsByDelay(_))) {
         notes.push(tr!("Trial {id}: {outcome}.", id = trial.plan.id().to_string(), outcome = search.describe(trial)));
     }
     if trials.iter().any(|trial| trial.blocked == Some(Blocked::Queued)) {

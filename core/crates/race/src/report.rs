@@ -5,13 +5,13 @@ use locklab_view::document::Remark;
 use serde::Serialize;
 
 use crate::actor::Actor;
-use crate::comparison::Scope;
-use crate::conditions::{Conditions, Service};
-use crate::coverage::{self, Coverage, Tally};
-use crate::finding::{Finding, describe_preemptions};
+use crate::comparison::ComparedScope;
+use crate::conditions::{Conditions, ProxiedService};
+use crate::coverage::{self, ScheduleCoverage, Tally};
+use crate::finding::{RaceFinding, describe_preemptions};
 use crate::plan::Kind;
 use crate::remarks;
-use crate::search::Search;
+use crate::search::RaceSearch;
 use crate::step::Step;
 use crate::trace::Answer;
 use crate::trial::Trial;
@@ -20,19 +20,19 @@ use crate::trial::Trial;
 #[derive(Clone, Debug, Serialize)]
 pub struct RaceReport {
     /// The answer.
-    pub verdict: Verdict,
+    pub verdict: RaceVerdict,
     /// The findings that make the verdict a race.
-    pub races: Vec<Finding>,
+    pub races: Vec<RaceFinding>,
     /// The findings that need a lease to expire, unless those count as races.
-    pub limits: Vec<Finding>,
+    pub limits: Vec<RaceFinding>,
     /// How much of what a pass needs was tested.
-    pub coverage: Coverage,
+    pub coverage: ScheduleCoverage,
     /// What was compared with the serial orders, and what was left out. A check gives none.
-    pub comparison: Option<Scope>,
+    pub comparison: Option<ComparedScope>,
     /// Each request when nothing disturbs it.
     pub requests: Vec<RequestSummary>,
     /// The proxied services.
-    pub services: Vec<Service>,
+    pub services: Vec<ProxiedService>,
     /// The number of trials of each kind.
     pub tallies: Vec<Tally>,
     /// Every trial, in the order in which they ran.
@@ -54,7 +54,7 @@ pub struct RaceReport {
 /// The answer of a search.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Verdict {
+pub enum RaceVerdict {
     /// When the requests overlap, the check fails or the outcome is that of no serial order.
     Race,
     /// It passed in every trial, and those covered all that a pass needs.
@@ -102,21 +102,21 @@ pub struct TrialSummary {
 
 impl RaceReport {
     /// Describes a search that has finished or was stopped. `command` is the shell command that started it.
-    pub fn new(search: &Search, conditions: &Conditions, command: &str) -> RaceReport {
+    pub fn new(search: &RaceSearch, conditions: &Conditions, command: &str) -> RaceReport {
         let serial =
-            conditions.serial_failure.iter().map(|failure| Finding::of_serial_run(search, failure, conditions));
-        let findings = search.windows.iter().map(|window| Finding::new(search, window, conditions, command));
-        let (mut races, limits): (Vec<Finding>, Vec<Finding>) =
+            conditions.serial_failure.iter().map(|failure| RaceFinding::of_serial_run(search, failure, conditions));
+        let findings = search.windows.iter().map(|window| RaceFinding::new(search, window, conditions, command));
+        let (mut races, limits): (Vec<RaceFinding>, Vec<RaceFinding>) =
             serial.chain(findings).partition(|finding| conditions.denies_expiry || !finding.is_expiry());
         races.sort_by_key(|race| (race.is_expiry(), race.differences.first().map(|worst| worst.rank)));
-        let coverage = Coverage::new(search, conditions);
+        let coverage = ScheduleCoverage::new(search, conditions);
         let no_result = coverage.why_no_result(search, conditions);
         let verdict = if !races.is_empty() {
-            Verdict::Race
+            RaceVerdict::Race
         } else if no_result.is_some() {
-            Verdict::Inconclusive
+            RaceVerdict::Inconclusive
         } else {
-            Verdict::NoRaceFound
+            RaceVerdict::NoRaceFound
         };
         RaceReport {
             verdict,
@@ -161,7 +161,7 @@ impl RaceReport {
 }
 
 /// Adds to the scope of the comparison what the search's own experiments have left out.
-fn scope(search: &Search, conditions: &Conditions) -> Scope {
+fn scope(search: &RaceSearch, conditions: &Conditions) -> ComparedScope {
     let mut scope = conditions.scope.clone();
     for (reason, name) in &search.excused {
         scope.left_out.entry(*reason).or_default().insert(name.clone());
@@ -169,12 +169,12 @@ fn scope(search: &Search, conditions: &Conditions) -> Scope {
     scope
 }
 
-fn serial_answers<'a>(search: &Search<'a>) -> impl Iterator<Item = &'a Answer> {
+fn serial_answers<'a>(search: &RaceSearch<'a>) -> impl Iterator<Item = &'a Answer> {
     let profiles = Actor::BOTH.map(|actor| &search.baseline.profiles[actor]);
     profiles.into_iter().flat_map(|profile| profile.first_answers.iter().chain(&profile.second_answers))
 }
 
-fn summarize_request(search: &Search, actor: Actor) -> RequestSummary {
+fn summarize_request(search: &RaceSearch, actor: Actor) -> RequestSummary {
     let baseline = search.baseline;
     let profile = &baseline.profiles[actor];
     RequestSummary {
@@ -186,7 +186,7 @@ fn summarize_request(search: &Search, actor: Actor) -> RequestSummary {
     }
 }
 
-fn summarize_trial(search: &Search, trial: &Trial, conditions: &Conditions) -> TrialSummary {
+fn summarize_trial(search: &RaceSearch, trial: &Trial, conditions: &Conditions) -> TrialSummary {
     let has_failed = trial.outcome.problem().is_some();
     let mut windows = search.windows.iter().filter(|window| window.contains(&trial.plan));
     TrialSummary {

@@ -11,12 +11,12 @@ use crate::baseline::Baseline;
 use crate::comparison::{Difference, Reason};
 use crate::exclusion::locks_shown_by;
 use crate::locks::LockUse;
-use crate::plan::{Kind, Plan, Point, Preemption, TrialId};
+use crate::plan::{Kind, Point, Preemption, TrialId, TrialPlan};
 use crate::preemptions::numbered_steps;
 use crate::requirement::Requirement;
 use crate::step::Step;
-use crate::trace::Trace;
-use crate::trial::{Blocked, Outcome, Trial};
+use crate::trace::RunTrace;
+use crate::trial::{Blocked, Trial, TrialOutcome};
 use crate::window::Window;
 
 /// Runs trials on the real application.
@@ -25,7 +25,7 @@ pub trait Lab {
     type Error: From<Error>;
 
     /// Resets the data, runs the trial and judges it.
-    fn run(&mut self, plan: &Plan) -> Result<Trial, Self::Error>;
+    fn run(&mut self, plan: &TrialPlan) -> Result<Trial, Self::Error>;
 
     /// Holds the same steps for as long as `trial` did, but changes when the other request runs.
     fn run_control(&mut self, trial: &Trial, control: Control) -> Result<Trial, Self::Error>;
@@ -37,7 +37,7 @@ pub trait Lab {
     fn long_pause(&self) -> Span;
 
     /// Is told about the progress before each trial.
-    fn show(&mut self, progress: Progress);
+    fn show(&mut self, progress: RaceProgress);
 }
 
 /// The control experiments: each repeats a trial that failed, with one possible cause taken away.
@@ -53,7 +53,7 @@ pub enum Control {
 
 /// How far a search has come.
 #[derive(Clone, Debug)]
-pub struct Progress {
+pub struct RaceProgress {
     /// The trial that starts now.
     pub trial: TrialId,
     /// The number of trials that have run.
@@ -66,7 +66,7 @@ pub struct Progress {
 
 /// The state of a search. It stays valid after an error, so that a report can show how far the search came.
 #[derive(Debug)]
-pub struct Search<'a> {
+pub struct RaceSearch<'a> {
     pub(crate) baseline: &'a Baseline,
     pub(crate) agenda: Agenda<'a>,
     /// The last run of each plan, in order.
@@ -75,17 +75,17 @@ pub struct Search<'a> {
     /// The names of the keys that have kept a request out.
     pub(crate) locks: BTreeSet<String>,
     /// The long pauses that outlast a deadline, each with the key or table that has it.
-    pub(crate) deadlines: BTreeMap<Plan, String>,
+    pub(crate) deadlines: BTreeMap<TrialPlan, String>,
     /// The names of the differences that an experiment has explained, each with the reason.
     pub(crate) excused: BTreeSet<(Reason, String)>,
     /// Whether a single trial was asked for.
     pub(crate) is_replay: bool,
 }
 
-impl<'a> Search<'a> {
+impl<'a> RaceSearch<'a> {
     /// Creates a search that has run nothing yet.
-    pub fn new(baseline: &'a Baseline) -> Search<'a> {
-        Search {
+    pub fn new(baseline: &'a Baseline) -> RaceSearch<'a> {
+        RaceSearch {
             baseline,
             agenda: Agenda::new(baseline),
             trials: Vec::new(),
@@ -119,7 +119,7 @@ impl<'a> Search<'a> {
         let first = id.points[0];
         let profile = &self.baseline.profiles[first.actor];
         let steps: Vec<&Step> = profile.steps().iter().chain(&profile.occasional_steps).collect();
-        let mut plan = Plan::new(id.kind, resolve(id, first, &steps)?);
+        let mut plan = TrialPlan::new(id.kind, resolve(id, first, &steps)?);
         let has_lock =
             first.index < profile.steps().len() && faulty_holds(profile, id.kind, first.index).next().is_some();
         if matches!(id.kind, Kind::Error | Kind::Expiry) && !has_lock {
@@ -149,7 +149,7 @@ impl<'a> Search<'a> {
         let mut remaining = if self.is_replay { Vec::new() } else { self.agenda.pending() };
         let has_differences =
             self.windows.iter().any(|window| window.class != Kind::Expiry && window.difference.is_some());
-        let is_in_window = |plan: &Plan| self.windows.iter().any(|window| window.contains(plan));
+        let is_in_window = |plan: &TrialPlan| self.windows.iter().any(|window| window.contains(plan));
         remaining.retain(|candidate| {
             let is_required = self.agenda.is_required(candidate);
             match (has_differences, self.has_found_race()) {
@@ -164,12 +164,12 @@ impl<'a> Search<'a> {
     }
 
     /// Returns how the steps of `trace` used the keys that are known to be locks.
-    pub(crate) fn lock_use(&self, trace: &Trace) -> LockUse {
+    pub(crate) fn lock_use(&self, trace: &RunTrace) -> LockUse {
         self.baseline.lock_use(trace).only(&self.locks)
     }
 
     /// Returns the last run of `plan`.
-    pub(crate) fn result(&self, plan: &Plan) -> Option<&Trial> {
+    pub(crate) fn result(&self, plan: &TrialPlan) -> Option<&Trial> {
         self.trials.iter().find(|trial| trial.plan == *plan)
     }
 
@@ -202,7 +202,7 @@ impl<'a> Search<'a> {
     }
 
     /// Returns the next trial. Long pauses come last, but before the time that is left gets too short for them.
-    fn choose(&self, lab: &impl Lab) -> Option<Plan> {
+    fn choose(&self, lab: &impl Lab) -> Option<TrialPlan> {
         if lab.time_left() == Span::ZERO {
             return None;
         }
@@ -215,7 +215,7 @@ impl<'a> Search<'a> {
     }
 
     /// Runs a trial, and opens a window if it shows a race or the limit of a lease. Returns whether it did.
-    fn try_and_confirm<L: Lab>(&mut self, plan: &Plan, lab: &mut L) -> Result<bool, L::Error> {
+    fn try_and_confirm<L: Lab>(&mut self, plan: &TrialPlan, lab: &mut L) -> Result<bool, L::Error> {
         self.try_once(plan, lab)?;
         // The experiments can take away the only new difference.
         let is_confirmed = !self.is_known(self.last()) && self.confirm(lab)? && !self.is_known(self.last());
@@ -256,11 +256,11 @@ impl<'a> Search<'a> {
     }
 
     /// Runs a trial, which becomes the last of `trials`.
-    pub(crate) fn try_once<L: Lab>(&mut self, plan: &Plan, lab: &mut L) -> Result<(), L::Error> {
+    pub(crate) fn try_once<L: Lab>(&mut self, plan: &TrialPlan, lab: &mut L) -> Result<(), L::Error> {
         self.trials.retain(|earlier| earlier.plan != *plan);
         let done = self.trials.len();
         let planned = done + self.remaining().len().max(1);
-        lab.show(Progress { trial: plan.id(), done, planned, has_found_race: self.has_found_race() });
+        lab.show(RaceProgress { trial: plan.id(), done, planned, has_found_race: self.has_found_race() });
         let trial = lab.run(plan)?;
         self.learn_locks(&trial);
         self.trials.push(trial);
@@ -277,7 +277,7 @@ impl<'a> Search<'a> {
             // The fault took place, and its effect on the application was seen.
             Kind::Error | Kind::Expiry => {
                 trial.outcome.is_conclusive()
-                    || matches!(trial.outcome, Outcome::ServerExited | Outcome::FailsByDelay(_))
+                    || matches!(trial.outcome, TrialOutcome::ServerExited | TrialOutcome::FailsByDelay(_))
             }
         };
         self.agenda.record(trial, is_conclusive);
@@ -304,7 +304,7 @@ impl<'a> Search<'a> {
                 if self.locks.contains(&hold.name) || lab.time_left() == Span::ZERO {
                     break;
                 }
-                let plan = Plan::new(Kind::Pause, Preemption::before(step, index));
+                let plan = TrialPlan::new(Kind::Pause, Preemption::before(step, index));
                 let trial = self.result(&plan).cloned().map_or_else(|| lab.run(&plan), Ok)?;
                 self.learn_locks(&trial);
                 if trial.blocked != Some(Blocked::Queued) && !profile.has_background_work {

@@ -3,7 +3,7 @@
 use locklab_i18n::{msg, tr};
 use locklab_jobs::Error;
 use locklab_scenario::FileErrors;
-use locklab_scenario::config::{Diagnostics, Fields, Value, integer, report_syntax_errors, table, wrong_type};
+use locklab_scenario::config::{Diagnostics, Fields, TomlValue, integer, report_syntax_errors, table, wrong_type};
 use toml::de::{DeTable, DeValue};
 
 use crate::actor::{Actor, PerActor};
@@ -123,7 +123,7 @@ impl Spec {
 /// A part of a [`Spec`], from a file or from flags. The fields have the meanings that they have there.
 #[derive(Clone, Debug, Default)]
 #[expect(missing_docs, reason = "`Spec` describes the fields")]
-pub struct Settings {
+pub struct PartialSpec {
     pub servers: Vec<String>,
     pub setup: Option<String>,
     pub has_snapshot: bool,
@@ -138,12 +138,12 @@ pub struct Settings {
     pub env: Vec<(String, String)>,
 }
 
-impl Settings {
+impl PartialSpec {
     /// Reads the TOML file called `name`.
     ///
     /// # Errors
     /// Reports every syntax error, unknown key and value of the wrong type.
-    pub fn parse(name: &str, text: &str) -> Result<Settings, FileErrors> {
+    pub fn parse(name: &str, text: &str) -> Result<PartialSpec, FileErrors> {
         let mut diagnostics = Diagnostics::new(text);
         let (document, errors) = DeTable::parse_recoverable(text);
         report_syntax_errors(&errors, &mut diagnostics);
@@ -151,7 +151,7 @@ impl Settings {
             return Err(without_secrets(diagnostics.into_errors(name), text));
         }
         let fields = Fields::new(document.get_ref(), 0..0, "", KEYS, &mut diagnostics);
-        let settings = Settings {
+        let settings = PartialSpec {
             servers: strings(&fields, "server", &mut diagnostics),
             setup: string(&fields, "setup", &mut diagnostics),
             has_snapshot: fields.boolean("snapshot", &mut diagnostics).unwrap_or(false),
@@ -170,9 +170,9 @@ impl Settings {
 
     /// Applies `flags` on top of these settings. A command replaces the file's; the entries of lists are added.
     #[must_use]
-    pub fn with(self, flags: Settings) -> Settings {
+    pub fn with(self, flags: PartialSpec) -> PartialSpec {
         let replaces_judge = flags.check.is_some() || flags.state.is_some();
-        Settings {
+        PartialSpec {
             servers: if flags.servers.is_empty() { self.servers } else { flags.servers },
             setup: flags.setup.or(self.setup),
             has_snapshot: flags.has_snapshot || self.has_snapshot,
@@ -230,7 +230,7 @@ impl Settings {
             return Err(Error::new(tr!("`proxy` takes the names of variables, not their values"))
                 .hint(tr!("write the name without `$`, such as DATABASE_URL")));
         }
-        let Settings { servers, setup, has_snapshot, reset, done, ignore, proxy, listen, env, .. } = self;
+        let PartialSpec { servers, setup, has_snapshot, reset, done, ignore, proxy, listen, env, .. } = self;
         Ok(Spec { servers, setup, has_snapshot, reset, actions, done, judge, ignore, proxy, listen, env })
     }
 }
@@ -277,7 +277,7 @@ fn strings(fields: &Fields, key: &str, diagnostics: &mut Diagnostics) -> Vec<Str
 fn entries<T>(
     fields: &Fields,
     key: &str,
-    read: fn(&Value, &mut Diagnostics) -> Option<T>,
+    read: fn(&TomlValue, &mut Diagnostics) -> Option<T>,
     diagnostics: &mut Diagnostics,
 ) -> Vec<(String, T)> {
     let Some(table) = fields.value(key).and_then(|value| table(value, diagnostics)) else { return Vec::new() };
@@ -296,11 +296,11 @@ fn entries<T>(
     entries
 }
 
-fn port(value: &Value, diagnostics: &mut Diagnostics) -> Option<u16> {
+fn port(value: &TomlValue, diagnostics: &mut Diagnostics) -> Option<u16> {
     u16::try_from(integer(value, 1..=i64::from(u16::MAX), diagnostics)?).ok()
 }
 
-fn scalar(value: &Value, diagnostics: &mut Diagnostics) -> Option<String> {
+fn scalar(value: &TomlValue, diagnostics: &mut Diagnostics) -> Option<String> {
     match value.get_ref() {
         DeValue::String(text) => Some(text.to_string()),
         DeValue::Integer(_) | DeValue::Float(_) | DeValue::Boolean(_) => Some(diagnostics.text()[value.span()].into()),
@@ -316,7 +316,7 @@ mod tests {
     use super::*;
 
     fn spec(text: &str) -> Spec {
-        Settings::parse("race.toml", text).unwrap().into_spec().unwrap()
+        PartialSpec::parse("race.toml", text).unwrap().into_spec().unwrap()
     }
 
     #[test]
@@ -333,7 +333,7 @@ mod tests {
 
     #[test]
     fn every_mistake_in_a_file_is_reported() {
-        let errors = Settings::parse("race.toml", "actoin = 'a'\nreset = 1\n[env]\ncheck = 'c'").unwrap_err();
+        let errors = PartialSpec::parse("race.toml", "actoin = 'a'\nreset = 1\n[env]\ncheck = 'c'").unwrap_err();
         let messages: Vec<&str> = errors.diagnostics.iter().map(|error| error.message.english()).collect();
         assert_eq!(
             messages,
@@ -344,15 +344,15 @@ mod tests {
     #[test]
     fn an_error_does_not_quote_a_password() {
         for line in ["[env]\nDB = postgresql://ann:hunter2@db/shop", "[env]\nDB_PASSWORD = 'hunter2"] {
-            let error = Settings::parse("race.toml", line).unwrap_err().to_string();
+            let error = PartialSpec::parse("race.toml", line).unwrap_err().to_string();
             assert!(error.contains("*******") && !error.contains("hunter2"), "{error}");
         }
     }
 
     #[test]
     fn a_state_flag_replaces_the_check_of_the_file() {
-        let flags = Settings { state: Some("s".into()), ..Settings::default() };
-        let settings = Settings::parse("race.toml", "action = 'a'\ncheck = 'c'").unwrap().with(flags);
+        let flags = PartialSpec { state: Some("s".into()), ..PartialSpec::default() };
+        let settings = PartialSpec::parse("race.toml", "action = 'a'\ncheck = 'c'").unwrap().with(flags);
         assert_eq!(settings.into_spec().unwrap().judge, Judge::State("s".into()));
     }
 }

@@ -44,7 +44,7 @@ pub enum Dialect {
 
 /// What a statement does.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Statement {
+pub struct SqlSummary {
     /// The verb, in upper case.
     pub verb: String,
     /// The table or function, followed by any locking clause. It may be empty.
@@ -76,13 +76,13 @@ impl Word<'_> {
 }
 
 /// Labels the most significant statement of a query. Returns `None` if it has nothing but housekeeping.
-pub fn label(query: &str, dialect: Dialect) -> Option<Statement> {
+pub fn label(query: &str, dialect: Dialect) -> Option<SqlSummary> {
     most_significant(split(query, dialect).iter().filter_map(|words| classify(words, query)))
 }
 
 /// Merges statements that are sent together. The one whose access matters most gives the label, and all give tables.
-pub fn most_significant(statements: impl Iterator<Item = Statement>) -> Option<Statement> {
-    let statements: Vec<Statement> = statements.collect();
+pub fn most_significant(statements: impl Iterator<Item = SqlSummary>) -> Option<SqlSummary> {
+    let statements: Vec<SqlSummary> = statements.collect();
     let touches = statements.iter().flat_map(|statement| statement.touches.clone()).collect();
     let first = statements.into_iter().min_by_key(|statement| match statement.access {
         Access::Write | Access::Unknown => 0,
@@ -91,10 +91,10 @@ pub fn most_significant(statements: impl Iterator<Item = Statement>) -> Option<S
         Access::Read => 3,
         Access::Begin => 4,
     })?;
-    Some(Statement { touches, ..first })
+    Some(SqlSummary { touches, ..first })
 }
 
-fn classify(words: &[Word], query: &str) -> Option<Statement> {
+fn classify(words: &[Word], query: &str) -> Option<SqlSummary> {
     let first = words.first().filter(|word| !word.is_quoted)?;
     let mut verb = first.text.to_ascii_uppercase();
     let mut rest = words;
@@ -133,12 +133,12 @@ fn classify(words: &[Word], query: &str) -> Option<Statement> {
     Some(statement(&verb, object, access, words))
 }
 
-fn statement(verb: &str, object: String, access: Access, words: &[Word]) -> Statement {
+fn statement(verb: &str, object: String, access: Access, words: &[Word]) -> SqlSummary {
     // Generated aliases and savepoints have numbers, and lists have as many words as values.
     let fixed = words.iter().filter(|word| !has_digit(word.text));
     let skeleton: BTreeSet<&str> = fixed.map(|word| word.text).collect();
     let touches = touches(verb, &object, access, words);
-    Statement { verb: verb.to_owned(), object, access, touches, skeleton: Vec::from_iter(skeleton).join(" ") }
+    SqlSummary { verb: verb.to_owned(), object, access, touches, skeleton: Vec::from_iter(skeleton).join(" ") }
 }
 
 /// Returns the tables of a statement. Those behind a view, a trigger or a cascade are not in its text.

@@ -84,7 +84,7 @@ impl Access {
 
 /// How a service answered, without any data.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Reply {
+pub enum ReplyKind {
     /// A confirmation, such as `OK`.
     Confirmed,
     /// A result, or an answer that Locklab does not interpret.
@@ -121,7 +121,7 @@ impl Key {
 
 /// What a step did to a Redis key, as observed just before and after it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct KeyChange {
+pub struct ObservedKeyChange {
     /// The key.
     pub key: Key,
     /// Whether it existed before the step.
@@ -166,9 +166,9 @@ pub struct Step {
     /// When the service answered, if it did.
     pub answered: Option<Time>,
     /// The answer.
-    pub reply: Option<Reply>,
+    pub reply: Option<ReplyKind>,
     /// The effect on each Redis key that it names.
-    pub keys: Vec<KeyChange>,
+    pub keys: Vec<ObservedKeyChange>,
     /// Whether it had to wait behind a paused step on the same connection.
     pub is_queued: bool,
 }
@@ -178,10 +178,10 @@ impl Step {
     pub fn took_effect(&self) -> bool {
         let is_accepted = match self.reply {
             _ if self.keys.iter().any(|change| change.is_changed) => true,
-            Some(Reply::Confirmed | Reply::Data) => true,
-            Some(Reply::Rows(count)) => count > 0,
-            Some(Reply::Status(status)) => status < 400,
-            Some(Reply::Nil | Reply::Error | Reply::Duplicate | Reply::Deadlock) | None => false,
+            Some(ReplyKind::Confirmed | ReplyKind::Data) => true,
+            Some(ReplyKind::Rows(count)) => count > 0,
+            Some(ReplyKind::Status(status)) => status < 400,
+            Some(ReplyKind::Nil | ReplyKind::Error | ReplyKind::Duplicate | ReplyKind::Deadlock) | None => false,
         };
         matches!(self.access, Access::Write | Access::Commit) && is_accepted && !self.touches.is_empty()
     }

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use locklab_history::time::{Span, Time};
 
 use crate::{
-    Access, Actor, Answer, Baseline, Event, EventKind, Key, KeyChange, Label, Names, Origin, Reply, SerialRun, Step,
-    StepName, Touch, Trace,
+    Access, Actor, Answer, Baseline, Key, Label, Names, ObservedKeyChange, Origin, ReplyKind, RequestEvent,
+    RequestEventKind, RunTrace, SerialRun, Step, StepName, Touch,
 };
 
 /// The verbs that use Redis keys. Any other one is SQL, on the same service.
@@ -15,19 +15,19 @@ const REDIS_VERBS: [&str; 5] = ["SETNX", "SET", "GET", "DEL", "INCR"];
 /// Executes steps on a store of numbers, and records them a millisecond apart.
 #[derive(Clone, Default)]
 pub struct Recording {
-    pub trace: Trace,
+    pub trace: RunTrace,
     pub store: BTreeMap<String, u64>,
     now: Time,
 }
 
 impl Recording {
-    pub fn event(&mut self, actor: Actor, kind: EventKind) {
+    pub fn event(&mut self, actor: Actor, kind: RequestEventKind) {
         self.now += Span::from_millis(1);
-        self.trace.events.push(Event { at: self.now, actor, kind });
+        self.trace.events.push(RequestEvent { at: self.now, actor, kind });
     }
 
     pub fn end(&mut self, actor: Actor) {
-        self.event(actor, EventKind::Ended(Answer { status: 0, output: String::new() }));
+        self.event(actor, RequestEventKind::Ended(Answer { status: 0, output: String::new() }));
     }
 
     pub fn next_name(&self, actor: Actor, verb: &str, object: &str) -> StepName {
@@ -46,7 +46,7 @@ impl Recording {
             _ => {}
         }
         let after = self.store.get(object).copied();
-        let change = KeyChange {
+        let change = ObservedKeyChange {
             key: Key { database: 0, name: object.into() },
             existed: before.is_some(),
             exists: after.is_some(),
@@ -85,7 +85,7 @@ impl Recording {
             sent: self.now,
             delivered: Some(self.now + Span(1)),
             answered: Some(self.now + Span(2)),
-            reply: Some(if access == Access::Read { Reply::Data } else { Reply::Confirmed }),
+            reply: Some(if access == Access::Read { ReplyKind::Data } else { ReplyKind::Confirmed }),
             keys: Vec::from_iter(REDIS_VERBS.contains(&verb).then_some(change)),
             is_queued: false,
         });
@@ -94,7 +94,7 @@ impl Recording {
 }
 
 /// Builds a trace from steps such as `A SETNX lock, B SELECT stock`.
-pub fn trace(steps: &str) -> Trace {
+pub fn trace(steps: &str) -> RunTrace {
     let mut recording = Recording::default();
     for text in steps.split(", ") {
         let words: Vec<&str> = text.split(' ').collect();

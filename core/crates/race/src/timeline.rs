@@ -18,10 +18,10 @@ use locklab_view::{
 use crate::actor::Actor;
 use crate::baseline::Baseline;
 use crate::cause::Evidence;
-use crate::conditions::Service;
-use crate::locks::{Hold, LockEvent, LockUse};
-use crate::step::{Reply, Step};
-use crate::trace::{Event, EventKind, Trace};
+use crate::conditions::ProxiedService;
+use crate::locks::{LockAction, LockUse, RequestHold};
+use crate::step::{ReplyKind, Step};
+use crate::trace::{RequestEvent, RequestEventKind, RunTrace};
 
 const FAULT_LANE: LaneId = LaneId(0);
 
@@ -48,12 +48,12 @@ struct Row {
     actor: Actor,
     text: Text,
     /// Plain for a step that has no part in the failure.
-    tone: document::Tone,
+    tone: document::TextTone,
 }
 
 /// Something that has a position in the timeline.
 enum Item<'a> {
-    Event(&'a Event),
+    Event(&'a RequestEvent),
     /// The step with this index is passed on, and then retried a number of times.
     Step {
         index: usize,
@@ -67,7 +67,7 @@ enum Item<'a> {
 
 struct Builder<'a> {
     baseline: &'a Baseline,
-    trace: &'a Trace,
+    trace: &'a RunTrace,
     locks: &'a LockUse,
     /// The indexes of the steps that a short timeline keeps, beside those that take or release a lock.
     cited: BTreeSet<usize>,
@@ -80,7 +80,12 @@ struct Builder<'a> {
 }
 
 /// Draws a run that failed. `cited` has the indexes of the conflicting steps, and `message` says what was wrong.
-pub(crate) fn draw(evidence: &Evidence, cited: BTreeSet<usize>, services: &[Service], message: &Text) -> Timeline {
+pub(crate) fn draw(
+    evidence: &Evidence,
+    cited: BTreeSet<usize>,
+    services: &[ProxiedService],
+    message: &Text,
+) -> Timeline {
     let Evidence { baseline, trace, locks, .. } = *evidence;
     let mut builder = Builder {
         baseline,
@@ -109,24 +114,24 @@ impl Timeline {
     pub fn columns(&self) -> Table {
         let mut table = Table::listing();
         table.header(tr!("Time"), Actor::BOTH);
-        let is_foldable = |row: &Row| row.tone == document::Tone::Plain && self.rows.len() > MAX_UNFOLDED_ROWS;
+        let is_foldable = |row: &Row| row.tone == document::TextTone::Plain && self.rows.len() > MAX_UNFOLDED_ROWS;
         for group in
             self.rows.chunk_by(|first, second| first.actor == second.actor && is_foldable(first) && is_foldable(second))
         {
             let text = match group {
                 [row] => row.tone.text(&row.text),
-                _ => document::Tone::Muted.text(tr!("{count} other steps", count = group.len() as u64)),
+                _ => document::TextTone::Muted.text(tr!("{count} other steps", count = group.len() as u64)),
             };
             let cells = Actor::BOTH.map(|actor| if actor == group[0].actor { text.clone() } else { Inline::default() });
-            table.row(document::Tone::Muted.text(group[0].at), cells);
+            table.row(document::TextTone::Muted.text(group[0].at), cells);
         }
         table
     }
 }
 
 /// Returns everything to draw, in order. The retries of a step are counted instead.
-fn items<'a>(baseline: &Baseline, trace: &'a Trace) -> Vec<(Time, Item<'a>)> {
-    let events = trace.events.iter().filter(|event| event.kind != EventKind::HandedOff);
+fn items<'a>(baseline: &Baseline, trace: &'a RunTrace) -> Vec<(Time, Item<'a>)> {
+    let events = trace.events.iter().filter(|event| event.kind != RequestEventKind::HandedOff);
     let mut items: Vec<(Time, Item)> = events.map(|event| (event.at, Item::Event(event))).collect();
     for actor in Actor::BOTH {
         // The position in `items` of the request's last step, if the next one could be a retry of it.
@@ -153,7 +158,7 @@ fn items<'a>(baseline: &Baseline, trace: &'a Trace) -> Vec<(Time, Item<'a>)> {
 }
 
 /// Returns when `step` was answered, if that took long or came only after the other request had been resumed.
-fn late_reply(trace: &Trace, step: &Step) -> Option<Time> {
+fn late_reply(trace: &RunTrace, step: &Step) -> Option<Time> {
     let (delivered, answered) = step.delivered.zip(step.answered)?;
     let mut pauses = trace.pauses().into_iter().filter(|pause| pause.actor != step.actor);
     let has_waited = pauses.any(|pause| delivered < pause.until && pause.until < answered);
@@ -175,14 +180,14 @@ impl Builder<'_> {
                     point,
                     step.actor,
                     tr!("{sent} → {reply}", sent = format!("`{}`", step.text()), reply),
-                    document::Tone::Strong,
+                    document::TextTone::Strong,
                 );
                 Element::Exchange(exchange as u32)
             }
             Item::Queued(index) => {
                 let actor = self.trace.steps[index].actor;
                 let step = self.trace.steps[index].text();
-                self.row(point, actor, tr!("`{step}` waits on the shared connection", step), document::Tone::Muted);
+                self.row(point, actor, tr!("`{step}` waits on the shared connection", step), document::TextTone::Muted);
                 let text = tr!("{actor}'s {step} waits behind it on the same connection", actor, step);
                 self.mark(lane(actor), point, MarkKind::Note, tone(actor), tr!("queued"), text)
             }
@@ -190,7 +195,7 @@ impl Builder<'_> {
         self.scene.owners.push(owner);
     }
 
-    fn row(&mut self, at: Point, actor: Actor, text: Text, tone: document::Tone) {
+    fn row(&mut self, at: Point, actor: Actor, text: Text, tone: document::TextTone) {
         self.rows.push(Row { at: at.time, actor, text, tone });
     }
 
@@ -201,14 +206,14 @@ impl Builder<'_> {
         Point { time, event: self.times.len() as u32 - 1 }
     }
 
-    fn event(&mut self, event: &Event, at: Point) -> Element {
+    fn event(&mut self, event: &RequestEvent, at: Point) -> Element {
         let actor = event.actor;
         let step_text = |index: &usize| self.trace.steps[*index].text();
         let (lane, kind, label, text) = match &event.kind {
-            EventKind::Started | EventKind::HandedOff => {
+            RequestEventKind::Started | RequestEventKind::HandedOff => {
                 (lane(actor), MarkKind::Entered, Text::default(), tr!("{actor} starts", actor))
             }
-            EventKind::Paused(index) => {
+            RequestEventKind::Paused(index) => {
                 let step = step_text(index);
                 let text = match self.trace.steps[*index].delivered.is_some_and(|delivered| delivered <= event.at) {
                     true => tr!("{actor} is paused before the reply to {step}", actor, step),
@@ -216,14 +221,14 @@ impl Builder<'_> {
                 };
                 (FAULT_LANE, MarkKind::Fault, tr!("pause {actor}", actor), text)
             }
-            EventKind::Resumed => {
+            RequestEventKind::Resumed => {
                 (FAULT_LANE, MarkKind::Recovery, tr!("{actor} resumes", actor), tr!("{actor} resumes", actor))
             }
-            EventKind::Failed(index) => {
+            RequestEventKind::Failed(index) => {
                 let text = tr!("{actor}'s {step} fails", actor, step = step_text(index));
                 (FAULT_LANE, MarkKind::Fault, text.clone(), text)
             }
-            EventKind::Expired(key) => {
+            RequestEventKind::Expired(key) => {
                 let key = self.baseline.mask_tokens(&self.baseline.names.mask(&key.text()), []);
                 (
                     LaneId(REDIS_LANE),
@@ -232,13 +237,18 @@ impl Builder<'_> {
                     tr!("Locklab makes {actor}'s lease on {key} expire", actor, key),
                 )
             }
-            EventKind::Ended(answer) => {
+            RequestEventKind::Ended(answer) => {
                 let answer = self.baseline.masked(answer).describe();
                 (lane(actor), MarkKind::Note, Text::default(), tr!("{actor} ends: {answer}", actor, answer))
             }
         };
         let is_fault = !matches!(kind, MarkKind::Entered | MarkKind::Note);
-        self.row(at, actor, text.clone(), if is_fault { document::Tone::Warning } else { document::Tone::Muted });
+        self.row(
+            at,
+            actor,
+            text.clone(),
+            if is_fault { document::TextTone::Warning } else { document::TextTone::Muted },
+        );
         self.mark(lane, at, kind, if is_fault { Tone::Fault } else { tone(actor) }, label, text)
     }
 
@@ -268,15 +278,15 @@ impl Builder<'_> {
             }
         };
         let description = with_result(sent.clone());
-        let changed_holder = matches!(event, Some(LockEvent::Acquired(_) | LockEvent::Released(_)));
-        let is_first_refusal = matches!(event, Some(LockEvent::Refused(_))) && step.name.occurrence == 1;
+        let changed_holder = matches!(event, Some(LockAction::Acquired(_) | LockAction::Released(_)));
+        let is_first_refusal = matches!(event, Some(LockAction::Refused(_))) && step.name.occurrence == 1;
         let element = Element::Exchange(self.scene.exchanges.len() as u32);
         let row_tone = match self.cited.contains(&index) {
-            true if event.is_none() => document::Tone::Error,
-            is_cited if is_cited || changed_holder || is_first_refusal => document::Tone::Strong,
-            _ => document::Tone::Plain,
+            true if event.is_none() => document::TextTone::Error,
+            is_cited if is_cited || changed_holder || is_first_refusal => document::TextTone::Strong,
+            _ => document::TextTone::Plain,
         };
-        if row_tone != document::Tone::Plain {
+        if row_tone != document::TextTone::Plain {
             self.scene.cited.push(element);
         }
         let code = Text::same(format!("`{}`", step.text()));
@@ -319,7 +329,7 @@ impl Builder<'_> {
             self.scene.bars.push(Bar { kind: BarKind::Paused, label: tr!("paused"), ..bar });
         }
         for (index, hold) in self.locks.holds.iter().enumerate() {
-            let Hold { actor, from, until, .. } = hold;
+            let RequestHold { actor, from, until, .. } = hold;
             let bar = self.bar(*actor, *from, *until, tr!("{actor} holds {key}", actor, key = hold.text()));
             let earlier = self.locks.holds[..index].iter();
             let row = earlier.filter(|hold| hold.until.is_none_or(|until| until > *from)).count() as u8;
@@ -363,22 +373,22 @@ impl Builder<'_> {
 }
 
 /// Returns what a reply means, unless it is an ordinary success.
-fn describe_reply(step: &Step, event: Option<&LockEvent>) -> Option<Text> {
+fn describe_reply(step: &Step, event: Option<&LockAction>) -> Option<Text> {
     Some(match (event, step.reply?) {
-        (Some(LockEvent::Acquired(_)), _) => tr!("locked"),
-        (Some(LockEvent::Released(_)), _) => tr!("unlocked"),
-        (Some(LockEvent::Refused(_)), _) => tr!("lock busy"),
-        (_, Reply::Confirmed | Reply::Data) => return None,
-        (_, Reply::Nil) => Text::same("nil"),
-        (_, Reply::Rows(count)) => tr!("{count} row" | "{count} rows", count),
-        (_, Reply::Status(status)) => Text::same(status.to_string()),
-        (_, Reply::Error) => tr!("trial" => "error"),
-        (_, Reply::Duplicate) => tr!("duplicate key"),
-        (_, Reply::Deadlock) => tr!("deadlock"),
+        (Some(LockAction::Acquired(_)), _) => tr!("locked"),
+        (Some(LockAction::Released(_)), _) => tr!("unlocked"),
+        (Some(LockAction::Refused(_)), _) => tr!("lock busy"),
+        (_, ReplyKind::Confirmed | ReplyKind::Data) => return None,
+        (_, ReplyKind::Nil) => Text::same("nil"),
+        (_, ReplyKind::Rows(count)) => tr!("{count} row" | "{count} rows", count),
+        (_, ReplyKind::Status(status)) => Text::same(status.to_string()),
+        (_, ReplyKind::Error) => tr!("trial" => "error"),
+        (_, ReplyKind::Duplicate) => tr!("duplicate key"),
+        (_, ReplyKind::Deadlock) => tr!("deadlock"),
     })
 }
 
-fn empty_scene(title: &Text, services: &[Service]) -> Scene {
+fn empty_scene(title: &Text, services: &[ProxiedService]) -> Scene {
     let faults = (LaneOwner::Faults, tr!("faults"));
     let requests = Actor::BOTH.map(|actor| (LaneOwner::Client(ClientId(actor as u16)), Text::same(actor.to_string())));
     let servers = (0..).zip(services).map(|(id, service)| (LaneOwner::Node(NodeId(id)), Text::same(service.name())));

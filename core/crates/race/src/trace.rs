@@ -6,18 +6,18 @@ use serde::Serialize;
 
 use crate::actor::Actor;
 use crate::names::Names;
-use crate::step::{Access, Key, Label, Origin, Reply, Step, StepName};
+use crate::step::{Access, Key, Label, Origin, ReplyKind, Step, StepName};
 
 /// The number of characters of a command's output that a report quotes on one line.
 pub(crate) const EXCERPT_CHARS: usize = 48;
 
 /// Everything that was observed in one run.
 #[derive(Clone, Debug, Default)]
-pub struct Trace {
+pub struct RunTrace {
     /// The steps, in the order in which the proxies received them.
     pub steps: Vec<Step>,
     /// The other events, in order.
-    pub events: Vec<Event>,
+    pub events: Vec<RequestEvent>,
 }
 
 /// A run in which `first` finished before the other request began.
@@ -26,23 +26,23 @@ pub struct SerialRun {
     /// The request that ran on freshly reset data.
     pub first: Actor,
     /// The steps of both requests.
-    pub trace: Trace,
+    pub trace: RunTrace,
 }
 
 /// Something other than a step that happened to a request.
 #[derive(Clone, Debug)]
-pub struct Event {
+pub struct RequestEvent {
     /// The time since the start of the run.
     pub at: Time,
     /// The request.
     pub actor: Actor,
     /// What happened.
-    pub kind: EventKind,
+    pub kind: RequestEventKind,
 }
 
-/// The kinds of [`Event`].
+/// The kinds of [`RequestEvent`].
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum EventKind {
+pub enum RequestEventKind {
     /// The action was started.
     Started,
     /// The request was preempted: the step with this index, or its reply, was held back.
@@ -105,7 +105,7 @@ impl Answer {
     }
 }
 
-impl Trace {
+impl RunTrace {
     /// Returns the steps of one request.
     pub fn steps_of(&self, actor: Actor) -> impl DoubleEndedIterator<Item = &Step> {
         self.steps.iter().filter(move |step| step.actor == actor)
@@ -119,14 +119,14 @@ impl Trace {
     }
 
     /// Returns when `kind` first happened to `actor`.
-    pub fn time_of(&self, actor: Actor, kind: &EventKind) -> Option<Time> {
+    pub fn time_of(&self, actor: Actor, kind: &RequestEventKind) -> Option<Time> {
         self.events.iter().find(|event| event.actor == actor && event.kind == *kind).map(|event| event.at)
     }
 
     /// Returns when and how the action of `actor` ended, if it has.
     pub fn ending(&self, actor: Actor) -> Option<(Time, &Answer)> {
         self.events.iter().find_map(|event| match &event.kind {
-            EventKind::Ended(answer) if event.actor == actor => Some((event.at, answer)),
+            RequestEventKind::Ended(answer) if event.actor == actor => Some((event.at, answer)),
             _ => None,
         })
     }
@@ -138,12 +138,14 @@ impl Trace {
 
     /// Returns the index of the first step that a database aborted to break a deadlock.
     pub(crate) fn deadlock_victim(&self) -> Option<usize> {
-        self.steps.iter().position(|step| step.reply == Some(Reply::Deadlock))
+        self.steps.iter().position(|step| step.reply == Some(ReplyKind::Deadlock))
     }
 
     /// Returns whether one request was started during a pause of the other, or before its last step.
     pub(crate) fn has_overlap(&self) -> bool {
-        let Some(second) = self.events.iter().rfind(|event| event.kind == EventKind::Started) else { return true };
+        let Some(second) = self.events.iter().rfind(|event| event.kind == RequestEventKind::Started) else {
+            return true;
+        };
         let first = second.actor.other();
         self.pauses().iter().any(|pause| pause.actor == first && pause.until > second.at)
             || self.steps_of(first).any(|step| step.sent > second.at)
@@ -166,9 +168,10 @@ impl Trace {
     pub fn pauses(&self) -> Vec<Pause> {
         let mut pauses = Vec::new();
         for (index, event) in self.events.iter().enumerate() {
-            let EventKind::Paused(step) = event.kind else { continue };
+            let RequestEventKind::Paused(step) = event.kind else { continue };
             let mut later = self.events[index..].iter().filter(|later| later.actor == event.actor);
-            let until = later.find(|later| later.kind == EventKind::Resumed).map_or(Time::NEVER, |resumed| resumed.at);
+            let until =
+                later.find(|later| later.kind == RequestEventKind::Resumed).map_or(Time::NEVER, |resumed| resumed.at);
             pauses.push(Pause { actor: event.actor, step, from: event.at, until });
         }
         pauses
@@ -203,8 +206,8 @@ impl Trace {
     }
 
     /// Returns the trace with the names that its steps have under `names`.
-    pub(crate) fn renamed(&self, names: &Names) -> Trace {
-        let mut trace = Trace { steps: Vec::new(), events: self.events.clone() };
+    pub(crate) fn renamed(&self, names: &Names) -> RunTrace {
+        let mut trace = RunTrace { steps: Vec::new(), events: self.events.clone() };
         for step in &self.steps {
             let name = trace.next_name(step.actor, &step.label, names);
             let touches = step.touches.iter().map(|touch| names.mask_touch(touch.clone())).collect();

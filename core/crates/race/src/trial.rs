@@ -4,20 +4,20 @@ use locklab_history::time::{Rounded, Span};
 use locklab_i18n::{Text, tr};
 
 use crate::comparison::Difference;
-use crate::plan::{Plan, Preemption};
+use crate::plan::{Preemption, TrialPlan};
 use crate::problem::Problem;
 use crate::step::Label;
-use crate::trace::Trace;
+use crate::trace::RunTrace;
 
 /// A trial that has run.
 #[derive(Clone, Debug)]
 pub struct Trial {
     /// What was planned.
-    pub plan: Plan,
+    pub plan: TrialPlan,
     /// The result.
-    pub outcome: Outcome,
+    pub outcome: TrialOutcome,
     /// What the proxies saw.
-    pub trace: Trace,
+    pub trace: RunTrace,
     /// Why the other request had not finished when the last pause ended, if it had not.
     pub blocked: Option<Blocked>,
     /// What `check` printed, if it ran.
@@ -58,7 +58,7 @@ pub enum Blocked {
 
 /// The result of a trial.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Outcome {
+pub enum TrialOutcome {
     /// The data was right.
     Passed,
     /// A request was turned away, and the data was right once it had been sent again.
@@ -81,41 +81,41 @@ pub enum Outcome {
     ServerExited,
 }
 
-impl Outcome {
+impl TrialOutcome {
     /// Corrects the outcome of a trial whose requests ended before all its preemptions had happened.
     ///
     /// A pass then says nothing about the plan. A failure stands if `trace` has at least one pause.
     #[must_use]
-    pub fn with_missed_preemption(self, trace: &Trace) -> Outcome {
+    pub fn with_missed_preemption(self, trace: &RunTrace) -> TrialOutcome {
         match self {
-            Outcome::Passed | Outcome::TurnedAway => Outcome::Missed,
-            Outcome::Failed(problem) if trace.pauses().is_empty() => Outcome::Unconfirmed(problem),
+            TrialOutcome::Passed | TrialOutcome::TurnedAway => TrialOutcome::Missed,
+            TrialOutcome::Failed(problem) if trace.pauses().is_empty() => TrialOutcome::Unconfirmed(problem),
             other => other,
         }
     }
 
     /// Returns whether the trial ran as planned and nothing went wrong.
     pub(crate) fn has_passed(&self) -> bool {
-        matches!(self, Outcome::Passed | Outcome::TurnedAway)
+        matches!(self, TrialOutcome::Passed | TrialOutcome::TurnedAway)
     }
 
     /// Returns whether the delay alone made a client give up or fail.
     pub(crate) fn has_timed_out(&self) -> bool {
-        matches!(self, Outcome::GaveUp | Outcome::FailsByDelay(_))
+        matches!(self, TrialOutcome::GaveUp | TrialOutcome::FailsByDelay(_))
     }
 
     /// Returns whether the trial tested what it was meant to test.
     pub fn is_conclusive(&self) -> bool {
-        matches!(self, Outcome::Passed | Outcome::TurnedAway | Outcome::Failed(_))
+        matches!(self, TrialOutcome::Passed | TrialOutcome::TurnedAway | TrialOutcome::Failed(_))
     }
 
     /// Returns whether something went wrong that no experiment has explained. That rules out a pass.
     pub(crate) fn is_unexplained(&self) -> bool {
-        matches!(self, Outcome::NotRepeated(_) | Outcome::Unconfirmed(_) | Outcome::Unfinished(_))
+        matches!(self, TrialOutcome::NotRepeated(_) | TrialOutcome::Unconfirmed(_) | TrialOutcome::Unfinished(_))
     }
 
     pub(crate) fn problem(&self) -> Option<&Problem> {
-        if let Outcome::Failed(problem) = self { Some(problem) } else { None }
+        if let TrialOutcome::Failed(problem) = self { Some(problem) } else { None }
     }
 
     /// Returns the differences from the serial orders, if those made the trial fail.
@@ -126,42 +126,42 @@ impl Outcome {
     /// Returns the name in JSON.
     pub(crate) fn id(&self) -> &'static str {
         match self {
-            Outcome::Passed => "passed",
-            Outcome::TurnedAway => "turned-away",
-            Outcome::Failed(_) => "failed",
-            Outcome::NotRepeated(_) => "not-repeated",
-            Outcome::Unconfirmed(_) => "unconfirmed",
-            Outcome::FailsByDelay(_) => "fails-by-delay",
-            Outcome::Unfinished(_) => "unfinished",
-            Outcome::Missed => "missed",
-            Outcome::GaveUp => "gave-up",
-            Outcome::ServerExited => "server-exited",
+            TrialOutcome::Passed => "passed",
+            TrialOutcome::TurnedAway => "turned-away",
+            TrialOutcome::Failed(_) => "failed",
+            TrialOutcome::NotRepeated(_) => "not-repeated",
+            TrialOutcome::Unconfirmed(_) => "unconfirmed",
+            TrialOutcome::FailsByDelay(_) => "fails-by-delay",
+            TrialOutcome::Unfinished(_) => "unfinished",
+            TrialOutcome::Missed => "missed",
+            TrialOutcome::GaveUp => "gave-up",
+            TrialOutcome::ServerExited => "server-exited",
         }
     }
 
     pub(crate) fn describe(&self) -> Text {
         match self {
-            Outcome::Passed => tr!("passed"),
-            Outcome::TurnedAway => tr!("passed once the request that was turned away had been sent again"),
-            Outcome::Failed(problem) => tr!("failed: {problem}", problem = problem.describe()),
-            Outcome::NotRepeated(problem) => {
+            TrialOutcome::Passed => tr!("passed"),
+            TrialOutcome::TurnedAway => tr!("passed once the request that was turned away had been sent again"),
+            TrialOutcome::Failed(problem) => tr!("failed: {problem}", problem = problem.describe()),
+            TrialOutcome::NotRepeated(problem) => {
                 tr!("failed, but not when it was repeated: {problem}", problem = problem.describe())
             }
-            Outcome::Unconfirmed(problem) => {
+            TrialOutcome::Unconfirmed(problem) => {
                 tr!("failed, but could not be confirmed: {problem}", problem = problem.describe())
             }
-            Outcome::FailsByDelay(problem) => {
+            TrialOutcome::FailsByDelay(problem) => {
                 tr!(
                     "failed, but so does the delay alone, with nothing reordered: {problem}",
                     problem = problem.describe()
                 )
             }
-            Outcome::Unfinished(span) => {
+            TrialOutcome::Unfinished(span) => {
                 tr!("inconclusive, because a request had not finished after {span}", span = Rounded(*span).span())
             }
-            Outcome::Missed => tr!("not run, because the step never came"),
-            Outcome::GaveUp => tr!("inconclusive, because a client gave up"),
-            Outcome::ServerExited => tr!("inconclusive, because a server exited"),
+            TrialOutcome::Missed => tr!("not run, because the step never came"),
+            TrialOutcome::GaveUp => tr!("inconclusive, because a client gave up"),
+            TrialOutcome::ServerExited => tr!("inconclusive, because a server exited"),
         }
     }
 }

@@ -12,7 +12,7 @@ use crate::actor::{Actor, PerActor};
 use crate::names::shape;
 use crate::profile::Profile;
 use crate::step::{Access, Step};
-use crate::trace::{SerialRun, Trace};
+use crate::trace::{RunTrace, SerialRun};
 
 /// A sign of state that Locklab does not control.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -61,10 +61,10 @@ impl Unreached {
 }
 
 /// Compares the serial runs with each other, and with the `warm_up` before them.
-pub(crate) fn find(warm_up: &Trace, runs: &[SerialRun], profiles: &PerActor<Profile>) -> Vec<Unreached> {
+pub(crate) fn find(warm_up: &RunTrace, runs: &[SerialRun], profiles: &PerActor<Profile>) -> Vec<Unreached> {
     let survivor = write_of_first_run(warm_up, &profiles[Actor::A]).map(|step| Unreached::SurvivesReset(step.text()));
     let bypasser = Actor::BOTH.into_iter().rev().find(|actor| {
-        let seconds: Vec<&Trace> = runs.iter().filter(|run| run.first != *actor).map(|run| &run.trace).collect();
+        let seconds: Vec<&RunTrace> = runs.iter().filter(|run| run.first != *actor).map(|run| &run.trace).collect();
         !seconds.is_empty() && seconds.iter().all(|trace| differs_without_reason(trace, *actor, &profiles[*actor]))
     });
     survivor.into_iter().chain(bypasser.map(Unreached::BypassesProxies)).collect()
@@ -74,7 +74,7 @@ pub(crate) fn find(warm_up: &Trace, runs: &[SerialRun], profiles: &PerActor<Prof
 /// what it wrote.
 ///
 /// That leaves out harmless first writes, such as those with which a client library sets itself up.
-fn write_of_first_run<'a>(warm_up: &'a Trace, profile: &Profile) -> Option<&'a Step> {
+fn write_of_first_run<'a>(warm_up: &'a RunTrace, profile: &Profile) -> Option<&'a Step> {
     let later = effects(profile.steps().iter().chain(&profile.occasional_steps));
     let has_other_answer = warm_up.answer(Actor::A).is_some_and(|answer| !profile.is_first_answer(answer));
     let was_read_by = |write: &Step, actor: Actor| {
@@ -87,7 +87,7 @@ fn write_of_first_run<'a>(warm_up: &'a Trace, profile: &Profile) -> Option<&'a S
 
 /// Returns whether `actor`, as the second request of `trace`, answered differently or left out a write, although it
 /// touched nothing that the first one may have written.
-fn differs_without_reason(trace: &Trace, actor: Actor, profile: &Profile) -> bool {
+fn differs_without_reason(trace: &RunTrace, actor: Actor, profile: &Profile) -> bool {
     let has_other_answer = trace.answer(actor).is_some_and(|answer| !profile.is_first_answer(answer));
     let has_fewer_writes = !effects(profile.steps()).is_subset(&effects(trace.steps_of(actor)));
     let has_reason =

@@ -6,13 +6,13 @@
 use std::ops::RangeInclusive;
 
 use crate::baseline::Baseline;
-use crate::plan::{Kind, Plan};
+use crate::plan::{Kind, TrialPlan};
 
 /// A failure that has been confirmed, and how far it extends.
 #[derive(Clone, Debug)]
 pub(crate) struct Window {
     /// The trial that was found first.
-    pub plan: Plan,
+    pub plan: TrialPlan,
     /// The kind of failure, which is [`Kind::Expiry`] for any trial in which a lease ran out.
     pub class: Kind,
     /// The name of the difference from the serial orders that all its trials have, unless a command gave the verdict.
@@ -25,7 +25,7 @@ pub(crate) struct Window {
 }
 
 impl Window {
-    pub fn new(baseline: &Baseline, plan: &Plan, class: Kind, difference: Option<String>) -> Window {
+    pub fn new(baseline: &Baseline, plan: &TrialPlan, class: Kind, difference: Option<String>) -> Window {
         let position = plan.first().position();
         let is_in_profile =
             plan.preemptions.len() == 1 && position < baseline.profiles[plan.first().actor].steps().len();
@@ -39,7 +39,7 @@ impl Window {
     }
 
     /// Returns whether `plan` is known to fail in the same way.
-    pub fn contains(&self, plan: &Plan) -> bool {
+    pub fn contains(&self, plan: &TrialPlan) -> bool {
         let is_alike = plan.kind == self.plan.kind && plan.first().actor == self.plan.first().actor;
         let is_within = self.steps.as_ref().is_some_and(|steps| steps.contains(&plan.first().position()));
         *plan == self.plan || (is_alike && is_within && plan.preemptions.len() == 1)

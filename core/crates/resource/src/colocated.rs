@@ -9,7 +9,7 @@ use super::{DatabaseObserver, RedisObserver};
 
 /// Derives the effects on a colocated resource from the commands that its server executes.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub enum Observer {
+pub enum ResourceObserver {
     /// In Redis.
     Redis(RedisObserver),
     /// In a database.
@@ -39,31 +39,31 @@ pub struct ObservedCommand<'a> {
     pub reply: &'a Reply,
 }
 
-impl Observer {
+impl ResourceObserver {
     /// Returns the commands that initialize the cells before a run.
     pub fn setup_commands(&self, cells: &[Arc<str>]) -> Vec<Command> {
         match self {
-            Observer::Redis(observer) => observer.setup_commands(cells),
-            Observer::Database(observer) => observer.setup_commands(cells),
+            ResourceObserver::Redis(observer) => observer.setup_commands(cells),
+            ResourceObserver::Database(observer) => observer.setup_commands(cells),
         }
     }
 
     /// Returns the effects of a completed command on the resource.
     pub fn observe(&mut self, observed: ObservedCommand<'_>) -> Vec<Effect> {
         match self {
-            Observer::Redis(observer) if observed.phase == Phase::Resource => {
+            ResourceObserver::Redis(observer) if observed.phase == Phase::Resource => {
                 observer.observe(observed).into_iter().collect()
             }
-            Observer::Redis(_) => Vec::new(),
-            Observer::Database(observer) => observer.observe(observed),
+            ResourceObserver::Redis(_) => Vec::new(),
+            ResourceObserver::Database(observer) => observer.observe(observed),
         }
     }
 
     /// Discards the uncommitted writes of a disconnected client.
     pub fn on_disconnect(&mut self, client: ClientId) {
         match self {
-            Observer::Redis(_) => {}
-            Observer::Database(observer) => observer.on_disconnect(client),
+            ResourceObserver::Redis(_) => {}
+            ResourceObserver::Database(observer) => observer.on_disconnect(client),
         }
     }
 }

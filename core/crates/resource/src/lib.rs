@@ -1,7 +1,8 @@
 //! The data that a lock protects: a set of cells, and a guard that can reject requests.
 //!
 //! The resource is unaware of locks. The order in which it accepts requests is the ground truth for the data
-//! properties. It is either a standalone server ([`Resource`]) or colocated with the lock service ([`Observer`]).
+//! properties. It is either a standalone server ([`Resource`]) or colocated with the lock service
+//! ([`ResourceObserver`]).
 
 mod bases;
 mod cell;
@@ -14,10 +15,10 @@ mod statements;
 mod value;
 
 pub use cell::Resource;
-pub use colocated::{ObservedCommand, Observer};
+pub use colocated::{ObservedCommand, ResourceObserver};
 pub use database::{DatabaseObserver, operation_of_statement};
 pub use redis::{RedisObserver, operation_of_redis_command};
 pub use redis_commands::RedisCommands;
-pub use request::{Access, ResourceRequest, ResourceResponse, Snapshot, Timestamps};
+pub use request::{CommandInputs, KnownCell, ResourceRequest, ResourceResponse, Timestamps};
 pub use statements::Statements;
 pub use value::{initial_value, is_sold_out, next_value};

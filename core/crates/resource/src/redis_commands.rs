@@ -5,7 +5,7 @@ use std::sync::Arc;
 use locklab_history::wire::{Command, Reply};
 use locklab_history::{Operation, Outcome, ResourceKind, VersionedValue};
 
-use super::{Access, ResourceResponse, initial_value};
+use super::{CommandInputs, ResourceResponse, initial_value};
 
 /// The Lua script for an `atomic` step. Returns the new value, or nil if the stock is sold out.
 ///
@@ -37,8 +37,8 @@ pub struct RedisCommands {
 
 impl RedisCommands {
     /// Builds the command for a read, a write or an atomic update.
-    pub fn command(self, access: Access<'_>) -> Command {
-        let Access { request, cell, client, run } = access;
+    pub fn command(self, access: CommandInputs<'_>) -> Command {
+        let CommandInputs { request, cell, client, run } = access;
         // The hash tag puts both keys into one slot of a cluster.
         let run_key = self.records_runs.then(|| format!("{{{cell}}}:{run}"));
         match (request.operation, &request.write, run_key.as_deref()) {

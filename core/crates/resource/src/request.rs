@@ -46,7 +46,7 @@ impl ResourceRequest {
 
 /// The values that are substituted into a command for a resource in the lock service.
 #[derive(Clone, Copy, Debug)]
-pub struct Access<'a> {
+pub struct CommandInputs<'a> {
     /// The request that the command stands for.
     pub request: &'a ResourceRequest,
     /// The cell's name.
@@ -76,7 +76,7 @@ impl From<Outcome> for ResourceResponse {
 
 /// A cell as a client knows it. The client computes its next write from this.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct Snapshot {
+pub struct KnownCell {
     /// The value.
     pub value: Arc<str>,
     /// The version. It means nothing if the resource does not tell its clients.

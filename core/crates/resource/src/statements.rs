@@ -8,7 +8,7 @@ use std::sync::Arc;
 use locklab_history::wire::{Command, Reply};
 use locklab_history::{Guard, Operation, Outcome, ResourceKind, Token, VersionedValue};
 
-use super::{Access, ResourceRequest, ResourceResponse, initial_value};
+use super::{CommandInputs, ResourceRequest, ResourceResponse, initial_value};
 
 /// Builds the SQL statements for one resource.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -46,7 +46,7 @@ impl Statements {
     }
 
     /// Builds the statement for a read, a write or an atomic update.
-    pub fn command(self, access: Access<'_>) -> Command {
+    pub fn command(self, access: CommandInputs<'_>) -> Command {
         let (table, id) = (self.table(), access.cell);
         let key = &access.request.idempotency_key;
         let (assignments, conditions) = self.guard_clauses(access.request);
@@ -131,7 +131,7 @@ impl Statements {
     }
 
     /// Returns the expression for the value after an atomic update.
-    fn change(self, access: Access<'_>) -> String {
+    fn change(self, access: CommandInputs<'_>) -> String {
         let amount = access.request.amount;
         match self.kind {
             ResourceKind::Register => format!("trim(value || ' {}')", access.client),

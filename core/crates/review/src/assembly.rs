@@ -18,7 +18,7 @@ use super::program::TrialError;
 use super::report::{
     Fencing, Finding, FindingClass, ReviewCoverage, ReviewReport, ReviewVerdict, TrialReport, TrialStatus, VERSION,
 };
-use super::request::Subject;
+use super::request::ReviewedLock;
 use super::state::Review;
 use super::thresholds::{Thresholds, entering_client};
 use super::trial::Measurement;
@@ -139,7 +139,7 @@ fn is_general_advice(finding: &Finding) -> bool {
 
 /// Returns whether the lock is a built-in model that has not been compared with its real library.
 fn is_unchecked_model(review: &Review) -> bool {
-    let is_built_in = matches!(review.request.subject, Subject::BuiltIn(_));
+    let is_built_in = matches!(review.request.subject, ReviewedLock::BuiltIn(_));
     is_built_in && review.runner.simulated().is_some_and(|lock| UNCHECKED_MODELS.contains(&&*lock.name))
 }
 

@@ -7,13 +7,13 @@ use locklab_locks::dsl::Statement;
 use super::candidate::Candidate;
 use super::evidence::Witness;
 use super::report::finding_key;
-use super::request::{ReviewRequest, Subject};
+use super::request::{ReviewRequest, ReviewedLock};
 use super::state::Review;
 
 /// Returns the numbers of the operation's `if` lines without which the run of `example` is the same up to its
 /// first cited command, and then lacks the finding.
 pub(super) fn deciding_branches(review: &Review, scenario: &LoadedScenario, example: &Candidate<'_>) -> Vec<u16> {
-    let Subject::Definition { text, .. } = &review.request.subject else { return Vec::new() };
+    let ReviewedLock::Definition { text, .. } = &review.request.subject else { return Vec::new() };
     let Candidate { witness, cause, .. } = *example;
     let start = cause.commands.first().copied().unwrap_or(cause.event);
     let key = finding_key(cause.kind, cause.operation);
@@ -32,7 +32,7 @@ pub(super) fn deciding_branches(review: &Review, scenario: &LoadedScenario, exam
 fn run_without(number: u16, definition: &str, scenario: &LoadedScenario, witness: &Witness) -> Option<History> {
     let lines: Vec<&str> =
         (1..).zip(definition.lines()).map(|(at, line)| if at == number { "" } else { line }).collect();
-    let subject = Subject::Definition { name: "experiment.lock".to_owned(), text: lines.join("\n") };
+    let subject = ReviewedLock::Definition { name: "experiment.lock".to_owned(), text: lines.join("\n") };
     let lock = ReviewRequest::new(subject).lock().ok()??;
     PreparedRun::new(scenario, &lock, witness.choices.clone()).ok()?.simulate(locklab_simulator::MAX_STEPS).ok()
 }

@@ -2,7 +2,7 @@
 
 use locklab_history::time::Span;
 use locklab_history::wire::{ClientId, LockId};
-use locklab_history::{Mode, Step};
+use locklab_history::{ClientStep, Mode};
 use locklab_scenario::ClientSettings;
 use locklab_worker::Reaction;
 
@@ -16,7 +16,7 @@ pub(super) const WAITER: ClientId = ClientId(1);
 /// The slot of the only lock that a client uses.
 pub(super) const LOCK_SLOT: u8 = 0;
 /// An unlock that is cancelled before it sends anything.
-const SKIPPED_UNLOCK: Step = Step::Unlock { slot: LOCK_SLOT, cancel: Some(Span::ZERO) };
+const SKIPPED_UNLOCK: ClientStep = ClientStep::Unlock { slot: LOCK_SLOT, cancel: Some(Span::ZERO) };
 
 /// The workload of one client.
 #[derive(Clone, Copy, Debug)]
@@ -45,7 +45,7 @@ pub(super) struct Client {
 /// A step in the middle of the critical section, which follows the client's work.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct MiddleStep {
-    pub step: Step,
+    pub step: ClientStep,
     pub work_after: Span,
 }
 
@@ -87,25 +87,25 @@ impl Client {
     }
 
     /// Returns the steps of one run, in order.
-    fn steps(self) -> Vec<Step> {
+    fn steps(self) -> Vec<ClientStep> {
         let uses_resource = self.mode != Mode::Shared;
-        let mut steps = vec![Step::lock(LOCK_SLOT)];
+        let mut steps = vec![ClientStep::lock(LOCK_SLOT)];
         if self.reenters {
-            steps.extend([Step::lock(LOCK_SLOT), Step::unlock(LOCK_SLOT)]);
+            steps.extend([ClientStep::lock(LOCK_SLOT), ClientStep::unlock(LOCK_SLOT)]);
         }
         if uses_resource {
-            steps.push(Step::Read);
+            steps.push(ClientStep::Read);
         }
-        steps.push(Step::Work(self.work));
+        steps.push(ClientStep::Work(self.work));
         if let Some(MiddleStep { step, work_after }) = self.middle {
-            steps.extend([step, Step::Work(work_after)]);
+            steps.extend([step, ClientStep::Work(work_after)]);
         }
         if uses_resource {
-            steps.push(Step::Write);
+            steps.push(ClientStep::Write);
         }
-        steps.push(if self.skips_release { SKIPPED_UNLOCK } else { Step::unlock(LOCK_SLOT) });
+        steps.push(if self.skips_release { SKIPPED_UNLOCK } else { ClientStep::unlock(LOCK_SLOT) });
         if let Some(work) = self.second_work {
-            steps.extend(Step::read_modify_write(work));
+            steps.extend(ClientStep::read_modify_write(work));
         }
         steps
     }

@@ -6,7 +6,7 @@ use locklab_history::time::Span;
 use locklab_history::{EventKind, History};
 use locklab_jobs::replay::Override;
 use locklab_locks::dsl::RenewalInterval;
-use locklab_locks::{Implementation, LockCategory, LockSpec, RENEW_EVERY, ServerRequirement, Value};
+use locklab_locks::{Implementation, LockCategory, LockParameter, LockSpec, RENEW_EVERY, ServerRequirement};
 use locklab_scenario::{LockSettings, Scenario};
 
 use super::baseline::Baseline;
@@ -53,7 +53,7 @@ pub(super) fn apply(scenario: &mut Scenario, lock: &LockSpec, assumes_timeout: b
     if let Implementation::Interpreted(definition) = &lock.implementation
         && matches!(definition.renewal, Some(RenewalInterval::Fixed(interval)) if interval < shortest_interval)
     {
-        settings.extra.insert(RENEW_EVERY.to_owned(), Value::Span(shortest_interval));
+        settings.extra.insert(RENEW_EVERY.to_owned(), LockParameter::Span(shortest_interval));
     }
 }
 
@@ -115,7 +115,7 @@ pub(super) fn describe(scenario: &Scenario, lock: &LockSpec) -> Vec<String> {
         all.push(format!("read_timeout={read_timeout}"));
         all.push(format!("resends={}", policy.resends));
     }
-    if let Some(Value::Span(interval)) = settings.extra.get(RENEW_EVERY) {
+    if let Some(LockParameter::Span(interval)) = settings.extra.get(RENEW_EVERY) {
         all.push(format!("{RENEW_EVERY}={interval}"));
     }
     all

@@ -11,7 +11,7 @@ use locklab_simulator::planner::faults;
 
 use super::client::{Client, HOLDER, WAITER};
 use super::profile::LockProfile;
-use super::settings::Settings;
+use super::settings::ReviewSettings;
 use super::situation::Situation;
 use super::timing::{
     AFTER_ELECTION, CONTENDED_WORK, FAILURE_DETECTION, LONG_LEASE, LONG_LEASE_WAITER_TIME, MASTER_FAILURE,
@@ -20,7 +20,7 @@ use super::timing::{
 use super::trial::Trial;
 
 /// Returns the trials in which `master` is replaced while A holds the lock.
-pub(super) fn failovers(settings: Settings, header: &Header, master: NodeId) -> [Trial; 3] {
+pub(super) fn failovers(settings: ReviewSettings, header: &Header, master: NodeId) -> [Trial; 3] {
     let crash = vec![FaultKind::Down { node: master, restart: None, data_kept: None }];
     let split = split_brain(header, master);
     let unreplicated =
@@ -32,8 +32,8 @@ pub(super) fn failovers(settings: Settings, header: &Header, master: NodeId) -> 
 }
 
 /// Returns a trial in which `faults` lead to an election. A's lease outlasts it, and B starts after it.
-fn failover(name: &str, title: Text, settings: Settings, faults: Vec<FaultKind>) -> Trial {
-    let settings = Settings { ttl: settings.ttl.max(LONG_LEASE), ..settings };
+fn failover(name: &str, title: Text, settings: ReviewSettings, faults: Vec<FaultKind>) -> Trial {
+    let settings = ReviewSettings { ttl: settings.ttl.max(LONG_LEASE), ..settings };
     let at = FaultTime::milestone(HOLDER, Milestone::Acquired).plus(MASTER_FAILURE);
     let waiter = Client { starts: AFTER_ELECTION, work: LONG_LEASE_WAITER_TIME, ..Client::waiter(settings.ttl) };
     let trial = Trial::new("holding", name, title, settings)

@@ -6,7 +6,7 @@ use locklab_history::History;
 use locklab_i18n::{Language, Text, tr};
 use locklab_locks::dsl::Statement;
 use locklab_view::Highlight;
-use locklab_view::document::{Document, Excerpt, Extent, FindingHeading, Inline, Medium, Priority, Tone};
+use locklab_view::document::{Document, Excerpt, Extent, FindingHeading, Inline, Medium, Priority, TextTone};
 
 use super::report::{Finding, FindingClass, Recheck, ReviewReport, ReviewVerdict};
 
@@ -14,13 +14,13 @@ impl ReviewReport {
     /// Builds the report. Only the full one has timelines and the list of trials.
     pub fn document(&self, extent: Extent) -> Document {
         let tone = match self.verdict {
-            ReviewVerdict::NoDefects => Tone::Success,
-            ReviewVerdict::Defects | ReviewVerdict::Warnings => Tone::Error,
-            ReviewVerdict::Incomplete => Tone::Warning,
+            ReviewVerdict::NoDefects => TextTone::Success,
+            ReviewVerdict::Defects | ReviewVerdict::Warnings => TextTone::Error,
+            ReviewVerdict::Incomplete => TextTone::Warning,
         };
         let mut doc = Document::new(extent);
         doc.title(tone.text(self.headline()));
-        doc.paragraph(Inline::from(self.setup()).or_on_web(Tone::Muted.text(self.setup())));
+        doc.paragraph(Inline::from(self.setup()).or_on_web(TextTone::Muted.text(self.setup())));
         doc.section(tr!("Why the review is incomplete"), |doc| doc.bullets(&self.incomplete));
         self.write_mistakes(&mut doc);
         self.write_recheck(&mut doc);
@@ -52,7 +52,7 @@ impl ReviewReport {
     fn write_mistakes(&self, doc: &mut Document) {
         let mut is_first = true;
         for finding in self.findings.iter().filter(|finding| finding.class != FindingClass::Inherent) {
-            let tone = if finding.class == FindingClass::Defect { Tone::Error } else { Tone::Warning };
+            let tone = if finding.class == FindingClass::Defect { TextTone::Error } else { TextTone::Warning };
             let heading = heading(finding, tone);
             let is_open = !finding.accepted;
             if is_first && is_open {
@@ -84,21 +84,21 @@ impl ReviewReport {
         }
         // The trigger is the cause if no rule was broken. For a program, it can save a rerun of several minutes.
         if !verbose && (finding.rule.is_none() || finding.history.header.is_program()) {
-            doc.field(Tone::Muted.text(tr!("Trigger")), &finding.history.header.title);
+            doc.field(TextTone::Muted.text(tr!("Trigger")), &finding.history.header.title);
         }
         if verbose {
             for (label, text) in finding.details() {
                 doc.field(label, text);
             }
         }
-        doc.field(Tone::Hint.text(tr!("Fix")), &finding.fix);
+        doc.field(TextTone::Hint.text(tr!("Fix")), &finding.fix);
         if let Some(patch) = &finding.patch {
-            doc.field_with(Tone::Hint.text(tr!("Verified")), |doc| doc.diff(patch));
+            doc.field_with(TextTone::Hint.text(tr!("Verified")), |doc| doc.diff(patch));
         }
-        doc.field_with(Tone::Hint.text(tr!("Timeline")).or_on_web(Tone::Muted.text(tr!("Id"))), |doc| {
+        doc.field_with(TextTone::Hint.text(tr!("Timeline")).or_on_web(TextTone::Muted.text(tr!("Id"))), |doc| {
             let ids = tr!("`{key}`, in the trial `{trial}`", key = finding.key(), trial = finding.trial);
             doc.only(Medium::CommandLine, |doc| doc.command(&finding.reproduce));
-            doc.only(Medium::Web, |doc| doc.paragraph(Tone::Muted.text(ids)));
+            doc.only(Medium::Web, |doc| doc.paragraph(TextTone::Muted.text(ids)));
         });
         if verbose {
             write_timeline_and_log(doc, finding);
@@ -108,7 +108,7 @@ impl ReviewReport {
     fn write_recheck(&self, doc: &mut Document) {
         for Recheck { key, after } in &self.recheck {
             let text = tr!("{key}, once you have fixed {after}.", key, after = Text::list(after));
-            doc.field(Tone::Muted.text(tr!("Check again")), text);
+            doc.field(TextTone::Muted.text(tr!("Check again")), text);
         }
     }
 
@@ -120,7 +120,7 @@ impl ReviewReport {
             doc.section(tr!("Inherent limits, which the reference lock has too"), |doc| {
                 for (index, limit) in limits.enumerate() {
                     let is_open = has_only_limits && index == 0;
-                    doc.finding(heading(limit, Tone::Plain), is_open, |doc| self.write_finding(doc, limit));
+                    doc.finding(heading(limit, TextTone::Plain), is_open, |doc| self.write_finding(doc, limit));
                 }
             });
             return doc.gap();
@@ -129,7 +129,7 @@ impl ReviewReport {
         let ids: Vec<&str> = limits.map(|limit| limit.id.id()).collect();
         if !ids.is_empty() {
             let text = tr!("{ids}. Even the reference lock has these limits.", ids = Text::list(ids));
-            doc.field(Tone::Muted.text(tr!("Inherent")), text);
+            doc.field(TextTone::Muted.text(tr!("Inherent")), text);
         }
     }
 
@@ -147,7 +147,7 @@ impl ReviewReport {
             let numbers = Text::list(self.coverage.lines_not_run.iter().map(u16::to_string));
             let count = self.coverage.lines_not_run.len() as u64;
             let short = tr!("definition line {numbers}" | "definition lines {numbers}", n = count, numbers);
-            let label = Tone::Muted.text(tr!("Never ran"));
+            let label = TextTone::Muted.text(tr!("Never ran"));
             doc.shortenable(
                 Priority::Low,
                 |doc| doc.field(label.clone(), short),
@@ -174,7 +174,7 @@ impl ReviewReport {
     }
 }
 
-fn heading(finding: &Finding, tone: Tone) -> FindingHeading {
+fn heading(finding: &Finding, tone: TextTone) -> FindingHeading {
     let mut tags = vec![tone.text(finding.class.title())];
     tags.extend(finding.accepted.then(|| tr!("accepted").into()));
     FindingHeading { key: finding.key(), title: tone.text(finding.heading()).or_on_web(&finding.title), tags }
@@ -182,7 +182,7 @@ fn heading(finding: &Finding, tone: Tone) -> FindingHeading {
 
 fn write_fields(doc: &mut Document, fields: Vec<(Text, Inline)>) {
     for (label, text) in fields {
-        doc.field(Tone::Muted.text(label), text);
+        doc.field(TextTone::Muted.text(label), text);
     }
 }
 

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 /// How far a review goes. Each extent includes the earlier ones.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Extent {
+pub enum ReviewExtent {
     /// One fault at each command of the fault-free runs.
     Sweep,
     /// Variations of each trial, faults at the commands that they reveal, and a program's own workloads.

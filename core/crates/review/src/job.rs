@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
-use locklab_jobs::{Checkpoint, Error, Job, Step, run_job};
+use locklab_jobs::{Checkpoint, Error, Job, TaskProgress, run_job};
 
 use super::assembly::assemble;
 use super::evidence::TrialRun;
-use super::extent::Extent;
+use super::extent::ReviewExtent;
 use super::fix::{Fix, FixTarget};
 use super::program::{Program, TrialError};
 use super::reference::{self, Limits};
@@ -23,7 +23,7 @@ pub struct ReviewJob {
     original: Option<ReviewReport>,
     fixes: Vec<Fix>,
     /// How far the review of an edited definition goes.
-    fix_extent: Extent,
+    fix_extent: ReviewExtent,
     /// The number of tasks handed out so far.
     scheduled: u64,
 }
@@ -59,7 +59,7 @@ impl ReviewJob {
         let lock = request.lock()?.ok_or_else(errors::program_not_supplied)?;
         let settings = request.settings(Some(&lock))?;
         let runner = Runner::simulator(lock, &request.overrides);
-        ReviewJob::start(Review::new(request, settings, runner, Extent::Searches)?)
+        ReviewJob::start(Review::new(request, settings, runner, ReviewExtent::Searches)?)
     }
 
     /// Prepares the review of a real program.
@@ -69,12 +69,12 @@ impl ReviewJob {
     pub fn for_program(request: &ReviewRequest, program: Arc<dyn Program>) -> Result<ReviewJob, Error> {
         let settings = request.settings(None)?;
         let runner = Runner::program(program, settings.nodes);
-        ReviewJob::start(Review::new(request, settings, runner, Extent::Coverage)?)
+        ReviewJob::start(Review::new(request, settings, runner, ReviewExtent::Coverage)?)
     }
 
     /// Limits the trials, and omits the fixes.
     #[must_use]
-    pub fn limited_to(mut self, extent: Extent) -> ReviewJob {
+    pub fn limited_to(mut self, extent: ReviewExtent) -> ReviewJob {
         self.review.extent = extent.min(self.review.extent);
         self.review.is_nested = true;
         self
@@ -82,7 +82,7 @@ impl ReviewJob {
 
     /// Looks for fixes even in a limited review, and verifies them to `extent`.
     #[must_use]
-    pub fn with_fixes(mut self, extent: Extent) -> ReviewJob {
+    pub fn with_fixes(mut self, extent: ReviewExtent) -> ReviewJob {
         self.fix_extent = extent;
         self.review.is_nested = false;
         self
@@ -92,7 +92,7 @@ impl ReviewJob {
         if review.request.patches && review.patchable_definition().is_none() {
             return Err(errors::not_patchable());
         }
-        Ok(ReviewJob { review, original: None, fixes: Vec::new(), fix_extent: Extent::Searches, scheduled: 0 })
+        Ok(ReviewJob { review, original: None, fixes: Vec::new(), fix_extent: ReviewExtent::Searches, scheduled: 0 })
     }
 
     /// Returns whether the first batch, which is the baseline, has been handed out.
@@ -118,7 +118,8 @@ impl ReviewJob {
 
     /// Adds the trials that follow from the last batch.
     fn plan(&mut self) {
-        let has_follow_ups = self.review.extent > Extent::Sweep && self.review.followed < self.review.entries.len();
+        let has_follow_ups =
+            self.review.extent > ReviewExtent::Sweep && self.review.followed < self.review.entries.len();
         match self.review.profile {
             None if self.is_past_baseline() => planning::plan_sweep(&mut self.review),
             Some(profile) if has_follow_ups => planning::plan_follow_ups(&mut self.review, &profile),
@@ -164,7 +165,7 @@ impl ReviewJob {
     /// Runs the sweep on the reference lock, and returns what harmed it.
     fn review_reference(&self, checkpoint: Checkpoint<'_>) -> Result<Limits, Error> {
         let request = reference::request(self.review.runner.simulated(), self.review.settings);
-        let reference = run_nested(&request, Extent::Sweep, Some(Limits::default()), checkpoint)?;
+        let reference = run_nested(&request, ReviewExtent::Sweep, Some(Limits::default()), checkpoint)?;
         Ok(Limits::from_runs(&reference.entries))
     }
 
@@ -194,7 +195,7 @@ impl Job for ReviewJob {
     }
 
     fn execute(&self, ReviewTask(task): ReviewTask, checkpoint: Checkpoint<'_>) -> ReviewOutput {
-        let is_stopped = checkpoint(Step::new(0)).is_some();
+        let is_stopped = checkpoint(TaskProgress::new(0)).is_some();
         let output = match task {
             Task::Trial(index) => {
                 let result = if is_stopped {
@@ -207,7 +208,7 @@ impl Job for ReviewJob {
             Task::Reference => Output::Reference(self.review_reference(checkpoint)),
             Task::Fix(target) => Output::Fix(self.find_fix(target, checkpoint).map(Box::new)),
         };
-        checkpoint(Step::new(1));
+        checkpoint(TaskProgress::new(1));
         ReviewOutput(output)
     }
 
@@ -245,13 +246,13 @@ impl Job for ReviewJob {
 /// its work does not count as progress.
 fn run_nested(
     request: &ReviewRequest,
-    extent: Extent,
+    extent: ReviewExtent,
     limits: Option<Limits>,
     checkpoint: Checkpoint<'_>,
 ) -> Result<Review, Error> {
     let mut job = ReviewJob::new(request)?.limited_to(extent);
     job.review.limits = limits;
-    run_job(&mut job, &mut |_| checkpoint(Step::new(0)));
+    run_job(&mut job, &mut |_| checkpoint(TaskProgress::new(0)));
     match job.review.error {
         Some(error) => Err(error),
         None => Ok(job.review),

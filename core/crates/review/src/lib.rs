@@ -18,12 +18,12 @@ mod acceptance;
 pub use acceptance::{accepted_key, check_accepted};
 mod errors;
 mod extent;
-pub use extent::Extent;
+pub use extent::ReviewExtent;
 mod request;
 pub use request::quote;
-pub use request::{ReviewRequest, Subject};
+pub use request::{ReviewRequest, ReviewedLock};
 mod settings;
-pub use settings::{Deployment, Settings};
+pub use settings::{Deployment, ReviewSettings};
 mod report;
 pub use report::finding_key;
 pub use report::{

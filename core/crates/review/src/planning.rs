@@ -4,7 +4,7 @@ use locklab_locks::LockSpec;
 
 use super::baseline::Baseline;
 use super::evidence::{Entry, permits};
-use super::extent::Extent;
+use super::extent::ReviewExtent;
 use super::point::{Operation, Points};
 use super::profile::LockProfile;
 use super::request::{ReviewRequest, matches_filter, names_variation};
@@ -30,7 +30,7 @@ pub(super) fn plan_sweep(review: &mut Review) {
     add(review, trials);
     if let Some(call) = undeclared_call_in_filters(&review.request, &profile) {
         review.error = Some(errors::undeclared_call(call));
-    } else if review.extent == Extent::Sweep {
+    } else if review.extent == ReviewExtent::Sweep {
         reject_unknown_filter(review, &ids);
     }
 }
@@ -44,7 +44,7 @@ pub(super) fn plan_follow_ups(review: &mut Review, profile: &LockProfile) {
         let Some(history) = entry.history() else { continue };
         trials.extend(variations::variations(&entry.trial, history, profile, evictable_key.as_ref()));
         // A program's further trials depend on the budget, so a point that they revealed could not be named again.
-        let always_runs = entry.trial.extent == Extent::Sweep || entry.trial.measurement.is_some();
+        let always_runs = entry.trial.extent == ReviewExtent::Sweep || entry.trial.measurement.is_some();
         if profile.is_simulated || always_runs {
             for point in review.points.add_revealed(&entry.trial, history) {
                 trials.extend(point_faults::trials(profile, &point));
@@ -87,7 +87,7 @@ fn special_trials(review: &Review, baseline: &Baseline<'_>) -> Vec<Trial> {
     if review.runner.simulated().is_some_and(has_readers) {
         trials.push(workloads::readers(review.settings));
     }
-    if review.extent == Extent::Searches {
+    if review.extent == ReviewExtent::Searches {
         trials.extend(search::trials(review.settings));
     }
     trials
@@ -110,7 +110,7 @@ fn narrow_to_filters(review: &mut Review, trials: &mut Vec<Trial>) {
     // A filter that selects none of these trials may name one that follows from them.
     let known: Vec<&Trial> = review.entries.iter().map(|entry| &entry.trial).chain(trials.iter()).collect();
     if filters.iter().all(|filter| known.iter().any(|trial| matches_filter(&trial.id, filter))) {
-        review.extent = Extent::Sweep;
+        review.extent = ReviewExtent::Sweep;
     }
     // If every filter names a variation, only the trials that they vary have to run.
     if filters.iter().all(|filter| trials.iter().any(|trial| names_variation(&trial.id, filter))) {
@@ -130,7 +130,7 @@ fn undeclared_call_in_filters(request: &ReviewRequest, profile: &LockProfile) ->
 /// Adds the selected trials, and those from which selected ones may follow.
 fn add(review: &mut Review, trials: Vec<Trial>) {
     for trial in trials {
-        let may_have_follow_ups = review.extent > Extent::Sweep && !trial.is_search();
+        let may_have_follow_ups = review.extent > ReviewExtent::Sweep && !trial.is_search();
         let entry = Entry::new(trial, &review.request);
         if entry.is_selected || may_have_follow_ups {
             review.entries.push(entry);

@@ -8,7 +8,7 @@ use locklab_scenario::{FaultKind, FaultTime, Milestone};
 use locklab_simulator::planner::faults;
 
 use super::client::HOLDER;
-use super::extent::Extent;
+use super::extent::ReviewExtent;
 use super::point::{Operation, Point};
 use super::profile::LockProfile;
 use super::situation::Situation;
@@ -152,7 +152,7 @@ impl Injector<'_> {
             needs_all_clients: true,
             variation: None,
             situation: Situation::Any,
-            extent: Extent::Coverage,
+            extent: ReviewExtent::Coverage,
             ..base.clone()
         }
     }

@@ -8,7 +8,7 @@ use locklab_simulator::planner::Fraction;
 
 use super::client::HOLDER;
 use super::program::OptionalCalls;
-use super::settings::Settings;
+use super::settings::ReviewSettings;
 use super::timing::{DOWNTIME, HOLDER_FAULT_START, SHORT_WORK};
 use super::trial::Trial;
 
@@ -18,7 +18,7 @@ const REPLICA: NodeId = NodeId(1);
 /// The properties of the lock that determine which faults are tried.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct LockProfile {
-    pub settings: Settings,
+    pub settings: ReviewSettings,
     pub is_redis: bool,
     pub is_simulated: bool,
     /// Whether the lock's client has timeouts that do not scale with the TTL.

@@ -8,8 +8,8 @@ use locklab_locks::{LockSpec, ServerRequirement};
 use locklab_scenario::FaultType;
 
 use super::evidence::Entry;
-use super::request::{ReviewRequest, Subject};
-use super::settings::Settings;
+use super::request::{ReviewRequest, ReviewedLock};
+use super::settings::ReviewSettings;
 use super::trial::Trial;
 
 /// The definition of the reference lock for one Redis server.
@@ -62,14 +62,14 @@ fn limits_in(trial: &Trial, cause: CauseKind) -> Vec<Limit> {
 }
 
 /// Returns the review of the reference lock for the servers of `lock`, which is `None` for a program.
-pub(super) fn request(lock: Option<&LockSpec>, settings: Settings) -> ReviewRequest {
+pub(super) fn request(lock: Option<&LockSpec>, settings: ReviewSettings) -> ReviewRequest {
     let mut request = ReviewRequest::new(definition(REFERENCE_LOCK));
     request.ttl = Some(settings.ttl);
     match lock {
         Some(lock) if lock.requires == ServerRequirement::Database => request.subject = definition(REFERENCE_SQL_LOCK),
-        Some(lock) if is_own_reference(lock) => request.subject = Subject::BuiltIn(lock.name.to_string()),
+        Some(lock) if is_own_reference(lock) => request.subject = ReviewedLock::BuiltIn(lock.name.to_string()),
         _ if settings.nodes > 1 => {
-            request.subject = Subject::BuiltIn("redlock".to_owned());
+            request.subject = ReviewedLock::BuiltIn("redlock".to_owned());
             request.nodes = Some(settings.nodes);
             request.overrides = vec![
                 Override { key: "renew".to_owned(), value: "extend".to_owned() },
@@ -84,8 +84,8 @@ pub(super) fn request(lock: Option<&LockSpec>, settings: Settings) -> ReviewRequ
     request
 }
 
-fn definition(text: &str) -> Subject {
-    Subject::Definition { name: "reference.lock".to_owned(), text: text.to_owned() }
+fn definition(text: &str) -> ReviewedLock {
+    ReviewedLock::Definition { name: "reference.lock".to_owned(), text: text.to_owned() }
 }
 
 /// Returns whether the lock's service has only one recipe, which is then the reference.

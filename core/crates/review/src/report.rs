@@ -10,8 +10,8 @@ use locklab_view::document::Remark;
 use serde::{Deserialize, Serialize};
 
 use super::errors;
-use super::extent::Extent;
-use super::settings::Settings;
+use super::extent::ReviewExtent;
+use super::settings::ReviewSettings;
 use super::thresholds::Thresholds;
 
 /// The version of the JSON format that this build writes.
@@ -31,7 +31,7 @@ pub struct ReviewReport {
     /// The simulator or the real servers.
     pub environment: Environment,
     /// The workload and topology.
-    pub settings: Settings,
+    pub settings: ReviewSettings,
     /// The settings of a simulated lock's client, as `KEY=VALUE`.
     pub client_settings: Vec<String>,
     /// The definition or pseudocode to which line numbers refer. Empty for a program.
@@ -205,7 +205,7 @@ pub struct TrialReport {
     /// The workload or fault, in words.
     pub title: Text,
     /// The stage of the review that added the trial.
-    pub extent: Extent,
+    pub extent: ReviewExtent,
     /// Whether the trial gave a verdict.
     pub status: TrialStatus,
     /// The reason why it gave no verdict or, for a search, how many states it explored.

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use super::acceptance::check_accepted;
 use super::errors;
-use super::settings::{Deployment, Settings};
+use super::settings::{Deployment, ReviewSettings};
 
 /// The default TTL of a real program. Some libraries take whole seconds, and 1 s leaves little room for jitter.
 const PROGRAM_TTL: Span = Span::from_secs(2);
@@ -29,7 +29,7 @@ const PLANNED_KEYS: [&str; 4] = ["ttl", "work", "nodes", "replicas"];
 
 /// The lock to review.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Subject {
+pub enum ReviewedLock {
     /// The built-in lock with this name or alias.
     BuiltIn(String),
     /// A lock definition.
@@ -48,7 +48,7 @@ pub enum Subject {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReviewRequest {
     /// The lock.
-    pub subject: Subject,
+    pub subject: ReviewedLock,
     /// The lease duration, at most one day. Defaults to the lock's own, or to 2 s for a program.
     pub ttl: Option<Span>,
     /// The duration of the critical section, at most one day. Defaults to a quarter of the TTL.
@@ -73,19 +73,19 @@ pub struct ReviewRequest {
     pub patches: bool,
 }
 
-impl Subject {
+impl ReviewedLock {
     /// Returns the lock's name, the path of its definition, or the program's command.
     pub(super) fn display_name(&self) -> &str {
         match self {
-            Subject::BuiltIn(name) | Subject::Definition { name, .. } => name,
-            Subject::Program(command) => command,
+            ReviewedLock::BuiltIn(name) | ReviewedLock::Definition { name, .. } => name,
+            ReviewedLock::Program(command) => command,
         }
     }
 }
 
 impl ReviewRequest {
     /// Creates a request with the default options.
-    pub fn new(subject: Subject) -> ReviewRequest {
+    pub fn new(subject: ReviewedLock) -> ReviewRequest {
         ReviewRequest {
             subject,
             ttl: None,
@@ -105,20 +105,20 @@ impl ReviewRequest {
     /// Returns the lock to simulate, or `None` for a program.
     pub(super) fn lock(&self) -> Result<Option<LockSpec>, Error> {
         Ok(match &self.subject {
-            Subject::BuiltIn(name) => match locklab_locks::find(name) {
+            ReviewedLock::BuiltIn(name) => match locklab_locks::find(name) {
                 Ok(lock) => Some(lock.clone()),
                 Err(unknown) => return Err(Error::Invalid { message: unknown.message(), hint: Some(unknown.hint()) }),
             },
-            Subject::Definition { name, text } => {
+            ReviewedLock::Definition { name, text } => {
                 let file = name.rsplit('/').next().unwrap_or(name);
                 Some(parse_custom_lock(name, file.trim_end_matches(".lock"), text)?)
             }
-            Subject::Program(_) => None,
+            ReviewedLock::Program(_) => None,
         })
     }
 
     /// Applies the defaults and validates the result.
-    pub(super) fn settings(&self, lock: Option<&LockSpec>) -> Result<Settings, Error> {
+    pub(super) fn settings(&self, lock: Option<&LockSpec>) -> Result<ReviewSettings, Error> {
         // A key can name its table, as `lock.ttl` does, so only its last part counts.
         let mut keys = self.overrides.iter().filter_map(|setting| setting.key.rsplit('.').next());
         if let Some(key) = keys.find(|key| PLANNED_KEYS.contains(key)) {
@@ -137,7 +137,7 @@ impl ReviewRequest {
         if nodes > 1 && replicas > 0 {
             return Err(errors::nodes_with_replicas());
         }
-        Ok(Settings { ttl, work, nodes, replicas, topology: self.topology })
+        Ok(ReviewSettings { ttl, work, nodes, replicas, topology: self.topology })
     }
 
     fn node_count(&self, lock: Option<&LockSpec>) -> Result<u8, Error> {
@@ -176,8 +176,8 @@ impl ReviewRequest {
     /// Returns the shell command that repeats one trial.
     pub(super) fn command(&self, trial: &str) -> String {
         let mut words = vec![match &self.subject {
-            Subject::BuiltIn(name) | Subject::Definition { name, .. } => quote(name),
-            Subject::Program(command) => format!("--exec {}", quote(command)),
+            ReviewedLock::BuiltIn(name) | ReviewedLock::Definition { name, .. } => quote(name),
+            ReviewedLock::Program(command) => format!("--exec {}", quote(command)),
         }];
         if let Some(ttl) = self.ttl {
             words.push(format!("--ttl {ttl}"));

@@ -3,17 +3,17 @@
 use locklab_checker::Property;
 use locklab_history::time::Span;
 use locklab_i18n::{Text, tr};
-use locklab_jobs::{Checkpoint, LoadedScenario, Step, recorded_choices};
+use locklab_jobs::{Checkpoint, LoadedScenario, TaskProgress, recorded_choices};
 use locklab_locks::LockSpec;
-use locklab_search::{Answer, Arrivals, Progress, Search, SearchOptions};
+use locklab_search::{Arrivals, Search, SearchAnswer, SearchOptions, SearchProgress};
 use locklab_simulator::{FaultBudget, FaultClass, FaultDurations};
 
 use super::client::Client;
 use super::evidence::{TrialRun, Witness};
-use super::extent::Extent;
+use super::extent::ReviewExtent;
 use super::messages;
 use super::program::TrialError;
-use super::settings::Settings;
+use super::settings::ReviewSettings;
 use super::timing::{SHORT_PAUSE, TIME_FOR_FAULT};
 use super::trial::{SearchFault, Trial};
 
@@ -28,7 +28,7 @@ const SHORTEST_FAULT: Span = Span(1);
 
 /// Returns the trials. A search reports one run per property, and a long pause breaks mutual exclusion in any lease,
 /// so a second search tries only pauses that the lease survives.
-pub(super) fn trials(settings: Settings) -> [Trial; 4] {
+pub(super) fn trials(settings: ReviewSettings) -> [Trial; 4] {
     let long_pause = SearchFault { fault: FaultClass::Pause, limit: Some(TIME_FOR_FAULT.of(settings.ttl)) };
     let short_pause = SearchFault { fault: FaultClass::Pause, limit: Some(SHORT_PAUSE.of(settings.ttl)) };
     let crash = SearchFault { fault: FaultClass::Crash, limit: None };
@@ -41,10 +41,10 @@ pub(super) fn trials(settings: Settings) -> [Trial; 4] {
     ]
 }
 
-fn trial(name: &str, fault: SearchFault, title: Text, settings: Settings) -> Trial {
+fn trial(name: &str, fault: SearchFault, title: Text, settings: ReviewSettings) -> Trial {
     Trial {
         search: Some(fault),
-        extent: Extent::Searches,
+        extent: ReviewExtent::Searches,
         clients: vec![Client::holder(settings.ttl); CLIENTS],
         ..Trial::new("search", name, title, settings)
     }
@@ -67,11 +67,11 @@ pub(super) fn run(
         .map_err(|error| TrialError::NotTried(error.reason))?;
     let mut is_complete = false;
     while !is_complete && search.states() < MAX_STATES {
-        let is_stopped = checkpoint(Step::new(0)).is_some();
+        let is_stopped = checkpoint(TaskProgress::new(0)).is_some();
         if is_stopped {
             return Err(TrialError::Inconclusive(messages::stopped()));
         }
-        is_complete = search.advance(STATES_PER_CHECKPOINT) == Progress::Done;
+        is_complete = search.advance(STATES_PER_CHECKPOINT) == SearchProgress::Done;
     }
     search.accept_best();
     let summary = search.summary();
@@ -80,7 +80,7 @@ pub(super) fn run(
     }
     let mut witnesses = Vec::new();
     for (_, answer) in summary.answers {
-        let Answer::Violated(found) = answer else { continue };
+        let SearchAnswer::Violated(found) = answer else { continue };
         let choices = recorded_choices(found.choices.clone());
         let scenario = found.apply_to(loaded.scenario.clone(), search.plan());
         witnesses.push(Witness::new(scenario, choices, found.replay(search.plan())));

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 /// The workload and topology of a review, with the defaults applied.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Settings {
+pub struct ReviewSettings {
     /// The requested lease duration.
     pub ttl: Span,
     /// The duration of the critical section.

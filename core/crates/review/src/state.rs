@@ -7,22 +7,22 @@ use locklab_locks::{Defaults, Implementation};
 use super::baseline::Baseline;
 use super::budget::Budget;
 use super::evidence::Entry;
-use super::extent::Extent;
+use super::extent::ReviewExtent;
 use super::point::Points;
 use super::profile::LockProfile;
 use super::reference::Limits;
 use super::request::ReviewRequest;
 use super::runner::Runner;
-use super::settings::Settings;
+use super::settings::ReviewSettings;
 use super::trial::{Measurement, Trial};
 use super::workloads;
 
 /// A review in progress. Planning adds trials to it, the job records their runs, and the report is assembled from it.
 pub(super) struct Review {
     pub request: ReviewRequest,
-    pub settings: Settings,
+    pub settings: ReviewSettings,
     pub runner: Runner,
-    pub extent: Extent,
+    pub extent: ReviewExtent,
     /// Whether the review serves another one, and so needs no fixes or replay codes.
     pub is_nested: bool,
     /// The trials in the order of planning, starting with the baseline.
@@ -41,7 +41,12 @@ pub(super) struct Review {
 
 impl Review {
     /// Starts a review with its baseline trials. Fails if the lock does not accept the settings.
-    pub fn new(request: &ReviewRequest, settings: Settings, runner: Runner, extent: Extent) -> Result<Review, Error> {
+    pub fn new(
+        request: &ReviewRequest,
+        settings: ReviewSettings,
+        runner: Runner,
+        extent: ReviewExtent,
+    ) -> Result<Review, Error> {
         let baseline = workloads::baseline(settings);
         let [_, contended, _] = &baseline;
         runner.validate(contended)?;

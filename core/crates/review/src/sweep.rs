@@ -8,7 +8,7 @@ use locklab_simulator::planner::faults;
 
 use super::baseline::Baseline;
 use super::client::{HOLDER, WAITER};
-use super::extent::Extent;
+use super::extent::ReviewExtent;
 use super::point::Point;
 use super::profile::LockProfile;
 use super::situation::Situation;
@@ -42,7 +42,7 @@ pub(super) fn trials(profile: &LockProfile, baseline: &Baseline<'_>, points: &[P
         if profile.renews {
             program_only.extend(watchdog_faults(profile));
         }
-        trials.extend(program_only.into_iter().map(|trial| Trial { extent: Extent::Coverage, ..trial }));
+        trials.extend(program_only.into_iter().map(|trial| Trial { extent: ReviewExtent::Coverage, ..trial }));
     }
     trials
 }

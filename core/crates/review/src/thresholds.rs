@@ -2,7 +2,7 @@
 
 use locklab_history::time::{Rounded, Span};
 use locklab_history::wire::ClientId;
-use locklab_history::{ClientEvent, Event, EventKind, FaultEvent, History, LeaseIndex, Margins, Renewal};
+use locklab_history::{ClientEvent, Event, EventKind, FaultEvent, History, LeaseIndex, Margins, RenewalMargin};
 use serde::{Deserialize, Serialize};
 
 use super::baseline::Baseline;
@@ -30,7 +30,7 @@ impl Thresholds {
         LeaseIndex::new(baseline.alone).term_before(HOLDER, entry)?;
         let alone = Margins::measure(baseline.alone);
         let long_work = Margins::of_clients(baseline.long_work, |client| client == HOLDER);
-        let renewed = long_work.filter(|margins| margins.renewal == Renewal::Kept);
+        let renewed = long_work.filter(|margins| margins.renewal == RenewalMargin::Kept);
         Some(Thresholds {
             lease: alone.map(|margins| margins.lease),
             longest_pause: alone.iter().chain(&renewed).map(|margins| margins.longest_pause).min(),

@@ -4,14 +4,14 @@ use locklab_history::Machine;
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::ClientId;
 use locklab_i18n::Text;
-use locklab_locks::{LockSpec, ServerRequirement, Value};
+use locklab_locks::{LockParameter, LockSpec, ServerRequirement};
 use locklab_scenario::{FailoverMode, Fault, FaultKind, FaultTime, Milestone, Replication, Scenario, Topology};
 use locklab_simulator::FaultClass;
 use locklab_simulator::planner::Fraction;
 
 use super::client::{Client, HOLDER, WAITER};
-use super::extent::Extent;
-use super::settings::{Deployment, Settings};
+use super::extent::ReviewExtent;
+use super::settings::{Deployment, ReviewSettings};
 use super::situation::Situation;
 use super::timing::TIME_AFTER_WORK;
 
@@ -24,7 +24,7 @@ pub(super) struct Trial {
     pub title: Text,
     /// What the review reads from the trial's history, besides its findings.
     pub measurement: Option<Measurement>,
-    pub settings: Settings,
+    pub settings: ReviewSettings,
     /// A, B and so on.
     pub clients: Vec<Client>,
     /// Events with their planned times, in order. In a real program's run, a client's start follows the last of them
@@ -49,7 +49,7 @@ pub(super) struct Trial {
     /// What a run of a real program must reach in order to count.
     pub situation: Situation,
     /// The smallest review that includes the trial.
-    pub extent: Extent,
+    pub extent: ReviewExtent,
     /// The time after which Sentinels or cluster nodes give up on a master, instead of their default.
     pub down_after: Option<Span>,
 }
@@ -118,7 +118,7 @@ pub(super) enum Variation {
 
 impl Trial {
     /// Creates the fault-free trial `place/name`, in which A works briefly while B waits.
-    pub fn new(place: &str, name: &str, title: Text, settings: Settings) -> Trial {
+    pub fn new(place: &str, name: &str, title: Text, settings: ReviewSettings) -> Trial {
         Trial {
             id: format!("{place}/{name}"),
             title,
@@ -135,7 +135,7 @@ impl Trial {
             needs_all_clients: false,
             variation: None,
             situation: Situation::Any,
-            extent: Extent::Sweep,
+            extent: ReviewExtent::Sweep,
             down_after: None,
         }
     }
@@ -253,7 +253,7 @@ impl Trial {
 
     /// Sets the topology, unless the lock's default is the right one.
     fn add_servers(&self, scenario: &mut Scenario, lock: &LockSpec) {
-        let Settings { nodes, replicas, topology, .. } = self.settings;
+        let ReviewSettings { nodes, replicas, topology, .. } = self.settings;
         let is_quorum = matches!(lock.requires, ServerRequirement::IndependentRedis { .. });
         if replicas > 0 {
             let mut replication = Replication::new(match topology {
@@ -265,7 +265,7 @@ impl Trial {
             let lags = vec![self.lag; replicas.into()];
             scenario.servers.topology = Some(Topology::Replicated { lags, replication });
             if is_quorum {
-                scenario.lock.extra.insert("locks_on".to_owned(), Value::Keyword("masters".to_owned()));
+                scenario.lock.extra.insert("locks_on".to_owned(), LockParameter::Keyword("masters".to_owned()));
             }
         } else if is_quorum {
             scenario.servers.topology = Some(Topology::Independent { nodes });

@@ -9,7 +9,7 @@ use locklab_i18n::{Text, tr};
 use locklab_scenario::{FaultKind, FaultTime, Trigger};
 
 use super::client::{Client, HOLDER};
-use super::extent::Extent;
+use super::extent::ReviewExtent;
 use super::profile::LockProfile;
 use super::situation::{Situation, window};
 use super::timing::{CONTENDED_WORK, LONG_WORK, NETWORK_LATENCY, RIVAL_LEAD, TIME_FOR_VARIATION};
@@ -112,7 +112,7 @@ pub(super) fn affected_client(fault: &FaultKind) -> ClientId {
 /// Returns a copy of a trial in which `client` locks a second time.
 fn with_second_cycle(trial: &Trial, client: ClientId, profile: &LockProfile) -> Trial {
     let ttl = trial.settings.ttl;
-    let mut trial = Trial { measurement: None, extent: Extent::Coverage, ..trial.clone() };
+    let mut trial = Trial { measurement: None, extent: ReviewExtent::Coverage, ..trial.clone() };
     trial.extra_time += TIME_FOR_VARIATION.of(ttl);
     let client = trial.client_mut(client);
     client.second_work = Some(profile.work_if_renewed(LONG_WORK).of(ttl));

@@ -13,7 +13,7 @@ use super::report::{
     Fencing, Finding, FindingClass, Repeats, ReviewReport, ReviewVerdict, TrialReport, TrialStatus, finding_key,
 };
 use super::search::MAX_STATES;
-use super::settings::Settings;
+use super::settings::ReviewSettings;
 use super::thresholds::Thresholds;
 
 /// The trials whose ids have the same first part.
@@ -59,7 +59,7 @@ impl ReviewReport {
 
     /// Describes the workload and the servers.
     pub(super) fn setup(&self) -> Text {
-        let Settings { ttl, work, nodes, replicas, topology } = self.settings;
+        let ReviewSettings { ttl, work, nodes, replicas, topology } = self.settings;
         let count = self.trials_with(TrialStatus::Checked).count() as u64;
         let mut parts = vec![tr!("TTL {ttl}, work {work}", ttl, work)];
         if nodes > 1 {

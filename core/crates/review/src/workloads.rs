@@ -4,14 +4,14 @@ use std::sync::Arc;
 
 use locklab_history::time::Span;
 use locklab_history::wire::NodeId;
-use locklab_history::{Mode, Step};
+use locklab_history::{ClientStep, Mode};
 use locklab_i18n::{Text, tr};
 use locklab_scenario::{FaultKind, FaultTime, Milestone};
 use locklab_simulator::planner::faults;
 
 use super::client::{Client, HOLDER, LOCK_SLOT, MiddleStep};
 use super::profile::LockProfile;
-use super::settings::Settings;
+use super::settings::ReviewSettings;
 use super::situation::Situation;
 use super::timing::{
     CONTENDED_WORK, ExtendedWork, IMPATIENT_WAIT, LATE_EXTENSION, LATE_READER, LONG_IDLE_TIME, LONG_LEASE,
@@ -26,7 +26,7 @@ const MAX_CLIENTS: usize = 26;
 const EXCESS_CLIENTS: usize = 2;
 
 /// Returns the trials from whose histories the others are planned.
-pub(super) fn baseline(settings: Settings) -> [Trial; 3] {
+pub(super) fn baseline(settings: ReviewSettings) -> [Trial; 3] {
     let alone = fault_free("alone", tr!("One client, no fault"), settings).without_waiter();
     let contended = fault_free("contended", tr!("Two clients compete, no fault"), settings);
     let long_work = fault_free("long-work", tr!("The work takes 1.5 TTLs"), settings);
@@ -49,7 +49,7 @@ pub(super) fn common(profile: &LockProfile) -> Vec<Trial> {
 }
 
 /// Returns the trials of a lock whose lease the application must extend itself.
-pub(super) fn extensions(settings: Settings) -> [Trial; 3] {
+pub(super) fn extensions(settings: ReviewSettings) -> [Trial; 3] {
     let brief_waiter = Client { work: SHORT_WORK.of(settings.ttl), ..Client::waiter(settings.ttl) };
     let in_time = extension("in-time", TIMELY_EXTENSION, tr!("The holder extends its lease"), settings);
     let too_late = extension("too-late", LATE_EXTENSION, tr!("The holder extends a lease that has expired"), settings);
@@ -58,9 +58,9 @@ pub(super) fn extensions(settings: Settings) -> [Trial; 3] {
     [in_time.measuring(Measurement::Extension), too_late, after_rival.with_waiter(brief_waiter)]
 }
 
-fn extension(name: &str, work: ExtendedWork, title: Text, settings: Settings) -> Trial {
+fn extension(name: &str, work: ExtendedWork, title: Text, settings: ReviewSettings) -> Trial {
     let mut trial = Trial::new("extend", name, title, settings).working(work.before);
-    let step = Step::Extend { slot: LOCK_SLOT, ttl: None };
+    let step = ClientStep::Extend { slot: LOCK_SLOT, ttl: None };
     trial.client_mut(HOLDER).middle = Some(MiddleStep { step, work_after: work.after.of(settings.ttl) });
     trial
 }
@@ -94,16 +94,16 @@ pub(super) fn program(profile: &LockProfile, key: Option<Arc<str>>) -> Vec<Trial
 
 /// Returns the trial in which three clients start together, and each checks its lease before it writes.
 fn crowd(profile: &LockProfile) -> Trial {
-    let check = MiddleStep { step: Step::Check { slot: LOCK_SLOT }, work_after: Span::ZERO };
+    let check = MiddleStep { step: ClientStep::Check { slot: LOCK_SLOT }, work_after: Span::ZERO };
     let client = Client { retries: true, middle: Some(check), ..Client::holder(profile.settings.ttl) };
     let trial = fault_free("crowd", tr!("Three clients, and a network with latency"), profile.settings);
     Trial { clients: vec![client; 3], latency: NETWORK_LATENCY, ..trial }.working(profile.work_if_renewed(LONG_WORK))
 }
 
 /// Returns the trial in which a waiter must outwait a lease of less than a second.
-fn subsecond_ttl(settings: Settings) -> Trial {
+fn subsecond_ttl(settings: ReviewSettings) -> Trial {
     let title = tr!("The holder crashes, and the TTL is under a second");
-    let trial = Trial::new("holding", "crash-subsecond", title, Settings { ttl: SUBSECOND_TTL, ..settings });
+    let trial = Trial::new("holding", "crash-subsecond", title, ReviewSettings { ttl: SUBSECOND_TTL, ..settings });
     let acquired = FaultTime::milestone(HOLDER, Milestone::Acquired);
     trial.with_faults([faults::crash(HOLDER, None)], &acquired).reaching(Situation::ExactLease)
 }
@@ -122,7 +122,7 @@ fn threads(profile: &LockProfile, key: Option<Arc<str>>) -> Vec<Trial> {
     trials
 }
 
-fn two_threads(name: &str, title: Text, settings: Settings) -> Trial {
+fn two_threads(name: &str, title: Text, settings: ReviewSettings) -> Trial {
     let mut trial = Trial::new("threads", name, title, settings).working(CONTENDED_WORK);
     for client in &mut trial.clients {
         client.is_thread = true;
@@ -133,14 +133,14 @@ fn two_threads(name: &str, title: Text, settings: Settings) -> Trial {
 }
 
 /// Returns the trial in which a semaphore has more clients than `permits`, and one of them outlasts its lease.
-pub(super) fn full_semaphore(settings: Settings, permits: usize) -> Trial {
+pub(super) fn full_semaphore(settings: ReviewSettings, permits: usize) -> Trial {
     let mut trial = fault_free("full", tr!("More clients than permits"), settings).working(LONG_WORK);
     trial.clients.resize((permits + EXCESS_CLIENTS).min(MAX_CLIENTS), Client::waiter(settings.ttl));
     staggered(trial)
 }
 
 /// Returns the trial in which a writer arrives after one of two readers has left, and a reader while the writer works.
-pub(super) fn readers(settings: Settings) -> Trial {
+pub(super) fn readers(settings: ReviewSettings) -> Trial {
     let clients = vec![
         scheduled_client(LONG_READER, Mode::Shared, settings.ttl),
         scheduled_client(SHORT_READER, Mode::Shared, settings.ttl),
@@ -164,7 +164,7 @@ fn scheduled_client(schedule: Schedule, mode: Mode, ttl: Span) -> Client {
 }
 
 /// Returns the trial in which the waiter waits for longer than common socket timeouts.
-fn long_wait(settings: Settings) -> Trial {
+fn long_wait(settings: ReviewSettings) -> Trial {
     let title = tr!("A long lease and a long wait");
     let mut trial = fault_free("long-wait", title, settings).working_for(PAST_SOCKET_TIMEOUT);
     trial.settings.ttl = settings.ttl.max(LONG_LEASE);
@@ -177,13 +177,13 @@ fn long_wait(settings: Settings) -> Trial {
 }
 
 /// Returns the trial in which the wait of B ends while A still holds the lock.
-pub(super) fn give_up(settings: Settings) -> Trial {
+pub(super) fn give_up(settings: ReviewSettings) -> Trial {
     let waiter = Client { wait: IMPATIENT_WAIT.of(settings.ttl), retries: false, ..Client::waiter(settings.ttl) };
     let trial = fault_free("give-up", tr!("A waiter gives up"), settings);
     trial.working(CONTENDED_WORK).with_waiter(waiter)
 }
 
-fn race(settings: Settings) -> Trial {
+fn race(settings: ReviewSettings) -> Trial {
     let title = tr!("Two clients start together and lock twice");
     let client = Client { runs: 2, retries: true, ..Client::holder(settings.ttl) };
     let latency = RACE_LATENCY.of(settings.ttl).min(MAX_RACE_LATENCY);
@@ -191,7 +191,7 @@ fn race(settings: Settings) -> Trial {
 }
 
 /// Returns the trial in which A locks again right after its release, and then works for most of a TTL.
-fn again(settings: Settings) -> Trial {
+fn again(settings: ReviewSettings) -> Trial {
     let mut trial = fault_free("again", tr!("The client locks again right after its release"), settings);
     let holder = trial.client_mut(HOLDER);
     holder.second_work = Some(CONTENDED_WORK.of(settings.ttl));
@@ -199,6 +199,6 @@ fn again(settings: Settings) -> Trial {
     trial
 }
 
-fn fault_free(name: &str, title: Text, settings: Settings) -> Trial {
+fn fault_free(name: &str, title: Text, settings: ReviewSettings) -> Trial {
     Trial::new("no-fault", name, title, settings)
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::{ClientId, LockId};
-use locklab_history::{CellId, Mode, ResourceKind, Step};
+use locklab_history::{CellId, ClientStep, Mode, ResourceKind};
 use locklab_i18n::Text;
 use locklab_locks::LockSpec;
 use locklab_worker::Reaction;
@@ -156,7 +156,7 @@ impl ClientSettings {
             starts: Time::START,
             runs: 1,
             every: Span::ZERO,
-            steps: Step::read_modify_write(work).to_vec(),
+            steps: ClientStep::read_modify_write(work).to_vec(),
             locks: vec![(LockId(0), Mode::Exclusive)],
             wait: None,
             cell: CellId(0),
@@ -171,7 +171,7 @@ impl ClientSettings {
     }
 
     /// Replaces the client's steps.
-    pub fn with_steps(self, steps: impl IntoIterator<Item = Step>) -> ClientSettings {
+    pub fn with_steps(self, steps: impl IntoIterator<Item = ClientStep>) -> ClientSettings {
         ClientSettings { steps: steps.into_iter().collect(), ..self }
     }
 

@@ -4,9 +4,9 @@
 //! run that loses no lock, is a matter of coverage.
 
 use locklab_history::time::Span;
-use locklab_history::{Guard, Machine, Step};
+use locklab_history::{ClientStep, Guard, Machine};
 use locklab_i18n::{Text, tr};
-use locklab_locks::{LockSpec, Value};
+use locklab_locks::{LockParameter, LockSpec};
 use serde::{Deserialize, Serialize};
 
 use super::parse::resource::GUARDS;
@@ -45,7 +45,7 @@ pub enum IgnoreReason {
 
 /// The way in which a job executes a scenario.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Execution {
+pub enum ExecutionMode {
     /// One run with the default choices.
     Unseeded,
     /// One run with random choices.
@@ -84,12 +84,12 @@ impl IgnoreReason {
 
 impl Scenario {
     /// Returns the settings that have no effect if the scenario is executed with `lock`.
-    pub fn ignored_settings(&self, lock: &LockSpec, execution: Execution) -> Vec<IgnoredSetting> {
+    pub fn ignored_settings(&self, lock: &LockSpec, execution: ExecutionMode) -> Vec<IgnoredSetting> {
         let rules = Rules { scenario: self, lock, topology: self.topology_for(lock), execution };
         let ignored =
             |setting: Setting| Some(IgnoredSetting { reason: rules.reason(&setting)?, setting: setting.name() });
         // The seed of a run need not come from the scenario.
-        let seed = self.seed.or((execution == Execution::Seeded).then_some(0));
+        let seed = self.seed.or((execution == ExecutionMode::Seeded).then_some(0));
         let settings = Scenario { seed, ..self.clone() }.settings(lock);
         let mut found: Vec<IgnoredSetting> = settings.into_iter().filter_map(ignored).collect();
         found.sort_by_key(|ignored| ignored.reason);
@@ -122,13 +122,13 @@ struct Rules<'a> {
     lock: &'a LockSpec,
     /// The servers on which the lock runs.
     topology: Topology,
-    execution: Execution,
+    execution: ExecutionMode,
 }
 
 impl Rules<'_> {
     fn reason(&self, setting: &Setting) -> Option<IgnoreReason> {
         let (scenario, key) = (self.scenario, setting.key.as_str());
-        let is_search = self.execution == Execution::Search;
+        let is_search = self.execution == ExecutionMode::Search;
         match (setting.section.as_str(), key) {
             _ if setting.machines.iter().any(|machine| self.lacks(*machine)) => Some(IgnoreReason::NotUsedByLock),
             ("", "seed") if is_search => Some(IgnoreReason::ReplacedByJob),
@@ -194,7 +194,7 @@ impl Rules<'_> {
 
     fn client_key(&self, client: &ClientSettings, key: &str) -> Option<IgnoreReason> {
         let resource = &self.scenario.resource;
-        let extends = client.steps.iter().any(|step| matches!(step, Step::Extend { .. }));
+        let extends = client.steps.iter().any(|step| matches!(step, ClientStep::Extend { .. }));
         let never_rejects =
             !self.scenario.is_resource_colocated(self.lock) && resource.guard_for(self.lock) == Guard::None;
         match key {
@@ -230,7 +230,7 @@ impl Rules<'_> {
     }
 
     fn needs_seed(&self, is_random: bool) -> Option<IgnoreReason> {
-        (is_random && self.execution == Execution::Unseeded).then_some(IgnoreReason::NoSeed)
+        (is_random && self.execution == ExecutionMode::Unseeded).then_some(IgnoreReason::NoSeed)
     }
 
     fn has_randomness(&self) -> bool {
@@ -252,7 +252,7 @@ impl Rules<'_> {
         let value = self.lock.parameter(key).ok().and_then(|known| settings.extra.get(key).or(known.default.as_ref()));
         match key {
             "jitter" => settings.jitter > Span::ZERO,
-            "node_order" => matches!(value, Some(Value::Keyword(order)) if order == "random-start"),
+            "node_order" => matches!(value, Some(LockParameter::Keyword(order)) if order == "random-start"),
             _ => false,
         }
     }
@@ -263,5 +263,8 @@ fn uses_lock(client: &ClientSettings) -> bool {
 }
 
 fn uses_resource(client: &ClientSettings) -> bool {
-    client.steps.iter().any(|step| matches!(step, Step::Read | Step::Write | Step::Atomic | Step::Call))
+    client
+        .steps
+        .iter()
+        .any(|step| matches!(step, ClientStep::Read | ClientStep::Write | ClientStep::Atomic | ClientStep::Call))
 }

@@ -29,7 +29,7 @@ pub use edit::{fault_table_number, with_fault, without_fault};
 pub use expectation::Expectation;
 pub use fault::{Fault, FaultKind, FaultTime, MessageDirection, Trigger};
 pub use fault_type::FaultType;
-pub use ignored::{Execution, IgnoreReason, IgnoredSetting};
+pub use ignored::{ExecutionMode, IgnoreReason, IgnoredSetting};
 pub use milestone::Milestone;
 pub use parse::{MAX_CLIENTS, decode, fault_keys, file_keys, json_schema};
 pub use replication::{FailoverMode, MAX_SHARDS, Replication};

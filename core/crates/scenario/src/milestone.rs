@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use locklab_history::Step;
+use locklab_history::ClientStep;
 
 /// A point in a client's execution, as in `at = "A.acquired"`. A milestone has the same meaning for every lock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -91,18 +91,20 @@ impl Milestone {
     }
 
     /// Returns the milestone that a client reaches when it begins `step`, if there is one.
-    pub fn before(step: Step) -> Option<Milestone> {
+    pub fn before(step: ClientStep) -> Option<Milestone> {
         match step {
-            Step::Read => Some(Milestone::BeforeRead),
-            Step::Write | Step::Atomic | Step::Call => Some(Milestone::BeforeWrite),
-            Step::Unlock { .. } => Some(Milestone::BeforeUnlock),
-            Step::Lock { .. } | Step::Extend { .. } | Step::Check { .. } | Step::Work(_) => None,
+            ClientStep::Read => Some(Milestone::BeforeRead),
+            ClientStep::Write | ClientStep::Atomic | ClientStep::Call => Some(Milestone::BeforeWrite),
+            ClientStep::Unlock { .. } => Some(Milestone::BeforeUnlock),
+            ClientStep::Lock { .. } | ClientStep::Extend { .. } | ClientStep::Check { .. } | ClientStep::Work(_) => {
+                None
+            }
         }
     }
 
     /// Returns whether a client with these steps can reach the milestone.
-    pub fn is_reachable(self, steps: &[Step]) -> bool {
-        let any = |predicate: fn(&Step) -> bool| steps.iter().any(predicate);
+    pub fn is_reachable(self, steps: &[ClientStep]) -> bool {
+        let any = |predicate: fn(&ClientStep) -> bool| steps.iter().any(predicate);
         match self {
             Milestone::Started | Milestone::Finished => true,
             Milestone::AcquireSent
@@ -114,15 +116,15 @@ impl Milestone {
             | Milestone::RenewExecuted
             | Milestone::Renewed
             | Milestone::RenewFailed
-            | Milestone::Lost => any(|step| matches!(step, Step::Lock { .. })),
-            Milestone::OwnershipChecked => any(|step| matches!(step, Step::Check { .. })),
-            Milestone::BeforeRead | Milestone::Read => any(|step| matches!(step, Step::Read)),
+            | Milestone::Lost => any(|step| matches!(step, ClientStep::Lock { .. })),
+            Milestone::OwnershipChecked => any(|step| matches!(step, ClientStep::Check { .. })),
+            Milestone::BeforeRead | Milestone::Read => any(|step| matches!(step, ClientStep::Read)),
             Milestone::BeforeWrite | Milestone::WriteSent | Milestone::Wrote => any(|step| step.is_write()),
             // A client that aborts releases its locks, even without an `unlock` step.
             Milestone::ReleaseSent | Milestone::ReleaseExecuted | Milestone::Released => {
-                any(|step| matches!(step, Step::Lock { .. }))
+                any(|step| matches!(step, ClientStep::Lock { .. }))
             }
-            Milestone::BeforeUnlock => any(|step| matches!(step, Step::Unlock { .. })),
+            Milestone::BeforeUnlock => any(|step| matches!(step, ClientStep::Unlock { .. })),
         }
     }
 }

@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::{LockId, NodeId, slot_shard};
-use locklab_history::{CellId, Guard, Machine, Mode, ResourceKind, Step};
-use locklab_locks::{ConnectionPolicy, LockSpec, ServerRequirement, TokenFormat, Value};
+use locklab_history::{CellId, ClientStep, Guard, Machine, Mode, ResourceKind};
+use locklab_locks::{ConnectionPolicy, LockParameter, LockSpec, ServerRequirement, TokenFormat};
 use locklab_servers::redis::Version;
 use locklab_worker::Reaction;
 use serde::{Deserialize, Serialize};
@@ -196,7 +196,7 @@ pub struct LockSettings {
     /// Whether the scenario sets `token`, rather than inheriting the default of `kind`.
     pub has_explicit_token: bool,
     /// Lock-specific parameters.
-    pub extra: BTreeMap<String, Value>,
+    pub extra: BTreeMap<String, LockParameter>,
 }
 
 impl LockSettings {
@@ -327,7 +327,7 @@ pub struct ClientSettings {
     /// The interval between the starts of iterations. Zero runs them back to back.
     pub every: Span,
     /// The steps of one iteration.
-    pub steps: Vec<Step>,
+    pub steps: Vec<ClientStep>,
     /// The lock and mode of each slot that the steps refer to.
     pub locks: Vec<(LockId, Mode)>,
     /// The acquisition timeout. `None` waits forever, and zero makes a single attempt.

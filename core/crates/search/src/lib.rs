@@ -12,6 +12,9 @@ mod sink;
 pub use budget::{fault_class, scenario_budget};
 pub use cost::Cost;
 pub use counterexample::Counterexample;
-pub use search::{Answer, Arrivals, Bound, Lane, Progress, Reductions, Search, SearchCoverage, SearchOptions, Summary};
+pub use search::{
+    Arrivals, Bound, Reductions, Search, SearchAnswer, SearchCoverage, SearchLane, SearchOptions, SearchProgress,
+    Summary,
+};
 
 locklab_i18n::translations!();

@@ -6,7 +6,7 @@ use locklab_history::time::{LocalClock, LocalTime, Time};
 use locklab_history::wire::{ClientId, Command, Records, Reply};
 
 use super::lease::{LeaseId, Leases};
-use super::service::{Delivery, Execution, Outcome, Service};
+use super::service::{CommandOutcome, Delivery, Execution, Service};
 use super::watch::Watches;
 
 /// A coordination service with the keys and commands of `S`.
@@ -24,7 +24,12 @@ pub trait KeyStore: Default + Hash {
     const DELETE_EVENT: &str;
 
     /// Executes a command.
-    fn run(service: &mut Coordinator<Self>, now: LocalTime, client: Option<ClientId>, command: &Command) -> Outcome;
+    fn run(
+        service: &mut Coordinator<Self>,
+        now: LocalTime,
+        client: Option<ClientId>,
+        command: &Command,
+    ) -> CommandOutcome;
 
     /// Deletes the keys that are attached to a lease, in a single write.
     fn end_lease(&mut self, lease: LeaseId);

@@ -16,5 +16,5 @@ mod unsupported;
 mod watch;
 pub mod zookeeper;
 
-pub use service::{Delivery, Execution, Outcome, Service};
+pub use service::{CommandOutcome, Delivery, Execution, Service};
 pub use unsupported::Unsupported;

@@ -58,14 +58,14 @@ pub trait Service {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Execution {
     /// The result for the caller.
-    pub outcome: Outcome,
+    pub outcome: CommandOutcome,
     /// The resulting messages for other clients, in order.
     pub deliveries: Vec<Delivery>,
 }
 
 /// The result of a command for its caller.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Outcome {
+pub enum CommandOutcome {
     /// A reply.
     Reply(Reply),
     /// The command blocks until a [`Delivery`] completes it or it times out.
@@ -90,14 +90,14 @@ impl Execution {
     /// Returns the reply, or `None` if the command is blocked.
     pub fn reply(&self) -> Option<&Reply> {
         match &self.outcome {
-            Outcome::Reply(reply) => Some(reply),
-            Outcome::Blocked { .. } => None,
+            CommandOutcome::Reply(reply) => Some(reply),
+            CommandOutcome::Blocked { .. } => None,
         }
     }
 }
 
 impl From<Reply> for Execution {
     fn from(reply: Reply) -> Execution {
-        Execution { outcome: Outcome::Reply(reply), deliveries: Vec::new() }
+        Execution { outcome: CommandOutcome::Reply(reply), deliveries: Vec::new() }
     }
 }

@@ -3,7 +3,7 @@
 use locklab_history::time::LocalTime;
 use locklab_history::wire::{ClientId, Command};
 
-use super::{Execution, Outcome, Service};
+use super::{CommandOutcome, Execution, Service};
 
 pub(super) const A: ClientId = ClientId(0);
 pub(super) const B: ClientId = ClientId(1);
@@ -21,7 +21,7 @@ pub(super) fn execute(service: &mut impl Service, seconds: i64, client: ClientId
 /// Executes a command as client A and formats the reply.
 pub(super) fn run(service: &mut impl Service, seconds: i64, line: &str) -> String {
     match execute(service, seconds, A, line).outcome {
-        Outcome::Reply(reply) => reply.to_string(),
-        Outcome::Blocked { .. } => "(waits)".into(),
+        CommandOutcome::Reply(reply) => reply.to_string(),
+        CommandOutcome::Blocked { .. } => "(waits)".into(),
     }
 }

@@ -2,7 +2,7 @@
 
 use locklab_history::wire::{ClientId, Reply};
 
-use super::service::{Delivery, Outcome};
+use super::service::{CommandOutcome, Delivery};
 
 /// The watching clients and their keys, in registration order.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -10,9 +10,9 @@ pub(super) struct Watches(Vec<(ClientId, String)>);
 
 impl Watches {
     /// Registers a watch and blocks the client without a timeout.
-    pub fn register(&mut self, client: ClientId, key: &str) -> Outcome {
+    pub fn register(&mut self, client: ClientId, key: &str) -> CommandOutcome {
         self.0.push((client, key.to_owned()));
-        Outcome::Blocked { timeout: None }
+        CommandOutcome::Blocked { timeout: None }
     }
 
     /// Removes a client's watches.

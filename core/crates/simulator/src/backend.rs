@@ -14,7 +14,7 @@ use super::ProgramView;
 use locklab_history::time::{EPOCH, LocalClock, LocalTime, Span, Time};
 use locklab_history::wire::{ClientId, Command, NodeId, Record, Records, Reply, RequestId};
 pub use locklab_servers::Delivery;
-use locklab_worker::{Input, Output};
+use locklab_worker::{WorkerInput, WorkerOutput};
 
 /// The clients, servers and resource that a [`World`](super::World) drives.
 pub trait Backend {
@@ -39,15 +39,20 @@ pub trait Backend {
         EPOCH
     }
 
-    /// Creates a client process that waits for [`Input::Start`]. `incarnation` starts at 1, and `holds` is the number
-    /// of critical sections that earlier incarnations entered.
+    /// Creates a client process that waits for [`WorkerInput::Start`]. `incarnation` starts at 1, and `holds` is the
+    /// number of critical sections that earlier incarnations entered.
     fn spawn(&mut self, client: ClientId, incarnation: u32, holds: u32) -> Result<(), Self::Error>;
     /// Kills a client process.
     fn kill(&mut self, client: ClientId) -> Result<(), Self::Error>;
     /// Pauses or resumes a client process. The world buffers its inputs while it is paused.
     fn set_paused(&mut self, client: ClientId, paused: bool) -> Result<(), Self::Error>;
     /// Passes an optional input to a client and returns its next output.
-    fn drive(&mut self, client: ClientId, now: LocalTime, input: Option<Input>) -> Result<Output, Self::Error>;
+    fn drive(
+        &mut self,
+        client: ClientId,
+        now: LocalTime,
+        input: Option<WorkerInput>,
+    ) -> Result<WorkerOutput, Self::Error>;
 
     /// Returns when a client finishes its current work or sleep, in microseconds on its monotonic clock. Returns `None`
     /// if it is not busy or the backend cannot determine this.
@@ -71,7 +76,7 @@ pub trait Backend {
     }
 
     /// Executes a command on a server.
-    fn execute(&mut self, call: Call<'_>) -> Result<Executed, Self::Error>;
+    fn execute(&mut self, call: ServerCall<'_>) -> Result<Executed, Self::Error>;
     /// Completes a blocked command and returns its reply. For WAIT, `acknowledged` is the number of replicas that have
     /// the write. For other commands it is `None`, and the command has timed out.
     fn unblock(
@@ -166,7 +171,7 @@ impl NodeContext<'_> {
 
 /// The arguments of [`Backend::execute`].
 #[derive(Clone, Copy, Debug)]
-pub struct Call<'a> {
+pub struct ServerCall<'a> {
     /// The server and the time.
     pub at: NodeContext<'a>,
     /// The sender, or `None` for an operator.
@@ -179,7 +184,7 @@ pub struct Call<'a> {
 #[derive(Clone, Debug, Default)]
 pub struct Executed {
     /// The response to the caller.
-    pub response: Response,
+    pub response: ServerResponse,
     /// The records that changed on this server, in order.
     pub changes: Vec<RecordChange>,
     /// Pub/sub messages and replies to commands that this operation unblocked.
@@ -190,7 +195,7 @@ pub struct Executed {
 
 /// A server's immediate response to a command.
 #[derive(Clone, Debug)]
-pub enum Response {
+pub enum ServerResponse {
     /// A reply.
     Reply(Reply),
     /// WAIT blocks until enough replicas have reached an offset.
@@ -209,9 +214,9 @@ pub enum Response {
     },
 }
 
-impl Default for Response {
-    fn default() -> Response {
-        Response::Reply(Reply::ok())
+impl Default for ServerResponse {
+    fn default() -> ServerResponse {
+        ServerResponse::Reply(Reply::ok())
     }
 }
 

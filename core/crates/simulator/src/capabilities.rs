@@ -1,6 +1,6 @@
 //! Rejects a scenario whose clients use a lock in a way that its model does not support.
 
-use locklab_history::Step;
+use locklab_history::ClientStep;
 use locklab_i18n::{Text, tr};
 use locklab_locks::{Capability, Identity, LockClient, LockSpec, Params, ServerRequirement};
 use locklab_scenario::{ClientSettings, FaultKind, Scenario, Topology};
@@ -43,10 +43,10 @@ pub(super) fn check(scenario: &Scenario, lock: &LockSpec, params: &Params) -> Re
 }
 
 fn needed_by(client: &ClientSettings) -> impl Iterator<Item = Capability> {
-    let any = |predicate: fn(&Step) -> bool| client.steps.iter().any(predicate);
+    let any = |predicate: fn(&ClientStep) -> bool| client.steps.iter().any(predicate);
     let needed = [
-        any(|step| matches!(step, Step::Lock { ttl: Some(_), .. })).then_some(Capability::TtlPerAcquire),
-        any(|step| matches!(step, Step::Extend { .. })).then_some(Capability::Extend),
+        any(|step| matches!(step, ClientStep::Lock { ttl: Some(_), .. })).then_some(Capability::TtlPerAcquire),
+        any(|step| matches!(step, ClientStep::Extend { .. })).then_some(Capability::Extend),
         any(|step| step.cancel().is_some()).then_some(Capability::Cancel),
         client.shares_token.then_some(Capability::SharedToken),
         client.process.is_some().then_some(Capability::Threads),

@@ -6,7 +6,7 @@ use locklab_history::time::{Span, Time};
 use locklab_history::wire::{ClientId, Command, Reply, RequestId};
 use locklab_history::{ClientEvent, EventKind, LossReason, Machine, Operation, Phase};
 use locklab_resource::{ResourceRequest, operation_of_redis_command, operation_of_statement};
-use locklab_worker::{Input, Output};
+use locklab_worker::{WorkerInput, WorkerOutput};
 
 use super::Backend;
 use super::adversary::InjectionPoint;
@@ -39,7 +39,7 @@ impl<B: Backend, S: Sink> World<B, S> {
             ClientItem::Timer { generation } if generation == state.timer_generation => {
                 state.wake_at = None;
                 state.has_queued_timer = false;
-                Input::Timer
+                WorkerInput::Timer
             }
             ClientItem::Timer { .. } => return Ok(()),
             ClientItem::Reply { request, .. }
@@ -63,32 +63,32 @@ impl<B: Backend, S: Sink> World<B, S> {
                     return Ok(());
                 }
                 // The server's reply cache usually holds a reference, so trying to unwrap the `Arc` is pointless.
-                Input::Reply { request, reply: Reply::clone(&reply) }
+                WorkerInput::Reply { request, reply: Reply::clone(&reply) }
             }
             ClientItem::ResourceReply { request, response } => {
-                Input::ResourceReply { request, response: Arc::unwrap_or_clone(response) }
+                WorkerInput::ResourceReply { request, response: Arc::unwrap_or_clone(response) }
             }
             ClientItem::Push { node, message } => {
                 self.emit(|| EventKind::Pushed { client, node, message: message.clone() });
-                Input::Push { from: node, message: Arc::unwrap_or_clone(message) }
+                WorkerInput::Push { from: node, message: Arc::unwrap_or_clone(message) }
             }
-            ClientItem::Disconnected { request } => Input::Disconnected { request },
-            ClientItem::Refused { request } => Input::Refused { request },
+            ClientItem::Disconnected { request } => WorkerInput::Disconnected { request },
+            ClientItem::Refused { request } => WorkerInput::Refused { request },
             ClientItem::Local(input) => Arc::unwrap_or_clone(input),
             ClientItem::DeferredReply { request, reply, .. } => {
-                Input::Reply { request, reply: Arc::unwrap_or_clone(reply) }
+                WorkerInput::Reply { request, reply: Arc::unwrap_or_clone(reply) }
             }
         };
         self.feed_input(client, input)
     }
 
     /// Passes an input to a running client and processes all of its outputs.
-    pub(super) fn feed_input(&mut self, client: ClientId, input: Input) -> Result<(), B::Error> {
+    pub(super) fn feed_input(&mut self, client: ClientId, input: WorkerInput) -> Result<(), B::Error> {
         assert!(self.is_running(client), "only a running client receives input");
         self.drain(client, Some(input))
     }
 
-    pub(super) fn drain(&mut self, client: ClientId, mut input: Option<Input>) -> Result<(), B::Error> {
+    pub(super) fn drain(&mut self, client: ClientId, mut input: Option<WorkerInput>) -> Result<(), B::Error> {
         loop {
             if !self.is_running(client) {
                 self.client(client).interrupted = true;
@@ -97,7 +97,7 @@ impl<B: Backend, S: Sink> World<B, S> {
             // Matching the `Result` in place avoids the copy of the output that `?` makes on this hot path.
             match self.backend.drive(client, self.local_time(client), input.take()) {
                 Err(error) => return Err(error),
-                Ok(Output::Send { to, request, phase, code: location, command }) => {
+                Ok(WorkerOutput::Send { to, request, phase, code: location, command }) => {
                     let node = self.route(client, to, phase, &command);
                     self.emit(|| EventKind::Sent { client, node, request, phase, location, command: command.clone() });
                     if phase == Phase::Resource {
@@ -112,23 +112,23 @@ impl<B: Backend, S: Sink> World<B, S> {
                         self.close_connection(client, node)?;
                     }
                 }
-                Ok(Output::ResourceRequest { request, resource_request }) => {
+                Ok(WorkerOutput::ResourceRequest { request, resource_request }) => {
                     self.emit_resource_request(client, request, resource_request.operation);
                     self.inject_triggered()?;
                     self.send_to_resource(client, request, resource_request);
                 }
-                Ok(Output::Cancel { request, reason }) => self.cancel(client, request, reason)?,
-                Ok(Output::ShareToken { lock, token }) => self.share_token(client, lock, token)?,
-                Ok(Output::Event(event)) => {
+                Ok(WorkerOutput::Cancel { request, reason }) => self.cancel(client, request, reason)?,
+                Ok(WorkerOutput::ShareToken { lock, token }) => self.share_token(client, lock, token)?,
+                Ok(WorkerOutput::Event(event)) => {
                     self.track_client_event(client, &event);
                     let point = self.adversary.is_some().then(|| InjectionPoint::after(client, &event));
                     self.emit(|| EventKind::Client { client, event });
                     self.inject_at(point.unwrap_or(InjectionPoint::None))?;
                 }
-                Ok(Output::Choose { label, count }) => {
-                    input = Some(Input::Chosen(self.choices.choose(label, count)));
+                Ok(WorkerOutput::Choose { label, count }) => {
+                    input = Some(WorkerInput::Chosen(self.choices.choose(label, count)));
                 }
-                Ok(Output::Wait { until }) => {
+                Ok(WorkerOutput::Wait { until }) => {
                     self.set_timer(client, until);
                     return Ok(());
                 }

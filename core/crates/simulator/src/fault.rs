@@ -7,7 +7,7 @@ use locklab_history::wire::{Command, NodeId};
 use locklab_history::{EventKind, FaultEvent, Machine, WriteError};
 use locklab_locks::ChangeCause;
 use locklab_scenario::{FaultKind, MessageDirection};
-use locklab_servers::redis::Memory;
+use locklab_servers::redis::MemoryUsage;
 
 use super::Backend;
 use super::queue::Rank;
@@ -209,7 +209,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         state.write_error = error;
         self.emit(|| EventKind::Fault(FaultEvent::WritesRefused { node, error }));
         let settings = &self.plan.redis_settings;
-        let max_bytes = u8::from(error == Some(WriteError::OutOfMemory) || settings.memory == Memory::Full);
+        let max_bytes = u8::from(error == Some(WriteError::OutOfMemory) || settings.memory == MemoryUsage::Full);
         let min_replicas = if error == Some(WriteError::NoReplicas) { u8::MAX } else { settings.min_replicas_to_write };
         for (name, value) in [("maxmemory", max_bytes), ("min-replicas-to-write", min_replicas)] {
             let command = Arc::new(Command::new(["CONFIG", "SET", name, &value.to_string()]));

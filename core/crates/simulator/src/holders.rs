@@ -7,7 +7,7 @@ use locklab_history::wire::{Bytes, LockId};
 use locklab_history::{EventKind, Mode};
 use locklab_i18n::{Text, tr};
 use locklab_locks::dsl::Definition;
-use locklab_locks::{DeclaredLayout, EntryRule, ExpiryClock, HolderRule, Implementation, Mismatch, Trial};
+use locklab_locks::{DeclaredLayout, EntryRule, ExpiryClock, HolderRule, Implementation, InferenceTrial, RuleMismatch};
 use locklab_scenario::{FaultKind, Scenario};
 
 use super::trials::{Evidence, Trials};
@@ -100,7 +100,7 @@ impl Plan {
     }
 
     /// Makes a fault that names the lock's key, such as `evict = "lock"`, strike the key that the lock uses instead.
-    fn redirect_faults(&mut self, index: usize, rule: &EntryRule, runs: &[Trial]) {
+    fn redirect_faults(&mut self, index: usize, rule: &EntryRule, runs: &[InferenceTrial]) {
         let name = &self.params[index].key;
         let mut events = runs.iter().flat_map(|run| &run.history.events);
         let is_stored = events.any(|event| matches!(&event.kind, EventKind::Key { key, .. } if key == name));
@@ -120,20 +120,20 @@ impl Plan {
 }
 
 /// Says why the holders are unknown and what to declare in `section`.
-fn advice(mismatch: Mismatch, section: &str, declared: &DeclaredLayout, evidence: &Evidence) -> Text {
+fn advice(mismatch: RuleMismatch, section: &str, declared: &DeclaredLayout, evidence: &Evidence) -> Text {
     let candidates = evidence.acquisition.declarations(&evidence.trials);
     let lease = candidates.first().map_or("lease = {key} member {token}", String::as_str);
     let declaration = match mismatch {
         _ if declared.lease.is_some() => tr!(
             "a `lease` that matches only while the lock is held, or the `expiry` that ends it. The present declaration does not fit"
         ),
-        Mismatch::Undecided if !candidates.is_empty() => {
+        RuleMismatch::Undecided if !candidates.is_empty() => {
             tr!("one of these: {lines}", lines = Text::list(candidates.iter().map(|line| format!("`{line}`"))))
         }
-        Mismatch::Undecided | Mismatch::HolderWithoutLease | Mismatch::LeaseWithoutHolder => tr!(
+        RuleMismatch::Undecided | RuleMismatch::HolderWithoutLease | RuleMismatch::LeaseWithoutHolder => tr!(
             "the entry that stands for one lease, such as `lease = {{key}} member {{token}}`, and `permits = N` for a semaphore. A bare counter does not identify its holders"
         ),
-        Mismatch::UnseenExpiry | Mismatch::UnseenLease => tr!(
+        RuleMismatch::UnseenExpiry | RuleMismatch::UnseenLease => tr!(
             "`{lease}`, and where the end of the lease is stored, such as `expiry = {{key}} field deadline value {{until_ms}}`",
             lease
         ),

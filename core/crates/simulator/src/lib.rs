@@ -44,7 +44,7 @@ pub use adversary::{
     BudgetError, FaultBudget, FaultClass, FaultDurations, Footprint, InjectedFault, MAX_FAULTS_PER_CLASS,
     POLLING_ROUNDS, ProfileTruncation, TimingProfile, parse_budget,
 };
-pub use backend::{Backend, Call, Delivery, Executed, NodeContext, RecordChange, Response};
+pub use backend::{Backend, Delivery, Executed, NodeContext, RecordChange, ServerCall, ServerResponse};
 pub use failover::FailoverStep;
 pub use fingerprint::Fingerprint;
 pub use lock_spec::{InvalidLock, resolve_lock};
@@ -57,6 +57,6 @@ pub use sink::{NullSink, Recorder, Sink};
 pub use symmetric_hasher::SymmetricHasher;
 pub use trigger::{last_trigger, occurrences, triggers};
 pub use unsupported::first_unsupported;
-pub use world::{Progress, World};
+pub use world::{StepStatus, World};
 
 locklab_i18n::translations!();

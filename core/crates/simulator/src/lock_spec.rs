@@ -7,7 +7,7 @@ use locklab_i18n::Text;
 use locklab_locks::LockSpec;
 use locklab_scenario::Scenario;
 
-use super::{Model, NullSink, Plan, Progress, World};
+use super::{Model, NullSink, Plan, StepStatus, World};
 
 /// An unknown or invalid lock.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -50,7 +50,7 @@ fn find_broken_script(scenario: &Scenario, lock: &LockSpec) -> Option<Text> {
     let plan = Arc::new(Plan::without_holder_rules(scenario, lock).ok()?);
     let Ok(mut world) = World::new(plan.clone(), Model::new(plan), NullSink, Choices::defaults());
     for _ in 0..MAX_TRIAL_STEPS {
-        if world.step() != Ok(Progress::Running) || world.backend.unsupported.is_some() {
+        if world.step() != Ok(StepStatus::Running) || world.backend.unsupported.is_some() {
             break;
         }
     }

@@ -8,13 +8,13 @@ use educe::Educe;
 use locklab_history::time::{LocalTime, Time};
 use locklab_history::wire::{ClientId, Command, NodeId, Records, Reply, RequestId};
 use locklab_history::{ClientEvent, InvalidValue, KeyChange, LockEvent};
-use locklab_locks::Client;
+use locklab_locks::AnyLockClient;
 use locklab_resource::{Resource, ResourceRequest, ResourceResponse};
 use locklab_servers::Unsupported;
-use locklab_servers::redis::{self, ClusterView, Effect, Persisted, Redis};
-use locklab_worker::{Input, Output, RequestAge, Worker};
+use locklab_servers::redis::{self, ClusterView, Persisted, Redis, ReplicationEntry};
+use locklab_worker::{RequestAge, Worker, WorkerInput, WorkerOutput};
 
-use super::backend::{Call, Delivery, Executed, RecordChange, Response};
+use super::backend::{Delivery, Executed, RecordChange, ServerCall, ServerResponse};
 use super::plan::Plan;
 use super::service::{Action, Service};
 use super::{Backend, Fingerprint, NodeContext};
@@ -25,7 +25,7 @@ use super::{Backend, Fingerprint, NodeContext};
 pub struct Model {
     plan: Arc<Plan>,
     /// Copy-on-write, like the servers and the resource, because a search clones the model for every branch.
-    workers: Vec<Arc<Worker<Client>>>,
+    workers: Vec<Arc<Worker<AnyLockClient>>>,
     servers: Vec<Arc<Service>>,
     /// Indexed by node. Empty if there are no replicas.
     streams: Vec<Stream>,
@@ -46,7 +46,7 @@ struct Stream {
     /// The offset before the first of the `effects`.
     start: u64,
     /// A master's writes since its promotion.
-    effects: Vec<Effect>,
+    effects: Vec<ReplicationEntry>,
 }
 
 impl Model {
@@ -144,7 +144,7 @@ impl Model {
         self.resource.hash(hasher);
     }
 
-    fn append_to_stream(&mut self, node: NodeId, effects: Vec<Effect>) {
+    fn append_to_stream(&mut self, node: NodeId, effects: Vec<ReplicationEntry>) {
         if let Some(stream) = self.streams.get_mut(usize::from(node.0)) {
             stream.effects.extend(effects);
         }
@@ -167,13 +167,18 @@ impl Backend for Model {
         Ok(())
     }
 
-    fn drive(&mut self, client: ClientId, now: LocalTime, input: Option<Input>) -> Result<Output, Infallible> {
+    fn drive(
+        &mut self,
+        client: ClientId,
+        now: LocalTime,
+        input: Option<WorkerInput>,
+    ) -> Result<WorkerOutput, Infallible> {
         let worker = Arc::make_mut(&mut self.workers[usize::from(client.0)]);
         if let Some(input) = input {
             worker.handle(now, input);
         }
         let output = worker.poll(now);
-        if let Output::Event(ClientEvent::Lock { event: LockEvent::InvalidValue(invalid), .. }) = &output {
+        if let WorkerOutput::Event(ClientEvent::Lock { event: LockEvent::InvalidValue(invalid), .. }) = &output {
             self.invalid_value.get_or_insert_with(|| invalid.clone());
         }
         Ok(output)
@@ -183,19 +188,19 @@ impl Backend for Model {
         self.workers[usize::from(client.0)].busy_until()
     }
 
-    fn execute(&mut self, call: Call<'_>) -> Result<Executed, Infallible> {
-        let Call { at, client, command } = call;
+    fn execute(&mut self, call: ServerCall<'_>) -> Result<Executed, Infallible> {
+        let ServerCall { at, client, command } = call;
         // The run has no verdict any more, and every retry of a script that hits a limit would take as long again.
         if let Some(broken) = self.unsupported.as_ref().filter(|first| first.script_failure.is_some()) {
             return Ok(Executed {
-                response: Response::Reply(Reply::Error(broken.error.clone())),
+                response: ServerResponse::Reply(Reply::Error(broken.error.clone())),
                 ..Executed::default()
             });
         }
         let server = self.server_mut(at.node);
         let Some(redis) = server.redis() else {
             let executed = server.apply(at, Action::Execute(client, command));
-            if let (None, Response::Reply(reply)) = (&self.unsupported, &executed.response) {
+            if let (None, ServerResponse::Reply(reply)) = (&self.unsupported, &executed.response) {
                 self.unsupported = Unsupported::from_reply(command, reply).map(Arc::new);
             }
             return Ok(executed);
@@ -203,9 +208,9 @@ impl Backend for Model {
         let execution = redis.execute(at.local(), client, command);
         let changes = if execution.effects.is_empty() { Vec::new() } else { changes(redis, at, &execution) };
         let offset = redis.offset();
-        let redis::Execution { outcome, effects, deliveries, unsupported, cost } = execution;
+        let redis::RedisExecution { outcome, effects, deliveries, unsupported, cost } = execution;
         self.unsupported = self.unsupported.take().or(unsupported);
-        if let (None, Some(_), redis::Outcome::Reply(reply)) = (&self.unsupported, client, &outcome) {
+        if let (None, Some(_), redis::RedisOutcome::Reply(reply)) = (&self.unsupported, client, &outcome) {
             self.unsupported = Unsupported::from_script_reply(command, reply).map(Arc::new);
         }
         self.cost += cost;
@@ -218,12 +223,14 @@ impl Backend for Model {
         }
         self.append_to_stream(at.node, effects);
         let response = match outcome {
-            redis::Outcome::Reply(reply) => Response::Reply(reply),
-            redis::Outcome::Subscribed(replies) => Response::Reply(Reply::Array(replies)),
-            redis::Outcome::Blocked(redis::Blocked::Wait { replicas, timeout, offset }) => {
-                Response::Replicas { count: replicas, offset, timeout }
+            redis::RedisOutcome::Reply(reply) => ServerResponse::Reply(reply),
+            redis::RedisOutcome::Subscribed(replies) => ServerResponse::Reply(Reply::Array(replies)),
+            redis::RedisOutcome::Blocked(redis::BlockingCondition::Wait { replicas, timeout, offset }) => {
+                ServerResponse::Replicas { count: replicas, offset, timeout }
             }
-            redis::Outcome::Blocked(redis::Blocked::List { timeout }) => Response::Blocked { timeout },
+            redis::RedisOutcome::Blocked(redis::BlockingCondition::List { timeout }) => {
+                ServerResponse::Blocked { timeout }
+            }
         };
         let deliveries = deliveries.into_iter().map(|(client, delivery)| convert_delivery(client, delivery)).collect();
         Ok(Executed { response, changes, deliveries, offset })
@@ -242,8 +249,10 @@ impl Backend for Model {
             return Ok(redis.time_out(client).unwrap_or(Reply::NilArray));
         }
         match self.server_mut(at.node).apply(at, Action::TimeOut(client)).response {
-            Response::Reply(reply) => Ok(reply),
-            Response::Replicas { .. } | Response::Blocked { .. } => unreachable!("a timeout always produces a reply"),
+            ServerResponse::Reply(reply) => Ok(reply),
+            ServerResponse::Replicas { .. } | ServerResponse::Blocked { .. } => {
+                unreachable!("a timeout always produces a reply")
+            }
         }
     }
 
@@ -279,8 +288,8 @@ impl Backend for Model {
     fn dry_run(&self, at: NodeContext<'_>, calls: &[(ClientId, &Arc<Command>)]) -> Option<(u64, Vec<Reply>)> {
         let mut copy = self.clone();
         let reply = |&(client, command): &(ClientId, &Arc<Command>)| {
-            let Ok(executed) = copy.execute(Call { at, client: Some(client), command });
-            if let Response::Reply(reply) = executed.response { Some(reply) } else { None }
+            let Ok(executed) = copy.execute(ServerCall { at, client: Some(client), command });
+            if let ServerResponse::Reply(reply) = executed.response { Some(reply) } else { None }
         };
         let replies = calls.iter().map(reply).collect::<Option<_>>()?;
         Some((copy.server_digest(at)?, replies))
@@ -303,13 +312,13 @@ impl Backend for Model {
         let stream = &self.streams[usize::from(master.0)];
         let start = self.server(at.node).offset().saturating_sub(stream.start) as usize;
         let end = (up_to.saturating_sub(stream.start) as usize).min(stream.effects.len());
-        let effects: Vec<Effect> = stream.effects.get(start..end).unwrap_or_default().to_vec();
+        let effects: Vec<ReplicationEntry> = stream.effects.get(start..end).unwrap_or_default().to_vec();
         let Some(replica) = self.redis(at.node) else { return Ok(Vec::new()) };
         for effect in &effects {
             replica.apply(at.local(), effect);
         }
-        let execution = redis::Execution {
-            outcome: redis::Outcome::Reply(Reply::ok()),
+        let execution = redis::RedisExecution {
+            outcome: redis::RedisOutcome::Reply(Reply::ok()),
             effects,
             deliveries: Vec::new(),
             unsupported: None,
@@ -396,23 +405,23 @@ impl Backend for Model {
     }
 }
 
-fn convert_delivery(client: ClientId, delivery: redis::Delivery) -> Delivery {
+fn convert_delivery(client: ClientId, delivery: redis::RedisDelivery) -> Delivery {
     match delivery {
-        redis::Delivery::Message(message) => Delivery { client, message, is_reply: false },
-        redis::Delivery::Reply(message) => Delivery { client, message, is_reply: true },
+        redis::RedisDelivery::Message(message) => Delivery { client, message, is_reply: false },
+        redis::RedisDelivery::Reply(message) => Delivery { client, message, is_reply: true },
     }
 }
 
 /// Converts Redis effects into record changes for the history.
-fn changes(redis: &Redis, at: NodeContext<'_>, execution: &redis::Execution) -> Vec<RecordChange> {
+fn changes(redis: &Redis, at: NodeContext<'_>, execution: &redis::RedisExecution) -> Vec<RecordChange> {
     let mut changes: Vec<RecordChange> = Vec::new();
     for effect in &execution.effects {
         let Some(key) = effect.change.key() else { continue };
         let record = redis.record(at.clock, at.now, key.as_slice());
         let change = match (&effect.change, &record) {
             (_, Some(_)) => KeyChange::Changed,
-            (redis::Change::Delete { cause: redis::DeleteCause::Expired, .. }, None) => KeyChange::Expired,
-            (redis::Change::Delete { cause: redis::DeleteCause::Evicted, .. }, None) => KeyChange::Evicted,
+            (redis::ReplicatedChange::Delete { cause: redis::DeleteCause::Expired, .. }, None) => KeyChange::Expired,
+            (redis::ReplicatedChange::Delete { cause: redis::DeleteCause::Evicted, .. }, None) => KeyChange::Evicted,
             (_, None) => KeyChange::Deleted,
         };
         let key: Arc<str> = String::from_utf8_lossy(key).into();

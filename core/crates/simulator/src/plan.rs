@@ -6,13 +6,14 @@ use std::sync::Arc;
 use locklab_history::time::{EPOCH, LocalClock, Span, Time, add_span};
 use locklab_history::wire::{ClientId, Command, NodeId};
 use locklab_history::{
-    CellId, ClientInfo, Environment, Guard, Header, Machine, NodeInfo, NodeRole, ResourceInfo, Step, VERSION,
+    CellId, ClientInfo, ClientStep, Environment, Guard, Header, Machine, NodeInfo, NodeRole, ResourceInfo, VERSION,
 };
 use locklab_i18n::{Text, tr};
 use locklab_locks::{
-    Capability, Client, HolderRule, Identity, LockClient, LockSpec, Params, ServerRequirement, TokenFormat, Value,
+    AnyLockClient, Capability, HolderRule, Identity, LockClient, LockParameter, LockSpec, Params, ServerRequirement,
+    TokenFormat,
 };
-use locklab_resource::{Observer, Resource};
+use locklab_resource::{Resource, ResourceObserver};
 use locklab_scenario::{
     ClientSettings, Fault, FaultKind, FaultTime, LinkSettings, Memory, NetworkSettings, Replication, Scenario,
     Topology, Trigger,
@@ -57,7 +58,7 @@ pub struct Plan {
     /// The topology's replication settings.
     pub replication: Replication,
     /// The configuration of each Redis server.
-    pub redis_settings: redis::Settings,
+    pub redis_settings: redis::RedisConfig,
     /// The Lua runtime. All runs of the plan share its memoized results.
     pub scripting: redis::Scripting,
     /// Whether a command may depend on which scripts are cached. If not, a search can ignore the difference.
@@ -69,9 +70,9 @@ pub struct Plan {
     /// The initial state of the standalone resource.
     pub resource: Resource,
     /// The initial observer, if the resource is stored in the lock service.
-    pub resource_observer: Option<Observer>,
+    pub resource_observer: Option<ResourceObserver>,
     /// The database configuration.
-    pub database_settings: database::Settings,
+    pub database_settings: database::DatabaseConfig,
     /// The commands that create tables and initial values before the run.
     pub setup_commands: Vec<Arc<Command>>,
     /// The network.
@@ -107,9 +108,9 @@ pub struct ClientPlan {
     /// The resource cell that the client accesses.
     pub cell: CellId,
     /// The client's steps and error handling.
-    pub worker: Arc<locklab_worker::Plan>,
+    pub worker: Arc<locklab_worker::WorkerPlan>,
     /// The initial state of the first incarnation, shared copy-on-write by all worlds.
-    pub initial_worker: Arc<Worker<Client>>,
+    pub initial_worker: Arc<Worker<AnyLockClient>>,
 }
 
 impl ClientPlan {
@@ -135,7 +136,7 @@ impl Plan {
     /// Returns whether any client has a `lock` step.
     pub fn uses_lock(&self) -> bool {
         let steps = self.clients.iter().flat_map(|client| &client.worker.steps);
-        steps.into_iter().any(|step| matches!(step, Step::Lock { .. }))
+        steps.into_iter().any(|step| matches!(step, ClientStep::Lock { .. }))
     }
 
     /// Returns whether any clients share a process.
@@ -195,8 +196,8 @@ impl Plan {
         let cells = resource_observer.iter().flat_map(|observer| observer.setup_commands(&scenario.resource.cells));
         let setup_commands = tables.into_iter().chain(cells).map(Arc::new).collect();
         let memory = match scenario.servers.memory {
-            Memory::Available => redis::Memory::Available,
-            Memory::Full => redis::Memory::Full,
+            Memory::Available => redis::MemoryUsage::Available,
+            Memory::Full => redis::MemoryUsage::Full,
         };
         let replication = topology.replication();
         let plan = Plan {
@@ -212,11 +213,11 @@ impl Plan {
             names: scenario.clients.iter().map(|client| client.name.clone()).collect(),
             nodes,
             is_replicated: !replica_lags.is_empty(),
-            redis_settings: redis::Settings {
+            redis_settings: redis::RedisConfig {
                 memory,
                 version: scenario.servers.version,
                 min_replicas_to_write: replication.min_replicas_to_write,
-                ..redis::Settings::default()
+                ..redis::RedisConfig::default()
             },
             scripting: redis::Scripting::default(),
             reads_script_cache: reads_script_cache(scenario, spec),
@@ -240,7 +241,7 @@ impl Plan {
     }
 
     /// Returns the initial worker for an incarnation of a client. See [`Backend::spawn`](super::Backend::spawn).
-    pub fn worker(&self, client: ClientId, incarnation: u32, holds: u32) -> Arc<Worker<Client>> {
+    pub fn worker(&self, client: ClientId, incarnation: u32, holds: u32) -> Arc<Worker<AnyLockClient>> {
         let client_plan = &self.clients[usize::from(client.0)];
         if (incarnation, holds) == (1, 0) {
             return client_plan.initial_worker.clone();
@@ -255,7 +256,7 @@ impl Plan {
     pub fn wall_clocks_observable(&self) -> bool {
         let is_unreplicated_redis = matches!(self.topology, Topology::Single | Topology::Independent { .. });
         let reads_wall_clock = |client: &ClientPlan| {
-            client.worker.every > Span::ZERO || client.initial_worker.locks().any(Client::depends_on_wall_clock)
+            client.worker.every > Span::ZERO || client.initial_worker.locks().any(AnyLockClient::depends_on_wall_clock)
         };
         !is_unreplicated_redis
             || self.header.resource.guard == Guard::Timestamp
@@ -290,13 +291,13 @@ impl Plan {
     }
 }
 
-fn database_settings(scenario: &Scenario) -> database::Settings {
+fn database_settings(scenario: &Scenario) -> database::DatabaseConfig {
     let settings = scenario.servers.database;
     let connection_mode = match settings.pool_lifetime {
         Some(lifetime) => database::ConnectionMode::Pooled { lifetime },
         None => database::ConnectionMode::Direct,
     };
-    database::Settings { connection_mode, keep_alive: settings.keep_alive, ..database::Settings::default() }
+    database::DatabaseConfig { connection_mode, keep_alive: settings.keep_alive, ..database::DatabaseConfig::default() }
 }
 
 /// Rejects faults that cannot occur with this lock and topology.
@@ -346,7 +347,7 @@ fn reads_script_cache(scenario: &Scenario, spec: &LockSpec) -> bool {
 
 fn params(scenario: &Scenario, spec: &LockSpec, topology: &Topology) -> Vec<Params> {
     let ignores_replicas =
-        matches!(scenario.lock.extra.get("locks_on"), Some(Value::Keyword(servers)) if servers == "masters");
+        matches!(scenario.lock.extra.get("locks_on"), Some(LockParameter::Keyword(servers)) if servers == "masters");
     let nodes: Vec<NodeId> = match (spec.requires, topology) {
         (ServerRequirement::IndependentRedis { .. }, Topology::Independent { nodes }) => {
             (0..*nodes).map(NodeId).collect()
@@ -357,7 +358,7 @@ fn params(scenario: &Scenario, spec: &LockSpec, topology: &Topology) -> Vec<Para
         _ => vec![NodeId(0)],
     };
     let lock = &scenario.lock;
-    let known: BTreeMap<String, Value> = lock
+    let known: BTreeMap<String, LockParameter> = lock
         .extra
         .iter()
         .filter(|(name, _)| spec.parameter(name).is_ok())
@@ -465,7 +466,7 @@ fn client_plan(
     let starts =
         threads.iter().map(|id| global_start(&scenario.clients[usize::from(id.0)])).fold(Time::NEVER, Time::min);
     let start_delay = global_start(client).since(starts);
-    let plan = locklab_worker::Plan {
+    let plan = locklab_worker::WorkerPlan {
         name: client.name.clone(),
         steps: client.steps.clone(),
         runs: client.runs,
@@ -520,10 +521,10 @@ fn previous_twin(scenario: &Scenario, id: usize) -> Option<ClientId> {
 fn worker(
     spec: &LockSpec,
     params: &[Params],
-    plan: Arc<locklab_worker::Plan>,
+    plan: Arc<locklab_worker::WorkerPlan>,
     incarnation: u32,
     holds: u32,
-) -> Worker<Client> {
+) -> Worker<AnyLockClient> {
     // A restarted client must not reuse its earlier owner tokens.
     let acquisitions = (incarnation - 1) * TOKENS_PER_INCARNATION;
     let locks = plan.locks.iter().map(|(lock, mode)| {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use locklab_history::time::Span;
 use locklab_history::wire::{ClientId, LockId, NodeId};
 use locklab_history::{ClientEvent, EventKind, FaultEvent, LeaveReason, Machine};
-use locklab_worker::Input;
+use locklab_worker::WorkerInput;
 
 use super::Backend;
 use super::plan::Threads;
@@ -47,7 +47,7 @@ impl<B: Backend, S: Sink> World<B, S> {
                 self.emit(|| EventKind::Fault(FaultEvent::Restarted { client }));
             }
         }
-        self.threads(client).into_iter().try_for_each(|thread| self.notify(thread, Input::Start))
+        self.threads(client).into_iter().try_for_each(|thread| self.notify(thread, WorkerInput::Start))
     }
 
     /// Crashes a client's process. Returns `false` if it was not up.
@@ -101,7 +101,7 @@ impl<B: Backend, S: Sink> World<B, S> {
             self.client(client).paused = if worker_only { Paused::Task } else { Paused::Process };
             self.emit(|| EventKind::Fault(FaultEvent::Paused { client, worker_only, duration }));
             if worker_only {
-                self.feed_input(client, Input::Suspend(true))?;
+                self.feed_input(client, WorkerInput::Suspend(true))?;
             } else {
                 self.backend.set_paused(client, true)?;
             }
@@ -118,7 +118,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         }
         if paused == Paused::Task {
             self.emit(|| EventKind::Fault(FaultEvent::Resumed { client }));
-            return self.feed_input(client, Input::Suspend(false));
+            return self.feed_input(client, WorkerInput::Suspend(false));
         }
         for client in self.threads(client) {
             self.client(client).paused = Paused::No;
@@ -150,7 +150,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         }
         for client in self.threads(client) {
             self.emit(|| EventKind::Fault(FaultEvent::RenewalStarved { client, active }));
-            self.notify(client, Input::StarveRenewal(active))?;
+            self.notify(client, WorkerInput::StarveRenewal(active))?;
         }
         Ok(true)
     }
@@ -158,11 +158,11 @@ impl<B: Backend, S: Sink> World<B, S> {
     /// Passes a client's new owner token to the other threads of its process.
     pub(super) fn share_token(&mut self, client: ClientId, lock: LockId, token: Arc<str>) -> Result<(), B::Error> {
         let mut others = self.threads(client).into_iter().filter(|thread| *thread != client);
-        others.try_for_each(|thread| self.notify(thread, Input::SharedToken { lock, token: token.clone() }))
+        others.try_for_each(|thread| self.notify(thread, WorkerInput::SharedToken { lock, token: token.clone() }))
     }
 
     /// Delivers an input now or, if the client is paused, when it resumes.
-    fn notify(&mut self, client: ClientId, input: Input) -> Result<(), B::Error> {
+    fn notify(&mut self, client: ClientId, input: WorkerInput) -> Result<(), B::Error> {
         let incarnation = self.client(client).incarnation;
         self.deliver_to_client(client, incarnation, ClientItem::Local(Arc::new(input)))
     }

@@ -9,7 +9,7 @@ use locklab_history::{EndReason, Machine, Phase};
 
 use super::Backend;
 use super::sink::Sink;
-use super::world::{Progress, World};
+use super::world::{StepStatus, World};
 
 /// How long a run continues after its last client has finished. A library can return before it has sent everything.
 const LINGER: Span = Span::from_millis(150);
@@ -36,7 +36,7 @@ pub enum Route {
 
 impl<B: Backend, S: Sink> World<B, S> {
     /// Waits for a program to act before the next event. Returns `None` if that event is due first.
-    pub(super) fn step_programs(&mut self) -> Result<Option<Progress>, B::Error> {
+    pub(super) fn step_programs(&mut self) -> Result<Option<StepStatus>, B::Error> {
         let until = self.plan.time_limit.unwrap_or(Time::NEVER);
         let queued = self.queue.next_time();
         let is_over = queued.is_none() && self.clients.iter().all(|client| client.is_inactive());
@@ -48,13 +48,13 @@ impl<B: Backend, S: Sink> World<B, S> {
         if let Some((client, _)) = active {
             self.drain(client, None)?;
             self.inject_triggered()?;
-            return Ok(Some(Progress::Running));
+            return Ok(Some(StepStatus::Running));
         }
         Ok(match horizon {
             _ if queued == Some(horizon) => None,
-            _ if horizon == next => Some(Progress::Finished(EndReason::Idle)),
-            _ if horizon == until => Some(Progress::Finished(EndReason::TimeLimit)),
-            _ => Some(Progress::Running),
+            _ if horizon == next => Some(StepStatus::Finished(EndReason::Idle)),
+            _ if horizon == until => Some(StepStatus::Finished(EndReason::TimeLimit)),
+            _ => Some(StepStatus::Running),
         })
     }
 

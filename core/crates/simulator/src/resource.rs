@@ -5,7 +5,7 @@ use locklab_history::time::Span;
 use locklab_history::wire::NodeId;
 use locklab_i18n::tr;
 use locklab_locks::LockSpec;
-use locklab_resource::{DatabaseObserver, Observer, RedisCommands, RedisObserver, Resource, Statements};
+use locklab_resource::{DatabaseObserver, RedisCommands, RedisObserver, Resource, ResourceObserver, Statements};
 use locklab_scenario::{ResourceStore, Scenario};
 use locklab_worker::ResourceLocation;
 
@@ -26,7 +26,7 @@ pub(super) fn location(scenario: &Scenario, spec: &LockSpec, redis: NodeId) -> R
 }
 
 /// Creates the observer for a colocated resource.
-pub(super) fn observer(scenario: &Scenario, spec: &LockSpec) -> Result<Option<Observer>, NotApplicable> {
+pub(super) fn observer(scenario: &Scenario, spec: &LockSpec) -> Result<Option<ResourceObserver>, NotApplicable> {
     let initial = scenario.resource.initial;
     let cells = scenario.resource.cells.len();
     match location(scenario, spec, NodeId(0)) {
@@ -34,9 +34,11 @@ pub(super) fn observer(scenario: &Scenario, spec: &LockSpec) -> Result<Option<Ob
         ResourceLocation::Redis(..) if !scenario.topology_for(spec).is_redis() => {
             Err(NotApplicable { reason: tr!("the resource is stored in a service that this lock does not use") })
         }
-        ResourceLocation::Redis(_, commands) => Ok(Some(Observer::Redis(RedisObserver::new(commands, initial, cells)))),
+        ResourceLocation::Redis(_, commands) => {
+            Ok(Some(ResourceObserver::Redis(RedisObserver::new(commands, initial, cells))))
+        }
         ResourceLocation::Database(_, statements) => {
-            Ok(Some(Observer::Database(DatabaseObserver::new(statements, initial, cells))))
+            Ok(Some(ResourceObserver::Database(DatabaseObserver::new(statements, initial, cells))))
         }
     }
 }

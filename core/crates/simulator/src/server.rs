@@ -9,7 +9,7 @@ use locklab_locks::{ChangeCause, KeyWrite, NodeRecords, Observation};
 use locklab_resource::ObservedCommand;
 
 use super::adversary::InjectionPoint;
-use super::backend::{Call, Delivery, Executed, RecordChange, Response};
+use super::backend::{Delivery, Executed, RecordChange, ServerCall, ServerResponse};
 use super::queue::Rank;
 use super::sink::Sink;
 use super::state::{Blocked, ClientItem, DisconnectKind, Message, Pending};
@@ -39,16 +39,17 @@ impl<B: Backend, S: Sink> World<B, S> {
         }
         self.command_count += 1;
         let Message { request, phase, command } = message;
-        let executed = self
-            .with_backend(node, |backend, at| backend.execute(Call { at, client: Some(client), command: &command }))?;
+        let executed = self.with_backend(node, |backend, at| {
+            backend.execute(ServerCall { at, client: Some(client), command: &command })
+        })?;
         let Executed { response, changes, deliveries, offset } = executed;
         if self.backend.has_running_clocks() {
             self.catch_up_with_expiries(node, &changes);
         }
         let (reply, blocks) = match response {
-            Response::Reply(reply) => (Some(self.node(node).intern_reply(reply)), None),
-            Response::Replicas { count, offset, timeout } => (None, Some((Some((count, offset)), timeout))),
-            Response::Blocked { timeout } => (None, Some((None, timeout))),
+            ServerResponse::Reply(reply) => (Some(self.node(node).intern_reply(reply)), None),
+            ServerResponse::Replicas { count, offset, timeout } => (None, Some((Some((count, offset)), timeout))),
+            ServerResponse::Blocked { timeout } => (None, Some((None, timeout))),
         };
         self.emit(|| EventKind::Executed {
             client: Some(client),
@@ -108,8 +109,9 @@ impl<B: Backend, S: Sink> World<B, S> {
         command: &Arc<Command>,
         reported: bool,
     ) -> Result<(), B::Error> {
-        let executed = self.with_backend(node, |backend, at| backend.execute(Call { at, client: None, command }))?;
-        if reported && let Response::Reply(reply) = executed.response {
+        let executed =
+            self.with_backend(node, |backend, at| backend.execute(ServerCall { at, client: None, command }))?;
+        if reported && let ServerResponse::Reply(reply) = executed.response {
             let reply = Some(Arc::new(reply));
             let (command, phase) = (command.clone(), Phase::Check);
             self.emit(|| EventKind::Executed { client: None, node, request: None, phase, command, reply });

@@ -14,10 +14,10 @@ use locklab_servers::etcd::Etcd;
 use locklab_servers::kubernetes::Kubernetes;
 use locklab_servers::redis::Redis;
 use locklab_servers::zookeeper::ZooKeeper;
-use locklab_servers::{Execution, Outcome, Service as _};
+use locklab_servers::{CommandOutcome, Execution, Service as _};
 
 use super::NodeContext;
-use super::backend::{Delivery, Executed, RecordChange, Response};
+use super::backend::{Delivery, Executed, RecordChange, ServerResponse};
 use super::plan::Plan;
 
 /// The model of one server. Redis is a special case: [`Model`](super::Model) drives it directly.
@@ -63,8 +63,8 @@ impl Service {
         let before = self.records(at);
         let Execution { outcome, deliveries } = self.run(at, action);
         let response = match outcome {
-            Outcome::Reply(reply) => Response::Reply(reply),
-            Outcome::Blocked { timeout } => Response::Blocked { timeout },
+            CommandOutcome::Reply(reply) => ServerResponse::Reply(reply),
+            CommandOutcome::Blocked { timeout } => ServerResponse::Blocked { timeout },
         };
         Executed { response, changes: changes(&before, self.records(at), removal), deliveries, offset: 0 }
     }
@@ -136,7 +136,8 @@ pub(super) enum Action<'a> {
 impl Action<'_> {
     fn apply_to(self, service: &mut impl locklab_servers::Service, at: NodeContext<'_>) -> Execution {
         let now = at.local();
-        let without_reply = |deliveries: Vec<Delivery>| Execution { outcome: Outcome::Reply(Reply::ok()), deliveries };
+        let without_reply =
+            |deliveries: Vec<Delivery>| Execution { outcome: CommandOutcome::Reply(Reply::ok()), deliveries };
         match self {
             Action::Execute(client, command) => service.execute(now, client, command),
             Action::TimeOut(client) => service.time_out(now, client).into(),

@@ -7,7 +7,7 @@ use locklab_history::wire::{ClientId, Command, LockId, NodeId, Reply, RequestId,
 use locklab_history::{Machine, MessageFault, Phase, WriteError};
 use locklab_resource::{ResourceRequest, ResourceResponse};
 use locklab_scenario::MAX_SHARDS;
-use locklab_worker::Input;
+use locklab_worker::WorkerInput;
 use smallvec::SmallVec;
 
 use super::plan::NodePlan;
@@ -67,7 +67,7 @@ pub(super) enum ClientItem {
         request: RequestId,
     },
     /// An input from within the process, which refers to no request.
-    Local(Arc<Input>),
+    Local(Arc<WorkerInput>),
     /// A reply whose arrival was already reported when the client was paused.
     DeferredReply {
         node: NodeId,

@@ -9,12 +9,12 @@ use std::sync::Arc;
 use locklab_history::choices::Choices;
 use locklab_history::time::{EPOCH, Span, Time};
 use locklab_history::wire::{ClientId, Command, LockId};
-use locklab_history::{ClientEvent, Event, EventKind, History, Mode, Step};
+use locklab_history::{ClientEvent, ClientStep, Event, EventKind, History, Mode};
 use locklab_i18n::{Text, tr};
-use locklab_locks::{Acquisition, Probe, TokenFormat, Trial, Undo};
+use locklab_locks::{Acquisition, InferenceTrial, Probe, TokenFormat, Undo};
 use locklab_scenario::{ClientSettings, Fault, FaultKind, FaultTime, Memory, Scenario};
 
-use super::{Model, Plan, Progress, Recorder, World};
+use super::{Model, Plan, Recorder, StepStatus, World};
 
 /// The gap between holders. All of them start, and a contender retries, within one millisecond of the server's clock.
 const GAP: Span = Span(5);
@@ -31,7 +31,7 @@ const AFTER_FIRST_USE: Span = Span::from_secs(1);
 #[derive(Default)]
 pub(super) struct Evidence {
     pub acquisition: Acquisition,
-    pub trials: Vec<Trial>,
+    pub trials: Vec<InferenceTrial>,
 }
 
 /// Runs the trials for one lock of a plan.
@@ -87,7 +87,7 @@ impl<'a> Trials<'a> {
     }
 
     /// Finds out which changes of the last holder's acquire are its lease.
-    fn examine(&self, mode: Mode, holders: usize, alone: &Trial) -> Result<Acquisition, Text> {
+    fn examine(&self, mode: Mode, holders: usize, alone: &InferenceTrial) -> Result<Acquisition, Text> {
         if let Some(obvious) = Acquisition::if_obvious(alone) {
             return Ok(obvious);
         }
@@ -117,7 +117,7 @@ impl<'a> Trials<'a> {
     }
 
     /// One client. If it fails, the scenario's operator commands may be what sets the lock up (`SCRIPT LOAD`).
-    fn alone(&mut self, mode: Mode) -> Result<Trial, Text> {
+    fn alone(&mut self, mode: Mode) -> Result<InferenceTrial, Text> {
         let trial = self.run(self.scenario(mode, 1, GAP))?;
         if !waits(&trial).is_empty() {
             return Ok(trial);
@@ -128,7 +128,7 @@ impl<'a> Trials<'a> {
     }
 
     /// More clients than permits. Also returns how many it takes to keep the contender out, if any number does.
-    fn crowd(&self, mode: Mode) -> Result<(Trial, Option<usize>), Text> {
+    fn crowd(&self, mode: Mode) -> Result<(InferenceTrial, Option<usize>), Text> {
         let run = |holders: usize| {
             let trial = self.run(self.contended(mode, holders, gaps(holders + 2), self.latency + gaps(holders)))?;
             let capacity = Some(self.admitted(&trial)).filter(|admitted| *admitted <= holders);
@@ -141,14 +141,14 @@ impl<'a> Trials<'a> {
     }
 
     /// A holder acquires again.
-    fn nested(&self, mode: Mode) -> Result<Trial, Text> {
+    fn nested(&self, mode: Mode) -> Result<InferenceTrial, Text> {
         let mut scenario = self.scenario(mode, 1, GAP);
-        scenario.clients[0].steps.splice(1..1, [Step::lock(0), Step::unlock(0)]);
+        scenario.clients[0].steps.splice(1..1, [ClientStep::lock(0), ClientStep::unlock(0)]);
         self.run(scenario)
     }
 
     /// The contender waits until the holders release.
-    fn handover(&self, mode: Mode, holders: usize) -> Result<Trial, Text> {
+    fn handover(&self, mode: Mode, holders: usize) -> Result<InferenceTrial, Text> {
         let ttl = self.base.lock.ttl;
         let tick = Span(ttl.0 / 16).max(gaps(holders + 1));
         let mut scenario = self.contended(mode, holders, Span(tick.0 * 4), tick);
@@ -158,13 +158,19 @@ impl<'a> Trials<'a> {
     }
 
     /// The contender arrives when the leases have either expired or been renewed.
-    fn long_work(&self, mode: Mode, holders: usize) -> Result<Trial, Text> {
+    fn long_work(&self, mode: Mode, holders: usize) -> Result<InferenceTrial, Text> {
         let ttl = self.base.lock.ttl.0;
         self.run(self.contended(mode, holders, Span(ttl * 2), Span(ttl / 4 * 7)))
     }
 
     /// The holders crash, after `commands` have run, and the contender arrives `millis` after the start.
-    fn abandoned(&self, mode: Mode, holders: usize, commands: &[FaultKind], millis: u64) -> Result<Trial, Text> {
+    fn abandoned(
+        &self,
+        mode: Mode,
+        holders: usize,
+        commands: &[FaultKind],
+        millis: u64,
+    ) -> Result<InferenceTrial, Text> {
         let mut scenario = self.contended(mode, holders, gaps(holders + 1), Span::from_millis(millis) + gaps(holders));
         let crashes = (0..holders).map(|id| FaultKind::Crash { client: ClientId(id as u16), restart: None });
         scenario
@@ -175,7 +181,12 @@ impl<'a> Trials<'a> {
 
     /// Keeps the keys from expiring, and finds the first millisecond at which the contender gets in all the same. This
     /// reveals an expiry in a value or score, even if the key has a TTL too.
-    fn earliest_takeover(&self, mode: Mode, holders: usize, abandoned: &Trial) -> Result<Trial, Text> {
+    fn earliest_takeover(
+        &self,
+        mode: Mode,
+        holders: usize,
+        abandoned: &InferenceTrial,
+    ) -> Result<InferenceTrial, Text> {
         let expiring = abandoned.history.events.iter().filter_map(|event| match &event.kind {
             EventKind::Key { node, key, record: Some(record), by: Some(_), .. } => {
                 record.expires_at.map(|_| (*node, key))
@@ -211,7 +222,7 @@ impl<'a> Trials<'a> {
     }
 
     /// Returns the number of clients that entered the critical section without waiting for another.
-    fn admitted(&self, trial: &Trial) -> usize {
+    fn admitted(&self, trial: &InferenceTrial) -> usize {
         waits(trial).into_iter().filter(|wait| *wait < self.latency + GAP).count()
     }
 
@@ -229,7 +240,8 @@ impl<'a> Trials<'a> {
     }
 
     fn client(&self, id: usize, mode: Mode, delay: Span, work: Span) -> ClientSettings {
-        let client = ClientSettings::default().with_steps([Step::lock(0), Step::Work(work), Step::unlock(0)]);
+        let client =
+            ClientSettings::default().with_steps([ClientStep::lock(0), ClientStep::Work(work), ClientStep::unlock(0)]);
         // Numbered names would look alike, so a pattern could match them all without recognizing them as names.
         let [first, second] = [id / 26, id % 26].map(|letter| char::from(b'a' + letter as u8));
         // One retry lets a client clear an expired lease and then take the lock.
@@ -237,7 +249,7 @@ impl<'a> Trials<'a> {
         ClientSettings { name, starts: Time::START + delay, locks: vec![(LockId(0), mode)], wait, ..client }
     }
 
-    fn run(&self, scenario: Scenario) -> Result<Trial, Text> {
+    fn run(&self, scenario: Scenario) -> Result<InferenceTrial, Text> {
         let failed = |reason: Text| {
             tr!(
                 "Locklab cannot tell who holds this lock, because a simulated trial run failed ({reason}). For a live run, declare `lease = ...` in the `holder:` section of the lock definition.",
@@ -257,16 +269,19 @@ impl<'a> Trials<'a> {
         for _ in 0..MAX_STEPS {
             let Ok(progress) = world.step();
             world.check_supported().map_err(|error| failed(error.reason))?;
-            if progress != Progress::Running {
+            if progress != StepStatus::Running {
                 break;
             }
         }
-        Ok(Trial { history: History { header: plan.header.clone(), events: world.into_sink().events }, epoch: EPOCH })
+        Ok(InferenceTrial {
+            history: History { header: plan.header.clone(), events: world.into_sink().events },
+            epoch: EPOCH,
+        })
     }
 }
 
 /// Returns how long each client that entered the critical section had waited.
-fn waits(trial: &Trial) -> Vec<Span> {
+fn waits(trial: &InferenceTrial) -> Vec<Span> {
     let mut started = vec![Time::START; trial.history.header.clients.len()];
     let mut waits = Vec::new();
     for Event { at, kind } in &trial.history.events {

@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 use std::hash::{Hash, Hasher};
 
 use locklab_history::wire::{ClientId, Command};
-use locklab_history::{ClientEvent, Event, EventKind, LockEvent, Operation, Phase, Step};
+use locklab_history::{ClientEvent, ClientStep, Event, EventKind, LockEvent, Operation, Phase};
 use locklab_scenario::{FaultTime, Milestone, Trigger};
 use locklab_worker::RequestAge;
 
@@ -166,7 +166,7 @@ pub(super) fn is_milestone(event: &ClientEvent) -> bool {
     match event {
         ClientEvent::Lock { event, .. } => lock_milestone(event).is_some(),
         ClientEvent::Started { .. } | ClientEvent::Entered { .. } | ClientEvent::Finished { .. } => true,
-        ClientEvent::Step { step } => matches!(step, Step::Unlock { .. }),
+        ClientEvent::Step { step } => matches!(step, ClientStep::Unlock { .. }),
         ClientEvent::ResourceRequest { operation, .. } => *operation != Operation::Read,
         ClientEvent::ResourceReply { accepted, .. } => *accepted,
         ClientEvent::Left { .. } | ClientEvent::ResourceTimeout { .. } | ClientEvent::AlreadyDone { .. } => false,

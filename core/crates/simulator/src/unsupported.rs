@@ -15,7 +15,7 @@ use locklab_servers::redis::{
     ScriptFailure, Version,
 };
 
-use super::{MAX_STEPS, Model, NotApplicable, NullSink, Plan, Progress, Sink, World};
+use super::{MAX_STEPS, Model, NotApplicable, NullSink, Plan, Sink, StepStatus, World};
 
 /// Simulates a plan and returns the first command that the server models could not execute.
 pub fn first_unsupported(plan: Plan, choices: Choices) -> Option<Unsupported> {
@@ -42,7 +42,7 @@ impl<S: Sink> World<Model, S> {
     /// # Errors
     ///
     /// Fails if the run has used a command that is not modelled.
-    pub fn search_step(&mut self) -> Result<Progress, NotApplicable> {
+    pub fn search_step(&mut self) -> Result<StepStatus, NotApplicable> {
         let Ok(progress) = self.step_with_adversary();
         self.check_supported().map(|()| progress)
     }

@@ -8,7 +8,7 @@ use locklab_history::time::{LocalTime, Span, Time};
 use locklab_history::wire::{ClientId, NodeId};
 use locklab_history::{EndReason, Event, EventKind, Machine};
 use locklab_locks::GrantTracker;
-use locklab_resource::Observer;
+use locklab_resource::ResourceObserver;
 use locklab_scenario::Trigger;
 use smallvec::SmallVec;
 
@@ -37,7 +37,7 @@ pub struct World<B, S> {
     pub(super) grants: SmallVec<[GrantTracker; 1]>,
     /// The earliest expiry of any lease or record.
     pub(super) next_expiry: Time,
-    pub(super) observer: Option<Observer>,
+    pub(super) observer: Option<ResourceObserver>,
     pub(super) armed: Vec<Armed>,
     pub(super) matcher: TriggerMatcher,
     /// What the latest events have triggered, and the delay. It takes effect at the next safe point in the step.
@@ -53,7 +53,7 @@ pub struct World<B, S> {
 
 /// The status of a run after a step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Progress {
+pub enum StepStatus {
     /// There may be more events.
     Running,
     /// The run has ended.
@@ -129,14 +129,14 @@ impl<B: Backend, S: Sink> World<B, S> {
     /// # Errors
     ///
     /// Propagates backend errors.
-    pub fn step(&mut self) -> Result<Progress, B::Error> {
+    pub fn step(&mut self) -> Result<StepStatus, B::Error> {
         if self.backend.runs_programs()
             && let Some(progress) = self.step_programs()?
         {
             return Ok(progress);
         }
         let Some(next) = self.queue.next_time().or_else(|| self.next_expiry_if_active()) else {
-            return Ok(Progress::Finished(EndReason::Idle));
+            return Ok(StepStatus::Finished(EndReason::Idle));
         };
         let until = self.plan.time_limit.filter(|until| next > *until);
         self.advance_to(until.unwrap_or(next))?;
@@ -144,16 +144,16 @@ impl<B: Backend, S: Sink> World<B, S> {
         if let Some(until) = until
             && self.queue.next_time().is_none_or(|next| next > until)
         {
-            return Ok(Progress::Finished(EndReason::TimeLimit));
+            return Ok(StepStatus::Finished(EndReason::TimeLimit));
         }
         // If the next event was an expiry, advancing time has already processed it.
         if self.queue.next_time().is_none_or(|next| next > self.now) {
-            return Ok(Progress::Running);
+            return Ok(StepStatus::Running);
         }
         let item = self.pop();
         self.dispatch(item)?;
         self.inject_triggered()?;
-        Ok(Progress::Running)
+        Ok(StepStatus::Running)
     }
 
     /// Returns the next expiry if any client is still active. A run with an empty queue continues until then, so that
@@ -170,7 +170,7 @@ impl<B: Backend, S: Sink> World<B, S> {
     /// Propagates backend errors.
     pub(super) fn run_steps(&mut self, max_steps: u64) -> Result<EndReason, B::Error> {
         for _ in 0..max_steps {
-            if let Progress::Finished(reason) = self.step()? {
+            if let StepStatus::Finished(reason) = self.step()? {
                 self.report_unfired_faults();
                 self.emit(|| EventKind::End(reason));
                 return Ok(reason);

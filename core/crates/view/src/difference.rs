@@ -14,7 +14,7 @@ use super::{Bar, BarKind, Element, Exchange, ExchangeTarget, LaneId, LaneOwner, 
 
 /// An element of one run that has no match in the other.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Difference {
+pub struct TimelineDifference {
     /// The time at which the runs diverge: the element's start, or the earlier end if only the ends differ.
     pub at: Time,
     /// The element in the first run.
@@ -24,7 +24,7 @@ pub struct Difference {
 /// Returns the elements of `one` that have no match in `other`, in time order.
 ///
 /// Elements of the same kind and client match if their start and end times differ by at most 1% of the longer run.
-pub fn differences(one: &Scene, other: &Scene) -> Vec<Difference> {
+pub fn differences(one: &Scene, other: &Scene) -> Vec<TimelineDifference> {
     let tolerance = one.end.max(other.end).0 / 100;
     let near = |one: Time, other: Time| one.0.abs_diff(other.0) <= tolerance;
     let mut others = occurrences(other);
@@ -42,7 +42,7 @@ pub fn differences(one: &Scene, other: &Scene) -> Vec<Difference> {
                 .position(|other| same_start(&occurrence, other))
                 .and_then(|index| candidates.nth(index));
             let at = other.map_or(occurrence.from, |other| occurrence.until.min(other.until));
-            found.push(Difference { at, element: occurrence.element });
+            found.push(TimelineDifference { at, element: occurrence.element });
         }
     }
     found.sort_unstable();
@@ -190,7 +190,9 @@ mod tests {
             (original.exchanges[write].anchor().time, Element::Exchange(write as u32)),
         ];
         assert_eq!(found.len(), 2, "{found:?}");
-        assert!(expected.iter().all(|(at, element)| found.contains(&Difference { at: *at, element: *element })));
+        assert!(
+            expected.iter().all(|(at, element)| found.contains(&TimelineDifference { at: *at, element: *element }))
+        );
         // The reverse comparison reports the same times.
         let reversed = differences(&modified, &original);
         assert!(reversed.iter().map(|difference| difference.at).eq(found.iter().map(|difference| difference.at)));

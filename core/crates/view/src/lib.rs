@@ -35,18 +35,18 @@ mod wrap;
 pub use axis::{Axis, AxisMode};
 pub use code::translate_code;
 pub use diagram::Diagram;
-pub use difference::{Difference, differences};
+pub use difference::{TimelineDifference, differences};
 pub use focus::{Focus, decisive_events};
 pub use markup::escape;
 pub use moment::{Moment, key_moments};
 pub use scene::{
     Bar, BarKind, Element, Exchange, ExchangeTarget, Fan, Fold, Highlight, Lane, LaneId, LaneOwner, Mark, MarkKind,
-    Outline, ParseElementError, Point, Prominence, Replication, Scene, Tone, scene,
+    Outline, ParseElementError, Point, Prominence, ReplicatedKey, Scene, Tone, scene,
 };
 pub use sheet::{Figure, Sheet};
 pub use snapshot::{Belief, CellSnapshot, ClientSnapshot, NodeSnapshot, Snapshot, Snapshots};
 pub use state::StateLine;
-pub use step::{Step, steps};
+pub use step::{PlaybackStep, steps};
 pub use text::{Fragment, Line, Style, Timeline, abridged_timeline, timeline};
 
 locklab_i18n::translations!();

@@ -9,8 +9,8 @@ use std::sync::Arc;
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::{ClientId, LockId, NodeId, Record, Records};
 use locklab_history::{
-    ActiveFault, ActiveFaults, ActiveLeases, CellId, ClientEvent, CodeLocation, Event, EventKind, FaultEvent, Header,
-    History, LockEvent, Machine, NodeRole, Operation, Outcome, Step, Token,
+    ActiveFault, ActiveFaults, ActiveLeases, CellId, ClientEvent, ClientStep, CodeLocation, Event, EventKind,
+    FaultEvent, Header, History, LockEvent, Machine, NodeRole, Operation, Outcome, Token,
 };
 
 /// The number of events between checkpoints.
@@ -47,7 +47,7 @@ pub struct ClientSnapshot {
     /// The last line of the lock definition that it executed, if known.
     pub location: Option<CodeLocation>,
     /// The current step, as written in the scenario.
-    pub step: Option<Step>,
+    pub step: Option<ClientStep>,
     /// The expiry that the client expects, if any, in run time rather than on its own clock.
     pub valid_until: Option<Time>,
     /// The fencing token of its last acquisition, if any.

@@ -3,7 +3,7 @@
 use locklab_explain::names::{self, clock_offset};
 use locklab_history::time::Short;
 use locklab_history::wire::{ClientId, NodeId, Record, RecordValue};
-use locklab_history::{CellId, Header, Step};
+use locklab_history::{CellId, ClientStep, Header};
 use locklab_i18n::{Text, tr};
 
 use super::LaneOwner;
@@ -92,7 +92,7 @@ impl Snapshot {
         }
         if let Some(step) = client.step {
             parts.push(match step {
-                Step::Work(work) => tr!("step: work for {work}", work),
+                ClientStep::Work(work) => tr!("step: work for {work}", work),
                 _ => tr!("step: {step}", step = step.to_string()),
             });
         }

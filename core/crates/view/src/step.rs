@@ -8,7 +8,7 @@ use super::{BarKind, Element, LaneOwner, MarkKind, Point, Prominence, Scene, Ton
 
 /// A playback step, which corresponds to one row of the text timeline, or to one occurrence of a repeated violation.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Step {
+pub struct PlaybackStep {
     /// The position in the history.
     pub at: Point,
     /// The number of events applied after this step. It never decreases.
@@ -22,7 +22,7 @@ pub struct Step {
 }
 
 /// Returns the scene's steps in order.
-pub fn steps(scene: &Scene) -> Vec<Step> {
+pub fn steps(scene: &Scene) -> Vec<PlaybackStep> {
     let mut events = 0;
     let step = |row: super::text::rows::Row| {
         events = events.max(row.last_event as usize + 1).min(scene.times.len());
@@ -31,7 +31,7 @@ pub fn steps(scene: &Scene) -> Vec<Step> {
             events += 1;
         }
         let element = scene.owners.get(row.at.event as usize).copied();
-        Step { at: row.at, events, element, description: row.description, is_violation }
+        PlaybackStep { at: row.at, events, element, description: row.description, is_violation }
     };
     playback_rows(scene).into_iter().map(step).collect()
 }

@@ -6,9 +6,9 @@ use locklab_checker::Property;
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::{ClientId, Command, LockId, NodeId, Reply, RequestId};
 use locklab_history::{
-    CellId, ClientEvent, ClientInfo, Effect, EndReason, Event, EventKind, FaultEvent, GrantEnd, GrantEvent, GrantId,
-    Guarantees, Guard, Header, History, KeyChange, LeaveReason, LockEvent, LockFailure, LockInfo, LossReason, Machine,
-    Mode, NodeInfo, NodeRole, Operation, Outcome, Phase, ResourceInfo, ResourceKind, Step, VERSION, VersionedValue,
+    CellId, ClientEvent, ClientInfo, ClientStep, Effect, EndReason, Event, EventKind, FaultEvent, GrantEnd, GrantEvent,
+    GrantId, Guarantees, Guard, Header, History, KeyChange, LeaveReason, LockEvent, LockFailure, LockInfo, LossReason,
+    Machine, Mode, NodeInfo, NodeRole, Operation, Outcome, Phase, ResourceInfo, ResourceKind, VERSION, VersionedValue,
 };
 use locklab_i18n::Text;
 
@@ -62,7 +62,7 @@ epoch: None,
         self.client(millis, client, ClientEvent::Lock { lock: LOCK, event });
     }
 
-    pub fn step(&mut self, millis: u64, client: ClientId, step: Step) {
+    pub fn step(&mut self, millis: u64, client: ClientId, step: ClientStep) {
         self.client(millis, client, ClientEvent::Step { step });
     }
 
@@ -160,7 +160,7 @@ epoch: None,
     pub fn effect(&mut self, millis: u64, client: ClientId, operation: Operation, value: &str) {
         let request = RequestId(self.requests);
         self.requests += 1;
-        self.step(millis, client, if operation == Operation::Read { Step::Read } else { Step::Write });
+        self.step(millis, client, if operation == Operation::Read { ClientStep::Read } else { ClientStep::Write });
         self.client(millis, client, ClientEvent::ResourceRequest { request, operation, cell: CellId(0) });
         let base = self.version;
         self.version += u32::from(operation != Operation::Read);
@@ -171,7 +171,7 @@ epoch: None,
     }
 
     pub fn release(&mut self, millis: u64, client: ClientId, node: NodeId, grant: Option<u32>) {
-        self.step(millis, client, Step::unlock(0));
+        self.step(millis, client, ClientStep::unlock(0));
         self.lock(millis, client, LockEvent::Releasing);
         self.client(millis, client, ClientEvent::Left { lock: LOCK, hold: 1, reason: LeaveReason::Releasing });
         let name = self.history.header.clients[usize::from(client.0)].name.clone();
@@ -200,7 +200,7 @@ epoch: None,
 
     pub fn begin(&mut self, millis: u64, client: ClientId) {
         self.client(millis, client, ClientEvent::Started { run: 1 });
-        self.step(millis, client, Step::lock(0));
+        self.step(millis, client, ClientStep::lock(0));
         self.lock(millis, client, LockEvent::Acquiring);
     }
 
@@ -218,7 +218,7 @@ pub fn gc_pause() -> History {
     builder.begin(0, A);
     builder.acquire(0, A, redis, 1);
     builder.effect(0, A, Operation::Read, "(empty)");
-    builder.step(0, A, Step::Work(Span::from_secs(3)));
+    builder.step(0, A, ClientStep::Work(Span::from_secs(3)));
     builder.begin(1_000, B);
     for try_at in (1_000..=10_000).step_by(100) {
         if try_at == 2_000 {
@@ -232,7 +232,7 @@ pub fn gc_pause() -> History {
     builder.end_lease(10_001, redis, 1, GrantEnd::Expired);
     builder.acquire(10_100, B, redis, 2);
     builder.effect(10_100, B, Operation::Read, "(empty)");
-    builder.step(10_100, B, Step::Work(Span::from_secs(2)));
+    builder.step(10_100, B, ClientStep::Work(Span::from_secs(2)));
     builder.effect(12_100, B, Operation::Write, "B");
     builder.release(12_100, B, redis, Some(2));
     builder.fault(17_000, FaultEvent::Resumed { client: A });
@@ -283,7 +283,7 @@ pub fn failover() -> History {
     let mut builder = HistoryBuilder::new(&["A", "B"], &[("master", NodeRole::Master), ("replica", NodeRole::Replica)]);
     builder.begin(0, A);
     builder.acquire(0, A, master, 1);
-    builder.step(0, A, Step::Work(Span::from_secs(5)));
+    builder.step(0, A, ClientStep::Work(Span::from_secs(5)));
     builder.begin(500, B);
     builder.failed_acquire(500, B, master);
     builder.fault(550, FaultEvent::Down { node: master });

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 
 /// An input to a worker.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub enum Input {
+pub enum WorkerInput {
     /// Start from the first step. Also sent after a restart.
     Start,
     /// A server replied.
@@ -46,7 +46,7 @@ pub enum Input {
     },
     /// Stop (`true`) or resume (`false`) the renewal timers. The steps keep running.
     StarveRenewal(bool),
-    /// Another thread of the process produced an [`Output::ShareToken`].
+    /// Another thread of the process produced an [`WorkerOutput::ShareToken`].
     SharedToken {
         /// The lock.
         lock: LockId,
@@ -55,17 +55,17 @@ pub enum Input {
     },
     /// Suspend (`true`) or resume (`false`) the steps. Lock clients and their watchdogs keep running.
     Suspend(bool),
-    /// The deadline of the last [`Output::Wait`] has been reached.
+    /// The deadline of the last [`WorkerOutput::Wait`] has been reached.
     Timer,
-    /// The result of an [`Output::Choose`].
+    /// The result of an [`WorkerOutput::Choose`].
     Chosen(u32),
 }
 
-const _: () = assert!(size_of::<Output>() <= 56, "outputs are moved on every step; put large payloads in an Arc");
+const _: () = assert!(size_of::<WorkerOutput>() <= 56, "outputs are moved on every step; put large payloads in an Arc");
 
 /// An action that a worker requests from its driver.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub enum Output {
+pub enum WorkerOutput {
     /// Send this command to a server.
     Send {
         /// The destination.
@@ -102,7 +102,7 @@ pub enum Output {
     },
     /// Record an event in the history.
     Event(ClientEvent),
-    /// Choose an index below `count`. The next input must be [`Input::Chosen`].
+    /// Choose an index below `count`. The next input must be [`WorkerInput::Chosen`].
     Choose {
         /// The kind of choice.
         label: ChoiceKind,

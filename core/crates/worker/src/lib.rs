@@ -10,7 +10,7 @@ mod resource;
 mod slot;
 mod state_hash;
 
-pub use io::{Input, Output};
+pub use io::{WorkerInput, WorkerOutput};
 pub use machine::Worker;
-pub use plan::{Plan, Reaction, ResourceLocation};
+pub use plan::{Reaction, ResourceLocation, WorkerPlan};
 pub use state_hash::RequestAge;

@@ -5,13 +5,13 @@ use std::sync::Arc;
 
 use locklab_history::time::{LocalTime, Span, add_span, span_between};
 use locklab_history::wire::RequestId;
-use locklab_history::{ClientEvent, LeaveReason, LockEvent, LossReason, Step};
+use locklab_history::{ClientEvent, ClientStep, LeaveReason, LockEvent, LossReason};
 use locklab_locks::LockClient;
-use locklab_resource::Snapshot;
+use locklab_resource::KnownCell;
 
 use super::connection::{Connection, Failure};
 use super::slot::{Cancellation, RESOURCE_SLOT, Slot, request_id, split_request};
-use super::{Input, Output, Plan, Reaction};
+use super::{Reaction, WorkerInput, WorkerOutput, WorkerPlan};
 
 /// The worker's progress within the current step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -44,14 +44,14 @@ pub(super) enum AfterSleep {
 /// between two outputs, and the next step then starts after the pause.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Worker<L> {
-    pub(super) plan: Arc<Plan>,
+    pub(super) plan: Arc<WorkerPlan>,
     pub(super) slots: Vec<Slot<L>>,
     pub(super) state: State,
     /// Whether the worker is skipping the remaining steps and only releasing its locks.
     pub(super) aborting: bool,
     /// Whether that is because the job was already done, and not because of a failure.
     pub(super) is_already_done: bool,
-    /// See [`Input::Suspend`].
+    /// See [`WorkerInput::Suspend`].
     pub(super) suspended: bool,
     /// The index of the current step.
     pub(super) step_index: usize,
@@ -64,23 +64,23 @@ pub struct Worker<L> {
     /// The number of rejected writes in this run.
     pub(super) rejected: u32,
     /// The result of the last accepted read, write or atomic update in this run.
-    pub(super) known: Option<Snapshot>,
+    pub(super) known: Option<KnownCell>,
     /// What the write in flight stores. The reply of a colocated resource does not repeat it.
-    pub(super) written: Option<Snapshot>,
+    pub(super) written: Option<KnownCell>,
     pub(super) next_request: u32,
-    pub(super) outputs: VecDeque<Output>,
-    /// The slot that is waiting for [`Input::Chosen`].
+    pub(super) outputs: VecDeque<WorkerOutput>,
+    /// The slot that is waiting for [`WorkerInput::Chosen`].
     pub(super) choosing: Option<usize>,
 }
 
 impl<L: LockClient> Worker<L> {
-    /// Creates a worker that waits for [`Input::Start`]. `holds` is the number of critical sections that earlier
+    /// Creates a worker that waits for [`WorkerInput::Start`]. `holds` is the number of critical sections that earlier
     /// incarnations of this client entered.
     ///
     /// # Panics
     ///
     /// Panics unless `locks` has one client for each lock in the plan, and at most 15.
-    pub fn new(plan: Arc<Plan>, locks: Vec<L>, holds: u32) -> Worker<L> {
+    pub fn new(plan: Arc<WorkerPlan>, locks: Vec<L>, holds: u32) -> Worker<L> {
         assert_eq!(plan.locks.len(), locks.len(), "a worker has one lock client for each slot");
         assert!(locks.len() <= RESOURCE_SLOT, "a worker has at most 15 locks");
         let connection = plan.connection.is_active().then(|| Box::new(Connection::new(plan.connection, plan.ttl)));
@@ -116,38 +116,38 @@ impl<L: LockClient> Worker<L> {
     }
 
     /// Handles one input at the client's local time.
-    pub fn handle(&mut self, now: LocalTime, input: Input) {
+    pub fn handle(&mut self, now: LocalTime, input: WorkerInput) {
         match input {
-            Input::Start => {
+            WorkerInput::Start => {
                 let at = add_span(now.monotonic, self.plan.start_delay);
                 self.next_run_due = at.saturating_add(self.plan.schedule_shift);
                 self.state = State::Sleeping { at, then: AfterSleep::NextRun };
                 self.on_timer(now);
             }
-            Input::Reply { request, reply } => match split_request(request) {
+            WorkerInput::Reply { request, reply } => match split_request(request) {
                 (RESOURCE_SLOT, _) => self.on_colocated_reply(request, &reply),
                 (slot, request) => self.slots[slot].on_reply(now, request, reply),
             },
-            Input::Disconnected { request } => self.on_failure(now, request, Failure::Reset),
-            Input::Refused { request } => self.on_failure(now, request, Failure::Refused),
-            Input::StarveRenewal(starved) => {
+            WorkerInput::Disconnected { request } => self.on_failure(now, request, Failure::Reset),
+            WorkerInput::Refused { request } => self.on_failure(now, request, Failure::Refused),
+            WorkerInput::StarveRenewal(starved) => {
                 self.slots.iter_mut().for_each(|slot| slot.handle(now, locklab_locks::Input::StarveRenewal(starved)));
             }
-            Input::SharedToken { lock, token } => {
+            WorkerInput::SharedToken { lock, token } => {
                 let shared = self.slots.iter_mut().filter(|slot| self.plan.shares_token && slot.lock == lock);
                 shared.for_each(|slot| slot.handle(now, locklab_locks::Input::SharedToken(token.clone())));
             }
-            Input::ResourceReply { request, response } => self.on_resource_reply(request, response),
-            Input::Push { from, message } => {
+            WorkerInput::ResourceReply { request, response } => self.on_resource_reply(request, response),
+            WorkerInput::Push { from, message } => {
                 for slot in 0..self.slots.len() {
                     self.slots[slot].handle(now, locklab_locks::Input::Push { from, message: message.clone() });
                 }
             }
-            Input::Suspend(suspended) => {
+            WorkerInput::Suspend(suspended) => {
                 self.suspended = suspended;
                 self.on_timer(now);
             }
-            Input::Timer => {
+            WorkerInput::Timer => {
                 for slot in 0..self.slots.len() {
                     if self.slots[slot].until.is_some_and(|until| until <= now.monotonic) {
                         self.slots[slot].handle(now, locklab_locks::Input::Timer);
@@ -155,7 +155,7 @@ impl<L: LockClient> Worker<L> {
                 }
                 self.on_timer(now);
             }
-            Input::Chosen(index) => {
+            WorkerInput::Chosen(index) => {
                 let slot = self.choosing.take().expect("Input::Chosen follows Output::Choose");
                 self.slots[slot].handle(now, locklab_locks::Input::Chosen(index));
             }
@@ -170,7 +170,7 @@ impl<L: LockClient> Worker<L> {
     }
 
     /// Returns the next output.
-    pub fn poll(&mut self, now: LocalTime) -> Output {
+    pub fn poll(&mut self, now: LocalTime) -> WorkerOutput {
         loop {
             if let Some(output) = self.outputs.pop_front() {
                 return output;
@@ -184,32 +184,32 @@ impl<L: LockClient> Worker<L> {
             let ready = matches!(self.state, State::Ready | State::Announced);
             if !ready || self.suspended {
                 self.follow_wall_clock(now);
-                return Output::Wait { until: self.next_timer() };
+                return WorkerOutput::Wait { until: self.next_timer() };
             }
             self.advance(now);
         }
     }
 
     /// Polls a lock client, which may yield no output. A lock event precedes the worker events it causes.
-    fn drain(&mut self, slot: usize, now: LocalTime) -> Option<Output> {
+    fn drain(&mut self, slot: usize, now: LocalTime) -> Option<WorkerOutput> {
         let cancellation = self.slots[slot].cancellation;
         match self.slots[slot].poll(now) {
             locklab_locks::Output::Send { .. } if cancellation == Some(Cancellation::BeforeSending) => None,
             locklab_locks::Output::Send { to, request, phase, code, command } => {
-                Some(Output::Send { to, request: request_id(slot, request), phase, code, command })
+                Some(WorkerOutput::Send { to, request: request_id(slot, request), phase, code, command })
             }
             locklab_locks::Output::Cancel { request } => {
                 let reason = if cancellation.is_some() { LossReason::Cancelled } else { LossReason::TimedOut };
-                Some(Output::Cancel { request: request_id(slot, request), reason })
+                Some(WorkerOutput::Cancel { request: request_id(slot, request), reason })
             }
             locklab_locks::Output::Event(event) => {
                 self.on_lock_event(slot, &event, now);
                 let lock = self.slots[slot].lock;
-                Some(Output::Event(ClientEvent::Lock { lock, event }))
+                Some(WorkerOutput::Event(ClientEvent::Lock { lock, event }))
             }
             locklab_locks::Output::Choose { label, count } => {
                 self.choosing = Some(slot);
-                Some(Output::Choose { label, count })
+                Some(WorkerOutput::Choose { label, count })
             }
             locklab_locks::Output::Wait { until } => {
                 self.slots[slot].until = until;
@@ -222,14 +222,14 @@ impl<L: LockClient> Worker<L> {
 
     fn on_lock_event(&mut self, slot: usize, event: &LockEvent, now: LocalTime) {
         let is_awaited = matches!(self.state, State::AwaitingLock { slot: awaited, .. } if awaited == slot);
-        let is_extending = is_awaited && !self.aborting && matches!(self.current_step(), Step::Extend { .. });
+        let is_extending = is_awaited && !self.aborting && matches!(self.current_step(), ClientStep::Extend { .. });
         match event {
             LockEvent::Acquired { token, .. } => {
                 self.slots[slot].token = token.clone();
                 if self.plan.shares_token
                     && let Some(token) = self.slots[slot].client.owner_token()
                 {
-                    self.outputs.push_back(Output::ShareToken { lock: self.slots[slot].lock, token });
+                    self.outputs.push_back(WorkerOutput::ShareToken { lock: self.slots[slot].lock, token });
                 }
                 self.enter(slot);
                 self.next_step();
@@ -294,7 +294,7 @@ impl<L: LockClient> Worker<L> {
         self.holds += 1;
         self.slots[slot].hold = Some(self.holds);
         let (lock, hold, mode) = (self.slots[slot].lock, self.holds, self.slots[slot].mode);
-        self.outputs.push_back(Output::Event(ClientEvent::Entered { lock, hold, mode }));
+        self.outputs.push_back(WorkerOutput::Event(ClientEvent::Entered { lock, hold, mode }));
     }
 
     fn leave(&mut self, slot: usize, reason: LeaveReason) {
@@ -302,7 +302,7 @@ impl<L: LockClient> Worker<L> {
         let Some(hold) = self.slots[slot].hold.take() else { return };
         self.slots[slot].depth = 0;
         let lock = self.slots[slot].lock;
-        self.outputs.push_back(Output::Event(ClientEvent::Left { lock, hold, reason }));
+        self.outputs.push_back(WorkerOutput::Event(ClientEvent::Left { lock, hold, reason }));
     }
 
     /// Announces the next step, or executes it if it has been announced.
@@ -315,25 +315,29 @@ impl<L: LockClient> Worker<L> {
         };
         if self.state == State::Ready {
             self.state = State::Announced;
-            self.outputs.push_back(Output::Event(ClientEvent::Step { step }));
+            self.outputs.push_back(WorkerOutput::Event(ClientEvent::Step { step }));
             return;
         }
         match step {
-            Step::Lock { slot, ttl, cancel } => {
+            ClientStep::Lock { slot, ttl, cancel } => {
                 self.call_lock(slot.into(), now, locklab_locks::Input::Acquire { wait: self.plan.wait, ttl }, cancel)
             }
-            Step::Check { slot } => self.call_lock(slot.into(), now, locklab_locks::Input::Check, None),
-            Step::Extend { slot, ttl } => self.call_lock(slot.into(), now, locklab_locks::Input::Extend { ttl }, None),
-            Step::Unlock { slot, cancel } if self.slots[usize::from(slot)].hold.is_some() => {
+            ClientStep::Check { slot } => self.call_lock(slot.into(), now, locklab_locks::Input::Check, None),
+            ClientStep::Extend { slot, ttl } => {
+                self.call_lock(slot.into(), now, locklab_locks::Input::Extend { ttl }, None)
+            }
+            ClientStep::Unlock { slot, cancel } if self.slots[usize::from(slot)].hold.is_some() => {
                 self.release(slot.into(), now, cancel)
             }
             // The lock was lost or already released, so there is nothing to release.
-            Step::Unlock { .. } => self.next_step(),
-            Step::Work(span) => {
+            ClientStep::Unlock { .. } => self.next_step(),
+            ClientStep::Work(span) => {
                 self.state =
                     State::Sleeping { at: now.monotonic.saturating_add(span.0 as i64), then: AfterSleep::NextStep };
             }
-            Step::Read | Step::Write | Step::Atomic | Step::Call => self.send_resource_request(step, now),
+            ClientStep::Read | ClientStep::Write | ClientStep::Atomic | ClientStep::Call => {
+                self.send_resource_request(step, now)
+            }
         }
     }
 
@@ -365,7 +369,8 @@ impl<L: LockClient> Worker<L> {
         for slot in 0..self.slots.len() {
             self.leave(slot, LeaveReason::Aborted);
         }
-        self.outputs.push_back(Output::Event(ClientEvent::Finished { done: !self.aborting || self.is_already_done }));
+        self.outputs
+            .push_back(WorkerOutput::Event(ClientEvent::Finished { done: !self.aborting || self.is_already_done }));
         self.state = State::Idle;
         if self.run < self.plan.runs {
             self.state = State::Sleeping { at: now.monotonic, then: AfterSleep::NextRun };
@@ -391,7 +396,7 @@ impl<L: LockClient> Worker<L> {
         self.rejected = 0;
         self.known = None;
         self.state = State::Ready;
-        self.outputs.push_back(Output::Event(ClientEvent::Started { run: self.run }));
+        self.outputs.push_back(WorkerOutput::Event(ClientEvent::Started { run: self.run }));
     }
 
     pub(super) fn next_step(&mut self) {
@@ -424,7 +429,7 @@ impl<L: LockClient> Worker<L> {
     /// Rewinds to the most recent `read` step, or repeats the current step if there is none.
     pub(super) fn rewind_to_read(&mut self) {
         let before = &self.plan.steps[..=self.step_index];
-        self.step_index = before.iter().rposition(|step| *step == Step::Read).unwrap_or(self.step_index);
+        self.step_index = before.iter().rposition(|step| *step == ClientStep::Read).unwrap_or(self.step_index);
         self.state = State::Ready;
     }
 
@@ -443,7 +448,7 @@ impl<L: LockClient> Worker<L> {
                 self.slots[slot].cancel(now, Cancellation::InFlight)
             }
             State::AwaitingResource { request, deadline: Some(deadline) } if deadline <= now.monotonic => {
-                self.outputs.push_back(Output::Cancel { request, reason: LossReason::TimedOut });
+                self.outputs.push_back(WorkerOutput::Cancel { request, reason: LossReason::TimedOut });
                 self.on_resource_failure(now, request);
             }
             _ => {}
@@ -478,7 +483,7 @@ impl<L: LockClient> Worker<L> {
         source.map_or((0, None), |slot| (slot.hold.unwrap_or(0), slot.token.clone()))
     }
 
-    pub(super) fn current_step(&self) -> Step {
+    pub(super) fn current_step(&self) -> ClientStep {
         self.plan.steps[self.step_index]
     }
 }

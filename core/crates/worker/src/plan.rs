@@ -4,17 +4,17 @@ use std::sync::Arc;
 
 use locklab_history::time::Span;
 use locklab_history::wire::{LockId, NodeId};
-use locklab_history::{CellId, Mode, ResourceKind, Step};
+use locklab_history::{CellId, ClientStep, Mode, ResourceKind};
 use locklab_locks::ConnectionPolicy;
 use locklab_resource::{RedisCommands, Statements};
 
 /// The scenario settings that one worker needs.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct Plan {
+pub struct WorkerPlan {
     /// The client name, which a write appends to a register.
     pub name: Arc<str>,
     /// The steps of one run.
-    pub steps: Vec<Step>,
+    pub steps: Vec<ClientStep>,
     /// The number of times to run the steps.
     pub runs: u32,
     /// The interval between run starts, on the client's wall clock. Zero runs them back to back.

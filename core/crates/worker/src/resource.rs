@@ -4,20 +4,22 @@ use std::sync::Arc;
 
 use locklab_history::time::LocalTime;
 use locklab_history::wire::{Command, NodeId, Reply, RequestId};
-use locklab_history::{ClientEvent, Operation, Outcome, Phase, ResourceKind, Step};
+use locklab_history::{ClientEvent, ClientStep, Operation, Outcome, Phase, ResourceKind};
 use locklab_locks::{LockClient, LockRequestId};
-use locklab_resource::{Access, ResourceRequest, ResourceResponse, Snapshot, Timestamps, is_sold_out, next_value};
+use locklab_resource::{
+    CommandInputs, KnownCell, ResourceRequest, ResourceResponse, Timestamps, is_sold_out, next_value,
+};
 
 use super::machine::{State, Worker};
 use super::slot::{RESOURCE_SLOT, request_id};
-use super::{Output, Reaction, ResourceLocation};
+use super::{Reaction, ResourceLocation, WorkerOutput};
 
 impl<L: LockClient> Worker<L> {
     /// Sends the request for a `read`, `write`, `atomic` or `call` step.
-    pub(super) fn send_resource_request(&mut self, step: Step, now: LocalTime) {
-        let base = self.known.as_ref().filter(|_| step == Step::Write);
+    pub(super) fn send_resource_request(&mut self, step: ClientStep, now: LocalTime) {
+        let base = self.known.as_ref().filter(|_| step == ClientStep::Write);
         // A client whose read has failed has nothing to compute a write from.
-        if step == Step::Write && base.is_none_or(|base| is_sold_out(self.plan.kind, &base.value)) {
+        if step == ClientStep::Write && base.is_none_or(|base| is_sold_out(self.plan.kind, &base.value)) {
             return self.abort();
         }
         let resource_request = self.build_request(operation(step), base, now);
@@ -28,15 +30,15 @@ impl<L: LockClient> Worker<L> {
         let output = match self.colocated_command(&resource_request) {
             Some((to, command)) => {
                 self.written = written(&resource_request);
-                Output::Send { to, request, phase: Phase::Resource, code: None, command: Arc::new(command) }
+                WorkerOutput::Send { to, request, phase: Phase::Resource, code: None, command: Arc::new(command) }
             }
-            None => Output::ResourceRequest { request, resource_request: Arc::new(resource_request) },
+            None => WorkerOutput::ResourceRequest { request, resource_request: Arc::new(resource_request) },
         };
         self.outputs.push_back(output);
     }
 
     /// Builds a request. `base` is what a write is computed from.
-    fn build_request(&self, operation: Operation, base: Option<&Snapshot>, now: LocalTime) -> ResourceRequest {
+    fn build_request(&self, operation: Operation, base: Option<&KnownCell>, now: LocalTime) -> ResourceRequest {
         let plan = &self.plan;
         let (hold, token) = self.hold_and_token();
         let timestamps = plan.timestamp_resolution.map(|resolution| {
@@ -60,7 +62,7 @@ impl<L: LockClient> Worker<L> {
 
     /// Returns the server and the command for a request, if it goes to the lock service.
     fn colocated_command(&self, request: &ResourceRequest) -> Option<(NodeId, Command)> {
-        let access = Access { request, cell: &self.plan.cell.1, client: &self.plan.name, run: self.run };
+        let access = CommandInputs { request, cell: &self.plan.cell.1, client: &self.plan.name, run: self.run };
         match self.plan.location {
             _ if request.operation == Operation::Call => None,
             ResourceLocation::Standalone => None,
@@ -91,13 +93,13 @@ impl<L: LockClient> Worker<L> {
         self.state = State::Ready;
         let written = self.written.take();
         let accepted = matches!(response.outcome, Outcome::Accepted(_));
-        self.outputs.push_back(Output::Event(ClientEvent::ResourceReply { request, accepted }));
+        self.outputs.push_back(WorkerOutput::Event(ClientEvent::ResourceReply { request, accepted }));
         match response.outcome {
-            Outcome::Accepted(_) if self.current_step() == Step::Call => self.next_step(),
+            Outcome::Accepted(_) if self.current_step() == ClientStep::Call => self.next_step(),
             Outcome::Accepted(_) if self.plan.skip_if_done && response.is_run_recorded => self.skip_finished_job(),
             Outcome::Accepted(result) => {
                 let returned =
-                    Snapshot { value: result.value, version: result.version, changed_ms: response.changed_ms };
+                    KnownCell { value: result.value, version: result.version, changed_ms: response.changed_ms };
                 self.known = written.or(Some(returned));
                 self.next_step();
             }
@@ -111,7 +113,7 @@ impl<L: LockClient> Worker<L> {
     }
 
     fn skip_finished_job(&mut self) {
-        self.outputs.push_back(Output::Event(ClientEvent::AlreadyDone { run: self.run }));
+        self.outputs.push_back(WorkerOutput::Event(ClientEvent::AlreadyDone { run: self.run }));
         self.is_already_done = true;
         self.abort();
     }
@@ -130,7 +132,7 @@ impl<L: LockClient> Worker<L> {
             return;
         }
         self.written = None;
-        self.outputs.push_back(Output::Event(ClientEvent::ResourceTimeout { request }));
+        self.outputs.push_back(WorkerOutput::Event(ClientEvent::ResourceTimeout { request }));
         self.react(self.plan.on_resource_timeout, now);
     }
 
@@ -140,22 +142,22 @@ impl<L: LockClient> Worker<L> {
 }
 
 /// Returns what a request leaves in the cell if it is a write, and is accepted.
-fn written(request: &ResourceRequest) -> Option<Snapshot> {
+fn written(request: &ResourceRequest) -> Option<KnownCell> {
     let (base, value) = request.write.clone()?;
     let changed_ms = request.timestamps.map_or(0, |timestamps| timestamps.now_ms);
-    Some(Snapshot { value, version: base + 1, changed_ms })
+    Some(KnownCell { value, version: base + 1, changed_ms })
 }
 
-fn operation(step: Step) -> Operation {
+fn operation(step: ClientStep) -> Operation {
     match step {
-        Step::Read => Operation::Read,
-        Step::Write => Operation::Write,
-        Step::Call => Operation::Call,
-        Step::Atomic
-        | Step::Lock { .. }
-        | Step::Unlock { .. }
-        | Step::Check { .. }
-        | Step::Extend { .. }
-        | Step::Work(_) => Operation::Atomic,
+        ClientStep::Read => Operation::Read,
+        ClientStep::Write => Operation::Write,
+        ClientStep::Call => Operation::Call,
+        ClientStep::Atomic
+        | ClientStep::Lock { .. }
+        | ClientStep::Unlock { .. }
+        | ClientStep::Check { .. }
+        | ClientStep::Extend { .. }
+        | ClientStep::Work(_) => Operation::Atomic,
     }
 }

@@ -4,7 +4,7 @@ use std::hash::{Hash, Hasher};
 
 use locklab_history::time::{LocalTime, Span};
 use locklab_history::wire::{HashMark, RequestId};
-use locklab_locks::Client;
+use locklab_locks::AnyLockClient;
 
 use super::Worker;
 use super::machine::State;
@@ -19,7 +19,7 @@ pub enum RequestAge {
     Lock(usize, HashMark),
 }
 
-impl Worker<Client> {
+impl Worker<AnyLockClient> {
     /// Returns the canonical id of `request`.
     pub fn request_age(&self, request: RequestId) -> RequestAge {
         let (index, id) = split_request(request);

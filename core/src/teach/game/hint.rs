@@ -8,7 +8,7 @@ use locklab_jobs::fault_clause;
 use locklab_scenario::FaultKind;
 use locklab_search::Counterexample;
 use locklab_simulator::Plan;
-use locklab_view::{Element, Step};
+use locklab_view::{Element, PlaybackStep};
 
 use super::Level;
 
@@ -38,11 +38,11 @@ impl Level {
 }
 
 /// Returns the last step of `history` that starts before `fault` makes `other` differ from it.
-fn step_before(fault: &FaultKind, history: &History, other: &History) -> Option<Step> {
+fn step_before(fault: &FaultKind, history: &History, other: &History) -> Option<PlaybackStep> {
     let common = history.events.iter().zip(&other.events).take_while(|(one, other)| one == other).count();
     let scene = locklab_view::scene(history, Vec::new());
     // A request that has been sent is executed, unless the fault hits that message.
-    let start = |step: &Step| match (step.element, fault) {
+    let start = |step: &PlaybackStep| match (step.element, fault) {
         (_, FaultKind::Message { .. }) => step.at,
         (Some(Element::Exchange(index)), _) => scene.exchanges[index as usize].sent,
         _ => step.at,

@@ -28,7 +28,7 @@ pub struct Lesson {
     /// The events that the question is about, unless they are those of the sentence before it.
     pub question_cue: Option<Cue>,
     /// The possible answers; at least two.
-    pub answers: Vec<Answer>,
+    pub answers: Vec<QuizOption>,
     /// The run that answers the question.
     pub reveal: Demo,
     /// The further runs, each with one change; at least one. The last is usually the fix.
@@ -59,7 +59,7 @@ pub struct Narration {
 
 /// One option of a multiple-choice question.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Answer {
+pub struct QuizOption {
     /// The text shown to the student.
     pub text: String,
     /// The condition on the first run under which this answer is correct.

@@ -3,7 +3,7 @@
 use locklab_i18n::{Language, msg};
 use pulldown_cmark::{Event, HeadingLevel, Parser, Tag};
 
-use super::{Answer, Claim, ClaimError, Cue, Demo, Introduction, Lesson, Narration, Picture};
+use super::{Claim, ClaimError, Cue, Demo, Introduction, Lesson, Narration, Picture, QuizOption};
 
 /// An error in a lesson file.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -166,14 +166,14 @@ impl Section<'_> {
         self.blocks.iter().filter(|block| block.tag == Tag::Item)
     }
 
-    fn answers(&self) -> Result<Vec<Answer>, LessonError> {
+    fn answers(&self) -> Result<Vec<QuizOption>, LessonError> {
         let answers = self.items().map(|item| {
             let error = |kind| LessonError { line: item.line, kind };
             let (text, claim) = split_comment(item.content()).ok_or_else(|| error(LessonErrorKind::MissingClaim))?;
             let claim = Claim::parse(claim).map_err(|cause| error(cause.into()))?;
-            Ok(Answer { text, claim })
+            Ok(QuizOption { text, claim })
         });
-        let answers: Vec<Answer> = answers.collect::<Result<_, _>>()?;
+        let answers: Vec<QuizOption> = answers.collect::<Result<_, _>>()?;
         if answers.len() < 2 {
             return Err(LessonError { line: self.end_line, kind: LessonErrorKind::TooFewAnswers });
         }

@@ -4,7 +4,7 @@ use locklab_core::checker::{Property, check};
 use locklab_core::explain::{CauseKind, findings};
 use locklab_core::history::History;
 use locklab_core::jobs::{self, CheckedRun, RunSpec, ScenarioSource};
-use locklab_core::search::{Answer, Progress, Search};
+use locklab_core::search::{Search, SearchAnswer, SearchProgress};
 use locklab_core::simulator::{self, FaultBudget};
 use locklab_core::time::Time;
 
@@ -64,8 +64,8 @@ fn a_search_without_faults_finds_leaks() {
         let scenario = support::scenario("leak", text);
         let lock = simulator::resolve_lock(&scenario, &scenario.lock.kind).expect("a valid lock");
         let mut search = Search::new(&scenario, &lock, FaultBudget::default(), &[Property::NoLeak]).expect("a search");
-        while search.advance(1_000) == Progress::Running {}
-        assert!(matches!(search.answers().next(), Some((_, Answer::Violated { .. }))));
+        while search.advance(1_000) == SearchProgress::Running {}
+        assert!(matches!(search.answers().next(), Some((_, SearchAnswer::Violated { .. }))));
     }
 }
 

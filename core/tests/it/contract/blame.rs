@@ -1,14 +1,14 @@
 //! In single trials, the review blames the right operation, and gives advice that the lock does not follow yet.
 
 use expect_test::expect;
-use locklab_core::review::{Extent, ReviewRequest};
+use locklab_core::review::{ReviewExtent, ReviewRequest};
 
 use super::corpus::request;
 use super::review;
 
 /// Returns the findings of one trial that break a rule, each with its cause and its advice.
 fn wording(text: &str, trial: &str) -> String {
-    let report = review(&ReviewRequest { only: vec![trial.to_owned()], ..request(text) }, Extent::Coverage);
+    let report = review(&ReviewRequest { only: vec![trial.to_owned()], ..request(text) }, ReviewExtent::Coverage);
     let breaches = report.findings.iter().filter(|finding| finding.rule.is_some());
     breaches.map(|found| format!("{}: {}\n{}\n", found.key(), found.cause.english(), found.fix.english())).collect()
 }
@@ -150,8 +150,10 @@ fn a_token_in_a_transaction_counts_as_a_token() {
 #[test]
 fn a_clock_jump_does_not_excuse_a_ttl_of_zero() {
     let lock = "acquire:\n  SETNX {key} {token} -> 1: next, 0: retry\n  EXPIRE {key} 0\nrelease:\n  DEL {key}\n";
-    let report =
-        review(&ReviewRequest { only: vec!["holding/clock-server".to_owned()], ..request(lock) }, Extent::Coverage);
+    let report = review(
+        &ReviewRequest { only: vec!["holding/clock-server".to_owned()], ..request(lock) },
+        ReviewExtent::Coverage,
+    );
     let keys: Vec<String> = report.findings.iter().map(|finding| finding.key()).collect();
     expect!["wrong-ttl:acquire, unreported-loss:release"].assert_eq(&keys.join(", "));
 }
@@ -160,6 +162,7 @@ fn a_clock_jump_does_not_excuse_a_ttl_of_zero() {
 fn no_read_timeout_is_assumed_for_a_lock_that_blocks_only_rarely() {
     let lock = "acquire:\n  SET {key} busy NX PX {ttl_ms} -> OK: done, nil: next\n  GET {key} -> nil: next, *: retry\n  \
                 BLPOP {key}:signal 3 -> *: retry\nrelease:\n  DEL {key}\n";
-    let report = review(&ReviewRequest { only: vec!["no-fault/race".to_owned()], ..request(lock) }, Extent::Coverage);
+    let report =
+        review(&ReviewRequest { only: vec!["no-fault/race".to_owned()], ..request(lock) }, ReviewExtent::Coverage);
     assert!(serde_json::to_string(&report).unwrap().contains("read_timeout=forever"));
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use locklab_core::locks::{self, LockSpec};
-use locklab_core::review::{Extent, FindingClass, ReviewRequest, Subject};
+use locklab_core::review::{FindingClass, ReviewExtent, ReviewRequest, ReviewedLock};
 use locklab_core::view::document;
 use toml_edit::{DocumentMut, Item};
 
@@ -21,7 +21,7 @@ fn defects(row: &Item) -> impl Iterator<Item = (&str, &str)> {
 }
 
 fn mismatch(lock: &LockSpec, row: &Item) -> Option<String> {
-    let report = review(&ReviewRequest::new(Subject::BuiltIn(lock.name.to_string())), Extent::Coverage);
+    let report = review(&ReviewRequest::new(ReviewedLock::BuiltIn(lock.name.to_string())), ReviewExtent::Coverage);
     assert_web_style(&report.document(document::Extent::Full), &report.definition);
     let found = [FindingClass::Defect, FindingClass::Warning].map(|class| keys(&report, class));
     let warnings = row.get("warnings").and_then(Item::as_str).unwrap_or_default().split_whitespace();

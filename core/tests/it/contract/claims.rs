@@ -2,19 +2,23 @@
 
 use locklab_core::checker::Property;
 use locklab_core::jobs::{Job, run_job};
-use locklab_core::review::{Extent, Finding, FindingClass, ReviewJob, ReviewReport, ReviewRequest, Subject};
+use locklab_core::review::{Finding, FindingClass, ReviewExtent, ReviewJob, ReviewReport, ReviewRequest, ReviewedLock};
 
 use super::corpus::request;
 use super::{keys, review};
 
 /// Reviews a lock in only these trials.
 fn trials(text: &str, ids: &[&str]) -> ReviewReport {
-    review(&ReviewRequest { only: ids.iter().map(|id| id.to_string()).collect(), ..request(text) }, Extent::Coverage)
+    review(
+        &ReviewRequest { only: ids.iter().map(|id| id.to_string()).collect(), ..request(text) },
+        ReviewExtent::Coverage,
+    )
 }
 
 /// Reviews a lock in the sweep, and verifies its edits.
 fn with_edits(text: &str) -> ReviewReport {
-    let mut job = ReviewJob::new(&request(text)).unwrap().limited_to(Extent::Sweep).with_fixes(Extent::Sweep);
+    let mut job =
+        ReviewJob::new(&request(text)).unwrap().limited_to(ReviewExtent::Sweep).with_fixes(ReviewExtent::Sweep);
     run_job(&mut job, &mut |_| None);
     job.report().unwrap()
 }
@@ -55,8 +59,8 @@ fn a_warning_that_only_follows_a_defect_is_to_be_checked_again() {
 #[test]
 #[ignore = "slow; run by cargo xtask test --all"]
 fn a_defect_that_all_long_work_shows_does_not_explain_a_later_one() {
-    let request = ReviewRequest::new(Subject::BuiltIn("python-redis-lock-auto".to_owned()));
-    let report = review(&ReviewRequest { only: vec!["renew-1".to_owned()], ..request }, Extent::Sweep);
+    let request = ReviewRequest::new(ReviewedLock::BuiltIn("python-redis-lock-auto".to_owned()));
+    let report = review(&ReviewRequest { only: vec!["renew-1".to_owned()], ..request }, ReviewExtent::Sweep);
     assert_eq!(defects(&report), ["acquire-error:acquire", "renewal-not-retried:renew"]);
     assert!(report.recheck.is_empty(), "{:?}", report.recheck);
 }

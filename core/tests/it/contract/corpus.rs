@@ -19,7 +19,7 @@ use std::path::PathBuf;
 
 use expect_test::expect_file;
 use locklab_core::jobs::{Job, parse_overrides, run_job};
-use locklab_core::review::{Extent, FindingClass, ReviewJob, ReviewReport, ReviewRequest};
+use locklab_core::review::{FindingClass, ReviewExtent, ReviewJob, ReviewReport, ReviewRequest};
 
 use super::{assert_none, definition, keys};
 
@@ -65,7 +65,8 @@ fn check(folder: &str) {
         let name = path.file_name().unwrap().display();
         let text = fs::read_to_string(path).unwrap();
         // To save time, an edit gets only the sweep. A few pass here that a user's full review would reject.
-        let mut job = ReviewJob::new(&request(&text)).unwrap().limited_to(Extent::Coverage).with_fixes(Extent::Sweep);
+        let mut job =
+            ReviewJob::new(&request(&text)).unwrap().limited_to(ReviewExtent::Coverage).with_fixes(ReviewExtent::Sweep);
         run_job(&mut job, &mut |_| None);
         let report = job.report().unwrap();
         let mismatch = mismatch(&text, &report);

@@ -1,14 +1,14 @@
 //! One planted mistake gives exactly its finding, and two give both.
 
 use locklab_core::jobs::parse_overrides;
-use locklab_core::review::{Extent, Finding, FindingClass, ReviewRequest};
+use locklab_core::review::{Finding, FindingClass, ReviewExtent, ReviewRequest};
 use locklab_core::time::Span;
 
 use super::generator::{ACQUIRES, Lock, RELEASES, RENEWALS, Spelling};
 use super::{assert_none, definition, keys, review};
 
 fn mismatch(lock: Lock) -> Option<String> {
-    let report = review(&lock.request(Spelling::default()), Extent::Coverage);
+    let report = review(&lock.request(Spelling::default()), ReviewExtent::Coverage);
     let found = keys(&report, FindingClass::Defect);
     let is_located = report.findings_of(FindingClass::Defect).all(|finding| !finding.lines.is_empty());
     (found != lock.defects() || !is_located).then(|| format!("{}gives {found:?}", lock.text(Spelling::default())))
@@ -37,7 +37,7 @@ fn a_blind_renewal_does_not_hide_a_blind_release() {
 
 /// Returns the defects that one trial shows.
 fn defects_in(trial: &str, text: &str) -> Vec<String> {
-    let report = review(&ReviewRequest { only: vec![trial.to_owned()], ..definition(text) }, Extent::Sweep);
+    let report = review(&ReviewRequest { only: vec![trial.to_owned()], ..definition(text) }, ReviewExtent::Sweep);
     report.findings_of(FindingClass::Defect).map(Finding::key).collect()
 }
 
@@ -96,7 +96,8 @@ fn a_timeout_ends_a_transaction_with_its_connection() {
 #[ignore = "slow; run by cargo xtask test --all"]
 fn a_command_in_flight_arrives_before_the_close_of_a_crashed_client() {
     let text = include_str!("../../corpus/watch-lock-crashes-inside-multi.lock");
-    let report = review(&ReviewRequest { only: vec!["search/crash".to_owned()], ..definition(text) }, Extent::Searches);
+    let report =
+        review(&ReviewRequest { only: vec!["search/crash".to_owned()], ..definition(text) }, ReviewExtent::Searches);
     assert_none(keys(&report, FindingClass::Defect));
 }
 
@@ -109,7 +110,8 @@ fn a_cause_says_what_the_command_did_and_the_lock_gets_no_margin() {
         (include_str!("../../corpus/renews-the-wrong-key.lock"), r#""app:lock", but the lock is "lock""#),
         (include_str!("../../corpus/overwrite-and-wrong-ttl.lock"), "`SET lock B-1 EX 10000` took the lock"),
     ] {
-        let report = review(&ReviewRequest { only: vec!["no-fault".to_owned()], ..definition(text) }, Extent::Sweep);
+        let report =
+            review(&ReviewRequest { only: vec!["no-fault".to_owned()], ..definition(text) }, ReviewExtent::Sweep);
         let causes: Vec<&str> = report.findings.iter().map(|finding| finding.cause.english()).collect();
         assert!(causes.iter().any(|cause| cause.contains(words)), "{causes:?}");
         assert_eq!(report.thresholds, None, "{text}");
@@ -119,7 +121,7 @@ fn a_cause_says_what_the_command_did_and_the_lock_gets_no_margin() {
 #[test]
 fn advice_for_nearly_every_lock_is_a_note() {
     let request = Lock([ACQUIRES[0], RENEWALS[7], RELEASES[0]]).request(Spelling::default());
-    let report = review(&ReviewRequest { only: vec!["acquire-1/pause".to_owned()], ..request }, Extent::Sweep);
+    let report = review(&ReviewRequest { only: vec!["acquire-1/pause".to_owned()], ..request }, ReviewExtent::Sweep);
     assert_eq!(keys(&report, FindingClass::Warning).len(), 0);
     assert!(report.notes[0].text.english().contains("slow acquire"), "{:?}", report.notes);
 }
@@ -135,7 +137,7 @@ fn an_old_vote_in_a_quorum_is_not_a_wrong_ttl() {
         overrides: parse_overrides(&settings).unwrap(),
         ..definition(text)
     };
-    assert!(!keys(&review(&request, Extent::Coverage), FindingClass::Defect).contains("wrong-ttl:acquire"));
+    assert!(!keys(&review(&request, ReviewExtent::Coverage), FindingClass::Defect).contains("wrong-ttl:acquire"));
 }
 
 #[test]

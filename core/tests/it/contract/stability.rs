@@ -4,7 +4,7 @@ use locklab_core::checker::check;
 use locklab_core::choices::Choices;
 use locklab_core::explain::findings;
 use locklab_core::locks::LockSpec;
-use locklab_core::review::{Extent, FindingClass};
+use locklab_core::review::{FindingClass, ReviewExtent};
 use locklab_core::simulator;
 use locklab_core::time::Span;
 
@@ -35,7 +35,7 @@ fn spellings(number: usize) -> [Spelling; 2] {
 fn findings_do_not_depend_on_the_spelling() {
     assert_none(Lock::singles().enumerate().flat_map(|(number, lock)| {
         let findings = move |spelling| {
-            let report = review(&lock.request(spelling), Extent::Coverage);
+            let report = review(&lock.request(spelling), ReviewExtent::Coverage);
             [FindingClass::Defect, FindingClass::Warning].map(|class| keys(&report, class))
         };
         let plain = findings(Spelling::default());

@@ -1,6 +1,6 @@
 //! Fuzzes the Redis model. Each input line is a command; two clients alternate and time advances between commands.
 
-use locklab_core::servers::redis::{Redis, ScriptBudget, Scripting, Settings};
+use locklab_core::servers::redis::{Redis, RedisConfig, ScriptBudget, Scripting};
 use locklab_core::time::LocalTime;
 use locklab_core::wire::{ClientId, Command};
 
@@ -63,7 +63,7 @@ fn samples() -> Vec<Vec<u8>> {
 fn run(input: &[u8]) {
     // A small budget stops infinite loops quickly.
     let budget = ScriptBudget { instructions: 20_000, memory: 4 << 20 };
-    let mut redis = Redis::new(Settings::default(), Scripting::new(budget));
+    let mut redis = Redis::new(RedisConfig::default(), Scripting::new(budget));
     let mut at = 0;
     for (number, line) in input.split(|byte| *byte == b'\n').take(200).enumerate() {
         let now = LocalTime { wall: at, monotonic: at };

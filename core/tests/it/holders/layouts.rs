@@ -3,7 +3,7 @@
 use locklab_core::checker::{Property, RunVerdict, Verdict, check};
 use locklab_core::choices::Choices;
 use locklab_core::history::EventKind;
-use locklab_core::locks::{self, Acquisition, HolderRule, LockSpec, Trial};
+use locklab_core::locks::{self, Acquisition, HolderRule, InferenceTrial, LockSpec};
 use locklab_core::simulator::{self, Plan};
 use locklab_core::time::EPOCH;
 
@@ -171,7 +171,7 @@ fn a_recorded_run_is_enough_if_the_tokens_are_opaque() {
     let mut history = expected.clone();
     history.events.retain(|event| !matches!(event.kind, EventKind::Grant { .. }));
     history.header.clients.iter_mut().for_each(|client| client.name.insert_str(0, "process-"));
-    let trial = Trial { history, epoch: EPOCH };
+    let trial = InferenceTrial { history, epoch: EPOCH };
     let acquisition = Acquisition::if_obvious(&trial).expect("the acquire stores one entry");
     let rule =
         locks::infer_holder_rule(&acquisition, &[trial]).map(HolderRule::Entries).expect("the run shows contention");

@@ -9,7 +9,7 @@ use locklab_core::choices::Choices;
 use locklab_core::history::{EventKind, GrantEvent, History, Mode};
 use locklab_core::locks::LockSpec;
 use locklab_core::scenario::Scenario;
-use locklab_core::search::{Answer, Progress, Search};
+use locklab_core::search::{Search, SearchAnswer, SearchProgress};
 use locklab_core::simulator::{self, parse_budget};
 
 fn load(text: &str) -> (Scenario, LockSpec) {
@@ -28,12 +28,12 @@ fn search(text: &str, faults: &str, properties: &[Property]) -> Vec<&'static str
     let (scenario, lock) = load(text);
     let budget = parse_budget(faults).expect("valid budget");
     let mut search = Search::new(&scenario, &lock, budget, properties).expect("compatible lock");
-    while search.advance(10_000) == Progress::Running {}
+    while search.advance(10_000) == SearchProgress::Running {}
     let names = search.answers().map(|(_, answer)| match answer {
-        Answer::Violated(_) => "violated",
-        Answer::Holds => "holds",
-        Answer::NotTested => "not-applicable",
-        Answer::Unknown => "unknown",
+        SearchAnswer::Violated(_) => "violated",
+        SearchAnswer::Holds => "holds",
+        SearchAnswer::NotTested => "not-applicable",
+        SearchAnswer::Unknown => "unknown",
     });
     names.collect()
 }

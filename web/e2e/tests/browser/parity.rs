@@ -8,7 +8,7 @@ use locklab_core::jobs::design::DesignRequest;
 use locklab_core::jobs::explore::ExploreRequest;
 use locklab_core::jobs::{self, RunSpec, ScenarioSource};
 use locklab_e2e::locklab_binary;
-use locklab_web::worker::{self, Job, Message};
+use locklab_web::worker::{self, JobRequest, WorkerMessage};
 use locklab_web::{LoadedRun, RunSource};
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
@@ -37,7 +37,7 @@ fn cli<T: DeserializeOwned>(command_line: &str) -> T {
 }
 
 /// Runs a job through the worker's JSON protocol. With a stopped clock, the result is the only message.
-fn web(job: Job) -> Message {
+fn web(job: JobRequest) -> WorkerMessage {
     let mut reply = String::new();
     worker::execute(&json!(job).to_string(), || 0, |message| reply = message);
     serde_json::from_str(&reply).expect("valid message")
@@ -63,12 +63,12 @@ fn run_reports_match() {
 fn explore_reports_match() {
     let mut output: Value = cli(&format!("explore {SPEC}"));
     let expected = serde_json::from_value(output["searches"][0].take()).expect("valid report");
-    assert_eq!(web(Job::Explore(ExploreRequest::new(spec()))), Message::Explore(expected));
+    assert_eq!(web(JobRequest::Explore(ExploreRequest::new(spec()))), WorkerMessage::Explore(expected));
 }
 
 #[test]
 fn design_reviews_match() {
-    let Message::Design(page) = web(Job::Design(DesignRequest::new(spec()))) else { panic!("no report") };
+    let WorkerMessage::Design(page) = web(JobRequest::Design(DesignRequest::new(spec()))) else { panic!("no report") };
     let expected = locklab("compare expiry/gc-pause --set ttl=4s --format md");
     assert_eq!(page.markdown.english(), expected);
 }
@@ -79,5 +79,5 @@ fn compare_cells_match() {
     let report: CompareReport = cli("compare --lock watchdog --faults crash-holding,pause");
     let cells = report.cells().filter(|(row, _)| row.mechanism == "watchdog");
     let expected = cells.map(|(row, cell)| ((row.mechanism.clone(), cell.fault), cell.clone().into())).collect();
-    assert_eq!(web(Job::Compare(keys.into())), Message::Cells(expected));
+    assert_eq!(web(JobRequest::Compare(keys.into())), WorkerMessage::Cells(expected));
 }

@@ -6,7 +6,7 @@ use locklab_core::tr;
 use yew::{Callback, Html, InputEvent, html};
 
 use crate::browser::input::value;
-use crate::components::code_field::{Mark, code_field, error_marks};
+use crate::components::code_field::{MarkedLine, code_field, error_marks};
 use crate::components::prose::{definitions, with_code};
 use crate::messages::messages;
 use crate::state::{JobStatus, ReviewAction, ReviewState, tokenize_lock};
@@ -27,7 +27,7 @@ pub fn editor(review: &ReviewState, language: Language, update: &Callback<Review
     code_field(text, tokenize_lock, &marks(review, language), input)
 }
 
-fn marks(review: &ReviewState, language: Language) -> Vec<Mark> {
+fn marks(review: &ReviewState, language: Language) -> Vec<MarkedLine> {
     if let JobStatus::Failed(error) = &review.status {
         return error_marks(error);
     }
@@ -38,7 +38,7 @@ fn marks(review: &ReviewState, language: Language) -> Vec<Mark> {
     };
     let findings = report.findings.iter().filter(|finding| finding.class != FindingClass::Inherent);
     let marks = findings.flat_map(|finding| {
-        finding.lines.iter().filter(is_unchanged).map(move |line| Mark {
+        finding.lines.iter().filter(is_unchanged).map(move |line| MarkedLine {
             line: usize::from(*line),
             is_error: finding.class == FindingClass::Defect,
             title: Some(finding.title.in_language(language).to_owned()),

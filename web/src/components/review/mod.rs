@@ -5,7 +5,7 @@ mod editor;
 mod report;
 
 use locklab_core::locks;
-use locklab_core::review::Subject;
+use locklab_core::review::ReviewedLock;
 use yew::{Callback, Event, Html, InputEvent, html};
 
 use super::notice::{error_message, notice};
@@ -71,7 +71,7 @@ fn form(state: &State, dispatch: &Callback<Action>) -> Html {
             </label>
         }
     };
-    let selected = if let Subject::BuiltIn(name) = &review.subject { name.as_str() } else { "" };
+    let selected = if let ReviewedLock::BuiltIn(name) = &review.subject { name.as_str() } else { "" };
     let (class, label, action) = match review.status.is_running() {
         true => ("stop", messages.stop_search, ReviewAction::Cancel),
         false => ("primary start", messages.start_review, ReviewAction::Start),

@@ -12,7 +12,7 @@ use crate::browser;
 use crate::components::chip::{chip, lock_version};
 use crate::components::code_field::highlight_token;
 use crate::messages::messages;
-use crate::state::{CodeLine, Cursor, LoadedRun, Run, State, TokenKind, executed_lines};
+use crate::state::{CodeLine, Cursor, LoadedRun, ShownRun, State, TokenKind, executed_lines};
 
 /// The number of lines that fit under the diagram even if some of them wrap.
 const LINES_UNDER_DIAGRAM: usize = 6;
@@ -113,7 +113,7 @@ fn Listing(properties: &ListingProperties) -> Html {
 }
 
 /// Returns the index of the line that was executed last, or else of the first new line.
-fn line_to_reveal(lines: &[CodeLine], run: &Run, cursor: &Cursor) -> Option<usize> {
+fn line_to_reveal(lines: &[CodeLine], run: &ShownRun, cursor: &Cursor) -> Option<usize> {
     let past = run.history.events.get(..cursor.events).unwrap_or_default();
     match executed_lines(past.iter()).next_back() {
         Some(number) => lines.iter().position(|line| line.number == number),
@@ -122,11 +122,11 @@ fn line_to_reveal(lines: &[CodeLine], run: &Run, cursor: &Cursor) -> Option<usiz
 }
 
 /// Renders the name of a client that runs a program.
-fn owner(client: usize, run: &Run) -> Html {
+fn owner(client: usize, run: &ShownRun) -> Html {
     html! { <b class={client_class(client)}>{ &run.history.header.clients[client].name }</b> }
 }
 
-fn item(line: &CodeLine, id: Option<String>, run: &Run) -> Html {
+fn item(line: &CodeLine, id: Option<String>, run: &ShownRun) -> Html {
     let clients = &run.history.header.clients;
     let tag = match line.change {
         ChangeTag::Equal => "code",

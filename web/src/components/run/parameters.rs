@@ -10,7 +10,7 @@ use crate::browser;
 use crate::components::icon::{Icon, icon};
 use crate::components::player::control;
 use crate::messages::messages;
-use crate::state::{Action, LoadedRun, Parameter};
+use crate::state::{Action, LoadedRun, ScenarioParameter};
 
 /// The number of sliders that are always visible. The others are in a menu.
 const MAIN_PARAMETERS: usize = 4;
@@ -54,7 +54,7 @@ pub fn Parameters(properties: &ParametersProperties) -> Html {
     }
 }
 
-fn slider(parameter: &Parameter, language: Language, dispatch: &Callback<Action>) -> Html {
+fn slider(parameter: &ScenarioParameter, language: Language, dispatch: &Callback<Action>) -> Html {
     let value = parameter.value.localize(language);
     let on_slide = {
         let parameter = parameter.clone();

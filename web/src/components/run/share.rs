@@ -9,7 +9,7 @@ use yew::{Callback, Html, Properties, component, html, use_state_eq};
 
 use crate::browser;
 use crate::messages::messages;
-use crate::state::{LoadedRun, Run};
+use crate::state::{LoadedRun, ShownRun};
 
 #[derive(PartialEq, Properties)]
 pub struct ShareProperties {
@@ -44,7 +44,7 @@ impl ExportFormat {
         }
     }
 
-    fn export(self, loaded: &LoadedRun, run: &Run, language: Language) -> String {
+    fn export(self, loaded: &LoadedRun, run: &ShownRun, language: Language) -> String {
         match self {
             ExportFormat::Html => run.html(language),
             ExportFormat::Mermaid => view::mermaid::render(&run.scene, language),

@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use locklab_core::i18n::{Language, Localize};
-use locklab_core::view::{LaneOwner, Step};
+use locklab_core::view::{LaneOwner, PlaybackStep};
 use yew::{
     Callback, Event, Html, KeyboardEvent, Properties, classes, component, html, use_effect_with, use_node_ref,
     use_state_eq,
@@ -12,7 +12,7 @@ use yew::{
 use crate::browser;
 use crate::components::chip::chip;
 use crate::messages::messages;
-use crate::state::{Action, Cursor, LoadedRun, Move, Run};
+use crate::state::{Action, Cursor, LoadedRun, Move, ShownRun};
 
 /// Maximum number of steps in the DOM at once.
 const PAGE_SIZE: usize = 100;
@@ -71,7 +71,7 @@ pub fn Steps(properties: &StepsProperties) -> Html {
     }
 }
 
-fn item(run: &Run, index: usize, step: &Step, is_current: bool, properties: &StepsProperties) -> Html {
+fn item(run: &ShownRun, index: usize, step: &PlaybackStep, is_current: bool, properties: &StepsProperties) -> Html {
     let language = properties.language;
     let lane = run.lane_of(step);
     let actor = lane.map(|lane| match lane.owner {

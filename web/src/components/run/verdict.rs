@@ -11,7 +11,7 @@ use crate::components::design;
 use crate::components::outcome::{verdict_style, violation_list};
 use crate::components::prose::coverage;
 use crate::messages::messages;
-use crate::state::{Action, LoadedRun, Panel, Run};
+use crate::state::{Action, LoadedRun, Panel, ShownRun};
 
 /// Renders the headline and its summary, with links to the explanation and to the design review.
 pub fn verdict_line(loaded: &LoadedRun, language: Language, dispatch: &Callback<Action>) -> Html {
@@ -77,7 +77,7 @@ pub fn PropertyList(properties: &PropertyListProperties) -> Html {
 }
 
 /// Renders a badge for each violated property, with a description of its first violation.
-fn violations(run: &Run, language: Language) -> Html {
+fn violations(run: &ShownRun, language: Language) -> Html {
     // `scene.highlights` is parallel to `report.violations`.
     let first = |property: Property| {
         let mut marked = run.report.violations.iter().zip(&run.scene.highlights);
@@ -102,7 +102,7 @@ fn violations(run: &Run, language: Language) -> Html {
 }
 
 /// Renders the properties that have a verdict.
-fn row(label: &str, class: &'static str, run: &Run, language: Language, verdict: &Verdict) -> Html {
+fn row(label: &str, class: &'static str, run: &ShownRun, language: Language, verdict: &Verdict) -> Html {
     let matching = run.report.properties_with(verdict);
     if matching.is_empty() {
         return Html::default();

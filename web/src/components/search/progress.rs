@@ -5,9 +5,9 @@ use locklab_core::tr;
 use yew::{Html, html};
 
 use crate::messages::messages;
-use crate::worker::{MAX_MEMORY, Progress};
+use crate::worker::{JobProgress, MAX_MEMORY};
 
-pub fn card(language: Language, progress: &Progress) -> Html {
+pub fn card(language: Language, progress: &JobProgress) -> Html {
     let messages = messages(language);
     let stats = tr!(
         "{states} states, {rate} per second, {queued} queued",

@@ -5,7 +5,7 @@ use locklab_core::view::svg::{Options, plot_of};
 use locklab_core::view::{Element, LaneOwner, Point};
 use yew::AttrValue;
 
-use crate::state::{LoadedRun, Move, Run, TRACK_LENGTH, Target, Viewport};
+use crate::state::{LoadedRun, Move, PointerTarget, ShownRun, TRACK_LENGTH, Viewport};
 
 /// The inputs of a rendering, used as its memoization key.
 #[derive(Clone, PartialEq)]
@@ -54,11 +54,11 @@ impl Drawing {
     }
 
     /// Resolves a DOM id to an element or lane of this timeline.
-    pub fn resolve_id(&self, id: &str) -> Option<Target> {
+    pub fn resolve_id(&self, id: &str) -> Option<PointerTarget> {
         let id = id.strip_prefix(&*self.prefix)?;
         match id.strip_prefix("lane-") {
-            Some(index) => self.lanes.get(index.parse::<usize>().ok()?).copied().map(Target::Lane),
-            None => id.parse().ok().map(Target::Element),
+            Some(index) => self.lanes.get(index.parse::<usize>().ok()?).copied().map(PointerTarget::Lane),
+            None => id.parse().ok().map(PointerTarget::Element),
         }
     }
 
@@ -84,26 +84,26 @@ impl Scale {
     }
 
     /// Converts pixels to a time within the run.
-    pub fn time_at(&self, x: i64, run: &Run) -> Time {
+    pub fn time_at(&self, x: i64, run: &ShownRun) -> Time {
         time_at_position(self.position_at(x), self.until, run)
     }
 
     /// Converts pixels to a time. Past the end of the axis each pixel adds 1% of the run's duration, so that a fault
     /// can be extended beyond the run.
-    pub fn extrapolated_time_at(&self, x: i64, run: &Run) -> Time {
+    pub fn extrapolated_time_at(&self, x: i64, run: &ShownRun) -> Time {
         let end = self.left + self.viewport.to_pixels(i64::from(TRACK_LENGTH) - self.viewport.from, self.plot_width);
         let beyond = (x - end).max(0) as u64;
         self.time_at(x, run) + Span(run.scene.end.0 / 100 * beyond)
     }
 
     /// Returns the duration that `pixels` would cover on a linear axis.
-    pub fn linear_duration(&self, pixels: u64, run: &Run) -> Span {
+    pub fn linear_duration(&self, pixels: u64, run: &ShownRun) -> Span {
         let units = u128::from(pixels) * self.viewport.length as u128 / self.plot_width.max(1) as u128;
         Span((u128::from(run.scene.end.0) * units / u128::from(TRACK_LENGTH)) as u64)
     }
 
     /// Returns the pixel position of an event. On the non-linear axis, simultaneous events have distinct positions.
-    pub fn x_of_point(&self, point: Point, run: &Run) -> i64 {
+    pub fn x_of_point(&self, point: Point, run: &ShownRun) -> i64 {
         match self.until {
             Some(_) => self.x_of(point.time, run),
             None => self.left + self.viewport.to_pixels(run.track.x(point) - self.viewport.from, self.plot_width),
@@ -111,7 +111,7 @@ impl Scale {
     }
 
     /// Converts a time to pixels.
-    pub fn x_of(&self, at: Time, run: &Run) -> i64 {
+    pub fn x_of(&self, at: Time, run: &ShownRun) -> i64 {
         let position = match self.until {
             Some(until) => (u128::from(at.0) * u128::from(TRACK_LENGTH) / u128::from(until.0.max(1))) as i64,
             None => run.track.x_of_time(at),
@@ -126,7 +126,7 @@ impl Scale {
 }
 
 /// Converts a track position to a time on the displayed axis, which is linear up to `until` if that is given.
-pub fn time_at_position(position: i64, until: Option<Time>, run: &Run) -> Time {
+pub fn time_at_position(position: i64, until: Option<Time>, run: &ShownRun) -> Time {
     let position = position.clamp(0, i64::from(TRACK_LENGTH));
     match until {
         Some(until) => Time((u128::from(until.0) * position as u128 / u128::from(TRACK_LENGTH)) as u64),

@@ -7,7 +7,7 @@ use locklab_core::view::{Element, Point};
 
 use super::drawing::Scale;
 use super::gesture::DRAG_THRESHOLD;
-use crate::state::{DragHandle, FaultEdit, FaultTiming, LoadedRun, Run};
+use crate::state::{DragHandle, FaultEdit, FaultTiming, LoadedRun, ShownRun};
 
 /// Maximum distance from a fault's end, in pixels, at which a drag resizes it.
 const RESIZE_HANDLE_PIXELS: i64 = 10;
@@ -19,7 +19,7 @@ pub struct FaultDrag {
     handle: DragHandle,
     pointer: i32,
     scale: Scale,
-    run: Rc<Run>,
+    run: Rc<ShownRun>,
     /// The pointer's initial x position.
     start: i64,
     /// The initial x position of the dragged edge.
@@ -98,7 +98,7 @@ impl FaultDrag {
     }
 }
 
-fn start_point(run: &Run, element: Element) -> Option<Point> {
+fn start_point(run: &ShownRun, element: Element) -> Option<Point> {
     match element {
         Element::Bar(index) => run.scene.bars.get(index as usize).map(|bar| bar.from),
         Element::Mark(index) => run.scene.marks.get(index as usize).map(|mark| mark.at),
@@ -106,7 +106,7 @@ fn start_point(run: &Run, element: Element) -> Option<Point> {
     }
 }
 
-fn end_point(run: &Run, element: Element) -> Option<Point> {
+fn end_point(run: &ShownRun, element: Element) -> Option<Point> {
     match element {
         Element::Bar(index) => run.scene.bars.get(index as usize).map(|bar| bar.until),
         Element::Mark(_) | Element::Exchange(_) | Element::Fold(_) => None,

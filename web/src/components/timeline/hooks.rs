@@ -10,7 +10,7 @@ use super::drawing::{Drawing, Scale};
 use super::fault_drag::FaultDrag;
 use super::gesture::{Gesture, may_be_scroll, wheel_action};
 use crate::browser;
-use crate::state::{Action, LaneFault, LoadedRun, Selection, Target, Viewport};
+use crate::state::{Action, LaneFault, LoadedRun, PointerTarget, Selection, Viewport};
 
 /// Idle time after which the timeline is re-rendered for the exact viewport.
 const SETTLE_MILLIS: u32 = 140;
@@ -74,8 +74,8 @@ pub fn use_pointers(
             let target = drawing.resolve_id(&browser::timeline::id_under(&event)?)?;
             let accepts_faults =
                 |owner| timeline_index == 0 && loaded.is_editable() && !LaneFault::for_lane(owner).is_empty();
-            let has_tooltip =
-                matches!(target, Target::Element(_)) || matches!(target, Target::Lane(owner) if accepts_faults(owner));
+            let has_tooltip = matches!(target, PointerTarget::Element(_))
+                || matches!(target, PointerTarget::Lane(owner) if accepts_faults(owner));
             has_tooltip.then(|| Selection { timeline_index, target, x: scale.position_at(x), y })
         };
         let elements = || -> Vec<Element> {

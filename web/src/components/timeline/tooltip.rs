@@ -11,7 +11,7 @@ use super::drawing::time_at_position;
 use super::fault::fault_controls;
 use crate::browser;
 use crate::messages::messages;
-use crate::state::{Action, LaneFault, LoadedRun, Run, Selection, Target};
+use crate::state::{Action, LaneFault, LoadedRun, PointerTarget, Selection, ShownRun};
 
 #[derive(PartialEq, Properties)]
 pub struct TooltipProperties {
@@ -48,8 +48,8 @@ pub fn Tooltip(properties: &TooltipProperties) -> Html {
     });
     let Ok(run) = loaded.run() else { return Html::default() };
     let body = match selection.target {
-        Target::Element(element) => element_details(properties, run, element),
-        Target::Lane(owner) => lane_menu(properties, run, owner),
+        PointerTarget::Element(element) => element_details(properties, run, element),
+        PointerTarget::Lane(owner) => lane_menu(properties, run, owner),
     };
     html! {
         <div class={classes!("tooltip", is_pinned.then_some("pinned"))} ref={card} role="note" tabindex="-1"
@@ -66,7 +66,7 @@ pub fn Tooltip(properties: &TooltipProperties) -> Html {
 }
 
 /// Describes an element. A pinned fault also gets edit buttons.
-fn element_details(properties: &TooltipProperties, run: &Run, element: Element) -> Html {
+fn element_details(properties: &TooltipProperties, run: &ShownRun, element: Element) -> Html {
     let TooltipProperties { language, loaded, selection, is_pinned, dispatch, .. } = properties;
     let Some((from, until)) = time_range(&run.scene, element) else { return Html::default() };
     let fault = if *is_pinned && selection.timeline_index == 0 { loaded.fault_of(element) } else { None };
@@ -91,7 +91,7 @@ fn element_details(properties: &TooltipProperties, run: &Run, element: Element) 
 }
 
 /// Renders the buttons that add a fault to a lane at the clicked time.
-fn lane_menu(properties: &TooltipProperties, run: &Run, owner: LaneOwner) -> Html {
+fn lane_menu(properties: &TooltipProperties, run: &ShownRun, owner: LaneOwner) -> Html {
     let TooltipProperties { language, loaded, selection, until, dispatch, .. } = properties;
     let at = loaded.snap(time_at_position(selection.x, *until, run));
     let lane = run.scene.lanes.iter().find(|lane| lane.owner == owner);

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use locklab_core::checker::{Checker, Property};
 use locklab_core::choices::Choices;
 use locklab_core::history::{EndReason, Event, EventKind};
-use locklab_core::simulator::{self, Plan, Progress, Sink, World};
+use locklab_core::simulator::{self, Plan, Sink, StepStatus, World};
 use stateright::{Checker as _, Model};
 
 use crate::case::Case;
@@ -92,7 +92,7 @@ impl Model for Adapter {
                 }
             }
             world.choices_mut().prepare(&[]);
-            let is_terminal = progress != Progress::Running;
+            let is_terminal = progress != StepStatus::Running;
             if is_terminal {
                 let end = Event { at: world.now(), kind: EventKind::End(EndReason::Idle) };
                 world.sink_mut().checker.step(&end);

@@ -12,7 +12,7 @@ use anyhow::{Context, ensure};
 use handwritten::TokenLua;
 use locklab_core::checker::Property;
 use locklab_core::scenario::library;
-use locklab_core::search::{Answer, Arrivals, Progress, Reductions, Search};
+use locklab_core::search::{Arrivals, Reductions, Search, SearchAnswer, SearchProgress};
 use locklab_core::simulator::parse_budget;
 use rayon::prelude::{IndexedParallelIterator, IntoParallelRefMutIterator, ParallelIterator};
 use serde::Serialize;
@@ -58,7 +58,7 @@ pub struct Results {
 pub fn measure() -> anyhow::Result<Results> {
     let case = default_case()?;
     let (mut search, mut peak_bytes) = (case.unreduced_search()?, 0);
-    while search.advance(64) == Progress::Running {
+    while search.advance(64) == SearchProgress::Running {
         peak_bytes = peak_bytes.max(search.bytes());
     }
     let ours = |threads| measure_throughput(|| in_lanes(case.unreduced_search()?, threads));
@@ -88,8 +88,8 @@ pub fn measure() -> anyhow::Result<Results> {
 
 /// Finishes a search on this thread. Returns the number of states and whether the property holds.
 fn finish(mut search: Search) -> (u64, bool) {
-    while search.advance(10_000) == Progress::Running {}
-    (search.states() as u64, search.answers().all(|(_, answer)| answer == Answer::Holds))
+    while search.advance(10_000) == SearchProgress::Running {}
+    (search.states() as u64, search.answers().all(|(_, answer)| answer == SearchAnswer::Holds))
 }
 
 /// Like [`finish`], but schedules the search as `locklab explore --threads` does.

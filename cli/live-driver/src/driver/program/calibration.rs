@@ -2,9 +2,9 @@
 
 use std::thread;
 
-use locklab_core::history::{ClientEvent, EventKind, History, LockEvent, Phase, Script, Step};
+use locklab_core::history::{ClientEvent, ClientStep, EventKind, History, LockEvent, Phase, Script};
 use locklab_core::i18n::Text;
-use locklab_core::locks::{self, Acquisition, HolderRule, Probe, Trial, Undo, infer_holder_rule};
+use locklab_core::locks::{self, Acquisition, HolderRule, InferenceTrial, Probe, Undo, infer_holder_rule};
 use locklab_core::review::OptionalCalls;
 use locklab_core::scenario::{ClientSettings, FaultKind, FaultTime, Milestone, Scenario};
 use locklab_core::simulator::Plan;
@@ -82,11 +82,13 @@ impl Calibration {
             name_scripts(&mut scripts, &run.history, &run.transcript.scripts);
         }
         let (watchdog, calls) = (Watchdog::learn(&long_work.history), alone.transcript.calls);
-        let trials = [alone, handover, takeover].map(|LiveRun { history, epoch, .. }| Trial { history, epoch });
+        let trials =
+            [alone, handover, takeover].map(|LiveRun { history, epoch, .. }| InferenceTrial { history, epoch });
         let acquisition = match Acquisition::if_obvious(&trials[0]) {
             Some(obvious) => obvious,
             None => Acquisition::examine(&trials[0], ClientId(0), &|undo, probe| {
-                run(&experiment(scenario, undo, probe)).map(|LiveRun { history, epoch, .. }| Trial { history, epoch })
+                run(&experiment(scenario, undo, probe))
+                    .map(|LiveRun { history, epoch, .. }| InferenceTrial { history, epoch })
             })?,
         };
         let rule = infer_holder_rule(&acquisition, &trials);
@@ -122,7 +124,8 @@ impl Calibration {
 /// line as the release, and so removes its key.
 pub fn can_skip_release(scenario: &Scenario, run: impl Fn(&Scenario) -> Result<LiveRun, LiveError>) -> bool {
     let [mut probe, ..] = scenarios(scenario);
-    probe.clients[0].steps = vec![Step::lock(0), Step::Unlock { slot: 0, cancel: Some(Span::ZERO) }, Step::lock(0)];
+    probe.clients[0].steps =
+        vec![ClientStep::lock(0), ClientStep::Unlock { slot: 0, cancel: Some(Span::ZERO) }, ClientStep::lock(0)];
     probe.clients[0].wait = Some(Span::ZERO);
     let is_removal = |kind: &EventKind| {
         matches!(kind, EventKind::Key { record: None, by: Some(_), .. } | EventKind::Sent { phase: Phase::Release, .. })
@@ -157,7 +160,7 @@ fn scenarios(original: &Scenario) -> [Scenario; 4] {
 /// Returns the scenario in which an operator undoes some of what the holder's acquire has stored.
 fn experiment(original: &Scenario, undo: &[Undo], probe: Probe) -> Scenario {
     let [alone, mut handover, ..] = scenarios(original);
-    handover.clients[0].steps = vec![Step::lock(0), Step::Work(EXPERIMENT_WORK), Step::unlock(0)];
+    handover.clients[0].steps = vec![ClientStep::lock(0), ClientStep::Work(EXPERIMENT_WORK), ClientStep::unlock(0)];
     let mut scenario = if probe == Probe::Rival { handover } else { alone };
     for Undo { node, command } in undo.iter().cloned() {
         let acquired = FaultTime::milestone(ClientId(0), Milestone::Acquired);

@@ -1,6 +1,6 @@
 //! Builds the plan for a run of the user's program, and rejects what the adapter protocol cannot express.
 
-use locklab_core::history::{Machine, Step};
+use locklab_core::history::{ClientStep, Machine};
 use locklab_core::i18n::Text;
 use locklab_core::locks::LockSpec;
 use locklab_core::review::OptionalCalls;
@@ -34,8 +34,8 @@ pub fn plan(scenario: &Scenario, calibration: &Calibration) -> Result<Plan, Live
 
 fn unsupported(scenario: &Scenario, plan: &Plan, calls: OptionalCalls) -> Option<Text> {
     let steps = || scenario.clients.iter().flat_map(|client| &client.steps);
-    let is_unsupported_call = |step: &Step| match *step {
-        Step::Lock { .. } => *step != Step::lock(0),
+    let is_unsupported_call = |step: &ClientStep| match *step {
+        ClientStep::Lock { .. } => *step != ClientStep::lock(0),
         // A release that is cancelled at once is never sent.
         _ => step.cancel().is_some_and(|after| after > Span::ZERO),
     };
@@ -50,7 +50,7 @@ fn unsupported(scenario: &Scenario, plan: &Plan, calls: OptionalCalls) -> Option
         // `params` has one entry per lock.
         (plan.params.len() > 1, tr!("several locks")),
         (plan.has_threads() && !calls.threads, undeclared("threads")),
-        (steps().any(|step| matches!(step, Step::Extend { .. })) && !calls.extend, undeclared("extend")),
+        (steps().any(|step| matches!(step, ClientStep::Extend { .. })) && !calls.extend, undeclared("extend")),
         (scenario.clients.iter().any(|client| is_nested(&client.steps)) && !calls.reenter, undeclared("reenter")),
         (plan.resource_observer.is_some(), tr!("a resource on the lock's server")),
         (steps().any(is_unsupported_call), tr!("`cancel=`, or `ttl=` in a `lock` step")),
@@ -64,16 +64,16 @@ fn unsupported(scenario: &Scenario, plan: &Plan, calls: OptionalCalls) -> Option
 }
 
 /// Returns whether a client locks again before it has unlocked.
-fn is_nested(steps: &[Step]) -> bool {
-    let calls = steps.iter().filter(|step| matches!(step, Step::Lock { .. } | Step::Unlock { .. }));
-    calls.clone().zip(calls.skip(1)).any(|pair| matches!(pair, (Step::Lock { .. }, Step::Lock { .. })))
+fn is_nested(steps: &[ClientStep]) -> bool {
+    let calls = steps.iter().filter(|step| matches!(step, ClientStep::Lock { .. } | ClientStep::Unlock { .. }));
+    calls.clone().zip(calls.skip(1)).any(|pair| matches!(pair, (ClientStep::Lock { .. }, ClientStep::Lock { .. })))
 }
 
 /// Returns a time by which all clients could have worked one after another, all faults have ended and
 /// [`simulator::idle_limit`] has passed. A program can wait forever, and only this limit ends such a run.
 fn time_limit(plan: &Plan) -> Time {
     let work = plan.clients.iter().map(|client| {
-        let steps = client.worker.steps.iter().map(|step| if let Step::Work(span) = step { span.0 } else { 0 });
+        let steps = client.worker.steps.iter().map(|step| if let ClientStep::Work(span) = step { span.0 } else { 0 });
         steps.sum::<u64>().max(client.worker.every.0).saturating_mul(client.worker.runs.into())
     });
     let faults = plan.faults.iter().map(|fault| fault.at.delay.0 + fault.kind.duration().map_or(0, Span::micros));

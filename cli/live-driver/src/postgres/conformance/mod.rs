@@ -5,14 +5,14 @@ mod cases;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use locklab_core::servers::database::{Database, Settings};
-use locklab_core::servers::{Delivery, Outcome, Service};
+use locklab_core::servers::database::{Database, DatabaseConfig};
+use locklab_core::servers::{CommandOutcome, Delivery, Service};
 use locklab_core::time::{LocalClock, LocalTime, Span, Time};
 use locklab_core::wire::{ClientId, Command, Reply};
 use tempfile::TempDir;
 
 use self::cases::{CASES, SETUP, random_case, sorted};
-use crate::postgres::connection::Connection;
+use crate::postgres::connection::PostgresConnection;
 use crate::postgres::server::PostgresServer;
 
 /// Shorter than the default, to keep the tests fast.
@@ -57,13 +57,14 @@ impl TestPostgres {
     /// Starts a server that trusts all loopback connections.
     fn start() -> TestPostgres {
         let dir = tempfile::tempdir().unwrap();
-        let settings = Settings { deadlock_timeout: Span(DEADLOCK_TIMEOUT.as_micros() as u64), ..Settings::default() };
+        let settings =
+            DatabaseConfig { deadlock_timeout: Span(DEADLOCK_TIMEOUT.as_micros() as u64), ..DatabaseConfig::default() };
         TestPostgres { server: PostgresServer::start(dir.path(), settings, None).unwrap(), _dir: dir }
     }
 
     /// Connects as the superuser.
-    fn connect(&self) -> Connection {
-        Connection::open(self.server.endpoint()).unwrap()
+    fn connect(&self) -> PostgresConnection {
+        PostgresConnection::open(self.server.endpoint()).unwrap()
     }
 }
 
@@ -77,7 +78,7 @@ impl Drop for TestPostgres {
 struct Harness<'a> {
     server: &'a TestPostgres,
     model: Database,
-    connections: BTreeMap<ClientId, Connection>,
+    connections: BTreeMap<ClientId, PostgresConnection>,
     /// The statement of each blocked client.
     blocked: BTreeMap<ClientId, String>,
     /// Whether the server's next step is nondeterministic, which ends the comparison.
@@ -91,9 +92,9 @@ impl<'a> Harness<'a> {
     fn new(server: &'a TestPostgres) -> Harness<'a> {
         let mut harness = Harness {
             server,
-            model: Database::new(Settings {
+            model: Database::new(DatabaseConfig {
                 deadlock_timeout: Span(DEADLOCK_TIMEOUT.as_micros() as u64),
-                ..Settings::default()
+                ..DatabaseConfig::default()
             }),
             connections: BTreeMap::new(),
             blocked: BTreeMap::new(),
@@ -148,8 +149,8 @@ impl<'a> Harness<'a> {
         let connection = self.connections.entry(client).or_insert_with(|| server.connect());
         connection.send(statement).map_err(|error| error.to_string())?;
         match execution.outcome {
-            Outcome::Reply(reply) => self.expect_reply(client, &reply)?,
-            Outcome::Blocked { .. } => {
+            CommandOutcome::Reply(reply) => self.expect_reply(client, &reply)?,
+            CommandOutcome::Blocked { .. } => {
                 if let Some(reply) = connection.receive(BLOCKED_THRESHOLD).map_err(|error| error.to_string())? {
                     return Err(self.mismatch(&format!("the model blocks, but PostgreSQL replies {reply}")));
                 }

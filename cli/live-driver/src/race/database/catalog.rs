@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 
 use locklab_core::i18n::Text;
 use locklab_core::race::sql::Dialect;
-use locklab_core::race::{ANSWERS, Table};
+use locklab_core::race::{ANSWERS, TableRows};
 use locklab_core::tr;
 
-use super::client::Client;
+use super::client::DatabaseClient;
 
 /// The schema of the saved copy in PostgreSQL, and the start of the names of its tables in MySQL.
 pub const COPY: &str = "locklab_snapshot";
@@ -42,7 +42,7 @@ const BINARY_TYPES: [&str; 7] = ["binary", "blob", "bit", "geom", "point", "poly
 
 /// The tables of a database.
 #[derive(Clone, Debug, Default)]
-pub struct Catalog {
+pub struct TableCatalog {
     pub tables: Vec<Relation>,
     /// Whether it has a saved copy, which is not among `tables`.
     pub has_copy: bool,
@@ -61,16 +61,16 @@ pub struct Relation {
     /// The expression that prints each of them.
     values: Vec<String>,
     /// The table without its rows.
-    empty: Table,
+    empty: TableRows,
 }
 
-impl Catalog {
-    pub fn read(client: &Client) -> Result<Catalog, Text> {
+impl TableCatalog {
+    pub fn read(client: &DatabaseClient) -> Result<TableCatalog, Text> {
         let query = if client.dialect == Dialect::Postgres { POSTGRES_COLUMNS } else { MYSQL_COLUMNS };
         let output = client.run(&client.select(query))?;
         let rows: Vec<[&str; 7]> =
             output.lines().filter_map(|line| Vec::from_iter(line.split('\t')).try_into().ok()).collect();
-        let mut catalog = Catalog::default();
+        let mut catalog = TableCatalog::default();
         for columns in rows.chunk_by(|first, second| first[..2] == second[..2]) {
             let [schema, name, is_table, bytes, ..] = columns[0];
             catalog.names.insert(name.to_lowercase());
@@ -91,7 +91,7 @@ impl Catalog {
     }
 
     /// Returns each table with its rows.
-    pub fn read_rows(&self, client: &Client) -> Result<Vec<Table>, Text> {
+    pub fn read_rows(&self, client: &DatabaseClient) -> Result<Vec<TableRows>, Text> {
         let too_large = || {
             let rows = MAX_ROWS as u64;
             tr!("it has more than {rows} rows or {megabytes} MB; use a smaller one", rows, megabytes = MAX_MEGABYTES)
@@ -107,7 +107,7 @@ impl Catalog {
         if output.split_terminator('\n').count() > MAX_ROWS {
             return Err(too_large());
         }
-        let mut tables: Vec<Table> = self.tables.iter().map(|relation| relation.empty.clone()).collect();
+        let mut tables: Vec<TableRows> = self.tables.iter().map(|relation| relation.empty.clone()).collect();
         for (index, row) in output.split_terminator('\n').filter_map(|line| line.split_once('\t')) {
             if let Some(table) = index.parse().ok().and_then(|index: usize| tables.get_mut(index)) {
                 table.rows.push(row.to_owned());
@@ -120,12 +120,12 @@ impl Catalog {
 
 impl Relation {
     /// Builds the relation from the rows of the query for columns.
-    fn new(client: &Client, name: String, rows: &[[&str; 7]]) -> Relation {
+    fn new(client: &DatabaseClient, name: String, rows: &[[&str; 7]]) -> Relation {
         let mut relation = Relation {
             source: format!("{}.{}", client.quote_name(rows[0][0]), client.quote_name(rows[0][1])),
             columns: Vec::new(),
             values: Vec::new(),
-            empty: Table { name, ..Table::default() },
+            empty: TableRows { name, ..TableRows::default() },
         };
         for (index, [.., column, is_key, data_type]) in rows.iter().enumerate() {
             let quoted = client.quote_name(column);
@@ -144,7 +144,7 @@ impl Relation {
 }
 
 /// Returns the statements that set each sequence or `AUTO_INCREMENT` counter to its present value plus `skipped`.
-pub fn counter_statements(client: &Client, skipped: i64) -> Result<String, Text> {
+pub fn counter_statements(client: &DatabaseClient, skipped: i64) -> Result<String, Text> {
     client.run(&client.select(&match client.dialect {
         Dialect::Postgres => format!(
             "SELECT format('SELECT setval(%L, %s, %L);', format('%I.%I', schemaname, sequencename),

@@ -44,7 +44,7 @@ const MYSQL_SETTINGS: &str = "SET lock_wait_timeout = 10, innodb_lock_wait_timeo
 
 /// The access to one database.
 #[derive(Debug)]
-pub struct Client {
+pub struct DatabaseClient {
     /// The variable that names it.
     pub variable: String,
     pub dialect: Dialect,
@@ -54,10 +54,10 @@ pub struct Client {
     environment: Variables,
 }
 
-impl Client {
+impl DatabaseClient {
     /// Returns the client for `account`, if that is one of a database. Unless its URL says which, the service is asked.
-    pub fn detect(account: &Account, address: SocketAddr, environment: &Variables) -> Option<Client> {
-        Some(Client {
+    pub fn detect(account: &Account, address: SocketAddr, environment: &Variables) -> Option<DatabaseClient> {
+        Some(DatabaseClient {
             variable: account.variable.clone(),
             dialect: account.login.dialect.or_else(|| probe(address).ok()?)?,
             address,
@@ -66,7 +66,7 @@ impl Client {
         })
     }
 
-    pub fn is_same_database(&self, other: &Client) -> bool {
+    pub fn is_same_database(&self, other: &DatabaseClient) -> bool {
         self.address == other.address && self.login.database == other.login.database
     }
 

@@ -6,13 +6,13 @@ mod snapshot;
 
 use locklab_core::i18n::Text;
 use locklab_core::race::sql::Dialect;
-use locklab_core::race::{SKIPPED_IDS, Table};
+use locklab_core::race::{SKIPPED_IDS, TableRows};
 use locklab_core::tr;
 
-use self::catalog::Catalog;
-use self::client::Client;
-use self::snapshot::Snapshot;
-use super::environment::Environment;
+use self::catalog::TableCatalog;
+use self::client::DatabaseClient;
+use self::snapshot::DatabaseSnapshot;
+use super::environment::CommandEnvironment;
 use super::stop::Stop;
 
 /// Every database that a proxied variable names.
@@ -23,24 +23,25 @@ pub struct Databases(Vec<Database>);
 struct Database {
     /// The index of its service.
     service: usize,
-    client: Client,
+    client: DatabaseClient,
     /// Its tables when they were last listed.
-    catalog: Catalog,
-    snapshot: Option<Snapshot>,
+    catalog: TableCatalog,
+    snapshot: Option<DatabaseSnapshot>,
 }
 
 impl Databases {
     /// Finds the databases among the proxied services that are running.
-    pub fn find(environment: &Environment) -> Databases {
+    pub fn find(environment: &CommandEnvironment) -> Databases {
         let mut databases: Vec<Database> = Vec::new();
         for account in &environment.accounts {
-            let client = Client::detect(account, environment.services[account.service].address, &environment.direct);
+            let client =
+                DatabaseClient::detect(account, environment.services[account.service].address, &environment.direct);
             if let Some(client) = client.filter(|new| databases.iter().all(|known| !known.client.is_same_database(new)))
             {
                 databases.push(Database {
                     service: account.service,
                     client,
-                    catalog: Catalog::default(),
+                    catalog: TableCatalog::default(),
                     snapshot: None,
                 });
             }
@@ -52,7 +53,7 @@ impl Databases {
     pub fn check_before_setup(&self) -> Result<(), Stop> {
         for Database { client, .. } in &self.0 {
             client.program().map_err(|error| snapshot::cannot_save(client, error))?;
-            Catalog::read(client).iter().try_for_each(|catalog| snapshot::expect_no_leftover(client, catalog))?;
+            TableCatalog::read(client).iter().try_for_each(|catalog| snapshot::expect_no_leftover(client, catalog))?;
         }
         Ok(())
     }
@@ -71,7 +72,7 @@ impl Databases {
             database.catalog = snapshot::prepare(&database.client)?;
         }
         for database in &mut self.0 {
-            database.snapshot = Some(Snapshot::take(&database.client, &database.catalog)?);
+            database.snapshot = Some(DatabaseSnapshot::take(&database.client, &database.catalog)?);
         }
         Ok(())
     }
@@ -91,13 +92,14 @@ impl Databases {
     }
 
     /// Returns the rows before a run. Unless `is_changed` since the restore, they are the saved ones.
-    pub fn read_before(&mut self, is_changed: bool) -> Result<Vec<Table>, Stop> {
+    pub fn read_before(&mut self, is_changed: bool) -> Result<Vec<TableRows>, Stop> {
         let mut tables = Vec::new();
         for database in &mut self.0 {
             tables.push(match database.snapshot.as_ref().filter(|_| !is_changed) {
                 Some(snapshot) => snapshot.tables.clone(),
                 None => {
-                    database.catalog = Catalog::read(&database.client).map_err(|error| database.cannot_read(error))?;
+                    database.catalog =
+                        TableCatalog::read(&database.client).map_err(|error| database.cannot_read(error))?;
                     database.read()?
                 }
             });
@@ -106,7 +108,7 @@ impl Databases {
     }
 
     /// Returns the rows of the tables that existed before the run.
-    pub fn read_after(&self) -> Result<Vec<Table>, Stop> {
+    pub fn read_after(&self) -> Result<Vec<TableRows>, Stop> {
         Ok(self.merge(self.0.iter().map(Database::read).collect::<Result<_, _>>()?))
     }
 
@@ -132,7 +134,7 @@ impl Databases {
     }
 
     /// Joins the tables of all databases. With several, each name starts with the variable of its database.
-    fn merge(&self, mut tables: Vec<Vec<Table>>) -> Vec<Table> {
+    fn merge(&self, mut tables: Vec<Vec<TableRows>>) -> Vec<TableRows> {
         for (database, tables) in self.0.iter().zip(&mut tables).filter(|_| self.0.len() > 1) {
             tables.iter_mut().for_each(|table| table.name = format!("{}.{}", database.client.variable, table.name));
         }
@@ -141,7 +143,7 @@ impl Databases {
 }
 
 impl Database {
-    fn read(&self) -> Result<Vec<Table>, Stop> {
+    fn read(&self) -> Result<Vec<TableRows>, Stop> {
         self.catalog.read_rows(&self.client).map_err(|error| self.cannot_read(error))
     }
 

@@ -5,12 +5,12 @@
 //! because `TRUNCATE` would wait for every open transaction.
 
 use locklab_core::i18n::Text;
-use locklab_core::race::Table;
+use locklab_core::race::TableRows;
 use locklab_core::race::sql::Dialect;
 use locklab_core::tr;
 
-use super::catalog::{COPY, Catalog, Relation, counter_statements};
-use super::client::Client;
+use super::catalog::{COPY, Relation, TableCatalog, counter_statements};
+use super::client::DatabaseClient;
 use crate::race::stop::Stop;
 
 /// How often the last restore is made if a statement that was still running undoes it.
@@ -18,10 +18,10 @@ const FINAL_ATTEMPTS: usize = 3;
 
 /// The saved copy of a database.
 #[derive(Debug)]
-pub struct Snapshot {
+pub struct DatabaseSnapshot {
     /// The saved rows, in the order of the catalog.
-    pub tables: Vec<Table>,
-    catalog: Catalog,
+    pub tables: Vec<TableRows>,
+    catalog: TableCatalog,
     /// The statements that put the sequences or `AUTO_INCREMENT` counters back.
     counters: String,
     method: Method,
@@ -39,14 +39,14 @@ enum Method {
 }
 
 /// Returns the tables of a database that can be saved and restored. Changes nothing.
-pub fn prepare(client: &Client) -> Result<Catalog, Stop> {
-    let catalog = Catalog::read(client).map_err(|error| cannot_save(client, error))?;
+pub fn prepare(client: &DatabaseClient) -> Result<TableCatalog, Stop> {
+    let catalog = TableCatalog::read(client).map_err(|error| cannot_save(client, error))?;
     expect_no_leftover(client, &catalog)?;
     check(client, &catalog).map_err(|error| cannot_save(client, error))?;
     Ok(catalog)
 }
 
-pub fn expect_no_leftover(client: &Client, catalog: &Catalog) -> Result<(), Stop> {
+pub fn expect_no_leftover(client: &DatabaseClient, catalog: &TableCatalog) -> Result<(), Stop> {
     if !catalog.has_copy {
         return Ok(());
     }
@@ -57,18 +57,18 @@ pub fn expect_no_leftover(client: &Client, catalog: &Catalog) -> Result<(), Stop
     Err(Stop::bad_input(problem, recovery(client)))
 }
 
-pub fn cannot_save(client: &Client, cause: Text) -> Stop {
+pub fn cannot_save(client: &DatabaseClient, cause: Text) -> Stop {
     let problem =
         tr!("cannot take a snapshot of the database in {variable}: {cause}", variable = client.variable, cause);
     client.error(problem, tr!("without `snapshot`, a `reset` command can put the data back"))
 }
 
-impl Snapshot {
+impl DatabaseSnapshot {
     /// Copies the tables of `catalog`. If that fails, no part of the copy is left.
-    pub fn take(client: &Client, catalog: &Catalog) -> Result<Snapshot, Stop> {
+    pub fn take(client: &DatabaseClient, catalog: &TableCatalog) -> Result<DatabaseSnapshot, Stop> {
         let counters = counter_statements(client, 0).map_err(|error| cannot_save(client, error))?;
         let mut snapshot =
-            Snapshot { tables: Vec::new(), catalog: catalog.clone(), counters, method: Method::choose(client) };
+            DatabaseSnapshot { tables: Vec::new(), catalog: catalog.clone(), counters, method: Method::choose(client) };
         let mut copies = catalog.clone();
         (0..).zip(&mut copies.tables).for_each(|(index, table)| table.source = copy_of(client, index));
         // If another search has made a copy meanwhile, this fails, and that copy must stay.
@@ -84,7 +84,7 @@ impl Snapshot {
 
     /// Restores the tables that have changed. `AUTO_INCREMENT` counters keep counting, because setting one would wait
     /// for every open transaction.
-    pub fn restore(&self, client: &Client) -> Result<(), Stop> {
+    pub fn restore(&self, client: &DatabaseClient) -> Result<(), Stop> {
         let restored = self.changed(client).and_then(|changed| {
             let counters = if client.dialect == Dialect::Postgres { self.counters.as_str() } else { "" };
             client.run(&(self.restore_script(client, &changed) + counters))
@@ -93,12 +93,12 @@ impl Snapshot {
     }
 
     /// Restores everything, checks that, and drops the copy. The application must be cut off from the database.
-    pub fn finish(self, client: &Client) -> Result<(), Stop> {
+    pub fn finish(self, client: &DatabaseClient) -> Result<(), Stop> {
         self.restore_and_drop(client)
             .map_err(|error| Stop::could_not_run(cannot_restore(client, error), Some(recovery(client))))
     }
 
-    fn restore_and_drop(&self, client: &Client) -> Result<(), Text> {
+    fn restore_and_drop(&self, client: &DatabaseClient) -> Result<(), Text> {
         self.await_writers(client)?;
         let mut changed = self.changed(client)?;
         for _ in 0..FINAL_ATTEMPTS {
@@ -118,7 +118,7 @@ impl Snapshot {
     }
 
     /// Waits for the statements that are still running, although their clients have gone.
-    fn await_writers(&self, client: &Client) -> Result<(), Text> {
+    fn await_writers(&self, client: &DatabaseClient) -> Result<(), Text> {
         let tables = self.catalog.tables.iter().map(|table| &table.source);
         let script: String = match client.dialect {
             Dialect::Postgres => {
@@ -134,7 +134,7 @@ impl Snapshot {
     }
 
     /// Returns the transaction that restores at least the tables with these indexes.
-    fn restore_script(&self, client: &Client, indexes: &[usize]) -> String {
+    fn restore_script(&self, client: &DatabaseClient, indexes: &[usize]) -> String {
         let method = self.method;
         let is_restored =
             |index: &usize| indexes.contains(index) || (method == Method::AllTables && !indexes.is_empty());
@@ -151,13 +151,13 @@ impl Snapshot {
     }
 
     /// Returns the indexes of the tables whose rows are not the saved ones.
-    fn changed(&self, client: &Client) -> Result<Vec<usize>, Text> {
+    fn changed(&self, client: &DatabaseClient) -> Result<Vec<usize>, Text> {
         let current = self.catalog.read_rows(client)?;
         Ok((0..current.len()).filter(|index| current[*index] != self.tables[*index]).collect())
     }
 
     /// Creates the table of scripts. Until the copy is complete, there is nothing to restore.
-    fn claim_script(&self, client: &Client) -> String {
+    fn claim_script(&self, client: &DatabaseClient) -> String {
         let scripts = scripts_table(client);
         let drop = client.quote_text(&self.drop_script(client));
         let (schema, text) = match client.dialect {
@@ -170,7 +170,7 @@ impl Snapshot {
         )
     }
 
-    fn copy_script(&self, client: &Client) -> String {
+    fn copy_script(&self, client: &DatabaseClient) -> String {
         let begin = match client.dialect {
             Dialect::Postgres => "BEGIN ISOLATION LEVEL REPEATABLE READ;",
             Dialect::MySql => "",
@@ -186,7 +186,7 @@ impl Snapshot {
         format!("{begin} {copies} UPDATE {scripts} SET restore_sql = {restore}; COMMIT;")
     }
 
-    fn drop_script(&self, client: &Client) -> String {
+    fn drop_script(&self, client: &DatabaseClient) -> String {
         let copies = (0..self.catalog.tables.len()).map(|index| copy_of(client, index) + ", ");
         match client.dialect {
             Dialect::Postgres => format!("SET client_min_messages = error; DROP SCHEMA {COPY} CASCADE;\n"),
@@ -198,7 +198,7 @@ impl Snapshot {
 }
 
 /// Fails unless the database is small enough, and the user may do all that a restore does.
-fn check(client: &Client, catalog: &Catalog) -> Result<(), Text> {
+fn check(client: &DatabaseClient, catalog: &TableCatalog) -> Result<(), Text> {
     catalog.read_rows(client)?;
     let method = Method::choose(client);
     let triggers = match method {
@@ -237,7 +237,7 @@ fn check(client: &Client, catalog: &Catalog) -> Result<(), Text> {
 }
 
 impl Method {
-    fn choose(client: &Client) -> Method {
+    fn choose(client: &DatabaseClient) -> Method {
         match client.dialect {
             Dialect::Postgres if client.run(Method::Replica.begin()).is_ok() => Method::Replica,
             Dialect::Postgres => Method::AllTables,
@@ -271,25 +271,25 @@ impl Method {
     }
 }
 
-fn copy_of(client: &Client, index: usize) -> String {
+fn copy_of(client: &DatabaseClient, index: usize) -> String {
     part_of_copy(client, &format!("t{index}"))
 }
 
-fn scripts_table(client: &Client) -> String {
+fn scripts_table(client: &DatabaseClient) -> String {
     part_of_copy(client, "scripts")
 }
 
-fn part_of_copy(client: &Client, name: &str) -> String {
+fn part_of_copy(client: &DatabaseClient, name: &str) -> String {
     let separator = if client.dialect == Dialect::Postgres { '.' } else { '_' };
     format!("{COPY}{separator}{name}")
 }
 
-fn cannot_restore(client: &Client, cause: Text) -> Text {
+fn cannot_restore(client: &DatabaseClient, cause: Text) -> Text {
     tr!("cannot restore the database in {variable}: {cause}", variable = client.variable, cause)
 }
 
 /// Says how to restore or drop the saved copy.
-fn recovery(client: &Client) -> Text {
+fn recovery(client: &DatabaseClient) -> Text {
     let command = |column: &str| client.command_for(&format!("SELECT {column} FROM {}", scripts_table(client)));
     tr!(
         "with any password in {password}, restore the saved rows:\n    {restore}\nor keep the present rows, and drop \

@@ -3,9 +3,9 @@
 //! A client waits for each response before its next request, so every request starts a read, and the proxy need
 //! not parse bodies. Those are looked at only after a run.
 
-use locklab_core::race::{Access, Call, Protocol, Reply, Touch, bytes_as_text};
+use locklab_core::race::{Access, ApiCall, Protocol, ReplyKind, Touch, bytes_as_text};
 
-use super::{Chunk, Message, Parser, Role};
+use super::{Chunk, ChunkRole, Parser, ProtocolMessage};
 
 /// The methods that RFC 9110, section 9.2.1, defines as read-only.
 const READ_ONLY_METHODS: [&str; 3] = ["GET", "HEAD", "OPTIONS"];
@@ -23,26 +23,26 @@ impl Parser for Http {
     fn read_requests(&mut self, bytes: &[u8]) -> Vec<Chunk> {
         let message = request_line(bytes);
         let has_reply = message.is_some();
-        let role = message.map_or(Role::Continuation, Role::Step);
+        let role = message.map_or(ChunkRole::Continuation, ChunkRole::Step);
         vec![Chunk { bytes: bytes.to_vec(), role, has_reply, ..Chunk::default() }]
     }
 
-    fn read_replies(&mut self, bytes: &[u8]) -> Vec<Reply> {
+    fn read_replies(&mut self, bytes: &[u8]) -> Vec<ReplyKind> {
         let mut response = httparse::Response::new(&mut []);
         // There is no room for headers, so this stops after the status line.
         let _ = response.parse(bytes);
-        Vec::from_iter(response.code.filter(|code| *code >= 200).map(Reply::Status))
+        Vec::from_iter(response.code.filter(|code| *code >= 200).map(ReplyKind::Status))
     }
 }
 
 /// Reads the request line that `bytes` start with, if they do.
-pub fn request_line(bytes: &[u8]) -> Option<Message> {
+pub fn request_line(bytes: &[u8]) -> Option<ProtocolMessage> {
     let mut request = httparse::Request::new(&mut []);
     // There is no room for headers, so this stops after the request line.
     let _ = request.parse(bytes);
     request.version?;
     let method = request.method?;
-    Some(Message {
+    Some(ProtocolMessage {
         verb: method.to_owned(),
         object: request.path?.split(['?', ';']).next()?.to_owned(),
         variant: 0,
@@ -54,7 +54,7 @@ pub fn request_line(bytes: &[u8]) -> Option<Message> {
 }
 
 /// Reads a whole request to the service with this index.
-pub fn parse_call(service: usize, bytes: &[u8]) -> Option<Call> {
+pub fn parse_call(service: usize, bytes: &[u8]) -> Option<ApiCall> {
     let mut headers = [httparse::EMPTY_HEADER; MAX_HEADERS];
     let mut request = httparse::Request::new(&mut headers);
     let body = match request.parse(bytes) {
@@ -63,7 +63,7 @@ pub fn parse_call(service: usize, bytes: &[u8]) -> Option<Call> {
     };
     let header = |name: &str| request.headers.iter().find(|header| header.name.eq_ignore_ascii_case(name));
     let (path, query) = request.path?.split_once('?').unwrap_or((request.path?, ""));
-    Some(Call {
+    Some(ApiCall {
         service,
         method: request.method?.to_owned(),
         path: path.to_owned(),
@@ -95,7 +95,7 @@ mod tests {
         let message = request_line(b"POST /charges?key=secret HTTP/1.1\r\nHost: x\r\n\r\n{}").unwrap();
         assert_eq!((message.verb.as_str(), message.object.as_str()), ("POST", "/charges"));
         assert_eq!(request_line(b"get key\r\n"), None);
-        assert_eq!(Http.read_replies(b"HTTP/1.1 409 Conflict\r\nA: b\r\n\r\n"), [Reply::Status(409)]);
+        assert_eq!(Http.read_replies(b"HTTP/1.1 409 Conflict\r\nA: b\r\n\r\n"), [ReplyKind::Status(409)]);
     }
 
     #[test]

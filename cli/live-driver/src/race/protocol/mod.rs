@@ -14,20 +14,20 @@ pub use mysql::is_greeting as greets_as_mysql;
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 
-use locklab_core::race::sql::Statement;
-use locklab_core::race::{Access, Key, Protocol, Reply, Touch};
+use locklab_core::race::sql::SqlSummary;
+use locklab_core::race::{Access, Key, Protocol, ReplyKind, Touch};
 
 use self::http::Http;
 use self::mysql::MySql;
 use self::opaque::Opaque;
-use self::postgres::Postgres;
-use self::redis::Redis;
+use self::postgres::PostgresDecoder;
+use self::redis::RedisDecoder;
 
 /// A piece of a client's stream, which is passed on as a whole.
 #[derive(Debug, Default)]
 pub struct Chunk {
     pub bytes: Vec<u8>,
-    pub role: Role,
+    pub role: ChunkRole,
     /// Whether the server will answer it.
     pub has_reply: bool,
     /// The Redis keys that it acts on when it runs.
@@ -40,9 +40,9 @@ pub struct Chunk {
 
 /// What a chunk is to a race.
 #[derive(Debug, Default, PartialEq, Eq)]
-pub enum Role {
+pub enum ChunkRole {
     /// The start of a step.
-    Step(Message),
+    Step(ProtocolMessage),
     /// A further part of the previous step.
     Continuation,
     /// A read that waits for work, such as `BLPOP`.
@@ -54,7 +54,7 @@ pub enum Role {
 
 /// What a step does. The fields are those of its [`Step`](locklab_core::race::Step) and of that one's label.
 #[derive(Debug, PartialEq, Eq)]
-pub struct Message {
+pub struct ProtocolMessage {
     pub verb: String,
     pub object: String,
     pub variant: u64,
@@ -63,9 +63,9 @@ pub struct Message {
     pub is_conditional: bool,
 }
 
-impl From<Statement> for Message {
-    fn from(Statement { verb, object, access, touches, skeleton }: Statement) -> Message {
-        Message { verb, object, variant: variant_of(&skeleton), access, touches, is_conditional: false }
+impl From<SqlSummary> for ProtocolMessage {
+    fn from(SqlSummary { verb, object, access, touches, skeleton }: SqlSummary) -> ProtocolMessage {
+        ProtocolMessage { verb, object, variant: variant_of(&skeleton), access, touches, is_conditional: false }
     }
 }
 
@@ -77,7 +77,7 @@ trait Parser: Send {
     fn read_requests(&mut self, bytes: &[u8]) -> Vec<Chunk>;
 
     /// Returns a reply for each chunk that `bytes` answer.
-    fn read_replies(&mut self, bytes: &[u8]) -> Vec<Reply>;
+    fn read_replies(&mut self, bytes: &[u8]) -> Vec<ReplyKind>;
 
     /// Returns what the stream has turned into, if this parser can no longer follow it.
     fn lost_to(&self) -> Option<Protocol> {
@@ -100,7 +100,7 @@ pub struct Conversation {
 impl Conversation {
     /// Starts a conversation with the temporary Redis.
     pub fn with_redis() -> Conversation {
-        Conversation { parser: Some(Box::new(Redis::default())) }
+        Conversation { parser: Some(Box::new(RedisDecoder::default())) }
     }
 
     pub fn protocol(&self) -> Option<Protocol> {
@@ -126,14 +126,14 @@ impl Conversation {
     }
 
     /// Returns a reply for each chunk that the server's `bytes` answer.
-    pub fn read_replies(&mut self, bytes: &[u8]) -> Vec<Reply> {
+    pub fn read_replies(&mut self, bytes: &[u8]) -> Vec<ReplyKind> {
         self.parser.get_or_insert_with(|| parser_for_server(bytes)).read_replies(bytes)
     }
 }
 
 fn parser_for_client(first_bytes: &[u8]) -> Box<dyn Parser> {
     if postgres::is_start(first_bytes) {
-        Box::new(Postgres::default())
+        Box::new(PostgresDecoder::default())
     } else if http::request_line(first_bytes).is_some() {
         Box::new(Http)
     } else if opaque::is_tls_handshake(first_bytes) {
@@ -163,8 +163,9 @@ mod tests {
     pub fn labels(conversation: &mut Conversation, bytes: &[u8]) -> Vec<String> {
         let chunks: Vec<Chunk> = bytes.chunks(1).flat_map(|byte| conversation.read_requests(byte)).collect();
         assert_eq!(chunks.iter().flat_map(|chunk| chunk.bytes.clone()).collect::<Vec<u8>>(), bytes);
-        let steps =
-            chunks.into_iter().filter_map(|chunk| if let Role::Step(step) = chunk.role { Some(step) } else { None });
+        let steps = chunks
+            .into_iter()
+            .filter_map(|chunk| if let ChunkRole::Step(step) = chunk.role { Some(step) } else { None });
         steps.map(|step| format!("{} {}", step.verb, step.object).trim().to_owned()).collect()
     }
 

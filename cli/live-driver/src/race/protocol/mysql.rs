@@ -5,10 +5,10 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use locklab_core::race::sql::{self, Dialect, Statement};
-use locklab_core::race::{Access, Protocol, Reply};
+use locklab_core::race::sql::{self, Dialect, SqlSummary};
+use locklab_core::race::{Access, Protocol, ReplyKind};
 
-use super::{Chunk, Parser, Role};
+use super::{Chunk, ChunkRole, Parser};
 
 const HEADER_LENGTH: usize = 4;
 const PROTOCOL_VERSION: u8 = 10;
@@ -39,7 +39,7 @@ pub struct MySql {
     has_logged_in: bool,
     lost_to: Option<Protocol>,
     /// The statement behind each id.
-    prepared: BTreeMap<[u8; 4], Option<Statement>>,
+    prepared: BTreeMap<[u8; 4], Option<SqlSummary>>,
     /// The commands whose responses have not begun.
     unanswered: VecDeque<Unanswered>,
     /// Whether the server's last packet had the number 0, after which the numbers of a long response start again.
@@ -47,7 +47,7 @@ pub struct MySql {
 }
 
 enum Unanswered {
-    Prepare(Option<Statement>),
+    Prepare(Option<SqlSummary>),
     Write,
     Other,
 }
@@ -79,7 +79,7 @@ impl Parser for MySql {
         chunks
     }
 
-    fn read_replies(&mut self, bytes: &[u8]) -> Vec<Reply> {
+    fn read_replies(&mut self, bytes: &[u8]) -> Vec<ReplyKind> {
         let buffer = [&std::mem::take(&mut self.replies), bytes].concat();
         let mut replies = Vec::new();
         let mut rest = buffer.as_slice();
@@ -139,23 +139,23 @@ impl MySql {
         let is_write = executed.as_ref().is_some_and(|statement| statement.access == Access::Write);
         self.unanswered.push_back(if is_write { Unanswered::Write } else { Unanswered::Other });
         chunk.has_reply = true;
-        chunk.role = executed.map_or(Role::Housekeeping, |statement| Role::Step(statement.into()));
+        chunk.role = executed.map_or(ChunkRole::Housekeeping, |statement| ChunkRole::Step(statement.into()));
     }
 
-    fn summarize(&mut self, payload: &[u8]) -> Reply {
+    fn summarize(&mut self, payload: &[u8]) -> ReplyKind {
         match (self.unanswered.pop_front(), payload) {
-            (_, [ERROR, low, high, ..]) if u16::from_le_bytes([*low, *high]) == ER_LOCK_DEADLOCK => Reply::Deadlock,
-            (_, [ERROR, low, high, ..]) if u16::from_le_bytes([*low, *high]) == ER_DUP_ENTRY => Reply::Duplicate,
-            (_, [ERROR, ..]) => Reply::Error,
+            (_, [ERROR, low, high, ..]) if u16::from_le_bytes([*low, *high]) == ER_LOCK_DEADLOCK => ReplyKind::Deadlock,
+            (_, [ERROR, low, high, ..]) if u16::from_le_bytes([*low, *high]) == ER_DUP_ENTRY => ReplyKind::Duplicate,
+            (_, [ERROR, ..]) => ReplyKind::Error,
             (Some(Unanswered::Prepare(statement)), [OK, a, b, c, d, ..]) => {
                 self.prepared.insert([*a, *b, *c, *d], statement);
-                Reply::Confirmed
+                ReplyKind::Confirmed
             }
             // MySQL does not count a row that an `UPDATE` leaves as it was, but it has been written all the same.
-            (Some(Unanswered::Write), [OK, 0, ..]) => Reply::Rows(matched_rows(payload).unwrap_or(0)),
+            (Some(Unanswered::Write), [OK, 0, ..]) => ReplyKind::Rows(matched_rows(payload).unwrap_or(0)),
             // A larger count takes more bytes.
-            (Some(Unanswered::Write), [OK, count @ 0..=250, ..]) => Reply::Rows(u64::from(*count)),
-            _ => Reply::Data,
+            (Some(Unanswered::Write), [OK, count @ 0..=250, ..]) => ReplyKind::Rows(u64::from(*count)),
+            _ => ReplyKind::Data,
         }
     }
 }
@@ -165,7 +165,7 @@ fn matched_rows(payload: &[u8]) -> Option<u64> {
     String::from_utf8_lossy(payload).split_once("Rows matched: ")?.1.split(' ').next()?.parse().ok()
 }
 
-fn label(query: &[u8]) -> Option<Statement> {
+fn label(query: &[u8]) -> Option<SqlSummary> {
     sql::label(&String::from_utf8_lossy(query), Dialect::MySql)
 }
 
@@ -208,7 +208,7 @@ mod tests {
         conversation.read_requests(&packet(0, b"\x16UPDATE stock SET n = ?"));
         conversation.read_replies(&packet(1, b"\0\x07\0\0\0"));
         assert_eq!(labels(&mut conversation, &packet(0, b"\x17\x07\0\0\0")), ["UPDATE stock"]);
-        assert_eq!(conversation.read_replies(&packet(1, b"\0\0\0")), [Reply::Rows(0)]);
+        assert_eq!(conversation.read_replies(&packet(1, b"\0\0\0")), [ReplyKind::Rows(0)]);
     }
 
     #[test]
@@ -216,7 +216,7 @@ mod tests {
         let mut conversation = logged_in(0);
         conversation.read_requests(&packet(0, b"\x03SELECT n FROM stock"));
         let rows: Vec<u8> = (1..600_u32).flat_map(|sequence| packet(sequence as u8, b"\x01")).collect();
-        assert_eq!(conversation.read_replies(&rows), [Reply::Data]);
+        assert_eq!(conversation.read_replies(&rows), [ReplyKind::Data]);
     }
 
     #[test]

@@ -1,8 +1,8 @@
 //! A protocol that Locklab does not know. A step is the first data that the client sends after the server last spoke.
 
-use locklab_core::race::{Access, Protocol, Reply, Touch};
+use locklab_core::race::{Access, Protocol, ReplyKind, Touch};
 
-use super::{Chunk, Message, Parser, Role};
+use super::{Chunk, ChunkRole, Parser, ProtocolMessage};
 
 /// The longest word that is taken for a command.
 const MAX_VERB_LENGTH: usize = 12;
@@ -29,11 +29,11 @@ impl Parser for Opaque {
             return vec![chunk];
         }
         if std::mem::replace(&mut self.is_awaiting_reply, true) {
-            return vec![Chunk { role: Role::Continuation, ..chunk }];
+            return vec![Chunk { role: ChunkRole::Continuation, ..chunk }];
         }
         let verb = command_word(bytes).unwrap_or("message").to_owned();
         let touches = vec![Touch::anything(&verb)];
-        let message = Message {
+        let message = ProtocolMessage {
             verb,
             object: String::new(),
             variant: 0,
@@ -41,11 +41,11 @@ impl Parser for Opaque {
             touches,
             is_conditional: false,
         };
-        vec![Chunk { role: Role::Step(message), has_reply: true, ..chunk }]
+        vec![Chunk { role: ChunkRole::Step(message), has_reply: true, ..chunk }]
     }
 
-    fn read_replies(&mut self, _: &[u8]) -> Vec<Reply> {
-        Vec::from_iter(std::mem::take(&mut self.is_awaiting_reply).then_some(Reply::Data))
+    fn read_replies(&mut self, _: &[u8]) -> Vec<ReplyKind> {
+        Vec::from_iter(std::mem::take(&mut self.is_awaiting_reply).then_some(ReplyKind::Data))
     }
 }
 

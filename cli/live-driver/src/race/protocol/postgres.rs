@@ -4,11 +4,11 @@
 
 use std::collections::BTreeMap;
 
-use locklab_core::race::sql::{self, Dialect, Statement};
-use locklab_core::race::{Protocol, Reply};
+use locklab_core::race::sql::{self, Dialect, SqlSummary};
+use locklab_core::race::{Protocol, ReplyKind};
 
 use super::opaque::is_tls_handshake;
-use super::{Chunk, Parser, Role};
+use super::{Chunk, ChunkRole, Parser};
 
 /// The upper half of the version in a start-up message, and in a request for TLS or a cancellation.
 const PROTOCOL_3: [u8; 2] = [0, 3];
@@ -19,7 +19,7 @@ const DUPLICATE_FIELD: &[u8] = b"C23505";
 const DEADLOCK_FIELD: &[u8] = b"C40P01";
 
 #[derive(Default)]
-pub struct Postgres {
+pub struct PostgresDecoder {
     /// The client's bytes that are not yet in a chunk. Those before `parsed` are whole messages.
     requests: Vec<u8>,
     parsed: usize,
@@ -27,12 +27,12 @@ pub struct Postgres {
     has_started: bool,
     lost_to: Option<Protocol>,
     /// The statement behind the name of each prepared statement and portal. Drivers send its text only once.
-    prepared: BTreeMap<Vec<u8>, Option<Statement>>,
-    portals: BTreeMap<Vec<u8>, Option<Statement>>,
+    prepared: BTreeMap<Vec<u8>, Option<SqlSummary>>,
+    portals: BTreeMap<Vec<u8>, Option<SqlSummary>>,
     /// The statements that the messages before `parsed` execute.
-    executed: Vec<Statement>,
+    executed: Vec<SqlSummary>,
     /// The answer so far to the oldest unanswered chunk.
-    reply: Option<Reply>,
+    reply: Option<ReplyKind>,
 }
 
 /// Returns whether a client that starts with these bytes speaks this protocol.
@@ -40,7 +40,7 @@ pub fn is_start(bytes: &[u8]) -> bool {
     matches!(bytes, [0, 0, _, _, major, minor, ..] if [PROTOCOL_3, SPECIAL_REQUEST].contains(&[*major, *minor]))
 }
 
-impl Parser for Postgres {
+impl Parser for PostgresDecoder {
     fn protocol(&self) -> Protocol {
         Protocol::Postgres
     }
@@ -60,7 +60,7 @@ impl Parser for Postgres {
                 let step = sql::most_significant(self.executed.drain(..));
                 chunks.push(Chunk {
                     bytes: self.requests.drain(..std::mem::take(&mut self.parsed)).collect(),
-                    role: step.map_or(Role::Housekeeping, |statement| Role::Step(statement.into())),
+                    role: step.map_or(ChunkRole::Housekeeping, |statement| ChunkRole::Step(statement.into())),
                     has_reply: matches!(message[0], b'Q' | b'S' | b'F'),
                     ..Chunk::default()
                 });
@@ -69,7 +69,7 @@ impl Parser for Postgres {
         chunks
     }
 
-    fn read_replies(&mut self, bytes: &[u8]) -> Vec<Reply> {
+    fn read_replies(&mut self, bytes: &[u8]) -> Vec<ReplyKind> {
         // Before the start-up message, the server only answers requests for encryption, with one byte.
         if !self.has_started {
             return Vec::new();
@@ -80,11 +80,11 @@ impl Parser for Postgres {
         while let Some(length) = message_length(rest) {
             let body = &rest[5..length];
             match rest[0] {
-                b'Z' => replies.push(self.reply.take().unwrap_or(Reply::Data)),
+                b'Z' => replies.push(self.reply.take().unwrap_or(ReplyKind::Data)),
                 b'C' => self.reply = completion(body).or(self.reply),
-                b'E' if fields(body).any(|field| field == DEADLOCK_FIELD) => self.reply = Some(Reply::Deadlock),
-                b'E' if fields(body).any(|field| field == DUPLICATE_FIELD) => self.reply = Some(Reply::Duplicate),
-                b'E' => self.reply = Some(Reply::Error),
+                b'E' if fields(body).any(|field| field == DEADLOCK_FIELD) => self.reply = Some(ReplyKind::Deadlock),
+                b'E' if fields(body).any(|field| field == DUPLICATE_FIELD) => self.reply = Some(ReplyKind::Duplicate),
+                b'E' => self.reply = Some(ReplyKind::Error),
                 _ => {}
             }
             rest = &rest[length..];
@@ -103,7 +103,7 @@ impl Parser for Postgres {
     }
 }
 
-impl Postgres {
+impl PostgresDecoder {
     /// Reads a message of the start-up phase, which has a length but no type.
     fn read_start(&mut self) -> Option<Chunk> {
         if is_tls_handshake(&self.requests) {
@@ -137,7 +137,7 @@ impl Postgres {
     }
 }
 
-fn label(query: &[u8]) -> Option<Statement> {
+fn label(query: &[u8]) -> Option<SqlSummary> {
     sql::label(&String::from_utf8_lossy(query), Dialect::Postgres)
 }
 
@@ -153,11 +153,11 @@ fn fields(body: &[u8]) -> impl Iterator<Item = &[u8]> {
 }
 
 /// Reads a command tag such as `UPDATE 1`. A `COMMIT` of a failed transaction has the tag `ROLLBACK`.
-fn completion(body: &[u8]) -> Option<Reply> {
+fn completion(body: &[u8]) -> Option<ReplyKind> {
     let tag = str::from_utf8(fields(body).next()?).ok()?;
     match tag.split(' ').next()? {
-        "INSERT" | "UPDATE" | "DELETE" | "MERGE" => Some(Reply::Rows(tag.rsplit(' ').next()?.parse().ok()?)),
-        "ROLLBACK" => Some(Reply::Rows(0)),
+        "INSERT" | "UPDATE" | "DELETE" | "MERGE" => Some(ReplyKind::Rows(tag.rsplit(' ').next()?.parse().ok()?)),
+        "ROLLBACK" => Some(ReplyKind::Rows(0)),
         _ => None,
     }
 }
@@ -193,7 +193,7 @@ mod tests {
     #[test]
     fn a_reply_has_its_row_count_or_its_deadlock() {
         let replies = messages(&[(b'C', "UPDATE 0\0"), (b'Z', "T"), (b'E', "SERROR\0C40P01\0\0"), (b'Z', "E")]);
-        assert_eq!(started().read_replies(&replies), [Reply::Rows(0), Reply::Deadlock]);
+        assert_eq!(started().read_replies(&replies), [ReplyKind::Rows(0), ReplyKind::Deadlock]);
     }
 
     #[test]
@@ -201,7 +201,7 @@ mod tests {
         let mut conversation = Conversation::default();
         conversation.read_requests(b"\0\0\0\x08\x04\xd2\x16\x2f");
         conversation.read_replies(b"S");
-        assert_eq!(conversation.read_requests(b"\x16\x03\x01hello")[0].role, Role::Housekeeping);
+        assert_eq!(conversation.read_requests(b"\x16\x03\x01hello")[0].role, ChunkRole::Housekeeping);
         assert_eq!(conversation.protocol(), Some(Protocol::Encrypted));
     }
 }

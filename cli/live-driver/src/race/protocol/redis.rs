@@ -4,10 +4,10 @@
 
 use std::collections::BTreeSet;
 
-use locklab_core::race::{Access, Key, MULTI, Protocol, Reply, Touch};
+use locklab_core::race::{Access, Key, MULTI, Protocol, ReplyKind, Touch};
 use locklab_core::wire::{self, Command, key_positions};
 
-use super::{Chunk, Message, Parser, Role, variant_of};
+use super::{Chunk, ChunkRole, Parser, ProtocolMessage, variant_of};
 use crate::resp::{Decoder, Frame, HOUSEKEEPING, encode_command};
 
 /// Further commands that no other request can observe.
@@ -25,7 +25,7 @@ const SINGLE_KEY: &str = "BITCOUNT BITPOS DUMP GETBIT PFADD PUBLISH SETBIT SPUBL
     XADD XAUTOCLAIM XCLAIM XDEL XLEN XPENDING XRANGE XREVRANGE XTRIM ZMSCORE ZRANGEBYLEX ZSCAN";
 
 #[derive(Default)]
-pub struct Redis {
+pub struct RedisDecoder {
     requests: Decoder,
     replies: Decoder,
     database: u32,
@@ -38,11 +38,11 @@ pub struct Redis {
 
 #[derive(Default)]
 struct Transaction {
-    commands: Vec<Message>,
+    commands: Vec<ProtocolMessage>,
     keys: Vec<Key>,
 }
 
-impl Parser for Redis {
+impl Parser for RedisDecoder {
     fn protocol(&self) -> Protocol {
         Protocol::Redis
     }
@@ -62,7 +62,7 @@ impl Parser for Redis {
         }
     }
 
-    fn read_replies(&mut self, bytes: &[u8]) -> Vec<Reply> {
+    fn read_replies(&mut self, bytes: &[u8]) -> Vec<ReplyKind> {
         let mut replies = Vec::new();
         if !self.is_lost {
             self.replies.feed(bytes);
@@ -74,7 +74,7 @@ impl Parser for Redis {
                 Ok(None) => break,
                 Err(_) => {
                     self.is_lost = true;
-                    replies.push(Reply::Data);
+                    replies.push(ReplyKind::Data);
                 }
             }
         }
@@ -90,7 +90,7 @@ impl Parser for Redis {
     }
 }
 
-impl Redis {
+impl RedisDecoder {
     fn chunk(&mut self, frame: Frame) -> Chunk {
         let command = frame.command().unwrap_or_else(|_| Command::new([""; 0]));
         let name = command.name();
@@ -104,7 +104,7 @@ impl Redis {
             "DISCARD" => self.transaction = None,
             "EXEC" => {
                 let Transaction { commands, keys } = self.transaction.take().unwrap_or_default();
-                chunk.role = combine(commands).map_or(Role::Housekeeping, Role::Step);
+                chunk.role = combine(commands).map_or(ChunkRole::Housekeeping, ChunkRole::Step);
                 chunk.keys = keys;
                 chunk.ends_block = true;
             }
@@ -132,7 +132,7 @@ impl Redis {
         let is_script = digest.is_some() || name.starts_with("FCALL");
         let is_conditional = is_script || name.ends_with("NX") || argument_position(command, "NX").is_some();
         let verb = if digest.is_some() { "EVAL".to_owned() } else { name.clone() };
-        let message = Message {
+        let message = ProtocolMessage {
             object: keys.first().map(Key::text).unwrap_or_default(),
             variant: variant_of(digest.as_deref().unwrap_or(if is_conditional { "NX" } else { "" })),
             touches: touches(command, &verb, &keys),
@@ -151,9 +151,9 @@ impl Redis {
                 transaction.commands.push(message);
                 transaction.keys.extend(keys);
             }
-            None if is_blocking(command) => chunk.role = Role::BlockingRead,
+            None if is_blocking(command) => chunk.role = ChunkRole::BlockingRead,
             None => {
-                chunk.role = Role::Step(message);
+                chunk.role = ChunkRole::Step(message);
                 chunk.keys = keys;
             }
         }
@@ -204,14 +204,14 @@ fn touches(command: &Command, verb: &str, keys: &[Key]) -> Vec<Touch> {
 }
 
 /// Returns the step that runs the commands of a `MULTI` block, unless there are none.
-fn combine(mut commands: Vec<Message>) -> Option<Message> {
+fn combine(mut commands: Vec<ProtocolMessage>) -> Option<ProtocolMessage> {
     if commands.len() <= 1 {
         return commands.pop();
     }
     let verbs: Vec<&str> = commands.iter().map(|command| command.verb.as_str()).collect();
     let variant = variant_of(&verbs.join(" "));
     let touches = commands.iter().flat_map(|command| command.touches.clone()).collect();
-    Some(Message { verb: MULTI.to_owned(), variant, touches, ..commands.swap_remove(0) })
+    Some(ProtocolMessage { verb: MULTI.to_owned(), variant, touches, ..commands.swap_remove(0) })
 }
 
 fn argument_position(command: &Command, word: &str) -> Option<usize> {
@@ -223,12 +223,12 @@ fn is_blocking(command: &Command) -> bool {
     Command::is_blocking_pop(&name) || (name.starts_with("XREAD") && argument_position(command, "BLOCK").is_some())
 }
 
-fn summarize(reply: &wire::Reply) -> Reply {
+fn summarize(reply: &wire::Reply) -> ReplyKind {
     match reply {
-        wire::Reply::Error(_) => Reply::Error,
-        wire::Reply::Nil | wire::Reply::NilArray => Reply::Nil,
-        _ if *reply == wire::Reply::ok() => Reply::Confirmed,
-        _ => Reply::Data,
+        wire::Reply::Error(_) => ReplyKind::Error,
+        wire::Reply::Nil | wire::Reply::NilArray => ReplyKind::Nil,
+        _ if *reply == wire::Reply::ok() => ReplyKind::Confirmed,
+        _ => ReplyKind::Data,
     }
 }
 
@@ -250,9 +250,10 @@ mod tests {
 
     #[test]
     fn a_step_touches_every_key_of_its_block_and_an_unknown_command_may_touch_any() {
-        let chunks = Redis::default().read_requests(&encode("MULTI; MGET a b; ZADD c 1 x; EXEC; SMOVE d e x"));
-        let steps =
-            chunks.into_iter().filter_map(|chunk| if let Role::Step(step) = chunk.role { Some(step) } else { None });
+        let chunks = RedisDecoder::default().read_requests(&encode("MULTI; MGET a b; ZADD c 1 x; EXEC; SMOVE d e x"));
+        let steps = chunks
+            .into_iter()
+            .filter_map(|chunk| if let ChunkRole::Step(step) = chunk.role { Some(step) } else { None });
         let touches: Vec<(String, bool)> =
             steps.flat_map(|step| step.touches).map(|touch| (touch.object, touch.is_write)).collect();
         assert_eq!(
@@ -264,8 +265,8 @@ mod tests {
 
     #[test]
     fn no_password_reaches_the_server() {
-        let chunks =
-            Redis::default().read_requests(&encode("SELECT 2; AUTH ann secret; HELLO 3 AUTH ann secret SETNAME x"));
+        let chunks = RedisDecoder::default()
+            .read_requests(&encode("SELECT 2; AUTH ann secret; HELLO 3 AUTH ann secret SETNAME x"));
         let forwarded: Vec<u8> = chunks.iter().flat_map(|chunk| chunk.bytes.clone()).collect();
         assert_eq!(forwarded, encode("SELECT 2; SELECT 2; HELLO 3 SETNAME x"));
         assert!(chunks[1..].iter().all(|chunk| chunk.password.as_deref() == Some("secret")));
@@ -273,8 +274,8 @@ mod tests {
 
     #[test]
     fn a_published_message_is_not_a_reply() {
-        let mut redis = Redis::default();
+        let mut redis = RedisDecoder::default();
         redis.read_requests(&encode("SUBSCRIBE c; PING"));
-        assert_eq!(redis.read_replies(&encode("subscribe c 1; message c hello; pong x")), [Reply::Data]);
+        assert_eq!(redis.read_replies(&encode("subscribe c 1; message c hello; pong x")), [ReplyKind::Data]);
     }
 }

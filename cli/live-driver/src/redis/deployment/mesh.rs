@@ -9,7 +9,7 @@ use std::net::{IpAddr, SocketAddr, TcpStream};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 
-use crate::net::forward::{Connection, Gate, Listener, Open};
+use crate::net::forward::{Gate, Listener, Open, ProxiedConnection};
 
 /// Listening ports with their routes. Closed on drop.
 #[derive(Debug, Default)]
@@ -100,7 +100,7 @@ fn connect(shared: &Arc<Shared>, peer: TcpStream) -> io::Result<()> {
     };
     drop(state);
     let gate = || PartitionGate { shared: Arc::clone(shared), link, is_abandoned: AtomicBool::new(false) };
-    Connection::forward(peer, target, gate(), gate()).map(drop)
+    ProxiedConnection::forward(peer, target, gate(), gate()).map(drop)
 }
 
 /// Delays the data between two servers during a partition, and also the closing of the connection.

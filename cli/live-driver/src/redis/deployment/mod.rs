@@ -38,7 +38,7 @@ const MAX_CATCH_UP: Duration = Duration::from_millis(100);
 /// The time allowed for a repeated election and a demotion, in addition to failure detection.
 const SETTLING_TIME: Span = Span::from_secs(15);
 /// How far a cluster node's clock is set back at startup: one hour, in microseconds. A new node rejects commands for
-/// two seconds, which [`Deployment::warm_up`] skips by advancing that clock.
+/// two seconds, which [`LiveDeployment::warm_up`] skips by advancing that clock.
 pub const CLUSTER_HEAD_START: i64 = 3_600_000_000;
 /// How far a new cluster node's clock advances between two checks of whether it serves, in microseconds.
 const WARM_UP_STEP: i64 = 500_000;
@@ -47,7 +47,7 @@ const IDLE_NODE_TIMEOUT_MS: u64 = 1 << 40;
 
 /// The network, the clocks and any Sentinels of a run's servers.
 #[derive(Debug)]
-pub struct Deployment {
+pub struct LiveDeployment {
     pub replication: Replication,
     pub sentinels: Option<Sentinels>,
     mesh: Mesh,
@@ -69,15 +69,15 @@ pub struct Deployment {
     ticked_at: Instant,
 }
 
-impl Deployment {
+impl LiveDeployment {
     /// Opens the network.
-    pub fn new(plan: &Plan, clock: &ClockSource) -> Result<Deployment, LiveError> {
+    pub fn new(plan: &Plan, clock: &ClockSource) -> Result<LiveDeployment, LiveError> {
         let mesh = Mesh::default();
         let servers: Vec<NodeId> = (0..plan.replication.shards).flat_map(|shard| plan.shard_members(shard)).collect();
         let listen = |node| mesh.listen(source_address(node)).map_err(LiveError::listen);
         let ports = servers.iter().map(|node| Ok(Ports { data: listen(*node)?, bus: listen(*node)? }));
         let ports = ports.collect::<Result<_, LiveError>>()?;
-        Ok(Deployment {
+        Ok(LiveDeployment {
             replication: plan.replication,
             sentinels: None,
             mesh,

@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::deadline::{Deadline, EXTERNAL_TIMEOUT};
 use crate::error::{LiveError, LiveErrorKind, malformed};
-use crate::net::endpoint::Address;
+use crate::net::endpoint::ListenAddress;
 use crate::net::heartbeat::HealthCheck;
 use crate::net::stream::resolve;
 use crate::redis::connection::{Info, RedisConnection, items};
@@ -34,13 +34,13 @@ pub struct Seed {
 #[derive(Debug)]
 pub struct ExternalDeployment {
     pub seed: Seed,
-    pub topology: Topology,
+    pub topology: ExternalTopology,
     /// Never empty. For a standalone URL, this is the server itself, even if it is a replica.
     pub masters: Vec<Master>,
 }
 
 #[derive(Debug)]
-pub enum Topology {
+pub enum ExternalTopology {
     Standalone,
     /// The master's state according to the Sentinel.
     Sentinel(Info),
@@ -63,11 +63,11 @@ impl ExternalDeployment {
             Some("sentinel") => discover_sentinel(seed, &mut first.connection)?,
             _ if seed.master_name.is_some() => return Err(messages::not_a_sentinel(&seed.endpoint)),
             Some("cluster") => discover_cluster(&mut first.connection)?,
-            Some(_) => (Topology::Standalone, vec![first]),
+            Some(_) => (ExternalTopology::Standalone, vec![first]),
             // The server forbids `INFO`, so try a command that only a cluster node accepts.
             None => match first.connection.command(&["CLUSTER", "SLOTS"])? {
                 Reply::Array(_) => discover_cluster(&mut first.connection)?,
-                _ => (Topology::Standalone, vec![first]),
+                _ => (ExternalTopology::Standalone, vec![first]),
             },
         };
         Ok(ExternalDeployment { seed: seed.clone(), topology, masters })
@@ -75,12 +75,12 @@ impl ExternalDeployment {
 
     /// Returns the index of a slot's master. An unassigned slot goes to the first, which replies with an error.
     pub fn master_of(&self, slot: u16) -> usize {
-        let Topology::Cluster(ranges) = &self.topology else { return 0 };
+        let ExternalTopology::Cluster(ranges) = &self.topology else { return 0 };
         ranges.iter().find(|(range, _)| range.contains(&slot.into())).map_or(0, |(_, master)| *master)
     }
 
     pub fn is_cluster(&self) -> bool {
-        matches!(self.topology, Topology::Cluster(_))
+        matches!(self.topology, ExternalTopology::Cluster(_))
     }
 
     pub fn endpoints(&self) -> Vec<RedisEndpoint> {
@@ -91,7 +91,7 @@ impl ExternalDeployment {
     pub fn health_checks(&self) -> Result<Vec<HealthCheck>, LiveError> {
         let mut checks = self.masters.iter().map(Master::health_check).collect::<Result<Vec<_>, _>>()?;
         // Also ask the Sentinel, because a replaced master still calls itself a master for about 10 s.
-        if let Topology::Sentinel(initial) = &self.topology {
+        if let ExternalTopology::Sentinel(initial) = &self.topology {
             let (initial, mut sentinel) = (initial.clone(), log_in(&self.seed)?.connection);
             checks.push(Box::new(move || {
                 // The run can continue without the Sentinel.
@@ -154,7 +154,7 @@ impl Master {
             return ours == theirs;
         }
         match [self, other].map(|master| &master.connection.endpoint().server.address) {
-            [Address::Tcp(ours, port), Address::Tcp(theirs, their_port)] => {
+            [ListenAddress::Tcp(ours, port), ListenAddress::Tcp(theirs, their_port)] => {
                 port == their_port && is_same_host(ours, theirs)
             }
             [ours, theirs] => ours == theirs,
@@ -196,7 +196,10 @@ fn log_in(seed: &Seed) -> Result<Master, LiveError> {
         .ok_or(refusal)
 }
 
-fn discover_sentinel(seed: &Seed, sentinel: &mut RedisConnection) -> Result<(Topology, Vec<Master>), LiveError> {
+fn discover_sentinel(
+    seed: &Seed,
+    sentinel: &mut RedisConnection,
+) -> Result<(ExternalTopology, Vec<Master>), LiveError> {
     let monitored: Vec<Info> = items(&sentinel.query(&["SENTINEL", "MASTERS"])?).iter().map(Info::from_pairs).collect();
     let state = match &seed.master_name {
         Some(name) => monitored.iter().find(|state| state.text("name") == Some(name)),
@@ -207,10 +210,10 @@ fn discover_sentinel(seed: &Seed, sentinel: &mut RedisConnection) -> Result<(Top
         let known: Vec<String> = monitored.iter().filter_map(|state| state.text("name")).map(printable).collect();
         return Err(messages::unknown_master(&seed.endpoint, seed.master_name.as_deref(), &known));
     };
-    Ok((Topology::Sentinel(state.clone()), vec![connect_announced(&seed.endpoint, &endpoint)?]))
+    Ok((ExternalTopology::Sentinel(state.clone()), vec![connect_announced(&seed.endpoint, &endpoint)?]))
 }
 
-fn discover_cluster(node: &mut RedisConnection) -> Result<(Topology, Vec<Master>), LiveError> {
+fn discover_cluster(node: &mut RedisConnection) -> Result<(ExternalTopology, Vec<Master>), LiveError> {
     let seed = node.endpoint().clone();
     let state = Info::parse(&node.command(&["CLUSTER", "INFO"])?.text().unwrap_or_default());
     let slots = node.query(&["CLUSTER", "SLOTS"])?;
@@ -226,7 +229,7 @@ fn discover_cluster(node: &mut RedisConnection) -> Result<(Topology, Vec<Master>
             masters.push(connect_announced(&seed, &endpoint)?);
         }
     }
-    Ok((Topology::Cluster(ranges), masters))
+    Ok((ExternalTopology::Cluster(ranges), masters))
 }
 
 /// Parses an item of `CLUSTER SLOTS`: the first slot, the last slot, and the master's host and port.
@@ -243,7 +246,8 @@ fn announced(seed: &RedisEndpoint, host: &str, port: i64) -> Option<RedisEndpoin
     let is_seed_host = host.is_empty()
         || seed.server.tls.is_some() && host.parse::<std::net::IpAddr>().is_ok() && is_same_host(host, seed_host);
     let mut endpoint = seed.clone();
-    endpoint.server.address = Address::Tcp(if is_seed_host { seed_host } else { host }.into(), port.try_into().ok()?);
+    endpoint.server.address =
+        ListenAddress::Tcp(if is_seed_host { seed_host } else { host }.into(), port.try_into().ok()?);
     (!host.contains(char::is_control)).then_some(endpoint)
 }
 

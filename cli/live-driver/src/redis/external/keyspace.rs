@@ -11,7 +11,7 @@ use crate::error::LiveError;
 use crate::redis::connection::{RedisConnection, items};
 use crate::redis::endpoint::RedisEndpoint;
 use crate::redis::messages::{self, is_deployment_error};
-use crate::redis::observer::Snapshot;
+use crate::redis::observer::KeyStates;
 use crate::resp::connection::ConnectionId;
 
 /// The number of `TIME` round trips used to estimate a server's clock offset.
@@ -116,16 +116,16 @@ impl Keyspace {
     }
 
     /// Reads every key that the run has named. On a cluster, a script can read only one slot at a time.
-    pub fn snapshot(&mut self) -> Result<Snapshot, LiveError> {
+    pub fn snapshot(&mut self) -> Result<KeyStates, LiveError> {
         let mut groups: BTreeMap<u16, Vec<Bytes>> = BTreeMap::new();
         for key in &self.namespace.keys {
             let slot = if self.deployment.is_cluster() { hash_slot(key) } else { 0 };
             groups.entry(slot).or_default().push(self.namespace.qualify(key));
         }
-        let mut snapshot = Snapshot::default();
+        let mut snapshot = KeyStates::default();
         for (slot, keys) in groups {
             let master = self.deployment.master_of(slot);
-            let part = Snapshot::parse(&self.call(master, &Snapshot::command(&keys, &keys))?)?;
+            let part = KeyStates::parse(&self.call(master, &KeyStates::command(&keys, &keys))?)?;
             snapshot.merge(part, self.clock_offset().saturating_sub(self.clock_offsets[master]) / 1_000);
         }
         Ok(snapshot)

@@ -5,7 +5,7 @@ use locklab_core::scenario::FailoverMode;
 use locklab_core::simulator::Plan;
 use locklab_core::tr;
 
-use super::deployment::{ExternalDeployment, Topology};
+use super::deployment::{ExternalDeployment, ExternalTopology};
 
 /// A kind of Redis deployment.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -26,10 +26,10 @@ pub fn mismatch(plan: &Plan, deployment: &ExternalDeployment) -> Option<Text> {
     };
     let has_replicas = deployment.masters[0].info.text("connected_slaves").is_some_and(|count| count != "0");
     let actual = match deployment.topology {
-        Topology::Sentinel(_) => Kind::Sentinel,
-        Topology::Cluster(_) => Kind::Cluster,
-        Topology::Standalone if has_replicas => Kind::Replicated,
-        Topology::Standalone => Kind::Standalone,
+        ExternalTopology::Sentinel(_) => Kind::Sentinel,
+        ExternalTopology::Cluster(_) => Kind::Cluster,
+        ExternalTopology::Standalone if has_replicas => Kind::Replicated,
+        ExternalTopology::Standalone => Kind::Standalone,
     };
     (planned != actual).then(|| {
         tr!(

@@ -16,7 +16,7 @@ use std::collections::BTreeSet;
 
 use locklab_core::history::{Event, EventKind, History, Machine};
 use locklab_core::scenario::{Fault, FaultKind, Trigger};
-use locklab_core::servers::redis::{self, Memory};
+use locklab_core::servers::redis::{self, MemoryUsage};
 use locklab_core::simulator::Plan;
 use locklab_core::tr;
 
@@ -188,7 +188,7 @@ fn needs_replication_control() -> LiveError {
 fn check_faults(plan: &Plan) -> Result<(), LiveError> {
     let has_skew = plan.initial_clock_offsets().iter().any(|(machine, _)| matches!(machine, Machine::Node(_)));
     if has_skew
-        || plan.redis_settings.memory == Memory::Full
+        || plan.redis_settings.memory == MemoryUsage::Full
         || plan.faults.iter().any(|fault| fault.kind.changes_server())
     {
         return Err(LiveError::not_applicable(tr!(

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use locklab_history::Phase;
 use locklab_history::time::{Span, Time};
-use locklab_servers::redis::Value;
+use locklab_servers::redis::RedisValue;
 
 use super::Tracker;
 use crate::count::Count;
@@ -134,7 +134,7 @@ fn purpose(step: &Step, shape: &str, hold: &Hold, family: &Family) -> Phase {
     if step.request.is_script && family.phase(shape) == Some(Phase::Release) {
         return Phase::Release;
     }
-    let has_hold_count = hold.is_in_collection && matches!(hold.store.value(), Some(Value::Hash(_)));
+    let has_hold_count = hold.is_in_collection && matches!(hold.store.value(), Some(RedisValue::Hash(_)));
     let is_nested_acquire = step.phase == Phase::Renew && has_hold_count && hold.may_be_acquired_with(shape);
     if is_nested_acquire { Phase::Acquire } else { step.phase }
 }

@@ -6,7 +6,7 @@ use locklab_history::time::Time;
 use locklab_history::wire::{ClientId, LockId, NodeId};
 use locklab_history::{ClientEvent, Event, EventKind, Header, LockEvent, LockFailure};
 
-use crate::monitor::{PropertyMonitor, Status};
+use crate::monitor::{MonitorStatus, PropertyMonitor};
 use crate::state::RunState;
 use crate::wait_bound::WaitBound;
 use crate::{Property, Violation};
@@ -21,7 +21,7 @@ use crate::{Property, Violation};
 /// Exercised once a client tries to acquire while a server is unreachable. The exception is a run that ends before the
 /// limit, after a client that could reach a quorum ran out of its own wait time or TTL: with more, it might succeed.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct Monitor {
+pub struct AvailableMonitor {
     bound: WaitBound,
     independent_nodes: u8,
     /// Whether the latest acquire ran out of time although a quorum was reachable.
@@ -29,11 +29,11 @@ pub struct Monitor {
     is_untested: bool,
 }
 
-impl Monitor {
-    pub fn new(header: &Header) -> Monitor {
+impl AvailableMonitor {
+    pub fn new(header: &Header) -> AvailableMonitor {
         let independent_nodes = header.independent_nodes() as u8;
         let bound = WaitBound::new(Property::Available, header);
-        Monitor { bound, independent_nodes, ran_out_of_time: false, is_untested: false }
+        AvailableMonitor { bound, independent_nodes, ran_out_of_time: false, is_untested: false }
     }
 
     fn reaches_quorum(&self, state: &RunState, client: ClientId) -> bool {
@@ -49,7 +49,7 @@ impl Monitor {
     }
 }
 
-impl PropertyMonitor for Monitor {
+impl PropertyMonitor for AvailableMonitor {
     fn elapse(&mut self, state: &RunState, until: Time) {
         for (lock, _) in state.iter_locks() {
             if !state.faults.is_any_unreachable() || state.is_occupied(lock) {
@@ -87,9 +87,9 @@ impl PropertyMonitor for Monitor {
         }
     }
 
-    fn status(&self) -> Status {
+    fn status(&self) -> MonitorStatus {
         match self.bound.status() {
-            Status::Holds if self.is_untested => Status::NotExercised,
+            MonitorStatus::Holds if self.is_untested => MonitorStatus::NotExercised,
             status => status,
         }
     }

@@ -6,8 +6,8 @@ use locklab_history::time::Time;
 use locklab_history::wire::{ClientId, LockId};
 use locklab_history::{ClientEvent, Event, EventKind, FaultEvent, GrantEvent, GrantId};
 
-use crate::evidence::Evidence;
-use crate::monitor::{PropertyMonitor, Status, status};
+use crate::evidence::ViolationLog;
+use crate::monitor::{MonitorStatus, PropertyMonitor, status};
 use crate::state::RunState;
 use crate::{Property, Violation};
 
@@ -19,11 +19,11 @@ use crate::{Property, Violation};
 ///
 /// Exercised once a lease ends during a critical section.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub struct Monitor {
+pub struct ContinuityMonitor {
     lapses: Vec<Lapse>,
     exercised: bool,
     lease_recreations: u32,
-    evidence: Evidence,
+    evidence: ViolationLog,
 }
 
 /// A lease that ended while its holder was in the critical section.
@@ -36,7 +36,7 @@ struct Lapse {
     granted_to_other: bool,
 }
 
-impl Monitor {
+impl ContinuityMonitor {
     /// Returns the number of leases that resumed after a gap.
     pub fn lease_recreations(&self) -> u32 {
         self.lease_recreations
@@ -64,7 +64,7 @@ impl Monitor {
     }
 }
 
-impl PropertyMonitor for Monitor {
+impl PropertyMonitor for ContinuityMonitor {
     fn step(&mut self, before: &RunState, event: &Event) {
         match &event.kind {
             EventKind::Grant { lock, event: GrantEvent::Ended { grant, .. } } => {
@@ -84,7 +84,7 @@ impl PropertyMonitor for Monitor {
         }
     }
 
-    fn status(&self) -> Status {
+    fn status(&self) -> MonitorStatus {
         status(self.lease_recreations > 0, self.exercised)
     }
 

@@ -7,8 +7,8 @@ use locklab_history::wire::ClientId;
 use locklab_history::{Event, Header, Operation};
 
 use super::job_runs::{CurrentRuns, JobEvent, JobRun};
-use crate::evidence::Evidence;
-use crate::monitor::{PropertyMonitor, Status, status};
+use crate::evidence::ViolationLog;
+use crate::monitor::{MonitorStatus, PropertyMonitor, status};
 use crate::state::RunState;
 use crate::{Property, Violation};
 
@@ -19,11 +19,11 @@ use crate::{Property, Violation};
 ///
 /// Exercised once a run takes effect. Applies with or without a lock.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Monitor {
+pub struct ExactlyOnceMonitor {
     current: CurrentRuns,
     effects: LiteMap<JobRun, LiteMap<ClientId, Effects>>,
     is_violated: bool,
-    evidence: Evidence,
+    evidence: ViolationLog,
 }
 
 /// The accepted effects of one client in one scheduled run.
@@ -33,10 +33,10 @@ struct Effects {
     calls: u32,
 }
 
-impl Monitor {
-    pub fn new(header: &Header) -> Monitor {
+impl ExactlyOnceMonitor {
+    pub fn new(header: &Header) -> ExactlyOnceMonitor {
         let (effects, evidence) = Default::default();
-        Monitor { current: CurrentRuns::new(header), effects, is_violated: false, evidence }
+        ExactlyOnceMonitor { current: CurrentRuns::new(header), effects, is_violated: false, evidence }
     }
 
     /// Returns the number of job executions that took effect.
@@ -45,7 +45,7 @@ impl Monitor {
     }
 }
 
-impl PropertyMonitor for Monitor {
+impl PropertyMonitor for ExactlyOnceMonitor {
     fn step(&mut self, before: &RunState, event: &Event) {
         let Some(JobEvent::TookEffect(run, effect)) = self.current.step(&event.kind) else { return };
         let by_client = self.effects.entry(run).or_default();
@@ -62,7 +62,7 @@ impl PropertyMonitor for Monitor {
         }
     }
 
-    fn status(&self) -> Status {
+    fn status(&self) -> MonitorStatus {
         status(self.is_violated, !self.effects.is_empty())
     }
 

@@ -4,8 +4,8 @@ use std::hash::{Hash, Hasher};
 
 use locklab_history::{ClientEvent, Event, EventKind, Header, LockEvent};
 
-use crate::evidence::Evidence;
-use crate::monitor::{PropertyMonitor, Status, status};
+use crate::evidence::ViolationLog;
+use crate::monitor::{MonitorStatus, PropertyMonitor, status};
 use crate::state::RunState;
 use crate::{Property, Violation};
 
@@ -15,24 +15,24 @@ use crate::{Property, Violation};
 ///
 /// Exercised once a client acquires the lock while another is waiting.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct Monitor {
+pub struct FairnessMonitor {
     /// The lock's overtaking bound, if it declares one.
     bound: Option<u32>,
     /// The number of times each client has been overtaken in its current wait.
     overtaken: Vec<u32>,
     max_overtaken: u32,
     exercised: bool,
-    evidence: Evidence,
+    evidence: ViolationLog,
 }
 
-impl Monitor {
-    pub fn new(header: &Header) -> Monitor {
-        Monitor {
+impl FairnessMonitor {
+    pub fn new(header: &Header) -> FairnessMonitor {
+        FairnessMonitor {
             bound: header.guarantees.max_overtakes,
             overtaken: vec![0; header.clients.len()],
             max_overtaken: 0,
             exercised: false,
-            evidence: Evidence::default(),
+            evidence: ViolationLog::default(),
         }
     }
 
@@ -42,7 +42,7 @@ impl Monitor {
     }
 }
 
-impl PropertyMonitor for Monitor {
+impl PropertyMonitor for FairnessMonitor {
     fn step(&mut self, before: &RunState, event: &Event) {
         let EventKind::Client { client, event: ClientEvent::Lock { lock, event: lock_event } } = &event.kind else {
             return;
@@ -73,7 +73,7 @@ impl PropertyMonitor for Monitor {
         }
     }
 
-    fn status(&self) -> Status {
+    fn status(&self) -> MonitorStatus {
         let violated = self.bound.is_some_and(|bound| self.max_overtaken > bound);
         status(violated, self.bound.is_some() && self.exercised)
     }

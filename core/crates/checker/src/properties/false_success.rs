@@ -4,8 +4,8 @@ use std::hash::{Hash, Hasher};
 
 use locklab_history::{ClientEvent, Event, EventKind, LockEvent};
 
-use crate::evidence::Evidence;
-use crate::monitor::{PropertyMonitor, Status, status};
+use crate::evidence::ViolationLog;
+use crate::monitor::{MonitorStatus, PropertyMonitor, status};
 use crate::state::RunState;
 use crate::{Property, Violation};
 
@@ -16,20 +16,20 @@ use crate::{Property, Violation};
 ///
 /// Exercised once a lock that guarantees exclusion reports a success.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub struct Monitor {
+pub struct FalseSuccessMonitor {
     exercised: bool,
     count: u32,
-    evidence: Evidence,
+    evidence: ViolationLog,
 }
 
-impl Monitor {
+impl FalseSuccessMonitor {
     /// Returns the number of false successes.
     pub fn count(&self) -> u32 {
         self.count
     }
 }
 
-impl PropertyMonitor for Monitor {
+impl PropertyMonitor for FalseSuccessMonitor {
     fn step(&mut self, before: &RunState, event: &Event) {
         let EventKind::Client { client, event: ClientEvent::Lock { lock, event: lock_event } } = &event.kind else {
             return;
@@ -45,7 +45,7 @@ impl PropertyMonitor for Monitor {
         }
     }
 
-    fn status(&self) -> Status {
+    fn status(&self) -> MonitorStatus {
         status(self.count > 0, self.exercised)
     }
 

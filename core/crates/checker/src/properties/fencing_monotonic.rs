@@ -5,8 +5,8 @@ use std::hash::{Hash, Hasher};
 use locklab_history::wire::{ClientId, LockId};
 use locklab_history::{ClientEvent, Event, EventKind, GrantId, Header, LockEvent, Token};
 
-use crate::evidence::Evidence;
-use crate::monitor::{PropertyMonitor, Status, status};
+use crate::evidence::ViolationLog;
+use crate::monitor::{MonitorStatus, PropertyMonitor, status};
 use crate::state::RunState;
 use crate::{Property, Violation};
 
@@ -17,14 +17,14 @@ use crate::{Property, Violation};
 ///
 /// Exercised once two grants have tokens, if the lock guarantees fencing or the resource checks tokens.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct Monitor {
+pub struct FencingMonotonicMonitor {
     applies: bool,
     /// The token of a grant without one, if the lock issues no fencing tokens at all.
     if_missing: Option<Token>,
     issued: Vec<IssuedToken>,
     exercised: bool,
     violated: bool,
-    evidence: Evidence,
+    evidence: ViolationLog,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -35,16 +35,16 @@ struct IssuedToken {
     token: Token,
 }
 
-impl Monitor {
-    pub fn new(header: &Header) -> Monitor {
+impl FencingMonotonicMonitor {
+    pub fn new(header: &Header) -> FencingMonotonicMonitor {
         let applies = Property::FencingMonotonic.applies_to(header);
         let if_missing = (!header.guarantees.fencing).then(|| Token::Opaque("".into()));
         let (issued, evidence) = Default::default();
-        Monitor { applies, if_missing, issued, exercised: false, violated: false, evidence }
+        FencingMonotonicMonitor { applies, if_missing, issued, exercised: false, violated: false, evidence }
     }
 }
 
-impl PropertyMonitor for Monitor {
+impl PropertyMonitor for FencingMonotonicMonitor {
     fn step(&mut self, before: &RunState, event: &Event) {
         let EventKind::Client { client, event: ClientEvent::Lock { lock, event: LockEvent::Acquired { token, .. } } } =
             &event.kind
@@ -69,7 +69,7 @@ impl PropertyMonitor for Monitor {
         self.issued.push(new);
     }
 
-    fn status(&self) -> Status {
+    fn status(&self) -> MonitorStatus {
         status(self.violated, self.exercised)
     }
 

@@ -6,8 +6,8 @@ use locklab_history::time::Time;
 use locklab_history::wire::ClientId;
 use locklab_history::{ActiveLease, Event, EventKind, GrantEnd, GrantEvent, Mode, Phase};
 
-use crate::evidence::Evidence;
-use crate::monitor::{PropertyMonitor, Status, status};
+use crate::evidence::ViolationLog;
+use crate::monitor::{MonitorStatus, PropertyMonitor, status};
 use crate::state::RunState;
 use crate::{Manner, Property, Violation};
 
@@ -20,7 +20,7 @@ use crate::{Manner, Property, Violation};
 ///
 /// Exercised once a release or renewal is executed.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Monitor {
+pub struct ForeignReleaseMonitor {
     exercised: bool,
     releases: u32,
     renewals: u32,
@@ -30,10 +30,10 @@ pub struct Monitor {
     prolonged: Vec<Violation>,
     /// The lease that the current command has ended for its own client.
     given_up: Option<ActiveLease>,
-    evidence: Evidence,
+    evidence: ViolationLog,
 }
 
-impl Monitor {
+impl ForeignReleaseMonitor {
     /// Returns the number of grants removed by a non-holder.
     pub fn releases(&self) -> u32 {
         self.releases
@@ -107,7 +107,7 @@ impl Monitor {
     }
 }
 
-impl PropertyMonitor for Monitor {
+impl PropertyMonitor for ForeignReleaseMonitor {
     fn elapse(&mut self, state: &RunState, _: Time) {
         self.confirm_prolonged(state);
     }
@@ -138,7 +138,7 @@ impl PropertyMonitor for Monitor {
         self.on_change(before, lease, by, manner);
     }
 
-    fn status(&self) -> Status {
+    fn status(&self) -> MonitorStatus {
         status(self.releases + self.renewals > 0, self.exercised)
     }
 

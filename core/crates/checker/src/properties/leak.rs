@@ -11,8 +11,8 @@ use locklab_history::{
     LockEvent, LockFailure, LossReason, NodeRole, Phase,
 };
 
-use crate::evidence::Evidence;
-use crate::monitor::{PropertyMonitor, Status, status};
+use crate::evidence::ViolationLog;
+use crate::monitor::{MonitorStatus, PropertyMonitor, status};
 use crate::state::RunState;
 use crate::{Manner, Property, Violation};
 
@@ -34,7 +34,7 @@ const POLLING_REPLIES: u8 = 6;
 ///
 /// Exercised once a client enters a lock that guarantees exclusion.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Monitor {
+pub struct LeakMonitor {
     exercised: bool,
     violated: bool,
     /// The number of servers that one acquire attempt goes to.
@@ -44,7 +44,7 @@ pub struct Monitor {
     releasing: Option<BTreeSet<ClientId>>,
     /// The acquire command whose effects the next events describe.
     executing: Option<(ClientId, Arc<Command>)>,
-    evidence: Evidence,
+    evidence: ViolationLog,
 }
 
 /// A lease whose holder has not yet entered the critical section, or has left it.
@@ -91,16 +91,16 @@ const RELEASING: Stage = Stage::Releasing { shortened: false, renewing: false };
 const EXPIRING: Stage = Stage::Expiring { renewal_sent: false };
 const REFUSED_BY_OWN_KEY: Stage = Stage::Acquiring { answered: true, resent: true };
 
-impl Monitor {
-    pub fn new(header: &Header) -> Monitor {
-        Monitor {
+impl LeakMonitor {
+    pub fn new(header: &Header) -> LeakMonitor {
+        LeakMonitor {
             exercised: false,
             violated: false,
             fan_out: header.independent_nodes().max(1),
             unused: Vec::new(),
             releasing: header.has_role(NodeRole::Replica).then(BTreeSet::new),
             executing: None,
-            evidence: Evidence::default(),
+            evidence: ViolationLog::default(),
         }
     }
 
@@ -223,7 +223,7 @@ impl Monitor {
     }
 }
 
-impl PropertyMonitor for Monitor {
+impl PropertyMonitor for LeakMonitor {
     fn elapse(&mut self, state: &RunState, _: Time) {
         self.confirm_suspects(state);
     }
@@ -282,7 +282,7 @@ impl PropertyMonitor for Monitor {
         }
     }
 
-    fn status(&self) -> Status {
+    fn status(&self) -> MonitorStatus {
         status(self.violated, self.exercised)
     }
 

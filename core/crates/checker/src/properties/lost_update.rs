@@ -7,7 +7,7 @@ use locklab_history::time::Time;
 use locklab_history::wire::ClientId;
 use locklab_history::{CellId, Event, EventKind, Operation, Outcome, WriteId};
 
-use crate::monitor::{PropertyMonitor, Status, status};
+use crate::monitor::{MonitorStatus, PropertyMonitor, status};
 use crate::state::RunState;
 use crate::{Property, Violation};
 
@@ -21,7 +21,7 @@ use crate::{Property, Violation};
 ///
 /// Exercised once two updates, accepted or rejected, reach the same cell. Applies with or without a lock.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Monitor {
+pub struct LostUpdateMonitor {
     cells: Vec<Cell>,
 }
 
@@ -47,7 +47,7 @@ struct Update {
     event: usize,
 }
 
-impl Monitor {
+impl LostUpdateMonitor {
     /// Returns the number of updates that are currently lost.
     pub fn lost(&self) -> u32 {
         self.cells.iter().map(Cell::lost).sum()
@@ -100,7 +100,7 @@ impl Cell {
     }
 }
 
-impl PropertyMonitor for Monitor {
+impl PropertyMonitor for LostUpdateMonitor {
     fn step(&mut self, before: &RunState, event: &Event) {
         let EventKind::Effect(effect) = &event.kind else { return };
         if !matches!(effect.operation, Operation::Write | Operation::Atomic) {
@@ -120,7 +120,7 @@ impl PropertyMonitor for Monitor {
         }
     }
 
-    fn status(&self) -> Status {
+    fn status(&self) -> MonitorStatus {
         status(self.lost() > 0, self.cells.iter().any(|cell| cell.attempts > 1))
     }
 

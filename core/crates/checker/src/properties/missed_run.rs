@@ -7,7 +7,7 @@ use locklab_history::time::Time;
 use locklab_history::{EndReason, Event, EventKind, Header};
 
 use super::job_runs::{CurrentRuns, JobEvent, JobRun};
-use crate::monitor::{PropertyMonitor, Status, status};
+use crate::monitor::{MonitorStatus, PropertyMonitor, status};
 use crate::state::RunState;
 use crate::{Property, Violation};
 
@@ -17,7 +17,7 @@ use crate::{Property, Violation};
 ///
 /// Exercised once a client starts. Applies with or without a lock.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Monitor {
+pub struct MissedRunMonitor {
     current: CurrentRuns,
     /// The start of each run, or `None` once it has taken effect.
     pending: LiteMap<JobRun, Option<Time>>,
@@ -25,9 +25,9 @@ pub struct Monitor {
     end: Option<usize>,
 }
 
-impl Monitor {
-    pub fn new(header: &Header) -> Monitor {
-        Monitor { current: CurrentRuns::new(header), pending: LiteMap::new(), end: None }
+impl MissedRunMonitor {
+    pub fn new(header: &Header) -> MissedRunMonitor {
+        MissedRunMonitor { current: CurrentRuns::new(header), pending: LiteMap::new(), end: None }
     }
 
     /// Returns the number of started runs that never took effect. Zero until the history ends.
@@ -45,7 +45,7 @@ impl Monitor {
     }
 }
 
-impl PropertyMonitor for Monitor {
+impl PropertyMonitor for MissedRunMonitor {
     fn step(&mut self, before: &RunState, event: &Event) {
         match self.current.step(&event.kind) {
             Some(JobEvent::Started(run)) => drop(self.pending.try_insert(run, Some(event.at))),
@@ -57,7 +57,7 @@ impl PropertyMonitor for Monitor {
         }
     }
 
-    fn status(&self) -> Status {
+    fn status(&self) -> MonitorStatus {
         status(self.missed() > 0, !self.pending.is_empty())
     }
 

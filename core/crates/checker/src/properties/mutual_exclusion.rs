@@ -6,8 +6,8 @@ use locklab_history::time::{Span, Time};
 use locklab_history::wire::{ClientId, LockId};
 use locklab_history::{ClientEvent, Event, EventKind, LeaveReason};
 
-use crate::evidence::Evidence;
-use crate::monitor::{PropertyMonitor, Status, status};
+use crate::evidence::ViolationLog;
+use crate::monitor::{MonitorStatus, PropertyMonitor, status};
 use crate::state::{CriticalSection, RunState};
 use crate::{Property, Violation};
 
@@ -20,13 +20,13 @@ use crate::{Property, Violation};
 ///
 /// Tested once clients contend for the lock.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub struct Monitor {
+pub struct MutualExclusionMonitor {
     overlap: Span,
     is_violated: bool,
-    evidence: Evidence,
+    evidence: ViolationLog,
 }
 
-impl Monitor {
+impl MutualExclusionMonitor {
     /// Returns the overlap, summed over all pairs of clients.
     pub fn overlap(&self) -> Span {
         self.overlap
@@ -40,7 +40,7 @@ impl Monitor {
     }
 }
 
-impl PropertyMonitor for Monitor {
+impl PropertyMonitor for MutualExclusionMonitor {
     fn elapse(&mut self, state: &RunState, until: Time) {
         for (first, left) in state.iter_clients() {
             for (second, right) in state.iter_clients().skip(usize::from(first.0) + 1) {
@@ -66,7 +66,7 @@ impl PropertyMonitor for Monitor {
         }
     }
 
-    fn status(&self) -> Status {
+    fn status(&self) -> MonitorStatus {
         status(self.is_violated, true)
     }
 

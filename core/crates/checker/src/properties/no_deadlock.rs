@@ -7,8 +7,8 @@ use locklab_history::time::Time;
 use locklab_history::wire::{ClientId, LockId};
 use locklab_history::{ActiveLease, ClientEvent, EndReason, Event, EventKind, GrantEnd, GrantEvent, LockEvent};
 
-use crate::evidence::Evidence;
-use crate::monitor::{PropertyMonitor, Status, status};
+use crate::evidence::ViolationLog;
+use crate::monitor::{MonitorStatus, PropertyMonitor, status};
 use crate::state::RunState;
 use crate::{Property, Violation};
 
@@ -23,7 +23,7 @@ use crate::{Property, Violation};
 ///
 /// Exercised once a client tries a lock that guarantees exclusion.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub struct Monitor {
+pub struct NoDeadlockMonitor {
     exercised: bool,
     violated: bool,
     /// The locks for which a client has given up while they were abandoned.
@@ -31,11 +31,11 @@ pub struct Monitor {
     /// Whether an abandoned lock has met no client.
     is_untried: bool,
     /// The intervals in which a client was waiting for an abandoned lock.
-    blocked: Evidence,
-    evidence: Evidence,
+    blocked: ViolationLog,
+    evidence: ViolationLog,
 }
 
-impl Monitor {
+impl NoDeadlockMonitor {
     fn record_violation(&mut self, violation: Violation) {
         self.violated = true;
         self.evidence.add(violation);
@@ -77,7 +77,7 @@ impl Monitor {
     }
 }
 
-impl PropertyMonitor for Monitor {
+impl PropertyMonitor for NoDeadlockMonitor {
     fn elapse(&mut self, state: &RunState, until: Time) {
         for lease in state.leases.iter().filter(|lease| is_abandoned(state, lease)) {
             if state.waiters(lease.lock).any(|(client, _)| client != lease.holder) {
@@ -117,8 +117,8 @@ impl PropertyMonitor for Monitor {
         }
     }
 
-    fn status(&self) -> Status {
-        if self.is_untried && !self.violated { Status::Undecided } else { status(self.violated, self.exercised) }
+    fn status(&self) -> MonitorStatus {
+        if self.is_untried && !self.violated { MonitorStatus::Undecided } else { status(self.violated, self.exercised) }
     }
 
     fn violations(&self) -> Vec<Violation> {

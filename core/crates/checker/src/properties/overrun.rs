@@ -5,8 +5,8 @@ use std::hash::{Hash, Hasher};
 use locklab_history::time::{Span, Time};
 use locklab_history::{ActiveLease, ClientEvent, Event, EventKind};
 
-use crate::evidence::Evidence;
-use crate::monitor::{PropertyMonitor, Status, status};
+use crate::evidence::ViolationLog;
+use crate::monitor::{MonitorStatus, PropertyMonitor, status};
 use crate::state::RunState;
 use crate::{Property, Violation};
 
@@ -17,20 +17,20 @@ use crate::{Property, Violation};
 ///
 /// Exercised once a client enters a lock that guarantees exclusion.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub struct Monitor {
+pub struct OverrunMonitor {
     entered: bool,
     overrun: Span,
-    evidence: Evidence,
+    evidence: ViolationLog,
 }
 
-impl Monitor {
+impl OverrunMonitor {
     /// Returns the overrun, summed over all clients and locks.
     pub fn overrun(&self) -> Span {
         self.overrun
     }
 }
 
-impl PropertyMonitor for Monitor {
+impl PropertyMonitor for OverrunMonitor {
     fn elapse(&mut self, state: &RunState, until: Time) {
         for (client, section) in
             state.iter_clients().flat_map(|(id, client)| client.sections.iter().map(move |section| (id, section)))
@@ -52,7 +52,7 @@ impl PropertyMonitor for Monitor {
         self.entered |= matches!(event.kind, EventKind::Client { event: ClientEvent::Entered { .. }, .. });
     }
 
-    fn status(&self) -> Status {
+    fn status(&self) -> MonitorStatus {
         status(self.overrun > Span::ZERO, self.entered)
     }
 

@@ -4,8 +4,8 @@ use std::hash::{Hash, Hasher};
 
 use locklab_history::{CellId, Event, EventKind, Header, Operation, Outcome, ResourceKind, WriteId};
 
-use crate::evidence::Evidence;
-use crate::monitor::{PropertyMonitor, Status, status};
+use crate::evidence::ViolationLog;
+use crate::monitor::{MonitorStatus, PropertyMonitor, status};
 use crate::state::RunState;
 use crate::{Property, Violation};
 
@@ -17,25 +17,25 @@ use crate::{Property, Violation};
 /// Exercised once a request finds a cell sold out, because demand must exceed the stock.
 /// Applies with or without a lock.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct Monitor {
+pub struct OversellMonitor {
     /// The initial stock of each cell, or `None` if the resource is not a stock.
     stock: Option<i64>,
     sold: Vec<(CellId, i64)>,
     /// The accepted writes, for detecting duplicates.
     accepted_writes: Vec<WriteId>,
     exercised: bool,
-    evidence: Evidence,
+    evidence: ViolationLog,
 }
 
-impl Monitor {
-    pub fn new(header: &Header) -> Monitor {
+impl OversellMonitor {
+    pub fn new(header: &Header) -> OversellMonitor {
         let stock = (header.resource.kind == ResourceKind::Stock).then_some(header.resource.initial);
-        Monitor {
+        OversellMonitor {
             stock,
             sold: Vec::new(),
             accepted_writes: Vec::new(),
             exercised: false,
-            evidence: Evidence::default(),
+            evidence: ViolationLog::default(),
         }
     }
 
@@ -46,7 +46,7 @@ impl Monitor {
     }
 }
 
-impl PropertyMonitor for Monitor {
+impl PropertyMonitor for OversellMonitor {
     fn step(&mut self, before: &RunState, event: &Event) {
         let (EventKind::Effect(effect), Some(stock)) = (&event.kind, self.stock) else { return };
         self.exercised |= self.sold.iter().find(|(cell, _)| *cell == effect.cell).map_or(0, |(_, sold)| *sold) >= stock;
@@ -72,7 +72,7 @@ impl PropertyMonitor for Monitor {
         }
     }
 
-    fn status(&self) -> Status {
+    fn status(&self) -> MonitorStatus {
         status(self.oversold() > 0, self.exercised)
     }
 

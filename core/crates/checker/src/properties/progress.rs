@@ -6,7 +6,7 @@ use locklab_history::time::Time;
 use locklab_history::wire::{ClientId, LockId};
 use locklab_history::{ActiveLease, ClientEvent, EndReason, Event, EventKind, GrantEvent, Header, LockEvent};
 
-use crate::monitor::{PropertyMonitor, Status};
+use crate::monitor::{MonitorStatus, PropertyMonitor};
 use crate::state::RunState;
 use crate::wait_bound::{Stall, WaitBound};
 use crate::{Property, Violation};
@@ -23,15 +23,15 @@ use crate::{Property, Violation};
 ///
 /// Exercised once a client waits while no fault is active.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct Monitor {
+pub struct ProgressMonitor {
     bound: WaitBound,
     /// The lock whose dead holder's lease outstays its TTL, and since when that has been known.
     outstayed: Option<Stall>,
 }
 
-impl Monitor {
-    pub fn new(header: &Header) -> Monitor {
-        Monitor { bound: WaitBound::new(Property::Progress, header), outstayed: None }
+impl ProgressMonitor {
+    pub fn new(header: &Header) -> ProgressMonitor {
+        ProgressMonitor { bound: WaitBound::new(Property::Progress, header), outstayed: None }
     }
 
     /// Returns the stalls, measured from no earlier than the last fault event. Empty while a fault is active.
@@ -68,7 +68,7 @@ impl Monitor {
     }
 }
 
-impl PropertyMonitor for Monitor {
+impl PropertyMonitor for ProgressMonitor {
     fn elapse(&mut self, state: &RunState, until: Time) {
         self.update_stalls(state);
         let stalls = self.fault_free_stalls(state).filter(|(lock, _)| state.is_idle(*lock)).collect();
@@ -103,7 +103,7 @@ impl PropertyMonitor for Monitor {
         }
     }
 
-    fn status(&self) -> Status {
+    fn status(&self) -> MonitorStatus {
         self.bound.status()
     }
 

@@ -5,8 +5,8 @@ use std::hash::{Hash, Hasher};
 use locklab_history::wire::{ClientId, LockId};
 use locklab_history::{CellId, Effect, Event, EventKind, GrantId, Operation, Outcome};
 
-use crate::evidence::Evidence;
-use crate::monitor::{PropertyMonitor, Status, status};
+use crate::evidence::ViolationLog;
+use crate::monitor::{MonitorStatus, PropertyMonitor, status};
 use crate::state::RunState;
 use crate::{Property, Violation};
 
@@ -19,11 +19,11 @@ use crate::{Property, Violation};
 ///
 /// Exercised once a cell has received requests, accepted or rejected, under two grants, including at least one write.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub struct Monitor {
+pub struct StaleWriteMonitor {
     cells: Vec<Accesses>,
     exercised: bool,
     stale_writes: u32,
-    evidence: Evidence,
+    evidence: ViolationLog,
 }
 
 /// The requests that one cell has received under one lock.
@@ -39,7 +39,7 @@ struct Accesses {
     has_write: bool,
 }
 
-impl Monitor {
+impl StaleWriteMonitor {
     /// Returns the number of stale writes accepted.
     pub fn stale_writes(&self) -> u32 {
         self.stale_writes
@@ -95,14 +95,14 @@ impl Monitor {
     }
 }
 
-impl PropertyMonitor for Monitor {
+impl PropertyMonitor for StaleWriteMonitor {
     fn step(&mut self, before: &RunState, event: &Event) {
         if let EventKind::Effect(effect) = &event.kind {
             self.on_effect(before, event, effect);
         }
     }
 
-    fn status(&self) -> Status {
+    fn status(&self) -> MonitorStatus {
         status(self.stale_writes > 0, self.exercised)
     }
 

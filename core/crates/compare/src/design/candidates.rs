@@ -1,11 +1,11 @@
 //! The alternatives that a review shows, and the larger set in which it looks for a recommendation.
 
 use locklab_history::time::Span;
-use locklab_history::{Renewal, Step};
+use locklab_history::{ClientStep, RenewalMargin};
 use locklab_locks::LockSpec;
 use locklab_scenario::{Fault, FaultKind, ResourceStore};
 
-use super::{Change, Subject, System};
+use super::{DesignChange, MeasuredSystem, System};
 use crate::Protection;
 
 /// The locks that a review may recommend besides the user's, simplest first.
@@ -29,15 +29,15 @@ pub struct Alternative {
 
 /// The changes that are open to a system.
 pub(super) struct Options<'a> {
-    current: &'a Subject,
+    current: &'a MeasuredSystem,
     listed: &'a [Alternative],
     guards: Vec<Protection>,
     /// The ways to make the lease last: renewal first, and then a longer TTL.
-    leases: Vec<Change>,
+    leases: Vec<DesignChange>,
 }
 
 impl<'a> Options<'a> {
-    pub fn new(current: &'a Subject, listed: &'a [Alternative]) -> Options<'a> {
+    pub fn new(current: &'a MeasuredSystem, listed: &'a [Alternative]) -> Options<'a> {
         let mut guards = current.system.possible_guards();
         if current.system.scenario.resource.possible_guards.is_none() {
             guards.extend(listed.iter().filter_map(|alternative| alternative.protection));
@@ -52,7 +52,7 @@ impl<'a> Options<'a> {
         let system = &self.current.system;
         if !self.listed.is_empty() {
             let changes = |Alternative { lock, protection }: &Alternative| {
-                [Some(Change::Lock(Box::new(lock.clone()))), protection.map(Change::Guard)]
+                [Some(DesignChange::Lock(Box::new(lock.clone()))), protection.map(DesignChange::Guard)]
             };
             return self.listed.iter().map(|listed| system.with(changes(listed).iter().flatten())).collect();
         }
@@ -61,7 +61,7 @@ impl<'a> Options<'a> {
             shown.extend(self.guarded(system).next());
         }
         if self.current.is_lease_too_short() {
-            let can_renew = self.leases.iter().any(|change| matches!(change, Change::Renewal(_)));
+            let can_renew = self.leases.iter().any(|change| matches!(change, DesignChange::Renewal(_)));
             shown.extend(self.leases.iter().map(|change| system.with([change])));
             let renewed = renewed_lock(self.current).unwrap_or_else(|| lock(RENEWED_LOCK));
             shown.extend((!can_renew).then(|| system.with([&renewed])));
@@ -78,7 +78,7 @@ impl<'a> Options<'a> {
     /// Returns every combination of a lock, a guard and settings, smallest change first.
     pub fn all(&self) -> Vec<System> {
         let system = &self.current.system;
-        let listed = self.listed.iter().map(|listed| Change::Lock(Box::new(listed.lock.clone())));
+        let listed = self.listed.iter().map(|listed| DesignChange::Lock(Box::new(listed.lock.clone())));
         let row_lock = (system.scenario.resource.stored_in == ResourceStore::Database).then_some(ROW_LOCK);
         let locks = listed.chain(renewed_lock(self.current)).chain(row_lock.into_iter().chain(OTHER_LOCKS).map(lock));
 
@@ -87,11 +87,11 @@ impl<'a> Options<'a> {
         all.extend(all.iter().flat_map(|system| self.guarded(system)).collect::<Vec<System>>());
         all.extend(with_each(&all, &self.leases));
         for key in system.scenario.application_settings() {
-            let reset = system.with([&Change::Reset(key)]);
+            let reset = system.with([&DesignChange::Reset(key)]);
             all.extend(self.guarded(&reset).chain([reset.clone()]));
         }
         if system.is_job() {
-            all.extend(with_each(&all, &[Change::SkipIfDone]));
+            all.extend(with_each(&all, &[DesignChange::SkipIfDone]));
         }
         // Data that leaves the lock's Redis only seems safer, because the failures of its own server are not modelled.
         all.retain(|candidate| !candidate.has_left_redis(system));
@@ -102,7 +102,7 @@ impl<'a> Options<'a> {
     /// Returns `system` with each possible guard that its lock supports.
     fn guarded(&self, system: &System) -> impl Iterator<Item = System> {
         let supported = self.guards.iter().filter(|guard| guard.check(&system.lock).is_ok());
-        supported.map(|guard| system.with([&Change::Guard(*guard)]))
+        supported.map(|guard| system.with([&DesignChange::Guard(*guard)]))
     }
 }
 
@@ -119,7 +119,7 @@ impl System {
         match &resource.possible_guards {
             Some(guards) => guards.iter().copied().map(Protection::from).collect(),
             // A third party has no guard.
-            None if !self.has_step(Step::Write) && !self.has_step(Step::Atomic) => Vec::new(),
+            None if !self.has_step(ClientStep::Write) && !self.has_step(ClientStep::Atomic) => Vec::new(),
             None if resource.stored_in == ResourceStore::Redis => vec![Protection::Script],
             None if self.is_job() => vec![Protection::UniqueKey, Protection::Version, Protection::Fencing],
             None => vec![Protection::Version, Protection::Fencing],
@@ -127,36 +127,36 @@ impl System {
     }
 }
 
-fn lock(name: &str) -> Change {
-    Change::Lock(Box::new(locklab_locks::lookup(name).expect("a built-in lock").clone()))
+fn lock(name: &str) -> DesignChange {
+    DesignChange::Lock(Box::new(locklab_locks::lookup(name).expect("a built-in lock").clone()))
 }
 
-fn with_each(systems: &[System], changes: &[Change]) -> Vec<System> {
+fn with_each(systems: &[System], changes: &[DesignChange]) -> Vec<System> {
     systems.iter().flat_map(|system| changes.iter().map(|change| system.with([change]))).collect()
 }
 
 /// Finds, by trying, a parameter without which a watchdog keeps a lease that is too short.
-fn renewal(current: &Subject) -> Option<Change> {
+fn renewal(current: &MeasuredSystem) -> Option<DesignChange> {
     let parameters = current.system.scenario.lock.extra.keys().filter(|_| current.is_lease_too_short());
-    parameters.cloned().map(Change::Renewal).find(|change| renews(&current.system, change))
+    parameters.cloned().map(DesignChange::Renewal).find(|change| renews(&current.system, change))
 }
 
 /// Finds, by trying, a variant of the same library that renews a lease that is too short. The registry names a variant
 /// after its library, as in `shedlock-keep-alive`.
-fn renewed_lock(current: &Subject) -> Option<Change> {
+fn renewed_lock(current: &MeasuredSystem) -> Option<DesignChange> {
     let prefix = format!("{}-", current.system.lock.name);
     let variants = locklab_locks::all_specs().iter().filter(|lock| lock.name.starts_with(&prefix));
     let mut changes = variants.filter(|_| current.is_lease_too_short()).map(|variant| lock(&variant.name));
     changes.find(|change| renews(&current.system, change))
 }
 
-fn renews(system: &System, change: &Change) -> bool {
-    let margins = Subject::new(system.with([change])).ok().and_then(|subject| subject.margins);
-    margins.is_some_and(|margins| margins.renewal != Renewal::Absent)
+fn renews(system: &System, change: &DesignChange) -> bool {
+    let margins = MeasuredSystem::new(system.with([change])).ok().and_then(|subject| subject.margins);
+    margins.is_some_and(|margins| margins.renewal != RenewalMargin::Absent)
 }
 
 /// Returns a TTL of twice the critical section and the longest expected fault, in round figures, if that is longer.
-fn longer_ttl(current: &Subject) -> Option<Change> {
+fn longer_ttl(current: &MeasuredSystem) -> Option<DesignChange> {
     let system = &current.system;
     let lost_time = |Fault { kind, .. }: &Fault| match kind {
         FaultKind::ClockJump { by, .. } => Some(Span(by.unsigned_abs())),
@@ -168,5 +168,5 @@ fn longer_ttl(current: &Subject) -> Option<Change> {
     let wanted = needed + needed;
     let units = [3_600, 60, 10, 1].map(Span::from_secs);
     let unit = units.into_iter().find(|unit| *unit <= needed).unwrap_or(Span::from_secs(1));
-    (wanted > system.ttl()).then(|| Change::Ttl(Span(wanted.0.div_ceil(unit.0) * unit.0)))
+    (wanted > system.ttl()).then(|| DesignChange::Ttl(Span(wanted.0.div_ceil(unit.0) * unit.0)))
 }

@@ -1,8 +1,8 @@
 //! The changes that turn a system into an alternative.
 
 use locklab_history::time::Span;
-use locklab_history::{Guard, Step};
-use locklab_locks::{LockSpec, Value};
+use locklab_history::{ClientStep, Guard};
+use locklab_locks::{LockParameter, LockSpec};
 use locklab_scenario::{LockSettings, ResourceStore};
 use serde::{Deserialize, Serialize};
 
@@ -11,7 +11,7 @@ use crate::Protection;
 
 /// One difference from the system in the file.
 #[derive(Clone, Debug)]
-pub enum Change {
+pub enum DesignChange {
     /// Clients look again under the lock, and skip a job that is done.
     SkipIfDone,
     /// The lock parameter of this name is removed, which lets the watchdog renew the lease.
@@ -42,30 +42,32 @@ pub enum ChangeSize {
     NoLock,
 }
 
-impl Change {
+impl DesignChange {
     pub(super) fn size(&self) -> ChangeSize {
         match self {
-            Change::SkipIfDone | Change::Renewal(_) | Change::Reset(_) | Change::Ttl(_) => ChangeSize::Setting,
-            Change::Guard(_) => ChangeSize::Guard,
-            Change::Lock(lock) if lock.is_no_op() => ChangeSize::NoLock,
-            Change::Lock(_) => ChangeSize::Lock,
+            DesignChange::SkipIfDone | DesignChange::Renewal(_) | DesignChange::Reset(_) | DesignChange::Ttl(_) => {
+                ChangeSize::Setting
+            }
+            DesignChange::Guard(_) => ChangeSize::Guard,
+            DesignChange::Lock(lock) if lock.is_no_op() => ChangeSize::NoLock,
+            DesignChange::Lock(_) => ChangeSize::Lock,
         }
     }
 
     /// Returns the part of a system's name that stands for a changed setting.
     pub(super) fn setting(&self) -> Option<String> {
         match self {
-            Change::SkipIfDone => Some("skip_if_done".to_owned()),
-            Change::Renewal(key) | Change::Reset(key) => Some(format!("no {key}")),
-            Change::Ttl(ttl) => Some(format!("ttl={ttl}")),
-            Change::Guard(_) | Change::Lock(_) => None,
+            DesignChange::SkipIfDone => Some("skip_if_done".to_owned()),
+            DesignChange::Renewal(key) | DesignChange::Reset(key) => Some(format!("no {key}")),
+            DesignChange::Ttl(ttl) => Some(format!("ttl={ttl}")),
+            DesignChange::Guard(_) | DesignChange::Lock(_) => None,
         }
     }
 }
 
 impl System {
     /// Returns the system with each of `changes` that makes a difference. A change of the lock must come first.
-    pub fn with<'c>(&self, changes: impl IntoIterator<Item = &'c Change>) -> System {
+    pub fn with<'c>(&self, changes: impl IntoIterator<Item = &'c DesignChange>) -> System {
         let mut system = self.clone();
         for change in changes {
             let before = system.scenario.clone();
@@ -77,19 +79,22 @@ impl System {
         system
     }
 
-    fn apply(&mut self, change: &Change) {
+    fn apply(&mut self, change: &DesignChange) {
         match change {
-            Change::SkipIfDone => {
-                let readers = self.scenario.clients.iter_mut().filter(|client| client.steps.contains(&Step::Read));
+            DesignChange::SkipIfDone => {
+                let readers =
+                    self.scenario.clients.iter_mut().filter(|client| client.steps.contains(&ClientStep::Read));
                 readers.for_each(|client| client.skip_if_done = true);
             }
-            Change::Renewal(key) | Change::Reset(key) => self.scenario = self.scenario.without_application_setting(key),
-            Change::Ttl(ttl) if self.lock.has_lease && !self.lock.is_no_op() => self.set_ttl(*ttl),
-            Change::Guard(protection) if *protection != self.protection() => self.set_protection(*protection),
-            Change::Lock(lock) if (&lock.name, &lock.source) != (&self.lock.name, &self.lock.source) => {
+            DesignChange::Renewal(key) | DesignChange::Reset(key) => {
+                self.scenario = self.scenario.without_application_setting(key)
+            }
+            DesignChange::Ttl(ttl) if self.lock.has_lease && !self.lock.is_no_op() => self.set_ttl(*ttl),
+            DesignChange::Guard(protection) if *protection != self.protection() => self.set_protection(*protection),
+            DesignChange::Lock(lock) if (&lock.name, &lock.source) != (&self.lock.name, &self.lock.source) => {
                 self.set_lock(lock)
             }
-            Change::Ttl(_) | Change::Guard(_) | Change::Lock(_) => {}
+            DesignChange::Ttl(_) | DesignChange::Guard(_) | DesignChange::Lock(_) => {}
         }
     }
 
@@ -97,10 +102,11 @@ impl System {
     fn set_ttl(&mut self, ttl: Span) {
         let settings = &mut self.scenario.lock;
         let explicit_leases = settings.extra.iter_mut().filter(|(name, _)| *name == LockSpec::EXPLICIT_LEASE);
-        explicit_leases.for_each(|(_, value)| *value = Value::Span(ttl));
+        explicit_leases.for_each(|(_, value)| *value = LockParameter::Span(ttl));
         settings.ttl = ttl;
         for step in self.scenario.clients.iter_mut().flat_map(|client| &mut client.steps) {
-            if let Step::Lock { ttl: Some(per_call), .. } | Step::Extend { ttl: Some(per_call), .. } = step {
+            if let ClientStep::Lock { ttl: Some(per_call), .. } | ClientStep::Extend { ttl: Some(per_call), .. } = step
+            {
                 *per_call = ttl.max(*per_call);
             }
         }
@@ -111,8 +117,8 @@ impl System {
         if !matches!(protection, Protection::Atomic | Protection::Script) {
             return;
         }
-        for client in self.scenario.clients.iter_mut().filter(|client| client.steps.contains(&Step::Write)) {
-            let atomic = |step: &Step| if *step == Step::Write { Step::Atomic } else { *step };
+        for client in self.scenario.clients.iter_mut().filter(|client| client.steps.contains(&ClientStep::Write)) {
+            let atomic = |step: &ClientStep| if *step == ClientStep::Write { ClientStep::Atomic } else { *step };
             client.steps = client.steps.iter().map(atomic).collect();
         }
     }
@@ -134,14 +140,14 @@ impl System {
         }
         // The scenario's TTL now says what these options did, and not every lock has them.
         for step in scenario.clients.iter_mut().flat_map(|client| &mut client.steps) {
-            if let Step::Lock { ttl, .. } = step {
+            if let ClientStep::Lock { ttl, .. } = step {
                 *ttl = None;
             }
         }
         if old.lock.is_no_op() {
             let unlocked = scenario.clients.iter_mut().filter(|client| client.steps.iter().all(|s| s.slot().is_none()));
             for client in unlocked {
-                client.steps = [&[Step::lock(0)], &client.steps[..], &[Step::unlock(0)]].concat();
+                client.steps = [&[ClientStep::lock(0)], &client.steps[..], &[ClientStep::unlock(0)]].concat();
                 client.locks = carry_over::lock_of(client, &old.scenario);
             }
         }

@@ -5,7 +5,7 @@ use locklab_history::time::Span;
 use locklab_scenario::{Fault, FaultKind, Milestone, Scenario, Trigger};
 use locklab_simulator::NotApplicable;
 
-use super::{Pairing, Subject};
+use super::{MeasuredSystem, Pairing};
 use crate::baseline::Baseline;
 use crate::outcome::{RunOutcome, Severity};
 use crate::setup::Rejection;
@@ -51,7 +51,7 @@ pub enum Condition {
 
 /// The result of one system under one condition.
 #[derive(Clone, Debug)]
-pub struct Finding {
+pub struct ConditionResult {
     /// The condition.
     pub condition: Condition,
     /// The verdict and the run counts.
@@ -94,16 +94,16 @@ impl Condition {
     }
 }
 
-impl Subject {
+impl MeasuredSystem {
     /// Runs the system under a condition.
-    pub fn evaluate(&self, condition: Condition) -> Finding {
+    pub fn evaluate(&self, condition: Condition) -> ConditionResult {
         let mut runs = Runs::default();
         let result = self.run(condition, &mut runs).and_then(|()| runs.tally.finish());
         let worst_run = runs.worst.filter(|_| result.is_ok()).map(|(_, scenario)| scenario);
         // A command that is not modelled leaves the result open.
         let unknown = |error: NotApplicable| CellResult { undecided: Some(error.reason), ..CellResult::default() };
         let result = result.or_else(CellResult::without_runs).unwrap_or_else(unknown);
-        Finding { condition, result, worst_run }
+        ConditionResult { condition, result, worst_run }
     }
 
     /// Attacks a margin: returns whether a fault of this size, at any moment, lets no second client in and does no

@@ -1,8 +1,9 @@
 //! The design review: tests the system in a scenario and its alternatives, and finds the smallest change that passes.
 //!
-//! A [`System`] is a scenario with its lock, and an alternative is that system with some [`Change`]s. Each is tested
-//! under the same [`Condition`]s: no fault, the scenario's own faults, and every failure mode. For the failure modes,
-//! two of its clients take the place of the standard workload (`pairing`), so the rest of the crate applies unchanged.
+//! A [`System`] is a scenario with its lock, and an alternative is that system with some [`DesignChange`]s. Each is
+//! tested under the same [`Condition`]s: no fault, the scenario's own faults, and every failure mode. For the failure
+//! modes, two of its clients take the place of the standard workload (`pairing`), so the rest of the crate applies
+//! unchanged.
 //!
 //! ```text
 //! scenario -> System -> Subject -> a Finding for each Condition -> Standard -> Decision
@@ -18,10 +19,10 @@ pub use candidates::Alternative;
 mod carry_over;
 
 mod change;
-pub use change::{Change, ChangeSize};
+pub use change::{ChangeSize, DesignChange};
 
 mod condition;
-pub use condition::{Condition, Finding};
+pub use condition::{Condition, ConditionResult};
 
 mod expected;
 
@@ -29,7 +30,7 @@ mod pairing;
 pub(crate) use pairing::Pairing;
 
 mod review;
-pub use review::{Decision, Entry, Review, Task};
+pub use review::{Decision, Review, ReviewedSystem, Task};
 
 mod role;
 
@@ -37,7 +38,7 @@ mod standard;
 pub use standard::Standard;
 
 mod subject;
-pub use subject::Subject;
+pub use subject::MeasuredSystem;
 
 mod system;
 pub use system::System;

@@ -6,7 +6,7 @@
 //! the same instant, and just before the holder's update lands.
 
 use locklab_history::time::{Span, Time};
-use locklab_history::{EventKind, Guard, History, Operation, ResourceKind, Step};
+use locklab_history::{ClientStep, EventKind, Guard, History, Operation, ResourceKind};
 use locklab_locks::LockSpec;
 use locklab_scenario::{ClientSettings, ResourceStore, Scenario, Topology};
 use locklab_simulator::planner::Fraction;
@@ -161,7 +161,7 @@ impl Pairing {
         let start = Time::START + setup.first_start();
         if setup.first_start() > FIRST_START {
             let holder = &mut scenario.clients[usize::from(FAULTY_CLIENT.0)];
-            holder.steps.insert(0, Step::Work(setup.first_start() - FIRST_START));
+            holder.steps.insert(0, ClientStep::Work(setup.first_start() - FIRST_START));
         }
         scenario.clients[usize::from(HEALTHY_CLIENT.0)].starts = start + stagger;
         // The third client takes a lock that a late release has freed, or a quorum after the rival has split the vote.

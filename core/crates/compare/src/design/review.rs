@@ -3,7 +3,7 @@
 use locklab_i18n::Text;
 
 use super::candidates::Options;
-use super::{Alternative, Condition, Finding, Standard, Subject, System};
+use super::{Alternative, Condition, ConditionResult, MeasuredSystem, Standard, System};
 use crate::FailureMode;
 
 /// A review in progress. Evaluate its [tasks](Review::next_tasks) and record the findings until there are no more.
@@ -12,7 +12,7 @@ pub struct Review {
     /// The rows of the review.
     pub conditions: Vec<Condition>,
     /// The current system first, then the alternatives to show, and then the other candidates.
-    pub entries: Vec<Entry>,
+    pub entries: Vec<ReviewedSystem>,
     /// The number of entries that are tested in full whatever their results.
     shown: usize,
     /// The entries that may be recommended, smallest change first.
@@ -21,13 +21,13 @@ pub struct Review {
 
 /// A system, and what is known about it so far.
 #[derive(Debug)]
-pub struct Entry {
+pub struct ReviewedSystem {
     /// The system.
     pub system: System,
     /// The prepared system or the reason that it cannot run, once that was needed.
-    pub subject: Option<Result<Subject, Text>>,
+    pub subject: Option<Result<MeasuredSystem, Text>>,
     /// The findings, in the order of [`Review::conditions`].
-    pub findings: Vec<Finding>,
+    pub findings: Vec<ConditionResult>,
 }
 
 /// One system under one condition.
@@ -56,11 +56,11 @@ enum Search {
 
 impl Review {
     /// Plans the review of a system. Without `listed` alternatives, it shows the usual ones.
-    pub fn new(current: Subject, listed: &[Alternative]) -> Review {
+    pub fn new(current: MeasuredSystem, listed: &[Alternative]) -> Review {
         let options = Options::new(&current, listed);
         let (shown, all) = (options.shown(), options.all());
         let conditions = Condition::all(&current.system.scenario);
-        let first = Entry { system: current.system.clone(), subject: Some(Ok(current)), findings: Vec::new() };
+        let first = ReviewedSystem { system: current.system.clone(), subject: Some(Ok(current)), findings: Vec::new() };
         let mut review = Review { conditions, entries: vec![first], shown: 0, candidates: Vec::new() };
         for system in shown {
             review.add(system);
@@ -89,12 +89,12 @@ impl Review {
     }
 
     /// Evaluates a task of this review.
-    pub fn evaluate(&self, Task { entry, condition }: Task) -> Finding {
+    pub fn evaluate(&self, Task { entry, condition }: Task) -> ConditionResult {
         self.entries[entry].runnable().expect("tasks are only for systems that can run").evaluate(condition)
     }
 
     /// Records the finding of a task.
-    pub fn record(&mut self, task: Task, finding: Finding) {
+    pub fn record(&mut self, task: Task, finding: ConditionResult) {
         let findings = &mut self.entries[task.entry].findings;
         findings.push(finding);
         findings.sort_by_key(|finding| self.conditions.iter().position(|condition| *condition == finding.condition));
@@ -102,7 +102,8 @@ impl Review {
 
     /// Returns the decision, or `None` until the review is complete.
     pub fn decision(&self) -> Option<Decision> {
-        let is_complete = |entry: &Entry| entry.is_unsupported() || entry.findings.len() == self.conditions.len();
+        let is_complete =
+            |entry: &ReviewedSystem| entry.is_unsupported() || entry.findings.len() == self.conditions.len();
         match self.search() {
             Search::Done(decision) if self.entries[..self.shown].iter().all(is_complete) => Some(decision),
             Search::Done(_) | Search::Needs(_) => None,
@@ -129,7 +130,7 @@ impl Review {
     /// Adds a system unless it is known, and returns its index.
     fn add(&mut self, system: System) -> usize {
         self.entries.iter().position(|entry| entry.system.scenario == system.scenario).unwrap_or_else(|| {
-            self.entries.push(Entry { system, subject: None, findings: Vec::new() });
+            self.entries.push(ReviewedSystem { system, subject: None, findings: Vec::new() });
             self.entries.len() - 1
         })
     }
@@ -137,7 +138,7 @@ impl Review {
     /// Prepares an entry, and returns the conditions under which it has not been tested.
     fn open_tasks(&mut self, index: usize) -> Vec<Task> {
         let entry = &mut self.entries[index];
-        if entry.subject.get_or_insert_with(|| Subject::new(entry.system.clone())).is_err() {
+        if entry.subject.get_or_insert_with(|| MeasuredSystem::new(entry.system.clone())).is_err() {
             return Vec::new();
         }
         let open = self.conditions.iter().filter(|condition| entry.finding(**condition).is_none());
@@ -167,14 +168,14 @@ impl Review {
     }
 }
 
-impl Entry {
+impl ReviewedSystem {
     /// Returns the prepared system, if it can run.
-    pub fn runnable(&self) -> Option<&Subject> {
+    pub fn runnable(&self) -> Option<&MeasuredSystem> {
         self.subject.as_ref()?.as_ref().ok()
     }
 
     /// Returns the finding under a condition, if there is one yet.
-    pub fn finding(&self, condition: Condition) -> Option<&Finding> {
+    pub fn finding(&self, condition: Condition) -> Option<&ConditionResult> {
         self.findings.iter().find(|finding| finding.condition == condition)
     }
 

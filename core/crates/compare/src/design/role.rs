@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::ClientId;
-use locklab_history::{Machine, ResourceKind, Step};
+use locklab_history::{ClientStep, Machine, ResourceKind};
 use locklab_scenario::{ClientSettings, Scenario};
 
 use super::System;
@@ -68,7 +68,8 @@ impl Role {
 
     /// Returns the client without its amount and work times, and without its name unless it is singled out.
     fn shape(&self) -> ClientSettings {
-        let untimed = |step: &Step| if matches!(step, Step::Work(_)) { Step::Work(Span::ZERO) } else { *step };
+        let untimed =
+            |step: &ClientStep| if matches!(step, ClientStep::Work(_)) { ClientStep::Work(Span::ZERO) } else { *step };
         let steps = self.client.steps.iter().map(untimed).collect();
         let name = if self.is_singled_out { self.client.name.clone() } else { Arc::default() };
         ClientSettings { name, amount: 1, steps, ..self.client.clone() }
@@ -89,7 +90,9 @@ impl Role {
 
     /// Returns the role with no step of work longer than `limit`.
     pub fn shortened(&self, limit: Span) -> Role {
-        let shorten = |step: &Step| if let Step::Work(span) = step { Step::Work(limit.min(*span)) } else { *step };
+        let shorten = |step: &ClientStep| {
+            if let ClientStep::Work(span) = step { ClientStep::Work(limit.min(*span)) } else { *step }
+        };
         Role { client: self.client.clone().with_steps(self.client.steps.iter().map(shorten)), ..self.clone() }
     }
 }

@@ -3,7 +3,7 @@
 use locklab_scenario::DuplicateCost;
 use serde::{Deserialize, Serialize};
 
-use super::{Change, ChangeSize, Condition, Finding, System};
+use super::{ChangeSize, Condition, ConditionResult, DesignChange, System};
 use crate::{CellVerdict, Untested};
 
 /// The requirement by which a system is judged. Under each, an outage is allowed, and a lock that stays stuck is not.
@@ -32,7 +32,7 @@ impl Standard {
     }
 
     /// Returns whether a finding shows that its system fails.
-    pub fn is_broken_by(self, finding: &Finding) -> bool {
+    pub fn is_broken_by(self, finding: &ConditionResult) -> bool {
         let is_repeated = match self {
             Standard::AlwaysIntact | Standard::IntactAsExpected | Standard::IntactAsWritten => {
                 finding.result.corrupted > 0
@@ -43,7 +43,7 @@ impl Standard {
     }
 
     /// Returns whether a finding of `system` leaves open whether it passes.
-    pub fn is_left_open_by(self, finding: &Finding, system: &System) -> bool {
+    pub fn is_left_open_by(self, finding: &ConditionResult, system: &System) -> bool {
         let is_open = match &finding.result.verdict {
             CellVerdict::Unknown => true,
             // The other conditions cover more than the scenario's run, so only the weakest standard depends on it.
@@ -59,7 +59,7 @@ impl Standard {
 
     /// Returns whether `system` has only changes that can help to meet the standard. No lease outlasts every pause.
     pub(super) fn can_use(self, system: &System) -> bool {
-        let changes_lease = |change: &Change| matches!(change, Change::Ttl(_) | Change::Renewal(_));
+        let changes_lease = |change: &DesignChange| matches!(change, DesignChange::Ttl(_) | DesignChange::Renewal(_));
         self != Standard::AlwaysIntact || !system.changes.iter().any(changes_lease)
     }
 

@@ -18,7 +18,7 @@ use crate::{Cell, FailureMode, Timing};
 
 /// A system that can run, with what its runs without faults show.
 #[derive(Clone, Debug)]
-pub struct Subject {
+pub struct MeasuredSystem {
     /// The system.
     pub system: System,
     /// The margins of the writer that has the least to spare, or `None` if no lease can expire.
@@ -30,12 +30,12 @@ pub struct Subject {
     pub(super) pairings: Vec<Pairing>,
 }
 
-impl Subject {
+impl MeasuredSystem {
     /// Runs each kind of writer alone, and pairs them.
     ///
     /// # Errors
     /// Returns the reason if the system cannot run, or if no write of it is accepted, so that nothing would be tested.
-    pub fn new(system: System) -> Result<Subject, Text> {
+    pub fn new(system: System) -> Result<MeasuredSystem, Text> {
         if !system.changes.is_empty() {
             check_as_file(&system.scenario)?;
         }
@@ -58,8 +58,13 @@ impl Subject {
         let is_shortened = roles.iter().zip(&shortened).any(|(role, short)| role.client != short.client);
         let holds = alone.iter().map(|history| locklab_checker::check(history).metrics.longest_hold);
         let longest_hold = holds.max().unwrap_or_default();
-        let mut subject =
-            Subject { system, margins, longest_hold, work_limit: is_shortened.then_some(limit), pairings: Vec::new() };
+        let mut subject = MeasuredSystem {
+            system,
+            margins,
+            longest_hold,
+            work_limit: is_shortened.then_some(limit),
+            pairings: Vec::new(),
+        };
         for pair in pairs(&shortened) {
             subject.pairings.push(subject.pair(pair, ttl)?);
         }

@@ -1,11 +1,11 @@
 //! A system under review: a scenario, its lock and its guard.
 
 use locklab_history::time::Span;
-use locklab_history::{Guard, ResourceKind, Step};
+use locklab_history::{ClientStep, Guard, ResourceKind};
 use locklab_locks::{LockSpec, Params};
 use locklab_scenario::{ClientSettings, ResourceStore, Scenario, Topology};
 
-use super::{Change, ChangeSize};
+use super::{ChangeSize, DesignChange};
 use crate::{Mechanism, Protection};
 
 /// The system in a scenario file, or an alternative to it.
@@ -16,7 +16,7 @@ pub struct System {
     /// The lock.
     pub lock: LockSpec,
     /// What differs from the file.
-    pub changes: Vec<Change>,
+    pub changes: Vec<DesignChange>,
     /// The indexes of the file's faults that have no counterpart on this system's servers.
     pub dropped_faults: Vec<usize>,
 }
@@ -39,22 +39,24 @@ impl System {
 
     /// Returns the changed settings in a few characters each.
     pub fn changed_settings(&self) -> Vec<String> {
-        self.changes.iter().filter_map(Change::setting).collect()
+        self.changes.iter().filter_map(DesignChange::setting).collect()
     }
 
     /// Returns the size of the largest change.
     pub fn change_size(&self) -> ChangeSize {
-        self.changes.iter().map(Change::size).max().unwrap_or(ChangeSize::None)
+        self.changes.iter().map(DesignChange::size).max().unwrap_or(ChangeSize::None)
     }
 
     /// Returns what protects the data apart from the lock.
     pub fn protection(&self) -> Protection {
         let resource = &self.scenario.resource;
         match resource.guard_for(&self.lock) {
-            Guard::None if self.has_step(Step::Atomic) && !self.has_step(Step::Write) => match resource.stored_in {
-                ResourceStore::Redis => Protection::Script,
-                ResourceStore::Separate | ResourceStore::Database => Protection::Atomic,
-            },
+            Guard::None if self.has_step(ClientStep::Atomic) && !self.has_step(ClientStep::Write) => {
+                match resource.stored_in {
+                    ResourceStore::Redis => Protection::Script,
+                    ResourceStore::Separate | ResourceStore::Database => Protection::Atomic,
+                }
+            }
             Guard::None if self.lock.is_transaction_scoped() && resource.stored_in == ResourceStore::Database => {
                 Protection::Transaction
             }
@@ -67,7 +69,7 @@ impl System {
         let settings = &self.scenario.lock;
         let params = Params { extra: settings.extra.clone(), ..self.lock.default_params("".into(), Vec::new()) };
         let usual = self.lock.explicit_lease(&params).unwrap_or(settings.ttl);
-        let acquires = self.steps().filter(|step| matches!(step, Step::Lock { .. }));
+        let acquires = self.steps().filter(|step| matches!(step, ClientStep::Lock { .. }));
         acquires.map(|step| step.ttl().unwrap_or(usual)).min().unwrap_or(usual)
     }
 
@@ -97,13 +99,13 @@ impl System {
     }
 
     /// Returns whether any client has this step.
-    pub fn has_step(&self, step: Step) -> bool {
+    pub fn has_step(&self, step: ClientStep) -> bool {
         self.steps().any(|other| other == step)
     }
 
     /// Iterates over the clients whose steps can damage the data. A `call` can do so only by repeating a job.
     pub fn writers(&self) -> impl Iterator<Item = &ClientSettings> {
-        let can_damage = |step: &Step| step.is_write() && (*step != Step::Call || self.is_job());
+        let can_damage = |step: &ClientStep| step.is_write() && (*step != ClientStep::Call || self.is_job());
         self.scenario.clients.iter().filter(move |client| client.steps.iter().any(can_damage))
     }
 
@@ -111,14 +113,14 @@ impl System {
         Mechanism { lock: &self.lock, protection: self.protection() }
     }
 
-    fn steps(&self) -> impl Iterator<Item = Step> {
+    fn steps(&self) -> impl Iterator<Item = ClientStep> {
         self.scenario.clients.iter().flat_map(|client| client.steps.iter().copied())
     }
 }
 
 /// Returns a client's steps without the idle time before the first action and after the last.
-pub(super) fn active_steps(client: &ClientSettings) -> &[Step] {
-    let is_action = |step: &Step| !matches!(step, Step::Work(_));
+pub(super) fn active_steps(client: &ClientSettings) -> &[ClientStep] {
+    let is_action = |step: &ClientStep| !matches!(step, ClientStep::Work(_));
     let first = client.steps.iter().position(is_action).unwrap_or(0);
     let end = client.steps.iter().rposition(is_action).map_or(0, |last| last + 1);
     &client.steps[first..end]
@@ -127,7 +129,7 @@ pub(super) fn active_steps(client: &ClientSettings) -> &[Step] {
 /// Returns the time that a client works in one run.
 pub(super) fn work(client: &ClientSettings) -> Span {
     active_steps(client).iter().fold(Span::ZERO, |total, step| match step {
-        Step::Work(span) => total + *span,
+        ClientStep::Work(span) => total + *span,
         _ => total,
     })
 }

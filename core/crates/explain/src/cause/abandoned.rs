@@ -4,7 +4,7 @@ use locklab_history::{ClientEvent, EventKind, FaultEvent, Lease, LeaveReason, Lo
 use locklab_i18n::{Text, tr};
 
 use super::analysis::Analysis;
-use crate::finding::Finding;
+use crate::finding::TracedCause;
 use crate::trace::Trace;
 use crate::{CauseKind, Rule};
 
@@ -18,7 +18,7 @@ struct Departure {
 
 impl<'a> Analysis<'_, 'a> {
     /// Explains why a lease outlived its use.
-    pub fn abandoned(&self, lease: &Lease) -> Finding<'a> {
+    pub fn abandoned(&self, lease: &Lease) -> TracedCause<'a> {
         let trace = self.trace;
         let departure = departure(trace, lease);
         self.on_last_term(lease)
@@ -29,7 +29,7 @@ impl<'a> Analysis<'_, 'a> {
     }
 
     /// Returns the breach in which the holder kept waiting for the reply that granted `lease`.
-    fn unheard_grant(&self, lease: &Lease) -> Option<Finding<'a>> {
+    fn unheard_grant(&self, lease: &Lease) -> Option<TracedCause<'a>> {
         let creator = self.trace.creator(lease)?;
         self.first(|breach| {
             breach.kind == CauseKind::NoTimeout && breach.calls.iter().any(|call| call.sent == creator.sent)
@@ -38,7 +38,7 @@ impl<'a> Analysis<'_, 'a> {
 }
 
 /// Returns whether `breach`, which is about an expiry of `lease`, is why that lease stayed in place.
-fn has_prolonged(trace: &Trace, breach: &Finding, lease: &Lease, departure: &Departure) -> bool {
+fn has_prolonged(trace: &Trace, breach: &TracedCause, lease: &Lease, departure: &Departure) -> bool {
     // If the application never unlocked, the missing TTL is the lesser mistake.
     if departure.kind == CauseKind::NoUnlock && breach.kind == CauseKind::NoExpiry {
         return false;
@@ -54,7 +54,7 @@ fn has_prolonged(trace: &Trace, breach: &Finding, lease: &Lease, departure: &Dep
 }
 
 /// Describes a lease that was left behind although no rule was broken.
-fn describe<'a>(trace: &Trace<'a>, lease: &Lease, departure: &Departure) -> Finding<'a> {
+fn describe<'a>(trace: &Trace<'a>, lease: &Lease, departure: &Departure) -> TracedCause<'a> {
     let term = lease.last_term();
     let ending = &departure.clause;
     // The last expiry says little if a watchdog kept moving it.

@@ -3,7 +3,7 @@
 use locklab_checker::Report;
 use locklab_history::Lease;
 
-use crate::finding::Finding;
+use crate::finding::TracedCause;
 use crate::trace::Trace;
 use crate::{Rule, contract};
 
@@ -11,7 +11,7 @@ use crate::{Rule, contract};
 pub struct Analysis<'t, 'a> {
     pub trace: &'t Trace<'a>,
     pub report: &'t Report,
-    pub breaches: Vec<Finding<'a>>,
+    pub breaches: Vec<TracedCause<'a>>,
 }
 
 impl<'t, 'a> Analysis<'t, 'a> {
@@ -20,23 +20,23 @@ impl<'t, 'a> Analysis<'t, 'a> {
     }
 
     /// Returns the first breach that satisfies `predicate`.
-    pub fn first(&self, predicate: impl Fn(&Finding) -> bool) -> Option<Finding<'a>> {
+    pub fn first(&self, predicate: impl Fn(&TracedCause) -> bool) -> Option<TracedCause<'a>> {
         self.breaches.iter().filter(|breach| predicate(breach)).min_by_key(|breach| breach.event).cloned()
     }
 
     /// Returns the breach at the event at `position`, or at the command that caused it.
-    pub fn at_event(&self, position: usize) -> Option<Finding<'a>> {
+    pub fn at_event(&self, position: usize) -> Option<TracedCause<'a>> {
         let command = self.trace.origin(position).map(|call| call.executed);
         self.first(|breach| breach.event == position || Some(breach.event) == command)
     }
 
     /// Returns the first breach of one of `rules` that affected a lease.
-    pub fn on_lease(&self, lease: &Lease, rules: &[Rule]) -> Option<Finding<'a>> {
+    pub fn on_lease(&self, lease: &Lease, rules: &[Rule]) -> Option<TracedCause<'a>> {
         self.first(|breach| breach.affects(lease) && breach.rule.is_some_and(|rule| rules.contains(&rule)))
     }
 
     /// Returns the breach by the command that set the last expiry of `lease`, or else its first wrong expiry.
-    pub fn on_last_term(&self, lease: &Lease) -> Option<Finding<'a>> {
+    pub fn on_last_term(&self, lease: &Lease) -> Option<TracedCause<'a>> {
         self.at_event(lease.last_term().position).or_else(|| self.on_lease(lease, &[Rule::BoundedLease]))
     }
 }

@@ -6,7 +6,7 @@ use locklab_i18n::{Text, tr};
 
 use super::analysis::Analysis;
 use crate::CauseKind;
-use crate::finding::Finding;
+use crate::finding::TracedCause;
 use crate::trace::{Hold, Trace};
 
 /// A request that the resource accepted.
@@ -18,7 +18,7 @@ struct Request<'a> {
 
 impl<'a> Analysis<'_, 'a> {
     /// Explains a write that damaged the data, from how it and the request that it conflicts with were protected.
-    pub fn damage(&self, violation: &Violation) -> Option<Finding<'a>> {
+    pub fn damage(&self, violation: &Violation) -> Option<TracedCause<'a>> {
         let trace = self.trace;
         if violation.property == Property::NoOversell
             && let Some(lost) = self.report.verdict(Property::NoLostUpdate).violations().first()
@@ -50,7 +50,7 @@ impl<'a> Analysis<'_, 'a> {
     }
 
     /// Explains why no single lease covered a request and the read that it was based on, if none did.
-    fn uncovered(&self, request: Request) -> Option<Finding<'a>> {
+    fn uncovered(&self, request: Request) -> Option<TracedCause<'a>> {
         let trace = self.trace;
         let Request { position, effect } = request;
         let name = trace.name(effect.client);
@@ -106,7 +106,12 @@ fn is_conflicting(effect: &Effect, violation: &Violation) -> bool {
 }
 
 /// Explains damage that no failure of the lock accounts for.
-fn unserialized<'a>(trace: &Trace<'a>, violation: &Violation, write: Request, rival: Request) -> Option<Finding<'a>> {
+fn unserialized<'a>(
+    trace: &Trace<'a>,
+    violation: &Violation,
+    write: Request,
+    rival: Request,
+) -> Option<TracedCause<'a>> {
     let name = trace.name(write.effect.client);
     let other = trace.name(rival.effect.client);
     let at = trace.time(rival.position);
@@ -133,7 +138,7 @@ fn unserialized<'a>(trace: &Trace<'a>, violation: &Violation, write: Request, ri
 }
 
 /// Explains an atomic update that oversold. It checked the stored stock, so that must have lost earlier sales.
-fn sales_lost_in_failover<'a>(trace: &Trace<'a>, violation: &Violation, write: Request) -> Option<Finding<'a>> {
+fn sales_lost_in_failover<'a>(trace: &Trace<'a>, violation: &Violation, write: Request) -> Option<TracedCause<'a>> {
     if violation.property != Property::NoOversell || write.effect.operation != Operation::Atomic {
         return None;
     }

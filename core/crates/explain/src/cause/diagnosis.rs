@@ -6,17 +6,17 @@ use locklab_i18n::tr;
 
 use super::analysis::Analysis;
 use super::{circumstance, liveness};
-use crate::finding::Finding;
+use crate::finding::TracedCause;
 use crate::trace::Trace;
 use crate::{CauseKind, Rule};
 
 impl<'a> Analysis<'_, 'a> {
     /// Returns the root cause of a violation.
-    pub fn diagnose(&self, violation: &Violation) -> Finding<'a> {
+    pub fn diagnose(&self, violation: &Violation) -> TracedCause<'a> {
         self.trace_back(violation).unwrap_or_else(|| unexplained(self.trace, violation))
     }
 
-    fn trace_back(&self, violation: &Violation) -> Option<Finding<'a>> {
+    fn trace_back(&self, violation: &Violation) -> Option<TracedCause<'a>> {
         let lease = self.trace.lease_of(violation);
         match violation.property {
             Property::MutualExclusion | Property::NoOverrun => self.overlap(violation),
@@ -42,7 +42,7 @@ impl<'a> Analysis<'_, 'a> {
 }
 
 /// Cites how the clients of `violation` got the lock and what else their acquires wrote, and names no cause.
-fn unexplained<'a>(trace: &Trace<'a>, violation: &Violation) -> Finding<'a> {
+fn unexplained<'a>(trace: &Trace<'a>, violation: &Violation) -> TracedCause<'a> {
     let claim = tr!(
         "The history does not show what caused the violation at {at} ({name}).",
         at = violation.from,

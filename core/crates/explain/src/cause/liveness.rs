@@ -10,14 +10,14 @@ use locklab_i18n::{Text, tr};
 
 use super::analysis::Analysis;
 use super::circumstance;
-use crate::finding::Finding;
+use crate::finding::TracedCause;
 use crate::tolerance::is_most_of;
-use crate::trace::{Call, Operation, Trace};
+use crate::trace::{Call, LockOperation, Trace};
 use crate::{CauseKind, Rule, names};
 
 impl<'a> Analysis<'_, 'a> {
     /// Explains a cycle in the wait-for graph.
-    pub fn cycle(&self, violation: &Violation) -> Option<Finding<'a>> {
+    pub fn cycle(&self, violation: &Violation) -> Option<TracedCause<'a>> {
         let trace = self.trace;
         let client = *violation.clients.first()?;
         let end = violation.event;
@@ -29,7 +29,7 @@ impl<'a> Analysis<'_, 'a> {
     }
 
     /// Finds that a holder was waiting in a cycle when its lease expired.
-    pub fn circular_wait_inside(&self, lease: &Lease) -> Option<Finding<'a>> {
+    pub fn circular_wait_inside(&self, lease: &Lease) -> Option<TracedCause<'a>> {
         let state = state_before(self.trace, lease.end);
         if state.section(lease.holder, lease.lock).is_none() || state.is_paused(lease.holder) {
             return None;
@@ -41,7 +41,7 @@ impl<'a> Analysis<'_, 'a> {
     }
 
     /// Explains why no client acquired an unused lock in time.
-    pub fn stall(&self, violation: &Violation) -> Option<Finding<'a>> {
+    pub fn stall(&self, violation: &Violation) -> Option<TracedCause<'a>> {
         let trace = self.trace;
         let range = trace.position(violation.from)..trace.position(violation.until);
         let client = match violation.clients.first() {
@@ -55,7 +55,7 @@ impl<'a> Analysis<'_, 'a> {
     }
 
     /// Finds what kept `client` from the lock during `range`: a lease, its own way of acquiring, or the servers.
-    fn obstacle(&self, client: ClientId, lock: LockId, range: Range<usize>) -> Option<Finding<'a>> {
+    fn obstacle(&self, client: ClientId, lock: LockId, range: Range<usize>) -> Option<TracedCause<'a>> {
         let trace = self.trace;
         let leftover = longest_leftover(trace, lock, &range);
         let last = trace.calls(client, Phase::Acquire, 0..range.end).rfind(|call| call.end() < range.end);
@@ -81,14 +81,14 @@ impl<'a> Analysis<'_, 'a> {
     }
 
     /// Returns the first breach of `no-leftovers` within `range` that is not negligible.
-    fn leak_within(&self, range: &Range<usize>) -> Option<Finding<'a>> {
+    fn leak_within(&self, range: &Range<usize>) -> Option<TracedCause<'a>> {
         self.first(|breach| {
             breach.rule == Some(Rule::NoLeftovers) && !breach.is_negligible && range.contains(&breach.event)
         })
     }
 
     /// Returns the first breach of `prompt-acquire` by `client`, from the start of its operation to the end of `range`.
-    fn slow_acquire(&self, client: ClientId, range: &Range<usize>) -> Option<Finding<'a>> {
+    fn slow_acquire(&self, client: ClientId, range: &Range<usize>) -> Option<TracedCause<'a>> {
         let start = self.trace.operation_at(client, range.start).map_or(range.start, |acquire| acquire.start);
         self.first(|breach| {
             breach.rule == Some(Rule::PromptAcquire)
@@ -98,7 +98,7 @@ impl<'a> Analysis<'_, 'a> {
     }
 
     /// Explains a job that never took effect, from the last client that failed to run it.
-    pub fn missed_job(&self) -> Option<Finding<'a>> {
+    pub fn missed_job(&self) -> Option<TracedCause<'a>> {
         let trace = self.trace;
         if let Some(acquire) = unsuccessful_acquire(trace)
             && let end = acquire.end.min(trace.history.events.len())
@@ -141,7 +141,7 @@ fn outage<'a>(
     client: ClientId,
     range: &Range<usize>,
     last: Option<Call<'a>>,
-) -> Option<Finding<'a>> {
+) -> Option<TracedCause<'a>> {
     let was_cut_off = trace.was_ever(range.clone(), |faults| {
         trace.is_cut_off(faults, client)
             || faults.iter().any(|fault| matches!(fault, ActiveFault::Down(_) | ActiveFault::Partition(..)))
@@ -157,14 +157,14 @@ fn outage<'a>(
 }
 
 /// Returns the first acquire that never returned, or else the last one that failed.
-fn unsuccessful_acquire<'t, 'a>(trace: &'t Trace<'a>) -> Option<&'t Operation<'a>> {
+fn unsuccessful_acquire<'t, 'a>(trace: &'t Trace<'a>) -> Option<&'t LockOperation<'a>> {
     let mut acquires = trace.operations.iter();
     let waiting = acquires.clone().find(|acquire| acquire.phase == Phase::Acquire && acquire.end == NEVER);
     waiting.or_else(|| acquires.rfind(|acquire| matches!(acquire.result, Some(LockEvent::AcquireFailed { .. }))))
 }
 
 /// Describes a client that ended at `position` with the job not done. `stopped` is the verb for how it ended.
-fn gave_up<'a>(trace: &Trace, client: ClientId, position: usize, stopped: &Text) -> Finding<'a> {
+fn gave_up<'a>(trace: &Trace, client: ClientId, position: usize, stopped: &Text) -> TracedCause<'a> {
     let claim = tr!(
         "A run of the job had not taken effect when {name} {stopped} at {at}, and no client repeated it.",
         name = trace.name(client),
@@ -175,7 +175,7 @@ fn gave_up<'a>(trace: &Trace, client: ClientId, position: usize, stopped: &Text)
 }
 
 /// Describes clients that wait for each other before `end`, or one that waits for itself.
-fn circular_wait<'a>(trace: &Trace<'a>, clients: &[ClientId], end: usize) -> Finding<'a> {
+fn circular_wait<'a>(trace: &Trace<'a>, clients: &[ClientId], end: usize) -> TracedCause<'a> {
     let calls: Vec<Call> = clients.iter().filter_map(|client| first_request(trace, *client, end)).collect();
     let position = calls.iter().map(Call::position).max().unwrap_or(end);
     let names = names::clients(trace.header, clients);
@@ -204,7 +204,7 @@ fn state_before(trace: &Trace, position: usize) -> RunState {
 }
 
 /// Describes the acquire that overtook a waiter.
-pub fn overtaking<'a>(trace: &Trace<'a>, violation: &Violation) -> Option<Finding<'a>> {
+pub fn overtaking<'a>(trace: &Trace<'a>, violation: &Violation) -> Option<TracedCause<'a>> {
     let [winner, waiter] = violation.clients[..] else { return None };
     let claim = tr!(
         "The lock service served {winner} first, although {waiter} had started to acquire earlier.",

@@ -10,13 +10,13 @@ use locklab_i18n::tr;
 use super::analysis::Analysis;
 use super::circumstance;
 use crate::contract::has_lost_expiry;
-use crate::finding::Finding;
+use crate::finding::TracedCause;
 use crate::trace::{Hold, MisorderedAcquires, Trace};
 use crate::{CauseClass, CauseKind, Rule};
 
 impl<'a> Analysis<'_, 'a> {
     /// Explains why clients were in the critical section together, or one without a lease.
-    pub fn overlap(&self, violation: &Violation) -> Option<Finding<'a>> {
+    pub fn overlap(&self, violation: &Violation) -> Option<TracedCause<'a>> {
         let trace = self.trace;
         let position = violation.event;
         let mut holds: Vec<&Hold> =
@@ -39,7 +39,7 @@ impl<'a> Analysis<'_, 'a> {
     }
 
     /// Explains why a critical section had no lease at `position`. Returns `None` if it had one, or if that is unknown.
-    pub fn unprotected(&self, hold: &Hold, position: usize) -> Option<Finding<'a>> {
+    pub fn unprotected(&self, hold: &Hold, position: usize) -> Option<TracedCause<'a>> {
         let trace = self.trace;
         if !hold.acquired {
             return Some(entered_without_lock(trace, hold));
@@ -72,7 +72,7 @@ impl<'a> Analysis<'_, 'a> {
     }
 
     /// Returns the breach by which a critical section got its lease: its own acquire's, or another that made room.
-    fn admission(&self, hold: &Hold) -> Option<Finding<'a>> {
+    fn admission(&self, hold: &Hold) -> Option<TracedCause<'a>> {
         self.in_acquire(hold.client, hold.requested..hold.entered).or_else(|| {
             let lease = self.trace.last_lease(hold.client, hold.lock, hold.requested..hold.entered)?;
             self.first(|breach| breach.affects(lease) && breach.event < hold.entered)
@@ -80,7 +80,7 @@ impl<'a> Analysis<'_, 'a> {
     }
 
     /// Returns the first breach by which an acquire let its client in.
-    fn in_acquire(&self, client: ClientId, acquire: Range<usize>) -> Option<Finding<'a>> {
+    fn in_acquire(&self, client: ClientId, acquire: Range<usize>) -> Option<TracedCause<'a>> {
         self.first(|breach| {
             breach.is_wrong_admission()
                 && breach.client == Some(client)
@@ -89,7 +89,7 @@ impl<'a> Analysis<'_, 'a> {
     }
 
     /// Explains why a lease ended before its holder was done.
-    pub fn lease_end(&self, lease: &Lease) -> Option<Finding<'a>> {
+    pub fn lease_end(&self, lease: &Lease) -> Option<TracedCause<'a>> {
         let trace = self.trace;
         match lease.ended_by {
             Some((GrantEnd::Removed, None)) => {
@@ -109,14 +109,14 @@ impl<'a> Analysis<'_, 'a> {
     }
 
     /// Explains why a lease ran out instead of being renewed or released in time.
-    fn expiry(&self, lease: &Lease) -> Option<Finding<'a>> {
+    fn expiry(&self, lease: &Lease) -> Option<TracedCause<'a>> {
         self.on_lease(lease, &[Rule::ReliableRenewal])
             .or_else(|| self.circular_wait_inside(lease))
             .or_else(|| circumstance::expired(self.trace, lease))
     }
 
     /// Explains a success that was either never true or no longer true when it was reported.
-    pub fn false_success(&self, violation: &Violation) -> Option<Finding<'a>> {
+    pub fn false_success(&self, violation: &Violation) -> Option<TracedCause<'a>> {
         let trace = self.trace;
         let client = *violation.clients.first()?;
         let lock = violation.lock?;
@@ -137,7 +137,7 @@ impl<'a> Analysis<'_, 'a> {
     }
 
     /// Returns the first breach by the last renewal before the end of `range`, or that hid a loss within `range`.
-    fn in_renewal(&self, client: ClientId, range: Range<usize>) -> Option<Finding<'a>> {
+    fn in_renewal(&self, client: ClientId, range: Range<usize>) -> Option<TracedCause<'a>> {
         let renewal = self.trace.last_attempt(client, Phase::Renew, 0..range.end);
         self.first(|breach| {
             let is_by_renewal =
@@ -147,7 +147,7 @@ impl<'a> Analysis<'_, 'a> {
     }
 
     /// Explains a violation of `fencing-monotonic` that breaks no rule.
-    pub fn token_order(&self, violation: &Violation) -> Option<Finding<'a>> {
+    pub fn token_order(&self, violation: &Violation) -> Option<TracedCause<'a>> {
         let trace = self.trace;
         let MisorderedAcquires { earlier, later } = trace.misordered_acquires(violation)?;
         let (Some(new), Some(old)) = (later.fencing_token(), earlier.fencing_token()) else {
@@ -170,7 +170,7 @@ impl<'a> Analysis<'_, 'a> {
 }
 
 /// Describes an application that ignored the failure of its acquire.
-fn entered_without_lock<'a>(trace: &Trace<'a>, hold: &Hold) -> Finding<'a> {
+fn entered_without_lock<'a>(trace: &Trace<'a>, hold: &Hold) -> TracedCause<'a> {
     let claim =
         tr!("{name} entered the critical section although its acquire had failed.", name = trace.name(hold.client));
     let attempt = trace.last_attempt(hold.client, Phase::Acquire, hold.requested..hold.entered);
@@ -179,12 +179,12 @@ fn entered_without_lock<'a>(trace: &Trace<'a>, hold: &Hold) -> Finding<'a> {
 }
 
 /// Returns whether `breach` is a loss that was not reported to `client` within `range`.
-fn is_hidden_loss(breach: &Finding, client: ClientId, range: Range<usize>) -> bool {
+fn is_hidden_loss(breach: &TracedCause, client: ClientId, range: Range<usize>) -> bool {
     breach.rule == Some(Rule::ReportedLoss) && breach.client == Some(client) && range.contains(&breach.event)
 }
 
 /// Returns whether `breach`, which is about an expiry of `lease`, made that lease end sooner.
-fn has_shortened(trace: &Trace, breach: &Finding, lease: &Lease) -> bool {
+fn has_shortened(trace: &Trace, breach: &TracedCause, lease: &Lease) -> bool {
     if breach.rule == Some(Rule::BoundedLease) {
         let term = lease.last_term();
         let is_short = trace.length(term) < trace.requested_ttl(lease.holder, term.position);

@@ -8,7 +8,7 @@ use locklab_history::Phase;
 use super::analysis::Analysis;
 use super::circumstance;
 use crate::contract::follows_from;
-use crate::finding::{Finding, RootCause};
+use crate::finding::{RootCause, TracedCause};
 use crate::trace::Trace;
 use crate::{CauseClass, CauseKind};
 
@@ -17,7 +17,7 @@ const MAX_TRACED: usize = 8;
 
 /// A finding that can become a root cause.
 struct Candidate<'a> {
-    finding: Finding<'a>,
+    finding: TracedCause<'a>,
     /// The property whose violation leads back to the finding, if it did any harm.
     property: Option<Property>,
 }
@@ -33,7 +33,7 @@ struct Preference {
 
 impl Preference {
     fn of(candidate: &Candidate) -> Preference {
-        let Finding { class, is_negligible, event, .. } = candidate.finding;
+        let TracedCause { class, is_negligible, event, .. } = candidate.finding;
         Preference { class, is_negligible, is_harmless: candidate.property.is_none(), event }
     }
 }

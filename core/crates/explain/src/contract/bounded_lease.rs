@@ -4,24 +4,24 @@ use std::collections::BTreeSet;
 
 use locklab_checker::{Property, Report};
 use locklab_history::time::Span;
-use locklab_history::{Lease, NEVER, Phase, Service, Term};
+use locklab_history::{Lease, NEVER, Phase, ServiceKind, Term};
 use locklab_i18n::tr;
 
 use super::flow;
-use crate::finding::Finding;
+use crate::finding::TracedCause;
 use crate::tolerance::{CLIENT_ROUNDING, JITTER_PERCENT, LONG_BLOCK_PERCENT, MIN_LEASE_PERCENT, SERVER_ROUNDING};
-use crate::trace::{Call, Hold, Influence, Operation, Trace};
+use crate::trace::{Call, Hold, Influence, LockOperation, Trace};
 use crate::{CauseKind, names};
 
 /// How many later expiries are searched for the one that completes a write. A waiter may have set one first.
 const MAX_FOLLOW_UPS: usize = 2;
 
 /// Finds the expiries that are missing, too early or too late: the first of each kind, for each lease and operation.
-pub fn check<'a>(trace: &Trace<'a>, report: &Report) -> Vec<Finding<'a>> {
+pub fn check<'a>(trace: &Trace<'a>, report: &Report) -> Vec<TracedCause<'a>> {
     let deadlocks = report.verdict(Property::NoDeadlock).violations().iter();
     let abandoned: Vec<&Lease> = deadlocks.filter_map(|deadlock| trace.lease_of(deadlock)).collect();
     let acquires = trace.operations.iter().filter(|operation| operation.has_succeeded());
-    let mut breaches: Vec<Finding> = acquires
+    let mut breaches: Vec<TracedCause> = acquires
         .filter_map(|acquire| inherited_expiry(trace, acquire).or_else(|| stale_deadline(trace, acquire)))
         .collect();
     for lease in trace.leases.iter() {
@@ -43,11 +43,11 @@ pub fn check<'a>(trace: &Trace<'a>, report: &Report) -> Vec<Finding<'a>> {
 }
 
 /// Finds that an acquire took over a lease that its client had left behind, and kept the old expiry.
-fn inherited_expiry<'a>(trace: &Trace<'a>, acquire: &Operation) -> Option<Finding<'a>> {
-    let Operation { client, lock, start, end, .. } = *acquire;
+fn inherited_expiry<'a>(trace: &Trace<'a>, acquire: &LockOperation) -> Option<TracedCause<'a>> {
+    let LockOperation { client, lock, start, end, .. } = *acquire;
     let is_nested = trace.hold_at(client, Some(lock), start).is_some_and(|hold| hold.contains(start));
     // The expiry of a session does not depend on the acquire.
-    if is_nested || trace.header.service() == Service::Coordinator {
+    if is_nested || trace.header.service() == ServiceKind::Coordinator {
         return None;
     }
     let lease = trace.last_lease(client, lock, start..end).filter(|lease| lease.end > end)?;
@@ -75,8 +75,8 @@ fn inherited_expiry<'a>(trace: &Trace<'a>, acquire: &Operation) -> Option<Findin
 }
 
 /// Finds that an acquire got a short lease or none, because it stored the deadline of an attempt that was refused.
-fn stale_deadline<'a>(trace: &Trace<'a>, acquire: &Operation) -> Option<Finding<'a>> {
-    let Operation { client, lock, start, end, .. } = *acquire;
+fn stale_deadline<'a>(trace: &Trace<'a>, acquire: &LockOperation) -> Option<TracedCause<'a>> {
+    let LockOperation { client, lock, start, end, .. } = *acquire;
     let ttl = trace.requested_ttl(client, end)?;
     let min = trace.at_least(percent_of(ttl, MIN_LEASE_PERCENT));
     let lease = trace.last_lease(client, lock, start..end);
@@ -105,13 +105,13 @@ fn stale_deadline<'a>(trace: &Trace<'a>, acquire: &Operation) -> Option<Finding<
     let does_harm = lease.is_none_or(|lease| ends_too_soon(trace, lease, write.executed, ttl));
     let finding = CauseKind::WrongTtl.at_call(write, claim).citing([first]).defect_if(does_harm);
     Some(
-        Finding { lease: lease.map(|lease| lease.start), ..finding }
+        TracedCause { lease: lease.map(|lease| lease.start), ..finding }
             .with_fix(tr!("Compute the deadline again for each attempt.")),
     )
 }
 
 /// Finds that the holder deleted `lease` with a command that was to set its expiry.
-fn expired_at_once<'a>(trace: &Trace<'a>, lease: &Lease) -> Option<Finding<'a>> {
+fn expired_at_once<'a>(trace: &Trace<'a>, lease: &Lease) -> Option<TracedCause<'a>> {
     let call = holders_call(trace, lease, lease.end).filter(Call::only_sets_expiry)?;
     if let Some(finding) = flow::expiry_by_client_clock(trace, call, -trace.ttl().0.cast_signed()) {
         return Some(finding);
@@ -140,7 +140,7 @@ fn holders_call<'a>(trace: &Trace<'a>, lease: &Lease, position: usize) -> Option
 }
 
 /// Finds the wrong terms that the holder gave to `lease`. One without an expiry is wrong only if the lease `needs_end`.
-fn wrong_terms<'a>(trace: &Trace<'a>, lease: &Lease, needs_end: bool) -> impl Iterator<Item = Finding<'a>> {
+fn wrong_terms<'a>(trace: &Trace<'a>, lease: &Lease, needs_end: bool) -> impl Iterator<Item = TracedCause<'a>> {
     lease.terms.iter().enumerate().filter_map(move |(index, term)| {
         let call = holders_call(trace, lease, term.position)?;
         let is_initial = index == 0;
@@ -164,7 +164,7 @@ fn creates_another_lease(trace: &Trace, lease: &Lease, call: Call) -> bool {
 }
 
 /// Describes a `call` that left `lease` without an end.
-fn endless<'a>(trace: &Trace<'a>, lease: &Lease, later_terms: &[Term], call: Call<'a>) -> Option<Finding<'a>> {
+fn endless<'a>(trace: &Trace<'a>, lease: &Lease, later_terms: &[Term], call: Call<'a>) -> Option<TracedCause<'a>> {
     let name = trace.name(call.client);
     let operation = names::phase(call.phase);
     if let Some(follow_up) = follow_up(trace, lease, later_terms, call) {
@@ -215,10 +215,10 @@ fn follow_up<'a>(trace: &Trace<'a>, lease: &Lease, later_terms: &[Term], call: C
 
 /// Returns whether an acquire other than `own`, by a client that did not crash, waited for long on a lease that had
 /// no end from `call` to `until`.
-fn blocks_waiter(trace: &Trace, call: Call, own: Option<&Operation>, until: usize) -> bool {
+fn blocks_waiter(trace: &Trace, call: Call, own: Option<&LockOperation>, until: usize) -> bool {
     let own_start = own.map_or(NEVER, |own| own.start);
     let mut others = trace.operations.iter().filter(|other| other.phase == Phase::Acquire && other.start != own_start);
-    let is_blocked = |other: &&Operation| {
+    let is_blocked = |other: &&LockOperation| {
         other.end > call.executed && other.start < until && !trace.has_crashed(other.client, other.start..until)
     };
     let Some(waiter) = others.find(is_blocked) else { return false };
@@ -226,7 +226,7 @@ fn blocks_waiter(trace: &Trace, call: Call, own: Option<&Operation>, until: usiz
 }
 
 /// Finds that a term is too long or too short for the requested TTL.
-fn wrong_length<'a>(trace: &Trace<'a>, lease: &Lease, term: &Term, call: Call<'a>) -> Option<Finding<'a>> {
+fn wrong_length<'a>(trace: &Trace<'a>, lease: &Lease, term: &Term, call: Call<'a>) -> Option<TracedCause<'a>> {
     let ttl = trace.requested_ttl(call.client, term.position)?;
     let length = trace.length(term)?;
     let min = trace.at_least(percent_of(ttl, MIN_LEASE_PERCENT));
@@ -298,7 +298,7 @@ fn is_manual_extension(trace: &Trace, call: &Call) -> bool {
 ///
 /// Returns `None` if the expiry can stem from an earlier request: a session's, or one on another node or key.
 fn requested_length(trace: &Trace, lease: &Lease, term: &Term, call: Call) -> Option<Span> {
-    if trace.header.service() == Service::Coordinator {
+    if trace.header.service() == ServiceKind::Coordinator {
         return None;
     }
     let start = if call.phase == Phase::Acquire {

@@ -4,11 +4,11 @@ use locklab_history::Phase;
 
 use super::rule::Rule;
 use crate::CauseKind;
-use crate::finding::Finding;
+use crate::finding::TracedCause;
 use crate::trace::Trace;
 
 /// Returns whether `effect` depends on something that `cause` had already broken.
-pub fn follows_from(trace: &Trace, effect: &Finding, cause: &Finding) -> bool {
+pub fn follows_from(trace: &Trace, effect: &TracedCause, cause: &TracedCause) -> bool {
     // Classes are ordered most severe first. A mistake never hides a more severe one.
     if cause.is_negligible || effect.class < cause.class {
         return false;
@@ -33,13 +33,13 @@ pub fn follows_from(trace: &Trace, effect: &Finding, cause: &Finding) -> bool {
     }
 }
 
-fn is_in_same_operation(trace: &Trace, effect: &Finding, cause: &Finding) -> bool {
+fn is_in_same_operation(trace: &Trace, effect: &TracedCause, cause: &TracedCause) -> bool {
     let operation = cause.client.and_then(|client| trace.operation_at(client, cause.event));
     operation.is_some_and(|operation| effect.is_during(operation))
 }
 
 /// Returns whether `cause` is an acquire that changed the value of the lease which its client then met in `effect`.
-fn has_replaced_owner(trace: &Trace, effect: &Finding, cause: &Finding) -> bool {
+fn has_replaced_owner(trace: &Trace, effect: &TracedCause, cause: &TracedCause) -> bool {
     let is_same_lease = effect.lease.is_some() && effect.lease == cause.lease && effect.client == cause.client;
     let is_after_acquire = cause.operation == Phase::Acquire && effect.operation != Phase::Acquire;
     is_same_lease

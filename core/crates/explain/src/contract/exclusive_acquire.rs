@@ -10,12 +10,12 @@ use super::flow;
 use super::lease_end::{end_reason, has_lost_expiry, was_removed_by_holder};
 use super::rule::Rule;
 use crate::CauseKind;
-use crate::finding::Finding;
+use crate::finding::TracedCause;
 use crate::tolerance::{CLIENT_ROUNDING, JITTER_PERCENT, SERVER_ROUNDING};
-use crate::trace::{Call, Change, Hold, Influence, Trace};
+use crate::trace::{Call, CommandChange, Hold, Influence, Trace};
 
 /// Finds the acquires that removed a valid lease, got one beside it, or overwrote it with the same token.
-pub fn check<'a>(trace: &Trace<'a>, report: &Report) -> Vec<Finding<'a>> {
+pub fn check<'a>(trace: &Trace<'a>, report: &Report) -> Vec<TracedCause<'a>> {
     if trace.header.untracked().is_some() {
         let overlaps = report.verdict(Property::MutualExclusion).violations().iter();
         return overlaps.filter_map(|overlap| without_leases(trace, overlap)).collect();
@@ -42,7 +42,7 @@ pub fn check<'a>(trace: &Trace<'a>, report: &Report) -> Vec<Finding<'a>> {
 /// Finds that `acquire` took what a release had stored although its client had no lease to give back.
 ///
 /// The acquire then did nothing wrong: the release has broken [`Rule::OwnerOnly`].
-fn extra_permit<'a>(trace: &Trace<'a>, acquire: Call<'a>) -> Option<Finding<'a>> {
+fn extra_permit<'a>(trace: &Trace<'a>, acquire: Call<'a>) -> Option<TracedCause<'a>> {
     let takings = trace.changes(acquire).filter(|change| takes_from(trace.record_before(&acquire, change.key), change));
     let taken: Vec<&str> = takings.map(|change| change.key).collect();
     let mut releases =
@@ -57,13 +57,13 @@ fn extra_permit<'a>(trace: &Trace<'a>, acquire: Call<'a>) -> Option<Finding<'a>>
         command = trace.command(&release),
         other = trace.name(acquire.client)
     );
-    let finding = Finding { rule: Some(Rule::OwnerOnly), ..CauseKind::NoOwnerCheck.at_call(release, claim) };
+    let finding = TracedCause { rule: Some(Rule::OwnerOnly), ..CauseKind::NoOwnerCheck.at_call(release, claim) };
     let fix = tr!("Return the permit only if this client's lease still existed, in the same script that removes it.");
     Some(finding.citing(flow::attempt(trace, release)).with_fix(fix))
 }
 
 /// Returns whether `change` deletes the record `before`, replaces its string or removes one of its entries.
-fn takes_from(before: Option<&Record>, change: &Change) -> bool {
+fn takes_from(before: Option<&Record>, change: &CommandChange) -> bool {
     let Some(before) = before else { return false };
     match (&before.value, change.record.map(|after| &after.value)) {
         (RecordValue::Fields(before), Some(RecordValue::Fields(after))) => after.len() < before.len(),
@@ -118,7 +118,7 @@ fn conflict<'l>(trace: &Trace, lease: &Lease, open: &[&'l Lease]) -> Option<&'l 
 }
 
 /// Judges a `call` that disregarded `lease`. A takeover within the rounding of the expiry is allowed.
-fn breach<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>) -> Option<Finding<'a>> {
+fn breach<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>) -> Option<TracedCause<'a>> {
     let term = lease.terms.iter().rfind(|term| term.position < call.executed)?;
     let remaining = term.expires_at.unwrap_or(Time::NEVER).since(trace.time(call.executed));
     // `at_least` subtracts the timing margin of a real program's run.
@@ -136,7 +136,7 @@ fn breach<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>) -> Option<Findin
 }
 
 /// Says why `call` disregarded `lease`, which was valid for another `remaining`.
-fn variant<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>, remaining: Span) -> Finding<'a> {
+fn variant<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>, remaining: Span) -> TracedCause<'a> {
     let name = trace.name(call.client);
     let holder = trace.name(lease.holder);
     // How far the sender's clock was ahead of the holder's. Zero if it was behind, or the attempt used no timestamp.
@@ -174,7 +174,7 @@ fn variant<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>, remaining: Span
 
 /// Judges the last client to enter an overlap if the leases are unknown. A hold that is younger than the TTL stands in
 /// for a valid lease, if nothing but this acquire has changed its keys.
-fn without_leases<'a>(trace: &Trace<'a>, overlap: &Violation) -> Option<Finding<'a>> {
+fn without_leases<'a>(trace: &Trace<'a>, overlap: &Violation) -> Option<TracedCause<'a>> {
     let mut holds: Vec<&Hold> = trace.open_holds(overlap).collect();
     let newest = holds.pop()?;
     let call = last_write(trace, newest)?;
@@ -201,7 +201,7 @@ fn last_write<'a>(trace: &Trace<'a>, hold: &Hold) -> Option<Call<'a>> {
 }
 
 /// Finds that `call` overwrote what `creator` had stored, if no other write, clock or fault can account for it.
-fn overwrite<'a>(trace: &Trace<'a>, creator: Call<'a>, call: Call<'a>) -> Option<Finding<'a>> {
+fn overwrite<'a>(trace: &Trace<'a>, creator: Call<'a>, call: Call<'a>) -> Option<TracedCause<'a>> {
     let mut between = trace.calls.iter().filter(|other| (creator.executed..call.executed).contains(&other.executed));
     let has_other_write = between.any(|other| other.wrote && other.client != creator.client);
     let is_skewed = flow::clock_skew(trace, call, Machine::Client(creator.client)) != 0;

@@ -6,15 +6,15 @@ use locklab_i18n::tr;
 
 use super::flow;
 use crate::CauseKind;
-use crate::finding::Finding;
-use crate::trace::{MisorderedAcquires, Operation, Trace};
+use crate::finding::TracedCause;
+use crate::trace::{LockOperation, MisorderedAcquires, Trace};
 
 /// Finds the violations of `fencing-monotonic` that no server's loss of data accounts for.
-pub fn check<'a>(trace: &Trace<'a>, report: &Report) -> Vec<Finding<'a>> {
+pub fn check<'a>(trace: &Trace<'a>, report: &Report) -> Vec<TracedCause<'a>> {
     report.verdict(Property::FencingMonotonic).violations().iter().filter_map(|found| breach(trace, found)).collect()
 }
 
-fn breach<'a>(trace: &Trace<'a>, violation: &Violation) -> Option<Finding<'a>> {
+fn breach<'a>(trace: &Trace<'a>, violation: &Violation) -> Option<TracedCause<'a>> {
     let MisorderedAcquires { earlier, later } = trace.misordered_acquires(violation)?;
     if trace.data_loss(earlier.start.min(later.start)..violation.event).is_some() {
         return None;
@@ -43,7 +43,7 @@ fn breach<'a>(trace: &Trace<'a>, violation: &Violation) -> Option<Finding<'a>> {
     Some(finding)
 }
 
-fn outlived_its_lease(trace: &Trace, acquire: &Operation) -> bool {
+fn outlived_its_lease(trace: &Trace, acquire: &LockOperation) -> bool {
     trace
         .last_lease(acquire.client, acquire.lock, acquire.start..acquire.end)
         .is_some_and(|lease| lease.end < acquire.end)

@@ -27,12 +27,12 @@ pub use rule::Rule;
 use locklab_checker::Report;
 use locklab_history::{Environment, Header};
 
-use super::finding::Finding;
+use super::finding::TracedCause;
 use super::trace::Trace;
 
 /// Returns every breach of the contract, in order of the rules. `report` is the checker's report on the same history.
-pub fn breaches<'a>(trace: &Trace<'a>, report: &Report) -> Vec<Finding<'a>> {
-    let mut found: Vec<Finding> = Vec::new();
+pub fn breaches<'a>(trace: &Trace<'a>, report: &Report) -> Vec<TracedCause<'a>> {
+    let mut found: Vec<TracedCause> = Vec::new();
     if !trace.header.guarantees.exclusion {
         return found;
     }
@@ -48,7 +48,7 @@ pub fn breaches<'a>(trace: &Trace<'a>, report: &Report) -> Vec<Finding<'a>> {
             Rule::ReportedLoss => reported_loss::check(trace, report, &found),
             Rule::PromptAcquire => prompt_acquire::check(trace),
         };
-        found.extend(new.into_iter().map(|breach| Finding { rule: breach.rule.or(Some(rule)), ..breach }));
+        found.extend(new.into_iter().map(|breach| TracedCause { rule: breach.rule.or(Some(rule)), ..breach }));
     }
     found
 }

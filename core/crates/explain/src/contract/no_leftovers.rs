@@ -3,19 +3,19 @@
 use locklab_checker::{Manner, Property, Report, Violation};
 use locklab_history::time::Span;
 use locklab_history::wire::ClientId;
-use locklab_history::{FaultEvent, Lease, LockEvent, LockFailure, NEVER, Phase, Service};
+use locklab_history::{FaultEvent, Lease, LockEvent, LockFailure, NEVER, Phase, ServiceKind};
 use locklab_i18n::tr;
 
 use super::flow;
-use crate::finding::Finding;
+use crate::finding::TracedCause;
 use crate::tolerance::BRIEF_PERCENT;
-use crate::trace::{Call, Influence, Operation, Trace};
+use crate::trace::{Call, Influence, LockOperation, Trace};
 use crate::{CauseKind, names};
 
 /// Finds the violations of `no-leak`, the failed acquires that did not try to clean up, and late renewals.
-pub fn check<'a>(trace: &Trace<'a>, report: &Report) -> Vec<Finding<'a>> {
+pub fn check<'a>(trace: &Trace<'a>, report: &Report) -> Vec<TracedCause<'a>> {
     let leaks = report.verdict(Property::NoLeak).violations();
-    let mut breaches: Vec<Finding> = leaks.iter().filter_map(|violation| leak(trace, violation)).collect();
+    let mut breaches: Vec<TracedCause> = leaks.iter().filter_map(|violation| leak(trace, violation)).collect();
     for operation in trace.operations.iter().filter(|operation| operation.result.is_some()) {
         if operation.phase == Phase::Release {
             breaches.extend(renewal_after(trace, operation));
@@ -27,7 +27,7 @@ pub fn check<'a>(trace: &Trace<'a>, report: &Report) -> Vec<Finding<'a>> {
 }
 
 /// Judges a violation of `no-leak`.
-fn leak<'a>(trace: &Trace<'a>, violation: &Violation) -> Option<Finding<'a>> {
+fn leak<'a>(trace: &Trace<'a>, violation: &Violation) -> Option<TracedCause<'a>> {
     let lease = trace.lease_of(violation)?;
     let operation = trace.operation_at(lease.holder, violation.event)?;
     // The lease is then nobody's, and its creator could not have used it.
@@ -71,7 +71,7 @@ fn leak<'a>(trace: &Trace<'a>, violation: &Violation) -> Option<Finding<'a>> {
 }
 
 /// Returns a vote for `lease` that an earlier attempt of `acquire` had got, and did not try to undo when it failed.
-fn stale_vote<'a>(trace: &Trace<'a>, lease: &Lease, acquire: &Operation) -> Option<Call<'a>> {
+fn stale_vote<'a>(trace: &Trace<'a>, lease: &Lease, acquire: &LockOperation) -> Option<Call<'a>> {
     let creator = trace.creator(lease).filter(|_| trace.header.uses_quorum())?;
     let calls: Vec<Call> = trace.calls_of(lease.holder, acquire.start..creator.sent).collect();
     let previous_try = calls.iter().rfind(|call| call.node == creator.node && call.is_repeat_of(&creator))?;
@@ -82,20 +82,20 @@ fn stale_vote<'a>(trace: &Trace<'a>, lease: &Lease, acquire: &Operation) -> Opti
 /// Blames the missing rollback of `vote` for a lease that its holder never knew of.
 fn as_missing_rollback<'a>(
     trace: &Trace<'a>,
-    finding: Finding<'a>,
+    finding: TracedCause<'a>,
     vote: Call<'a>,
     violation: &Violation,
-) -> Finding<'a> {
+) -> TracedCause<'a> {
     let claim = tr!(
         "{name}'s failed attempts left their votes in place. Together these made a majority, which stayed unused {until}.",
         name = trace.name(vote.client),
         until = names::until(violation)
     );
-    Finding { kind: CauseKind::NoRollback, claim, ..finding }.citing([vote])
+    TracedCause { kind: CauseKind::NoRollback, claim, ..finding }.citing([vote])
 }
 
 /// Adds that the client got every reply, and still did not see that it had taken `lease`.
-fn with_misread_reply<'a>(trace: &Trace<'a>, finding: Finding<'a>, lease: &Lease) -> Finding<'a> {
+fn with_misread_reply<'a>(trace: &Trace<'a>, finding: TracedCause<'a>, lease: &Lease) -> TracedCause<'a> {
     let mut influences = trace.influences(lease.holder, flow::requested_at(trace, lease)..finding.event);
     let got_replies = influences.all(|influence| influence == Influence::Interleaving);
     let Some(creator) = trace.creator(lease).filter(|call| got_replies && call.failed == NEVER) else { return finding };
@@ -106,10 +106,10 @@ fn with_misread_reply<'a>(trace: &Trace<'a>, finding: Finding<'a>, lease: &Lease
 /// Adds what the rollback of `acquire` did, if it had one.
 fn with_failed_rollback<'a>(
     trace: &Trace<'a>,
-    finding: Finding<'a>,
+    finding: TracedCause<'a>,
     lease: &Lease,
-    acquire: &Operation,
-) -> Finding<'a> {
+    acquire: &LockOperation,
+) -> TracedCause<'a> {
     let Some(last) = trace.last_attempt(lease.holder, Phase::Release, lease.start..acquire.end).pop() else {
         return finding;
     };
@@ -121,8 +121,8 @@ fn describe_leak<'a>(
     trace: &Trace,
     violation: &Violation,
     holder: ClientId,
-    operation: &Operation,
-) -> Option<Finding<'a>> {
+    operation: &LockOperation,
+) -> Option<TracedCause<'a>> {
     let name = trace.name(holder);
     let until = names::until(violation);
     let position = violation.event.min(operation.end);
@@ -168,7 +168,7 @@ fn describe_leak<'a>(
 }
 
 /// Returns whether a timed-out command of an earlier acquire has replaced the token that `release` presents.
-fn was_overwritten_late(trace: &Trace, lease: &Lease, release: &Operation) -> bool {
+fn was_overwritten_late(trace: &Trace, lease: &Lease, release: &LockOperation) -> bool {
     let Some(hold) = trace.hold_at(release.client, Some(release.lock), release.start) else { return false };
     let own = trace.calls(hold.client, Phase::Acquire, hold.requested..hold.entered);
     let mut writes = lease.terms.iter().filter_map(|term| trace.origin(term.position));
@@ -179,7 +179,7 @@ fn was_overwritten_late(trace: &Trace, lease: &Lease, release: &Operation) -> bo
 }
 
 /// Returns whether the server evicted one of the keys of `lease`, which lasted nevertheless, before `release`.
-fn was_partly_evicted(trace: &Trace, lease: &Lease, release: &Operation) -> bool {
+fn was_partly_evicted(trace: &Trace, lease: &Lease, release: &LockOperation) -> bool {
     let Some(creator) = trace.creator(lease).filter(|_| !trace.header.uses_quorum()) else { return false };
     trace.faults(lease.start..release.end).any(|fault| match fault.event {
         FaultEvent::Evicted { key, .. } => trace.changes(creator).any(|change| *change.key == **key),
@@ -187,14 +187,14 @@ fn was_partly_evicted(trace: &Trace, lease: &Lease, release: &Operation) -> bool
     })
 }
 
-fn was_cut_off(trace: &Trace, operation: &Operation) -> bool {
+fn was_cut_off(trace: &Trace, operation: &LockOperation) -> bool {
     trace.time_with(operation.start..operation.end, |faults| trace.is_cut_off(faults, operation.client)) > Span::ZERO
 }
 
 /// Rates a breach that left `lease` unused for some time as a defect, a warning or negligible.
 ///
 /// If the lease has no end or too late an end, that is a breach of its own, and does not count here.
-fn classify<'a>(trace: &Trace, finding: Finding<'a>, lease: &Lease, unused: Span) -> Finding<'a> {
+fn classify<'a>(trace: &Trace, finding: TracedCause<'a>, lease: &Lease, unused: Span) -> TracedCause<'a> {
     let is_blocking = finding.operation == Phase::Renew && trace.is_long_block(unused);
     let is_serious = is_blocking || !trace.is_influenced(lease.holder, flow::requested_at(trace, lease)..finding.event);
     let is_brief = trace.at_least(unused) < trace.percent_of_ttl(BRIEF_PERCENT);
@@ -202,8 +202,8 @@ fn classify<'a>(trace: &Trace, finding: Finding<'a>, lease: &Lease, unused: Span
 }
 
 /// Finds that a failed acquire made no attempt to remove a lease, a vote or a place in a queue.
-fn no_rollback<'a>(trace: &Trace<'a>, acquire: &Operation) -> Option<Finding<'a>> {
-    let Operation { client, lock, start, end, .. } = *acquire;
+fn no_rollback<'a>(trace: &Trace<'a>, acquire: &LockOperation) -> Option<TracedCause<'a>> {
+    let LockOperation { client, lock, start, end, .. } = *acquire;
     let next = next_operation_start(trace, acquire);
     let calls: Vec<Call> = trace.calls_of(client, start..next).collect();
     let write = *calls.iter().rfind(|call| {
@@ -240,8 +240,8 @@ fn may_be_undone(trace: &Trace, write: &Call, calls: &[Call]) -> bool {
 }
 
 /// Finds that a Redis lock's watchdog went on after the release. Other services keep a session alive between holds.
-fn renewal_after<'a>(trace: &Trace<'a>, release: &Operation) -> Option<Finding<'a>> {
-    let Operation { client, end, .. } = *release;
+fn renewal_after<'a>(trace: &Trace<'a>, release: &LockOperation) -> Option<TracedCause<'a>> {
+    let LockOperation { client, end, .. } = *release;
     // One renewal can race with the release.
     let mut renewals = trace.calls(client, Phase::Renew, end..next_operation_start(trace, release));
     let first = renewals.next()?;
@@ -252,7 +252,7 @@ fn renewal_after<'a>(trace: &Trace<'a>, release: &Operation) -> Option<Finding<'
         .lock_events(client, 0..release.start)
         .any(|(_, event)| *event == LockEvent::ReleaseFailed { reason: LockFailure::Cancelled });
     let may_renew_other_hold = is_holding || has_skipped_release || trace.header.locks.len() > 1;
-    if may_renew_other_hold || trace.header.service() != Service::Redis {
+    if may_renew_other_hold || trace.header.service() != ServiceKind::Redis {
         return None;
     }
     let claim = tr!(
@@ -264,6 +264,6 @@ fn renewal_after<'a>(trace: &Trace<'a>, release: &Operation) -> Option<Finding<'
 }
 
 /// Returns where the same client began its next operation, or [`NEVER`].
-fn next_operation_start(trace: &Trace, operation: &Operation) -> usize {
+fn next_operation_start(trace: &Trace, operation: &LockOperation) -> usize {
     trace.operation_after(operation.client, operation.end).map_or(NEVER, |next| next.start)
 }

@@ -8,7 +8,7 @@ use locklab_history::{Lease, Mode, Phase, Term};
 use locklab_i18n::tr;
 
 use super::flow;
-use crate::finding::Finding;
+use crate::finding::TracedCause;
 use crate::tolerance::{BRIEF_PERCENT, SERVER_ROUNDING};
 use crate::trace::{Call, Influence, Trace};
 use crate::{CauseKind, names};
@@ -20,7 +20,7 @@ struct ForeignChange<'t> {
 }
 
 /// Finds the commands that violate `no-foreign-release`, and those that weaken a lease in a way that it allows.
-pub fn check<'a>(trace: &Trace<'a>, report: &Report, earlier: &[Finding]) -> Vec<Finding<'a>> {
+pub fn check<'a>(trace: &Trace<'a>, report: &Report, earlier: &[TracedCause]) -> Vec<TracedCause<'a>> {
     let takeovers: BTreeSet<usize> = earlier.iter().map(|breach| breach.event).collect();
     let mut breaches = Vec::new();
     for ForeignChange { lease, position } in foreign_changes(trace, report) {
@@ -138,7 +138,7 @@ fn expiry(term: &Term) -> Time {
 }
 
 /// Says why nothing stopped `call`, which caused the event at `position`.
-fn variant<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>, position: usize) -> Finding<'a> {
+fn variant<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>, position: usize) -> TracedCause<'a> {
     late_expiry(trace, lease, call, position)
         .or_else(|| flow::race(trace, lease, call))
         .or_else(|| flow::shared_token(trace, lease, call))
@@ -146,7 +146,7 @@ fn variant<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>, position: usize
 }
 
 /// Finds that `call` was meant to give an end to the lease that its own attempt had created without one.
-fn late_expiry<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>, position: usize) -> Option<Finding<'a>> {
+fn late_expiry<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>, position: usize) -> Option<TracedCause<'a>> {
     if is_removal(lease, position) {
         return None;
     }
@@ -169,7 +169,7 @@ fn has_created_endless_lease(trace: &Trace, call: &Call) -> bool {
     endless.filter_map(|lease| trace.creator(lease)).any(|creator| creator.sent == call.sent)
 }
 
-fn no_owner_check<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>, position: usize) -> Finding<'a> {
+fn no_owner_check<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>, position: usize) -> TracedCause<'a> {
     let claim = tr!(
         "{name}'s {operation} {changed} {holder}'s lock, because no owner check stopped it.",
         name = trace.name(call.client),

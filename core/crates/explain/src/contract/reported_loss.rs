@@ -7,16 +7,16 @@ use locklab_i18n::tr;
 use super::flow;
 use super::rule::Rule;
 use crate::CauseKind;
-use crate::finding::Finding;
+use crate::finding::TracedCause;
 use crate::tolerance::{BRIEF_PERCENT, JITTER_PERCENT, WATCHDOG_DUE_PERCENT};
 use crate::trace::{Call, Hold, Trace};
 
 /// Finds the renewals and releases that met a lapsed lease and did not say so.
 ///
 /// A command that changed another client's lease instead has broken an earlier rule.
-pub fn check<'a>(trace: &Trace<'a>, report: &Report, earlier: &[Finding]) -> Vec<Finding<'a>> {
+pub fn check<'a>(trace: &Trace<'a>, report: &Report, earlier: &[TracedCause]) -> Vec<TracedCause<'a>> {
     let gaps = report.verdict(Property::Continuity).violations();
-    let mut breaches: Vec<Finding> = gaps.iter().filter_map(|gap| recreation(trace, gap, earlier)).collect();
+    let mut breaches: Vec<TracedCause> = gaps.iter().filter_map(|gap| recreation(trace, gap, earlier)).collect();
     for hold in trace.holds.iter().filter(|hold| hold.acquired) {
         let Some(lease) = trace.last_lease(hold.client, hold.lock, hold.requested..hold.left) else { continue };
         if lease.end >= hold.left || trace.loss_report(hold.client, hold.entered..hold.left).is_some() {
@@ -36,12 +36,12 @@ pub fn check<'a>(trace: &Trace<'a>, report: &Report, earlier: &[Finding]) -> Vec
     breaches
 }
 
-fn breaks_owner_only(call: &Call, earlier: &[Finding]) -> bool {
+fn breaks_owner_only(call: &Call, earlier: &[TracedCause]) -> bool {
     earlier.iter().any(|breach| breach.event == call.executed && breach.rule == Some(Rule::OwnerOnly))
 }
 
 /// Finds that the holder's renewal ended a `gap` in its lease, which is a violation of `continuity`.
-fn recreation<'a>(trace: &Trace<'a>, gap: &Violation, earlier: &[Finding]) -> Option<Finding<'a>> {
+fn recreation<'a>(trace: &Trace<'a>, gap: &Violation, earlier: &[TracedCause]) -> Option<TracedCause<'a>> {
     let call = trace.origin(gap.event)?;
     let is_own_renewal = call.phase == Phase::Renew && gap.clients == [call.client];
     if !is_own_renewal || breaks_owner_only(&call, earlier) {
@@ -59,7 +59,7 @@ fn recreation<'a>(trace: &Trace<'a>, gap: &Violation, earlier: &[Finding]) -> Op
 }
 
 /// Finds that a renewal was answered after the end of the lease, and the application was not told.
-fn silent_renewal<'a>(trace: &Trace<'a>, hold: &Hold, lease: &Lease) -> Option<Finding<'a>> {
+fn silent_renewal<'a>(trace: &Trace<'a>, hold: &Hold, lease: &Lease) -> Option<TracedCause<'a>> {
     let Hold { client, left, .. } = *hold;
     let renewal = trace.calls(client, Phase::Renew, lease.end..left).find(|call| can_reveal_loss(trace, call))?;
     let healthy_time = trace.healthy_time(client, renewal.received..left);
@@ -82,7 +82,7 @@ fn silent_renewal<'a>(trace: &Trace<'a>, hold: &Hold, lease: &Lease) -> Option<F
 }
 
 /// Finds that a watchdog was overdue, could run, and neither renewed nor reported the loss.
-fn silent_stop<'a>(trace: &Trace<'a>, hold: &Hold, lease: &Lease) -> Option<Finding<'a>> {
+fn silent_stop<'a>(trace: &Trace<'a>, hold: &Hold, lease: &Lease) -> Option<TracedCause<'a>> {
     let mut renewals = trace.calls(hold.client, Phase::Renew, hold.entered..hold.left);
     let has_stopped = renewals.all(|call| call.sent < lease.end && call.is_answered());
     if !trace.header.has_watchdog || !has_stopped {
@@ -104,7 +104,7 @@ fn silent_stop<'a>(trace: &Trace<'a>, hold: &Hold, lease: &Lease) -> Option<Find
 }
 
 /// Finds that a release reported success after the end of the lease.
-fn silent_release<'a>(trace: &Trace<'a>, hold: &Hold, lease: &Lease) -> Option<Finding<'a>> {
+fn silent_release<'a>(trace: &Trace<'a>, hold: &Hold, lease: &Lease) -> Option<TracedCause<'a>> {
     let release = trace.operation_after(hold.client, hold.left)?;
     let was_recreated = trace.last_lease(hold.client, hold.lock, hold.left..release.end).is_some();
     if release.result != Some(&LockEvent::Released) || was_recreated {

@@ -10,12 +10,12 @@ use locklab_i18n::tr;
 use super::flow;
 use super::lease_end::end_reason;
 use crate::CauseKind;
-use crate::finding::Finding;
+use crate::finding::TracedCause;
 use crate::tolerance::SERVER_ROUNDING;
-use crate::trace::{Call, Operation, Trace};
+use crate::trace::{Call, LockOperation, Trace};
 
 /// Finds the acquires that violate `no-false-success` although the client could have known better.
-pub fn check<'a>(trace: &Trace<'a>, report: &Report, earlier: &[Finding]) -> Vec<Finding<'a>> {
+pub fn check<'a>(trace: &Trace<'a>, report: &Report, earlier: &[TracedCause]) -> Vec<TracedCause<'a>> {
     let mut breaches = Vec::new();
     for violation in report.verdict(Property::NoFalseSuccess).violations() {
         if let Some(&client) = violation.clients.first()
@@ -31,14 +31,14 @@ pub fn check<'a>(trace: &Trace<'a>, report: &Report, earlier: &[Finding]) -> Vec
 }
 
 /// Returns whether `acquire` has already broken a rule that explains why it has no lease.
-fn is_explained(acquire: &Operation, earlier: &[Finding]) -> bool {
+fn is_explained(acquire: &LockOperation, earlier: &[TracedCause]) -> bool {
     earlier.iter().any(|breach| breach.is_wrong_admission() && breach.is_during(acquire))
 }
 
 /// An acquire that reported success without a valid lease, with its commands.
 struct FalseSuccess<'t, 'a> {
     trace: &'t Trace<'a>,
-    acquire: &'t Operation<'a>,
+    acquire: &'t LockOperation<'a>,
     /// The commands of its last attempt.
     attempt: Vec<Call<'a>>,
     /// Its last write on each node. On a quorum, these are its votes.
@@ -46,17 +46,17 @@ struct FalseSuccess<'t, 'a> {
 }
 
 impl<'t, 'a> FalseSuccess<'t, 'a> {
-    fn new(trace: &'t Trace<'a>, acquire: &'t Operation<'a>) -> FalseSuccess<'t, 'a> {
-        let Operation { client, start, end, .. } = *acquire;
+    fn new(trace: &'t Trace<'a>, acquire: &'t LockOperation<'a>) -> FalseSuccess<'t, 'a> {
+        let LockOperation { client, start, end, .. } = *acquire;
         let attempt = trace.last_attempt(client, Phase::Acquire, start..end);
         let writes = trace.calls(client, Phase::Acquire, start..end).filter(|call| call.wrote);
         FalseSuccess { trace, acquire, attempt, last_writes: writes.map(|call| (call.node, call)).collect() }
     }
 
     /// Says what the client did wrong, or returns `None` if it could not have known.
-    fn variant(&self) -> Option<Finding<'a>> {
+    fn variant(&self) -> Option<TracedCause<'a>> {
         let trace = self.trace;
-        let Operation { client, lock, start, end, .. } = *self.acquire;
+        let LockOperation { client, lock, start, end, .. } = *self.acquire;
         if let Some(own) = trace.last_lease(client, lock, start..end) {
             return self.lease_expired(own).or_else(|| self.lease_removed(own));
         }
@@ -75,7 +75,7 @@ impl<'t, 'a> FalseSuccess<'t, 'a> {
 
     /// Returns the other lease that existed when the acquire's last command ran.
     fn rival(&self) -> Option<&'t Lease> {
-        let Operation { lock, end, .. } = *self.acquire;
+        let LockOperation { lock, end, .. } = *self.acquire;
         let last = self.attempt.last().map(Call::position);
         let lease = self.trace.leases.during(lock, last.unwrap_or(end)..end).next();
         lease.filter(|lease| last.is_none_or(|position| lease.start < position))
@@ -95,7 +95,7 @@ impl<'t, 'a> FalseSuccess<'t, 'a> {
     }
 
     /// Finds that the client could have seen that its `own` lease had expired.
-    fn lease_expired(&self, own: &Lease) -> Option<Finding<'a>> {
+    fn lease_expired(&self, own: &Lease) -> Option<TracedCause<'a>> {
         let has_expired = end_reason(own) == Some(GrantEnd::Expired);
         if !has_expired || own.end >= self.last_clock_reading() {
             return None;
@@ -105,7 +105,7 @@ impl<'t, 'a> FalseSuccess<'t, 'a> {
     }
 
     /// Finds that the acquire itself deleted its `own` lease. Doing so with an expiry breaks rule 3.
-    fn lease_removed(&self, own: &Lease) -> Option<Finding<'a>> {
+    fn lease_removed(&self, own: &Lease) -> Option<TracedCause<'a>> {
         let trace = self.trace;
         let removal =
             self.attempt.iter().find(|call| trace.origin(own.end).is_some_and(|origin| origin.sent == call.sent))?;
@@ -121,7 +121,7 @@ impl<'t, 'a> FalseSuccess<'t, 'a> {
     }
 
     /// Finds that the servers accepted the acquire, but what it stored had expired before it amounted to a lease.
-    fn grant_expired(&self) -> Option<Finding<'a>> {
+    fn grant_expired(&self) -> Option<TracedCause<'a>> {
         let trace = self.trace;
         let write = self.first_vote().or(self.attempt.first().copied())?;
         if let Some(finding) = self.too_late(write) {
@@ -141,13 +141,13 @@ impl<'t, 'a> FalseSuccess<'t, 'a> {
             return None;
         }
         // A deadline, or the first of several keys, can date from the start of the acquire.
-        let Operation { client, start, end, .. } = *self.acquire;
+        let LockOperation { client, start, end, .. } = *self.acquire;
         self.too_late(trace.calls(client, Phase::Acquire, start..end).next()?)
     }
 
     /// Returns whether a server may have lost the write, or may no longer be the master. No client can tell that.
     fn may_have_lost_write(&self, rival: Option<&Lease>) -> bool {
-        let Operation { client, start, end, .. } = *self.acquire;
+        let LockOperation { client, start, end, .. } = *self.acquire;
         let has_lost_data = self.trace.data_loss(start..end).is_some();
         let has_failed_over = self.last_writes.keys().any(|node| self.trace.was_replaced(*node, end));
         let has_changed_rival =
@@ -156,7 +156,7 @@ impl<'t, 'a> FalseSuccess<'t, 'a> {
     }
 
     /// Describes an acquire that took a refusal or an error for a grant.
-    fn without_grant(&self, rival: Option<&Lease>) -> Option<Finding<'a>> {
+    fn without_grant(&self, rival: Option<&Lease>) -> Option<TracedCause<'a>> {
         let trace = self.trace;
         let end = self.acquire.end;
         let name = trace.name(self.acquire.client);
@@ -188,9 +188,9 @@ impl<'t, 'a> FalseSuccess<'t, 'a> {
     }
 
     /// Finds that a whole TTL had passed since `write` was sent. Redlock requires this check of a quorum lock.
-    fn too_late(&self, write: Call<'a>) -> Option<Finding<'a>> {
+    fn too_late(&self, write: Call<'a>) -> Option<TracedCause<'a>> {
         let trace = self.trace;
-        let Operation { client, end, .. } = *self.acquire;
+        let LockOperation { client, end, .. } = *self.acquire;
         let ttl = trace.requested_ttl(client, end)?;
         let measurable = trace.span(write.sent..self.last_clock_reading().min(end));
         if measurable + SERVER_ROUNDING < ttl {
@@ -208,7 +208,7 @@ impl<'t, 'a> FalseSuccess<'t, 'a> {
 
     /// Returns the last position at which the client could have read its clock. No lock can detect a later pause.
     fn last_clock_reading(&self) -> usize {
-        let Operation { client, start, end, .. } = *self.acquire;
+        let LockOperation { client, start, end, .. } = *self.acquire;
         let limit = self.pause_after_majority().unwrap_or(end);
         let calls = self.trace.calls(client, Phase::Acquire, start..end);
         let replies = calls.map(|call| call.end()).filter(|position| *position < limit);
@@ -241,7 +241,7 @@ fn majority(trace: &Trace) -> usize {
 }
 
 /// Finds why `call` seemed to succeed although `rival` held the lock.
-fn race_or_shared_token<'a>(trace: &Trace<'a>, rival: &Lease, call: Call<'a>) -> Option<Finding<'a>> {
+fn race_or_shared_token<'a>(trace: &Trace<'a>, rival: &Lease, call: Call<'a>) -> Option<TracedCause<'a>> {
     // A write of the same value and expiry changes nothing, but is still acknowledged.
     let is_write = call.wrote || (matches!(call.reply, Some(Reply::Status(_))) && !call.is_queued());
     if is_write && let Some(race) = flow::race(trace, rival, call) {

@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use locklab_history::wire::{ClientId, LockId, Record};
-use locklab_history::{ClientEvent, EventKind, FaultEvent, Lease, LossReason, Phase, Step};
+use locklab_history::{ClientEvent, ClientStep, EventKind, FaultEvent, Lease, LossReason, Phase};
 
 use super::call::Call;
 use super::index::Trace;
@@ -15,7 +15,7 @@ const MAX_CITED: usize = 3;
 const MAX_SEARCHED: usize = 64;
 
 /// A change that a command made to a key.
-pub struct Change<'a> {
+pub struct CommandChange<'a> {
     pub key: &'a str,
     /// The new record, or `None` if the key was deleted.
     pub record: Option<&'a Record>,
@@ -84,14 +84,14 @@ impl<'a> Trace<'a> {
     }
 
     /// Returns the keys that a command changed, with their new records. Side keys are left out.
-    pub fn changes(&self, call: Call) -> impl Iterator<Item = Change<'a>> + use<'a> {
+    pub fn changes(&self, call: Call) -> impl Iterator<Item = CommandChange<'a>> + use<'a> {
         let header = self.header;
         self.all_changes(call).filter(|change| !header.is_side_key(change.key))
     }
 
-    fn all_changes(&self, call: Call) -> impl Iterator<Item = Change<'a>> + use<'a> {
+    fn all_changes(&self, call: Call) -> impl Iterator<Item = CommandChange<'a>> + use<'a> {
         self.events(call.executed..self.last_effect(call).saturating_add(1)).filter_map(|(_, kind)| match kind {
-            EventKind::Key { key, record, by: Some(_), .. } => Some(Change { key, record: record.as_deref() }),
+            EventKind::Key { key, record, by: Some(_), .. } => Some(CommandChange { key, record: record.as_deref() }),
             _ => None,
         })
     }
@@ -142,7 +142,7 @@ impl<'a> Trace<'a> {
             EventKind::Client { client, event: ClientEvent::Step { step } } if *client == call.client => Some(step),
             _ => None,
         });
-        matches!(step, Some(Step::Extend { .. }))
+        matches!(step, Some(ClientStep::Extend { .. }))
     }
 }
 

@@ -6,7 +6,7 @@ use locklab_history::time::{Span, Time};
 use locklab_history::wire::{ClientId, NodeId};
 use locklab_history::{ActiveFault, ActiveFaults, EventKind, FaultEvent, Machine, MessageFault};
 
-use super::index::{Fault, Trace};
+use super::index::{Trace, TracedFault};
 
 impl Trace<'_> {
     /// Returns the longest periods within `range` in which the active faults satisfy `condition`, in order.
@@ -52,7 +52,7 @@ impl Trace<'_> {
     /// Returns for how long between two positions a client's messages to the servers were held up.
     pub fn delayed_time(&self, of: ClientId, range: Range<usize>) -> Span {
         let mut total = Span::ZERO;
-        for Fault { position, event } in self.faults(0..range.end) {
+        for TracedFault { position, event } in self.faults(0..range.end) {
             if let FaultEvent::Request { client, to: Machine::Node(_), fault: MessageFault::Delayed(by), .. }
             | FaultEvent::Reply { client, to: Machine::Node(_), fault: MessageFault::Delayed(by), .. } = *event
                 && client == of
@@ -96,7 +96,7 @@ impl Trace<'_> {
     }
 
     /// Returns the last fault within `range` that can destroy what a server has stored.
-    pub fn data_loss(&self, range: Range<usize>) -> Option<Fault<'_>> {
+    pub fn data_loss(&self, range: Range<usize>) -> Option<TracedFault<'_>> {
         self.faults(range).rfind(|fault| {
             matches!(fault.event, FaultEvent::Promoted { .. } | FaultEvent::Down { .. } | FaultEvent::Evicted { .. })
         })

@@ -7,13 +7,13 @@ use locklab_checker::Violation;
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::{ClientId, LockId};
 use locklab_history::{
-    ActiveFaults, ClientEvent, EndReason, EventKind, FaultEvent, Header, History, Lease, LeaseIndex, LockEvent, NEVER,
-    Step, Term,
+    ActiveFaults, ClientEvent, ClientStep, EndReason, EventKind, FaultEvent, Header, History, Lease, LeaseIndex,
+    LockEvent, NEVER, Term,
 };
 
 use super::call::{Call, CallIndex};
 use super::hold::{Hold, index_holds};
-use super::operation::{Operation, index_operations};
+use super::operation::{LockOperation, index_operations};
 use crate::names;
 use crate::tolerance::LONG_BLOCK_PERCENT;
 
@@ -34,18 +34,18 @@ pub struct Trace<'a> {
     pub leases: LeaseIndex,
     pub holds: Vec<Hold<'a>>,
     /// The acquires and releases.
-    pub operations: Vec<Operation<'a>>,
+    pub operations: Vec<LockOperation<'a>>,
     /// The active faults from the start of the run, and after each change.
     pub(super) fault_states: Vec<FaultState>,
     /// See [`CallIndex::origins`].
     pub(super) origins: BTreeMap<usize, usize>,
-    faults: Vec<Fault<'a>>,
+    faults: Vec<TracedFault<'a>>,
     ttl_requests: Vec<TtlRequest>,
 }
 
 /// A fault or a recovery, and where it happened.
 #[derive(Clone, Copy)]
-pub struct Fault<'a> {
+pub struct TracedFault<'a> {
     pub position: usize,
     pub event: &'a FaultEvent,
 }
@@ -66,8 +66,8 @@ struct TtlRequest {
 
 /// The acquires behind a violation of `fencing-monotonic`, in the order of their grants.
 pub struct MisorderedAcquires<'a> {
-    pub earlier: Operation<'a>,
-    pub later: Operation<'a>,
+    pub earlier: LockOperation<'a>,
+    pub later: LockOperation<'a>,
 }
 
 impl<'a> Trace<'a> {
@@ -80,11 +80,11 @@ impl<'a> Trace<'a> {
             match &event.kind {
                 EventKind::Fault(fault) => {
                     active.step(event);
-                    faults.push(Fault { position, event: fault });
+                    faults.push(TracedFault { position, event: fault });
                     fault_states.push(FaultState { since: event.at, active: active.clone() });
                 }
                 EventKind::Client { client, event: ClientEvent::Step { step } }
-                    if step.ttl().is_some() || matches!(step, Step::Lock { .. }) =>
+                    if step.ttl().is_some() || matches!(step, ClientStep::Lock { .. }) =>
                 {
                     ttl_requests.push(TtlRequest { position, client: *client, ttl: step.ttl() });
                 }
@@ -170,7 +170,7 @@ impl<'a> Trace<'a> {
     }
 
     /// Returns the faults and recoveries within `range`.
-    pub fn faults(&self, range: Range<usize>) -> impl DoubleEndedIterator<Item = Fault<'a>> {
+    pub fn faults(&self, range: Range<usize>) -> impl DoubleEndedIterator<Item = TracedFault<'a>> {
         let from = self.faults.partition_point(|fault| fault.position < range.start);
         let to = self.faults.partition_point(|fault| fault.position < range.end);
         self.faults[from..to.max(from)].iter().copied()
@@ -233,13 +233,13 @@ impl<'a> Trace<'a> {
     }
 
     /// Returns the last operation that a client began at or before `position`.
-    pub fn operation_at(&self, client: ClientId, position: usize) -> Option<&Operation<'a>> {
+    pub fn operation_at(&self, client: ClientId, position: usize) -> Option<&LockOperation<'a>> {
         let earlier = &self.operations[..self.operations.partition_point(|operation| operation.start <= position)];
         earlier.iter().rfind(|operation| operation.client == client)
     }
 
     /// Returns the first operation that a client began after `position`.
-    pub fn operation_after(&self, client: ClientId, position: usize) -> Option<&Operation<'a>> {
+    pub fn operation_after(&self, client: ClientId, position: usize) -> Option<&LockOperation<'a>> {
         let later = &self.operations[self.operations.partition_point(|operation| operation.start <= position)..];
         later.iter().find(|operation| operation.client == client)
     }
@@ -253,7 +253,7 @@ impl<'a> Trace<'a> {
     }
 
     /// Returns the last acquire by which a client got the lock at or before `end`.
-    fn last_success(&self, client: ClientId, end: usize) -> Option<Operation<'a>> {
+    fn last_success(&self, client: ClientId, end: usize) -> Option<LockOperation<'a>> {
         let mut finished = self.operations.iter().filter(|acquire| acquire.client == client && acquire.end <= end);
         finished.rfind(|acquire| matches!(acquire.result, Some(LockEvent::Acquired { .. }))).copied()
     }

@@ -4,10 +4,10 @@ use std::ops::Range;
 
 use locklab_history::time::Span;
 use locklab_history::wire::ClientId;
-use locklab_history::{ActiveFault, ActiveFaults, EventKind, FaultEvent, LockEvent, Machine, NEVER, Service};
+use locklab_history::{ActiveFault, ActiveFaults, EventKind, FaultEvent, LockEvent, Machine, NEVER, ServiceKind};
 
 use super::call::Call;
-use super::index::{Fault, Trace};
+use super::index::{Trace, TracedFault};
 use crate::tolerance::LONG_STALL_PERCENT;
 
 /// A path from a fault to what a client saw.
@@ -39,7 +39,7 @@ impl Trace<'_> {
         self.faults(0..range.end).filter_map(move |fault| self.influence(fault, client, range.clone()))
     }
 
-    fn influence(&self, fault: Fault, client: ClientId, range: Range<usize>) -> Option<Influence> {
+    fn influence(&self, fault: TracedFault, client: ClientId, range: Range<usize>) -> Option<Influence> {
         let (first, second) = fault.event.machines();
         let target = first.client().or(second.and_then(Machine::client));
         let since = range.start.max(fault.position)..range.end;
@@ -82,7 +82,7 @@ impl Trace<'_> {
     }
 
     /// Returns whether an operator's command changed a key of a lease.
-    pub fn is_tampering(&self, fault: Fault) -> bool {
+    pub fn is_tampering(&self, fault: TracedFault) -> bool {
         let effects = self.events(fault.position + 1..NEVER).map_while(|(_, kind)| match kind {
             EventKind::Executed { client: None, .. } => Some(None),
             EventKind::Key { key, .. } => Some(Some(key)),
@@ -100,7 +100,7 @@ impl Trace<'_> {
             })
     }
 
-    fn has_changed_data(&self, fault: Fault, client: ClientId, range: Range<usize>) -> bool {
+    fn has_changed_data(&self, fault: TracedFault, client: ClientId, range: Range<usize>) -> bool {
         let is_within = range.contains(&fault.position);
         let mut used_nodes = self.calls_of(client, range).map(|call| call.node);
         match fault.event {
@@ -120,8 +120,8 @@ impl Trace<'_> {
 
     /// Returns whether a client lost a connection that it needed: one with a session or a transaction, or any by which
     /// it could have sent a command at the end of `range`.
-    fn has_disconnected(&self, fault: Fault, client: ClientId, range: &Range<usize>) -> bool {
-        let is_in_use = self.header.service() != Service::Redis
+    fn has_disconnected(&self, fault: TracedFault, client: ClientId, range: &Range<usize>) -> bool {
+        let is_in_use = self.header.service() != ServiceKind::Redis
             || self.header.is_program()
             || self.operation_at(client, fault.position).is_some_and(|operation| operation.end > fault.position);
         let is_broken = matches!(fault.event, FaultEvent::Reset { .. } | FaultEvent::Partitioned { .. });

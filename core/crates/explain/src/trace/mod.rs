@@ -7,7 +7,7 @@ pub use call::Call;
 
 mod citation;
 mod commands;
-pub use commands::Change;
+pub use commands::CommandChange;
 
 mod health;
 
@@ -15,10 +15,10 @@ mod hold;
 pub use hold::Hold;
 
 mod index;
-pub use index::{Fault, MisorderedAcquires, Trace};
+pub use index::{MisorderedAcquires, Trace, TracedFault};
 
 mod influence;
 pub use influence::Influence;
 
 mod operation;
-pub use operation::Operation;
+pub use operation::LockOperation;

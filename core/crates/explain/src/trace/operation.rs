@@ -5,7 +5,7 @@ use locklab_history::{ClientEvent, EventKind, FaultEvent, History, LockEvent, NE
 
 /// One call of acquire or release.
 #[derive(Clone, Copy, Debug)]
-pub struct Operation<'a> {
+pub struct LockOperation<'a> {
     pub client: ClientId,
     pub lock: LockId,
     pub phase: Phase,
@@ -15,7 +15,7 @@ pub struct Operation<'a> {
     pub result: Option<&'a LockEvent>,
 }
 
-impl Operation<'_> {
+impl LockOperation<'_> {
     /// Returns whether this is an acquire that reported success.
     pub fn has_succeeded(&self) -> bool {
         matches!(self.result, Some(LockEvent::Acquired { .. } | LockEvent::Reentered { .. }))
@@ -30,8 +30,8 @@ impl Operation<'_> {
 }
 
 /// Returns the operations in order of their start.
-pub fn index_operations(history: &History) -> Vec<Operation<'_>> {
-    let mut operations: Vec<Operation> = Vec::new();
+pub fn index_operations(history: &History) -> Vec<LockOperation<'_>> {
+    let mut operations: Vec<LockOperation> = Vec::new();
     let mut open: Vec<usize> = Vec::new();
     for (position, event) in history.events.iter().enumerate() {
         match event.kind {
@@ -39,7 +39,7 @@ pub fn index_operations(history: &History) -> Vec<Operation<'_>> {
                 LockEvent::Acquiring | LockEvent::Releasing => {
                     let phase = if *event == LockEvent::Acquiring { Phase::Acquire } else { Phase::Release };
                     open.push(operations.len());
-                    operations.push(Operation { client, lock, phase, start: position, end: NEVER, result: None });
+                    operations.push(LockOperation { client, lock, phase, start: position, end: NEVER, result: None });
                 }
                 LockEvent::Acquired { .. }
                 | LockEvent::Reentered { .. }
@@ -60,7 +60,7 @@ pub fn index_operations(history: &History) -> Vec<Operation<'_>> {
 
 /// Ends the `open` operations of `client` at `position`.
 fn close<'a>(
-    operations: &mut [Operation<'a>],
+    operations: &mut [LockOperation<'a>],
     open: &mut Vec<usize>,
     client: ClientId,
     position: usize,

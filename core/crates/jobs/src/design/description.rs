@@ -1,6 +1,6 @@
 //! The system as the review understood it. A value that the file does not state has an asterisk.
 
-use locklab_compare::design::{Subject, System};
+use locklab_compare::design::{MeasuredSystem, System};
 use locklab_history::time::Span;
 use locklab_history::wire::ClientId;
 use locklab_history::{Header, ResourceKind};
@@ -18,7 +18,12 @@ struct Describer<'a> {
 }
 
 /// Returns a label and a text for each part of the system. `faults` has a clause for each of its faults.
-pub(super) fn describe(subject: &Subject, header: &Header, faults: &[Text], stated: &StatedKeys) -> Vec<(Text, Text)> {
+pub(super) fn describe(
+    subject: &MeasuredSystem,
+    header: &Header,
+    faults: &[Text],
+    stated: &StatedKeys,
+) -> Vec<(Text, Text)> {
     let describer = Describer { system: &subject.system, stated };
     let mut parts = vec![(tr!("Lock"), describer.lock(subject, header))];
     parts.extend(subject.system.uses_servers().then(|| (tr!("Servers"), describer.servers())));
@@ -35,7 +40,7 @@ impl Describer<'_> {
         if self.stated.contains(table, key) { text } else { tr!("assumed" => "{text}*", text) }
     }
 
-    fn lock(&self, subject: &Subject, header: &Header) -> Text {
+    fn lock(&self, subject: &MeasuredSystem, header: &Header) -> Text {
         let (lock, settings) = (&self.system.lock, &self.system.scenario.lock);
         if lock.is_no_op() {
             return tr!("no lock");

@@ -6,16 +6,16 @@ use locklab_compare::{CellResult, CellVerdict};
 use locklab_history::time::Span;
 use locklab_i18n::{Text, tr};
 use locklab_scenario::DuplicateCost;
-use locklab_view::document::{Document, Inline, Priority, Table, Tone};
+use locklab_view::document::{Document, Inline, Priority, Table, TextTone};
 
 use super::wording::{is_damaged, list, paragraph};
-use super::{Action, DesignCell, DesignReport, Statement, SystemReport};
+use super::{DesignCell, DesignReport, ListSentence, RecommendationKind, SystemReport};
 
 /// The number of duties and of limits that a full screen still shows.
 const BRIEF_ITEMS: usize = 2;
 
 /// The word in a cell of the table.
-type Label = (Text, Tone);
+type Label = (Text, TextTone);
 
 impl DesignReport {
     /// Adds the report to `doc`.
@@ -48,11 +48,13 @@ impl DesignReport {
         table
     }
 
-    fn tone(&self) -> Tone {
+    fn tone(&self) -> TextTone {
         match (self.recommendation.action, self.recommendation.standard) {
-            (Action::Undecided, _) | (_, Some(Standard::IntactAsExpected | Standard::IntactAsWritten)) => Tone::Error,
-            (Action::Stay, _) => Tone::Success,
-            _ => Tone::Warning,
+            (RecommendationKind::Undecided, _) | (_, Some(Standard::IntactAsExpected | Standard::IntactAsWritten)) => {
+                TextTone::Error
+            }
+            (RecommendationKind::Stay, _) => TextTone::Success,
+            _ => TextTone::Warning,
         }
     }
 
@@ -65,7 +67,7 @@ impl DesignReport {
                 fields(doc);
             });
         }
-        doc.line(Tone::Strong.text(heading));
+        doc.line(TextTone::Strong.text(heading));
         fields(doc);
         doc.gap();
     }
@@ -156,8 +158,8 @@ impl DesignReport {
             table.row(title, labels.into_iter().map(inline));
         }
         let passes = |system: &SystemReport| match system.passes {
-            true => Tone::Success.text(tr!("yes")),
-            false => Tone::Error.text(tr!("no")),
+            true => TextTone::Success.text(tr!("yes")),
+            false => TextTone::Error.text(tr!("no")),
         };
         table.row(tr!("table row" => "passes"), self.columns().map(passes));
         table.row(tr!("lock servers"), self.columns().map(|system| system.servers.to_string()));
@@ -194,12 +196,12 @@ impl DesignReport {
     fn label(&self, result: &CellResult) -> Label {
         let is_waste = self.duplicate == DuplicateCost::WastesWork;
         match &result.verdict {
-            _ if is_waste && result.stuck > 0 => (CellVerdict::Stuck.title(), Tone::Error),
-            _ if is_waste && is_damaged(result, self.duplicate) => (tr!("duplicate"), Tone::Warning),
-            verdict @ CellVerdict::Safe => (verdict.title(), Tone::Success),
-            verdict @ (CellVerdict::Corrupted | CellVerdict::Stuck) => (verdict.title(), Tone::Error),
-            verdict @ CellVerdict::NotApplicable { .. } => (verdict.title(), Tone::Muted),
-            verdict => (verdict.title(), Tone::Warning),
+            _ if is_waste && result.stuck > 0 => (CellVerdict::Stuck.title(), TextTone::Error),
+            _ if is_waste && is_damaged(result, self.duplicate) => (tr!("duplicate"), TextTone::Warning),
+            verdict @ CellVerdict::Safe => (verdict.title(), TextTone::Success),
+            verdict @ (CellVerdict::Corrupted | CellVerdict::Stuck) => (verdict.title(), TextTone::Error),
+            verdict @ CellVerdict::NotApplicable { .. } => (verdict.title(), TextTone::Muted),
+            verdict => (verdict.title(), TextTone::Warning),
         }
     }
 
@@ -263,7 +265,7 @@ impl DesignCell {
 
 /// Adds a section with a bullet for each statement. On a screen, it is a field, which has only the first `brief`
 /// statements unless there is room.
-fn part(doc: &mut Document, label: Text, statements: &[Statement], brief: usize) {
+fn part(doc: &mut Document, label: Text, statements: &[ListSentence], brief: usize) {
     if doc.is_full() {
         return doc.section(label, |doc| doc.bullets(statements.iter().map(|statement| &statement.text)));
     }
@@ -271,13 +273,13 @@ fn part(doc: &mut Document, label: Text, statements: &[Statement], brief: usize)
     doc.shortenable(Priority::Low, |doc| doc.field(&label, first(brief)), |doc| doc.field(&label, first(usize::MAX)));
 }
 
-fn statements(texts: &[Text]) -> Vec<Statement> {
-    texts.iter().cloned().map(Statement::from).collect()
+fn statements(texts: &[Text]) -> Vec<ListSentence> {
+    texts.iter().cloned().map(ListSentence::from).collect()
 }
 
 /// Returns the labels that tell systems apart. A fault that cannot occur is as good as one that does no harm.
 fn outcomes(labels: &[Label]) -> Vec<Option<&Text>> {
-    labels.iter().map(|(text, tone)| (!matches!(tone, Tone::Success | Tone::Muted)).then_some(text)).collect()
+    labels.iter().map(|(text, tone)| (!matches!(tone, TextTone::Success | TextTone::Muted)).then_some(text)).collect()
 }
 
 fn inline((text, tone): Label) -> Inline {

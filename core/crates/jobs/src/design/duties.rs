@@ -1,8 +1,8 @@
 //! What a recommendation leaves to the team, and what the runs behind it do not cover.
 
-use locklab_compare::design::{Change, Condition, Entry};
+use locklab_compare::design::{Condition, DesignChange, ReviewedSystem};
 use locklab_compare::{CellVerdict, FailureMode, Protection};
-use locklab_history::Step;
+use locklab_history::ClientStep;
 use locklab_i18n::{Text, tr};
 use locklab_scenario::{DuplicateCost, ResourceStore};
 use locklab_worker::Reaction;
@@ -10,7 +10,7 @@ use locklab_worker::Reaction;
 use super::wording::{cost, list, title};
 
 /// Returns what the team must do for the recommended system to work as tested, most important first.
-pub(super) fn duties(entry: &Entry) -> Vec<Text> {
+pub(super) fn duties(entry: &ReviewedSystem) -> Vec<Text> {
     let system = &entry.system;
     let any = |count: fn(&locklab_compare::CellResult) -> u32| entry.findings.iter().any(|it| count(&it.result) > 0);
     let mut duties = Vec::new();
@@ -25,16 +25,16 @@ pub(super) fn duties(entry: &Entry) -> Vec<Text> {
             .push(tr!("Ask for an idempotency key or a conditional write; until then, detect and repair duplicates."));
     }
     duties.extend(any(|result| result.rejected).then(|| rejected_writes(entry)).flatten());
-    if system.has_step(Step::Call) && cost(system) == DuplicateCost::CorruptsData {
+    if system.has_step(ClientStep::Call) && cost(system) == DuplicateCost::CorruptsData {
         duties.push(tr!("No guard covers a `call`: send an idempotency key if the other system accepts one."));
     }
     if entry.runnable().is_some_and(|subject| subject.is_lease_too_short()) {
         duties.push(tr!("Lengthen or renew the lease: until then, clients overlap without any fault."));
     }
-    if system.changes.iter().any(|change| matches!(change, Change::SkipIfDone)) {
+    if system.changes.iter().any(|change| matches!(change, DesignChange::SkipIfDone)) {
         duties.push(tr!("Check under the lock whether the job is done, and record it before the unlock."));
     }
-    if system.changes.iter().any(|change| matches!(change, Change::Ttl(_))) {
+    if system.changes.iter().any(|change| matches!(change, DesignChange::Ttl(_))) {
         duties.push(tr!("Expect a crashed holder to block the others for up to {ttl}.", ttl = system.ttl()));
     }
     if system.is_job() && entry.finding(Condition::NoFault).is_some_and(|finding| finding.result.rejected > 0) {
@@ -57,7 +57,7 @@ pub(super) fn duties(entry: &Entry) -> Vec<Text> {
     duties
 }
 
-fn rejected_writes(entry: &Entry) -> Option<Text> {
+fn rejected_writes(entry: &ReviewedSystem) -> Option<Text> {
     let system = &entry.system;
     let is_retried = system.writers().all(|client| client.on_write_rejected == Reaction::Retry);
     match system.protection() {
@@ -73,7 +73,7 @@ fn rejected_writes(entry: &Entry) -> Option<Text> {
 }
 
 /// Returns the limits of the review of a system, as clauses, most important first.
-pub(super) fn not_modelled(entry: &Entry) -> Vec<Text> {
+pub(super) fn not_modelled(entry: &ReviewedSystem) -> Vec<Text> {
     let scenario = &entry.system.scenario;
     let untested = entry.findings.iter().filter_map(|finding| match &finding.result.verdict {
         verdict @ CellVerdict::NotTested { .. } => {

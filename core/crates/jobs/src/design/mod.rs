@@ -6,23 +6,23 @@ mod description;
 mod document;
 mod duties;
 mod recommendation;
-pub use recommendation::{Action, Recommendation};
+pub use recommendation::{Recommendation, RecommendationKind};
 
 mod report;
-pub use report::{DesignCell, DesignReport, Statement, SystemReport};
+pub use report::{DesignCell, DesignReport, ListSentence, SystemReport};
 
 mod risks;
 mod wording;
 
 use locklab_compare::Protection;
-use locklab_compare::design::{Alternative, Finding, Review, Subject, System, Task};
-use locklab_history::Step as ClientStep;
+use locklab_compare::design::{Alternative, ConditionResult, MeasuredSystem, Review, System, Task};
+use locklab_history::ClientStep;
 use locklab_i18n::{Text, tr};
-use locklab_scenario::{Execution, IgnoredSetting, StatedKeys};
+use locklab_scenario::{ExecutionMode, IgnoredSetting, StatedKeys};
 use serde::{Deserialize, Serialize};
 
 use crate::compare::LockSelector;
-use crate::{Checkpoint, Error, Job, LoadedScenario, RunSpec, Step, StopReason};
+use crate::{Checkpoint, Error, Job, LoadedScenario, RunSpec, StopReason, TaskProgress};
 
 /// The system to review, and the alternatives to compare it with.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -80,14 +80,14 @@ impl DesignJob {
         let (loaded, lock) = request.spec.load()?;
         let listed = request.alternatives.iter().map(|alternative| alternative.resolve(&loaded));
         let listed = listed.collect::<Result<Vec<Alternative>, Error>>()?;
-        let execution = if loaded.scenario.seed.is_some() { Execution::Seeded } else { Execution::Unseeded };
+        let execution = if loaded.scenario.seed.is_some() { ExecutionMode::Seeded } else { ExecutionMode::Unseeded };
         let ignored = loaded.ignored_settings(&lock, execution);
         let system = System::new(loaded.scenario.clone(), lock);
         if system.writers().next().is_none() {
             let problem = tr!("no client updates the data, so a design review has nothing to judge");
             return Err(Error::new(problem).hint(missing_update_hint(&system)));
         }
-        let subject = Subject::new(system).map_err(|reason| {
+        let subject = MeasuredSystem::new(system).map_err(|reason| {
             Error::new(tr!("cannot review this system: {reason}", reason))
                 .hint(tr!("`locklab run` shows what its clients do"))
         })?;
@@ -98,7 +98,7 @@ impl DesignJob {
 
 impl Job for DesignJob {
     type Task = Task;
-    type Output = Result<(Task, Finding), StopReason>;
+    type Output = Result<(Task, ConditionResult), StopReason>;
     type Report = DesignReport;
 
     fn next_batch(&mut self) -> Vec<Task> {
@@ -108,7 +108,7 @@ impl Job for DesignJob {
     }
 
     fn execute(&self, task: Task, checkpoint: Checkpoint<'_>) -> Self::Output {
-        checkpoint(Step::new(1)).map_or_else(|| Ok((task, self.review.evaluate(task))), Err)
+        checkpoint(TaskProgress::new(1)).map_or_else(|| Ok((task, self.review.evaluate(task))), Err)
     }
 
     fn record(&mut self, output: Self::Output) {

@@ -1,7 +1,9 @@
 //! Words the decision of a design review, with the reasons that its runs give.
 
 use locklab_compare::Protection;
-use locklab_compare::design::{Change, ChangeSize, Condition, Decision, Entry, Review, Standard, System};
+use locklab_compare::design::{
+    ChangeSize, Condition, Decision, DesignChange, Review, ReviewedSystem, Standard, System,
+};
 use locklab_i18n::{Text, tr};
 use locklab_locks::LockSpec;
 use locklab_scenario::{DuplicateCost, ResourceStore, StatedKeys};
@@ -13,7 +15,7 @@ use super::wording::{cost, is_damaged, tested_modes};
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Recommendation {
     /// The largest change that is needed.
-    pub action: Action,
+    pub action: RecommendationKind,
     /// The name of the recommended system, if there is one.
     pub system: Option<String>,
     /// The standard that it meets.
@@ -27,7 +29,7 @@ pub struct Recommendation {
 /// The kind of a recommendation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Action {
+pub enum RecommendationKind {
     /// Change nothing.
     Stay,
     /// Change a setting of the lock or of its clients.
@@ -73,17 +75,17 @@ impl Recommendation {
 }
 
 fn undecided(summary: Text, reasons: Vec<Text>) -> Recommendation {
-    Recommendation { action: Action::Undecided, system: None, standard: None, summary, reasons }
+    Recommendation { action: RecommendationKind::Undecided, system: None, standard: None, summary, reasons }
 }
 
-fn recommend(review: &Review, chosen: &Entry, standard: Standard) -> Recommendation {
+fn recommend(review: &Review, chosen: &ReviewedSystem, standard: Standard) -> Recommendation {
     let current = &review.entries[0];
     let action = match chosen.system.change_size() {
-        ChangeSize::None => Action::Stay,
-        ChangeSize::Setting => Action::ChangeSetting,
-        ChangeSize::Guard => Action::AddGuard,
-        ChangeSize::Lock => Action::ChangeLock,
-        ChangeSize::NoLock => Action::RemoveLock,
+        ChangeSize::None => RecommendationKind::Stay,
+        ChangeSize::Setting => RecommendationKind::ChangeSetting,
+        ChangeSize::Guard => RecommendationKind::AddGuard,
+        ChangeSize::Lock => RecommendationKind::ChangeLock,
+        ChangeSize::NoLock => RecommendationKind::RemoveLock,
     };
     let advice = advice(&current.system, &chosen.system);
     let summary = match standard {
@@ -92,7 +94,7 @@ fn recommend(review: &Review, chosen: &Entry, standard: Standard) -> Recommendat
             tr!("No design is safe under every fault. Best option: {advice}", advice)
         }
     };
-    let mut reasons = Vec::from_iter((action != Action::Stay).then(|| failure(current)));
+    let mut reasons = Vec::from_iter((action != RecommendationKind::Stay).then(|| failure(current)));
     reasons.push(merit(chosen, standard));
     reasons.extend(other_locks(review, chosen, standard));
     Recommendation { action, system: Some(chosen.system.name()), standard: Some(standard), summary, reasons }
@@ -104,21 +106,21 @@ fn advice(current: &System, chosen: &System) -> Text {
     if chosen.changes.is_empty() {
         return tr!("stay with {name}", name = current.name());
     }
-    let step = |change: &Change| match change {
-        Change::Lock(new) if new.is_no_op() => tr!("remove the lock"),
-        Change::Lock(new) if current.lock.is_no_op() => tr!("add the lock {new}", new = new.name),
-        Change::Lock(new) => tr!("replace {lock} with {new}", lock, new = new.name),
-        Change::Guard(guard) => tr!("add {guard}", guard = guard.title()),
-        Change::Ttl(ttl) if chosen.has_ttl_in_steps() => {
+    let step = |change: &DesignChange| match change {
+        DesignChange::Lock(new) if new.is_no_op() => tr!("remove the lock"),
+        DesignChange::Lock(new) if current.lock.is_no_op() => tr!("add the lock {new}", new = new.name),
+        DesignChange::Lock(new) => tr!("replace {lock} with {new}", lock, new = new.name),
+        DesignChange::Guard(guard) => tr!("add {guard}", guard = guard.title()),
+        DesignChange::Ttl(ttl) if chosen.has_ttl_in_steps() => {
             tr!("raise the lease to {ttl}, also in each step's `ttl=`", ttl)
         }
-        Change::Ttl(ttl) if chosen.scenario.lock.extra.contains_key(LockSpec::EXPLICIT_LEASE) => {
+        DesignChange::Ttl(ttl) if chosen.scenario.lock.extra.contains_key(LockSpec::EXPLICIT_LEASE) => {
             tr!("raise `{key}` to {ttl}", key = LockSpec::EXPLICIT_LEASE, ttl)
         }
-        Change::Reset(key) => tr!("remove `{key}`", key),
-        Change::Ttl(ttl) => tr!("raise the lease to {ttl}", ttl),
-        Change::Renewal(parameter) => tr!("remove `{parameter}` so that the watchdog renews", parameter),
-        Change::SkipIfDone => tr!("skip a job that is already done"),
+        DesignChange::Reset(key) => tr!("remove `{key}`", key),
+        DesignChange::Ttl(ttl) => tr!("raise the lease to {ttl}", ttl),
+        DesignChange::Renewal(parameter) => tr!("remove `{parameter}` so that the watchdog renews", parameter),
+        DesignChange::SkipIfDone => tr!("skip a job that is already done"),
     };
     let keeps_lock = chosen.change_size() < ChangeSize::Lock && !current.lock.is_no_op();
     let kept = keeps_lock.then(|| tr!("keep {lock}", lock));
@@ -132,7 +134,7 @@ fn advice(current: &System, chosen: &System) -> Text {
 }
 
 /// Says why the current system does not pass.
-fn failure(current: &Entry) -> Text {
+fn failure(current: &ReviewedSystem) -> Text {
     let cost = cost(&current.system);
     let damaged = |is_wanted: fn(Condition) -> bool| {
         current.findings.iter().any(|finding| is_wanted(finding.condition) && is_damaged(&finding.result, cost))
@@ -158,7 +160,7 @@ fn failure(current: &Entry) -> Text {
 }
 
 /// Says what the recommended system was shown to do.
-fn merit(chosen: &Entry, standard: Standard) -> Text {
+fn merit(chosen: &ReviewedSystem, standard: Standard) -> Text {
     let system = &chosen.system;
     let modes = tested_modes(chosen);
     let total = modes.len() as u64;
@@ -206,12 +208,13 @@ fn merit(chosen: &Entry, standard: Standard) -> Text {
 }
 
 /// Says what moving to one of the other locks in the report would do.
-fn other_locks(review: &Review, chosen: &Entry, standard: Standard) -> Vec<Text> {
+fn other_locks(review: &Review, chosen: &ReviewedSystem, standard: Standard) -> Vec<Text> {
     let others = review.reported().into_iter().map(|index| &review.entries[index]);
-    let is_other_lock =
-        |entry: &&Entry| entry.system.change_size() == ChangeSize::Lock && entry.system.name() != chosen.system.name();
-    let others: Vec<&Entry> = others.filter(is_other_lock).collect();
-    let names = |is_wanted: &dyn Fn(&Entry) -> bool| -> Vec<String> {
+    let is_other_lock = |entry: &&ReviewedSystem| {
+        entry.system.change_size() == ChangeSize::Lock && entry.system.name() != chosen.system.name()
+    };
+    let others: Vec<&ReviewedSystem> = others.filter(is_other_lock).collect();
+    let names = |is_wanted: &dyn Fn(&ReviewedSystem) -> bool| -> Vec<String> {
         others.iter().filter(|entry| is_wanted(entry)).map(|entry| entry.system.name()).collect()
     };
     let strictest = review.standards()[0];
@@ -229,7 +232,7 @@ fn other_locks(review: &Review, chosen: &Entry, standard: Standard) -> Vec<Text>
         });
     }
     let corrupting_modes =
-        |entry: &Entry| tested_modes(entry).iter().filter(|it| it.result.corrupted > 0).count() as u64;
+        |entry: &ReviewedSystem| tested_modes(entry).iter().filter(|it| it.result.corrupted > 0).count() as u64;
     let best = others.iter().filter(|entry| entry.meets(standard)).min_by_key(|entry| corrupting_modes(entry));
     let is_compromise = standard != strictest;
     if let Some(best) = best.filter(|best| is_compromise && corrupting_modes(best) < corrupting_modes(chosen)) {
@@ -246,7 +249,7 @@ fn either(names: &[String]) -> Text {
     }
 }
 
-fn open_questions(current: &Entry, standards: &[Standard]) -> Vec<Text> {
+fn open_questions(current: &ReviewedSystem, standards: &[Standard]) -> Vec<Text> {
     let is_open = |finding: &&_| standards.iter().any(|standard| standard.is_left_open_by(finding, &current.system));
     let first = current.findings.iter().find(is_open);
     Vec::from_iter(first.map(|finding| {
@@ -258,7 +261,7 @@ fn open_questions(current: &Entry, standards: &[Standard]) -> Vec<Text> {
     }))
 }
 
-fn short_lease(current: &Entry) -> Option<Text> {
+fn short_lease(current: &ReviewedSystem) -> Option<Text> {
     let subject = current.runnable()?;
     let margins = subject.margins.filter(|margins| margins.ran_out)?;
     Some(tr!(

@@ -1,7 +1,7 @@
 //! The result of a design review.
 
 use locklab_checker::Ratio;
-use locklab_compare::design::{Condition, Decision, Entry, Finding, Review, System};
+use locklab_compare::design::{Condition, ConditionResult, Decision, Review, ReviewedSystem, System};
 use locklab_compare::{CellResult, CellVerdict, Protection};
 use locklab_history::{History, Margins};
 use locklab_i18n::Text;
@@ -31,11 +31,11 @@ pub struct DesignReport {
     /// The system as understood, as labels and texts. An asterisk marks a value that the file does not state.
     pub understood: Vec<(Text, Text)>,
     /// What corrupts the current system's data or, if a duplicate only wastes work, what causes one.
-    pub damage: Statement,
+    pub damage: ListSentence,
     /// What the lease survives, beside the expected faults.
     pub margins: Vec<Text>,
     /// What keeps the current system's clients from working.
-    pub outages: Vec<Statement>,
+    pub outages: Vec<ListSentence>,
     /// What the team must still do after following the recommendation.
     pub duties: Vec<Text>,
     /// What the runs do not cover.
@@ -52,7 +52,7 @@ pub struct DesignReport {
 
 /// A sentence that may have a long list in it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
-pub struct Statement {
+pub struct ListSentence {
     /// The sentence.
     #[serde(flatten)]
     pub text: Text,
@@ -137,7 +137,7 @@ impl DesignReport {
             example: example(current)?,
         };
         if stopped.is_some() {
-            report.damage = Statement::default();
+            report.damage = ListSentence::default();
             (report.margins, report.outages, report.duties) = Default::default();
         }
         Ok(report)
@@ -150,7 +150,7 @@ impl DesignReport {
 }
 
 impl SystemReport {
-    fn new(entry: &Entry, review: &Review, faults: &[Text]) -> SystemReport {
+    fn new(entry: &ReviewedSystem, review: &Review, faults: &[Text]) -> SystemReport {
         let system = &entry.system;
         let conditions = review.conditions.iter().filter(|_| entry.runnable().is_some());
         let own_run = replay(system, &system.scenario).filter(|_| entry.runnable().is_some());
@@ -173,7 +173,7 @@ impl SystemReport {
 }
 
 impl DesignCell {
-    fn new(system: &System, condition: Condition, finding: Option<&Finding>) -> DesignCell {
+    fn new(system: &System, condition: Condition, finding: Option<&ConditionResult>) -> DesignCell {
         let worst_run = finding.and_then(|finding| replay(system, finding.worst_run.as_ref()?));
         DesignCell {
             condition: condition.name(),
@@ -194,7 +194,7 @@ fn replay(system: &System, scenario: &Scenario) -> Option<(History, String)> {
     Some((history, code))
 }
 
-fn example(entry: &Entry) -> Result<Option<Box<CheckedRun>>, Error> {
+fn example(entry: &ReviewedSystem) -> Result<Option<Box<CheckedRun>>, Error> {
     let findings = &entry.findings;
     let corrupting = findings.iter().find(|finding| finding.result.verdict == CellVerdict::Corrupted);
     let guarded = || findings.iter().find(|finding| finding.result.rejected > 0);

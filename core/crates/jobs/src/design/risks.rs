@@ -1,19 +1,19 @@
 //! Words what can go wrong with a system: damage to its data, the margins of its lease, and outages.
 
-use locklab_compare::design::{Condition, Entry, Finding, Subject};
+use locklab_compare::design::{Condition, ConditionResult, MeasuredSystem, ReviewedSystem};
 use locklab_compare::{CellVerdict, FailureMode};
 use locklab_history::time::{Rounded, Span};
-use locklab_history::{Machine, Margins, Renewal};
+use locklab_history::{Machine, Margins, RenewalMargin};
 use locklab_i18n::{Text, tr};
 use locklab_scenario::DuplicateCost;
 
-use super::Statement;
+use super::ListSentence;
 use super::wording::{cost, is_damaged, paragraph, tested_modes, title, titles};
 
 /// Lists what corrupts the data, or causes duplicate work if that is all it costs.
-pub(super) fn damage(entry: &Entry) -> Statement {
+pub(super) fn damage(entry: &ReviewedSystem) -> ListSentence {
     let cost = cost(&entry.system);
-    let is_damaged = |finding: &Finding| is_damaged(&finding.result, cost);
+    let is_damaged = |finding: &ConditionResult| is_damaged(&finding.result, cost);
     if entry.finding(Condition::NoFault).is_some_and(is_damaged) {
         return tr!("It happens without any fault.").into();
     }
@@ -27,11 +27,11 @@ pub(super) fn damage(entry: &Entry) -> Statement {
     let modes = titles(entry, |finding| !finding.condition.is_expected() && is_damaged(finding));
     let unknown = titles(entry, |finding| finding.result.verdict == CellVerdict::Unknown);
     let (count, total) = (modes.len() as u64, tested_modes(entry).len() as u64);
-    let mut statements = Vec::from_iter(expected.clone().map(Statement::from));
-    statements.extend(Statement::listing(&modes, |list| {
+    let mut statements = Vec::from_iter(expected.clone().map(ListSentence::from));
+    statements.extend(ListSentence::listing(&modes, |list| {
         tr!("{count} of {total} failure modes: {list}.", count, total, list)
     }));
-    statements.extend(Statement::listing(&unknown, |list| tr!("Unknown: {list}.", list)));
+    statements.extend(ListSentence::listing(&unknown, |list| tr!("Unknown: {list}.", list)));
     if statements.is_empty() {
         let runs = entry.findings.iter().map(|finding| finding.result.runs).sum::<u32>();
         statements.push(tr!("None in {runs} runs under {total} failure modes.", runs, total).into());
@@ -41,17 +41,18 @@ pub(super) fn damage(entry: &Entry) -> Statement {
             DuplicateCost::WastesWork => tr!("The faults that you expect cause none.").into(),
         });
     }
-    Statement::join(statements)
+    ListSentence::join(statements)
 }
 
 /// Returns whether the scenario has faults, and runs that tested them were all decided.
-fn has_tested_expected_faults(entry: &Entry) -> bool {
-    let is_tested = |finding: &Finding| finding.result.runs > 0 && finding.result.verdict != CellVerdict::Unknown;
+fn has_tested_expected_faults(entry: &ReviewedSystem) -> bool {
+    let is_tested =
+        |finding: &ConditionResult| finding.result.runs > 0 && finding.result.verdict != CellVerdict::Unknown;
     [Condition::AsWritten, Condition::WorstMoment].into_iter().all(|it| entry.finding(it).is_some_and(is_tested))
 }
 
 /// Compares the current lease with the expected faults, and gives the recommended lease if it is another.
-pub(super) fn margins(current: &Entry, recommended: &Entry) -> Vec<Text> {
+pub(super) fn margins(current: &ReviewedSystem, recommended: &ReviewedSystem) -> Vec<Text> {
     let Some(subject) = current.runnable() else { return Vec::new() };
     let fails_unprovoked = current.finding(Condition::NoFault).is_some_and(|finding| finding.result.corrupted > 0);
     let mut sentences = match subject.margins {
@@ -77,7 +78,7 @@ pub(super) fn margins(current: &Entry, recommended: &Entry) -> Vec<Text> {
     sentences
 }
 
-fn pause(entry: &Entry, margins: Margins) -> Text {
+fn pause(entry: &ReviewedSystem, margins: Margins) -> Text {
     let margin = margins.longest_pause;
     match entry.system.expected_pause() {
         Some(size) if size > margin => {
@@ -90,14 +91,14 @@ fn pause(entry: &Entry, margins: Margins) -> Text {
 
 fn work(margins: Margins) -> Text {
     match margins.renewal {
-        Renewal::Kept => tr!("The watchdog renews it during the work."),
-        Renewal::NotReached => tr!("If the work grows, the watchdog renews the lease, but this margin shrinks."),
-        Renewal::Absent => tr!("Without a pause, it covers work of up to {limit}.", limit = margins.longest_work),
+        RenewalMargin::Kept => tr!("The watchdog renews it during the work."),
+        RenewalMargin::NotReached => tr!("If the work grows, the watchdog renews the lease, but this margin shrinks."),
+        RenewalMargin::Absent => tr!("Without a pause, it covers work of up to {limit}.", limit = margins.longest_work),
     }
 }
 
 /// Gives the margin for the clock jumps that the file expects, if it expects any.
-fn clock(subject: &Subject, margins: Margins) -> Text {
+fn clock(subject: &MeasuredSystem, margins: Margins) -> Text {
     let limits =
         [(FailureMode::ClockServer, margins.server_clock_jump), (FailureMode::ClockClient, margins.client_clock_jump)];
     paragraph(limits.into_iter().filter_map(|(mode, margin)| {
@@ -110,23 +111,23 @@ fn clock(subject: &Subject, margins: Margins) -> Text {
 }
 
 /// Lists what keeps clients from working, worst first. `own_conclusion` is what `locklab run` says of the scenario.
-pub(super) fn outages(entry: &Entry, own_conclusion: Option<Text>) -> Vec<Statement> {
-    let is_mode = |finding: &Finding| !finding.condition.is_expected();
+pub(super) fn outages(entry: &ReviewedSystem, own_conclusion: Option<Text>) -> Vec<ListSentence> {
+    let is_mode = |finding: &ConditionResult| !finding.condition.is_expected();
     let stuck = titles(entry, |finding| finding.result.stuck > 0);
-    let has_outage = |finding: &Finding| finding.result.stuck == 0 && finding.result.unavailable > 0;
+    let has_outage = |finding: &ConditionResult| finding.result.stuck == 0 && finding.result.unavailable > 0;
     let blocked = titles(entry, |finding| has_outage(finding) && is_mode(finding) && outlasts_patience(finding));
     let failed = titles(entry, |finding| has_outage(finding) && is_mode(finding) && !outlasts_patience(finding));
     let own = entry.finding(Condition::AsWritten).filter(|finding| has_outage(finding));
 
     let mut outages = Vec::new();
-    outages.extend(Statement::listing(&stuck, |list| tr!("Stuck until someone deletes the lock: {list}.", list)));
+    outages.extend(ListSentence::listing(&stuck, |list| tr!("Stuck until someone deletes the lock: {list}.", list)));
     outages.extend(own.and(own_conclusion).map(|conclusion| tr!("Your scenario: {conclusion}.", conclusion).into()));
-    outages.extend(Statement::listing(&blocked, |list| tr!("Blocked while the fault lasts: {list}.", list)));
-    outages.extend(Statement::listing(&failed, |list| match entry.system.is_job() {
+    outages.extend(ListSentence::listing(&blocked, |list| tr!("Blocked while the fault lasts: {list}.", list)));
+    outages.extend(ListSentence::listing(&failed, |list| match entry.system.is_job() {
         true => tr!("The work can be left undone: {list}.", list),
         false => tr!("A request can fail: {list}.", list),
     }));
-    outages.extend(Statement::listing(&recovery_times(entry), |list| {
+    outages.extend(ListSentence::listing(&recovery_times(entry), |list| {
         tr!("Time until another client gets the lock: {list}.", list)
     }));
     if outages.is_empty() {
@@ -136,17 +137,17 @@ pub(super) fn outages(entry: &Entry, own_conclusion: Option<Text>) -> Vec<Statem
 }
 
 /// Returns whether the rival waited for longer than any recovery should take.
-fn outlasts_patience(finding: &Finding) -> bool {
+fn outlasts_patience(finding: &ConditionResult) -> bool {
     let patience = finding.worst_run.as_ref().and_then(|scenario| scenario.liveness_timeout);
     patience.is_some_and(|patience| finding.result.longest_wait >= patience)
 }
 
 /// Returns the longest wait after each kind of crash from which the lock recovers by itself.
-fn recovery_times(entry: &Entry) -> Vec<Text> {
+fn recovery_times(entry: &ReviewedSystem) -> Vec<Text> {
     let crashes = [FailureMode::CrashHolding, FailureMode::Failover].map(Condition::Mode);
     let findings = crashes.into_iter().filter_map(|condition| entry.finding(condition));
-    let recovers = |finding: &&Finding| finding.result.longest_wait > Span::ZERO && !outlasts_patience(finding);
-    let with_wait = |finding: &Finding| {
+    let recovers = |finding: &&ConditionResult| finding.result.longest_wait > Span::ZERO && !outlasts_patience(finding);
+    let with_wait = |finding: &ConditionResult| {
         tr!("{mode}, up to {wait}", mode = title(finding.condition), wait = Rounded(finding.result.longest_wait).span())
     };
     findings.filter(recovers).map(with_wait).collect()

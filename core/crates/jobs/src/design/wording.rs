@@ -1,11 +1,11 @@
 //! Names and lists that several parts of a design review share.
 
-use locklab_compare::design::{Condition, Entry, Finding, System};
+use locklab_compare::design::{Condition, ConditionResult, ReviewedSystem, System};
 use locklab_compare::{CellResult, FailureMode};
 use locklab_i18n::{Text, tr};
 use locklab_scenario::DuplicateCost;
 
-use super::Statement;
+use super::ListSentence;
 
 /// The number of items that the brief form of a list keeps.
 const BRIEF_ITEMS: usize = 2;
@@ -23,7 +23,7 @@ pub(super) fn title(condition: Condition) -> Text {
 }
 
 /// Returns a system's findings under the failure modes that applied to it and were tested.
-pub(super) fn tested_modes(entry: &Entry) -> Vec<&Finding> {
+pub(super) fn tested_modes(entry: &ReviewedSystem) -> Vec<&ConditionResult> {
     entry.findings.iter().filter(|finding| !finding.condition.is_expected() && finding.result.runs > 0).collect()
 }
 
@@ -37,7 +37,7 @@ pub(super) fn cost(system: &System) -> DuplicateCost {
 }
 
 /// Returns the labels of the findings for which `is_wanted` holds.
-pub(super) fn titles(entry: &Entry, is_wanted: impl Fn(&Finding) -> bool) -> Vec<Text> {
+pub(super) fn titles(entry: &ReviewedSystem, is_wanted: impl Fn(&ConditionResult) -> bool) -> Vec<Text> {
     entry.findings.iter().filter(|finding| is_wanted(finding)).map(|finding| title(finding.condition)).collect()
 }
 
@@ -52,27 +52,27 @@ pub(super) fn paragraph(sentences: impl IntoIterator<Item = Text>) -> Text {
     sentences.reduce(|first, second| tr!("sentences" => "{first} {second}", first, second)).unwrap_or_default()
 }
 
-impl Statement {
+impl ListSentence {
     /// Builds a sentence around a list, or nothing if the list is empty.
-    pub(super) fn listing(items: &[Text], sentence: impl Fn(Text) -> Text) -> Option<Statement> {
+    pub(super) fn listing(items: &[Text], sentence: impl Fn(Text) -> Text) -> Option<ListSentence> {
         let brief = match items.split_at_checked(BRIEF_ITEMS) {
             Some((first, rest @ [_, _, ..])) => {
                 tr!("{first}; and {count} more", first = list(first.to_vec()), count = rest.len() as u64)
             }
             _ => list(items.to_vec()),
         };
-        (!items.is_empty()).then(|| Statement { text: sentence(list(items.to_vec())), brief: sentence(brief) })
+        (!items.is_empty()).then(|| ListSentence { text: sentence(list(items.to_vec())), brief: sentence(brief) })
     }
 
     /// Joins statements into one.
-    pub(super) fn join(statements: impl IntoIterator<Item = Statement>) -> Statement {
+    pub(super) fn join(statements: impl IntoIterator<Item = ListSentence>) -> ListSentence {
         let (texts, briefs): (Vec<Text>, Vec<Text>) = statements.into_iter().map(|it| (it.text, it.brief)).unzip();
-        Statement { text: paragraph(texts), brief: paragraph(briefs) }
+        ListSentence { text: paragraph(texts), brief: paragraph(briefs) }
     }
 }
 
-impl From<Text> for Statement {
-    fn from(text: Text) -> Statement {
-        Statement { brief: text.clone(), text }
+impl From<Text> for ListSentence {
+    fn from(text: Text) -> ListSentence {
+        ListSentence { brief: text.clone(), text }
     }
 }

@@ -1,6 +1,6 @@
 //! Model-checks a scenario and reports a minimal counterexample for each violated property.
 //!
-//! Each batch is one round of the search, with a task for each [`Lane`] (a work queue with part of the frontier).
+//! Each batch is one round of the search, with a task for each [`SearchLane`] (a work queue with part of the frontier).
 //! If the search is divided among machines, every [`Shard`] runs the same rounds up to [`ExploreRequest::split_after`]
 //! states, and then keeps only its share of the frontier.
 
@@ -16,12 +16,12 @@ pub use request::ExploreRequest;
 
 use locklab_checker::Property;
 use locklab_locks::LockSpec;
-use locklab_search::{Bound, Lane, Search, SearchOptions, Summary};
+use locklab_search::{Bound, Search, SearchLane, SearchOptions, Summary};
 use serde::{Deserialize, Serialize};
 
 use super::counterexample::StoredCounterexample;
 use super::messages::inconsistent_shards;
-use super::{Checkpoint, Error, Job, LoadedScenario, Shard, Step, StopReason};
+use super::{Checkpoint, Error, Job, LoadedScenario, Shard, StopReason, TaskProgress};
 
 /// Runs a search to completion on the current thread. For threads or limits, drive an [`ExploreJob`].
 ///
@@ -141,11 +141,11 @@ impl ExploreJob {
 }
 
 impl Job for ExploreJob {
-    type Task = (Lane, Step);
-    type Output = (Lane, Option<StopReason>);
+    type Task = (SearchLane, TaskProgress);
+    type Output = (SearchLane, Option<StopReason>);
     type Report = ExploreReport;
 
-    fn next_batch(&mut self) -> Vec<(Lane, Step)> {
+    fn next_batch(&mut self) -> Vec<(SearchLane, TaskProgress)> {
         // If the frontier is empty, the search is complete even though one of the last round's tasks was stopped.
         self.stopped = self.stopped.filter(|_| self.search.frontier_len() > 0);
         if self.stopped.is_some() {
@@ -161,12 +161,12 @@ impl Job for ExploreJob {
         // previous round's states as its work.
         let mut work = states - self.states;
         (self.states, self.bytes) = (states, self.search.bytes());
-        let step = Step { frontier, reached: self.search.reached(), ..Step::default() };
+        let step = TaskProgress { frontier, reached: self.search.reached(), ..TaskProgress::default() };
         let lanes = self.search.start_round().into_iter();
-        lanes.map(|lane| (lane, Step { work: std::mem::take(&mut work), ..step })).collect()
+        lanes.map(|lane| (lane, TaskProgress { work: std::mem::take(&mut work), ..step })).collect()
     }
 
-    fn execute(&self, (mut lane, step): (Lane, Step), checkpoint: Checkpoint<'_>) -> Self::Output {
+    fn execute(&self, (mut lane, step): (SearchLane, TaskProgress), checkpoint: Checkpoint<'_>) -> Self::Output {
         let stopped = checkpoint(step);
         if stopped.is_none() {
             self.search.run_lane(&mut lane);

@@ -2,8 +2,8 @@
 
 use locklab_checker::{Property, RunVerdict, Situation};
 use locklab_i18n::Text;
-use locklab_scenario::Execution;
-use locklab_search::{Answer, Bound, Cost, Summary};
+use locklab_scenario::ExecutionMode;
+use locklab_search::{Bound, Cost, SearchAnswer, Summary};
 use serde::{Deserialize, Serialize};
 
 use super::{ExploreJob, LongerRetry, ScriptedRun};
@@ -93,13 +93,13 @@ impl ExploreReport {
         let mut properties = Vec::new();
         for (property, answer) in summary.answers {
             let (verdict, stored) = match answer {
-                Answer::Violated(stored) => (SearchVerdict::Violated, Some(stored)),
-                Answer::Holds => (SearchVerdict::Holds, None),
-                Answer::NotTested | Answer::Unknown if !property.applies_to(header) => {
+                SearchAnswer::Violated(stored) => (SearchVerdict::Violated, Some(stored)),
+                SearchAnswer::Holds => (SearchVerdict::Holds, None),
+                SearchAnswer::NotTested | SearchAnswer::Unknown if !property.applies_to(header) => {
                     (SearchVerdict::NotApplicable, None)
                 }
-                Answer::NotTested => (SearchVerdict::NotTested, None),
-                Answer::Unknown => (SearchVerdict::Unknown, None),
+                SearchAnswer::NotTested => (SearchVerdict::NotTested, None),
+                SearchAnswer::Unknown => (SearchVerdict::Unknown, None),
             };
             let counterexample = stored.map(|stored| stored.report(property)).transpose()?;
             properties.push(PropertyResult { property, verdict, counterexample });
@@ -111,7 +111,7 @@ impl ExploreReport {
         });
         let bounds = Bound::union(job.bounds(), summary.caps);
         let coverage = CoverageReport::of_search(&summary.coverage, plan, job.search.budget())
-            .with_ignored(job.loaded.ignored_settings(&job.lock, Execution::Search));
+            .with_ignored(job.loaded.ignored_settings(&job.lock, ExecutionMode::Search));
         let holding = properties.iter().filter(|result| result.verdict == SearchVerdict::Holds);
         let holding: Vec<Property> = holding.map(|result| result.property).collect();
         let verdict = match properties.iter().map(|result| result.verdict).max() {

@@ -23,11 +23,11 @@ pub fn decompress(bytes: &[u8]) -> Result<Vec<u8>, ReplayCodeError> {
 
 /// Encodes the body of a replay code.
 #[derive(Debug, Default)]
-pub struct Writer {
+pub struct CodeWriter {
     bytes: Vec<u8>,
 }
 
-impl Writer {
+impl CodeWriter {
     /// Writes one byte.
     pub fn byte(&mut self, byte: u8) {
         self.bytes.push(byte);
@@ -59,16 +59,16 @@ impl Writer {
     }
 }
 
-/// Decodes the output of a [`Writer`]. Truncated or invalid input yields [`ReplayCodeError::Malformed`].
+/// Decodes the output of a [`CodeWriter`]. Truncated or invalid input yields [`ReplayCodeError::Malformed`].
 #[derive(Debug)]
-pub struct Reader<'b> {
+pub struct CodeReader<'b> {
     bytes: &'b [u8],
 }
 
-impl<'b> Reader<'b> {
+impl<'b> CodeReader<'b> {
     /// Creates a reader at the start of `bytes`.
-    pub fn new(bytes: &'b [u8]) -> Reader<'b> {
-        Reader { bytes }
+    pub fn new(bytes: &'b [u8]) -> CodeReader<'b> {
+        CodeReader { bytes }
     }
 
     /// Returns the number of unread bytes.

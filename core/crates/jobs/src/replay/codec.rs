@@ -8,7 +8,7 @@ use base64::{DecodeError, Engine};
 use locklab_history::choices::Choice;
 use sha2::{Digest, Sha256};
 
-use super::bytes::{Reader, Writer, compress, decompress};
+use super::bytes::{CodeReader, CodeWriter, compress, decompress};
 use super::{Checksum, ChoiceSpec, MAX_CODE_BYTES, Override, ReplayCode, ReplayCodeError, ScenarioRef, VERSION};
 
 const STORED: u8 = 0;
@@ -94,7 +94,7 @@ fn trailer(bytes: &[u8]) -> [u8; CHECKSUM_BYTES] {
 }
 
 fn encode_body(code: &ReplayCode) -> Vec<u8> {
-    let mut writer = Writer::default();
+    let mut writer = CodeWriter::default();
     match &code.scenario {
         ScenarioRef::BuiltIn { name, checksum } => {
             writer.byte(BUILT_IN);
@@ -134,7 +134,7 @@ fn encode_body(code: &ReplayCode) -> Vec<u8> {
 }
 
 /// Writes the choices with delta-encoded positions, which usually fit in one byte.
-fn write_choices(recorded: &[Choice], writer: &mut Writer) {
+fn write_choices(recorded: &[Choice], writer: &mut CodeWriter) {
     writer.varint(recorded.len() as u64);
     let mut next = 0;
     for choice in recorded {
@@ -146,7 +146,7 @@ fn write_choices(recorded: &[Choice], writer: &mut Writer) {
 }
 
 fn decode_body(body: &[u8]) -> Result<ReplayCode, ReplayCodeError> {
-    let mut reader = Reader::new(body);
+    let mut reader = CodeReader::new(body);
     let scenario = match reader.byte()? {
         BUILT_IN => ScenarioRef::BuiltIn { name: reader.string()?, checksum: checksum(&mut reader)? },
         EMBEDDED => ScenarioRef::Embedded { name: reader.string()?, text: reader.string()? },
@@ -171,13 +171,13 @@ fn decode_body(body: &[u8]) -> Result<ReplayCode, ReplayCodeError> {
     Ok(ReplayCode { scenario, lock, overrides, choices, checksum })
 }
 
-fn checksum(reader: &mut Reader<'_>) -> Result<Checksum, ReplayCodeError> {
+fn checksum(reader: &mut CodeReader<'_>) -> Result<Checksum, ReplayCodeError> {
     let mut checksum = [0; 6];
     checksum.copy_from_slice(reader.raw(6)?);
     Ok(Checksum(checksum))
 }
 
-fn read_choices(reader: &mut Reader<'_>) -> Result<Vec<Choice>, ReplayCodeError> {
+fn read_choices(reader: &mut CodeReader<'_>) -> Result<Vec<Choice>, ReplayCodeError> {
     let mut recorded = Vec::new();
     let mut next: u64 = 0;
     for _ in 0..reader.count(2)? {

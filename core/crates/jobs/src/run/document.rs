@@ -4,21 +4,21 @@ use locklab_checker::{Property, RunVerdict, Verdict};
 use locklab_explain::{Explanation, RootCause};
 use locklab_history::Environment;
 use locklab_i18n::{Language, Text, tr};
-use locklab_view::document::{Document, Inline, Priority, Table, Tone};
+use locklab_view::document::{Document, Inline, Priority, Table, TextTone};
 
-use super::{CheckedRun, Outcome, RunResult, Timing};
+use super::{CheckedRun, Reproducibility, RunResult, RunStatus};
 use crate::CoverageReport;
 use crate::replay::Override;
 
 impl RunResult {
     /// Returns the conclusion in a few words, and its tone.
-    pub fn headline(&self) -> (Text, Tone) {
-        let Some(run) = self.checked() else { return (tr!("Not applicable"), Tone::Muted) };
+    pub fn headline(&self) -> (Text, TextTone) {
+        let Some(run) = self.checked() else { return (tr!("Not applicable"), TextTone::Muted) };
         let (text, verdict) = (run.report.headline(), run.report.run_verdict);
         let text = if run.lateness.is_some() { tr!("{text} (the run was late)", text) } else { text };
         // This happens if a fault had no effect, a live run was late or the expectation was not met.
         let fails_without_violation = verdict == RunVerdict::NoViolations && self.passed() == Some(false);
-        (text, if fails_without_violation { Tone::Warning } else { verdict.into() })
+        (text, if fails_without_violation { TextTone::Warning } else { verdict.into() })
     }
 
     /// Returns the report's last line: what happened to the data, and to the lock.
@@ -27,8 +27,8 @@ impl RunResult {
         let (_, tone) = self.headline();
         let conclusion = tone.text(run.report.conclusion(&run.history));
         match self.as_expected() {
-            Some(false) => conclusion + Tone::Error.text(tr!(" (not as expected)")),
-            None if run.lateness.is_some() => conclusion + Tone::Warning.text(tr!(" (the run was late)")),
+            Some(false) => conclusion + TextTone::Error.text(tr!(" (not as expected)")),
+            None if run.lateness.is_some() => conclusion + TextTone::Warning.text(tr!(" (the run was late)")),
             Some(true) | None => conclusion,
         }
     }
@@ -40,8 +40,8 @@ impl RunResult {
         doc.title(title(self));
         doc.line(subject(&self.title, &self.scenario, &self.lock));
         match &self.outcome {
-            Outcome::NotApplicable { reason, .. } => doc.paragraph(reason),
-            Outcome::Checked(run) => {
+            RunStatus::NotApplicable { reason, .. } => doc.paragraph(reason),
+            RunStatus::Checked(run) => {
                 setup(doc, run);
                 findings(doc, run);
                 run.write_cause_and_timeline(doc);
@@ -137,7 +137,7 @@ impl Verdicts<'_> {
     pub fn write(&self, doc: &mut Document) {
         doc.gap();
         self.write_violations(doc);
-        doc.field_with(Tone::Warning.text(tr!("Unknown")), |doc| {
+        doc.field_with(TextTone::Warning.text(tr!("Unknown")), |doc| {
             doc.paragraph(property_list(&self.unknown));
             self.unknown_reasons.iter().for_each(|reason| doc.paragraph(reason));
         });
@@ -146,7 +146,7 @@ impl Verdicts<'_> {
         } else if !self.violated.iter().any(|property| property.is_data_property()) {
             let untested: Vec<Property> =
                 self.untested.iter().copied().filter(|property| property.is_data_property()).collect();
-            doc.field(Tone::Muted.text(tr!("Not tested")), property_list(&untested));
+            doc.field(TextTone::Muted.text(tr!("Not tested")), property_list(&untested));
         }
         self.coverage.write_ignored(doc);
     }
@@ -154,10 +154,10 @@ impl Verdicts<'_> {
     fn write_violations(&self, doc: &mut Document) {
         if !doc.is_full() {
             let names = Text::join_clauses(self.violated.iter().map(|property| property.violation()));
-            return doc.field(Tone::Error.text(tr!("Violations")), names);
+            return doc.field(TextTone::Error.text(tr!("Violations")), names);
         }
         for property in &self.violated {
-            doc.field_with(Tone::Error.text(tr!("Violation")), |doc| {
+            doc.field_with(TextTone::Error.text(tr!("Violation")), |doc| {
                 doc.paragraph(tr!("{name} [{id}]", name = property.violation(), id = property.name()));
                 doc.paragraph(tr!("Property: {rule}", rule = property.description()));
             });
@@ -165,8 +165,8 @@ impl Verdicts<'_> {
     }
 
     fn write_coverage(&self, doc: &mut Document) {
-        doc.field(Tone::Success.text(tr!("Holds")), property_list(&self.holding));
-        doc.field(Tone::Muted.text(tr!("Not tested")), property_list(&self.untested));
+        doc.field(TextTone::Success.text(tr!("Holds")), property_list(&self.holding));
+        doc.field(TextTone::Muted.text(tr!("Not tested")), property_list(&self.untested));
         self.coverage.write_situations(doc);
     }
 }
@@ -182,8 +182,8 @@ fn title(result: &RunResult) -> Inline {
         text = tr!("{text}: {details}", text, details);
     }
     match result.as_expected() {
-        Some(true) => tone.text(text) + Tone::Muted.text(tr!(" (as expected)")),
-        Some(false) => tone.text(text) + Tone::Error.text(tr!(" (not as expected)")),
+        Some(true) => tone.text(text) + TextTone::Muted.text(tr!(" (as expected)")),
+        Some(false) => tone.text(text) + TextTone::Error.text(tr!(" (not as expected)")),
         None => tone.text(text),
     }
 }
@@ -236,10 +236,10 @@ fn findings(doc: &mut Document, run: &CheckedRun) {
     // Without these warnings, a reader could conclude that the lock tolerated the faults.
     let ineffective = run.report.ineffective_faults.iter().map(|fault| &fault.reason);
     for warning in run.cut_off_warning().iter().chain(ineffective).chain(&run.lateness).chain(&run.other_deployment) {
-        doc.field(Tone::Warning.text(tr!("Warning")), warning);
+        doc.field(TextTone::Warning.text(tr!("Warning")), warning);
     }
     for difference in run.expectation.differences() {
-        doc.field(Tone::Error.text(tr!("Mismatch")), difference);
+        doc.field(TextTone::Error.text(tr!("Mismatch")), difference);
     }
 }
 
@@ -277,8 +277,8 @@ fn replay(doc: &mut Document, run: &CheckedRun, flags: &str) {
         return doc.field_with(tr!("Replay"), |doc| doc.command(&command));
     }
     let digest = match run.timing {
-        Timing::Deterministic => tr!(" (digest {digest})", digest = run.history.digest().short()),
-        Timing::WallClock => Text::default(),
+        Reproducibility::Deterministic => tr!(" (digest {digest})", digest = run.history.digest().short()),
+        Reproducibility::WallClock => Text::default(),
     };
-    doc.section(Inline::from(tr!("Replay")) + Tone::Muted.text(digest), |doc| doc.command(&command));
+    doc.section(Inline::from(tr!("Replay")) + TextTone::Muted.text(digest), |doc| doc.command(&command));
 }

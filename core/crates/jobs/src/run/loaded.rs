@@ -5,9 +5,11 @@ use std::borrow::Cow;
 use locklab_history::History;
 use locklab_i18n::Text;
 use locklab_locks::LockSpec;
-use locklab_scenario::{Execution, Expectation, FileErrors, IgnoredSetting, Scenario};
+use locklab_scenario::{ExecutionMode, Expectation, FileErrors, IgnoredSetting, Scenario};
 
-use super::{CheckedRun, ExpectationResult, Outcome, PreparedRun, RunResult, RunSpec, ScenarioSource, Timing};
+use super::{
+    CheckedRun, ExpectationResult, PreparedRun, Reproducibility, RunResult, RunSpec, RunStatus, ScenarioSource,
+};
 use crate::Error;
 use crate::replay::{ChoiceSpec, Override};
 
@@ -116,7 +118,7 @@ impl LoadedScenario {
     ///
     /// A file that has an expectation for `lock` was written for all of its expected runs. A setting that acts in one
     /// of them is therefore omitted, unless it is overridden.
-    pub fn ignored_settings(&self, lock: &LockSpec, execution: Execution) -> Vec<IgnoredSetting> {
+    pub fn ignored_settings(&self, lock: &LockSpec, execution: ExecutionMode) -> Vec<IgnoredSetting> {
         let Scenario { expectations, seed, .. } = &self.scenario;
         let mut ignored = self.scenario.ignored_settings(lock, execution);
         if ignored.is_empty() || expectations.iter().all(|expectation| expectation.lock != lock.name) {
@@ -129,9 +131,9 @@ impl LoadedScenario {
                     || key.starts_with(&format!("{setting}."))
             })
         };
-        let is_seeded = seed.is_some() || execution == Execution::Seeded;
+        let is_seeded = seed.is_some() || execution == ExecutionMode::Seeded;
         for other in expectations.iter().filter_map(|expectation| self.lock(&expectation.lock).ok()) {
-            let expected_run = if is_seeded { Execution::Seeded } else { Execution::Unseeded };
+            let expected_run = if is_seeded { ExecutionMode::Seeded } else { ExecutionMode::Unseeded };
             let also_ignored = self.scenario.ignored_settings(&other, expected_run);
             ignored.retain(|IgnoredSetting { setting, .. }| {
                 is_overridden(setting) || also_ignored.iter().any(|also| also.setting == *setting)
@@ -140,15 +142,14 @@ impl LoadedScenario {
         ignored
     }
 
-    /// Simulates a run and checks its history. An incompatible lock gives [`Outcome::NotApplicable`].
+    /// Simulates a run and checks its history. An incompatible lock gives [`RunStatus::NotApplicable`].
     ///
     /// # Errors
     /// Fails if the lock sends a command that is not modelled.
     pub fn run(&self, lock: &LockSpec, choices: ChoiceSpec) -> Result<RunResult, Error> {
         match PreparedRun::new(self, lock, choices) {
-            Ok(prepared) => {
-                Ok(prepared.finish(prepared.simulate(locklab_simulator::MAX_LONG_RUN_STEPS)?, Timing::Deterministic))
-            }
+            Ok(prepared) => Ok(prepared
+                .finish(prepared.simulate(locklab_simulator::MAX_LONG_RUN_STEPS)?, Reproducibility::Deterministic)),
             Err(error) => Ok(self.not_applicable(lock, error.reason)),
         }
     }
@@ -160,11 +161,11 @@ impl LoadedScenario {
         let outcome = match history {
             Ok(history) => {
                 let plain = self.scenario.expectations.iter().find(|expectation| expectation.is_plain);
-                let mut run = CheckedRun { timing: Timing::WallClock, ..CheckedRun::new(history) };
+                let mut run = CheckedRun { timing: Reproducibility::WallClock, ..CheckedRun::new(history) };
                 run.expectation = compare_with(plain.filter(|_| self.overrides.is_empty()), &run);
-                Outcome::Checked(Box::new(run))
+                RunStatus::Checked(Box::new(run))
             }
-            Err(reason) => Outcome::NotApplicable { reason, expected_to_run: false },
+            Err(reason) => RunStatus::NotApplicable { reason, expected_to_run: false },
         };
         // The result uses only the lock's name, so these values do not matter.
         let (nodes, fencing) = (1, false);
@@ -173,10 +174,10 @@ impl LoadedScenario {
 
     /// Returns the result for a lock that is incompatible with this scenario.
     pub fn not_applicable(&self, lock: &LockSpec, reason: Text) -> RunResult {
-        self.result(lock, Outcome::NotApplicable { reason, expected_to_run: self.expectation(lock).is_some() })
+        self.result(lock, RunStatus::NotApplicable { reason, expected_to_run: self.expectation(lock).is_some() })
     }
 
-    pub(super) fn result(&self, lock: &LockSpec, outcome: Outcome) -> RunResult {
+    pub(super) fn result(&self, lock: &LockSpec, outcome: RunStatus) -> RunResult {
         RunResult {
             scenario: self.scenario.name.to_string(),
             title: self.scenario.title.clone(),
@@ -217,7 +218,7 @@ impl From<Scenario> for LoadedScenario {
 
 pub(super) fn compare_with(expectation: Option<&Expectation>, run: &CheckedRun) -> ExpectationResult {
     let Some(mut expectation) = expectation.cloned() else { return ExpectationResult::Absent };
-    if run.timing == Timing::WallClock {
+    if run.timing == Reproducibility::WallClock {
         // Keep only `grants = 0`. Other expected metrics are exact values, which real timing cannot reproduce.
         expectation.metrics.retain(Expectation::is_no_grants);
     }

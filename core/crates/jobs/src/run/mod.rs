@@ -21,7 +21,7 @@ mod prepared;
 pub use prepared::{PreparedRun, history_checksum};
 
 mod result;
-pub use result::{CheckedRun, ExpectationResult, Outcome, RunResult, Timing};
+pub use result::{CheckedRun, ExpectationResult, Reproducibility, RunResult, RunStatus};
 
 mod spec;
 pub use spec::{ReplayWarning, RunSpec, ScenarioSource, parse_overrides};

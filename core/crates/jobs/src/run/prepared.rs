@@ -5,12 +5,12 @@ use std::sync::Arc;
 use locklab_history::History;
 use locklab_i18n::Text;
 use locklab_locks::LockSpec;
-use locklab_scenario::Execution;
+use locklab_scenario::ExecutionMode;
 use locklab_servers::redis::Scripting;
 use locklab_simulator::{NotApplicable, Plan};
 
 use super::loaded::compare_with;
-use super::{CheckedRun, LoadedScenario, Outcome, RunResult, Timing, counterfactual};
+use super::{CheckedRun, LoadedScenario, Reproducibility, RunResult, RunStatus, counterfactual};
 use crate::replay::{Checksum, ChoiceSpec, ReplayCode};
 
 /// A run that is ready to execute in the simulator or against real servers.
@@ -58,19 +58,19 @@ impl<'a> PreparedRun<'a> {
     }
 
     /// Checks the run's history, compares it with the expectation and creates the replay code.
-    pub fn finish(&self, history: History, timing: Timing) -> RunResult {
+    pub fn finish(&self, history: History, timing: Reproducibility) -> RunResult {
         let mut run = CheckedRun { timing, ..CheckedRun::new(history) };
         counterfactual::add_triggers(&mut run, &self.loaded.scenario, &self.plan, &self.choices);
         let execution = match self.choices {
-            ChoiceSpec::Defaults => Execution::Unseeded,
-            ChoiceSpec::Seed(_) => Execution::Seeded,
-            ChoiceSpec::Recorded(_) => Execution::Recorded,
+            ChoiceSpec::Defaults => ExecutionMode::Unseeded,
+            ChoiceSpec::Seed(_) => ExecutionMode::Seeded,
+            ChoiceSpec::Recorded(_) => ExecutionMode::Recorded,
         };
         run.ignored_settings = self.loaded.ignored_settings(self.lock, execution);
         run.implied_guard = self.loaded.scenario.implied_guard(self.lock).map(str::to_owned);
         run.expectation = compare_with(self.loaded.expectation(self.lock), &run);
         run.replay_code = Some(self.replay_code(self.checksum(&run)));
-        self.loaded.result(self.lock, Outcome::Checked(Box::new(run)))
+        self.loaded.result(self.lock, RunStatus::Checked(Box::new(run)))
     }
 
     /// Returns the code that repeats the run, whose history has this checksum.
@@ -86,15 +86,15 @@ impl<'a> PreparedRun<'a> {
 
     /// Returns the result for a run that the backend does not support. This does not count as a failure.
     pub fn skip(&self, reason: Text) -> RunResult {
-        self.loaded.result(self.lock, Outcome::NotApplicable { reason, expected_to_run: false })
+        self.loaded.result(self.lock, RunStatus::NotApplicable { reason, expected_to_run: false })
     }
 
     /// Wall-clock histories never repeat, so their replay codes use the checksum of the equivalent simulation, or a
     /// constant if the run cannot be simulated.
     fn checksum(&self, run: &CheckedRun) -> Checksum {
         match run.timing {
-            Timing::Deterministic => history_checksum(&run.history),
-            Timing::WallClock => self
+            Reproducibility::Deterministic => history_checksum(&run.history),
+            Reproducibility::WallClock => self
                 .simulate(locklab_simulator::MAX_STEPS)
                 .map_or_else(|_| Checksum::new(""), |history| history_checksum(&history)),
         }

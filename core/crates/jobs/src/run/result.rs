@@ -25,7 +25,7 @@ pub struct RunResult {
     /// The lock's canonical name.
     pub lock: String,
     /// The checked run, or the reason that it was not executed.
-    pub outcome: Outcome,
+    pub outcome: RunStatus,
 }
 
 impl RunResult {
@@ -36,13 +36,13 @@ impl RunResult {
             title: history.header.title.clone(),
             takeaway: Text::default(),
             lock: history.header.lock.clone(),
-            outcome: Outcome::Checked(Box::new(CheckedRun::new(history))),
+            outcome: RunStatus::Checked(Box::new(CheckedRun::new(history))),
         }
     }
 
     /// Sets the warnings of a live run: [`CheckedRun::lateness`] and [`CheckedRun::other_deployment`].
     pub fn with_live_warnings(mut self, lateness: Option<Text>, other_deployment: Option<Text>) -> RunResult {
-        if let Outcome::Checked(run) = &mut self.outcome {
+        if let RunStatus::Checked(run) = &mut self.outcome {
             run.lateness = lateness;
             run.other_deployment = other_deployment;
         }
@@ -60,8 +60,8 @@ impl RunResult {
     /// Returns the checked run, or `None` if it was not executed.
     pub fn checked(&self) -> Option<&CheckedRun> {
         match &self.outcome {
-            Outcome::Checked(run) => Some(run),
-            Outcome::NotApplicable { .. } => None,
+            RunStatus::Checked(run) => Some(run),
+            RunStatus::NotApplicable { .. } => None,
         }
     }
 
@@ -73,12 +73,12 @@ impl RunResult {
     /// Returns whether the run met its expectation, or `None` if no expectation applies.
     pub fn as_expected(&self) -> Option<bool> {
         match &self.outcome {
-            Outcome::Checked(run) => match run.expectation {
+            RunStatus::Checked(run) => match run.expectation {
                 ExpectationResult::Absent => None,
                 ExpectationResult::Met => Some(true),
                 ExpectationResult::Unmet(_) => Some(false),
             },
-            Outcome::NotApplicable { expected_to_run, .. } => expected_to_run.then_some(false),
+            RunStatus::NotApplicable { expected_to_run, .. } => expected_to_run.then_some(false),
         }
     }
 
@@ -112,7 +112,7 @@ impl RunResult {
 
 /// Whether a run was executed.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub enum Outcome {
+pub enum RunStatus {
     /// The run was executed and its history was checked.
     Checked(Box<CheckedRun>),
     /// The scenario cannot run with this lock or on this backend.
@@ -138,7 +138,7 @@ pub struct CheckedRun {
     /// The code that reproduces the run, or `None` for an imported history.
     pub replay_code: Option<ReplayCode>,
     /// Whether a replay reproduces the timestamps.
-    pub timing: Timing,
+    pub timing: Reproducibility,
     /// Describes the lag of a live run that fell behind schedule in every attempt.
     pub lateness: Option<Text>,
     /// Says how the external deployment of a live run differs from the scenario's servers, if it does.
@@ -159,7 +159,7 @@ impl CheckedRun {
             report,
             expectation: ExpectationResult::Absent,
             replay_code: None,
-            timing: Timing::Deterministic,
+            timing: Reproducibility::Deterministic,
             lateness: None,
             other_deployment: None,
             implied_guard: None,
@@ -220,7 +220,7 @@ impl ExpectationResult {
 
 /// The reproducibility of a run's timestamps.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Timing {
+pub enum Reproducibility {
     /// The run used a virtual clock and repeats to the microsecond.
     Deterministic,
     /// The run used real time, so timestamps vary between repetitions.

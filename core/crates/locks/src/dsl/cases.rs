@@ -6,7 +6,7 @@ use locklab_i18n::nearest;
 use super::error::{DefinitionError, ErrorKind};
 use super::line::{LineParser, Token, find_outside, find_unquoted};
 use super::source::SourceLine;
-use super::{Case, Comparison, Pattern};
+use super::{Case, ComparisonOperator, Pattern};
 
 /// Parsing and matching recurse into arrays, so their number in one pattern is limited.
 const MAX_ARRAYS: usize = 16;
@@ -43,7 +43,9 @@ impl LineParser {
         if let Ok(number) = found.parse() {
             return Ok(Pattern::Integer(number));
         }
-        if let Some((symbol, comparison)) = Comparison::ALL.into_iter().find(|(symbol, _)| found.starts_with(symbol)) {
+        if let Some((symbol, comparison)) =
+            ComparisonOperator::ALL.into_iter().find(|(symbol, _)| found.starts_with(symbol))
+        {
             let operand = self.operand(raw, &found[symbol.len()..], comparison)?.ok_or_else(unknown)?;
             return Ok(Pattern::Compare(comparison, operand));
         }

@@ -2,9 +2,9 @@
 
 use locklab_history::wire::Command;
 
-use super::{Definition, Line, Part, Template};
+use super::{Definition, DefinitionLine, Part, Template};
 
-impl Line {
+impl DefinitionLine {
     /// Returns whether the command waits for an element of a list or sorted set.
     pub(super) fn is_blocking_pop(&self) -> bool {
         self.verb().is_some_and(Command::is_blocking_pop)
@@ -19,12 +19,13 @@ impl Line {
 impl Definition {
     /// Returns whether a line may send the command called `name`. Commands inside scripts do not count.
     pub fn may_send(&self, name: &str) -> bool {
-        self.lines.iter().filter_map(Line::verb).any(|verb| verb.eq_ignore_ascii_case(name))
+        self.lines.iter().filter_map(DefinitionLine::verb).any(|verb| verb.eq_ignore_ascii_case(name))
     }
 
     /// Returns whether a writer or a reader may wait for an element of a list or sorted set.
     pub fn uses_blocking_pop(&self) -> bool {
-        self.lines.iter().any(Line::is_blocking_pop) || self.shared.as_deref().is_some_and(Self::uses_blocking_pop)
+        self.lines.iter().any(DefinitionLine::is_blocking_pop)
+            || self.shared.as_deref().is_some_and(Self::uses_blocking_pop)
     }
 
     /// Returns whether a writer or a reader may send `MULTI` or `WATCH`.

@@ -6,7 +6,7 @@ use locklab_i18n::nearest;
 use super::error::{DefinitionError, ErrorKind};
 use super::line::{Label, LineParser, find_unquoted, is_command_name};
 use super::source::{SourceLine, is_name};
-use super::{Case, Comparison, Line, Outcome, Pattern};
+use super::{Case, CaseAction, ComparisonOperator, DefinitionLine, Pattern};
 
 /// Returns the labels of a section whose first line has the index `from`.
 pub(super) fn labels(body: &[SourceLine], from: usize) -> Vec<Label> {
@@ -17,8 +17,9 @@ pub(super) fn labels(body: &[SourceLine], from: usize) -> Vec<Label> {
 }
 
 /// Reports the labels that no line jumps to. They are often a misplaced header, or an `else:`.
-pub(super) fn unused_labels(body: &[SourceLine], lines: &[Line], from: usize) -> Vec<DefinitionError> {
-    let is_target = |index| lines.iter().flat_map(|line| &line.cases).any(|case| case.outcome == Outcome::Goto(index));
+pub(super) fn unused_labels(body: &[SourceLine], lines: &[DefinitionLine], from: usize) -> Vec<DefinitionError> {
+    let is_target =
+        |index| lines.iter().flat_map(|line| &line.cases).any(|case| case.outcome == CaseAction::Goto(index));
     let unused = body.iter().zip(from..).filter(|(_, index)| !is_target(*index as u16));
     let error = |raw: SourceLine, name: &str| raw.error(name, ErrorKind::UnusedLabel { name: name.to_owned() });
     unused.filter_map(|(raw, _)| Some(error(*raw, label_name(*raw)?))).collect()
@@ -53,30 +54,37 @@ impl LineParser {
         };
         let outcome = self.outcome(section, raw, outcome)?;
         // Only a reply can send the client back, so every loop has a command in it.
-        match self.labels.iter().find(|label| outcome == Outcome::Goto(label.index) && label.number < raw.number) {
+        match self.labels.iter().find(|label| outcome == CaseAction::Goto(label.index) && label.number < raw.number) {
             Some(Label { name, .. }) => Err(raw.error(text, ErrorKind::BackwardJump { name: name.clone() })),
             None => Ok(Some(vec![Case { patterns, outcome }])),
         }
     }
 
     fn condition(&self, raw: SourceLine, text: &str) -> Result<Option<Pattern>, DefinitionError> {
-        let split = |(symbol, comparison): (&str, Comparison)| {
+        let split = |(symbol, comparison): (&str, ComparisonOperator)| {
             find_unquoted(text, symbol).map(|at| (&text[..at], comparison, &text[at + symbol.len()..]))
         };
-        let Some((left, comparison, right)) = Comparison::ALL.into_iter().find_map(split) else { return Ok(None) };
+        let Some((left, comparison, right)) = ComparisonOperator::ALL.into_iter().find_map(split) else {
+            return Ok(None);
+        };
         let operands = self.operand(raw, left, comparison)?.zip(self.operand(raw, right, comparison)?);
         Ok(operands.map(|(left, right)| Pattern::Test(left, comparison, right)))
     }
 
-    pub(super) fn outcome(&self, section: Section, raw: SourceLine, found: &str) -> Result<Outcome, DefinitionError> {
+    pub(super) fn outcome(
+        &self,
+        section: Section,
+        raw: SourceLine,
+        found: &str,
+    ) -> Result<CaseAction, DefinitionError> {
         let words: Vec<&str> = found.split_whitespace().collect();
         if let ["goto", name] = words[..] {
             return self.jump(raw, name);
         }
-        let allowed = Outcome::ALL.iter().filter(|(_, outcome)| outcome.is_allowed_in(section));
+        let allowed = CaseAction::ALL.iter().filter(|(_, outcome)| outcome.is_allowed_in(section));
         let allowed: Vec<&str> = allowed.map(|(name, _)| *name).chain(["goto LABEL"]).collect();
         let outcome = words.join(" ");
-        let kind = match Outcome::ALL.iter().find(|(name, _)| *name == outcome) {
+        let kind = match CaseAction::ALL.iter().find(|(name, _)| *name == outcome) {
             Some((_, outcome)) if outcome.is_allowed_in(section) => return Ok(*outcome),
             Some(_) => ErrorKind::MisplacedOutcome { outcome, section: section.name(), allowed },
             None => ErrorKind::UnknownOutcome { nearest: nearest(&outcome, allowed.clone()), found: outcome, allowed },
@@ -84,9 +92,9 @@ impl LineParser {
         Err(raw.error(found, kind))
     }
 
-    fn jump(&self, raw: SourceLine, name: &str) -> Result<Outcome, DefinitionError> {
+    fn jump(&self, raw: SourceLine, name: &str) -> Result<CaseAction, DefinitionError> {
         if let Some(label) = self.labels.iter().find(|label| label.name == name) {
-            return Ok(Outcome::Goto(label.index));
+            return Ok(CaseAction::Goto(label.index));
         }
         let nearest = nearest(name, self.labels.iter().map(|label| label.name.as_str())).map(str::to_owned);
         Err(raw.error(name, ErrorKind::UnknownLabel { found: name.to_owned(), nearest }))

@@ -6,8 +6,8 @@ use super::error::{DefinitionError, ErrorKind};
 use super::line::LineParser;
 use super::source::SourceLine;
 use super::{Definition, Part, Template, Unit};
-use crate::holder::{DeclaredLayout, EntryPattern, Pattern, Piece};
-use crate::{Identity, Params, TokenFormat, Value};
+use crate::holder::{DeclaredLayout, EntryPattern, Piece, StringPattern};
+use crate::{Identity, LockParameter, Params, TokenFormat};
 
 /// The maximum number of permits of a semaphore.
 pub const MAX_PERMITS: u32 = 100;
@@ -82,7 +82,7 @@ impl Definition {
             Some(Part::Text(number)) => number.parse().ok(),
             Some(Part::Parameter(index, _)) => {
                 let (name, default) = &self.parameters[usize::from(*index)];
-                let Value::Integer(number) = params.extra.get(name).unwrap_or(default) else { return 1 };
+                let LockParameter::Integer(number) = params.extra.get(name).unwrap_or(default) else { return 1 };
                 u32::try_from(*number).ok()
             }
             _ => None,
@@ -131,7 +131,7 @@ impl EntryTemplate {
             _ if part.is_clock() => vec![Piece::Time(self.unit)],
             _ => vec![Piece::Any],
         };
-        let pattern = |template: &Template| template.parts().iter().flat_map(pieces).collect::<Pattern>();
+        let pattern = |template: &Template| template.parts().iter().flat_map(pieces).collect::<StringPattern>();
         EntryPattern {
             key: pattern(&self.key),
             name: self.name.as_ref().map(pattern),
@@ -146,7 +146,7 @@ fn permits(parser: &LineParser, words: &[Template]) -> Option<Part> {
     let is_valid = match part {
         Part::Text(number) => number.parse::<u32>().is_ok_and(|number| (1..=MAX_PERMITS).contains(&number)),
         Part::Parameter(index, _) => {
-            matches!(parser.default_value(*index), Value::Integer(number) if (1..=i64::from(MAX_PERMITS)).contains(number))
+            matches!(parser.default_value(*index), LockParameter::Integer(number) if (1..=i64::from(MAX_PERMITS)).contains(number))
         }
         _ => false,
     };

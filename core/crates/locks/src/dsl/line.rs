@@ -9,12 +9,12 @@ use locklab_i18n::nearest;
 use super::arithmetic::is_arithmetic;
 use super::error::{DefinitionError, ErrorKind};
 use super::source::{SourceLine, is_name, is_reserved};
-use super::{Comparison, Expression, FENCE, Line, Local, Part, SQL_KEYWORDS, Template, Unit};
-use crate::Value;
+use super::{ComparisonOperator, DefinitionLine, Expression, FENCE, Local, Part, SQL_KEYWORDS, Template, Unit};
+use crate::LockParameter;
 
 /// The parameters, scripts and variables declared in a definition.
 pub(super) struct Scope {
-    pub parameters: Vec<(String, Value)>,
+    pub parameters: Vec<(String, LockParameter)>,
     pub scripts: Vec<(String, Arc<str>)>,
     pub variables: Vec<String>,
 }
@@ -100,12 +100,19 @@ impl LineParser {
         }
     }
 
-    pub(super) fn line(&mut self, section: Section, raw: SourceLine) -> Result<Line, DefinitionError> {
+    pub(super) fn line(&mut self, section: Section, raw: SourceLine) -> Result<DefinitionLine, DefinitionError> {
         let number = raw.number as u16;
-        let blank =
-            Line { section, number, binding: None, args: Vec::new(), cases: Vec::new(), local: None, batch_end: None };
+        let blank = DefinitionLine {
+            section,
+            number,
+            binding: None,
+            args: Vec::new(),
+            cases: Vec::new(),
+            local: None,
+            batch_end: None,
+        };
         if let Some(cases) = self.control(section, raw)? {
-            return Ok(Line { cases, ..blank });
+            return Ok(DefinitionLine { cases, ..blank });
         }
         let text = raw.text.trim_start();
         let (command, cases) = match find_unquoted(text, "->") {
@@ -129,7 +136,7 @@ impl LineParser {
         }
         let cases = cases.map_or(Ok(Vec::new()), |cases| self.cases(section, raw, cases))?;
         let binding = target.map(|target| self.declare_variable(raw, target.name)).transpose()?;
-        Ok(Line { binding, args, cases, local, ..blank })
+        Ok(DefinitionLine { binding, args, cases, local, ..blank })
     }
 
     fn command(&self, raw: SourceLine, tokens: &[Token]) -> Result<Vec<Template>, DefinitionError> {
@@ -159,19 +166,19 @@ impl LineParser {
         &self,
         raw: SourceLine,
         text: &str,
-        comparison: Comparison,
+        comparison: ComparisonOperator,
     ) -> Result<Option<Template>, DefinitionError> {
         let tokens = tokens(raw, text);
         let Ok([token]) = tokens.as_deref() else { return Ok(None) };
         let operand = self.argument(raw, token)?;
         let is_number = matches!(operand.parts(), [part] if part.is_number());
         let is_text = token.quoted || token.text.starts_with('{');
-        Ok((is_number || (is_text && matches!(comparison, Comparison::Equal | Comparison::NotEqual)))
+        Ok((is_number || (is_text && matches!(comparison, ComparisonOperator::Equal | ComparisonOperator::NotEqual)))
             .then_some(operand))
     }
 
     /// Returns the default value of a parameter.
-    pub(super) fn default_value(&self, index: u8) -> &Value {
+    pub(super) fn default_value(&self, index: u8) -> &LockParameter {
         &self.scope.parameters[usize::from(index)].1
     }
 
@@ -288,7 +295,7 @@ impl LineParser {
         let built_in = Part::BUILT_IN.map(|(name, _)| name.to_owned());
         let variables = self.visible.iter().map(|index| self.scope.variables[usize::from(*index)].clone());
         let parameters = self.scope.parameters.iter().map(|(name, value)| match value {
-            Value::Span(_) => format!("{name}_ms"),
+            LockParameter::Span(_) => format!("{name}_ms"),
             _ => name.clone(),
         });
         built_in.into_iter().chain(variables).chain(parameters).collect()
@@ -297,7 +304,7 @@ impl LineParser {
     /// Returns a parameter's index and whether it is a duration.
     fn parameter(&self, name: &str) -> Option<(u8, bool)> {
         let index = self.scope.parameters.iter().position(|(parameter, _)| parameter == name)?;
-        Some((index as u8, matches!(self.scope.parameters[index].1, Value::Span(_))))
+        Some((index as u8, matches!(self.scope.parameters[index].1, LockParameter::Span(_))))
     }
 }
 

@@ -43,15 +43,15 @@ use std::sync::Arc;
 use locklab_history::time::Span;
 use locklab_history::{CodeLocation, Section};
 
-use super::{Capability, Value};
+use super::{Capability, LockParameter};
 
 /// A parsed lock definition.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Definition {
-    /// The source text, which [`Line::number`] refers to.
+    /// The source text, which [`DefinitionLine::number`] refers to.
     pub text: Arc<str>,
     /// All lines, grouped by section.
-    pub lines: Vec<Line>,
+    pub lines: Vec<DefinitionLine>,
     /// The renewal interval, if there is a `renew every` section.
     pub renewal: Option<RenewalInterval>,
     /// The behavior of the renewal timer.
@@ -63,7 +63,7 @@ pub struct Definition {
     /// Whether every section runs on each of several independent nodes and needs a majority of them.
     pub quorum: bool,
     /// The declared parameters and their defaults, in source order.
-    pub parameters: Vec<(String, Value)>,
+    pub parameters: Vec<(String, LockParameter)>,
     /// The names of the variables.
     pub variables: Vec<String>,
     /// The Lua scripts, by name.
@@ -109,7 +109,7 @@ pub enum RenewalMode {
 /// A command and the cases that handle its response, or a line that the client runs by itself: a label or an
 /// assignment, which has no case, a test or an outcome, which has one, or an `await`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct Line {
+pub struct DefinitionLine {
     /// The enclosing section.
     pub section: Section,
     /// The 1-based line number in the source text.
@@ -152,7 +152,7 @@ pub struct Case {
     /// The alternative patterns. Empty for an outcome on its own line.
     pub patterns: Vec<Pattern>,
     /// The action to take if any pattern matches.
-    pub outcome: Outcome,
+    pub outcome: CaseAction,
 }
 
 /// A pattern that matches the response to a command.
@@ -161,9 +161,9 @@ pub enum Pattern {
     /// `1`: this integer.
     Integer(i64),
     /// `>=1`: an integer that compares with the operand in this way.
-    Compare(Comparison, Template),
+    Compare(ComparisonOperator, Template),
     /// `if {old} < {now_ms}`: a condition that involves no response.
-    Test(Template, Comparison, Template),
+    Test(Template, ComparisonOperator, Template),
     /// `OK`: this status.
     Status(Box<str>),
     /// `nil`: no value.
@@ -205,7 +205,7 @@ impl Pattern {
 /// A comparison operator.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[expect(missing_docs, reason = "the names say it all")]
-pub enum Comparison {
+pub enum ComparisonOperator {
     AtMost,
     AtLeast,
     Less,
@@ -214,34 +214,34 @@ pub enum Comparison {
     NotEqual,
 }
 
-impl Comparison {
+impl ComparisonOperator {
     /// All operators with their symbols, each before those that are a prefix of it.
-    const ALL: [(&'static str, Comparison); 6] = [
-        ("<=", Comparison::AtMost),
-        (">=", Comparison::AtLeast),
-        ("<", Comparison::Less),
-        (">", Comparison::Greater),
-        ("==", Comparison::Equal),
-        ("!=", Comparison::NotEqual),
+    const ALL: [(&'static str, ComparisonOperator); 6] = [
+        ("<=", ComparisonOperator::AtMost),
+        (">=", ComparisonOperator::AtLeast),
+        ("<", ComparisonOperator::Less),
+        (">", ComparisonOperator::Greater),
+        ("==", ComparisonOperator::Equal),
+        ("!=", ComparisonOperator::NotEqual),
     ];
 
     /// Compares two values. Any text can be equal, but only integers are ordered.
     fn holds(self, left: &str, right: &str) -> bool {
         let order = left.parse::<i64>().ok().zip(right.parse().ok()).map(|(left, right)| left.cmp(&right));
         match self {
-            Comparison::AtMost => order.is_some_and(Ordering::is_le),
-            Comparison::AtLeast => order.is_some_and(Ordering::is_ge),
-            Comparison::Less => order.is_some_and(Ordering::is_lt),
-            Comparison::Greater => order.is_some_and(Ordering::is_gt),
-            Comparison::Equal => left == right,
-            Comparison::NotEqual => left != right,
+            ComparisonOperator::AtMost => order.is_some_and(Ordering::is_le),
+            ComparisonOperator::AtLeast => order.is_some_and(Ordering::is_ge),
+            ComparisonOperator::Less => order.is_some_and(Ordering::is_lt),
+            ComparisonOperator::Greater => order.is_some_and(Ordering::is_gt),
+            ComparisonOperator::Equal => left == right,
+            ComparisonOperator::NotEqual => left != right,
         }
     }
 }
 
 /// The action to take after a response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum Outcome {
+pub enum CaseAction {
     /// Continue with the next line. The section succeeds after its last line.
     Next,
     /// Like `Next`, except that a renewal is not reported as successful.
@@ -264,33 +264,35 @@ pub enum Outcome {
     Goto(u16),
 }
 
-impl Outcome {
+impl CaseAction {
     /// All outcomes except `goto`, with their keywords.
-    const ALL: [(&'static str, Outcome); 9] = [
-        ("next", Outcome::Next),
-        ("done", Outcome::Done),
-        ("ignore", Outcome::Ignore),
-        ("retry", Outcome::Retry),
-        ("refused", Outcome::Refused),
-        ("lost", Outcome::Lost),
-        ("stop", Outcome::Stop),
-        ("release then retry", Outcome::ReleaseThenRetry),
-        ("release then refused", Outcome::ReleaseThenRefused),
+    const ALL: [(&'static str, CaseAction); 9] = [
+        ("next", CaseAction::Next),
+        ("done", CaseAction::Done),
+        ("ignore", CaseAction::Ignore),
+        ("retry", CaseAction::Retry),
+        ("refused", CaseAction::Refused),
+        ("lost", CaseAction::Lost),
+        ("stop", CaseAction::Stop),
+        ("release then retry", CaseAction::ReleaseThenRetry),
+        ("release then refused", CaseAction::ReleaseThenRefused),
     ];
 
     /// Returns whether the outcome is allowed in `section`.
     pub fn is_allowed_in(self, section: Section) -> bool {
         match self {
-            Outcome::Next | Outcome::Done | Outcome::Ignore | Outcome::Goto(_) => true,
-            Outcome::Retry => matches!(section, Section::Acquire | Section::Renew),
-            Outcome::Refused | Outcome::ReleaseThenRetry | Outcome::ReleaseThenRefused => section == Section::Acquire,
-            Outcome::Lost => section != Section::Acquire,
-            Outcome::Stop => section == Section::Renew,
+            CaseAction::Next | CaseAction::Done | CaseAction::Ignore | CaseAction::Goto(_) => true,
+            CaseAction::Retry => matches!(section, Section::Acquire | Section::Renew),
+            CaseAction::Refused | CaseAction::ReleaseThenRetry | CaseAction::ReleaseThenRefused => {
+                section == Section::Acquire
+            }
+            CaseAction::Lost => section != Section::Acquire,
+            CaseAction::Stop => section == Section::Renew,
         }
     }
 }
 
-impl Line {
+impl DefinitionLine {
     /// Returns the position in the source text.
     pub fn location(&self) -> CodeLocation {
         CodeLocation { section: self.section, line: self.number }
@@ -396,7 +398,7 @@ impl Definition {
 
     /// Returns whether any command is an SQL statement.
     pub fn is_sql(&self) -> bool {
-        self.lines.iter().any(Line::is_sql)
+        self.lines.iter().any(DefinitionLine::is_sql)
     }
 
     /// Returns whether the lock is released by `COMMIT`.

@@ -11,9 +11,10 @@ use super::error::{DefinitionError, ErrorKind};
 use super::line::{LineParser, Scope, find_unquoted};
 use super::source::{SourceLine, is_name, is_reserved};
 use super::{
-    Definition, HolderSection, Line, LineRange, Part, RenewalInterval, RenewalMode, script, section_index, validate,
+    Definition, DefinitionLine, HolderSection, LineRange, Part, RenewalInterval, RenewalMode, script, section_index,
+    validate,
 };
-use crate::Value;
+use crate::LockParameter;
 
 const MAX_BYTES: usize = 20_000;
 
@@ -32,7 +33,7 @@ struct Declarations<'a> {
     commands: [Option<Block<'a>>; 4],
     holder: Option<Block<'a>>,
     /// `None` until a `parameters` section is found.
-    parameters: Option<Vec<(String, Value)>>,
+    parameters: Option<Vec<(String, LockParameter)>>,
     scripts: Vec<(Block<'a>, String, Arc<str>)>,
     renewal: Option<RenewalInterval>,
     renewal_mode: RenewalMode,
@@ -126,10 +127,10 @@ fn parse_with_recovery(text: &str, mode: Mode, errors: &mut Vec<DefinitionError>
             matches!(part, Part::Key | Part::KeyTag)
                 || (section != Section::Acquire && matches!(part, Part::Variable(_) | Part::Element(..)))
         };
-        let accesses_lock = |line: &Line| line.sends(is_key) || line.is_sql();
+        let accesses_lock = |line: &DefinitionLine| line.sends(is_key) || line.is_sql();
         let all_parsed = lines.len() - from == block.body.len();
         if let Some(first) = block.body.first().filter(|_| all_parsed)
-            && lines[from..].iter().any(Line::is_command)
+            && lines[from..].iter().any(DefinitionLine::is_command)
             && !lines[from..].iter().any(accesses_lock)
         {
             errors.push(first.error(first.text.trim_start(), ErrorKind::MissingKey { section: section.name() }));
@@ -146,7 +147,7 @@ fn parse_with_recovery(text: &str, mode: Mode, errors: &mut Vec<DefinitionError>
     if let Some(block) = holder_block {
         errors.extend(block.body.iter().filter_map(|raw| holder.add_line(&parser, *raw, block.is_shared).err()));
     }
-    if let Some((header, title)) = redis_only.filter(|_| lines.iter().any(Line::is_sql)) {
+    if let Some((header, title)) = redis_only.filter(|_| lines.iter().any(DefinitionLine::is_sql)) {
         errors.push(header.error(title, ErrorKind::RequiresRedis));
     }
     let parses_readers = has_readers && mode == Mode::Exclusive && errors.is_empty();
@@ -205,7 +206,7 @@ fn parse_with_recovery(text: &str, mode: Mode, errors: &mut Vec<DefinitionError>
 }
 
 /// Points each `MULTI` from the index `from` on, and the lines after it, at their `EXEC`.
-fn link_batches(lines: &mut [Line], from: usize) {
+fn link_batches(lines: &mut [DefinitionLine], from: usize) {
     let mut multi = None;
     for index in from..lines.len() {
         match lines[index].verb() {
@@ -247,7 +248,7 @@ fn can_run_on_quorum(definition: &Definition) -> bool {
 }
 
 /// On a quorum, each attempt starts without variables, and only those of a successful acquire are kept.
-fn needs_lasting_variable(definition: &Definition, line: &Line) -> bool {
+fn needs_lasting_variable(definition: &Definition, line: &DefinitionLine) -> bool {
     let Some(variable) = line.binding else { return false };
     let mut earlier = definition.lines.iter().take_while(|other| other.binding != line.binding);
     line.assignment().is_some_and(|assignment| assignment.is_once)
@@ -442,7 +443,7 @@ fn parse_fraction(text: &str) -> Option<RenewalInterval> {
 }
 
 /// Returns the valid parameters and appends an error for each invalid one.
-fn parse_parameters(body: &[SourceLine], errors: &mut Vec<DefinitionError>) -> Vec<(String, Value)> {
+fn parse_parameters(body: &[SourceLine], errors: &mut Vec<DefinitionError>) -> Vec<(String, LockParameter)> {
     let mut parameters = Vec::new();
     for raw in body {
         match parse_parameter(*raw, &parameters) {
@@ -453,7 +454,10 @@ fn parse_parameters(body: &[SourceLine], errors: &mut Vec<DefinitionError>) -> V
     parameters
 }
 
-fn parse_parameter(raw: SourceLine, others: &[(String, Value)]) -> Result<(String, Value), DefinitionError> {
+fn parse_parameter(
+    raw: SourceLine,
+    others: &[(String, LockParameter)],
+) -> Result<(String, LockParameter), DefinitionError> {
     let line = raw.text.trim_start();
     let invalid_value = |found: &str| raw.error(line, ErrorKind::InvalidValue { found: found.to_owned() });
     let (name, value) = line.split_once('=').ok_or_else(|| invalid_value(line))?;
@@ -466,8 +470,8 @@ fn parse_parameter(raw: SourceLine, others: &[(String, Value)]) -> Result<(Strin
         return Err(raw.error(name, ErrorKind::InvalidName { found: name.to_owned() }));
     }
     let value = match (value.parse::<i64>(), value.parse::<Span>()) {
-        (Ok(number), _) => Value::Integer(number),
-        (_, Ok(span)) => Value::Span(span),
+        (Ok(number), _) => LockParameter::Integer(number),
+        (_, Ok(span)) => LockParameter::Span(span),
         _ => return Err(raw.error(value, ErrorKind::InvalidValue { found: value.to_owned() })),
     };
     Ok((name.to_owned(), value))

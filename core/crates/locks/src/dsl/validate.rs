@@ -3,7 +3,7 @@
 use locklab_history::Section;
 
 use super::error::ErrorKind;
-use super::{Comparison, Definition, Line, Local, Part, Pattern, Template};
+use super::{ComparisonOperator, Definition, DefinitionLine, Local, Part, Pattern, Template};
 
 /// What the text of a definition shows about a value, apart from whether it is nil.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -46,7 +46,7 @@ pub(super) fn mistake(definition: &Definition, index: usize) -> Option<ErrorKind
     })
 }
 
-fn is_valid_channel_use(definition: &Definition, line: &Line) -> bool {
+fn is_valid_channel_use(definition: &Definition, line: &DefinitionLine) -> bool {
     let is_notification = |part: &Part| matches!(part, Part::Text(text) if text.starts_with("__key"));
     line.section == Section::Acquire
         && line.batch_end.is_none()
@@ -55,7 +55,7 @@ fn is_valid_channel_use(definition: &Definition, line: &Line) -> bool {
 }
 
 /// Returns whether a line could cut an owner token, such as `A-1`, in two.
-fn splits_tokens(definition: &Definition, line: &Line) -> bool {
+fn splits_tokens(definition: &Definition, line: &DefinitionLine) -> bool {
     line.assignment().is_some_and(|assignment| assignment.separator.as_deref() == Some("-"))
         && definition.uses(|part| *part == Part::Token)
 }
@@ -69,22 +69,25 @@ fn can_match_queued(pattern: &Pattern) -> bool {
 
 /// Returns the number of replies of the `EXEC` at `index`, unless its batch has branches.
 fn batch_size(definition: &Definition, index: usize) -> Option<usize> {
-    let batch: Vec<&Line> = definition.lines.iter().filter(|line| line.batch_end == Some(index as u16)).collect();
+    let batch: Vec<&DefinitionLine> =
+        definition.lines.iter().filter(|line| line.batch_end == Some(index as u16)).collect();
     let (_multi, queued) = batch.split_first()?;
     queued.iter().all(|line| line.is_command()).then_some(queued.len())
 }
 
-fn can_hold(definition: &Definition, left: &Template, comparison: Comparison, right: &Template) -> bool {
+fn can_hold(definition: &Definition, left: &Template, comparison: ComparisonOperator, right: &Template) -> bool {
     if let Some((left, right)) = left.literal().zip(right.literal()) {
         return comparison.holds(left, right);
     }
-    if left == right && matches!(comparison, Comparison::Less | Comparison::Greater | Comparison::NotEqual) {
+    if left == right
+        && matches!(comparison, ComparisonOperator::Less | ComparisonOperator::Greater | ComparisonOperator::NotEqual)
+    {
         return false;
     }
     let shapes = [left, right].map(|operand| operand_shape(definition, operand));
     match comparison {
-        Comparison::NotEqual => true,
-        Comparison::Equal => !(shapes.contains(&Shape::Integer) && shapes.contains(&Shape::Word)),
+        ComparisonOperator::NotEqual => true,
+        ComparisonOperator::Equal => !(shapes.contains(&Shape::Integer) && shapes.contains(&Shape::Word)),
         _ => !shapes.contains(&Shape::Word) && !shapes.contains(&Shape::Array),
     }
 }
@@ -110,7 +113,7 @@ fn template_shape(template: &Template) -> Shape {
 }
 
 /// Returns the shape of a line's reply, message or computed value.
-fn reply_shape(line: &Line) -> Shape {
+fn reply_shape(line: &DefinitionLine) -> Shape {
     const ARRAYS: &str = "BLPOP EXEC HGETALL HKEYS HMGET HVALS LRANGE MGET SMEMBERS SMISMEMBER SUBSCRIBE TIME \
         UNSUBSCRIBE ZPOPMAX ZPOPMIN ZRANGE ZRANGEBYSCORE ZREVRANGE ZREVRANGEBYSCORE";
     const SOMETIMES_ARRAYS: &str = "EVAL EVALSHA FCALL LPOP LPOS RPOP SCRIPT SPOP ZRANK ZREVRANK";

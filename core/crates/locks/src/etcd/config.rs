@@ -7,12 +7,12 @@ use locklab_history::{CodeLocation, Phase, Section};
 use crate::single_service::{CommonConfig, ServiceOperation};
 use crate::{Identity, Params};
 
-/// The pseudocode shown to users. [`Operation::source_line`] refers to its line numbers.
+/// The pseudocode shown to users. [`EtcdOperation::source_line`] refers to its line numbers.
 pub(super) const PSEUDOCODE: &str = include_str!("etcd.txt");
 
 /// A request to etcd.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum Operation {
+pub enum EtcdOperation {
     /// Create a lease.
     Grant,
     /// Add the client's key to the queue and read the head of the queue.
@@ -37,37 +37,37 @@ pub enum Operation {
     Check,
 }
 
-impl ServiceOperation for Operation {
+impl ServiceOperation for EtcdOperation {
     fn source_line(self) -> CodeLocation {
         let (section, line) = match self {
-            Operation::Grant | Operation::Regrant => (Section::Acquire, 4),
-            Operation::Enqueue | Operation::Requeue => (Section::Acquire, 5),
-            Operation::FindPredecessor => (Section::Acquire, 8),
-            Operation::Watch => (Section::Acquire, 9),
-            Operation::Reread => (Section::Acquire, 10),
-            Operation::KeepAlive => (Section::Renew, 12),
-            Operation::Delete => (Section::Release, 14),
-            Operation::Revoke => (Section::Release, 15),
-            Operation::Check => (Section::Check, 17),
+            EtcdOperation::Grant | EtcdOperation::Regrant => (Section::Acquire, 4),
+            EtcdOperation::Enqueue | EtcdOperation::Requeue => (Section::Acquire, 5),
+            EtcdOperation::FindPredecessor => (Section::Acquire, 8),
+            EtcdOperation::Watch => (Section::Acquire, 9),
+            EtcdOperation::Reread => (Section::Acquire, 10),
+            EtcdOperation::KeepAlive => (Section::Renew, 12),
+            EtcdOperation::Delete => (Section::Release, 14),
+            EtcdOperation::Revoke => (Section::Release, 15),
+            EtcdOperation::Check => (Section::Check, 17),
         };
         CodeLocation { section, line }
     }
 
     fn phase(self) -> Phase {
         match self {
-            Operation::Regrant | Operation::Requeue => Phase::Renew,
+            EtcdOperation::Regrant | EtcdOperation::Requeue => Phase::Renew,
             _ => self.source_line().section.phase(),
         }
     }
 
     fn is_watch(self) -> bool {
-        self == Operation::Watch
+        self == EtcdOperation::Watch
     }
 }
 
 /// The immutable configuration of an etcd client.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct Config {
+pub struct EtcdConfig {
     pub common: CommonConfig,
     /// Whether the client verifies its key after waiting.
     pub verify_key: bool,
@@ -75,9 +75,9 @@ pub struct Config {
     pub reacquire: bool,
 }
 
-impl Config {
-    pub fn new(params: &Params, identity: Identity) -> Config {
-        Config {
+impl EtcdConfig {
+    pub fn new(params: &Params, identity: Identity) -> EtcdConfig {
+        EtcdConfig {
             common: CommonConfig::new(params, identity, Span(params.ttl.micros() / 3)),
             verify_key: params.flag("verify_key").unwrap_or(true),
             reacquire: params.flag("reacquire").unwrap_or(false),

@@ -12,7 +12,7 @@ mod spec;
 #[cfg(test)]
 mod tests;
 
-use config::{Config, Operation};
+use config::{EtcdConfig, EtcdOperation};
 use reply::{parse_key, parse_lease, parse_position};
 pub(super) use spec::spec;
 
@@ -22,11 +22,12 @@ use locklab_history::{LockEvent, LockFailure, Token};
 
 use super::machine::{Context, Instant, Response};
 use super::single_service::{
-    Attempt, CommonConfig, Protocol, Reentrancy, ServiceClient, ServiceOperation, Session, SessionProtocol, State,
+    AcquireAttempt, CommonConfig, LockProtocol, OperationState, Reentrancy, ServiceClient, ServiceOperation, Session,
+    SessionProtocol,
 };
 
 /// A client of the etcd lock. It creates a lease for each hold.
-pub type Etcd = ServiceClient<Config>;
+pub type EtcdLock = ServiceClient<EtcdConfig>;
 
 /// The client's key in the queue.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
@@ -35,8 +36,8 @@ pub struct QueueKey {
     revision: u64,
 }
 
-impl Protocol for Config {
-    type Operation = Operation;
+impl LockProtocol for EtcdConfig {
+    type Operation = EtcdOperation;
     type State = Option<Session<QueueKey>>;
 
     const REENTRANCY: Reentrancy = Reentrancy::Forwarded;
@@ -50,19 +51,19 @@ impl Protocol for Config {
         Some(self.common.renew_every)
     }
 
-    fn try_acquire(client: &mut Etcd, cx: &mut Context, attempt: Attempt) {
+    fn try_acquire(client: &mut EtcdLock, cx: &mut Context, attempt: AcquireAttempt) {
         let (operation, command) = match &client.protocol_state {
-            None => (Operation::Grant, client.config.grant()),
-            Some(session) => (Operation::Enqueue, client.config.enqueue(session.id, attempt.number)),
+            None => (EtcdOperation::Grant, client.config.grant()),
+            Some(session) => (EtcdOperation::Enqueue, client.config.enqueue(session.id, attempt.number)),
         };
         client.send(cx, operation, command);
     }
 
     fn on_acquire_response(
-        client: &mut Etcd,
+        client: &mut EtcdLock,
         cx: &mut Context,
-        attempt: Attempt,
-        operation: Operation,
+        attempt: AcquireAttempt,
+        operation: EtcdOperation,
         response: &Response,
     ) {
         let reply = match response.reply() {
@@ -74,14 +75,14 @@ impl Protocol for Config {
             Ok(reply) => reply,
         };
         match operation {
-            Operation::Grant => match parse_lease(reply) {
+            EtcdOperation::Grant => match parse_lease(reply) {
                 Some(lease) => {
                     client.on_session_opened(cx, lease);
                     client.try_acquire(cx, attempt);
                 }
                 None => client.fail_acquire(cx, LockFailure::NotHolder),
             },
-            Operation::Enqueue => match (parse_position(reply), &mut client.protocol_state) {
+            EtcdOperation::Enqueue => match (parse_position(reply), &mut client.protocol_state) {
                 (Some(position), Some(session)) => {
                     session.data.revision = position.revision;
                     if position.is_first {
@@ -90,57 +91,57 @@ impl Protocol for Config {
                     if attempt.deadline.has_passed(cx.now) {
                         return client.fail_acquire(cx, LockFailure::Held);
                     }
-                    client.send(cx, Operation::FindPredecessor, client.config.find_predecessor(position.revision));
+                    client.send(cx, EtcdOperation::FindPredecessor, client.config.find_predecessor(position.revision));
                 }
                 _ => client.fail_acquire(cx, LockFailure::Expired),
             },
-            Operation::FindPredecessor => match parse_key(reply) {
+            EtcdOperation::FindPredecessor => match parse_key(reply) {
                 Some((predecessor, revision)) => {
-                    client.send(cx, Operation::Watch, client.config.watch(&predecessor, revision));
+                    client.send(cx, EtcdOperation::Watch, client.config.watch(&predecessor, revision));
                 }
-                None if client.config.verify_key => client.send_in_session(cx, Operation::Reread, Config::read),
+                None if client.config.verify_key => client.send_in_session(cx, EtcdOperation::Reread, EtcdConfig::read),
                 None => on_queue_head(client, cx, attempt),
             },
-            Operation::Watch => {
+            EtcdOperation::Watch => {
                 let revision = client.protocol_state.map_or(0, |session| session.data.revision);
-                client.send(cx, Operation::FindPredecessor, client.config.find_predecessor(revision));
+                client.send(cx, EtcdOperation::FindPredecessor, client.config.find_predecessor(revision));
             }
-            Operation::Reread if *reply == Reply::Nil => client.fail_acquire(cx, LockFailure::Expired),
+            EtcdOperation::Reread if *reply == Reply::Nil => client.fail_acquire(cx, LockFailure::Expired),
             _ => on_queue_head(client, cx, attempt),
         }
     }
 
     /// Leaves the queue by revoking the lease, unless an outer hold still uses it.
-    fn abort_acquire(client: &mut Etcd, cx: &mut Context) {
-        client.cancel_where(cx, Operation::is_watch);
+    fn abort_acquire(client: &mut EtcdLock, cx: &mut Context) {
+        client.cancel_where(cx, EtcdOperation::is_watch);
         if client.hold.is_none() {
             client.close_session(cx);
         }
     }
 
-    fn on_renewal_timer(client: &mut Etcd, cx: &mut Context) {
+    fn on_renewal_timer(client: &mut EtcdLock, cx: &mut Context) {
         client.on_heartbeat_timer(cx);
     }
 
-    fn renewal_deadline(client: &Etcd) -> Option<Instant> {
+    fn renewal_deadline(client: &EtcdLock) -> Option<Instant> {
         client.session_deadline()
     }
 
-    fn on_renew_response(client: &mut Etcd, cx: &mut Context, operation: Operation, response: &Response) {
-        if operation != Operation::KeepAlive {
+    fn on_renew_response(client: &mut EtcdLock, cx: &mut Context, operation: EtcdOperation, response: &Response) {
+        if operation != EtcdOperation::KeepAlive {
             on_reacquire_response(client, cx, operation, response);
         } else if client.protocol_state.is_some() {
             client.on_heartbeat_response(cx, response);
         }
     }
 
-    fn start_release(client: &mut Etcd, cx: &mut Context) {
-        client.send_in_session(cx, Operation::Delete, Config::delete);
+    fn start_release(client: &mut EtcdLock, cx: &mut Context) {
+        client.send_in_session(cx, EtcdOperation::Delete, EtcdConfig::delete);
     }
 
     /// Like the real library, this ignores whether the key existed, and even a nested release deletes the key.
-    fn on_release_response(client: &mut Etcd, cx: &mut Context, operation: Operation, response: &Response) {
-        let Some(mut hold) = client.hold.filter(|_| operation == Operation::Delete) else { return };
+    fn on_release_response(client: &mut EtcdLock, cx: &mut Context, operation: EtcdOperation, response: &Response) {
+        let Some(mut hold) = client.hold.filter(|_| operation == EtcdOperation::Delete) else { return };
         hold.depth -= 1;
         if hold.depth == 0 {
             client.close_session(cx);
@@ -156,16 +157,16 @@ impl Protocol for Config {
         client.hold = Some(hold).filter(|hold| hold.depth > 0);
     }
 
-    fn start_check(client: &mut Etcd, cx: &mut Context) {
-        client.send_in_session(cx, Operation::Check, Config::read);
+    fn start_check(client: &mut EtcdLock, cx: &mut Context) {
+        client.send_in_session(cx, EtcdOperation::Check, EtcdConfig::read);
     }
 }
 
-impl SessionProtocol for Config {
+impl SessionProtocol for EtcdConfig {
     type Data = QueueKey;
 
-    const HEARTBEAT: Operation = Operation::KeepAlive;
-    const CLOSE: Operation = Operation::Revoke;
+    const HEARTBEAT: EtcdOperation = EtcdOperation::KeepAlive;
+    const CLOSE: EtcdOperation = EtcdOperation::Revoke;
 
     fn heartbeat_command(&self, lease: u64) -> Command {
         self.keep_alive(lease)
@@ -176,14 +177,14 @@ impl SessionProtocol for Config {
     }
 
     /// With `reacquire`, the client relies on etcd to report expiry instead of timing out locally.
-    fn session_timeout(client: &Etcd) -> Option<Span> {
+    fn session_timeout(client: &EtcdLock) -> Option<Span> {
         (!client.config.reacquire).then_some(client.config.common.params.ttl)
     }
 
     /// A waiter does not start over. It detects the expiry when it rereads its key.
-    fn on_session_expired(client: &mut Etcd, cx: &mut Context) {
+    fn on_session_expired(client: &mut EtcdLock, cx: &mut Context) {
         if client.config.reacquire && client.holds_lock() {
-            return client.send(cx, Operation::Regrant, client.config.grant());
+            return client.send(cx, EtcdOperation::Regrant, client.config.grant());
         }
         client.stop_heartbeats();
         client.mark_lost(cx);
@@ -191,8 +192,8 @@ impl SessionProtocol for Config {
 }
 
 /// Completes the acquire once the client has reached the head of the queue.
-fn on_queue_head(client: &mut Etcd, cx: &mut Context, attempt: Attempt) {
-    client.state = State::Idle;
+fn on_queue_head(client: &mut EtcdLock, cx: &mut Context, attempt: AcquireAttempt) {
+    client.state = OperationState::Idle;
     let Some(session) = client.protocol_state else { return client.fail_acquire(cx, LockFailure::Expired) };
     if let Some(hold) = &mut client.hold {
         hold.depth += 1;
@@ -204,16 +205,16 @@ fn on_queue_head(client: &mut Etcd, cx: &mut Context, attempt: Attempt) {
 }
 
 /// Continues to replace an expired lease. If the queue is empty, the application only sees a successful renewal.
-fn on_reacquire_response(client: &mut Etcd, cx: &mut Context, operation: Operation, response: &Response) {
+fn on_reacquire_response(client: &mut EtcdLock, cx: &mut Context, operation: EtcdOperation, response: &Response) {
     let held = client.hold.filter(|_| client.holds_lock());
     let (Some(hold), Some(reply)) = (held, response.ok()) else { return client.mark_lost(cx) };
-    if operation == Operation::Regrant {
+    if operation == EtcdOperation::Regrant {
         let Some(lease) = parse_lease(reply) else {
             client.protocol_state = None;
             return client.mark_lost(cx);
         };
         client.on_session_opened(cx, lease);
-        return client.send(cx, Operation::Requeue, client.config.enqueue(lease, hold.number));
+        return client.send(cx, EtcdOperation::Requeue, client.config.enqueue(lease, hold.number));
     }
     match (parse_position(reply), &mut client.protocol_state) {
         (Some(position), Some(session)) if position.is_first => {

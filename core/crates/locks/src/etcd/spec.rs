@@ -3,13 +3,13 @@
 use locklab_history::Guarantees;
 use locklab_i18n::tr;
 
-use super::Etcd;
-use super::config::{Config, PSEUDOCODE};
-use crate::{Client, HolderRule, Implementation, LockSpec, Parameter, RENEW_EVERY, ServerRequirement};
+use super::EtcdLock;
+use super::config::{EtcdConfig, PSEUDOCODE};
+use crate::{AnyLockClient, HolderRule, Implementation, LockSpec, Parameter, RENEW_EVERY, ServerRequirement};
 
 pub(crate) fn spec() -> LockSpec {
     let implementation = Implementation::Native {
-        build: |params, identity| Client::new(Etcd::new(Config::new(params, identity))),
+        build: |params, identity| AnyLockClient::new(EtcdLock::new(EtcdConfig::new(params, identity))),
         holder_rule: |params| HolderRule::Oldest { prefix: format!("{}/", params.key).into() },
         commands: Some(&["lease", "txn", "get", "watch", "del"]),
     };

@@ -3,12 +3,12 @@ use expect_test::expect;
 use super::config::PSEUDOCODE;
 use super::*;
 use crate::test_support::{Harness, array, assert_source_line, error};
-use crate::{Input, Value};
+use crate::{Input, LockParameter};
 
 fn new_harness(flags: &[(&str, bool)]) -> Harness {
     Harness::new("etcd", |params| {
         for (name, on) in flags {
-            params.extra.insert((*name).into(), Value::Bool(*on));
+            params.extra.insert((*name).into(), LockParameter::Bool(*on));
         }
     })
 }
@@ -205,15 +205,15 @@ fn check_reads_the_client_key() {
 #[test]
 fn operations_match_their_pseudocode_lines() {
     let operations = [
-        (Operation::Grant, "lease grant"),
-        (Operation::Enqueue, "txn if"),
-        (Operation::FindPredecessor, "get {key}/ --last-before"),
-        (Operation::Watch, "watch {predecessor}"),
-        (Operation::Reread, "get {mine}"),
-        (Operation::KeepAlive, "lease keep-alive"),
-        (Operation::Delete, "del {mine}"),
-        (Operation::Revoke, "lease revoke"),
-        (Operation::Check, "get {mine}"),
+        (EtcdOperation::Grant, "lease grant"),
+        (EtcdOperation::Enqueue, "txn if"),
+        (EtcdOperation::FindPredecessor, "get {key}/ --last-before"),
+        (EtcdOperation::Watch, "watch {predecessor}"),
+        (EtcdOperation::Reread, "get {mine}"),
+        (EtcdOperation::KeepAlive, "lease keep-alive"),
+        (EtcdOperation::Delete, "del {mine}"),
+        (EtcdOperation::Revoke, "lease revoke"),
+        (EtcdOperation::Check, "get {mine}"),
     ];
     for (operation, prefix) in operations {
         assert_source_line(PSEUDOCODE, operation, prefix);

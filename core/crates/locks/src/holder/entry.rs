@@ -5,7 +5,7 @@ use std::sync::Arc;
 use locklab_history::wire::{Record, RecordValue};
 use smallvec::SmallVec;
 
-use super::pattern::{Captures, Pattern, Piece};
+use super::pattern::{Captures, Piece, StringPattern};
 
 /// A string key, a hash field, or a member of a list, set or sorted set.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -34,17 +34,17 @@ impl<'a> Entry<'a> {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct EntryPattern {
     /// The key.
-    pub key: Pattern,
+    pub key: StringPattern,
     /// The hash field or member. `None` selects the key as a whole.
-    pub name: Option<Pattern>,
+    pub name: Option<StringPattern>,
     /// The value or score. `None` ignores it.
-    pub value: Option<Pattern>,
+    pub value: Option<StringPattern>,
 }
 
 impl EntryPattern {
     /// Selects the value of a string key.
     pub fn string(key: &str) -> EntryPattern {
-        EntryPattern { key: Pattern::literal(key), name: None, value: Some(Pattern::any()) }
+        EntryPattern { key: StringPattern::literal(key), name: None, value: Some(StringPattern::any()) }
     }
 
     /// Returns the matching entries of a record.

@@ -12,16 +12,16 @@ use locklab_history::wire::{ClientId, NodeId, Record};
 use smallvec::SmallVec;
 
 use super::entry::{Entry, EntryPattern};
-use super::pattern::{Captures, Pattern};
+use super::pattern::{Captures, StringPattern};
 use super::{NodeRecords, Observation, Ownership, Writers};
 
 /// Describes where a Redis lock stores its leases.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct EntryRule {
     /// The forms that a lease can take. An entry counts for the first one that it satisfies.
-    pub layouts: Vec<Layout>,
+    pub layouts: Vec<LeaseLayout>,
     /// The keys that experiments have shown to matter, even if no layout reads them, such as a pool of free permits.
-    pub related_keys: Vec<Pattern>,
+    pub related_keys: Vec<StringPattern>,
     /// The independent nodes that store the lock, including any that are down. If empty, the current master does.
     pub nodes: Vec<NodeId>,
     /// The number of entries, on different nodes or under different keys, that together make one lease.
@@ -37,7 +37,7 @@ pub struct EntryRule {
 
 /// The form of a lease.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct Layout {
+pub struct LeaseLayout {
     /// The mode of the lease.
     pub mode: Mode,
     /// The entry that stands for the lease. It may contain the time from which the expiry follows.
@@ -76,7 +76,7 @@ struct Share<'a> {
 
 impl EntryRule {
     /// Creates a rule for a lock on a majority of `nodes` or, if there is only one, on the current master.
-    pub fn new(layouts: Vec<Layout>, nodes: &[NodeId]) -> EntryRule {
+    pub fn new(layouts: Vec<LeaseLayout>, nodes: &[NodeId]) -> EntryRule {
         let nodes = if nodes.len() > 1 { nodes.to_vec() } else { Vec::new() };
         let clock = ExpiryClock::Clients { offset: 0 };
         EntryRule {
@@ -108,7 +108,7 @@ impl EntryRule {
 
     fn add_shares<'a>(
         &self,
-        layout: &Layout,
+        layout: &LeaseLayout,
         node: &NodeRecords<'a>,
         seen: Observation<'_>,
         writers: &Writers,
@@ -148,7 +148,7 @@ impl EntryRule {
     /// Returns when an entry expires: with its key, or at the time that it contains.
     fn end(
         &self,
-        layout: &Layout,
+        layout: &LeaseLayout,
         record: &Record,
         captures: Captures<'_>,
         node: &NodeRecords,
@@ -165,10 +165,10 @@ impl EntryRule {
         })
     }
 
-    /// Returns when a lease expires according to [`Layout::expiry`].
+    /// Returns when a lease expires according to [`LeaseLayout::expiry`].
     fn separate_end(
         &self,
-        layout: &Layout,
+        layout: &LeaseLayout,
         holder: ClientId,
         token: &str,
         node: &NodeRecords,
@@ -200,10 +200,10 @@ impl EntryRule {
     }
 }
 
-impl Layout {
+impl LeaseLayout {
     /// Creates the layout of an exclusive lease that expires with its key.
-    pub fn new(lease: EntryPattern) -> Layout {
-        Layout { mode: Mode::Exclusive, lease, expiry: None, expiry_offset: 0, queue: None }
+    pub fn new(lease: EntryPattern) -> LeaseLayout {
+        LeaseLayout { mode: Mode::Exclusive, lease, expiry: None, expiry_offset: 0, queue: None }
     }
 
     /// Returns the pattern that reads the stored time, if there is one.

@@ -16,9 +16,9 @@ mod writers;
 
 pub use entry::EntryPattern;
 pub use grants::{ChangeCause, GrantTracker};
-pub use infer::{Acquisition, DeclaredLayout, Mismatch, Probe, Trial, Undo, infer_holder_rule};
-pub use layout::{EntryRule, ExpiryClock, Layout};
-pub use pattern::{Pattern, Piece};
+pub use infer::{Acquisition, DeclaredLayout, InferenceTrial, Probe, RuleMismatch, Undo, infer_holder_rule};
+pub use layout::{EntryRule, ExpiryClock, LeaseLayout};
+pub use pattern::{Piece, StringPattern};
 pub use writers::{KeyWrite, Writers};
 
 use std::sync::Arc;
@@ -97,7 +97,7 @@ pub enum HolderRule {
 impl HolderRule {
     /// Returns the rule for a lock that stores its owner token in the string `key`. See [`EntryRule::new`].
     pub fn string(key: &str, nodes: &[NodeId]) -> HolderRule {
-        HolderRule::Entries(EntryRule::new(vec![Layout::new(EntryPattern::string(key))], nodes))
+        HolderRule::Entries(EntryRule::new(vec![LeaseLayout::new(EntryPattern::string(key))], nodes))
     }
 
     /// Returns whether the expiry of one lease can start another without any change to the records.

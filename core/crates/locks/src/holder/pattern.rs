@@ -6,9 +6,9 @@ use locklab_history::wire::ClientId;
 
 /// A pattern that must match a whole string.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct Pattern(pub Vec<Piece>);
+pub struct StringPattern(pub Vec<Piece>);
 
-/// A segment of a [`Pattern`].
+/// A segment of a [`StringPattern`].
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Piece {
     /// Literal text.
@@ -39,15 +39,15 @@ impl Piece {
     }
 }
 
-impl Pattern {
+impl StringPattern {
     /// Returns the pattern that matches only `text`.
-    pub fn literal(text: &str) -> Pattern {
-        Pattern(vec![Piece::text(text)])
+    pub fn literal(text: &str) -> StringPattern {
+        StringPattern(vec![Piece::text(text)])
     }
 
     /// Returns the pattern that matches everything.
-    pub fn any() -> Pattern {
-        Pattern(vec![Piece::Any])
+    pub fn any() -> StringPattern {
+        StringPattern(vec![Piece::Any])
     }
 
     /// Returns the text of a pattern without wildcards.
@@ -70,8 +70,8 @@ impl Pattern {
 }
 
 /// Merges adjacent literal text.
-impl FromIterator<Piece> for Pattern {
-    fn from_iter<I: IntoIterator<Item = Piece>>(pieces: I) -> Pattern {
+impl FromIterator<Piece> for StringPattern {
+    fn from_iter<I: IntoIterator<Item = Piece>>(pieces: I) -> StringPattern {
         let mut merged = Vec::new();
         for piece in pieces {
             match (merged.last_mut(), piece) {
@@ -80,7 +80,7 @@ impl FromIterator<Piece> for Pattern {
                 (_, piece) => merged.push(piece),
             }
         }
-        Pattern(merged)
+        StringPattern(merged)
     }
 }
 

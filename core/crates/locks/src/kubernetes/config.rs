@@ -9,12 +9,12 @@ use crate::machine::{Context, WallTime};
 use crate::single_service::{CommonConfig, ServiceOperation};
 use crate::{Identity, Params};
 
-/// The pseudocode shown to users. [`Operation::source_line`] refers to its line numbers.
+/// The pseudocode shown to users. [`KubernetesOperation::source_line`] refers to its line numbers.
 pub(super) const PSEUDOCODE: &str = include_str!("kubernetes.txt");
 
 /// A request to the API server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum Operation {
+pub enum KubernetesOperation {
     /// Read the Lease as a candidate.
     Get,
     /// Create the Lease.
@@ -33,17 +33,17 @@ pub enum Operation {
     Check,
 }
 
-impl ServiceOperation for Operation {
+impl ServiceOperation for KubernetesOperation {
     fn source_line(self) -> CodeLocation {
         let (section, line) = match self {
-            Operation::Get => (Section::Acquire, 4),
-            Operation::Create => (Section::Acquire, 5),
-            Operation::TakeOver => (Section::Acquire, 7),
-            Operation::GetForRenew => (Section::Renew, 10),
-            Operation::Renew => (Section::Renew, 11),
-            Operation::GetForRelease => (Section::Release, 14),
-            Operation::Release => (Section::Release, 15),
-            Operation::Check => (Section::Check, 17),
+            KubernetesOperation::Get => (Section::Acquire, 4),
+            KubernetesOperation::Create => (Section::Acquire, 5),
+            KubernetesOperation::TakeOver => (Section::Acquire, 7),
+            KubernetesOperation::GetForRenew => (Section::Renew, 10),
+            KubernetesOperation::Renew => (Section::Renew, 11),
+            KubernetesOperation::GetForRelease => (Section::Release, 14),
+            KubernetesOperation::Release => (Section::Release, 15),
+            KubernetesOperation::Check => (Section::Check, 17),
         };
         CodeLocation { section, line }
     }
@@ -54,7 +54,7 @@ pub(super) const EXPIRY_BASES: &[&str] = &["observed", "renew-time"];
 
 /// The immutable configuration of a candidate.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct Config {
+pub struct KubernetesConfig {
     pub common: CommonConfig,
     pub renew_deadline: Span,
     pub expiry_basis: ExpiryBasis,
@@ -64,10 +64,10 @@ pub struct Config {
     pub release_on_cancel: bool,
 }
 
-impl Config {
-    pub fn new(params: &Params, identity: Identity) -> Config {
+impl KubernetesConfig {
+    pub fn new(params: &Params, identity: Identity) -> KubernetesConfig {
         let uses_renew_time = params.keyword("expiry_from") == Some("renew-time");
-        Config {
+        KubernetesConfig {
             common: CommonConfig::new(params, identity, params.retry),
             renew_deadline: params.span("renew_deadline").unwrap_or(Span(params.ttl.micros() / 3 * 2)),
             expiry_basis: if uses_renew_time { ExpiryBasis::RenewTime } else { ExpiryBasis::Observed },

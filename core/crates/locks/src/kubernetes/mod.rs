@@ -16,7 +16,7 @@ mod spec;
 #[cfg(test)]
 mod tests;
 
-use config::{Config, Operation};
+use config::{KubernetesConfig, KubernetesOperation};
 use record::{ExpiryBasis, ObservedLease};
 pub(super) use spec::spec;
 
@@ -25,10 +25,10 @@ use locklab_history::wire::Reply;
 use locklab_history::{LockEvent, LockFailure, Phase, Token};
 
 use super::machine::{Context, Instant, Response};
-use super::single_service::{Attempt, CommonConfig, Protocol, Reentrancy, ServiceClient, ServiceOperation};
+use super::single_service::{AcquireAttempt, CommonConfig, LockProtocol, Reentrancy, ServiceClient, ServiceOperation};
 
 /// A participant in Kubernetes leader election.
-pub type Kubernetes = ServiceClient<Config>;
+pub type KubernetesLock = ServiceClient<KubernetesConfig>;
 
 /// The last observed Lease and, while this client leads, its renewal schedule.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -45,8 +45,8 @@ struct Term {
     step_down_at: Instant,
 }
 
-impl Protocol for Config {
-    type Operation = Operation;
+impl LockProtocol for KubernetesConfig {
+    type Operation = KubernetesOperation;
     type State = ElectionState;
 
     const REENTRANCY: Reentrancy = Reentrancy::Counted;
@@ -65,15 +65,15 @@ impl Protocol for Config {
         state.term = None;
     }
 
-    fn try_acquire(client: &mut Kubernetes, cx: &mut Context, _: Attempt) {
-        client.send(cx, Operation::Get, client.config.get());
+    fn try_acquire(client: &mut KubernetesLock, cx: &mut Context, _: AcquireAttempt) {
+        client.send(cx, KubernetesOperation::Get, client.config.get());
     }
 
     fn on_acquire_response(
-        client: &mut Kubernetes,
+        client: &mut KubernetesLock,
         cx: &mut Context,
-        attempt: Attempt,
-        operation: Operation,
+        attempt: AcquireAttempt,
+        operation: KubernetesOperation,
         response: &Response,
     ) {
         let Some(reply) = response.ok() else {
@@ -82,14 +82,14 @@ impl Protocol for Config {
             return client.schedule_retry(cx, attempt, reason);
         };
         let lease = ObservedLease::parse(cx.now, reply);
-        if operation != Operation::Get {
+        if operation != KubernetesOperation::Get {
             return match lease {
                 Some(lease) => become_leader(client, cx, attempt, lease),
                 None => client.schedule_retry(cx, attempt, LockFailure::NotHolder),
             };
         }
         if *reply == Reply::Nil {
-            return client.send(cx, Operation::Create, client.config.create(cx.wall, attempt.number));
+            return client.send(cx, KubernetesOperation::Create, client.config.create(cx.wall, attempt.number));
         }
         if let Some(lease) = lease {
             ObservedLease::update_cache(&mut client.protocol_state.observed, lease);
@@ -97,13 +97,13 @@ impl Protocol for Config {
         match &client.protocol_state.observed {
             Some(observed) if observed.holder.is_empty() || !client.config.is_valid(observed, cx) => {
                 let command = client.config.replace(cx.wall, attempt.number, observed);
-                client.send(cx, Operation::TakeOver, command);
+                client.send(cx, KubernetesOperation::TakeOver, command);
             }
             _ => client.schedule_retry(cx, attempt, LockFailure::Held),
         }
     }
 
-    fn on_renewal_timer(client: &mut Kubernetes, cx: &mut Context) {
+    fn on_renewal_timer(client: &mut KubernetesLock, cx: &mut Context) {
         match client.protocol_state.term {
             Some(term) if term.step_down_at <= cx.now => step_down(client, cx),
             Some(term) if term.next_renewal <= cx.now => {
@@ -111,32 +111,37 @@ impl Protocol for Config {
                 client.protocol_state.term = Some(Term { next_renewal: next, ..term });
                 // Renewals never overlap.
                 if !client.is_pending(|operation| operation.phase() == Phase::Renew) {
-                    client.send(cx, Operation::GetForRenew, client.config.get());
+                    client.send(cx, KubernetesOperation::GetForRenew, client.config.get());
                 }
             }
             _ => {}
         }
     }
 
-    fn renewal_deadline(client: &Kubernetes) -> Option<Instant> {
+    fn renewal_deadline(client: &KubernetesLock) -> Option<Instant> {
         client.protocol_state.term.map(|term| term.next_renewal.min(term.step_down_at))
     }
 
-    fn on_renew_response(client: &mut Kubernetes, cx: &mut Context, operation: Operation, response: &Response) {
+    fn on_renew_response(
+        client: &mut KubernetesLock,
+        cx: &mut Context,
+        operation: KubernetesOperation,
+        response: &Response,
+    ) {
         // Ignore renewal responses once a release has started.
-        let is_leader = |client: &Kubernetes| client.protocol_state.term.is_some();
+        let is_leader = |client: &KubernetesLock| client.protocol_state.term.is_some();
         let Some(hold) = client.hold.filter(|hold| !hold.lost && is_leader(client)) else { return };
         let identity = client.config.common.token(hold.number);
         let lease = response.ok().and_then(|reply| ObservedLease::parse(cx.now, reply));
         match (operation, lease) {
-            (Operation::GetForRenew, Some(lease)) if lease.holder == identity => {
+            (KubernetesOperation::GetForRenew, Some(lease)) if lease.holder == identity => {
                 let command = client.config.replace(cx.wall, hold.number, &lease);
                 client.protocol_state.observed = Some(lease);
-                client.send(cx, Operation::Renew, command);
+                client.send(cx, KubernetesOperation::Renew, command);
             }
             // The Lease no longer names this client.
-            (Operation::GetForRenew, _) if response.ok().is_some() => step_down(client, cx),
-            (Operation::Renew, Some(lease)) => {
+            (KubernetesOperation::GetForRenew, _) if response.ok().is_some() => step_down(client, cx),
+            (KubernetesOperation::Renew, Some(lease)) => {
                 client.protocol_state.observed = Some(lease);
                 let valid_for = Some(schedule_renewal(client, cx));
                 cx.emit(LockEvent::Renewed { valid_for });
@@ -148,7 +153,7 @@ impl Protocol for Config {
         }
     }
 
-    fn start_release(client: &mut Kubernetes, cx: &mut Context) {
+    fn start_release(client: &mut KubernetesLock, cx: &mut Context) {
         client.protocol_state.term = None;
         if client.hold.is_some_and(|hold| hold.lost) {
             client.finish_release(cx, LockEvent::ReleaseFailed { reason: LockFailure::NotHolder });
@@ -156,40 +161,45 @@ impl Protocol for Config {
             // Stop renewing and let the Lease expire.
             client.finish_release(cx, LockEvent::Released);
         } else {
-            client.send(cx, Operation::GetForRelease, client.config.get());
+            client.send(cx, KubernetesOperation::GetForRelease, client.config.get());
         }
     }
 
-    fn on_release_response(client: &mut Kubernetes, cx: &mut Context, operation: Operation, response: &Response) {
+    fn on_release_response(
+        client: &mut KubernetesLock,
+        cx: &mut Context,
+        operation: KubernetesOperation,
+        response: &Response,
+    ) {
         let identity = client.hold.map(|hold| client.config.common.token(hold.number));
         let lease = response.ok().and_then(|reply| ObservedLease::parse(cx.now, reply));
-        if let (Operation::GetForRelease, Some(lease)) = (operation, &lease)
+        if let (KubernetesOperation::GetForRelease, Some(lease)) = (operation, &lease)
             && identity.as_ref() == Some(&lease.holder)
         {
-            return client.send(cx, Operation::Release, client.config.release(cx.wall, lease));
+            return client.send(cx, KubernetesOperation::Release, client.config.release(cx.wall, lease));
         }
         client.finish_release(
             cx,
             match response.reply() {
                 Err(reason) => LockEvent::ReleaseFailed { reason },
-                Ok(_) if operation == Operation::Release && lease.is_some() => LockEvent::Released,
+                Ok(_) if operation == KubernetesOperation::Release && lease.is_some() => LockEvent::Released,
                 Ok(_) => LockEvent::ReleaseFailed { reason: LockFailure::NotHolder },
             },
         );
     }
 
-    fn start_check(client: &mut Kubernetes, cx: &mut Context) {
-        client.send(cx, Operation::Check, client.config.get());
+    fn start_check(client: &mut KubernetesLock, cx: &mut Context) {
+        client.send(cx, KubernetesOperation::Check, client.config.get());
     }
 
-    fn confirms_ownership(client: &Kubernetes, cx: &Context, response: &Response) -> bool {
+    fn confirms_ownership(client: &KubernetesLock, cx: &Context, response: &Response) -> bool {
         let holder = response.ok().and_then(|reply| ObservedLease::parse(cx.now, reply)).map(|lease| lease.holder);
         client.hold.is_some_and(|hold| holder == Some(client.config.common.token(hold.number)))
     }
 }
 
 /// Completes the acquire after the candidate has written the Lease.
-fn become_leader(client: &mut Kubernetes, cx: &mut Context, attempt: Attempt, lease: ObservedLease) {
+fn become_leader(client: &mut KubernetesLock, cx: &mut Context, attempt: AcquireAttempt, lease: ObservedLease) {
     // The reply to a renewal from an earlier term says nothing about this one.
     client.cancel_where(cx, |operation| operation.phase() == Phase::Renew);
     let token = Some(Token::Opaque(lease.holder.as_str().into()));
@@ -199,14 +209,14 @@ fn become_leader(client: &mut Kubernetes, cx: &mut Context, attempt: Attempt, le
 }
 
 /// Schedules the next renewal and returns how long the leader may continue without one.
-fn schedule_renewal(client: &mut Kubernetes, cx: &Context) -> Span {
+fn schedule_renewal(client: &mut KubernetesLock, cx: &Context) -> Span {
     let next_renewal = cx.now + client.config.common.renew_every;
     let step_down_at = next_renewal + client.config.renew_deadline;
     client.protocol_state.term = Some(Term { next_renewal, step_down_at });
     step_down_at.since(cx.now)
 }
 
-fn step_down(client: &mut Kubernetes, cx: &mut Context) {
+fn step_down(client: &mut KubernetesLock, cx: &mut Context) {
     client.protocol_state.term = None;
     client.cancel_where(cx, |operation| operation.phase() == Phase::Renew);
     client.mark_lost(cx);

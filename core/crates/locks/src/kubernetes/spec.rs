@@ -3,13 +3,13 @@
 use locklab_history::time::Span;
 use locklab_i18n::tr;
 
-use super::Kubernetes;
-use super::config::{Config, EXPIRY_BASES, PSEUDOCODE};
-use crate::{Client, Defaults, HolderRule, Implementation, LockSpec, Parameter, RENEW_EVERY, ServerRequirement};
+use super::KubernetesLock;
+use super::config::{EXPIRY_BASES, KubernetesConfig, PSEUDOCODE};
+use crate::{AnyLockClient, Defaults, HolderRule, Implementation, LockSpec, Parameter, RENEW_EVERY, ServerRequirement};
 
 pub(crate) fn spec() -> LockSpec {
     let implementation = Implementation::Native {
-        build: |params, identity| Client::new(Kubernetes::new(Config::new(params, identity))),
+        build: |params, identity| AnyLockClient::new(KubernetesLock::new(KubernetesConfig::new(params, identity))),
         holder_rule: |params| HolderRule::LeaderRecord { key: params.key.clone(), token: params.token },
         commands: Some(&["get", "create", "replace"]),
     };

@@ -3,7 +3,7 @@ use expect_test::expect;
 use super::config::PSEUDOCODE;
 use super::*;
 use crate::test_support::{Harness, assert_source_line, error};
-use crate::{Params, Value};
+use crate::{LockParameter, Params};
 
 fn new_harness(configure: impl FnOnce(&mut Params)) -> Harness {
     Harness::new("kubernetes", |params| {
@@ -65,8 +65,9 @@ fn candidate_takes_over_a_lease_unchanged_for_its_duration() {
 #[test]
 fn clock_jump_only_affects_expiry_based_on_renew_time() {
     let takes_over = |expiry_basis: &str| {
-        let mut harness =
-            new_harness(|params| drop(params.extra.insert("expiry_from".into(), Value::Keyword(expiry_basis.into()))));
+        let mut harness = new_harness(|params| {
+            drop(params.extra.insert("expiry_from".into(), LockParameter::Keyword(expiry_basis.into())))
+        });
         harness.acquire(None).reply_to("get", lease_reply("B-1", 4, "0s"));
         harness.wall_offset = 3_600_000_000;
         harness.advance_to(2_000).reply_to("get", lease_reply("B-1", 4, "0s"));
@@ -80,7 +81,7 @@ fn clock_jump_only_affects_expiry_based_on_renew_time() {
 fn shorter_assumed_duration_preempts_a_healthy_leader() {
     let mut harness = new_harness(|params| {
         params.retry = Span::from_secs(10);
-        params.extra.insert("assumed_ttl".into(), Value::Span(Span::from_secs(10)));
+        params.extra.insert("assumed_ttl".into(), LockParameter::Span(Span::from_secs(10)));
     });
     harness.acquire(None).reply_to("get", lease_reply("B-1", 4, "0s")).advance_to(10_000);
     harness.reply_to("get", lease_reply("B-1", 4, "0s"));
@@ -141,7 +142,8 @@ fn leader_steps_down_if_the_lease_has_another_holder() {
 
 #[test]
 fn release_sends_nothing_without_release_on_cancel() {
-    let mut harness = leading(|params| drop(params.extra.insert("release_on_cancel".into(), Value::Bool(false))));
+    let mut harness =
+        leading(|params| drop(params.extra.insert("release_on_cancel".into(), LockParameter::Bool(false))));
     harness.release().advance_to(60_000);
     assert_eq!(harness.log, "0s Releasing\n0s Released\n");
 }
@@ -156,14 +158,14 @@ fn restarted_leader_is_a_new_candidate() {
 #[test]
 fn operations_match_their_pseudocode_lines() {
     let operations = [
-        (Operation::Get, "get lease"),
-        (Operation::Create, "none: create lease"),
-        (Operation::TakeOver, "replace lease"),
-        (Operation::GetForRenew, "get lease"),
-        (Operation::Renew, "replace lease"),
-        (Operation::GetForRelease, "get lease"),
-        (Operation::Release, "replace lease"),
-        (Operation::Check, "get lease"),
+        (KubernetesOperation::Get, "get lease"),
+        (KubernetesOperation::Create, "none: create lease"),
+        (KubernetesOperation::TakeOver, "replace lease"),
+        (KubernetesOperation::GetForRenew, "get lease"),
+        (KubernetesOperation::Renew, "replace lease"),
+        (KubernetesOperation::GetForRelease, "get lease"),
+        (KubernetesOperation::Release, "replace lease"),
+        (KubernetesOperation::Check, "get lease"),
     ];
     for (operation, prefix) in operations {
         assert_source_line(PSEUDOCODE, operation, prefix);

@@ -1,8 +1,8 @@
 //! The skeleton that all lock clients share.
 //!
 //! A lock implements [`StateMachine`], which has one method for each thing that can happen to it. The methods read the
-//! time from a [`Context`] and queue their outputs in it. [`Client`](super::Client) owns the context and turns the two
-//! into a [`LockClient`](super::LockClient).
+//! time from a [`Context`] and queue their outputs in it. [`AnyLockClient`](super::AnyLockClient) owns the context and
+//! turns the two into a [`LockClient`](super::LockClient).
 //!
 //! A machine derives `Hash`, so the search sees every field. See [`state_hash`] for the types that its fields must use.
 
@@ -15,8 +15,8 @@ use std::sync::Arc;
 
 pub use context::{Context, Request, RequestIds};
 pub use response::Response;
-pub use state_hash::{Origin, RelativeHasher, Unhashed};
-pub use timers::{Backoff, Deadline, Instant, Renewal, WallTime, earliest};
+pub use state_hash::{HashOrigin, RelativeHasher, Unhashed};
+pub use timers::{Backoff, Instant, Renewal, WaitDeadline, WallTime, earliest};
 
 use locklab_history::time::Span;
 use locklab_history::wire::{NodeId, Reply};
@@ -73,12 +73,12 @@ pub trait StateMachine {
         None
     }
 
-    /// See [`Client::ignored_params`](super::Client::ignored_params).
+    /// See [`AnyLockClient::ignored_params`](super::AnyLockClient::ignored_params).
     fn ignored_params(&self) -> &'static [&'static str] {
         &[]
     }
 
-    /// See [`Client::depends_on_wall_clock`](super::Client::depends_on_wall_clock).
+    /// See [`AnyLockClient::depends_on_wall_clock`](super::AnyLockClient::depends_on_wall_clock).
     fn depends_on_wall_clock(&self) -> bool {
         true
     }
@@ -93,7 +93,7 @@ pub trait StateMachine {
         false
     }
 
-    /// See [`Client::treats_nodes_alike`](super::Client::treats_nodes_alike).
+    /// See [`AnyLockClient::treats_nodes_alike`](super::AnyLockClient::treats_nodes_alike).
     fn treats_nodes_alike(&self) -> bool {
         false
     }
@@ -103,7 +103,7 @@ pub trait StateMachine {
         RequestIds { next: 0, step: 1 }
     }
 
-    /// See [`Client::requests_sent`](super::Client::requests_sent).
+    /// See [`AnyLockClient::requests_sent`](super::AnyLockClient::requests_sent).
     fn requests_sent(&self, cx: &Context) -> u32 {
         cx.request_ids.next
     }

@@ -2,8 +2,8 @@
 //!
 //! The search must recognize the same state at a later time and after more requests, so it hashes times and request IDs
 //! as distances from their current values. `Hash` has no argument for those. Instead, [`Instant`](super::Instant),
-//! [`WallTime`](super::WallTime) and [`LockRequestId`] write a `u128` that pairs the value with its [`Origin`], and a
-//! [`RelativeHasher`] does the subtraction.
+//! [`WallTime`](super::WallTime) and [`LockRequestId`] write a `u128` that pairs the value with its [`HashOrigin`], and
+//! a [`RelativeHasher`] does the subtraction.
 //!
 //! A client's state must therefore keep times and request IDs in those types, and contain no other `u128`.
 
@@ -16,13 +16,13 @@ use crate::LockRequestId;
 
 /// A counter from whose current value distances are measured.
 #[derive(Clone, Copy, Debug)]
-pub enum Origin {
+pub enum HashOrigin {
     MonotonicClock,
     WallClock,
     NextRequest,
 }
 
-impl Origin {
+impl HashOrigin {
     /// Hashes a value of this counter.
     pub(super) fn hash_value(self, value: i64, hasher: &mut impl Hasher) {
         hasher.write_u128(((self as u128) << u64::BITS) | u128::from(value.cast_unsigned()));
@@ -31,13 +31,13 @@ impl Origin {
 
 impl Hash for LockRequestId {
     fn hash<H: Hasher>(&self, hasher: &mut H) {
-        Origin::NextRequest.hash_value(self.0.into(), hasher);
+        HashOrigin::NextRequest.hash_value(self.0.into(), hasher);
     }
 }
 
 /// Subtracts `current` from the values of one counter, and passes everything else on.
 pub struct RelativeHasher<H> {
-    pub origin: Origin,
+    pub origin: HashOrigin,
     pub current: i64,
     pub hasher: H,
 }
@@ -56,8 +56,8 @@ impl<H: Hasher> Hasher for RelativeHasher<H> {
         let distance = (pair as i64).saturating_sub(self.current);
         match self.origin {
             origin if pair >> u64::BITS != origin as u128 => self.hasher.write_u128(pair),
-            Origin::MonotonicClock | Origin::WallClock => self.hasher.write_i64(distance),
-            Origin::NextRequest => HashMark::Request((-distance) as u32).hash(&mut self.hasher),
+            HashOrigin::MonotonicClock | HashOrigin::WallClock => self.hasher.write_i64(distance),
+            HashOrigin::NextRequest => HashMark::Request((-distance) as u32).hash(&mut self.hasher),
         }
     }
 

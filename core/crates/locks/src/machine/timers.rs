@@ -5,7 +5,7 @@ use std::ops::Add;
 
 use locklab_history::time::{Span, add_span, span_between};
 
-use super::{Context, Origin};
+use super::{Context, HashOrigin};
 use crate::Params;
 
 macro_rules! clock_reading {
@@ -39,12 +39,12 @@ macro_rules! clock_reading {
 
 clock_reading! {
     /// A reading of the client's monotonic clock, in microseconds.
-    Instant, Origin::MonotonicClock
+    Instant, HashOrigin::MonotonicClock
 }
 
 clock_reading! {
     /// A reading of a wall clock, in microseconds.
-    WallTime, Origin::WallClock
+    WallTime, HashOrigin::WallClock
 }
 
 impl WallTime {
@@ -66,11 +66,11 @@ pub fn earliest(timers: impl IntoIterator<Item = Option<Instant>>) -> Option<Ins
 
 /// When to stop waiting for a lock, if ever.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub struct Deadline(pub Option<Instant>);
+pub struct WaitDeadline(pub Option<Instant>);
 
-impl Deadline {
-    pub fn after(now: Instant, wait: Option<Span>) -> Deadline {
-        Deadline(wait.map(|wait| now + wait))
+impl WaitDeadline {
+    pub fn after(now: Instant, wait: Option<Span>) -> WaitDeadline {
+        WaitDeadline(wait.map(|wait| now + wait))
     }
 
     pub fn has_passed(self, now: Instant) -> bool {

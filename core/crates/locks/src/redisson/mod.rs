@@ -28,7 +28,7 @@ pub use multi::MultiLock;
 pub(super) use spec::spec;
 use state::{Attempt, State, Step};
 
-use super::machine::{Context, Deadline, Instant, Renewal, Request, Response, StateMachine, Unhashed, earliest};
+use super::machine::{Context, Instant, Renewal, Request, Response, StateMachine, Unhashed, WaitDeadline, earliest};
 use super::{Capability, Identity, LockRequestId, Params};
 
 /// The maximum number of attempts when no replica acknowledges the lock.
@@ -335,7 +335,7 @@ impl StateMachine for Redisson {
         if !self.config.flavor.is_child() {
             self.lease_ms = ttl.map(config::millis);
         }
-        let deadline = Deadline::after(cx.now, wait);
+        let deadline = WaitDeadline::after(cx.now, wait);
         self.start_attempt(cx, Attempt { deadline, started_at: cx.now, spin_count: 0, sync_failures: 0 });
     }
 

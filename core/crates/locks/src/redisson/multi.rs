@@ -17,7 +17,7 @@ use super::Redisson;
 use super::commands::Operation;
 use super::config::{Flavor, millis};
 use crate::machine::{
-    Context, Deadline, Instant, Origin, RelativeHasher, RequestIds, Response, StateMachine, Unhashed, earliest,
+    Context, HashOrigin, Instant, RelativeHasher, RequestIds, Response, StateMachine, Unhashed, WaitDeadline, earliest,
 };
 use crate::{Identity, LockRequestId, Output, Params};
 
@@ -69,7 +69,7 @@ impl Hash for Child {
     fn hash<H: Hasher>(&self, hasher: &mut H) {
         let Child { client, request_ids, acquired } = self;
         acquired.hash(hasher);
-        client.hash(&mut RelativeHasher { origin: Origin::NextRequest, current: request_ids.next.into(), hasher });
+        client.hash(&mut RelativeHasher { origin: HashOrigin::NextRequest, current: request_ids.next.into(), hasher });
     }
 }
 
@@ -104,7 +104,7 @@ enum State {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 struct Round {
     /// The deadline of the whole acquire.
-    deadline: Deadline,
+    deadline: WaitDeadline,
     /// The deadline of this round.
     until: Instant,
     started_at: Instant,
@@ -157,7 +157,7 @@ impl MultiLock {
         MultiLock { policy: Unhashed(policy), children, pending: Vec::new(), state: State::Idle, holds: 0 }
     }
 
-    fn start_round(&mut self, cx: &mut Context, deadline: Deadline) {
+    fn start_round(&mut self, cx: &mut Context, deadline: WaitDeadline) {
         let budget = Span(WAIT_PER_CHILD.micros() * self.children.len() as u64);
         let until = deadline.0.unwrap_or(cx.now + budget);
         let wait_ms = match deadline.0 {
@@ -366,7 +366,7 @@ pub(super) const DEFAULT_CHILDREN: i64 = 3;
 
 impl StateMachine for MultiLock {
     fn acquire(&mut self, cx: &mut Context, wait: Option<Span>, _ttl: Option<Span>) {
-        self.start_round(cx, Deadline::after(cx.now, wait));
+        self.start_round(cx, WaitDeadline::after(cx.now, wait));
     }
 
     fn release(&mut self, cx: &mut Context) {

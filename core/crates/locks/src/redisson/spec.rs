@@ -7,30 +7,32 @@ use locklab_i18n::tr;
 
 use super::config::{Flavor, SYNC_DELAY, SYNC_TIMEOUT, WAITER_TIMEOUT};
 use super::{MultiLock, Redisson, multi};
-use crate::holder::{EntryPattern, EntryRule, Layout, Pattern, Piece};
+use crate::holder::{EntryPattern, EntryRule, LeaseLayout, Piece, StringPattern};
 use crate::{
-    Client, ConnectionPolicy, Defaults, HolderRule, Identity, Implementation, LockSpec, Parameter, Params,
+    AnyLockClient, ConnectionPolicy, Defaults, HolderRule, Identity, Implementation, LockSpec, Parameter, Params,
     ServerRequirement, TokenFormat,
 };
 
 /// Returns the spec of a lock of this flavor, or of the multi-lock whose children have it.
 pub(crate) fn spec(flavor: Flavor) -> LockSpec {
-    let build: fn(&Params, Identity) -> Client = match flavor {
-        Flavor::Reentrant => |params, identity| Client::new(Redisson::new(Flavor::Reentrant, params, identity)),
-        Flavor::Fair => |params, identity| Client::new(Redisson::new(Flavor::Fair, params, identity)),
-        Flavor::ReadWrite => |params, identity| Client::new(Redisson::new(Flavor::ReadWrite, params, identity)),
-        Flavor::Fenced => |params, identity| Client::new(Redisson::new(Flavor::Fenced, params, identity)),
-        Flavor::Spin => |params, identity| Client::new(Redisson::new(Flavor::Spin, params, identity)),
-        Flavor::MultiLockChild => |params, identity| Client::new(MultiLock::across_keys(params, identity)),
-        Flavor::RedLockChild => |params, identity| Client::new(MultiLock::across_nodes(params, identity)),
+    let build: fn(&Params, Identity) -> AnyLockClient = match flavor {
+        Flavor::Reentrant => |params, identity| AnyLockClient::new(Redisson::new(Flavor::Reentrant, params, identity)),
+        Flavor::Fair => |params, identity| AnyLockClient::new(Redisson::new(Flavor::Fair, params, identity)),
+        Flavor::ReadWrite => |params, identity| AnyLockClient::new(Redisson::new(Flavor::ReadWrite, params, identity)),
+        Flavor::Fenced => |params, identity| AnyLockClient::new(Redisson::new(Flavor::Fenced, params, identity)),
+        Flavor::Spin => |params, identity| AnyLockClient::new(Redisson::new(Flavor::Spin, params, identity)),
+        Flavor::MultiLockChild => |params, identity| AnyLockClient::new(MultiLock::across_keys(params, identity)),
+        Flavor::RedLockChild => |params, identity| AnyLockClient::new(MultiLock::across_nodes(params, identity)),
     };
     let holder_rule: fn(&Params) -> HolderRule = match flavor {
         Flavor::ReadWrite => read_write_rule,
         Flavor::MultiLockChild => |params| {
-            let layouts: Vec<Layout> = multi::keys(params).map(|key| field(&key, Pattern::any())).collect();
+            let layouts: Vec<LeaseLayout> = multi::keys(params).map(|key| field(&key, StringPattern::any())).collect();
             HolderRule::Entries(EntryRule { needed: layouts.len(), ..EntryRule::new(layouts, &[]) })
         },
-        _ => |params| HolderRule::Entries(EntryRule::new(vec![field(&params.key, Pattern::any())], &params.nodes)),
+        _ => {
+            |params| HolderRule::Entries(EntryRule::new(vec![field(&params.key, StringPattern::any())], &params.nodes))
+        }
     };
     let requires = match flavor {
         Flavor::RedLockChild => ServerRequirement::IndependentRedis { nodes: 5 },
@@ -61,8 +63,8 @@ fn defaults(flavor: Flavor) -> Defaults {
 }
 
 /// Returns the layout of a lease that is a field of the hash `key`.
-fn field(key: &str, name: Pattern) -> Layout {
-    Layout::new(EntryPattern { key: Pattern::literal(key), name: Some(name), value: None })
+fn field(key: &str, name: StringPattern) -> LeaseLayout {
+    LeaseLayout::new(EntryPattern { key: StringPattern::literal(key), name: Some(name), value: None })
 }
 
 /// The field `A:1:write` is a writer. `A:1` is a reader while one of its timeout keys exists, such as
@@ -70,12 +72,12 @@ fn field(key: &str, name: Pattern) -> Layout {
 fn read_write_rule(params: &Params) -> HolderRule {
     let owner = |prefix: &str, suffix: &[Piece]| {
         let thread = [Piece::text(prefix), Piece::Owner, Piece::Any, Piece::text(":"), Piece::Number];
-        thread.iter().chain(suffix).cloned().collect::<Pattern>()
+        thread.iter().chain(suffix).cloned().collect::<StringPattern>()
     };
     let key = owner(&format!("{}:", tagged_key(&params.key)), &[Piece::text(":rwlock_timeout:"), Piece::Number]);
     let timeout = EntryPattern { key, name: None, value: None };
     let plain = field(&params.key, owner("", &[]));
-    let reader = Layout { mode: Mode::Shared, expiry: Some(timeout), ..plain.clone() };
+    let reader = LeaseLayout { mode: Mode::Shared, expiry: Some(timeout), ..plain.clone() };
     let mut layouts = vec![field(&params.key, owner("", &[Piece::text(":write")])), reader];
     layouts.extend((params.keyword("exclusive_lock") == Some("plain")).then_some(plain));
     HolderRule::Entries(EntryRule::new(layouts, &[]))

@@ -2,7 +2,7 @@
 
 use locklab_history::LockFailure;
 
-use crate::machine::{Deadline, Instant, Request};
+use crate::machine::{Instant, Request, WaitDeadline};
 
 /// The state of the foreground operation.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -34,7 +34,7 @@ pub(super) enum Step {
 /// An attempt to acquire the lock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Attempt {
-    pub deadline: Deadline,
+    pub deadline: WaitDeadline,
     /// When the acquire script was last sent.
     pub started_at: Instant,
     /// The number of times a spin lock was found held. It stops counting once the backoff is at its cap.

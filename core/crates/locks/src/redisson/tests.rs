@@ -5,9 +5,9 @@ use locklab_history::Mode;
 
 use super::*;
 use crate::test_support::{Harness, client};
-use crate::{Input, Output, Value, find};
+use crate::{Input, LockParameter, Output, find};
 
-fn new_harness(lock: &str, extra: &[(&str, Value)]) -> Harness {
+fn new_harness(lock: &str, extra: &[(&str, LockParameter)]) -> Harness {
     let format_request = |output: &Output| match output {
         Output::Send { to, command, .. } if command.name() == "EVAL" => {
             let args = command.args().iter().enumerate().filter(|(index, _)| *index != 1);
@@ -91,7 +91,7 @@ fn read_write_lock_selects_commands_by_mode() {
     let line = |mode, exclusive_lock: &str| {
         let spec = find("redisson-read-write").expect("the lock is built in");
         let mut params = spec.default_params("lock".into(), vec![NodeId(0)]);
-        params.extra.insert("exclusive_lock".into(), Value::Keyword(exclusive_lock.into()));
+        params.extra.insert("exclusive_lock".into(), LockParameter::Keyword(exclusive_lock.into()));
         let config = Config::new(Flavor::ReadWrite, &params, Identity { mode, ..Identity::new("A") });
         let line = |operation| config.command(operation, &RequestContext::default()).0.line;
         [line(Operation::Acquire), line(Operation::Release), line(Operation::Renew), line(Operation::Check)]
@@ -217,7 +217,7 @@ fn watchdog_stops_on_a_lost_lock_but_retries_after_a_timeout() {
 
 #[test]
 fn explicit_lease_disables_the_watchdog() {
-    let mut harness = new_harness("redisson", &[("lease", Value::Span(Span::from_secs(5)))]);
+    let mut harness = new_harness("redisson", &[("lease", LockParameter::Span(Span::from_secs(5)))]);
     harness.acquire(None).reply(Reply::Nil);
     assert_eq!(harness.until, None);
     assert!(harness.log.ends_with("Acquired { token: None, valid_for: Some(Span(5000000)) }\n"), "{}", harness.log);
@@ -225,7 +225,7 @@ fn explicit_lease_disables_the_watchdog() {
 
 #[test]
 fn stale_registration_prevents_later_renewals() {
-    let mut harness = new_harness("redisson", &[("stale_registration", Value::Bool(true))]);
+    let mut harness = new_harness("redisson", &[("stale_registration", LockParameter::Bool(true))]);
     harness.acquire(None).reply(Reply::Nil).fire_next_timer().reply(Reply::Integer(0));
     harness.release().reply(Reply::Nil).acquire(None).reply(Reply::Nil);
     assert_eq!(harness.until, None);
@@ -247,21 +247,21 @@ fn a_spin_lock_doubles_its_delay_up_to_128_ms() {
 
 #[test]
 fn unacknowledged_acquire_fails_after_four_attempts() {
-    let mut harness = new_harness("redisson", &[("wait_replicas", Value::Integer(2))]);
+    let mut harness = new_harness("redisson", &[("wait_replicas", LockParameter::Integer(2))]);
     harness.acquire(None);
     for _ in 0..3 {
         harness.replies(&[Reply::Nil, Reply::Integer(0), Reply::Integer(1)]).fire_next_timer();
     }
     harness.replies(&[Reply::Nil, Reply::Integer(0), Reply::Integer(1)]);
     assert!(harness.log.ends_with("3s AcquireFailed { reason: TimedOut }\n"), "{}", harness.log);
-    let mut confirmed = new_harness("redisson", &[("wait_replicas", Value::Integer(2))]);
+    let mut confirmed = new_harness("redisson", &[("wait_replicas", LockParameter::Integer(2))]);
     confirmed.acquire(None).replies(&[Reply::Nil, Reply::Integer(1)]);
     assert!(confirmed.log.contains("WAIT 2 1000\n0s Acquired"), "one of two is enough: {}", confirmed.log);
 }
 
 #[test]
 fn timed_out_acquire_is_resent_only_if_configured() {
-    let mut resent = new_harness("redisson", &[("resend", Value::Bool(true))]);
+    let mut resent = new_harness("redisson", &[("resend", LockParameter::Bool(true))]);
     resent.acquire(None).fire_next_timer();
     assert_eq!(resent.in_flight.len(), 1);
     let mut refused = new_harness("redisson", &[]);
@@ -304,8 +304,8 @@ fn multi_lock_acquires_in_order_and_rolls_back_on_failure() {
 
 #[test]
 fn multi_lock_uses_a_provisional_lease_of_twice_the_wait_time() {
-    let lease = ("lease", Value::Span(Span::from_secs(7)));
-    let mut harness = new_harness("redisson-multi", &[("children", Value::Integer(2)), lease]);
+    let lease = ("lease", LockParameter::Span(Span::from_secs(7)));
+    let mut harness = new_harness("redisson-multi", &[("children", LockParameter::Integer(2)), lease]);
     harness.acquire(None).replies(&[Reply::Nil, Reply::Nil, Reply::Integer(1), Reply::Integer(1)]);
     harness.release().replies(&[Reply::Integer(1), Reply::Integer(1)]).assert_and_clear_log(expect![[r#"
         0s Acquiring
@@ -323,7 +323,7 @@ fn multi_lock_uses_a_provisional_lease_of_twice_the_wait_time() {
 
 #[test]
 fn failed_reentry_preserves_the_outer_hold() {
-    let mut harness = new_harness("redisson-multi", &[("children", Value::Integer(2))]);
+    let mut harness = new_harness("redisson-multi", &[("children", LockParameter::Integer(2))]);
     harness.acquire(None).replies(&[Reply::Nil, Reply::Nil]);
     harness.handle(Input::Acquire { wait: Some(Span::ZERO), ttl: None }).replies(&[
         Reply::Nil,

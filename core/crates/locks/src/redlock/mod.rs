@@ -29,8 +29,8 @@ pub(super) use spec::{on_quorum, spec};
 use state::{Attempt, Hold, Purpose, State};
 
 use super::dsl::interpreter::program::Program;
-use super::dsl::{Definition, Outcome};
-use super::machine::{Backoff, Context, Deadline, Instant, Response, StateMachine, Unhashed, earliest};
+use super::dsl::{CaseAction, Definition};
+use super::machine::{Backoff, Context, Instant, Response, StateMachine, Unhashed, WaitDeadline, earliest};
 use super::{Capability, Identity, LockRequestId, Params, TokenFormat};
 
 /// A Redlock client.
@@ -81,8 +81,8 @@ impl Redlock {
     /// Decides an attempt after its round is complete, by checking the quorum and the remaining validity.
     fn finish_attempt(&mut self, cx: &mut Context, mut attempt: Attempt, round: QuorumRound) {
         if !round.has_quorum(&self.config) {
-            if matches!(round.outcome, Some(Outcome::Refused | Outcome::ReleaseThenRefused)) {
-                attempt.deadline = Deadline(Some(cx.now));
+            if matches!(round.outcome, Some(CaseAction::Refused | CaseAction::ReleaseThenRefused)) {
+                attempt.deadline = WaitDeadline(Some(cx.now));
             }
             return self.roll_back(cx, attempt, round.failure_reason(&self.config), round);
         }
@@ -209,7 +209,7 @@ impl StateMachine for Redlock {
         let mut lease = Lease::new(self.acquisitions, ttl.unwrap_or(self.config.params.ttl));
         lease.wait = self.config.program.as_ref().and_then(|program| program.bound_wait(wait));
         let (wait, delay_budget) = if self.config.counts_only_delays { (None, wait) } else { (wait, None) };
-        let (deadline, backoff) = (Deadline::after(cx.now, wait), Backoff(self.config.params.retry));
+        let (deadline, backoff) = (WaitDeadline::after(cx.now, wait), Backoff(self.config.params.retry));
         self.start_attempt(cx, Attempt { lease, deadline, delay_budget, started_at: None, backoff });
     }
 

@@ -8,7 +8,7 @@ use super::config::{OnFailure, Operation};
 use super::lease::Lease;
 use super::state::{Hold, RunningRenewal, State};
 use crate::LockRequestId;
-use crate::dsl::Outcome;
+use crate::dsl::CaseAction;
 use crate::machine::{Context, Instant, Renewal, Response};
 
 impl Redlock {
@@ -94,8 +94,8 @@ impl Redlock {
             (Some(OnFailure::ReportLost), _) | (Some(OnFailure::RetryUntilExpiry), LockFailure::NotHolder) => {
                 self.mark_lost(cx, index)
             }
-            (_, LockFailure::NotHolder) if round.outcome == Some(Outcome::Lost) => self.mark_lost(cx, index),
-            _ if round.outcome == Some(Outcome::Stop) => cx.emit(LockEvent::RenewFailed { reason }),
+            (_, LockFailure::NotHolder) if round.outcome == Some(CaseAction::Lost) => self.mark_lost(cx, index),
+            _ if round.outcome == Some(CaseAction::Stop) => cx.emit(LockEvent::RenewFailed { reason }),
             _ => {
                 self.holds[index].renewal = self.next_renewal(cx, fired_at, ttl, None);
                 cx.emit(LockEvent::RenewFailed { reason });

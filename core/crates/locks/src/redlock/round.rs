@@ -10,7 +10,7 @@ use super::config::{Config, Operation, QuorumBasis, Vote, WaitFor};
 use super::definition::{Cursor, bindings};
 use super::lease::Lease;
 use crate::LockRequestId;
-use crate::dsl::Outcome;
+use crate::dsl::CaseAction;
 use crate::dsl::interpreter::execution::{Execution, Step};
 use crate::dsl::interpreter::program::Program;
 use crate::machine::{Context, Instant, Request, Response, earliest};
@@ -33,7 +33,7 @@ pub(super) struct QuorumRound {
     unknown: usize,
     pub first_error: Option<LockFailure>,
     /// What a lock definition asks for if the round fails.
-    pub outcome: Option<Outcome>,
+    pub outcome: Option<CaseAction>,
 }
 
 /// A request in flight.
@@ -242,15 +242,15 @@ fn advance(
     let cursor = &mut pending.cursor;
     let execution = Execution { program, bindings: bindings(&round.lease, cx), variables: &mut cursor.variables };
     let Step { outcome, reason, transaction, .. } = execution.resume(cx, cursor.line, &cursor.transaction, response);
-    if let Outcome::Goto(next) = outcome {
+    if let CaseAction::Goto(next) = outcome {
         cursor.line = next;
         cursor.transaction = transaction;
         return None;
     }
-    if outcome != Outcome::Done {
+    if outcome != CaseAction::Done {
         let is_rejection = matches!(reason, LockFailure::Held | LockFailure::NotHolder);
         // An unreachable node is outvoted, so it does not decide whether the client gives up.
-        if is_rejection || outcome == Outcome::Stop {
+        if is_rejection || outcome == CaseAction::Stop {
             round.outcome = round.outcome.max(Some(outcome));
         }
         return Some(if is_rejection { Vote::Against } else { Vote::Unknown(reason) });

@@ -5,11 +5,11 @@ use locklab_i18n::tr;
 
 use super::Redlock;
 use super::config::PSEUDOCODE;
-use crate::{Client, Defaults, HolderRule, Implementation, LockSpec, Parameter, ServerRequirement};
+use crate::{AnyLockClient, Defaults, HolderRule, Implementation, LockSpec, Parameter, ServerRequirement};
 
 pub(crate) fn spec() -> LockSpec {
     let implementation = Implementation::Native {
-        build: |params, identity| Client::new(Redlock::new(None, params, identity)),
+        build: |params, identity| AnyLockClient::new(Redlock::new(None, params, identity)),
         holder_rule: |params| HolderRule::string(&params.key, &params.nodes),
         commands: Some(&["SET", "EVAL", "GET"]),
     };

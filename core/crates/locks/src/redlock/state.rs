@@ -5,7 +5,7 @@ use locklab_history::time::Span;
 
 use super::lease::{Lease, ValidityStart};
 use super::round::QuorumRound;
-use crate::machine::{Backoff, Deadline, Instant, Renewal};
+use crate::machine::{Backoff, Instant, Renewal, WaitDeadline};
 
 /// The state of the foreground operation.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -44,7 +44,7 @@ pub(super) enum Purpose {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Attempt {
     pub lease: Lease,
-    pub deadline: Deadline,
+    pub deadline: WaitDeadline,
     /// What is left for retry delays, in place of a deadline (`wait_includes = retry-delays`).
     pub delay_budget: Option<Span>,
     /// Cleared between attempts, unless `validity_start = first-attempt`.

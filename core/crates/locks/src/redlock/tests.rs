@@ -6,7 +6,7 @@ use locklab_history::wire::{NodeId, Reply};
 use super::config::{Config, EXTEND_SCRIPT, Operation, PSEUDOCODE, RECREATE_SCRIPT, RELEASE_SCRIPT};
 use super::*;
 use crate::test_support::{Harness, client};
-use crate::{Input, Output, Value, find};
+use crate::{Input, LockParameter, Output, find};
 
 fn new_harness(configure: impl FnOnce(&mut Params)) -> Harness {
     let format_request = |output: &Output| match output {
@@ -16,7 +16,7 @@ fn new_harness(configure: impl FnOnce(&mut Params)) -> Harness {
     Harness::with_client(client("redlock", 5, configure), format_request)
 }
 
-fn set(name: &'static str, value: Value) -> impl FnOnce(&mut Params) {
+fn set(name: &'static str, value: LockParameter) -> impl FnOnce(&mut Params) {
     move |params| drop(params.extra.insert(name.into(), value))
 }
 
@@ -101,7 +101,7 @@ fn parallel_requests_time_out_together() {
 
 #[test]
 fn unresponsive_node_delays_sequential_requests() {
-    let mut harness = new_harness(set("dispatch", Value::Keyword("sequential".into())));
+    let mut harness = new_harness(set("dispatch", LockParameter::Keyword("sequential".into())));
     harness.acquire(None).reply_from([0], &Reply::ok()).advance_to(50).reply_from([2, 3, 4], &Reply::ok());
     harness.assert_log(expect![[r#"
         0s Acquiring
@@ -118,7 +118,7 @@ fn unresponsive_node_delays_sequential_requests() {
 
 #[test]
 fn rotated_order_starts_at_the_chosen_node() {
-    let mut harness = new_harness(set("node_order", Value::Keyword("random-start".into())));
+    let mut harness = new_harness(set("node_order", LockParameter::Keyword("random-start".into())));
     harness.choose = |_| 3;
     harness.acquire(None);
     assert_eq!(harness.in_flight.iter().map(|sent| sent.to.0).collect::<Vec<_>>(), [3, 4, 0, 1, 2]);
@@ -149,7 +149,7 @@ fn drift_allowance_reduces_validity() {
 
 #[test]
 fn skipping_the_validity_check_returns_an_expired_lock() {
-    let mut harness = new_harness(set("check_validity", Value::Bool(false)));
+    let mut harness = new_harness(set("check_validity", LockParameter::Bool(false)));
     harness.acquire(None);
     harness.now = 15_000_000;
     harness.reply_from([0, 1, 2, 3, 4], &Reply::ok());
@@ -160,7 +160,7 @@ fn skipping_the_validity_check_returns_an_expired_lock() {
 #[test]
 fn backward_wall_clock_jump_inflates_validity() {
     let validity = |clock: &str| {
-        let mut harness = new_harness(set("clock", Value::Keyword(clock.into())));
+        let mut harness = new_harness(set("clock", LockParameter::Keyword(clock.into())));
         harness.acquire(None).advance_to(10);
         harness.wall_offset = -5_000_000;
         harness.reply_from([0, 1, 2, 3, 4], &Reply::ok());
@@ -284,7 +284,7 @@ fn config_fallbacks_match_the_declared_defaults() {
 #[test]
 fn round_can_complete_before_all_nodes_reply() {
     for (reply, expected) in [(Reply::ok(), "Acquired"), (Reply::Nil, "AcquireFailed { reason: Held }")] {
-        let mut harness = new_harness(set("wait_for", Value::Keyword("quorum".into())));
+        let mut harness = new_harness(set("wait_for", LockParameter::Keyword("quorum".into())));
         harness.acquire(Some(Span::ZERO)).reply_from([0, 1], &reply);
         assert!(!harness.log.contains(expected));
         harness.reply_from([2], &reply);
@@ -300,7 +300,7 @@ fn round_can_complete_before_all_nodes_reply() {
 #[test]
 fn quorum_of_responding_nodes_accepts_a_minority() {
     for (keyword, expected) in [("configured", "AcquireFailed { reason: NoQuorum }"), ("responding", "Acquired")] {
-        let mut harness = new_harness(set("quorum", Value::Keyword(keyword.into())));
+        let mut harness = new_harness(set("quorum", LockParameter::Keyword(keyword.into())));
         harness.acquire(Some(Span::ZERO)).reply_from([0, 1], &Reply::ok()).disconnect_from([2, 3, 4]);
         harness.advance_to(60);
         assert!(harness.log.contains(expected), "{keyword}: {}", harness.log);
@@ -309,7 +309,7 @@ fn quorum_of_responding_nodes_accepts_a_minority() {
 
 #[test]
 fn fatal_node_error_fails_the_attempt_without_cleanup() {
-    let mut harness = new_harness(set("errors", Value::Keyword("fatal".into())));
+    let mut harness = new_harness(set("errors", LockParameter::Keyword("fatal".into())));
     harness.acquire(None).reply_from([0, 1, 2, 3], &Reply::ok()).disconnect_from([4]);
     assert!(
         harness.log.ends_with("0s ValidityChecked\n0s AcquireFailed { reason: Disconnected }\n"),
@@ -322,7 +322,7 @@ fn fatal_node_error_fails_the_attempt_without_cleanup() {
 #[test]
 fn clean_up_policy_selects_the_nodes_to_release() {
     let released = |keyword: &str| {
-        let mut harness = new_harness(set("rollback", Value::Keyword(keyword.into())));
+        let mut harness = new_harness(set("rollback", LockParameter::Keyword(keyword.into())));
         harness
             .acquire(Some(Span::from_millis(150)))
             .reply_from([0, 1], &Reply::ok())
@@ -348,8 +348,8 @@ fn validity_measured_from_the_first_attempt_can_be_zero() {
             params.ttl = Span::from_secs(1);
             params.retry = Span::from_millis(1_100);
             params.timeout = None;
-            params.extra.insert("check_validity".into(), Value::Bool(false));
-            params.extra.insert("validity_start".into(), Value::Keyword(keyword.into()));
+            params.extra.insert("check_validity".into(), LockParameter::Bool(false));
+            params.extra.insert("validity_start".into(), LockParameter::Keyword(keyword.into()));
         });
         harness.acquire(None).reply_from(0..5, &Reply::Nil).reply_from(0..5, &Reply::Integer(0));
         harness.advance_to(1_100).advance_to(1_200).reply_from(0..5, &Reply::ok());
@@ -361,9 +361,9 @@ fn validity_measured_from_the_first_attempt_can_be_zero() {
 fn renewing(on_renew_failure: &'static str) -> Harness {
     let mut harness = new_harness(|params| {
         for (name, keyword) in [("renew", "extend"), ("on_renew_failure", on_renew_failure)] {
-            params.extra.insert(name.into(), Value::Keyword(keyword.into()));
+            params.extra.insert(name.into(), LockParameter::Keyword(keyword.into()));
         }
-        params.extra.insert("renew_percent".into(), Value::Integer(50));
+        params.extra.insert("renew_percent".into(), LockParameter::Integer(50));
     });
     harness.acquire(None).reply_from(0..5, &Reply::ok()).clear_log();
     harness
@@ -422,7 +422,7 @@ fn release_ignores_an_in_flight_renewal() {
 
 #[test]
 fn release_never_fails_if_replies_are_ignored() {
-    let mut harness = new_harness(set("on_release_failure", Value::Keyword("ignore".into())));
+    let mut harness = new_harness(set("on_release_failure", LockParameter::Keyword("ignore".into())));
     harness.acquire(None).reply_from(0..5, &Reply::ok()).release().reply_from(0..5, &Reply::Integer(0));
     assert!(harness.log.ends_with("0s Released\n"), "{}", harness.log);
 }

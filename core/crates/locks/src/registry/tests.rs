@@ -6,7 +6,7 @@ use locklab_history::time::Span;
 use locklab_history::wire::NodeId;
 
 use super::*;
-use crate::{ParamError, TokenFormat, Value};
+use crate::{LockParameter, ParamError, TokenFormat};
 
 #[test]
 fn finds_locks_by_name_or_alias() {
@@ -52,20 +52,20 @@ fn parameter_errors_describe_the_valid_values() {
         configure(&mut params);
         spec.check(&params).map_err(|error: ParamError| error.to_string())
     };
-    let extra = |name: &str, value: Value| {
+    let extra = |name: &str, value: LockParameter| {
         let name = name.to_owned();
         move |params: &mut crate::Params| drop(params.extra.insert(name.clone(), value.clone()))
     };
     assert_eq!(check("token-lua", &|params| params.ttl = Span::from_millis(1_500)), Ok(()));
-    assert_eq!(check("watchdog", &extra("renew_every", Value::Span(Span::from_secs(1)))), Ok(()));
+    assert_eq!(check("watchdog", &extra("renew_every", LockParameter::Span(Span::from_secs(1)))), Ok(()));
     let errors = [
         check("set-nx-ex", &|params| params.ttl = Span::from_millis(1_500)),
         check("token-lua", &|params| params.ttl = Span::ZERO),
         check("token-lua", &|params| params.ttl = Span(1_001)),
         check("token-lua", &|params| params.retry = Span::ZERO),
-        check("token-lua", &extra("renew_every", Value::Integer(1))),
-        check("wait-replicas", &extra("wait_replica", Value::Integer(1))),
-        check("wait-replicas", &extra("wait_replicas", Value::Bool(true))),
+        check("token-lua", &extra("renew_every", LockParameter::Integer(1))),
+        check("wait-replicas", &extra("wait_replica", LockParameter::Integer(1))),
+        check("wait-replicas", &extra("wait_replicas", LockParameter::Bool(true))),
     ];
     let errors: Vec<String> = errors.into_iter().map(|result| result.expect_err("the parameter is invalid")).collect();
     expect_test::expect![[r#"
@@ -82,10 +82,13 @@ fn parameter_errors_describe_the_valid_values() {
 #[test]
 fn parses_command_line_values() {
     let wait = find("wait-replicas").expect("the lock is built in");
-    assert_eq!(wait.parameter("wait_replicas").expect("the parameter exists").parse("2"), Ok(Value::Integer(2)));
+    assert_eq!(
+        wait.parameter("wait_replicas").expect("the parameter exists").parse("2"),
+        Ok(LockParameter::Integer(2))
+    );
     assert_eq!(
         wait.parameter("wait_timeout").expect("the parameter exists").parse("1s"),
-        Ok(Value::Span(Span::from_secs(1)))
+        Ok(LockParameter::Span(Span::from_secs(1)))
     );
     assert!(wait.parameter("wait_timeout").expect("the parameter exists").parse("1").is_err());
     assert_eq!(wait.defaults.token, TokenFormat::Unique);

@@ -1,7 +1,7 @@
 //! The generic client for locks on a single coordination service: etcd, ZooKeeper and Kubernetes.
 //!
 //! [`ServiceClient`] handles retries, timeouts and reentrancy. Each lock supplies its commands and interprets their
-//! replies by implementing [`Protocol`], and also [`SessionProtocol`] if it depends on a session with heartbeats.
+//! replies by implementing [`LockProtocol`], and also [`SessionProtocol`] if it depends on a session with heartbeats.
 
 mod config;
 mod pending;
@@ -13,28 +13,28 @@ use std::sync::Arc;
 
 pub use config::CommonConfig;
 use pending::PendingRequest;
-pub use protocol::{Protocol, Reentrancy, ServiceOperation};
+pub use protocol::{LockProtocol, Reentrancy, ServiceOperation};
 pub use session::{Session, SessionProtocol};
-pub use state::{Attempt, Hold, State};
+pub use state::{AcquireAttempt, LocalHold, OperationState};
 
 use locklab_history::time::Span;
 use locklab_history::{LockEvent, LockFailure, Phase, Token};
 
 use super::LockRequestId;
-use super::machine::{Backoff, Context, Deadline, Instant, Response, StateMachine, Unhashed, earliest};
+use super::machine::{Backoff, Context, Instant, Response, StateMachine, Unhashed, WaitDeadline, earliest};
 
 /// A lock client that uses protocol `P`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct ServiceClient<P: Protocol> {
+pub struct ServiceClient<P: LockProtocol> {
     pub(super) config: Unhashed<Arc<P>>,
     pending: Vec<PendingRequest<P::Operation>>,
     pub(super) protocol_state: P::State,
-    pub(super) state: State,
-    pub(super) hold: Option<Hold>,
+    pub(super) state: OperationState,
+    pub(super) hold: Option<LocalHold>,
     acquisitions: u32,
 }
 
-impl<P: Protocol> ServiceClient<P> {
+impl<P: LockProtocol> ServiceClient<P> {
     /// Creates an idle client.
     pub fn new(config: P) -> ServiceClient<P> {
         ServiceClient {
@@ -42,14 +42,14 @@ impl<P: Protocol> ServiceClient<P> {
             config: Unhashed(Arc::new(config)),
             pending: Vec::new(),
             protocol_state: P::State::default(),
-            state: State::Idle,
+            state: OperationState::Idle,
             hold: None,
         }
     }
 
     /// Starts an attempt, or resumes it at its first incomplete step.
-    pub fn try_acquire(&mut self, cx: &mut Context, attempt: Attempt) {
-        self.state = State::Acquiring(attempt);
+    pub fn try_acquire(&mut self, cx: &mut Context, attempt: AcquireAttempt) {
+        self.state = OperationState::Acquiring(attempt);
         P::try_acquire(self, cx, attempt);
     }
 
@@ -57,36 +57,36 @@ impl<P: Protocol> ServiceClient<P> {
     pub fn finish_acquire(
         &mut self,
         cx: &mut Context,
-        attempt: Attempt,
+        attempt: AcquireAttempt,
         token: Option<Token>,
         valid_for: Option<Span>,
     ) {
-        self.state = State::Idle;
-        self.hold = Some(Hold { number: attempt.number, depth: 1, lost: false });
+        self.state = OperationState::Idle;
+        self.hold = Some(LocalHold { number: attempt.number, depth: 1, lost: false });
         cx.emit(LockEvent::Acquired { token, valid_for });
     }
 
     pub fn fail_acquire(&mut self, cx: &mut Context, reason: LockFailure) {
-        self.state = State::Idle;
+        self.state = OperationState::Idle;
         P::abort_acquire(self, cx);
         cx.emit(LockEvent::AcquireFailed { reason });
     }
 
     /// Schedules a retry, or fails the acquire if the retry would miss its deadline.
-    pub fn schedule_retry(&mut self, cx: &mut Context, attempt: Attempt, reason: LockFailure) {
+    pub fn schedule_retry(&mut self, cx: &mut Context, attempt: AcquireAttempt, reason: LockFailure) {
         if P::HAS_JITTER && !attempt.deadline.has_passed(cx.now) && cx.choose_jitter(&self.config.common().params) {
-            self.state = State::ChoosingJitter(attempt, reason);
+            self.state = OperationState::ChoosingJitter(attempt, reason);
         } else {
             self.back_off(cx, attempt, reason, 0);
         }
     }
 
     /// Waits for the initial delay. It never grows.
-    fn back_off(&mut self, cx: &mut Context, attempt: Attempt, reason: LockFailure, jitter: u32) {
+    fn back_off(&mut self, cx: &mut Context, attempt: AcquireAttempt, reason: LockFailure, jitter: u32) {
         let params = &self.config.common().params;
         let at = cx.now + Backoff(params.retry).advance(params, jitter);
         if attempt.deadline.allows(at) {
-            self.state = State::BackingOff(attempt, reason, at);
+            self.state = OperationState::BackingOff(attempt, reason, at);
         } else {
             self.fail_acquire(cx, reason);
         }
@@ -94,14 +94,14 @@ impl<P: Protocol> ServiceClient<P> {
 
     /// Drops the hold, whether or not the release succeeded, and emits `outcome`.
     pub fn finish_release(&mut self, cx: &mut Context, outcome: LockEvent) {
-        (self.state, self.hold) = (State::Idle, None);
+        (self.state, self.hold) = (OperationState::Idle, None);
         cx.emit(outcome);
     }
 
     /// Marks the lock as lost and notifies the application, at most once per hold.
     pub fn mark_lost(&mut self, cx: &mut Context) {
         if self.holds_lock() {
-            self.hold = self.hold.map(|hold| Hold { lost: true, ..hold });
+            self.hold = self.hold.map(|hold| LocalHold { lost: true, ..hold });
             cx.emit(LockEvent::Lost);
         }
     }
@@ -113,14 +113,14 @@ impl<P: Protocol> ServiceClient<P> {
         }
         match operation.phase() {
             Phase::Acquire => {
-                if let State::Acquiring(attempt) = self.state {
+                if let OperationState::Acquiring(attempt) = self.state {
                     P::on_acquire_response(self, cx, attempt, operation, response);
                 }
             }
             Phase::Renew => P::on_renew_response(self, cx, operation, response),
             Phase::Release => P::on_release_response(self, cx, operation, response),
             Phase::Check => {
-                self.state = State::Idle;
+                self.state = OperationState::Idle;
                 cx.emit(LockEvent::OwnershipChecked { is_owner: P::confirms_ownership(self, cx, response) });
             }
             Phase::Resource => unreachable!("lock clients never access the resource"),
@@ -129,11 +129,11 @@ impl<P: Protocol> ServiceClient<P> {
 
     /// Returns whether the client believes that it holds the lock and has not started to release it.
     pub fn holds_lock(&self) -> bool {
-        self.hold.is_some_and(|hold| !hold.lost) && self.state != State::Releasing
+        self.hold.is_some_and(|hold| !hold.lost) && self.state != OperationState::Releasing
     }
 }
 
-impl<P: Protocol> StateMachine for ServiceClient<P> {
+impl<P: LockProtocol> StateMachine for ServiceClient<P> {
     fn acquire(&mut self, cx: &mut Context, wait: Option<Span>, _ttl: Option<Span>) {
         if self.hold.take_if(|hold| hold.lost).is_some() {
             P::clear_hold(&mut self.protocol_state);
@@ -143,7 +143,7 @@ impl<P: Protocol> StateMachine for ServiceClient<P> {
             return cx.emit(LockEvent::Reentered { count: hold.depth });
         }
         self.acquisitions += 1;
-        self.try_acquire(cx, Attempt { number: self.acquisitions, deadline: Deadline::after(cx.now, wait) });
+        self.try_acquire(cx, AcquireAttempt { number: self.acquisitions, deadline: WaitDeadline::after(cx.now, wait) });
     }
 
     fn waiter_renewal(&self) -> Option<Span> {
@@ -163,18 +163,18 @@ impl<P: Protocol> StateMachine for ServiceClient<P> {
             None => cx.emit(LockEvent::ReleaseFailed { reason: LockFailure::NotHolder }),
             Some(hold) if P::REENTRANCY == Reentrancy::Counted && hold.depth > 1 => {
                 hold.depth -= 1;
-                self.state = State::Idle;
+                self.state = OperationState::Idle;
                 cx.emit(LockEvent::ReleasedNested { count: hold.depth });
             }
             Some(_) => {
-                self.state = State::Releasing;
+                self.state = OperationState::Releasing;
                 P::start_release(self, cx);
             }
         }
     }
 
     fn check(&mut self, cx: &mut Context) {
-        self.state = State::Checking;
+        self.state = OperationState::Checking;
         P::start_check(self, cx);
     }
 
@@ -193,26 +193,26 @@ impl<P: Protocol> StateMachine for ServiceClient<P> {
             P::on_renewal_timer(self, cx);
         }
         match self.state {
-            State::Acquiring(attempt)
+            OperationState::Acquiring(attempt)
                 if attempt.deadline.has_passed(cx.now) && self.is_pending(P::Operation::is_watch) =>
             {
                 self.fail_acquire(cx, LockFailure::Held);
             }
-            State::BackingOff(attempt, _, at) if at <= cx.now => self.try_acquire(cx, attempt),
+            OperationState::BackingOff(attempt, _, at) if at <= cx.now => self.try_acquire(cx, attempt),
             _ => {}
         }
     }
 
     fn on_choice(&mut self, cx: &mut Context, jitter: u32) {
-        if let State::ChoosingJitter(attempt, reason) = self.state.clone() {
+        if let OperationState::ChoosingJitter(attempt, reason) = self.state.clone() {
             self.back_off(cx, attempt, reason, jitter);
         }
     }
 
     fn next_deadline(&self, cx: &Context) -> Option<Instant> {
         let foreground = match &self.state {
-            State::Acquiring(attempt) if self.is_pending(P::Operation::is_watch) => attempt.deadline.0,
-            State::BackingOff(_, _, at) => Some(*at),
+            OperationState::Acquiring(attempt) if self.is_pending(P::Operation::is_watch) => attempt.deadline.0,
+            OperationState::BackingOff(_, _, at) => Some(*at),
             _ => None,
         };
         let renewal = P::renewal_deadline(self).filter(|_| !cx.renewal_starved);
@@ -220,7 +220,7 @@ impl<P: Protocol> StateMachine for ServiceClient<P> {
     }
 
     fn is_idle(&self) -> bool {
-        self.state == State::Idle
+        self.state == OperationState::Idle
     }
 
     fn restart(&mut self) {

@@ -2,7 +2,7 @@
 
 use locklab_history::wire::Command;
 
-use super::{Protocol, ServiceClient, ServiceOperation};
+use super::{LockProtocol, ServiceClient, ServiceOperation};
 use crate::LockRequestId;
 use crate::machine::{Context, Instant};
 
@@ -14,7 +14,7 @@ pub struct PendingRequest<Operation> {
     pub timeout_at: Option<Instant>,
 }
 
-impl<P: Protocol> ServiceClient<P> {
+impl<P: LockProtocol> ServiceClient<P> {
     /// Sends a request. Watches are exempt from the request timeout.
     pub fn send(&mut self, cx: &mut Context, operation: P::Operation, command: Command) {
         let params = &self.config.common().params;

@@ -7,11 +7,11 @@ use locklab_history::time::Span;
 use locklab_history::wire::Reply;
 use locklab_history::{CodeLocation, Phase};
 
-use super::{Attempt, CommonConfig, ServiceClient};
+use super::{AcquireAttempt, CommonConfig, ServiceClient};
 use crate::machine::{Context, Instant, Response};
 
 /// The service-specific part of a lock client, implemented on the lock's configuration type.
-pub trait Protocol: Clone + Debug + Eq + Hash {
+pub trait LockProtocol: Clone + Debug + Eq + Hash {
     /// The kinds of request that the lock sends.
     type Operation: ServiceOperation;
 
@@ -46,13 +46,13 @@ pub trait Protocol: Clone + Debug + Eq + Hash {
     fn on_success(_client: &mut ServiceClient<Self>, _cx: &mut Context) {}
 
     /// Sends the request for the first incomplete step of an attempt.
-    fn try_acquire(client: &mut ServiceClient<Self>, cx: &mut Context, attempt: Attempt);
+    fn try_acquire(client: &mut ServiceClient<Self>, cx: &mut Context, attempt: AcquireAttempt);
 
     /// Handles the response to an acquire request.
     fn on_acquire_response(
         client: &mut ServiceClient<Self>,
         cx: &mut Context,
-        attempt: Attempt,
+        attempt: AcquireAttempt,
         operation: Self::Operation,
         response: &Response,
     );

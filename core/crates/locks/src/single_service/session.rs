@@ -7,7 +7,7 @@ use locklab_history::LockEvent;
 use locklab_history::time::Span;
 use locklab_history::wire::{Command, Reply};
 
-use super::{Protocol, ServiceClient, State};
+use super::{LockProtocol, OperationState, ServiceClient};
 use crate::machine::{Context, Instant, Response, earliest};
 
 /// The client's view of its session, with lock-specific `Data`.
@@ -22,7 +22,7 @@ pub struct Session<Data> {
 }
 
 /// A protocol in which the lock lasts only as long as a session.
-pub trait SessionProtocol: Protocol<State = Option<Session<<Self as SessionProtocol>::Data>>> {
+pub trait SessionProtocol: LockProtocol<State = Option<Session<<Self as SessionProtocol>::Data>>> {
     /// Lock-specific state that is discarded with the session.
     type Data: Clone + Debug + Default + Eq + Hash;
 
@@ -46,7 +46,7 @@ pub trait SessionProtocol: Protocol<State = Option<Session<<Self as SessionProto
     fn on_session_expired(client: &mut ServiceClient<Self>, cx: &mut Context) {
         client.stop_heartbeats();
         client.mark_lost(cx);
-        if let State::Acquiring(attempt) = client.state {
+        if let OperationState::Acquiring(attempt) = client.state {
             client.cancel_where(cx, |operation| operation != Self::CLOSE);
             client.protocol_state = None;
             client.try_acquire(cx, attempt);

@@ -2,34 +2,34 @@
 
 use locklab_history::LockFailure;
 
-use crate::machine::{Deadline, Instant};
+use crate::machine::{Instant, WaitDeadline};
 
 /// The state of the foreground operation.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub enum State {
+pub enum OperationState {
     #[default]
     Idle,
     /// An acquire request or a watch is in flight.
-    Acquiring(Attempt),
+    Acquiring(AcquireAttempt),
     /// The attempt failed, and the driver is choosing the retry jitter.
-    ChoosingJitter(Attempt, LockFailure),
+    ChoosingJitter(AcquireAttempt, LockFailure),
     /// The attempt failed, and the client retries at the given time.
-    BackingOff(Attempt, LockFailure, Instant),
+    BackingOff(AcquireAttempt, LockFailure, Instant),
     Releasing,
     Checking,
 }
 
 /// An attempt to acquire the lock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub struct Attempt {
+pub struct AcquireAttempt {
     /// The acquisition's sequence number, which determines its owner token.
     pub number: u32,
-    pub deadline: Deadline,
+    pub deadline: WaitDeadline,
 }
 
 /// The client's local record of a lock that it acquired.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub struct Hold {
+pub struct LocalHold {
     /// The sequence number of the outermost acquisition.
     pub number: u32,
     /// The reentrancy depth.

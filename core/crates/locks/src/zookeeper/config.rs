@@ -7,12 +7,12 @@ use locklab_history::{CodeLocation, Section};
 use crate::single_service::{CommonConfig, ServiceOperation};
 use crate::{Identity, Params};
 
-/// The pseudocode shown to users. [`Operation::source_line`] refers to its line numbers.
+/// The pseudocode shown to users. [`ZooKeeperOperation::source_line`] refers to its line numbers.
 pub(super) const PSEUDOCODE: &str = include_str!("zookeeper.txt");
 
 /// A request to the ensemble.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum Operation {
+pub enum ZooKeeperOperation {
     /// Open a session.
     Connect,
     /// Create an ephemeral sequential znode.
@@ -33,30 +33,30 @@ pub enum Operation {
     Check,
 }
 
-impl ServiceOperation for Operation {
+impl ServiceOperation for ZooKeeperOperation {
     fn source_line(self) -> CodeLocation {
         let (section, line) = match self {
-            Operation::Connect => (Section::Acquire, 4),
-            Operation::Create => (Section::Acquire, 5),
-            Operation::List => (Section::Acquire, 6),
-            Operation::Watch => (Section::Acquire, 8),
-            Operation::ReadCzxid => (Section::Acquire, 9),
-            Operation::Ping => (Section::Renew, 11),
-            Operation::Delete => (Section::Release, 13),
-            Operation::Close => (Section::Release, 14),
-            Operation::Check => (Section::Check, 16),
+            ZooKeeperOperation::Connect => (Section::Acquire, 4),
+            ZooKeeperOperation::Create => (Section::Acquire, 5),
+            ZooKeeperOperation::List => (Section::Acquire, 6),
+            ZooKeeperOperation::Watch => (Section::Acquire, 8),
+            ZooKeeperOperation::ReadCzxid => (Section::Acquire, 9),
+            ZooKeeperOperation::Ping => (Section::Renew, 11),
+            ZooKeeperOperation::Delete => (Section::Release, 13),
+            ZooKeeperOperation::Close => (Section::Release, 14),
+            ZooKeeperOperation::Check => (Section::Check, 16),
         };
         CodeLocation { section, line }
     }
 
     fn is_watch(self) -> bool {
-        self == Operation::Watch
+        self == ZooKeeperOperation::Watch
     }
 }
 
 /// The immutable configuration of a ZooKeeper client.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct Config {
+pub struct ZooKeeperConfig {
     pub common: CommonConfig,
     /// How long a holder waits without a reply before it considers the lock lost.
     pub loss_timeout: Span,
@@ -65,12 +65,12 @@ pub struct Config {
 /// The values of the `lost_on` parameter: Curator connection states.
 pub(super) const CONNECTION_STATES: &[&str] = &["lost", "suspended"];
 
-impl Config {
-    pub fn new(params: &Params, identity: Identity) -> Config {
+impl ZooKeeperConfig {
+    pub fn new(params: &Params, identity: Identity) -> ZooKeeperConfig {
         // Curator reports SUSPENDED after 2/3 of the session timeout without a reply, and LOST one full timeout later.
         let suspended = Span::from_millis(params.ttl.as_millis() * 2 / 3);
         let stops_on_suspended = params.keyword("lost_on") == Some("suspended");
-        Config {
+        ZooKeeperConfig {
             common: CommonConfig::new(params, identity, Span(params.ttl.micros() / 3)),
             loss_timeout: if stops_on_suspended { suspended } else { suspended + params.ttl },
         }

@@ -12,7 +12,7 @@ mod spec;
 #[cfg(test)]
 mod tests;
 
-use config::{Config, Operation};
+use config::{ZooKeeperConfig, ZooKeeperOperation};
 use position::{QueuePosition, Znode};
 pub(super) use spec::spec;
 
@@ -21,13 +21,15 @@ use locklab_history::wire::{Command, Reply};
 use locklab_history::{LockEvent, LockFailure, Token};
 
 use super::machine::{Context, Instant, Response};
-use super::single_service::{Attempt, CommonConfig, Protocol, Reentrancy, ServiceClient, Session, SessionProtocol};
+use super::single_service::{
+    AcquireAttempt, CommonConfig, LockProtocol, Reentrancy, ServiceClient, Session, SessionProtocol,
+};
 
 /// A client of the ZooKeeper lock. It opens a session for each hold.
-pub type ZooKeeper = ServiceClient<Config>;
+pub type ZooKeeperLock = ServiceClient<ZooKeeperConfig>;
 
-impl Protocol for Config {
-    type Operation = Operation;
+impl LockProtocol for ZooKeeperConfig {
+    type Operation = ZooKeeperOperation;
     type State = Option<Session<QueuePosition>>;
 
     const REENTRANCY: Reentrancy = Reentrancy::Counted;
@@ -37,44 +39,44 @@ impl Protocol for Config {
     }
 
     /// Any successful reply proves that the session is alive.
-    fn on_success(client: &mut ZooKeeper, cx: &mut Context) {
+    fn on_success(client: &mut ZooKeeperLock, cx: &mut Context) {
         client.refresh_session(cx);
     }
 
     /// Opens a session, creates a znode, then lists the queue.
-    fn try_acquire(client: &mut ZooKeeper, cx: &mut Context, attempt: Attempt) {
+    fn try_acquire(client: &mut ZooKeeperLock, cx: &mut Context, attempt: AcquireAttempt) {
         let (operation, command) = match &mut client.protocol_state {
-            None => (Operation::Connect, client.config.connect()),
-            Some(session) if session.data.create_sent => (Operation::List, client.config.list(session.id)),
+            None => (ZooKeeperOperation::Connect, client.config.connect()),
+            Some(session) if session.data.create_sent => (ZooKeeperOperation::List, client.config.list(session.id)),
             Some(session) => {
                 session.data.create_sent = true;
-                (Operation::Create, client.config.create(session.id, attempt.number))
+                (ZooKeeperOperation::Create, client.config.create(session.id, attempt.number))
             }
         };
         client.send(cx, operation, command);
     }
 
     fn on_acquire_response(
-        client: &mut ZooKeeper,
+        client: &mut ZooKeeperLock,
         cx: &mut Context,
-        attempt: Attempt,
-        operation: Operation,
+        attempt: AcquireAttempt,
+        operation: ZooKeeperOperation,
         response: &Response,
     ) {
         let reply = match response.reply() {
             Err(reason) => return client.schedule_retry(cx, attempt, reason),
             Ok(reply) => reply,
         };
-        if reply.error_code().is_some() && operation != Operation::Connect {
+        if reply.error_code().is_some() && operation != ZooKeeperOperation::Connect {
             // The session has expired and its znode is gone, so start over.
             client.protocol_state = None;
             return client.schedule_retry(cx, attempt, LockFailure::Expired);
         }
         let handled = match operation {
-            Operation::Connect => on_connected(client, cx, attempt, reply),
-            Operation::Create => on_created(client, cx, reply),
-            Operation::List => on_listed(client, cx, attempt, reply),
-            Operation::ReadCzxid => on_czxid(client, cx, attempt, reply),
+            ZooKeeperOperation::Connect => on_connected(client, cx, attempt, reply),
+            ZooKeeperOperation::Create => on_created(client, cx, reply),
+            ZooKeeperOperation::List => on_listed(client, cx, attempt, reply),
+            ZooKeeperOperation::ReadCzxid => on_czxid(client, cx, attempt, reply),
             _ => list(client, cx),
         };
         if handled.is_none() {
@@ -83,29 +85,34 @@ impl Protocol for Config {
     }
 
     /// Closing the session deletes the ephemeral znode.
-    fn abort_acquire(client: &mut ZooKeeper, cx: &mut Context) {
+    fn abort_acquire(client: &mut ZooKeeperLock, cx: &mut Context) {
         client.close_session(cx);
     }
 
-    fn on_renewal_timer(client: &mut ZooKeeper, cx: &mut Context) {
+    fn on_renewal_timer(client: &mut ZooKeeperLock, cx: &mut Context) {
         client.on_heartbeat_timer(cx);
     }
 
-    fn renewal_deadline(client: &ZooKeeper) -> Option<Instant> {
+    fn renewal_deadline(client: &ZooKeeperLock) -> Option<Instant> {
         client.session_deadline()
     }
 
-    fn on_renew_response(client: &mut ZooKeeper, cx: &mut Context, _: Operation, response: &Response) {
+    fn on_renew_response(client: &mut ZooKeeperLock, cx: &mut Context, _: ZooKeeperOperation, response: &Response) {
         client.on_heartbeat_response(cx, response);
     }
 
-    fn start_release(client: &mut ZooKeeper, cx: &mut Context) {
-        send_for_znode(client, cx, Operation::Delete, "delete");
+    fn start_release(client: &mut ZooKeeperLock, cx: &mut Context) {
+        send_for_znode(client, cx, ZooKeeperOperation::Delete, "delete");
     }
 
     /// The release also succeeds if the znode was already deleted.
-    fn on_release_response(client: &mut ZooKeeper, cx: &mut Context, operation: Operation, response: &Response) {
-        if operation != Operation::Delete {
+    fn on_release_response(
+        client: &mut ZooKeeperLock,
+        cx: &mut Context,
+        operation: ZooKeeperOperation,
+        response: &Response,
+    ) {
+        if operation != ZooKeeperOperation::Delete {
             return;
         }
         client.close_session(cx);
@@ -119,16 +126,16 @@ impl Protocol for Config {
         );
     }
 
-    fn start_check(client: &mut ZooKeeper, cx: &mut Context) {
-        send_for_znode(client, cx, Operation::Check, "exists");
+    fn start_check(client: &mut ZooKeeperLock, cx: &mut Context) {
+        send_for_znode(client, cx, ZooKeeperOperation::Check, "exists");
     }
 }
 
-impl SessionProtocol for Config {
+impl SessionProtocol for ZooKeeperConfig {
     type Data = QueuePosition;
 
-    const HEARTBEAT: Operation = Operation::Ping;
-    const CLOSE: Operation = Operation::Close;
+    const HEARTBEAT: ZooKeeperOperation = ZooKeeperOperation::Ping;
+    const CLOSE: ZooKeeperOperation = ZooKeeperOperation::Close;
 
     fn heartbeat_command(&self, session: u64) -> Command {
         self.session_command("ping", session)
@@ -139,20 +146,20 @@ impl SessionProtocol for Config {
     }
 
     /// Only a holder times out locally. A waiter relies on the ensemble to report expiry.
-    fn session_timeout(client: &ZooKeeper) -> Option<Span> {
+    fn session_timeout(client: &ZooKeeperLock) -> Option<Span> {
         client.holds_lock().then_some(client.config.loss_timeout)
     }
 }
 
 // The following acquire steps return `None` if the reply is malformed.
 
-fn on_connected(client: &mut ZooKeeper, cx: &mut Context, attempt: Attempt, reply: &Reply) -> Option<()> {
+fn on_connected(client: &mut ZooKeeperLock, cx: &mut Context, attempt: AcquireAttempt, reply: &Reply) -> Option<()> {
     client.on_session_opened(cx, u64::try_from(reply.integer()?).ok()?);
     client.try_acquire(cx, attempt);
     Some(())
 }
 
-fn on_created(client: &mut ZooKeeper, cx: &mut Context, reply: &Reply) -> Option<()> {
+fn on_created(client: &mut ZooKeeperLock, cx: &mut Context, reply: &Reply) -> Option<()> {
     let Reply::Array(items) = reply else { return None };
     let [path, czxid] = &items[..] else { return None };
     let znode = Znode { path: path.text()?.into(), czxid: u64::try_from(czxid.integer()?).ok() };
@@ -160,13 +167,13 @@ fn on_created(client: &mut ZooKeeper, cx: &mut Context, reply: &Reply) -> Option
     list(client, cx)
 }
 
-fn list(client: &mut ZooKeeper, cx: &mut Context) -> Option<()> {
+fn list(client: &mut ZooKeeperLock, cx: &mut Context) -> Option<()> {
     let id = client.protocol_state.as_ref()?.id;
-    client.send(cx, Operation::List, client.config.list(id));
+    client.send(cx, ZooKeeperOperation::List, client.config.list(id));
     Some(())
 }
 
-fn on_listed(client: &mut ZooKeeper, cx: &mut Context, attempt: Attempt, reply: &Reply) -> Option<()> {
+fn on_listed(client: &mut ZooKeeperLock, cx: &mut Context, attempt: AcquireAttempt, reply: &Reply) -> Option<()> {
     let Reply::Array(items) = reply else { return None };
     let mut names: Vec<String> = items.iter().filter_map(Reply::text).collect();
     names.sort_by(|one, other| sequence_number(one).cmp(sequence_number(other)));
@@ -182,17 +189,19 @@ fn on_listed(client: &mut ZooKeeper, cx: &mut Context, attempt: Attempt, reply: 
     let znode = session.data.znode.get_or_insert_with(|| Znode { path: path.as_str().into(), czxid: None });
     match (rank.checked_sub(1), znode.czxid) {
         (None, Some(_)) => on_queue_head(client, cx, attempt),
-        (None, None) => client.send(cx, Operation::ReadCzxid, client.config.znode_command("exists", id, &path)),
+        (None, None) => {
+            client.send(cx, ZooKeeperOperation::ReadCzxid, client.config.znode_command("exists", id, &path))
+        }
         (Some(_), _) if attempt.deadline.has_passed(cx.now) => client.fail_acquire(cx, LockFailure::Held),
         (Some(predecessor), _) => {
             let predecessor = client.config.path(&names[predecessor]);
-            client.send(cx, Operation::Watch, client.config.watch(id, &predecessor));
+            client.send(cx, ZooKeeperOperation::Watch, client.config.watch(id, &predecessor));
         }
     }
     Some(())
 }
 
-fn on_czxid(client: &mut ZooKeeper, cx: &mut Context, attempt: Attempt, reply: &Reply) -> Option<()> {
+fn on_czxid(client: &mut ZooKeeperLock, cx: &mut Context, attempt: AcquireAttempt, reply: &Reply) -> Option<()> {
     let Reply::Array(items) = reply else { return None };
     let czxid = u64::try_from(items.get(1)?.integer()?).ok();
     client.protocol_state.as_mut()?.data.znode.as_mut()?.czxid = czxid;
@@ -201,14 +210,14 @@ fn on_czxid(client: &mut ZooKeeper, cx: &mut Context, attempt: Attempt, reply: &
 }
 
 /// Completes the acquire once the client's znode has the lowest sequence number.
-fn on_queue_head(client: &mut ZooKeeper, cx: &mut Context, attempt: Attempt) {
+fn on_queue_head(client: &mut ZooKeeperLock, cx: &mut Context, attempt: AcquireAttempt) {
     let czxid = client.protocol_state.as_ref().and_then(|session| session.data.znode.as_ref()?.czxid);
     let valid_for = client.valid_for(cx);
     client.finish_acquire(cx, attempt, czxid.map(Token::Fencing), valid_for);
 }
 
 /// Sends a request for the client's znode. Without a znode, the request completes immediately with nil.
-fn send_for_znode(client: &mut ZooKeeper, cx: &mut Context, operation: Operation, verb: &str) {
+fn send_for_znode(client: &mut ZooKeeperLock, cx: &mut Context, operation: ZooKeeperOperation, verb: &str) {
     let session = client.protocol_state.as_ref();
     let command = session.and_then(|session| {
         let znode = session.data.znode.as_ref()?;

@@ -3,13 +3,13 @@
 use locklab_history::Guarantees;
 use locklab_i18n::tr;
 
-use super::ZooKeeper;
-use super::config::{CONNECTION_STATES, Config, PSEUDOCODE};
-use crate::{Client, HolderRule, Implementation, LockSpec, Parameter, RENEW_EVERY, ServerRequirement};
+use super::ZooKeeperLock;
+use super::config::{CONNECTION_STATES, PSEUDOCODE, ZooKeeperConfig};
+use crate::{AnyLockClient, HolderRule, Implementation, LockSpec, Parameter, RENEW_EVERY, ServerRequirement};
 
 pub(crate) fn spec() -> LockSpec {
     let implementation = Implementation::Native {
-        build: |params, identity| Client::new(ZooKeeper::new(Config::new(params, identity))),
+        build: |params, identity| AnyLockClient::new(ZooKeeperLock::new(ZooKeeperConfig::new(params, identity))),
         holder_rule: |params| HolderRule::Oldest { prefix: format!("{}/", params.key).into() },
         commands: Some(&["connect", "create", "ls", "exists", "ping", "delete", "close"]),
     };

@@ -3,7 +3,7 @@ use expect_test::expect;
 use super::config::PSEUDOCODE;
 use super::*;
 use crate::test_support::{Harness, array, assert_source_line, error};
-use crate::{Input, Value};
+use crate::{Input, LockParameter};
 
 const CLIENT_ZNODE: &str = "A-1-0000000003";
 const PREDECESSOR: &str = "B-1-0000000002";
@@ -11,7 +11,7 @@ const FIRST: &str = "C-1-0000000001";
 
 fn new_harness(lost_on: &str) -> Harness {
     Harness::new("zookeeper", |params| {
-        params.extra.insert("lost_on".into(), Value::Keyword(lost_on.into()));
+        params.extra.insert("lost_on".into(), LockParameter::Keyword(lost_on.into()));
     })
 }
 
@@ -184,15 +184,15 @@ fn waiter_leaves_the_queue_at_its_deadline() {
 #[test]
 fn operations_match_their_pseudocode_lines() {
     let operations = [
-        (Operation::Connect, "connect"),
-        (Operation::Create, "create -s -e"),
-        (Operation::List, "ls {key}"),
-        (Operation::Watch, "exists -w"),
-        (Operation::ReadCzxid, "exists {mine}"),
-        (Operation::Ping, "ping"),
-        (Operation::Delete, "delete {mine}"),
-        (Operation::Close, "close"),
-        (Operation::Check, "exists {mine}"),
+        (ZooKeeperOperation::Connect, "connect"),
+        (ZooKeeperOperation::Create, "create -s -e"),
+        (ZooKeeperOperation::List, "ls {key}"),
+        (ZooKeeperOperation::Watch, "exists -w"),
+        (ZooKeeperOperation::ReadCzxid, "exists {mine}"),
+        (ZooKeeperOperation::Ping, "ping"),
+        (ZooKeeperOperation::Delete, "delete {mine}"),
+        (ZooKeeperOperation::Close, "close"),
+        (ZooKeeperOperation::Check, "exists {mine}"),
     ];
     for (operation, prefix) in operations {
         assert_source_line(PSEUDOCODE, operation, prefix);

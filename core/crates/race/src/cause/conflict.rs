@@ -19,9 +19,9 @@ use locklab_i18n::{Text, tr};
 use super::{Evidence, Fact};
 use crate::actor::Actor;
 use crate::secrets::without_tokens;
-use crate::step::{Access, Reply, Step};
+use crate::step::{Access, ReplyKind, Step};
 use crate::touch::Touch;
-use crate::trace::Trace;
+use crate::trace::RunTrace;
 
 /// What one step did to one table or key.
 #[derive(Clone, Copy, Debug)]
@@ -100,7 +100,7 @@ impl<'a> Conflict<'a> {
         !self.first.is_write && self.last.is_write
     }
 
-    pub fn fact(&self, trace: &Trace) -> Fact {
+    pub fn fact(&self, trace: &RunTrace) -> Fact {
         let actor = self.actor();
         let other = actor.other();
         let text = if self.is_on_one_object() && self.intruder.is_write {
@@ -194,7 +194,7 @@ fn uses<'a>(evidence: &Evidence<'a>) -> Vec<Use<'a>> {
 
 /// Returns whether `step` wrote the object of `touch`. A plain Redis write counts even if it stores the same value.
 fn has_written(step: &Step, touch: &Touch) -> bool {
-    let is_plain = !step.is_conditional && matches!(step.reply, Some(Reply::Confirmed | Reply::Data));
+    let is_plain = !step.is_conditional && matches!(step.reply, Some(ReplyKind::Confirmed | ReplyKind::Data));
     match step.keys.iter().find(|change| change.key.text() == touch.object) {
         Some(change) => touch.is_write && (change.is_changed || is_plain),
         None => touch.is_write && step.took_effect(),

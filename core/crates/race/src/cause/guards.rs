@@ -9,10 +9,10 @@ use locklab_i18n::{Text, tr};
 use super::conflict::{Conflict, Use};
 use super::{CauseKind, Evidence, Fact};
 use crate::actor::Actor;
-use crate::locks::{Hold, LockEvent};
+use crate::locks::{LockAction, RequestHold};
 use crate::secrets::without_tokens;
 use crate::step::Access;
-use crate::trace::EventKind;
+use crate::trace::RequestEventKind;
 
 /// The time for which a request had a lock, of Redis or of the database.
 struct Guard {
@@ -58,7 +58,7 @@ pub(super) fn broken_locks(evidence: &Evidence) -> Vec<Fact> {
     for hold in &evidence.locks.holds {
         let holder = hold.actor;
         let key = hold.text();
-        if evidence.trace.time_of(holder, &EventKind::Expired(hold.key.clone())).is_some() {
+        if evidence.trace.time_of(holder, &RequestEventKind::Expired(hold.key.clone())).is_some() {
             facts.push(lease_expired(holder, &key));
         }
         if let Some(release) = hold.release.filter(|release| is_foreign_release(evidence, hold, *release)) {
@@ -191,7 +191,7 @@ fn released_early(guard: &Guard, last: &Use) -> Fact {
     }
 }
 
-fn is_foreign_release(evidence: &Evidence, hold: &Hold, release: usize) -> bool {
+fn is_foreign_release(evidence: &Evidence, hold: &RequestHold, release: usize) -> bool {
     let remover = evidence.trace.steps[release].actor;
     // If both had the lock at once, each removes it, and the acquire is at fault.
     let has_shared = evidence.locks.holds.iter().any(|other| other.actor == remover && other.release == Some(release));
@@ -199,7 +199,7 @@ fn is_foreign_release(evidence: &Evidence, hold: &Hold, release: usize) -> bool 
 }
 
 /// Returns the fact that `hold` began with a command that cannot fail, or while the other request had the lock.
-fn not_exclusive(evidence: &Evidence, hold: &Hold) -> Option<Fact> {
+fn not_exclusive(evidence: &Evidence, hold: &RequestHold) -> Option<Fact> {
     let key = hold.text();
     let other = hold.actor.other();
     let text = if !evidence.trace.steps[hold.acquire].is_conditional {
@@ -215,7 +215,7 @@ fn not_exclusive(evidence: &Evidence, hold: &Hold) -> Option<Fact> {
 }
 
 /// Returns the hold of the same key that ran out when nothing disturbed its request.
-fn usual_expiry<'a>(evidence: &Evidence<'a>, hold: &Hold) -> Option<&'a Hold> {
+fn usual_expiry<'a>(evidence: &Evidence<'a>, hold: &RequestHold) -> Option<&'a RequestHold> {
     let usual = &evidence.baseline.profiles[hold.actor].locks.holds;
     usual.iter().find(|usual| usual.name == hold.name && usual.has_expired)
 }
@@ -244,11 +244,11 @@ fn not_obtained(evidence: &Evidence, conflict: &Conflict) -> Option<Fact> {
         let actor = write.step.actor;
         let is_attempt = |index: &usize| {
             let is_acquire =
-                matches!(evidence.locks.events[*index], Some(LockEvent::Refused(_) | LockEvent::Acquired(_)));
+                matches!(evidence.locks.events[*index], Some(LockAction::Refused(_) | LockAction::Acquired(_)));
             is_acquire && evidence.trace.steps[*index].actor == actor
         };
         let attempt = (0..write.index).rfind(is_attempt)?;
-        let Some(LockEvent::Refused(key)) = &evidence.locks.events[attempt] else { return None };
+        let Some(LockAction::Refused(key)) = &evidence.locks.events[attempt] else { return None };
         let key = evidence.locks.holds.iter().find(|hold| hold.key == *key)?.text();
         let text =
             tr!("{actor} did not obtain the lock `{key}`, but went on to `{step}`.", actor, key, step = write.text());
@@ -272,7 +272,7 @@ fn unshared_key(evidence: &Evidence, conflict: &Conflict) -> Option<Fact> {
     let holds = evidence.baseline.lock_use(evidence.trace).holds;
     let around = |from: &Use, until: &Use| {
         let actor = from.step.actor;
-        let is_unshared = |hold: &&Hold| {
+        let is_unshared = |hold: &&RequestHold| {
             let mut keys = evidence.trace.steps_of(actor.other()).flat_map(|step| &step.keys);
             evidence.trace.steps[hold.acquire].is_conditional && keys.all(|change| change.key != hold.key)
         };

@@ -15,7 +15,7 @@ use self::conflict::Conflict;
 use crate::baseline::Baseline;
 use crate::locks::LockUse;
 use crate::step::Step;
-use crate::trace::Trace;
+use crate::trace::RunTrace;
 
 /// What a failing trace shows.
 #[derive(Clone, Debug, Serialize)]
@@ -70,7 +70,7 @@ pub enum CauseKind {
 /// A failing run, and what is known about it.
 pub(crate) struct Evidence<'a> {
     pub baseline: &'a Baseline,
-    pub trace: &'a Trace,
+    pub trace: &'a RunTrace,
     /// The use of the keys that have kept a request out.
     pub locks: &'a LockUse,
     /// The steps that experiments have put at the two ends of the window.

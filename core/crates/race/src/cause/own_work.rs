@@ -4,7 +4,7 @@ use locklab_i18n::tr;
 
 use super::{CauseKind, Evidence, Fact};
 use crate::step::Step;
-use crate::trace::Trace;
+use crate::trace::RunTrace;
 
 pub(super) fn fact(evidence: &Evidence) -> Option<Fact> {
     let trace = evidence.trace;
@@ -14,7 +14,7 @@ pub(super) fn fact(evidence: &Evidence) -> Option<Fact> {
     done_twice(trace).or_else(|| overtaken(trace))
 }
 
-fn done_twice(trace: &Trace) -> Option<Fact> {
+fn done_twice(trace: &RunTrace) -> Option<Fact> {
     let [first, second] = trace.write_by_two_workers()?;
     let Step { actor, .. } = trace.steps[first];
     let text =
@@ -24,7 +24,7 @@ fn done_twice(trace: &Trace) -> Option<Fact> {
 }
 
 /// Returns the fact that a conflicting step of the paused request itself ran during the pause.
-fn overtaken(trace: &Trace) -> Option<Fact> {
+fn overtaken(trace: &RunTrace) -> Option<Fact> {
     trace.pauses().into_iter().find_map(|pause| {
         let held = &trace.steps[pause.step];
         let is_meanwhile = |step: &Step| step.delivered.is_some_and(|at| pause.from < at && at < pause.until);

@@ -3,8 +3,8 @@
 use locklab_i18n::tr;
 
 use super::{CauseKind, Evidence, Fact};
-use crate::locks::LockEvent;
-use crate::trace::EventKind;
+use crate::locks::LockAction;
+use crate::trace::RequestEventKind;
 
 pub(super) fn facts(evidence: &Evidence) -> Vec<Fact> {
     deadlock(evidence).into_iter().chain(left_behind(evidence)).collect()
@@ -37,7 +37,7 @@ fn left_behind(evidence: &Evidence) -> Option<Fact> {
     let trace = evidence.trace;
     let locks = evidence.baseline.lock_use(trace);
     let hold = locks.holds.iter().filter(|hold| hold.until.is_none()).find(|hold| {
-        let refusal = LockEvent::Refused(hold.key.clone());
+        let refusal = LockAction::Refused(hold.key.clone());
         let mut refused = locks.steps_of(trace, hold.actor.other()).filter(|(_, event)| *event == Some(&refusal));
         trace.ending(hold.actor).is_some_and(|(ended, _)| refused.any(|(step, _)| step.sent > ended))
     })?;
@@ -47,7 +47,7 @@ fn left_behind(evidence: &Evidence) -> Option<Fact> {
     let failed = trace
         .events
         .iter()
-        .find_map(|event| if let EventKind::Failed(index) = event.kind { Some(index) } else { None });
+        .find_map(|event| if let RequestEventKind::Failed(index) = event.kind { Some(index) } else { None });
     let text = match failed.map(|index| evidence.text(index)) {
         Some(step) => tr!(
             "When `{step}` fails, {holder} does not release `{key}`, and that lock keeps {other} out.",

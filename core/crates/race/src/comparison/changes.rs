@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::contents::{Call, Contents, Entry, Stored, Table};
+use super::contents::{ApiCall, Contents, RedisEntry, Stored, TableRows};
 use super::ignore::Ignore;
-use super::item::{ANSWERS, Changes, Fate, Item, NULL, Segment, Source, Subject, Values, parse_container};
+use super::item::{ANSWERS, Changes, Item, ItemFate, NULL, Segment, Subject, SubjectSource, Values, parse_container};
 use crate::actor::Actor;
 use crate::trace::Answer;
 
@@ -18,7 +18,7 @@ pub fn between(before: &Contents, after: &Contents, ignore: &mut Ignore) -> Chan
     items.extend(changed_keys(&before.entries, &after.entries, ignore));
     let mut keys = BTreeSet::new();
     let is_first =
-        |call: &&Call| call.idempotency_key.as_ref().is_none_or(|key| keys.insert((call.service, key.clone())));
+        |call: &&ApiCall| call.idempotency_key.as_ref().is_none_or(|key| keys.insert((call.service, key.clone())));
     items.extend(after.calls.iter().filter(is_first).map(call_item));
     items.extend(Actor::BOTH.into_iter().filter_map(|actor| Some(answer_item(actor, after.answers[actor].as_ref()?))));
     items.extend(after.state.as_deref().map(state_item));
@@ -29,16 +29,16 @@ pub fn between(before: &Contents, after: &Contents, ignore: &mut Ignore) -> Chan
 /// Describes what became of a row or a key.
 fn item(subject: &Subject, id: Option<String>, old: Option<Values>, new: Option<Values>) -> Item {
     let (fate, cells) = match (old, new) {
-        (_, None) => (Fate::Deleted, Vec::new()),
-        (None, Some(new)) => (Fate::Created, new.since(Values::default())),
-        (Some(old), Some(new)) => (Fate::Updated, new.since(old)),
+        (_, None) => (ItemFate::Deleted, Vec::new()),
+        (None, Some(new)) => (ItemFate::Created, new.since(Values::default())),
+        (Some(old), Some(new)) => (ItemFate::Updated, new.since(old)),
     };
     let cells = cells.into_iter().filter(|cell| cell.old != cell.new).collect();
     Item { subject: subject.clone(), id, fate, expires: false, cells }
 }
 
-fn changed_rows(old_rows: &[String], table: &Table, ignore: &mut Ignore) -> Vec<Item> {
-    let subject = Subject { source: Source::Table, name: table.name.clone() };
+fn changed_rows(old_rows: &[String], table: &TableRows, ignore: &mut Ignore) -> Vec<Item> {
+    let subject = Subject { source: SubjectSource::Table, name: table.name.clone() };
     let is_ignored: Vec<bool> =
         table.columns.iter().map(|column| ignore.matches(&subject.field(&[Segment::Name(column.clone())]))).collect();
     let keeps_key = table.primary_key.iter().all(|index| !is_ignored[*index]);
@@ -78,7 +78,7 @@ fn take_most_similar<'a>(rows: &mut Vec<&'a str>, like: &str) -> Option<&'a str>
     Some(rows.remove(index))
 }
 
-fn row_values(table: &Table, row: &str) -> Values {
+fn row_values(table: &TableRows, row: &str) -> Values {
     let mut values = Values::default();
     for (column, value) in table.columns.iter().zip(row.split('\t')) {
         values.add(&[Segment::Name(column.clone())], &unescape(value));
@@ -94,13 +94,13 @@ fn unescape(value: &str) -> String {
     pieces.collect::<Vec<_>>().join("\\")
 }
 
-fn changed_keys(before: &[Entry], after: &[Entry], ignore: &mut Ignore) -> Vec<Item> {
-    let mut pairs: BTreeMap<_, (Option<&Entry>, Option<&Entry>)> = BTreeMap::new();
+fn changed_keys(before: &[RedisEntry], after: &[RedisEntry], ignore: &mut Ignore) -> Vec<Item> {
+    let mut pairs: BTreeMap<_, (Option<&RedisEntry>, Option<&RedisEntry>)> = BTreeMap::new();
     before.iter().for_each(|entry| pairs.entry(&entry.key).or_default().0 = Some(entry));
     after.iter().for_each(|entry| pairs.entry(&entry.key).or_default().1 = Some(entry));
     let mut items = Vec::new();
     for (key, (old, new)) in pairs {
-        let subject = Subject { source: Source::Key, name: key.text() };
+        let subject = Subject { source: SubjectSource::Key, name: key.text() };
         if !ignore.matches(&subject.field(&[])) && old != new {
             let item = item(&subject, Some(key.database.to_string()), old.map(key_values), new.map(key_values));
             items.push(Item { expires: new.or(old).is_some_and(|entry| entry.expires), ..item });
@@ -109,7 +109,7 @@ fn changed_keys(before: &[Entry], after: &[Entry], ignore: &mut Ignore) -> Vec<I
     items
 }
 
-fn key_values(entry: &Entry) -> Values {
+fn key_values(entry: &RedisEntry) -> Values {
     let mut values = Values::default();
     values.set(&[Segment::Ttl], entry.expires);
     match &entry.value {
@@ -139,11 +139,16 @@ fn key_values(entry: &Entry) -> Values {
     values
 }
 
-fn call_item(call: &Call) -> Item {
+fn call_item(call: &ApiCall) -> Item {
     let mut values = Values::default();
     values.add(&[Segment::Name("query".to_owned())], &call.query);
     values.add(&[Segment::Name("body".to_owned())], &call.body);
-    item(&Subject { source: Source::Calls, name: format!("{} {}", call.method, call.path) }, None, None, Some(values))
+    item(
+        &Subject { source: SubjectSource::Calls, name: format!("{} {}", call.method, call.path) },
+        None,
+        None,
+        Some(values),
+    )
 }
 
 fn answer_item(actor: Actor, answer: &Answer) -> Item {
@@ -153,11 +158,16 @@ fn answer_item(actor: Actor, answer: &Answer) -> Item {
         Some(_) => values.add(&[], &answer.output),
         None => values.add_lines(&answer.output),
     }
-    item(&Subject { source: Source::Answers, name: ANSWERS.to_owned() }, Some(actor.to_string()), None, Some(values))
+    item(
+        &Subject { source: SubjectSource::Answers, name: ANSWERS.to_owned() },
+        Some(actor.to_string()),
+        None,
+        Some(values),
+    )
 }
 
 fn state_item(state: &str) -> Item {
     let mut values = Values::default();
     values.add_lines(state);
-    item(&Subject { source: Source::State, name: "state".to_owned() }, None, None, Some(values))
+    item(&Subject { source: SubjectSource::State, name: "state".to_owned() }, None, None, Some(values))
 }

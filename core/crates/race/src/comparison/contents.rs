@@ -12,11 +12,11 @@ pub struct Contents {
     /// When it was read, in seconds of Unix time.
     pub time: i64,
     /// The tables of the proxied databases.
-    pub tables: Vec<Table>,
+    pub tables: Vec<TableRows>,
     /// The keys of the temporary Redis.
-    pub entries: Vec<Entry>,
+    pub entries: Vec<RedisEntry>,
     /// The calls to HTTP APIs since the last reset, other than those that only read.
-    pub calls: Vec<Call>,
+    pub calls: Vec<ApiCall>,
     /// How each action ended, with its whole output.
     pub answers: PerActor<Option<Answer>>,
     /// What `state` printed.
@@ -25,7 +25,7 @@ pub struct Contents {
 
 /// The rows of an SQL table.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Table {
+pub struct TableRows {
     /// The name in reports. It has a schema or a database only if it would be ambiguous without.
     pub name: String,
     /// The names of the columns.
@@ -39,7 +39,7 @@ pub struct Table {
 
 /// A Redis key with its value.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Entry {
+pub struct RedisEntry {
     /// The key.
     pub key: Key,
     /// Whether it has a TTL.
@@ -65,7 +65,7 @@ pub enum Stored {
 
 /// A request to an HTTP API.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Call {
+pub struct ApiCall {
     /// The index of the service.
     pub service: usize,
     /// The method, such as `POST`.

@@ -3,7 +3,7 @@
 //! That is only a guess: a stock count also goes up by one. It is tested by a serial run in which the counter has
 //! skipped some values. If the names of new keys or rows follow, they are generated ids.
 
-use super::item::{Changes, Fate, Item, Source};
+use super::item::{Changes, Item, ItemFate, SubjectSource};
 use super::usage::Usage;
 use crate::baseline::Baseline;
 use crate::step::Key;
@@ -31,11 +31,11 @@ impl Counter {
 
     /// Returns whether a new key or row has a value of this counter, plus `offset`, in its name.
     pub(super) fn names_something(&self, changes: &Changes, offset: i64) -> bool {
-        let names = changes.items.iter().filter(|item| item.fate == Fate::Created).filter_map(|item| {
+        let names = changes.items.iter().filter(|item| item.fate == ItemFate::Created).filter_map(|item| {
             match item.subject.source {
-                Source::Table => item.id.as_ref(),
-                Source::Key => Some(&item.subject.name),
-                Source::Calls | Source::State | Source::Answers => None,
+                SubjectSource::Table => item.id.as_ref(),
+                SubjectSource::Key => Some(&item.subject.name),
+                SubjectSource::Calls | SubjectSource::State | SubjectSource::Answers => None,
             }
         });
         let mut numbers =
@@ -44,7 +44,7 @@ impl Counter {
     }
 
     fn read(item: &Item) -> Option<Counter> {
-        let cell = item.cells.iter().find(|cell| item.subject.source == Source::Key && cell.path.is_empty())?;
+        let cell = item.cells.iter().find(|cell| item.subject.source == SubjectSource::Key && cell.path.is_empty())?;
         let old: i64 = cell.old.as_deref().unwrap_or("0").parse().ok()?;
         Some(Counter {
             key: Key { database: item.id.as_ref()?.parse().ok()?, name: item.subject.name.clone().into_bytes() },

@@ -6,7 +6,7 @@ use locklab_i18n::{Text, tr};
 use serde::Serialize;
 use similar::TextDiff;
 
-use super::item::{Changes, Field, NULL, Segment, Source};
+use super::item::{Changes, Field, NULL, Segment, SubjectSource};
 use super::masks::{MASK, REPEATED, is_masked};
 use super::mismatch::{Aspect, Mismatch};
 use crate::actor::{Actor, PerActor};
@@ -93,8 +93,8 @@ impl Writer<'_> {
     /// Ranks a mismatch with the order that is described. `uses` steps use its subject.
     pub fn rank(&self, mismatch: &Mismatch, uses: usize) -> Rank {
         let harm = match (mismatch.field.subject.source, mismatch.aspect) {
-            (Source::Answers, _) => Harm::Answer,
-            (Source::Table | Source::Calls, Aspect::Created | Aspect::Deleted) => Harm::RowsOrCalls,
+            (SubjectSource::Answers, _) => Harm::Answer,
+            (SubjectSource::Table | SubjectSource::Calls, Aspect::Created | Aspect::Deleted) => Harm::RowsOrCalls,
             (_, Aspect::Created | Aspect::Deleted | Aspect::Size | Aspect::Ttl) => Harm::KeysOrItems,
             (_, Aspect::Arrangement) => Harm::Arrangement,
             _ if is_plain(mismatch) => Harm::Number,
@@ -177,8 +177,8 @@ impl Writer<'_> {
 
     fn can_show(&self, mismatch: &Mismatch) -> bool {
         // Reports quote the output of the user's commands anyway, but not the fields of a JSON answer.
-        let is_output =
-            matches!(mismatch.field.subject.source, Source::State | Source::Answers) && mismatch.field.names.is_empty();
+        let is_output = matches!(mismatch.field.subject.source, SubjectSource::State | SubjectSource::Answers)
+            && mismatch.field.names.is_empty();
         self.shows_text || is_output || is_plain(mismatch)
     }
 
@@ -189,10 +189,10 @@ impl Writer<'_> {
             _ => 0,
         };
         match (mismatch.aspect, mismatch.field.subject.source) {
-            (Aspect::Created, Source::Table) => tr!("{count} new row" | "{count} new rows", count),
-            (Aspect::Created, Source::Calls) => tr!("{count} call" | "{count} calls", count),
+            (Aspect::Created, SubjectSource::Table) => tr!("{count} new row" | "{count} new rows", count),
+            (Aspect::Created, SubjectSource::Calls) => tr!("{count} call" | "{count} calls", count),
             (Aspect::Created, _) => tr!("{count} new key" | "{count} new keys", count),
-            (Aspect::Deleted, Source::Table) => tr!("{count} deleted row" | "{count} deleted rows", count),
+            (Aspect::Deleted, SubjectSource::Table) => tr!("{count} deleted row" | "{count} deleted rows", count),
             (Aspect::Deleted, _) => tr!("{count} deleted key" | "{count} deleted keys", count),
             (Aspect::Size, _) if count > 0 => tr!("{count} item" | "{count} items", count),
             (Aspect::Size, _) => tr!("length {values}", values),
@@ -203,7 +203,7 @@ impl Writer<'_> {
 
     fn values(&self, mismatch: &Mismatch, values: &[Option<String>]) -> Text {
         let mut listed: Vec<Text> = values.iter().map(|value| self.value(mismatch, value.as_deref())).collect();
-        if mismatch.field.subject.source == Source::Answers && listed.len() == Actor::BOTH.len() {
+        if mismatch.field.subject.source == SubjectSource::Answers && listed.len() == Actor::BOTH.len() {
             return tr!("(A {first}, B {second})", first = listed[0], second = listed[1]);
         }
         if values.iter().flatten().all(|value| is_masked(value)) {
@@ -239,7 +239,7 @@ impl Writer<'_> {
 fn is_one_key(mismatch: &Mismatch) -> bool {
     let subject = &mismatch.field.subject;
     matches!(mismatch.aspect, Aspect::Created | Aspect::Deleted)
-        && subject.source == Source::Key
+        && subject.source == SubjectSource::Key
         && !subject.name.contains('*')
 }
 

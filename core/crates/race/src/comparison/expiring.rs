@@ -7,7 +7,7 @@
 
 use std::collections::BTreeSet;
 
-use super::item::{Changes, Fate, Item, Subject};
+use super::item::{Changes, Item, ItemFate, Subject};
 use super::mismatch::{self, Aspect, Mismatch, is_same};
 
 /// Returns how `found` differs from `expected`, which is one of the `serial` runs.
@@ -25,7 +25,7 @@ pub fn mismatches(found: &Changes, expected: &Changes, serial: &[Changes]) -> Ve
         let is_untouched = of(found, subject).next().is_none();
         let usual: Vec<&Item> = match live(expected, subject).next() {
             // A value from before the run is stale if the serial run has replaced it.
-            Some(item) if is_untouched && item.fate == Fate::Updated => live(expected, subject).collect(),
+            Some(item) if is_untouched && item.fate == ItemFate::Updated => live(expected, subject).collect(),
             Some(_) => closest(live(expected, subject), &present),
             // This serial run has no such key, so the key is compared with the most similar of any serial run.
             None => {
@@ -33,7 +33,7 @@ pub fn mismatches(found: &Changes, expected: &Changes, serial: &[Changes]) -> Ve
                 let best = elsewhere.filter(|items| !items.is_empty()).max_by_key(|items| count_same(items, &present));
                 surplus = surplus.or(best.as_ref().map(|_| (subject, present.len())));
                 let is_always_deleted =
-                    serial.iter().all(|run| of(run, subject).any(|item| item.fate == Fate::Deleted));
+                    serial.iter().all(|run| of(run, subject).any(|item| item.fate == ItemFate::Deleted));
                 match best {
                     Some(items) => items,
                     // Every serial run invalidates the key, so it is stale if the trial has left it.
@@ -62,7 +62,7 @@ fn of<'a>(run: &'a Changes, subject: &'a Subject) -> impl Iterator<Item = &'a It
 
 /// Returns those of these items that still exist after the run.
 fn live<'a>(run: &'a Changes, subject: &'a Subject) -> impl Iterator<Item = &'a Item> {
-    of(run, subject).filter(|item| item.fate != Fate::Deleted)
+    of(run, subject).filter(|item| item.fate != ItemFate::Deleted)
 }
 
 /// Returns at most as many of `items` as are `present`, those first that are the same.
@@ -79,7 +79,7 @@ fn count_same(items: &[&Item], present: &[&Item]) -> usize {
 
 /// Returns whether `found` has made more of the serial runs' expiring keys than any one of them.
 fn has_more_than_any(found: &Changes, serial: &[Changes]) -> bool {
-    let is_new = |item: &&Item| item.expires && item.fate == Fate::Created;
+    let is_new = |item: &&Item| item.expires && item.fate == ItemFate::Created;
     let is_known = |item: &&Item| serial.iter().any(|run| live(run, &item.subject).next().is_some());
     let count = found.items.iter().filter(is_new).filter(is_known).count();
     serial.iter().all(|run| run.items.iter().filter(is_new).count() < count)

@@ -2,7 +2,7 @@
 
 use glob::Pattern;
 
-use super::item::{Fate, Field, Item, Source};
+use super::item::{Field, Item, ItemFate, SubjectSource};
 
 /// The entries of `ignore`.
 #[derive(Clone, Debug, Default)]
@@ -30,12 +30,12 @@ impl Ignore {
 
     /// Returns whether an entry names `field` or something that contains it, and notes that it does.
     pub fn matches(&mut self, field: &Field) -> bool {
-        if self.0.is_empty() || field.subject.source == Source::State {
+        if self.0.is_empty() || field.subject.source == SubjectSource::State {
             return false;
         }
         let enclosing = |length| Field { subject: field.subject.clone(), names: field.names[..length].to_vec() };
         let mut names: Vec<String> = (0..=field.names.len()).map(|length| enclosing(length).full_name()).collect();
-        if field.subject.source == Source::Calls {
+        if field.subject.source == SubjectSource::Calls {
             // A path stands for the calls with any method.
             let paths: Vec<String> = names.iter().filter_map(|name| Some(name.split_once(' ')?.1.to_owned())).collect();
             names.extend(paths);
@@ -47,7 +47,7 @@ impl Ignore {
     /// Removes the ignored cells of `item`, and returns whether anything is left to compare.
     pub fn filter(&mut self, item: &mut Item) -> bool {
         item.cells.retain(|cell| !self.matches(&item.subject.field(&cell.path)));
-        !self.matches(&item.subject.field(&[])) && (item.fate != Fate::Updated || !item.cells.is_empty())
+        !self.matches(&item.subject.field(&[])) && (item.fate != ItemFate::Updated || !item.cells.is_empty())
     }
 
     /// Returns the entries that have matched something, or those that have not.

@@ -1,7 +1,7 @@
 //! The one form in which rows, keys, calls and answers are compared: an item with a flat list of cells.
 //!
 //! `UPDATE stock SET on_hand = 2 WHERE id = 7` gives an [`Item`] whose [`Subject`] is the table `stock` and whose id is
-//! 7. It has one [`Cell`], with the path `on_hand` and the old and new values.
+//! 7. It has one [`ItemValue`], with the path `on_hand` and the old and new values.
 
 use std::collections::BTreeMap;
 
@@ -32,23 +32,23 @@ pub struct Item {
     /// Which one of its subject it is: the primary key of a row, the database of a key, or the request that answered.
     /// `None` if nothing identifies it across runs.
     pub id: Option<String>,
-    pub fate: Fate,
+    pub fate: ItemFate,
     /// Whether it is a key with a TTL.
     pub expires: bool,
     /// Of an updated item only those that changed, and of a deleted one none.
-    pub cells: Vec<Cell>,
+    pub cells: Vec<ItemValue>,
 }
 
 /// A table, the keys or the calls with one name, the answers or the state.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Subject {
-    pub source: Source,
+    pub source: SubjectSource,
     pub name: String,
 }
 
 /// Where a subject comes from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Source {
+pub enum SubjectSource {
     Table,
     Calls,
     Key,
@@ -58,7 +58,7 @@ pub enum Source {
 
 /// What a run did to an item.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Fate {
+pub enum ItemFate {
     Created,
     Updated,
     Deleted,
@@ -66,7 +66,7 @@ pub enum Fate {
 
 /// One value within an item, before and after the run.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Cell {
+pub struct ItemValue {
     pub path: Path,
     pub old: Option<String>,
     pub new: Option<String>,
@@ -154,10 +154,10 @@ impl Values {
     }
 
     /// Returns a cell for each value that `self` or `old` has.
-    pub fn since(mut self, old: Values) -> Vec<Cell> {
-        let known = old.0.into_iter().map(|(path, old)| Cell { new: self.0.remove(&path), path, old: Some(old) });
-        let mut cells: Vec<Cell> = known.collect();
-        cells.extend(self.0.into_iter().map(|(path, new)| Cell { path, old: None, new: Some(new) }));
+    pub fn since(mut self, old: Values) -> Vec<ItemValue> {
+        let known = old.0.into_iter().map(|(path, old)| ItemValue { new: self.0.remove(&path), path, old: Some(old) });
+        let mut cells: Vec<ItemValue> = known.collect();
+        cells.extend(self.0.into_iter().map(|(path, new)| ItemValue { path, old: None, new: Some(new) }));
         cells
     }
 

@@ -11,7 +11,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::counters::SKIPPED_IDS;
-use super::item::{Cell, Changes, Fate, Field, Item, NULL, Path, Source, Subject};
+use super::item::{Changes, Field, Item, ItemFate, ItemValue, NULL, Path, Subject, SubjectSource};
 use super::naming::{Naming, Owner, owner};
 use super::samples::{Samples, Serial, by_place};
 use crate::words::{NOW, is_number, relative_time, spans, unix_time, words};
@@ -44,7 +44,7 @@ pub struct Masks {
     naming: Naming,
     values: BTreeMap<(Owner, Path), ValueMask>,
     /// The groups of items whose number varies. They are left out.
-    pub uncountable: BTreeSet<(Subject, Fate)>,
+    pub uncountable: BTreeSet<(Subject, ItemFate)>,
     /// The fields that have a mask, each with what it hides.
     pub fields: BTreeSet<(Field, Hidden)>,
 }
@@ -170,7 +170,7 @@ impl Masks {
                 for value in [&mut cell.old, &mut cell.new].into_iter().flatten() {
                     *value = mask.apply(value, changes.from, |word| occurrences.of(&field, word));
                 }
-                !matches!(mask, ValueMask::Dropped) && (item.fate != Fate::Updated || cell.old != cell.new)
+                !matches!(mask, ValueMask::Dropped) && (item.fate != ItemFate::Updated || cell.old != cell.new)
             });
         }
         changes.items.retain(is_change);
@@ -277,8 +277,8 @@ impl Occurrences {
     fn count(changes: &Changes) -> Occurrences {
         let mut counts = BTreeMap::new();
         // The lines of `state` are all one field, so equal words there say nothing. A cache entry may be missing.
-        for item in changes.items.iter().filter(|item| item.subject.source != Source::State && !item.expires) {
-            for Cell { path, new, .. } in &item.cells {
+        for item in changes.items.iter().filter(|item| item.subject.source != SubjectSource::State && !item.expires) {
+            for ItemValue { path, new, .. } in &item.cells {
                 for word in BTreeSet::from_iter(words(new.as_deref().unwrap_or_default())) {
                     *counts.entry(Occurrences::key(&item.subject.field(path), word)).or_default() += 1;
                 }
@@ -330,7 +330,7 @@ fn mask_current_times(changes: &mut Changes) -> Vec<Field> {
             *new = masked;
             // A time that is merely refreshed may or may not change, if it is in whole seconds.
             let was_time = cell.old.as_deref().and_then(unix_time).is_some();
-            !(item.fate == Fate::Updated && was_time && new == NOW)
+            !(item.fate == ItemFate::Updated && was_time && new == NOW)
         });
     }
     changes.items.retain(is_change);
@@ -338,7 +338,7 @@ fn mask_current_times(changes: &mut Changes) -> Vec<Field> {
 }
 
 fn is_change(item: &Item) -> bool {
-    item.fate != Fate::Updated || !item.cells.is_empty()
+    item.fate != ItemFate::Updated || !item.cells.is_empty()
 }
 
 /// Replaces the words for which `replace` returns something. It gets the number of words and the position of each.

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::item::{Cell, Changes, Fate, Field, Item, Path, Segment, Source, Subject};
+use super::item::{Changes, Field, Item, ItemFate, ItemValue, Path, Segment, Subject, SubjectSource};
 use super::samples::sorted;
 
 /// One way in which two runs differ.
@@ -36,14 +36,14 @@ pub enum Aspect {
 /// The cells at one place that two runs do not share.
 #[derive(Default)]
 struct Sides<'a> {
-    found: Vec<&'a Cell>,
-    expected: Vec<&'a Cell>,
+    found: Vec<&'a ItemValue>,
+    expected: Vec<&'a ItemValue>,
 }
 
 /// Where a cell is within its subject. Cells of two runs are compared if they are at the same place.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Place<'a> {
-    fate: Fate,
+    fate: ItemFate,
     /// The id of the item. A new row has none here, because it may match any new row of the other run.
     id: Option<&'a String>,
     path: &'a Path,
@@ -91,12 +91,12 @@ fn new_values(item: &Item) -> Vec<(&Path, &Option<String>)> {
 fn of_subject<'a>(subject: &Subject, mut found: Vec<&'a Item>, mut expected: Vec<&'a Item>) -> Vec<Mismatch> {
     let mut mismatches = Vec::new();
     // What one run has deleted has no values to compare.
-    let deleted = found.iter().chain(&expected).filter(|item| item.fate == Fate::Deleted);
+    let deleted = found.iter().chain(&expected).filter(|item| item.fate == ItemFate::Deleted);
     let deleted: BTreeSet<&String> = deleted.flat_map(|item| &item.id).collect();
     for items in [&mut found, &mut expected] {
-        items.retain(|item| item.fate != Fate::Updated || item.id.as_ref().is_none_or(|id| !deleted.contains(id)));
+        items.retain(|item| item.fate != ItemFate::Updated || item.id.as_ref().is_none_or(|id| !deleted.contains(id)));
     }
-    for (fate, aspect) in [(Fate::Created, Aspect::Created), (Fate::Deleted, Aspect::Deleted)] {
+    for (fate, aspect) in [(ItemFate::Created, Aspect::Created), (ItemFate::Deleted, Aspect::Deleted)] {
         let counts = [&found, &expected].map(|items| items.iter().filter(|item| item.fate == fate).count());
         if counts[0] != counts[1] {
             mismatches.push(of_count(subject, aspect, counts));
@@ -105,7 +105,7 @@ fn of_subject<'a>(subject: &Subject, mut found: Vec<&'a Item>, mut expected: Vec
         }
     }
     // Both answers are shown, also if only one differs.
-    let is_whole = subject.source == Source::Answers;
+    let is_whole = subject.source == SubjectSource::Answers;
     let [all_found, all_expected] = [found.clone(), expected.clone()];
     remove_common(&mut found, &mut expected, |first, second| is_same(first, second));
     if found.is_empty() && expected.is_empty() {
@@ -141,26 +141,29 @@ fn of_cells(subject: &Subject, found: &[&Item], expected: &[&Item]) -> Vec<Misma
     let summaries: Vec<Place> = places.keys().copied().filter(is_summary).collect();
     let is_implied = |place: Place| summaries.iter().any(|summary| summary.implies(place));
     let mut mismatches: BTreeMap<(Field, Aspect), Mismatch> = BTreeMap::new();
-    for (place, sides) in places.iter().filter(|(place, _)| subject.source == Source::State || !is_implied(**place)) {
+    for (place, sides) in
+        places.iter().filter(|(place, _)| subject.source == SubjectSource::State || !is_implied(**place))
+    {
         let (field, aspect) = (subject.field(place.path), aspect_of(place.path));
         let empty = Mismatch { field: field.clone(), aspect, found: vec![], expected: vec![], is_update: false };
         let mismatch = mismatches.entry((field, aspect)).or_insert(empty);
         mismatch.found.extend(values(&sides.found, &sides.expected));
         mismatch.expected.extend(values(&sides.expected, &sides.found));
-        mismatch.is_update |= place.fate == Fate::Updated;
+        mismatch.is_update |= place.fate == ItemFate::Updated;
     }
     mismatches.into_values().map(note_arrangement).collect()
 }
 
-fn cells<'a>(items: &[&'a Item]) -> impl Iterator<Item = (Place<'a>, &'a Cell)> {
+fn cells<'a>(items: &[&'a Item]) -> impl Iterator<Item = (Place<'a>, &'a ItemValue)> {
     items.iter().flat_map(|item| {
-        let id = item.id.as_ref().filter(|_| item.fate != Fate::Created || item.subject.source != Source::Table);
+        let id =
+            item.id.as_ref().filter(|_| item.fate != ItemFate::Created || item.subject.source != SubjectSource::Table);
         item.cells.iter().map(move |cell| (Place { fate: item.fate, id, path: &cell.path }, cell))
     })
 }
 
 /// Returns the new values of `cells`. Where only the other run made a change, the value is still the old one.
-fn values(cells: &[&Cell], others: &[&Cell]) -> Vec<Option<String>> {
+fn values(cells: &[&ItemValue], others: &[&ItemValue]) -> Vec<Option<String>> {
     let unchanged = others.iter().skip(cells.len()).map(|other| other.old.clone());
     cells.iter().map(|cell| cell.new.clone()).chain(unchanged).collect()
 }
@@ -188,7 +191,7 @@ fn with_all_values(mismatch: Mismatch, found: &[&Item], expected: &[&Item]) -> M
     let aspect = if mismatch.aspect == Aspect::Arrangement { Aspect::Value } else { mismatch.aspect };
     let value = |item: &&Item| {
         let is_meant =
-            |cell: &&Cell| item.subject.field(&cell.path) == mismatch.field && aspect_of(&cell.path) == aspect;
+            |cell: &&ItemValue| item.subject.field(&cell.path) == mismatch.field && aspect_of(&cell.path) == aspect;
         let values: Vec<&str> = item.cells.iter().filter(is_meant).filter_map(|cell| cell.new.as_deref()).collect();
         (!values.is_empty()).then(|| values.join("\n"))
     };

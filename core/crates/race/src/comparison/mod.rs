@@ -27,11 +27,11 @@ mod survivors;
 mod tests;
 mod usage;
 
-pub use contents::{Call, Contents, Entry, Stored, Table, bytes_as_text};
+pub use contents::{ApiCall, Contents, RedisEntry, Stored, TableRows, bytes_as_text};
 pub use counters::{Counter, SKIPPED_IDS};
 pub use difference::Difference;
 pub use item::{ANSWERS, Changes};
-pub use scope::{Reason, Scope};
+pub use scope::{ComparedScope, Reason};
 pub use survivors::survives_in_state;
 
 use std::collections::BTreeSet;
@@ -40,7 +40,7 @@ use locklab_i18n::tr;
 
 use self::difference::Writer;
 use self::ignore::Ignore;
-use self::item::{Source, Subject};
+use self::item::{Subject, SubjectSource};
 use self::masks::Masks;
 use self::mismatch::{Aspect, Mismatch};
 use self::samples::Serial;
@@ -102,7 +102,7 @@ impl Comparison {
 
     /// Returns whether `ignore` lists the table called `name`.
     pub fn ignores_table(&mut self, name: &str) -> bool {
-        self.ignore.matches(&Subject { source: Source::Table, name: name.to_owned() }.field(&[]))
+        self.ignore.matches(&Subject { source: SubjectSource::Table, name: name.to_owned() }.field(&[]))
     }
 
     /// Adds a serial run, and learns the noise anew.
@@ -123,7 +123,7 @@ impl Comparison {
             orders[first].iter().map(|mismatch| self.difference(mismatch, &writer, baseline)).collect();
         differences.sort_by_key(|difference| difference.rank);
         let Some(worst) = differences.first_mut() else { return differences };
-        if orders[first][0].field.subject.source == Source::State {
+        if orders[first][0].field.subject.source == SubjectSource::State {
             let (description, diff) = writer.describe_state(&found, nearest[first].0);
             return vec![Difference { description, diff: Some(diff), ..worst.clone() }];
         }
@@ -156,7 +156,7 @@ impl Comparison {
     pub fn record(&mut self, experiment: &Experiment, changes: Changes) {
         let (_, mismatches) = self.nearest(&self.masks.apply(&changes), experiment.first);
         let has_other_work = mismatches.iter().any(|mismatch| match mismatch.aspect {
-            Aspect::Created | Aspect::Deleted => mismatch.field.subject.source == Source::Table,
+            Aspect::Created | Aspect::Deleted => mismatch.field.subject.source == SubjectSource::Table,
             aspect => aspect == Aspect::ExitCode,
         });
         let is_valid = match &experiment.skips {
@@ -185,10 +185,10 @@ impl Comparison {
         let subject = &mismatch.field.subject;
         let usage = Usage::of(subject, baseline);
         let is_built_on = match subject.source {
-            Source::Table => mismatch.is_update && usage.reads > 0,
-            Source::Key => usage.reads > 0,
-            Source::State => true,
-            Source::Calls | Source::Answers => false,
+            SubjectSource::Table => mismatch.is_update && usage.reads > 0,
+            SubjectSource::Key => usage.reads > 0,
+            SubjectSource::State => true,
+            SubjectSource::Calls | SubjectSource::Answers => false,
         };
         Difference {
             name: writer.name(&mismatch.field),

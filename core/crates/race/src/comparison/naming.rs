@@ -6,7 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::item::{Cell, Changes, Fate, Item, Path, Segment, Source, Subject};
+use super::item::{Changes, Item, ItemFate, ItemValue, Path, Segment, Subject, SubjectSource};
 use super::samples::{Samples, Serial, by_place};
 use crate::names::{Pattern, has_digit};
 
@@ -19,9 +19,9 @@ pub struct Naming {
     /// The keys and paths that all runs of some order have.
     stable_subjects: BTreeSet<Subject>,
     /// The patterns of the others, the most specific first.
-    patterns: Vec<(Source, Pattern)>,
+    patterns: Vec<(SubjectSource, Pattern)>,
     /// Where some ids vary, the ids that do not.
-    stable_ids: BTreeMap<(Subject, Fate), BTreeSet<Option<String>>>,
+    stable_ids: BTreeMap<(Subject, ItemFate), BTreeSet<Option<String>>>,
     /// Where some names below a path vary, the names that do not.
     stable_names: BTreeMap<(Owner, Path), BTreeSet<Segment>>,
 }
@@ -53,7 +53,9 @@ impl Naming {
 
     fn learn_subjects(&mut self, runs: &[Serial]) {
         let subjects = by_place(runs, |changes| changes.items.iter().map(|item| (item.subject.source, &item.subject)));
-        for (source, samples) in subjects.iter().filter(|(source, _)| matches!(source, Source::Key | Source::Calls)) {
+        for (source, samples) in
+            subjects.iter().filter(|(source, _)| matches!(source, SubjectSource::Key | SubjectSource::Calls))
+        {
             let stable = samples.stable();
             for (first, second) in samples.pairs() {
                 let counterparts = || second.iter().filter(|other| !first.contains(other) && !stable.contains(other));
@@ -79,12 +81,12 @@ impl Naming {
 
     fn learn_ids(&mut self, runs: &[Serial]) {
         let ids = by_place(runs, |changes| {
-            let rows = changes.items.iter().filter(|item| item.subject.source == Source::Table);
+            let rows = changes.items.iter().filter(|item| item.subject.source == SubjectSource::Table);
             rows.map(|item| ((item.subject.clone(), item.fate), item.id.clone()))
         });
         for (place, samples) in ids.into_iter().filter(|(_, samples)| !samples.unstable().is_empty()) {
             // A generated id that every run had is a coincidence.
-            let stable = samples.stable().into_iter().filter(|_| place.1 != Fate::Created).cloned().collect();
+            let stable = samples.stable().into_iter().filter(|_| place.1 != ItemFate::Created).cloned().collect();
             self.stable_ids.insert(place, stable);
         }
     }
@@ -131,8 +133,8 @@ fn items(runs: &mut [Serial]) -> impl Iterator<Item = &mut Item> {
 }
 
 /// Returns whether the segment at `index` of a cell's path is a name that the run may have made up.
-fn can_vary(item: &Item, cell: &Cell, index: usize) -> bool {
-    let is_column = item.subject.source == Source::Table && index == 0;
+fn can_vary(item: &Item, cell: &ItemValue, index: usize) -> bool {
+    let is_column = item.subject.source == SubjectSource::Table && index == 0;
     !is_column && cell.old.is_none() && matches!(cell.path.get(index), Some(Segment::Name(_) | Segment::Member(_)))
 }
 

@@ -6,7 +6,7 @@ use locklab_i18n::{Text, tr};
 use serde::Serialize;
 
 use super::Comparison;
-use super::item::{Fate, Field, Segment, Source, Subject};
+use super::item::{Field, ItemFate, Segment, Subject, SubjectSource};
 use super::masks::{Hidden, is_masked};
 use super::usage::Usage;
 use crate::baseline::Baseline;
@@ -15,7 +15,7 @@ use crate::words::words;
 
 /// What a comparison has covered.
 #[derive(Clone, Debug, Default, Serialize)]
-pub struct Scope {
+pub struct ComparedScope {
     /// The tables, keys and API paths that the requests change, and the answers.
     pub compared: Vec<String>,
     /// The names of what was left out, by the reason.
@@ -66,7 +66,7 @@ impl Reason {
 
 impl Comparison {
     /// Describes what has been compared so far.
-    pub fn scope(&self, baseline: &Baseline, secrets: &Secrets) -> Scope {
+    pub fn scope(&self, baseline: &Baseline, secrets: &Secrets) -> ComparedScope {
         let name = |field: &Field| secrets.hide_in_name(&field.name());
         let items = || self.serial.iter().flat_map(|run| &run.items);
         let masked = self.masks.fields.iter().map(|(field, hidden)| match hidden {
@@ -83,7 +83,7 @@ impl Comparison {
             left_out.entry(reason).or_default().insert(name);
         }
         let subjects: BTreeSet<&Subject> = items().map(|item| &item.subject).collect();
-        Scope {
+        ComparedScope {
             compared: subjects.into_iter().map(|subject| name(&subject.field(&[]))).collect(),
             left_out,
             unmatched: self.ignore.entries(/* has_matched */ false),
@@ -94,7 +94,7 @@ impl Comparison {
 
     /// Returns whether noise is all that `state` prints, or changes its number of lines.
     pub fn is_state_unstable(&self) -> bool {
-        let has_noise = self.masks.fields.iter().any(|(field, _)| field.subject.source == Source::State);
+        let has_noise = self.masks.fields.iter().any(|(field, _)| field.subject.source == SubjectSource::State);
         let cells = || self.serial.iter().flat_map(|run| &run.items).flat_map(|item| &item.cells);
         let is_known = |value: &Option<String>| {
             words(value.as_deref().unwrap_or_default()).into_iter().any(|word| !is_masked(word))
@@ -114,7 +114,7 @@ impl Comparison {
             items.any(|item| {
                 let mut values =
                     item.cells.iter().filter(|cell| cell.path != [Segment::Ttl]).flat_map(|cell| &cell.new);
-                let is_counted = subject.source != Source::Key && item.fate != Fate::Updated;
+                let is_counted = subject.source != SubjectSource::Key && item.fate != ItemFate::Updated;
                 is_counted || values.any(|value| words(value).into_iter().any(|word| !is_masked(word)))
             })
         };
@@ -126,11 +126,11 @@ impl Comparison {
         };
         let data = self.masks.fields.iter().filter(|(field, hidden)| match hidden {
             // The second request replaces a key that the first has created.
-            Hidden::Encoded if field.subject.source == Source::Key || is_replaced(field) => true,
+            Hidden::Encoded if field.subject.source == SubjectSource::Key || is_replaced(field) => true,
             Hidden::Encoded | Hidden::Number => !has_compared_value(&field.subject),
             Hidden::Time | Hidden::Id | Hidden::Other => false,
         });
-        let uncountable = self.masks.uncountable.iter().filter(|(_, fate)| *fate != Fate::Updated);
+        let uncountable = self.masks.uncountable.iter().filter(|(_, fate)| *fate != ItemFate::Updated);
         let fields = data.map(|(field, _)| field.clone()).chain(uncountable.map(|(subject, _)| subject.field(&[])));
         let fields: BTreeSet<Field> =
             fields.filter(|field| Usage::of(&field.subject, baseline).is_read_and_written()).collect();

@@ -4,20 +4,21 @@
 //! It would be masked as noise, and a lost update of it would go unseen. So the search stops with an error instead.
 
 use super::Comparison;
-use super::item::{Cell, Source};
+use super::item::{ItemValue, SubjectSource};
 use crate::words::{is_number, unix_time, words};
 
 impl Comparison {
     /// Returns the name of a column whose number the last serial run found where the previous one had left it.
     pub fn survivor(&self) -> Option<String> {
         let [.., earlier, last] = self.runs.as_slice() else { return None };
-        let is_counted = |cell: &Cell| numbers(cell.old.as_deref()) != numbers(cell.new.as_deref());
-        let mut rows = last.changes.items.iter().filter(|item| item.subject.source == Source::Table);
+        let is_counted = |cell: &ItemValue| numbers(cell.old.as_deref()) != numbers(cell.new.as_deref());
+        let mut rows = last.changes.items.iter().filter(|item| item.subject.source == SubjectSource::Table);
         rows.find_map(|row| {
             let earlier =
                 earlier.changes.items.iter().filter(|item| item.subject == row.subject).flat_map(|item| &item.cells);
-            let continues =
-                |cell: &Cell| earlier.clone().any(|it| it.path == cell.path && it.new == cell.old && is_counted(it));
+            let continues = |cell: &ItemValue| {
+                earlier.clone().any(|it| it.path == cell.path && it.new == cell.old && is_counted(it))
+            };
             let field = row.subject.field(&row.cells.iter().find(|cell| is_counted(cell) && continues(cell))?.path);
             self.masks.fields.iter().any(|(masked, _)| *masked == field).then(|| field.name())
         })
@@ -26,7 +27,7 @@ impl Comparison {
     /// Returns the name of a table that the serial runs have changed.
     pub fn changed_table(&self) -> Option<String> {
         let mut subjects = self.runs.iter().flat_map(|run| &run.changes.items).map(|item| &item.subject);
-        subjects.find(|subject| subject.source == Source::Table).map(|table| table.name.clone())
+        subjects.find(|subject| subject.source == SubjectSource::Table).map(|table| table.name.clone())
     }
 }
 

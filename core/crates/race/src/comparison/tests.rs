@@ -28,25 +28,25 @@ fn contents(text: &str, time: i64) -> Contents {
             (_, " ") => {
                 let [path, key, body] = Vec::from_iter(rest.split(' ').map(str::to_owned)).try_into().unwrap();
                 let idempotency_key = Some(key).filter(|key| key != "-");
-                contents.calls.push(Call { method: name.into(), path, body, idempotency_key, ..Call::default() });
+                contents.calls.push(ApiCall { method: name.into(), path, body, idempotency_key, ..ApiCall::default() });
             }
             (_, "[") => {
                 let value = Stored::List(rest.trim_end_matches(']').split(',').map(str::to_owned).collect());
-                contents.entries.push(Entry { key, expires: false, value });
+                contents.entries.push(RedisEntry { key, expires: false, value });
             }
-            _ => contents.entries.push(Entry { key, expires: marker == "~", value: Stored::Text(rest.into()) }),
+            _ => contents.entries.push(RedisEntry { key, expires: marker == "~", value: Stored::Text(rest.into()) }),
         }
     }
     contents
 }
 
-fn table(name: &str, text: &str) -> Table {
+fn table(name: &str, text: &str) -> TableRows {
     let mut lines = text.split(';').map(str::trim);
     let columns = lines.next().unwrap().split(' ').map(str::to_owned).collect();
     let mut rows: Vec<String> = lines.map(|row| row.replace(' ', "\t")).collect();
     rows.sort();
     let primary_key = if name.starts_with('#') { vec![] } else { vec![0] };
-    Table { name: name.trim_start_matches('#').into(), columns, primary_key, rows }
+    TableRows { name: name.trim_start_matches('#').into(), columns, primary_key, rows }
 }
 
 /// Runs that start from the same contents, ten seconds apart.
@@ -85,7 +85,7 @@ impl Runs {
         self.differences(after).iter().map(|difference| difference.description.english().to_owned()).collect()
     }
 
-    fn scope(&self) -> Scope {
+    fn scope(&self) -> ComparedScope {
         self.comparison.scope(&baseline("A GET n, A SET n"), &Secrets::default())
     }
 }

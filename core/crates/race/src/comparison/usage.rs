@@ -1,6 +1,6 @@
 //! How the requests use a table, a key or an API path.
 
-use super::item::{Source, Subject};
+use super::item::{Subject, SubjectSource};
 use crate::actor::Actor;
 use crate::baseline::Baseline;
 use crate::step::Step;
@@ -31,9 +31,9 @@ impl Usage {
 fn uses(step: &Step, subject: &Subject) -> Vec<bool> {
     let is_meant = |name: &str| match subject.source {
         // A step has a table without its schema, and as the statement spells it.
-        Source::Table => subject.name.rsplit('.').next().is_some_and(|table| table.eq_ignore_ascii_case(name)),
-        Source::Key => subject.name == name,
-        Source::Calls | Source::State | Source::Answers => false,
+        SubjectSource::Table => subject.name.rsplit('.').next().is_some_and(|table| table.eq_ignore_ascii_case(name)),
+        SubjectSource::Key => subject.name == name,
+        SubjectSource::Calls | SubjectSource::State | SubjectSource::Answers => false,
     };
     step.touches.iter().filter(|touch| is_meant(&touch.name)).map(|touch| touch.is_write).collect()
 }

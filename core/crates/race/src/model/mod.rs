@@ -11,8 +11,8 @@ use locklab_jobs::Error;
 
 use crate::test_support::Recording;
 use crate::{
-    Actor, Baseline, Blocked, Control, EventKind, Kind, Lab, Outcome, PerActor, Plan, Problem, Progress, SerialRun,
-    Trial,
+    Actor, Baseline, Blocked, Control, Kind, Lab, PerActor, Problem, RaceProgress, RequestEventKind, SerialRun, Trial,
+    TrialOutcome, TrialPlan,
 };
 
 /// The instructions of both requests, each a verb and a key.
@@ -21,29 +21,29 @@ use crate::{
 /// atomic increment. `lock` waits for a key and `unlock` deletes it. `if` and `unless` skip the next instruction if the
 /// register is zero, or is not.
 #[derive(Clone, Debug)]
-pub struct Program(PerActor<Vec<(String, String)>>);
+pub struct ModelProgram(PerActor<Vec<(String, String)>>);
 
-impl Program {
-    pub fn parse(of_a: &str, of_b: &str) -> Program {
+impl ModelProgram {
+    pub fn parse(of_a: &str, of_b: &str) -> ModelProgram {
         let instruction = |text: &str| {
             let (verb, key) = text.split_once(' ').unwrap_or((text, ""));
             (verb.to_owned(), key.to_owned())
         };
-        Program(PerActor::from_fn(|actor| [of_a, of_b][actor as usize].split("; ").map(instruction).collect()))
+        ModelProgram(PerActor::from_fn(|actor| [of_a, of_b][actor as usize].split("; ").map(instruction).collect()))
     }
 }
 
 /// A run in progress.
 #[derive(Clone)]
 struct Machine<'a> {
-    program: &'a Program,
+    program: &'a ModelProgram,
     recording: Recording,
     counters: PerActor<usize>,
     registers: PerActor<u64>,
 }
 
 impl<'a> Machine<'a> {
-    fn new(program: &'a Program) -> Machine<'a> {
+    fn new(program: &'a ModelProgram) -> Machine<'a> {
         Machine {
             program,
             recording: Recording::default(),
@@ -84,10 +84,10 @@ impl<'a> Machine<'a> {
         true
     }
 
-    fn serial(program: &'a Program, first: Actor) -> Machine<'a> {
+    fn serial(program: &'a ModelProgram, first: Actor) -> Machine<'a> {
         let mut machine = Machine::new(program);
         for actor in [first, first.other()] {
-            machine.recording.event(actor, EventKind::Started);
+            machine.recording.event(actor, RequestEventKind::Started);
             while machine.next(actor).is_some() {
                 machine.step(actor);
             }
@@ -98,23 +98,23 @@ impl<'a> Machine<'a> {
 }
 
 /// Returns the stores after both serial orders.
-fn serial_states(program: &Program) -> [BTreeMap<String, u64>; 2] {
+fn serial_states(program: &ModelProgram) -> [BTreeMap<String, u64>; 2] {
     Actor::BOTH.map(|first| Machine::serial(program, first).recording.store)
 }
 
 /// Can replace the outcome of each run. It gets the control experiment, if the run is one.
-type Interference = Box<dyn FnMut(&Plan, Option<Control>) -> Option<Outcome>>;
+type Interference = Box<dyn FnMut(&TrialPlan, Option<Control>) -> Option<TrialOutcome>>;
 
 /// A lab that runs a [`Program`].
 pub struct ModelLab {
-    program: Program,
+    program: ModelProgram,
     /// The number of runs that there is time for.
     pub runs_left: u64,
     pub interference: Interference,
 }
 
 impl ModelLab {
-    pub fn new(program: &Program) -> ModelLab {
+    pub fn new(program: &ModelProgram) -> ModelLab {
         ModelLab { program: program.clone(), runs_left: 100_000, interference: Box::new(|_, _| None) }
     }
 
@@ -125,7 +125,7 @@ impl ModelLab {
     }
 
     /// Follows the schedule of `plan`. Errors and expiries are not modelled: they are plain pauses.
-    fn follow(&self, plan: &Plan) -> Trial {
+    fn follow(&self, plan: &TrialPlan) -> Trial {
         let mut machine = Machine::new(&self.program);
         let mut traps = plan.preemptions.iter().peekable();
         let mut actor = plan.first().actor;
@@ -133,13 +133,13 @@ impl ModelLab {
         let mut is_paused = PerActor::<bool>::default();
         while Actor::BOTH.into_iter().any(|actor| machine.next(actor).is_some()) {
             if std::mem::take(&mut is_paused[actor]) {
-                machine.recording.event(actor, EventKind::Resumed);
+                machine.recording.event(actor, RequestEventKind::Resumed);
             }
             while let Some((command, key)) = machine.next(actor) {
                 let name = machine.recording.next_name(actor, command, key);
                 if traps.next_if(|trap| trap.actor == actor && trap.name == name).is_some() {
                     // The held step is recorded only when it is sent, so this names another.
-                    machine.recording.event(actor, EventKind::Paused(0));
+                    machine.recording.event(actor, RequestEventKind::Paused(0));
                     is_paused[actor] = true;
                     blocked = None;
                     break;
@@ -156,8 +156,8 @@ impl ModelLab {
             _ if plan.kind == Kind::Pause && !serial_states(&self.program).contains(&machine.recording.store) => {
                 failure()
             }
-            Some(_) => Outcome::Missed,
-            None => Outcome::Passed,
+            Some(_) => TrialOutcome::Missed,
+            None => TrialOutcome::Passed,
         };
         Trial {
             plan: plan.clone(),
@@ -173,7 +173,7 @@ impl ModelLab {
 impl Lab for ModelLab {
     type Error = Error;
 
-    fn run(&mut self, plan: &Plan) -> Result<Trial, Error> {
+    fn run(&mut self, plan: &TrialPlan) -> Result<Trial, Error> {
         self.runs_left = self.runs_left.saturating_sub(1);
         let trial = self.follow(plan);
         Ok(Trial { outcome: (self.interference)(plan, None).unwrap_or(trial.outcome), ..trial })
@@ -181,7 +181,7 @@ impl Lab for ModelLab {
 
     fn run_control(&mut self, trial: &Trial, control: Control) -> Result<Trial, Error> {
         Ok(Trial {
-            outcome: (self.interference)(&trial.plan, Some(control)).unwrap_or(Outcome::Passed),
+            outcome: (self.interference)(&trial.plan, Some(control)).unwrap_or(TrialOutcome::Passed),
             ..trial.clone()
         })
     }
@@ -194,9 +194,9 @@ impl Lab for ModelLab {
         Span::ZERO
     }
 
-    fn show(&mut self, _: Progress) {}
+    fn show(&mut self, _: RaceProgress) {}
 }
 
-fn failure() -> Outcome {
-    Outcome::Failed(Problem::Check("not serializable".into()))
+fn failure() -> TrialOutcome {
+    TrialOutcome::Failed(Problem::Check("not serializable".into()))
 }

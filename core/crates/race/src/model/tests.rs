@@ -5,18 +5,18 @@ use proptest::test_runner::RngSeed;
 
 use super::*;
 use crate::plan::MAX_PREEMPTIONS;
-use crate::{Conditions, RaceReport, Search, Service, Verdict};
+use crate::{Conditions, ProxiedService, RaceReport, RaceSearch, RaceVerdict};
 
 fn search(lab: &mut ModelLab) -> RaceReport {
     let baseline = lab.baseline();
-    let mut search = Search::new(&baseline);
+    let mut search = RaceSearch::new(&baseline);
     search.run(lab).unwrap();
-    let services = vec![Service { variable: "REDIS_URL".into(), protocol: None }];
+    let services = vec![ProxiedService { variable: "REDIS_URL".into(), protocol: None }];
     RaceReport::new(&search, &Conditions { services, ..Conditions::default() }, "locklab race")
 }
 
 fn lab(instructions: &str) -> ModelLab {
-    ModelLab::new(&Program::parse(instructions, instructions))
+    ModelLab::new(&ModelProgram::parse(instructions, instructions))
 }
 
 /// Tries every interleaving with at most `preemptions`, and returns whether one fails. It knows nothing of conflicts.
@@ -62,10 +62,10 @@ proptest! {
 
     #[test]
     fn a_race_is_found_exactly_if_some_interleaving_fails(of_a in request(), of_b in prop::option::of(request())) {
-        let program = Program::parse(&of_a, of_b.as_ref().unwrap_or(&of_a));
+        let program = ModelProgram::parse(&of_a, of_b.as_ref().unwrap_or(&of_a));
         let has_race = Actor::BOTH.into_iter().any(|first| can_fail(Machine::new(&program), first, MAX_PREEMPTIONS));
         let report = search(&mut ModelLab::new(&program));
-        prop_assert_eq!(report.verdict == Verdict::Race, has_race);
+        prop_assert_eq!(report.verdict == RaceVerdict::Race, has_race);
     }
 }
 
@@ -86,7 +86,7 @@ fn a_write_to_something_that_was_read_is_tried_first() {
 #[test]
 fn steps_that_cannot_conflict_cost_no_trial() {
     let report = search(&mut lab(&large_request("add stock")));
-    assert_eq!((report.verdict, report.coverage.tested_writes), (Verdict::NoRaceFound, 2));
+    assert_eq!((report.verdict, report.coverage.tested_writes), (RaceVerdict::NoRaceFound, 2));
     assert!(report.trials.len() <= 3, "{:?}", report.trials);
 }
 
@@ -94,7 +94,7 @@ fn steps_that_cannot_conflict_cost_no_trial() {
 fn a_step_that_a_loop_repeats_counts_once() {
     let mut lab = lab(&["add x; add y"; 20].join("; "));
     lab.runs_left = 2;
-    assert_eq!(search(&mut lab).verdict, Verdict::NoRaceFound);
+    assert_eq!(search(&mut lab).verdict, RaceVerdict::NoRaceFound);
 }
 
 #[test]
@@ -105,9 +105,9 @@ fn a_pass_needs_every_write_a_long_pause_and_an_error() {
         lab.runs_left = runs;
         search(&mut lab)
     };
-    let report = (1..20).map(verdict_after).find(|report| report.verdict != Verdict::Inconclusive).unwrap();
+    let report = (1..20).map(verdict_after).find(|report| report.verdict != RaceVerdict::Inconclusive).unwrap();
     let count = |kind| report.trials.iter().filter(|trial| trial.kind == kind).count();
-    assert_eq!((report.verdict, report.coverage.locks.as_slice()), (Verdict::NoRaceFound, &["l".to_owned()][..]));
+    assert_eq!((report.verdict, report.coverage.locks.as_slice()), (RaceVerdict::NoRaceFound, &["l".to_owned()][..]));
     assert!(count(Kind::Pause) >= 4 && count(Kind::Error) >= 1, "{:?}", report.trials);
     assert_eq!(report.trials.last().unwrap().kind, Kind::LongPause);
 
@@ -119,7 +119,7 @@ fn a_pass_needs_every_write_a_long_pause_and_an_error() {
 #[test]
 fn a_write_at_which_the_client_always_gives_up_is_not_passed() {
     let mut lab = lab("add x; add y");
-    lab.interference = Box::new(|plan, _| (plan.last().position() == 1).then_some(Outcome::GaveUp));
+    lab.interference = Box::new(|plan, _| (plan.last().position() == 1).then_some(TrialOutcome::GaveUp));
     assert_eq!(
         search(&mut lab).headline().english(),
         "No result: only 1 of 2 conflicting writes and commits were tested"
@@ -132,14 +132,16 @@ fn a_failure_that_does_not_repeat_is_neither_a_race_nor_a_pass() {
     let mut failures = vec![failure()];
     lab.interference = Box::new(move |_, _| failures.pop());
     let report = search(&mut lab);
-    assert_eq!((report.verdict, report.trials[0].outcome), (Verdict::Inconclusive, "not-repeated"));
+    assert_eq!((report.verdict, report.trials[0].outcome), (RaceVerdict::Inconclusive, "not-repeated"));
 }
 
 #[test]
 fn only_a_delay_that_does_the_same_harm_excuses_a_failure() {
-    for (in_order, verdict) in
-        [(failure(), Verdict::Inconclusive), (Outcome::GaveUp, Verdict::Inconclusive), (Outcome::Passed, Verdict::Race)]
-    {
+    for (in_order, verdict) in [
+        (failure(), RaceVerdict::Inconclusive),
+        (TrialOutcome::GaveUp, RaceVerdict::Inconclusive),
+        (TrialOutcome::Passed, RaceVerdict::Race),
+    ] {
         let mut lab = lab("get x; put x");
         lab.interference = Box::new(move |_, control| match control {
             Some(Control::InOrder) => Some(in_order.clone()),
@@ -151,6 +153,6 @@ fn only_a_delay_that_does_the_same_harm_excuses_a_failure() {
 
 #[test]
 fn requests_without_common_data_do_not_pass() {
-    let report = search(&mut ModelLab::new(&Program::parse("get x; put x", "get y; put y")));
-    assert_eq!(report.verdict, Verdict::Inconclusive);
+    let report = search(&mut ModelLab::new(&ModelProgram::parse("get x; put x", "get y; put y")));
+    assert_eq!(report.verdict, RaceVerdict::Inconclusive);
 }

@@ -1,6 +1,6 @@
 //! Decides whether a message is a step of a request or background traffic, and records it if it is a step.
 
-use super::run::{Run, Ticket};
+use super::run::{ScheduledRun, Ticket};
 use super::sender::{self, Sender};
 use crate::baseline::Baseline;
 use crate::names::Names;
@@ -11,7 +11,7 @@ use crate::touch::Touch;
 /// Adds `step` to the run, with its sender and its name, unless it is background traffic.
 ///
 /// The caller sets its `actor` to the request that has the turn. There is no `baseline` during the serial runs.
-pub fn admit(run: &mut Run, mut step: Step, noise: &Noise, baseline: Option<&Baseline>) -> Option<Ticket> {
+pub fn admit(run: &mut ScheduledRun, mut step: Step, noise: &Noise, baseline: Option<&Baseline>) -> Option<Ticket> {
     let transaction: Vec<&Step> = run.trace.open_transaction(step.connection).collect();
     let ends_transaction = matches!(step.access, Access::Commit | Access::Rollback) && !transaction.is_empty();
     step.is_like_background = noise.contains(&step) && !ends_transaction;
@@ -35,7 +35,7 @@ pub fn admit(run: &mut Run, mut step: Step, noise: &Noise, baseline: Option<&Bas
 /// Returns whether a message that looks like background traffic may be a step of the request that has the turn.
 ///
 /// The serial runs record all those that come before the answer, to learn which of them the request sends too.
-fn may_be_own(run: &Run, step: &Step, noise: &Noise, baseline: Option<&Baseline>) -> bool {
+fn may_be_own(run: &ScheduledRun, step: &Step, noise: &Noise, baseline: Option<&Baseline>) -> bool {
     let name = run.trace.next_name(step.actor, &step.name.label, &Names::default());
     let is_usual = |baseline: &Baseline| baseline.profiles[step.actor].steps().iter().any(|usual| usual.name == name);
     run.trace.ending(step.actor).is_none() && !noise.is_dedicated(step.connection) && baseline.is_none_or(is_usual)

@@ -7,10 +7,10 @@ use std::collections::BTreeSet;
 
 use locklab_history::time::{Span, Time};
 
-use super::run::Run;
+use super::run::ScheduledRun;
 use crate::actor::Actor;
 use crate::step::Step;
-use crate::trace::{EventKind, Trace};
+use crate::trace::{RequestEventKind, RunTrace};
 
 /// For how long nothing new must happen after a response before the request counts as finished. It is also the
 /// longest period of background traffic that is certain to be recognized.
@@ -51,15 +51,16 @@ struct LastStep {
 
 impl Finishing {
     /// Learns from the steps of a request that was watched. Its action, and any `done`, had ended at the time `ended`.
-    pub fn learn(&mut self, work: &Trace, actor: Actor, ended: Time) {
+    pub fn learn(&mut self, work: &RunTrace, actor: Actor, ended: Time) {
         let last = work.steps_of(actor).next_back().map_or(Time::START, Step::last_time);
         self.tail = self.tail.max(last.since(ended));
-        self.duration = self.duration.max(last.since(work.time_of(actor, &EventKind::Started).unwrap_or_default()));
+        self.duration =
+            self.duration.max(last.since(work.time_of(actor, &RequestEventKind::Started).unwrap_or_default()));
         self.add_last_step(work, actor);
     }
 
     /// Remembers the step with which `actor` has finished in `trace`.
-    pub fn add_last_step(&mut self, trace: &Trace, actor: Actor) {
+    pub fn add_last_step(&mut self, trace: &RunTrace, actor: Actor) {
         self.last_steps.insert(LastStep::of(trace, actor));
     }
 
@@ -75,7 +76,7 @@ impl Finishing {
 
     /// Returns whether `actor` has finished. The asking began at the time `since`, and `may_work_on` is whether some
     /// process could still be working for the request.
-    pub fn has_finished(&self, run: &Run, actor: Actor, since: Time, may_work_on: bool) -> bool {
+    pub fn has_finished(&self, run: &ScheduledRun, actor: Actor, since: Time, may_work_on: bool) -> bool {
         let silence = run.now().since(run.trace.steps.last().map_or(Time::START, Step::last_time));
         let last = LastStep::of(&run.trace, actor);
         let has_ended =
@@ -95,12 +96,12 @@ impl Finishing {
 }
 
 impl LastStep {
-    fn of(trace: &Trace, actor: Actor) -> LastStep {
+    fn of(trace: &RunTrace, actor: Actor) -> LastStep {
         let operation = |step: &Step| (step.label.verb.clone(), step.label.variant);
         let own = || trace.steps_of(actor).filter(|step| !step.is_like_background);
         let last = own().next_back().map(operation);
         LastStep {
-            is_second: trace.time_of(actor.other(), &EventKind::Started).is_some(),
+            is_second: trace.time_of(actor.other(), &RequestEventKind::Started).is_some(),
             count: own().filter(|step| Some(operation(step)) == last).count(),
             operation: last,
         }
@@ -111,8 +112,8 @@ impl LastStep {
 ///
 /// That is longer if the work seems still to come: the request has queued a job, has written nothing, or has left the
 /// output of `state` unchanged.
-pub fn watch_time(trace: &Trace, actor: Actor, is_state_unchanged: bool) -> Span {
-    let has_handed_off = trace.time_of(actor, &EventKind::HandedOff).is_some();
+pub fn watch_time(trace: &RunTrace, actor: Actor, is_state_unchanged: bool) -> Span {
+    let has_handed_off = trace.time_of(actor, &RequestEventKind::HandedOff).is_some();
     let has_written = trace.steps_of(actor).any(Step::may_have_written);
     if has_handed_off || !has_written || is_state_unchanged { LONG_WATCH } else { WATCH }
 }

@@ -11,12 +11,12 @@ use std::collections::BTreeSet;
 
 use locklab_history::time::{Span, Time};
 
-use super::run::Run;
+use super::run::ScheduledRun;
 use crate::actor::Actor;
 use crate::baseline::Baseline;
-use crate::locks::LockEvent;
+use crate::locks::LockAction;
 use crate::step::{Access, Step, StepName};
-use crate::trace::EventKind;
+use crate::trace::RequestEventKind;
 use crate::trial::Blocked;
 
 /// After this much silence, a request is no longer in the middle of a burst of steps.
@@ -30,7 +30,7 @@ const MARGIN_WITHOUT_SIGN: Span = Span::from_millis(250);
 
 /// What a request is doing.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Status {
+pub enum RequestStatus {
     /// It has made progress recently enough that more may follow.
     Working,
     /// One of its messages is held back.
@@ -44,16 +44,16 @@ pub enum Status {
 }
 
 /// Returns the status of `actor`, counting silence from the time `since` at the earliest.
-pub fn status(baseline: &Baseline, run: &Run, actor: Actor, since: Time) -> Status {
+pub fn status(baseline: &Baseline, run: &ScheduledRun, actor: Actor, since: Time) -> RequestStatus {
     if run.held(actor).is_some() {
-        return Status::Held;
+        return RequestStatus::Held;
     }
     let profile = &baseline.profiles[actor];
     let trace = &run.trace;
     let silence = run.now().since(last_progress(baseline, run, actor).max(since));
     let awaited = || run.awaited().filter(|index| trace.steps[*index].actor == actor);
     if awaited().any(|index| run.is_queued(index)) {
-        return if silence < QUIET { Status::Working } else { Status::Blocked(Blocked::Queued) };
+        return if silence < QUIET { RequestStatus::Working } else { RequestStatus::Blocked(Blocked::Queued) };
     }
     // A message of an unknown protocol may have no reply.
     let unanswered = awaited()
@@ -64,22 +64,22 @@ pub fn status(baseline: &Baseline, run: &Run, actor: Actor, since: Time) -> Stat
         let sent: BTreeSet<&StepName> = trace.steps_of(actor).map(|step| &step.name).collect();
         let is_complete = profile.steps().iter().all(|usual| sent.contains(&usual.name));
         if is_complete || (!profile.may_work_after(trace.answer(actor)) && silence >= QUIET) {
-            return Status::Finished;
+            return RequestStatus::Finished;
         }
     }
     if silence < profile.longest_step_gap + profile.longest_step_gap + MARGIN_WITH_SIGN {
-        return Status::Working;
+        return RequestStatus::Working;
     }
     match sign_of_waiting(baseline, run, actor, unanswered) {
-        Some(blocked) => Status::Blocked(blocked),
-        None if silence < patience(baseline, actor) => Status::Working,
-        None if has_exited => Status::Idle,
-        None => Status::Blocked(blocked_after_last_step(run, actor)),
+        Some(blocked) => RequestStatus::Blocked(blocked),
+        None if silence < patience(baseline, actor) => RequestStatus::Working,
+        None if has_exited => RequestStatus::Idle,
+        None => RequestStatus::Blocked(blocked_after_last_step(run, actor)),
     }
 }
 
 /// Describes a request that waits for something that no step shows.
-pub fn blocked_after_last_step(run: &Run, actor: Actor) -> Blocked {
+pub fn blocked_after_last_step(run: &ScheduledRun, actor: Actor) -> Blocked {
     Blocked::After(run.trace.steps_of(actor).next_back().map(|step| step.name.label.clone()))
 }
 
@@ -94,19 +94,20 @@ pub fn patience_with_both(baseline: &Baseline) -> Span {
 }
 
 /// Returns when either request last made progress.
-pub fn last_progress_of_both(baseline: &Baseline, run: &Run) -> Time {
+pub fn last_progress_of_both(baseline: &Baseline, run: &ScheduledRun) -> Time {
     last_progress(baseline, run, Actor::A).max(last_progress(baseline, run, Actor::B))
 }
 
 /// Returns when `actor` last did something other than try the same step again.
-fn last_progress(baseline: &Baseline, run: &Run, actor: Actor) -> Time {
+fn last_progress(baseline: &Baseline, run: &ScheduledRun, actor: Actor) -> Time {
     let steps = run.trace.steps_of(actor).filter(|step| baseline.profiles[actor].is_progress(step));
-    let events = run.trace.events.iter().filter(|event| event.actor == actor && event.kind != EventKind::HandedOff);
+    let events =
+        run.trace.events.iter().filter(|event| event.actor == actor && event.kind != RequestEventKind::HandedOff);
     steps.map(Step::last_time).chain(events.map(|event| event.at)).max().unwrap_or(Time::START)
 }
 
 /// Returns whether a client has stopped waiting for a message that Locklab delays.
-pub fn has_given_up(baseline: &Baseline, run: &Run) -> bool {
+pub fn has_given_up(baseline: &Baseline, run: &ScheduledRun) -> bool {
     // An action that does not wait for its step exits during the pause too, but answers as usual.
     let has_exited_unusually = |actor: Actor| {
         let (Some(held), Some((ended, answer))) = (run.held(actor), run.trace.ending(actor)) else { return false };
@@ -117,7 +118,7 @@ pub fn has_given_up(baseline: &Baseline, run: &Run) -> bool {
 }
 
 /// Returns whether `actor` is waiting for a lock that the other request has, in Redis or in a database.
-pub fn waits_for_other(baseline: &Baseline, run: &Run, actor: Actor) -> bool {
+pub fn waits_for_other(baseline: &Baseline, run: &ScheduledRun, actor: Actor) -> bool {
     let trace = &run.trace;
     let locks = baseline.lock_use(trace);
     if let Some(key) = locks.wanted_by(trace, actor) {
@@ -132,7 +133,12 @@ pub fn waits_for_other(baseline: &Baseline, run: &Run, actor: Actor) -> bool {
 }
 
 /// Returns the step at which `actor` is seen to wait: one without a reply, a refused lock or a retry.
-fn sign_of_waiting(baseline: &Baseline, run: &Run, actor: Actor, unanswered: Option<&Step>) -> Option<Blocked> {
+fn sign_of_waiting(
+    baseline: &Baseline,
+    run: &ScheduledRun,
+    actor: Actor,
+    unanswered: Option<&Step>,
+) -> Option<Blocked> {
     // A step that was sent a moment ago is not stuck in its service. It is one more attempt of a polling loop.
     if let Some(step) = unanswered.filter(|step| run.now().since(step.sent) >= QUIET) {
         return Some(Blocked::At(step.name.label.clone()));
@@ -140,12 +146,12 @@ fn sign_of_waiting(baseline: &Baseline, run: &Run, actor: Actor, unanswered: Opt
     let profile = &baseline.profiles[actor];
     let locks = baseline.lock_use(&run.trace);
     let mut steps =
-        locks.steps_of(&run.trace, actor).rev().filter(|(_, event)| !matches!(event, Some(LockEvent::Touched(_))));
+        locks.steps_of(&run.trace, actor).rev().filter(|(_, event)| !matches!(event, Some(LockAction::Touched(_))));
     // A waiter may poll in a transaction, or subscribe to the release. Neither says what it is waiting for.
     let is_attempt = |step: &Step| !step.access.is_transaction_boundary() && !step.label.verb.ends_with("SUBSCRIBE");
     let (last, event) = steps.find(|(step, _)| is_attempt(step))?;
     // A request that has exited after its last attempt has gone, unless it usually works on after its response.
     let has_gone = run.trace.ending(actor).is_some_and(|(ended, _)| last.sent < ended) && !profile.has_late_steps;
-    let is_waiting = !profile.is_progress(last) || matches!(event, Some(LockEvent::Refused(_)));
+    let is_waiting = !profile.is_progress(last) || matches!(event, Some(LockAction::Refused(_)));
     (is_waiting && !has_gone).then(|| Blocked::After(Some(last.name.label.clone())))
 }

@@ -1,7 +1,7 @@
 //! One run of the requests: its trace, whose turn it is, and which message is held back.
 //!
-//! A proxy gets a [`Ticket`] for each step. With it, the proxy waits while the run [`holds`](Run::holds) the step, asks
-//! for its [`fate`](Run::fate), and then reports the delivery and the reply.
+//! A proxy gets a [`Ticket`] for each step. With it, the proxy waits while the run [`holds`](ScheduledRun::holds) the
+//! step, asks for its [`fate`](ScheduledRun::fate), and then reports the delivery and the reply.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -9,17 +9,17 @@ use locklab_history::time::{Span, Time};
 
 use crate::actor::{Actor, PerActor};
 use crate::plan::Preemption;
-use crate::step::{Access, KeyChange, Reply, Step};
-use crate::trace::{Event, EventKind, Trace};
+use crate::step::{Access, ObservedKeyChange, ReplyKind, Step};
+use crate::trace::{RequestEvent, RequestEventKind, RunTrace};
 
 /// A client that closes its connection sooner after a message never meant to wait for the reply.
 const FIRE_AND_FORGET: Span = Span::from_millis(100);
 
 /// The state of one run of both requests.
 #[derive(Debug, Default)]
-pub struct Run {
+pub struct ScheduledRun {
     /// What has happened so far.
-    pub trace: Trace,
+    pub trace: RunTrace,
     /// The request that may move. Nothing is recorded while there is none.
     pub turn: Option<Actor>,
     /// When it got the turn.
@@ -29,7 +29,7 @@ pub struct Run {
     /// The preemptions that have not happened yet. The first is a *trap*: it springs when its step arrives.
     pub traps: VecDeque<Preemption>,
     /// What a trap does to its step.
-    pub effect: Effect,
+    pub effect: TrapEffect,
     /// Whether every message but the held one has to wait.
     pub is_frozen: bool,
     /// Whether a client has closed its connection while it was waiting for a step.
@@ -83,7 +83,7 @@ pub enum Direction {
 
 /// What happens to the step of a trap.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Effect {
+pub enum TrapEffect {
     /// It is held back.
     #[default]
     Pause,
@@ -111,11 +111,11 @@ pub enum Fate {
     Drop,
 }
 
-impl Run {
+impl ScheduledRun {
     /// Returns the run that follows this one. Its time starts at zero.
     #[must_use]
-    pub fn next(&self) -> Run {
-        Run { number: self.number + 1, ..Run::default() }
+    pub fn next(&self) -> ScheduledRun {
+        ScheduledRun { number: self.number + 1, ..ScheduledRun::default() }
     }
 
     /// Sets the time since the start of the run. The driver calls this before each use of the run.
@@ -129,8 +129,8 @@ impl Run {
     }
 
     /// Adds an event to the trace, at the current time.
-    pub fn record(&mut self, actor: Actor, kind: EventKind) {
-        self.trace.events.push(Event { at: self.now, actor, kind });
+    pub fn record(&mut self, actor: Actor, kind: RequestEventKind) {
+        self.trace.events.push(RequestEvent { at: self.now, actor, kind });
     }
 
     /// Lets `actor` move. If the other request was still moving, it counts as finished.
@@ -241,7 +241,7 @@ impl Run {
     }
 
     /// Notes the reply to a step.
-    pub fn answer(&mut self, ticket: Ticket, reply: Reply) {
+    pub fn answer(&mut self, ticket: Ticket, reply: ReplyKind) {
         let now = self.now;
         if let Some(step) = self.step(ticket) {
             step.answered = Some(now);
@@ -250,9 +250,9 @@ impl Run {
     }
 
     /// Notes what a Redis step did to its keys, which also shows whether it was a write.
-    pub fn observe(&mut self, ticket: Ticket, keys: Vec<KeyChange>) {
+    pub fn observe(&mut self, ticket: Ticket, keys: Vec<ObservedKeyChange>) {
         let Some(step) = self.step(ticket) else { return };
-        let is_confirmed_write = step.access == Access::Read && step.reply == Some(Reply::Confirmed);
+        let is_confirmed_write = step.access == Access::Read && step.reply == Some(ReplyKind::Confirmed);
         if is_confirmed_write || keys.iter().any(|change| change.is_changed) {
             step.access = Access::Write;
         }
@@ -300,7 +300,7 @@ impl Run {
 
     fn resume(&mut self, actor: Actor) {
         if self.held(actor).is_some_and(|held| held.is_preemption) {
-            self.record(actor, EventKind::Resumed);
+            self.record(actor, RequestEventKind::Resumed);
         }
         self.standing[actor] = Standing::Moving;
     }
@@ -313,14 +313,14 @@ impl Run {
     /// Applies the next trap to the step at `index`, and returns whether that has to wait.
     fn spring(&mut self, actor: Actor, index: usize, direction: Direction) -> bool {
         self.traps.pop_front();
-        if self.effect == Effect::Fail {
+        if self.effect == TrapEffect::Fail {
             self.fates.insert(index, Fate::Fail);
-            self.record(actor, EventKind::Failed(index));
+            self.record(actor, RequestEventKind::Failed(index));
             return false;
         }
         self.standing[actor] = Standing::Held(Held { index, direction, is_preemption: true });
-        self.is_frozen = self.effect == Effect::Freeze;
-        self.record(actor, EventKind::Paused(index));
+        self.is_frozen = self.effect == TrapEffect::Freeze;
+        self.record(actor, RequestEventKind::Paused(index));
         true
     }
 

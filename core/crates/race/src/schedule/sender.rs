@@ -8,7 +8,7 @@
 //!
 //! After a wrong guess, the trial runs another possible interleaving, and the report shows the step in the wrong lane.
 
-use super::run::{Run, Standing};
+use super::run::{ScheduledRun, Standing};
 use crate::actor::Actor;
 use crate::baseline::Baseline;
 use crate::names::Names;
@@ -22,7 +22,7 @@ pub struct Sender {
 }
 
 /// Returns the sender of `step`, whose `actor` is the request that has the turn.
-pub fn identify(run: &Run, baseline: Option<&Baseline>, step: &Step) -> Sender {
+pub fn identify(run: &ScheduledRun, baseline: Option<&Baseline>, step: &Step) -> Sender {
     let other = step.actor.other();
     let inferred = match (step.origin, run.standing[other], baseline) {
         (Origin::Action(actor), ..) => return Sender { actor, is_inferred: false },
@@ -38,7 +38,7 @@ pub fn identify(run: &Run, baseline: Option<&Baseline>, step: &Step) -> Sender {
 }
 
 /// Returns whether `step` belongs to the request that is waiting for `held`, as the renewal of its lease does.
-fn is_own_work(run: &Run, baseline: &Baseline, held: &Step, step: &Step) -> bool {
+fn is_own_work(run: &ScheduledRun, baseline: &Baseline, held: &Step, step: &Step) -> bool {
     let moving = || run.trace.steps_of(step.actor);
     let has_other_connection =
         moving().any(|own| own.label.service == step.label.service && own.connection != step.connection);
@@ -64,7 +64,7 @@ fn is_own_work(run: &Run, baseline: &Baseline, held: &Step, step: &Step) -> bool
 /// 4. Its last step had the same label, so this is a retry.
 /// 5. Its last step came from the same process.
 /// 6. It sent the previous step on this connection.
-fn likelier_sender(run: &Run, baseline: &Baseline, step: &Step) -> Actor {
+fn likelier_sender(run: &ScheduledRun, baseline: &Baseline, step: &Step) -> Actor {
     let trace = &run.trace;
     let last = |actor: Actor| trace.steps_of(actor).next_back();
     let begin = trace
@@ -86,7 +86,7 @@ fn only(holds: impl Fn(Actor) -> bool) -> Option<Actor> {
     Actor::BOTH.into_iter().find(|actor| holds(*actor) && !holds(actor.other()))
 }
 
-fn awaits_reply(run: &Run, actor: Actor) -> bool {
+fn awaits_reply(run: &ScheduledRun, actor: Actor) -> bool {
     let mut awaited = run.awaited().map(|index| (index, &run.trace.steps[index]));
     // A message of an unknown protocol may have no reply.
     awaited.any(|(index, step)| {
@@ -95,7 +95,7 @@ fn awaits_reply(run: &Run, actor: Actor) -> bool {
 }
 
 /// Returns whether `actor` usually sends a step like this next, and has not been refused a lock that it needs first.
-fn expects(run: &Run, baseline: &Baseline, actor: Actor, step: &Step) -> bool {
+fn expects(run: &ScheduledRun, baseline: &Baseline, actor: Actor, step: &Step) -> bool {
     let usual = || baseline.profiles[actor].known_steps();
     let name = run.trace.next_name(actor, &step.name.label, &Names::default());
     let is_refused = run.trace.steps_of(actor).rev().find(|last| last.is_conditional).is_some_and(|last| {

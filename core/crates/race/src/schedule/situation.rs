@@ -2,8 +2,8 @@
 
 use locklab_history::time::Span;
 
-use super::progress::{Status, has_given_up, last_progress_of_both, status, waits_for_other};
-use super::run::{Run, Standing};
+use super::progress::{RequestStatus, has_given_up, last_progress_of_both, status, waits_for_other};
+use super::run::{ScheduledRun, Standing};
 use crate::actor::{Actor, PerActor};
 use crate::baseline::Baseline;
 use crate::options::RaceOptions;
@@ -54,11 +54,11 @@ pub struct Commands {
 
 /// The state of a run at one moment.
 #[derive(Clone, Debug)]
-pub struct Situation {
+pub struct RunSituation {
     /// The request that has the turn.
     pub actor: Actor,
     /// Its status.
-    pub own: Status,
+    pub own: RequestStatus,
     /// Whether the other request could use the turn.
     pub can_other_move: bool,
     /// Whether no request has more work, as far as the steps show.
@@ -67,19 +67,19 @@ pub struct Situation {
     pub ending: Option<Ending>,
 }
 
-impl Situation {
+impl RunSituation {
     /// Assesses a run that is to go on until `is_reached`, and in which the requests may be silent for `limit`.
     ///
     /// # Panics
     /// Panics if no action has been started.
     pub fn of(
         baseline: &Baseline,
-        run: &Run,
+        run: &ScheduledRun,
         commands: &Commands,
         cast: Cast,
         limit: Span,
-        is_reached: impl Fn(&Run) -> bool,
-    ) -> Situation {
+        is_reached: impl Fn(&ScheduledRun) -> bool,
+    ) -> RunSituation {
         let actor = run.turn.expect("an action has been started");
         let other = actor.other();
         let progress = last_progress_of_both(baseline, run);
@@ -87,10 +87,10 @@ impl Situation {
         let own = status(baseline, run, actor, run.turn_start);
         // A worker that was refused a lock may have dropped its job. With `done`, the user says when work is over.
         let is_dropped = |actor: Actor| !commands.is_running[actor] && (commands.has_done || silence > DROPPED);
-        let has_ended = |actor: Actor, status: &Status| match status {
-            Status::Finished | Status::Idle => true,
-            Status::Working | Status::Blocked(_) => is_dropped(actor) && run.awaited().next().is_none(),
-            Status::Held => false,
+        let has_ended = |actor: Actor, status: &RequestStatus| match status {
+            RequestStatus::Finished | RequestStatus::Idle => true,
+            RequestStatus::Working | RequestStatus::Blocked(_) => is_dropped(actor) && run.awaited().next().is_none(),
+            RequestStatus::Held => false,
         };
         let has_other_ended = match run.standing[other] {
             Standing::NotStarted => cast == Cast::Started,
@@ -99,7 +99,7 @@ impl Situation {
         };
         let can_other_move = match run.standing[other] {
             Standing::NotStarted => cast == Cast::Both,
-            Standing::Parked => own == Status::Finished || (own == Status::Idle && !has_other_ended),
+            Standing::Parked => own == RequestStatus::Finished || (own == RequestStatus::Idle && !has_other_ended),
             Standing::Held(_) => true,
             Standing::Moving | Standing::Finished => false,
         };
@@ -110,7 +110,7 @@ impl Situation {
         } else {
             stall(baseline, run, silence, limit)
         };
-        Situation { actor, is_over: has_ended(actor, &own) && has_other_ended, own, can_other_move, ending }
+        RunSituation { actor, is_over: has_ended(actor, &own) && has_other_ended, own, can_other_move, ending }
     }
 }
 
@@ -123,7 +123,7 @@ pub fn silence_limit(kind: Kind, options: &RaceOptions) -> Span {
 }
 
 /// Returns the ending of a run that has made no progress for `silence`, if that is long enough for one.
-fn stall(baseline: &Baseline, run: &Run, silence: Span, limit: Span) -> Option<Ending> {
+fn stall(baseline: &Baseline, run: &ScheduledRun, silence: Span, limit: Span) -> Option<Ending> {
     if silence < DEADLOCK.min(limit) {
         return None;
     }

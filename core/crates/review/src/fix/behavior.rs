@@ -15,7 +15,7 @@ use crate::client::{HOLDER, WAITER};
 use crate::evidence::Witness;
 use crate::report::Finding;
 use crate::runner::Runner;
-use crate::settings::Settings;
+use crate::settings::ReviewSettings;
 use crate::timing::SHORT_WORK;
 use crate::trial::Trial;
 use crate::workloads;
@@ -53,7 +53,7 @@ struct Write<'a> {
 }
 
 impl Behavior {
-    pub fn observe(runner: &Runner, settings: Settings) -> Behavior {
+    pub fn observe(runner: &Runner, settings: ReviewSettings) -> Behavior {
         let mut probes = Vec::new();
         for (operation, trial) in situations(settings, runner.extends_manually()) {
             let run = runner.run(&trial, &mut |_| None).ok().and_then(|mut run| run.witnesses.pop());
@@ -114,7 +114,7 @@ impl Probe {
 
 /// Returns one client, a rival that calls acquire once, a holder that acquires again, a renewal, and the failures of
 /// each operation's first command.
-fn situations(settings: Settings, extends_manually: bool) -> Vec<(Phase, Trial)> {
+fn situations(settings: ReviewSettings, extends_manually: bool) -> Vec<(Phase, Trial)> {
     let [alone, mut contended, long_work] = workloads::baseline(settings);
     let alone = alone.working(SHORT_WORK);
     let [extension, ..] = workloads::extensions(settings);

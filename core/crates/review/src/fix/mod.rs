@@ -20,10 +20,10 @@ use self::lease::Lease;
 use self::source::Source;
 use super::assembly::assemble;
 use super::evidence::Entry;
-use super::extent::Extent;
+use super::extent::ReviewExtent;
 use super::messages;
 use super::report::{Finding, FindingClass, Patched, ReviewReport, finding_key};
-use super::request::{ReviewRequest, Subject};
+use super::request::{ReviewRequest, ReviewedLock};
 use super::runner::Runner;
 use super::state::Review;
 
@@ -51,7 +51,7 @@ pub(super) struct Fix {
     /// The keys of the defects in any run of the edited lock.
     pub defects: Vec<String>,
     /// How far the review of that lock went.
-    pub extent: Extent,
+    pub extent: ReviewExtent,
 }
 
 /// A definition with what its experiments have shown.
@@ -63,7 +63,7 @@ struct Reviewed {
     report: ReviewReport,
     /// The keys of the defects in any run, including those that the report omits.
     defects: Vec<String>,
-    extent: Extent,
+    extent: ReviewExtent,
     /// The keys of the findings that have been edited away.
     edited: Vec<String>,
 }
@@ -156,7 +156,7 @@ impl Reviewed {
 
     fn verify(&self, text: &str, target: &Finding, review: &Review, reviewer: Reviewer<'_>) -> Option<Reviewed> {
         let request = ReviewRequest {
-            subject: Subject::Definition { name: "patched.lock".to_owned(), text: text.to_owned() },
+            subject: ReviewedLock::Definition { name: "patched.lock".to_owned(), text: text.to_owned() },
             ttl: Some(review.settings.ttl),
             patches: false,
             ..review.request.clone()

@@ -16,7 +16,7 @@ use super::{Diagnostic, Diagnostics};
 pub const YEAR: Span = Span::from_secs(365 * 24 * 3_600);
 
 /// A TOML value with its byte range in the source.
-pub type Value<'t> = Spanned<DeValue<'t>>;
+pub type TomlValue<'t> = Spanned<DeValue<'t>>;
 
 /// A table that has been checked for unknown keys.
 pub struct Fields<'t> {
@@ -60,7 +60,12 @@ impl<'t> Fields<'t> {
     }
 
     /// Returns the value of `key`, or reports that it is missing.
-    pub(crate) fn required(&self, key: &str, example: &str, diagnostics: &mut Diagnostics) -> Option<&'t Value<'t>> {
+    pub(crate) fn required(
+        &self,
+        key: &str,
+        example: &str,
+        diagnostics: &mut Diagnostics,
+    ) -> Option<&'t TomlValue<'t>> {
         let value = self.value(key);
         if value.is_none() {
             self.report_missing(key, example, diagnostics);
@@ -69,7 +74,7 @@ impl<'t> Fields<'t> {
     }
 
     /// Returns the value of `key`.
-    pub fn value(&self, key: &str) -> Option<&'t Value<'t>> {
+    pub fn value(&self, key: &str) -> Option<&'t TomlValue<'t>> {
         self.table.iter().find(|(name, _)| name.get_ref() == key).map(|(_, value)| value)
     }
 
@@ -160,7 +165,7 @@ impl<'t> SpannedStr<'t> {
 }
 
 /// Reads a table.
-pub fn table<'t>(value: &'t Value<'t>, diagnostics: &mut Diagnostics) -> Option<&'t DeTable<'t>> {
+pub fn table<'t>(value: &'t TomlValue<'t>, diagnostics: &mut Diagnostics) -> Option<&'t DeTable<'t>> {
     match value.get_ref() {
         DeValue::Table(table) => Some(table),
         other => {
@@ -172,7 +177,7 @@ pub fn table<'t>(value: &'t Value<'t>, diagnostics: &mut Diagnostics) -> Option<
 
 /// Reads an array of tables, `[[name]]`.
 pub(crate) fn tables<'t>(
-    value: &'t Value<'t>,
+    value: &'t TomlValue<'t>,
     name: &str,
     diagnostics: &mut Diagnostics,
 ) -> Vec<(&'t DeTable<'t>, Range<usize>)> {
@@ -192,7 +197,7 @@ pub(crate) fn tables<'t>(
 }
 
 /// Reads a string.
-pub(crate) fn string<'t>(value: &'t Value<'t>, diagnostics: &mut Diagnostics) -> Option<SpannedStr<'t>> {
+pub(crate) fn string<'t>(value: &'t TomlValue<'t>, diagnostics: &mut Diagnostics) -> Option<SpannedStr<'t>> {
     match value.get_ref() {
         DeValue::String(text) => Some(SpannedStr { text: text.as_ref(), at: value.span() }),
         other => {
@@ -203,7 +208,11 @@ pub(crate) fn string<'t>(value: &'t Value<'t>, diagnostics: &mut Diagnostics) ->
 }
 
 /// Reads a duration within `bounds`.
-pub(crate) fn span_value(value: &Value, bounds: RangeInclusive<Span>, diagnostics: &mut Diagnostics) -> Option<Span> {
+pub(crate) fn span_value(
+    value: &TomlValue,
+    bounds: RangeInclusive<Span>,
+    diagnostics: &mut Diagnostics,
+) -> Option<Span> {
     let DeValue::String(text) = value.get_ref() else {
         let expected = msg!("a duration string such as \"10s\"");
         wrong_type(value.span(), expected, value.get_ref(), diagnostics);
@@ -262,7 +271,7 @@ pub(crate) fn invalid_duration(string: &SpannedStr, error: SpanError, diagnostic
 }
 
 /// Reads an integer within `bounds`.
-pub fn integer(value: &Value, bounds: RangeInclusive<i64>, diagnostics: &mut Diagnostics) -> Option<i64> {
+pub fn integer(value: &TomlValue, bounds: RangeInclusive<i64>, diagnostics: &mut Diagnostics) -> Option<i64> {
     let DeValue::Integer(literal) = value.get_ref() else {
         wrong_type(value.span(), msg!("an integer"), value.get_ref(), diagnostics);
         return None;

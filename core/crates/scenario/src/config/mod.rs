@@ -7,7 +7,7 @@ mod fields;
 mod syntax;
 
 pub use diagnostic::{Diagnostic, Diagnostics, FileErrors};
-pub use fields::{Fields, SpannedStr, Value, YEAR, integer, table, wrong_type};
+pub use fields::{Fields, SpannedStr, TomlValue, YEAR, integer, table, wrong_type};
 pub use syntax::report_syntax_errors;
 
 pub(crate) use fields::{excerpt, span, span_value, string, tables, unknown_key, unknown_name, words};

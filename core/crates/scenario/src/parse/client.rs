@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::LockId;
-use locklab_history::{ResourceKind, Step};
+use locklab_history::{ClientStep, ResourceKind};
 use locklab_i18n::{msg, tr};
 use locklab_worker::Reaction;
 use toml::de::DeTable;
@@ -205,7 +205,7 @@ fn skip_if_done(
             .add(fields.key_range("skip_if_done"), tr!("`skip_if_done` requires a job resource"))
             .hint(tr!("set `kind = \"job\"` in [resource]"));
     }
-    if skip_if_done && steps.is_some_and(|steps| !steps.steps.contains(&Step::Read)) {
+    if skip_if_done && steps.is_some_and(|steps| !steps.steps.contains(&ClientStep::Read)) {
         diagnostics
             .add(fields.key_range("skip_if_done"), tr!("`skip_if_done` has no effect without a \"read\" step"))
             .hint(tr!("add \"read\" where the client checks whether the job is done, usually right after \"lock\""));

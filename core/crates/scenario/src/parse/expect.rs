@@ -16,7 +16,7 @@ use super::lock::ParsedLock;
 use super::names::Names;
 use crate::Expectation;
 use crate::config::{
-    Diagnostics, Fields, SpannedStr, Value, YEAR, excerpt, integer, span, span_value, string, table, unknown_key,
+    Diagnostics, Fields, SpannedStr, TomlValue, YEAR, excerpt, integer, span, span_value, string, table, unknown_key,
     unknown_name, wrong_type,
 };
 
@@ -230,7 +230,7 @@ fn metrics(fields: &Fields, diagnostics: &mut Diagnostics) -> Vec<(&'static str,
 }
 
 /// Parses an amount of the same type as `default`.
-fn amount(value: &Value, default: &Amount, diagnostics: &mut Diagnostics) -> Option<Amount> {
+fn amount(value: &TomlValue, default: &Amount, diagnostics: &mut Diagnostics) -> Option<Amount> {
     match default {
         Amount::Span(_) => Some(Amount::Span(span_value(value, Span::ZERO..=YEAR, diagnostics)?)),
         Amount::Count(_) => Some(Amount::Count(integer(value, 0..=i64::MAX, diagnostics)? as u64)),
@@ -245,7 +245,7 @@ fn amount(value: &Value, default: &Amount, diagnostics: &mut Diagnostics) -> Opt
 }
 
 /// Parses `[["10s", "12s"], ["30s", "never"]]`, or a single interval `["10s", "12s"]`.
-fn intervals(value: &Value, diagnostics: &mut Diagnostics) -> Option<Vec<Interval>> {
+fn intervals(value: &TomlValue, diagnostics: &mut Diagnostics) -> Option<Vec<Interval>> {
     let DeValue::Array(list) = value.get_ref() else {
         wrong_type(value.span(), msg!("an array such as [[\"10s\", \"12s\"]]"), value.get_ref(), diagnostics);
         return None;
@@ -256,7 +256,7 @@ fn intervals(value: &Value, diagnostics: &mut Diagnostics) -> Option<Vec<Interva
     list.iter().map(|pair| interval(pair, diagnostics)).collect()
 }
 
-fn interval(value: &Value, diagnostics: &mut Diagnostics) -> Option<Interval> {
+fn interval(value: &TomlValue, diagnostics: &mut Diagnostics) -> Option<Interval> {
     let DeValue::Array(pair) = value.get_ref() else {
         wrong_type(value.span(), msg!("a pair such as [\"10s\", \"12s\"]"), value.get_ref(), diagnostics);
         return None;

@@ -7,14 +7,12 @@ use std::sync::Arc;
 use locklab_history::time::Span;
 use locklab_history::wire::hash_tag;
 use locklab_i18n::{msg, tr};
-use locklab_locks::{LockSpec, TokenFormat, Value};
+use locklab_locks::{LockParameter, LockSpec, TokenFormat};
 use toml::de::{DeTable, DeValue};
 
 use super::key::{FOREVER, Key, ValueType, has_key, keywords};
 use super::kind;
-use crate::config::{
-    Diagnostics, Fields, SpannedStr, Value as TomlValue, YEAR, excerpt, integer, span, string, wrong_type,
-};
+use crate::config::{Diagnostics, Fields, SpannedStr, TomlValue, YEAR, excerpt, integer, span, string, wrong_type};
 use crate::{ConnectionSettings, LockSettings};
 
 /// The keys common to all locks.
@@ -210,13 +208,13 @@ fn validate_key(input: &SpannedStr, diagnostics: &mut Diagnostics) -> bool {
 }
 
 /// Parses a lock-specific parameter. It is validated later, once the set of locks is known.
-fn extra_value(value: &TomlValue, diagnostics: &mut Diagnostics) -> Option<Value> {
+fn extra_value(value: &TomlValue, diagnostics: &mut Diagnostics) -> Option<LockParameter> {
     match value.get_ref() {
-        DeValue::Boolean(flag) => Some(Value::Bool(*flag)),
-        DeValue::Integer(_) => integer(value, i64::MIN..=i64::MAX, diagnostics).map(Value::Integer),
+        DeValue::Boolean(flag) => Some(LockParameter::Bool(*flag)),
+        DeValue::Integer(_) => integer(value, i64::MIN..=i64::MAX, diagnostics).map(LockParameter::Integer),
         DeValue::String(text) => Some(match text.parse::<Span>() {
-            Ok(span) => Value::Span(span),
-            Err(_) => Value::Keyword(text.to_string()),
+            Ok(span) => LockParameter::Span(span),
+            Err(_) => LockParameter::Keyword(text.to_string()),
         }),
         other => {
             wrong_type(value.span(), msg!("a boolean, an integer or a string"), other, diagnostics);

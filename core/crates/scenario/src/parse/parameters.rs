@@ -4,7 +4,7 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use locklab_i18n::{Text, tr};
-use locklab_locks::{LockSpec, ParamError, Params, Value};
+use locklab_locks::{LockParameter, LockSpec, ParamError, Params};
 
 use super::key::{ValueType, has_key, key_names};
 use super::lock::ParsedLock;
@@ -87,7 +87,7 @@ fn library_hint(table: &ParsedLock, name: &str, spec: &LockSpec) -> Option<Text>
     let key = spec.key_for_library_name(name)?;
     let is_count = super::lock::KEYS.iter().any(|ours| ours.name == key && matches!(ours.value, ValueType::Integer(_)));
     Some(match table.settings.extra.get(name) {
-        Some(Value::Integer(_)) if !is_count => {
+        Some(LockParameter::Integer(_)) if !is_count => {
             tr!("Locklab calls it `{key}`, and needs a unit, as in \"30s\" or \"500ms\"", key)
         }
         _ => tr!("Locklab calls it `{key}`", key),

@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use locklab_history::time::{Span, SpanError};
 use locklab_history::wire::LockId;
-use locklab_history::{Mode, Step};
+use locklab_history::{ClientStep, Mode};
 use locklab_i18n::{Text, nearest, tr};
 use locklab_locks::MAX_TTL;
 
@@ -22,7 +22,7 @@ pub(super) const KEYWORDS: [&str; 8] = ["lock", "unlock", "extend", "check", "re
 /// A client's steps.
 pub(super) struct Steps {
     /// The steps, which refer to locks by their index in `slots`.
-    pub(super) steps: Vec<Step>,
+    pub(super) steps: Vec<ClientStep>,
     /// The distinct lock and mode pairs, in order of first use. `None` is the client's default lock.
     pub(super) slots: Vec<(Option<LockId>, Mode)>,
 }
@@ -61,7 +61,7 @@ fn shorthand(fields: &Fields, lock: Option<&ParsedLock>, mode: Mode, diagnostics
         ));
         return None;
     }
-    Some(Steps { steps: Step::read_modify_write(span).to_vec(), slots: vec![(None, mode)] })
+    Some(Steps { steps: ClientStep::read_modify_write(span).to_vec(), slots: vec![(None, mode)] })
 }
 
 fn explicit_steps(
@@ -106,22 +106,22 @@ fn explicit_steps(
 struct Parser<'a> {
     lock: Option<&'a ParsedLock>,
     mode: Mode,
-    steps: Vec<Step>,
+    steps: Vec<ClientStep>,
     slots: Vec<(Option<LockId>, Mode)>,
 }
 
 impl Parser<'_> {
-    fn step(&mut self, input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<Step> {
+    fn step(&mut self, input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<ClientStep> {
         let (verb, argument) = match input.text.split_once(' ') {
             Some((verb, argument)) => (verb, Some(argument.trim())),
             None => (input.text, None),
         };
         let step = match verb {
             "lock" | "unlock" | "extend" | "check" => return self.lock_step(input, verb, argument, diagnostics),
-            "read" => Step::Read,
-            "write" => Step::Write,
-            "atomic" => Step::Atomic,
-            "call" => Step::Call,
+            "read" => ClientStep::Read,
+            "write" => ClientStep::Write,
+            "atomic" => ClientStep::Atomic,
+            "call" => ClientStep::Call,
             _ => return work_step(input, diagnostics),
         };
         if argument.is_some() {
@@ -142,7 +142,7 @@ impl Parser<'_> {
         verb: &str,
         argument: Option<&str>,
         diagnostics: &mut Diagnostics,
-    ) -> Option<Step> {
+    ) -> Option<ClientStep> {
         let is_key = |word: &str| self.lock.is_some_and(|lock| lock.settings.keys.iter().any(|key| **key == *word));
         let is_option = |word: &&str| (word.contains('=') || word.parse::<Span>().is_ok()) && !is_key(word);
         let (options, target): (Vec<&str>, Vec<&str>) = words(argument.unwrap_or("")).into_iter().partition(is_option);
@@ -172,10 +172,10 @@ impl Parser<'_> {
         let target = target.join(" ");
         let slot = self.slot(input, Some(target.as_str()).filter(|target| !target.is_empty()), diagnostics)?;
         Some(match verb {
-            "lock" => Step::Lock { slot, ttl, cancel },
-            "unlock" => Step::Unlock { slot, cancel },
-            "extend" => Step::Extend { slot, ttl },
-            _ => Step::Check { slot },
+            "lock" => ClientStep::Lock { slot, ttl, cancel },
+            "unlock" => ClientStep::Unlock { slot, cancel },
+            "extend" => ClientStep::Extend { slot, ttl },
+            _ => ClientStep::Check { slot },
         })
     }
 
@@ -225,25 +225,29 @@ impl Parser<'_> {
 }
 
 /// Reports a step whose prerequisite is missing from the `earlier` steps.
-fn check_order(earlier: &[Step], step: Step, at: &Range<usize>, diagnostics: &mut Diagnostics) {
+fn check_order(earlier: &[ClientStep], step: ClientStep, at: &Range<usize>, diagnostics: &mut Diagnostics) {
     let held = |slot: u8| {
-        let locks =
-            earlier.iter().filter(|step| matches!(step, Step::Lock { slot: other, .. } if *other == slot)).count();
-        let unlocks =
-            earlier.iter().filter(|step| matches!(step, Step::Unlock { slot: other, .. } if *other == slot)).count();
+        let locks = earlier
+            .iter()
+            .filter(|step| matches!(step, ClientStep::Lock { slot: other, .. } if *other == slot))
+            .count();
+        let unlocks = earlier
+            .iter()
+            .filter(|step| matches!(step, ClientStep::Unlock { slot: other, .. } if *other == slot))
+            .count();
         locks > unlocks
     };
     let (message, hint) = match step {
-        Step::Extend { slot, .. } if !held(slot) => {
+        ClientStep::Extend { slot, .. } if !held(slot) => {
             (tr!("\"extend\" without a matching \"lock\""), tr!("put \"lock\" before it"))
         }
-        Step::Unlock { slot, .. } if !held(slot) => {
+        ClientStep::Unlock { slot, .. } if !held(slot) => {
             (tr!("\"unlock\" without a matching \"lock\""), tr!("put \"lock\" before it"))
         }
-        Step::Check { slot } if !held(slot) => {
+        ClientStep::Check { slot } if !held(slot) => {
             (tr!("\"check\" without a matching \"lock\""), tr!("put \"lock\" before it"))
         }
-        Step::Write if !earlier.contains(&Step::Read) => {
+        ClientStep::Write if !earlier.contains(&ClientStep::Read) => {
             (tr!("\"write\" without a preceding \"read\""), tr!("put \"read\" before it, or use \"atomic\""))
         }
         _ => return,
@@ -260,12 +264,12 @@ fn split_mode(argument: &str) -> (Option<&str>, Option<Mode>) {
     }
 }
 
-fn work_step(input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<Step> {
+fn work_step(input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<ClientStep> {
     let starts_with_digit = input.text.starts_with(|first: char| first.is_ascii_digit());
     if starts_with_digit
         || matches!(input.text.parse::<Span>(), Ok(_) | Err(SpanError::TooLong | SpanError::TooPrecise))
     {
-        return span(input, Span::ZERO..=YEAR, diagnostics).map(Step::Work);
+        return span(input, Span::ZERO..=YEAR, diagnostics).map(ClientStep::Work);
     }
     let given = excerpt(input.text);
     let diagnostic = diagnostics.add(input.at.clone(), tr!("invalid step \"{given}\"", given));

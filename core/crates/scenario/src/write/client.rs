@@ -1,6 +1,6 @@
 //! Writes `[[client]]` tables.
 
-use locklab_history::Step;
+use locklab_history::ClientStep;
 use locklab_history::time::{Span, Time};
 
 use super::lock::{KeySyntax, time_limit};
@@ -51,7 +51,7 @@ fn add_settings(table: &mut Table, client: &ClientSettings, scenario: &Scenario,
 /// Adds `steps`, and the shorthand `work` in their place if it applies.
 fn add_steps(table: &mut Table, client: &ClientSettings, scenario: &Scenario, keys: &KeySyntax) {
     let has_one_lock = client.locks.len() == 1 && !matches!(keys, KeySyntax::List);
-    let shorthand = Step::usual_work(&client.steps).filter(|_| has_one_lock);
+    let shorthand = ClientStep::usual_work(&client.steps).filter(|_| has_one_lock);
     table.add_some("work", shorthand);
     table.add_entry("steps", steps(client, scenario, keys), shorthand.is_some());
 }
@@ -63,7 +63,7 @@ pub fn format_steps(client: &ClientSettings, scenario: &Scenario) -> String {
 
 fn steps(client: &ClientSettings, scenario: &Scenario, keys: &KeySyntax) -> Vec<String> {
     let names_keys = matches!(keys, KeySyntax::List);
-    let format = |step: &Step| {
+    let format = |step: &ClientStep| {
         let slot = step.slot().and_then(|slot| client.locks.get(usize::from(slot)));
         let key = slot.filter(|_| names_keys).and_then(|(lock, _)| scenario.lock.keys.get(usize::from(lock.0)));
         let mode = slot.filter(|(_, mode)| *mode != client.mode()).map(|(_, mode)| keyword(&MODES, mode));

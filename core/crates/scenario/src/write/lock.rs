@@ -1,7 +1,7 @@
 //! Writes the `[lock]` table.
 
 use locklab_history::time::Span;
-use locklab_locks::{LockSpec, Value};
+use locklab_locks::{LockParameter, LockSpec};
 
 use super::table::{Table, keyword};
 use crate::parse::lock::TOKEN_FORMATS;
@@ -60,10 +60,10 @@ pub(super) fn lock(lock: &LockSettings, keys: &KeySyntax, spec: Option<&LockSpec
     table.add_some("reconnect_delay", connection.reconnect_delay);
     for (name, value) in &lock.extra {
         match value {
-            Value::Bool(flag) => table.add(name, flag),
-            Value::Integer(number) => table.add(name, number),
-            Value::Span(span) => table.add(name, span),
-            Value::Keyword(word) => table.add(name, word),
+            LockParameter::Bool(flag) => table.add(name, flag),
+            LockParameter::Integer(number) => table.add(name, number),
+            LockParameter::Span(span) => table.add(name, span),
+            LockParameter::Keyword(word) => table.add(name, word),
         }
     }
     table.add_some("definition", lock.definition.as_ref());

@@ -23,7 +23,7 @@ pub(super) struct PropertyState {
 /// The result of a search for one property. `C` is the representation of a counterexample.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Answer<C = Counterexample> {
+pub enum SearchAnswer<C = Counterexample> {
     /// The property is violated. Contains the cheapest counterexample found.
     #[serde(rename = "violated")]
     Violated(Box<C>),
@@ -46,13 +46,13 @@ impl PropertyState {
     }
 
     /// Returns the current answer. `is_complete` means that the frontier is empty.
-    pub fn answer(&self, is_complete: bool, coverage: &Coverage) -> Answer {
+    pub fn answer(&self, is_complete: bool, coverage: &Coverage) -> SearchAnswer {
         let counterexample = self.counterexample.as_ref().filter(|_| self.is_final);
         match (counterexample, is_complete && self.unconfirmed == 0, coverage.has_tested(self.property)) {
-            (Some(counterexample), ..) => Answer::Violated(counterexample.clone()),
-            (None, true, true) => Answer::Holds,
-            (None, true, false) => Answer::NotTested,
-            (None, false, _) => Answer::Unknown,
+            (Some(counterexample), ..) => SearchAnswer::Violated(counterexample.clone()),
+            (None, true, true) => SearchAnswer::Holds,
+            (None, true, false) => SearchAnswer::NotTested,
+            (None, false, _) => SearchAnswer::Unknown,
         }
     }
 

@@ -3,11 +3,11 @@
 use locklab_checker::Property;
 use locklab_history::choices::ChoicePoint;
 use locklab_history::{EndReason, Event, EventKind};
-use locklab_simulator::{Progress as StepStatus, idle_limit};
+use locklab_simulator::{StepStatus, idle_limit};
 
 use super::answer::PropertyState;
 use super::frontier::{BranchKind, BranchPoints, PathSuffix};
-use super::lane::Lane;
+use super::lane::SearchLane;
 use super::races::RaceFreeSteps;
 use super::replayer::{CheckedWorld, Position, RunId, RunTree};
 use super::state::StateHash;
@@ -17,7 +17,7 @@ use crate::{Cost, Counterexample};
 /// A lane during a round. It reads the shared state of the search and writes only to the lane.
 pub(super) struct Expander<'a> {
     pub search: &'a Search,
-    pub lane: &'a mut Lane,
+    pub lane: &'a mut SearchLane,
     pub runs: RunTree<'a>,
 }
 

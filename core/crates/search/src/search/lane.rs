@@ -13,7 +13,7 @@ use super::visited::Visited;
 
 /// A part of the frontier of a [`Search`](super::Search), with its findings in the current round.
 #[derive(Clone, Debug)]
-pub struct Lane {
+pub struct SearchLane {
     pub(super) index: usize,
     /// Not shared with other lanes, so that threads do not contend for its reference counts and its script cache.
     pub(super) plan: Arc<Plan>,
@@ -35,9 +35,9 @@ pub struct Lane {
     pub(super) properties: Vec<PropertyState>,
 }
 
-impl Lane {
-    pub(super) fn new(index: usize, plan: Arc<Plan>, initial: CheckedWorld) -> Lane {
-        Lane {
+impl SearchLane {
+    pub(super) fn new(index: usize, plan: Arc<Plan>, initial: CheckedWorld) -> SearchLane {
+        SearchLane {
             index,
             plan,
             frontier: Frontier::new(),

@@ -11,8 +11,8 @@
 //!
 //! # Parallelism
 //!
-//! [`Search::advance`] searches on the calling thread. [`Search::start_round`] divides the work into [`Lane`]s that
-//! share the visited set. [`Search::keep_shard`] divides it among machines, which do not, and [`Summary::merge`]
+//! [`Search::advance`] searches on the calling thread. [`Search::start_round`] divides the work into [`SearchLane`]s
+//! that share the visited set. [`Search::keep_shard`] divides it among machines, which do not, and [`Summary::merge`]
 //! combines their results.
 //!
 //! # Limits
@@ -34,9 +34,9 @@ mod summary;
 mod termination;
 mod visited;
 
-pub use answer::Answer;
+pub use answer::SearchAnswer;
 pub use bounds::Bound;
-pub use lane::Lane;
+pub use lane::SearchLane;
 pub(super) use options::AdversarySetup;
 pub use options::{Arrivals, Reductions, SearchOptions};
 pub use summary::{SearchCoverage, Summary};
@@ -67,7 +67,7 @@ pub struct Search {
     /// The runs that each lane has added.
     runs: [Vec<Branch>; LANES],
     /// The lanes that are not handed out.
-    lanes: Vec<Lane>,
+    lanes: Vec<SearchLane>,
     lane_count: usize,
     /// The cheapest layer that was unexplored at the start of the last round.
     reached: Cost,
@@ -77,7 +77,7 @@ pub struct Search {
 
 /// The status of a search.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Progress {
+pub enum SearchProgress {
     /// Unexplored states remain.
     Running,
     /// The frontier is empty, or every property has a minimal counterexample.
@@ -113,7 +113,7 @@ impl Search {
         let scenario = Scenario { time_limit: None, faults: Vec::new(), ..scenario.clone() };
         let plan = search_plan(&scenario, lock)?;
         let adversary = AdversarySetup::new(&plan, options)?;
-        let mut lane = Lane::new(0, plan.clone(), initial_world(&plan, &adversary, properties));
+        let mut lane = SearchLane::new(0, plan.clone(), initial_world(&plan, &adversary, properties));
         let properties = properties.iter().map(|property| PropertyState::new(*property, &plan.header)).collect();
         let mut search = Search {
             scenario,
@@ -136,7 +136,7 @@ impl Search {
     /// Expands roughly `states` more states, or fewer if the search finishes or mostly revisits known states.
     ///
     /// The search pauses only between frontier entries, so the size of the increments does not affect the result.
-    pub fn advance(&mut self, states: usize) -> Progress {
+    pub fn advance(&mut self, states: usize) -> SearchProgress {
         let mut remaining = states as u64;
         while remaining > 0 && self.frontier_len() > 0 {
             for mut lane in self.take_lanes() {
@@ -144,7 +144,7 @@ impl Search {
                 self.merge_lane(lane);
             }
         }
-        if self.frontier_len() == 0 { Progress::Done } else { Progress::Running }
+        if self.frontier_len() == 0 { SearchProgress::Done } else { SearchProgress::Running }
     }
 
     /// Accepts the counterexamples found so far, even though cheaper ones may exist.
@@ -167,7 +167,7 @@ impl Search {
     /// Keeps only share `index` (from 0) of `count` shares that together cover the frontier.
     pub fn keep_shard(&mut self, index: u32, count: u32) {
         let mut owners = (0..count).cycle();
-        for Lane { frontier, replayer, .. } in &mut self.lanes {
+        for SearchLane { frontier, replayer, .. } in &mut self.lanes {
             frontier.retain(|branches| {
                 let is_kept = owners.next() == Some(index);
                 if !is_kept {
@@ -205,11 +205,11 @@ impl Search {
     /// Returns the approximate memory use in bytes.
     pub fn bytes(&self) -> usize {
         let runs: usize = self.runs.iter().map(Vec::capacity).sum();
-        self.visited.bytes() + runs * size_of::<Branch>() + self.lanes.iter().map(Lane::bytes).sum::<usize>()
+        self.visited.bytes() + runs * size_of::<Branch>() + self.lanes.iter().map(SearchLane::bytes).sum::<usize>()
     }
 
     /// Returns the current answers, in the order in which the properties were given.
-    pub fn answers(&self) -> impl Iterator<Item = (Property, Answer)> + '_ {
+    pub fn answers(&self) -> impl Iterator<Item = (Property, SearchAnswer)> + '_ {
         let is_complete = self.frontier_len() == 0 && self.unsupported().is_none();
         let coverage = self.coverage().runs;
         self.properties.iter().map(move |tracked| (tracked.property, tracked.answer(is_complete, &coverage)))
@@ -225,7 +225,7 @@ impl Search {
         &self.plan
     }
 
-    /// Returns the bounds known in advance. [`Answer::Holds`] covers only runs within them and [`Summary::caps`].
+    /// Returns the bounds known in advance. [`SearchAnswer::Holds`] covers only runs within them and [`Summary::caps`].
     pub fn bounds(&self) -> Vec<Bound> {
         bounds::bounds(&self.plan, self.options, self.adversary.truncations())
     }

@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 
 use locklab_history::EndReason;
 use locklab_i18n::Text;
-use locklab_simulator::{Model, Progress, World};
+use locklab_simulator::{Model, StepStatus, World};
 
 use crate::sink::CheckerSink;
 
@@ -140,12 +140,12 @@ impl Replayer {
     }
 
     /// Advances a world by one step with the given explicit choices.
-    pub fn step(&mut self, world: &mut CheckedWorld, choices: &[u32]) -> Progress {
+    pub fn step(&mut self, world: &mut CheckedWorld, choices: &[u32]) -> StepStatus {
         self.steps += 1;
         world.choices_mut().prepare(choices);
         world.search_step().unwrap_or_else(|error| {
             self.unsupported.get_or_insert(error.reason);
-            Progress::Finished(EndReason::EventLimit)
+            StepStatus::Finished(EndReason::EventLimit)
         })
     }
 

@@ -8,7 +8,7 @@
 //! lanes can expand the same state within one round. It is still counted once.
 
 use super::expander::Expander;
-use super::lane::Lane;
+use super::lane::SearchLane;
 use super::replayer::{LANES, RunTree};
 use super::{Search, initial_world, search_plan};
 
@@ -29,7 +29,7 @@ impl Search {
     ///
     /// Pass each lane to [`Search::run_lane`] on any thread, and then all of them, in order, to
     /// [`Search::merge_lane`]. The other methods are meaningful only between rounds.
-    pub fn start_round(&mut self) -> Vec<Lane> {
+    pub fn start_round(&mut self) -> Vec<SearchLane> {
         if self.lanes.len() == 1 && self.states() >= MIN_PARALLEL_STATES && self.frontier_len() > 0 {
             self.add_lanes();
         }
@@ -37,12 +37,12 @@ impl Search {
     }
 
     /// Explores a lane's share of the round, which takes a few milliseconds.
-    pub fn run_lane(&self, lane: &mut Lane) {
+    pub fn run_lane(&self, lane: &mut SearchLane) {
         self.expand_entries(lane, u64::MAX);
     }
 
     /// Takes back a lane, whether or not it has run. The last lane ends the round.
-    pub fn merge_lane(&mut self, mut lane: Lane) {
+    pub fn merge_lane(&mut self, mut lane: SearchLane) {
         assert_eq!(lane.index, self.lanes.len(), "lanes must be merged in order");
         self.visited.append(&mut lane.visited);
         self.runs[lane.index].append(&mut lane.runs);
@@ -54,7 +54,7 @@ impl Search {
     }
 
     /// Moves all lanes to the next unexplored layer, balances them and hands them out.
-    pub(super) fn take_lanes(&mut self) -> Vec<Lane> {
+    pub(super) fn take_lanes(&mut self) -> Vec<SearchLane> {
         let next_layers = self.lanes.iter().filter_map(|lane| lane.frontier.next_layer());
         let Some((layer, min_cost)) = next_layers.min().zip(self.min_cost()) else { return Vec::new() };
         self.reached = min_cost;
@@ -66,7 +66,7 @@ impl Search {
 
     /// Expands entries until the lane's round is over or `limit` is used up, and returns the amount used. An entry
     /// counts as the number of states that it expands, and at least as one.
-    pub(super) fn expand_entries(&self, lane: &mut Lane, limit: u64) -> u64 {
+    pub(super) fn expand_entries(&self, lane: &mut SearchLane, limit: u64) -> u64 {
         let last_step = lane.replayer.steps + STEPS_PER_ROUND;
         let mut used = 0;
         self.with_expander(lane, |expander| {
@@ -82,7 +82,7 @@ impl Search {
         used
     }
 
-    pub(super) fn with_expander(&self, lane: &mut Lane, work: impl FnOnce(&mut Expander<'_>)) {
+    pub(super) fn with_expander(&self, lane: &mut SearchLane, work: impl FnOnce(&mut Expander<'_>)) {
         assert!(lane.properties.is_empty(), "a lane runs once per round");
         lane.properties.clone_from(&self.properties);
         let runs = RunTree { shared: &self.runs, lane: lane.index, added: std::mem::take(&mut lane.runs) };
@@ -96,7 +96,7 @@ impl Search {
         for index in 1..LANES {
             let plan = search_plan(&self.scenario, &self.lock).expect("the first lane has the same plan");
             let world = initial_world(&plan, &self.adversary, &properties);
-            self.lanes.push(Lane::new(index, plan, world));
+            self.lanes.push(SearchLane::new(index, plan, world));
         }
         self.lanes.iter_mut().for_each(|lane| lane.replayer.max_snapshots = SNAPSHOTS_PER_LANE);
         self.lane_count = self.lanes.len();
@@ -106,7 +106,7 @@ impl Search {
 /// Gives each idle lane half of the entries of the busiest one.
 ///
 /// Neighboring entries stay together, because they share most of their replay and often lead to the same states.
-fn steal_work(lanes: &mut [Lane]) {
+fn steal_work(lanes: &mut [SearchLane]) {
     for idle in 0..lanes.len() {
         let busiest = (0..lanes.len()).max_by_key(|index| lanes[*index].frontier.ready().len()).unwrap_or(idle);
         if let Ok([idle, busiest]) = lanes.get_disjoint_mut([idle, busiest])

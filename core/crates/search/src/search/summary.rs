@@ -7,13 +7,13 @@ use locklab_i18n::Text;
 use locklab_simulator::FaultClass;
 use serde::{Deserialize, Serialize};
 
-use crate::{Answer, Bound, Cost, Counterexample};
+use crate::{Bound, Cost, Counterexample, SearchAnswer};
 
 /// The result of a search or of one shard. `C` is the representation of a counterexample.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Summary<C = Counterexample> {
     /// The answers, in the order in which the properties were given.
-    pub answers: Vec<(Property, Answer<C>)>,
+    pub answers: Vec<(Property, SearchAnswer<C>)>,
     /// The number of states visited, including those before the split.
     pub states: u64,
     /// The number of unexplored frontier entries.
@@ -70,8 +70,8 @@ impl<C: Clone + AsRef<Cost>> Summary<C> {
         let mut merged = merged.unwrap_or(self);
         // The parts of a precondition can be reached in different shards.
         for (property, answer) in &mut merged.answers {
-            if matches!(answer, Answer::NotTested) && merged.coverage.runs.has_tested(*property) {
-                *answer = Answer::Holds;
+            if matches!(answer, SearchAnswer::NotTested) && merged.coverage.runs.has_tested(*property) {
+                *answer = SearchAnswer::Holds;
             }
         }
         merged
@@ -80,27 +80,27 @@ impl<C: Clone + AsRef<Cost>> Summary<C> {
     /// Converts each counterexample to another representation.
     pub fn map<D>(self, convert: impl Fn(C) -> D) -> Summary<D> {
         let Summary { answers, states, frontier_len, reached, coverage, caps, unsupported } = self;
-        let map_answer = |answer: Answer<C>| match answer {
-            Answer::Violated(counterexample) => Answer::Violated(Box::new(convert(*counterexample))),
-            Answer::Holds => Answer::Holds,
-            Answer::NotTested => Answer::NotTested,
-            Answer::Unknown => Answer::Unknown,
+        let map_answer = |answer: SearchAnswer<C>| match answer {
+            SearchAnswer::Violated(counterexample) => SearchAnswer::Violated(Box::new(convert(*counterexample))),
+            SearchAnswer::Holds => SearchAnswer::Holds,
+            SearchAnswer::NotTested => SearchAnswer::NotTested,
+            SearchAnswer::Unknown => SearchAnswer::Unknown,
         };
         let answers = answers.into_iter().map(|(property, answer)| (property, map_answer(answer))).collect();
         Summary { answers, states, frontier_len, reached, coverage, caps, unsupported }
     }
 }
 
-impl<C: AsRef<Cost>> Answer<C> {
+impl<C: AsRef<Cost>> SearchAnswer<C> {
     fn merge(self, right: Self) -> Self {
         match (self, right) {
-            (Answer::Violated(left), Answer::Violated(right)) if C::as_ref(&right) < C::as_ref(&left) => {
-                Answer::Violated(right)
+            (SearchAnswer::Violated(left), SearchAnswer::Violated(right)) if C::as_ref(&right) < C::as_ref(&left) => {
+                SearchAnswer::Violated(right)
             }
-            (violated @ Answer::Violated(_), _) | (_, violated @ Answer::Violated(_)) => violated,
-            (Answer::Unknown, _) | (_, Answer::Unknown) => Answer::Unknown,
-            (Answer::Holds, _) | (_, Answer::Holds) => Answer::Holds,
-            (Answer::NotTested, Answer::NotTested) => Answer::NotTested,
+            (violated @ SearchAnswer::Violated(_), _) | (_, violated @ SearchAnswer::Violated(_)) => violated,
+            (SearchAnswer::Unknown, _) | (_, SearchAnswer::Unknown) => SearchAnswer::Unknown,
+            (SearchAnswer::Holds, _) | (_, SearchAnswer::Holds) => SearchAnswer::Holds,
+            (SearchAnswer::NotTested, SearchAnswer::NotTested) => SearchAnswer::NotTested,
         }
     }
 }

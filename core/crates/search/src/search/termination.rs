@@ -1,8 +1,8 @@
 //! Decides whether a run terminates, which end-of-run properties such as deadlock freedom depend on.
 
-use locklab_simulator::Progress;
+use locklab_simulator::StepStatus;
 
-use super::lane::Lane;
+use super::lane::SearchLane;
 use super::replayer::CheckedWorld;
 use super::state::StateHash;
 use crate::sink::IdleDetector;
@@ -10,7 +10,7 @@ use crate::sink::IdleDetector;
 /// The number of steps to look ahead when deciding whether a run is endless.
 const MAX_LOOKAHEAD_STEPS: usize = 20_000;
 
-impl Lane {
+impl SearchLane {
     /// Marks properties as unknown if their verdict depends on a run whose termination could not be decided.
     pub(super) fn mark_undecided(&mut self, world: &CheckedWorld) {
         let layer = self.frontier.layer();
@@ -37,7 +37,7 @@ impl Lane {
             if ahead.sink().activity_count > activity_count {
                 unsettled = path.len();
             }
-            if progress != Progress::Running {
+            if progress != StepStatus::Running {
                 endless = Some(false);
             } else if idle.is_idle(&ahead) {
                 endless = Some(true);

@@ -6,7 +6,7 @@ use locklab_checker::{Property, Verdict, check};
 use locklab_history::choices::Choices;
 use locklab_history::time::Span;
 use locklab_scenario::Scenario;
-use locklab_search::{Answer, Arrivals, Progress, Search, SearchOptions};
+use locklab_search::{Arrivals, Search, SearchAnswer, SearchOptions, SearchProgress};
 use locklab_simulator::{FaultBudget, FaultClass, FaultDurations, Plan, simulate};
 
 /// Builds a single-client scenario, which is enough to check for lease overruns.
@@ -33,13 +33,13 @@ events = ["A.acquired"]
 }
 
 /// Searches for a lease overrun of `token-lua` with one pause of this length, at any time.
-fn search_with_pause(scenario: &Scenario, pause_ms: u64) -> Answer {
+fn search_with_pause(scenario: &Scenario, pause_ms: u64) -> SearchAnswer {
     let durations = FaultDurations::default().with(FaultClass::Pause, Span::from_millis(pause_ms));
     let budget = FaultBudget::default().with(FaultClass::Pause, 1);
     let options = SearchOptions { durations, ..SearchOptions::with_budget(budget, Arrivals::Scripted) };
     let lock = locklab_locks::find("token-lua").expect("built-in lock");
     let mut search = Search::with_options(scenario, lock, options, &[Property::NoOverrun]).expect("compatible lock");
-    while search.advance(10_000) == Progress::Running {}
+    while search.advance(10_000) == SearchProgress::Running {}
     search.answers().next().expect("one property").1
 }
 
@@ -50,8 +50,8 @@ fn token_lock_tolerates_a_pause_up_to_the_remaining_ttl() {
         let scenario = scenario("token-lua", 400, latency, &format!(r#"["lock", "{work}ms", "unlock"]"#), "");
         let threshold = 400 + 1 - latency - work;
         let context = format!("latency {latency}, work {work}");
-        assert_eq!(search_with_pause(&scenario, threshold), Answer::Holds, "{context}");
-        assert!(matches!(search_with_pause(&scenario, threshold + 1), Answer::Violated(_)), "{context}");
+        assert_eq!(search_with_pause(&scenario, threshold), SearchAnswer::Holds, "{context}");
+        assert!(matches!(search_with_pause(&scenario, threshold + 1), SearchAnswer::Violated(_)), "{context}");
     }
 }
 

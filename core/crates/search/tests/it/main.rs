@@ -13,7 +13,7 @@ mod timers;
 use locklab_checker::{Property, check};
 use locklab_history::time::Time;
 use locklab_scenario::{Scenario, library};
-use locklab_search::{Answer, Bound, Progress, Search};
+use locklab_search::{Bound, Search, SearchAnswer, SearchProgress};
 use locklab_simulator::parse_budget;
 
 /// The CLI's allocator. With the system's, a search takes a fifth longer.
@@ -49,7 +49,9 @@ fn finds_a_deadlock_with_a_very_long_cycle() {
     // Renewals every 3,333 ms and retries every 100 ms give a cycle of 333 s.
     let text = library::find("pitfalls/self-deadlock").expect("built-in scenario").text;
     let search = search_in(text, "watchdog", "none", &[Property::NoDeadlock]);
-    let Some((_, Answer::Violated(counterexample))) = search.answers().next() else { panic!("{}", summary(&search)) };
+    let Some((_, SearchAnswer::Violated(counterexample))) = search.answers().next() else {
+        panic!("{}", summary(&search))
+    };
     assert!(counterexample.faults.is_empty() && counterexample.cost.time() < Time(70_000_000), "{}", summary(&search));
 }
 
@@ -59,7 +61,7 @@ fn a_run_that_will_be_endless_is_not_judged_before_it_has_done_its_work() {
     let text = "title = 'T'\nlock = { kind = 'watchdog', wait = '0s' }\nresource.kind = 'job'\n\
         client = [{ name = 'A', steps = ['lock', 'read', '1s', 'write'] }, { name = 'B', steps = ['1us'] }]";
     let search = search_in(text, "watchdog", "none", &[Property::NoMissedRun]);
-    assert!(matches!(search.answers().next(), Some((_, Answer::Holds))), "{}", summary(&search));
+    assert!(matches!(search.answers().next(), Some((_, SearchAnswer::Holds))), "{}", summary(&search));
 }
 
 #[test]
@@ -101,7 +103,7 @@ events = ["B.wrote"]
 fn pause_end_times_align_with_other_clients_timers() {
     let search = search_in(SINGLE_ATTEMPTS, "token-lua", "pause=1", &[Property::NoMissedRun]);
     let answer = search.answers().next();
-    assert!(matches!(answer, Some((_, Answer::Violated(_)))), "{}", summary(&search));
+    assert!(matches!(answer, Some((_, SearchAnswer::Violated(_)))), "{}", summary(&search));
 }
 
 /// A works for a minute and renews every second while B waits, so the run appears idle for a long time.
@@ -126,14 +128,14 @@ events = ["A.wrote"]
 #[test]
 fn long_work_is_not_mistaken_for_an_idle_run() {
     let mut search = search_in(LONG_WORK, "watchdog", "", &[Property::NoMissedRun, Property::MutualExclusion]);
-    while search.advance(1_000) == Progress::Running {}
-    let answers: Vec<bool> = search.answers().map(|(_, answer)| matches!(answer, Answer::Holds)).collect();
+    while search.advance(1_000) == SearchProgress::Running {}
+    let answers: Vec<bool> = search.answers().map(|(_, answer)| matches!(answer, SearchAnswer::Holds)).collect();
     assert_eq!(answers, [true, true], "{}", summary(&search));
     // With a renewal limit, B acquires the lock long after the last activity.
     let limited = LONG_WORK.replace("ttl =", "max_renewals = 40\nttl =");
     let mut search = search_in(&limited, "watchdog", "", &[Property::MutualExclusion]);
-    while search.advance(1_000) == Progress::Running {}
-    assert!(search.answers().all(|(_, answer)| matches!(answer, Answer::Violated(_))), "{}", summary(&search));
+    while search.advance(1_000) == SearchProgress::Running {}
+    assert!(search.answers().all(|(_, answer)| matches!(answer, SearchAnswer::Violated(_))), "{}", summary(&search));
 }
 
 fn search(lock: &str, faults: &str, properties: &[Property]) -> Search {
@@ -145,7 +147,7 @@ fn search_in(text: &str, lock: &str, faults: &str, properties: &[Property]) -> S
     let lock = locklab_locks::find(lock).expect("built-in lock");
     let budget = parse_budget(faults).expect("valid budget");
     let mut search = Search::new(&scenario, lock, budget, properties).expect("compatible lock");
-    while search.advance(10_000) == Progress::Running {}
+    while search.advance(10_000) == SearchProgress::Running {}
     search
 }
 
@@ -154,10 +156,10 @@ fn summary(search: &Search) -> String {
     let mut summary = format!("{} states\n", search.states());
     for (property, answer) in search.answers() {
         let answer = match answer {
-            Answer::Holds => "holds".into(),
-            Answer::NotTested => "not applicable".into(),
-            Answer::Unknown => "unknown".into(),
-            Answer::Violated(counterexample) => {
+            SearchAnswer::Holds => "holds".into(),
+            SearchAnswer::NotTested => "not applicable".into(),
+            SearchAnswer::Unknown => "unknown".into(),
+            SearchAnswer::Violated(counterexample) => {
                 let faults = locklab_scenario::format_faults(&counterexample.faults, &search.plan().header);
                 let choices: Vec<_> = counterexample.choices.iter().map(|choice| (choice.at, choice.index)).collect();
                 format!(
@@ -196,7 +198,7 @@ fn pause_gives_replayable_counterexamples() {
     "#]]
     .assert_eq(&summary(&search));
     for (property, answer) in search.answers() {
-        if let Answer::Violated(counterexample) = answer {
+        if let SearchAnswer::Violated(counterexample) = answer {
             assert!(check(&counterexample.replay(search.plan())).verdict(property).is_violated());
         }
     }
@@ -290,7 +292,7 @@ fn fencing_protects_data_from_message_faults_and_clock_jumps() {
     let data = [Property::NoStaleWrite, Property::NoLostUpdate];
     for faults in ["delay=1", "clock-step=1", "drop-reply=1,drop-request=1"] {
         let search = search("fenced", faults, &data);
-        assert!(search.answers().all(|(_, answer)| answer == Answer::Holds), "{faults}: {}", summary(&search));
+        assert!(search.answers().all(|(_, answer)| answer == SearchAnswer::Holds), "{faults}: {}", summary(&search));
     }
 }
 
@@ -301,7 +303,7 @@ fn increment_size_does_not_affect_the_result() {
     let lock = locklab_locks::find("token-lua").expect("built-in lock");
     let budget = parse_budget("pause=1").expect("valid budget");
     let mut incremental = Search::new(&scenario, lock, budget, &Property::ALL).expect("compatible lock");
-    while incremental.advance(7) == Progress::Running {}
+    while incremental.advance(7) == SearchProgress::Running {}
     assert_eq!(summary(&whole), summary(&incremental));
 }
 
@@ -309,10 +311,10 @@ fn increment_size_does_not_affect_the_result() {
 fn duplicate_properties_get_the_same_answer() {
     let search = search("token-lua", "pause=1", &[Property::MutualExclusion; 2]);
     let answers: Vec<_> = search.answers().map(|(_, answer)| answer).collect();
-    assert!(matches!(answers[0], Answer::Violated(_)) && answers[0] == answers[1], "{}", summary(&search));
+    assert!(matches!(answers[0], SearchAnswer::Violated(_)) && answers[0] == answers[1], "{}", summary(&search));
 }
 
-fn search_gc_pause(lock: &str, faults: &str, properties: &[Property]) -> Vec<(Property, Answer)> {
+fn search_gc_pause(lock: &str, faults: &str, properties: &[Property]) -> Vec<(Property, SearchAnswer)> {
     search_built_in("expiry/gc-pause", "", lock, faults, properties)
 }
 
@@ -323,7 +325,7 @@ fn search_built_in(
     lock: &str,
     faults: &str,
     properties: &[Property],
-) -> Vec<(Property, Answer)> {
+) -> Vec<(Property, SearchAnswer)> {
     let text = library::find(name).expect("built-in scenario").text;
     let text = if setting.is_empty() {
         text.to_owned()
@@ -334,7 +336,7 @@ fn search_built_in(
     let budget = parse_budget(faults).expect("valid budget");
     let lock = locklab_locks::find(lock).expect("built-in lock");
     let mut search = Search::new(&scenario, lock, budget, properties).expect("compatible lock");
-    while search.advance(10_000) == Progress::Running {}
+    while search.advance(10_000) == SearchProgress::Running {}
     search.answers().collect()
 }
 
@@ -344,7 +346,7 @@ fn minimal_counterexample_is_independent_of_other_properties() {
     // A deadlock is detected at the end of the run, long after the progress violation.
     for (property, combined) in search_gc_pause("setnx-del", "crash=1", &[Property::NoDeadlock, Property::Progress]) {
         let alone = search_gc_pause("setnx-del", "crash=1", &[property]);
-        let (Answer::Violated(combined), [(_, Answer::Violated(alone))]) = (combined, &alone[..]) else {
+        let (SearchAnswer::Violated(combined), [(_, SearchAnswer::Violated(alone))]) = (combined, &alone[..]) else {
             panic!("{alone:?}")
         };
         assert!(alone.is_same_run(&combined), "{alone:?} {combined:?}");
@@ -354,7 +356,7 @@ fn minimal_counterexample_is_independent_of_other_properties() {
 #[test]
 fn lost_reply_violates_progress() {
     let answers = search_gc_pause("watchdog", "drop-reply=1", &[Property::Progress]);
-    assert!(matches!(answers[..], [(_, Answer::Violated(_))]), "{answers:?}");
+    assert!(matches!(answers[..], [(_, SearchAnswer::Violated(_))]), "{answers:?}");
 }
 
 #[test]
@@ -363,14 +365,14 @@ fn finds_violations_after_tens_of_thousands_of_steps() {
     // A polls every millisecond while waiting for its own 30 s lease.
     let name = "redisson/nested-unlock-wrong-ttl";
     let answers = search_built_in(name, "", "constant-token", "pause=0", &[Property::NoOverrun, Property::NoDeadlock]);
-    assert!(matches!(answers[..], [(_, Answer::Violated(_)), (_, Answer::Violated(_))]), "{answers:?}");
+    assert!(matches!(answers[..], [(_, SearchAnswer::Violated(_)), (_, SearchAnswer::Violated(_))]), "{answers:?}");
 }
 
 #[test]
 fn server_can_restart_while_no_message_is_in_flight() {
     let answers =
         search_built_in("redisson/resent-acquire", "", "redisson", "crash-data-loss=1", &[Property::NoOverrun]);
-    assert!(matches!(answers[..], [(_, Answer::Violated(_))]), "{answers:?}");
+    assert!(matches!(answers[..], [(_, SearchAnswer::Violated(_))]), "{answers:?}");
 }
 
 #[test]
@@ -394,6 +396,6 @@ fn unfinished_search_answers_unknown() {
     let lock = locklab_locks::find("fenced").expect("built-in lock");
     let budget = parse_budget("pause=1").expect("valid budget");
     let mut search = Search::new(&scenario, lock, budget, &[Property::NoStaleWrite]).expect("compatible lock");
-    assert_eq!(search.advance(10), Progress::Running);
-    assert_eq!(search.answers().map(|(_, answer)| answer).collect::<Vec<_>>(), [Answer::Unknown]);
+    assert_eq!(search.advance(10), SearchProgress::Running);
+    assert_eq!(search.answers().map(|(_, answer)| answer).collect::<Vec<_>>(), [SearchAnswer::Unknown]);
 }

@@ -9,7 +9,7 @@ use locklab_history::wire::{ClientId, NodeId};
 use locklab_history::{EndReason, EventKind, Machine, MessageFault};
 use locklab_locks::LockSpec;
 use locklab_scenario::{Fault, FaultKind, FaultTime, MessageDirection, Scenario, Trigger};
-use locklab_search::{Answer, Arrivals, Progress, Search, SearchOptions};
+use locklab_search::{Arrivals, Search, SearchAnswer, SearchOptions, SearchProgress};
 use locklab_simulator::{FaultClass, FaultDurations, Model, Plan, Recorder, World, parse_budget};
 
 /// A 6 ms lease and 1 ms latency. B is offset by half a millisecond to avoid simultaneous events.
@@ -88,11 +88,11 @@ fn exhaustive(scenario: &Scenario, lock: &LockSpec, faults: &str, durations: Fau
     let budget = parse_budget(faults).expect("valid budget");
     let options = SearchOptions { durations, ..SearchOptions::with_budget(budget, Arrivals::Scripted) };
     let mut search = Search::with_options(scenario, lock, options, &PROPERTIES).expect("compatible lock");
-    while search.advance(10_000) == Progress::Running {}
+    while search.advance(10_000) == SearchProgress::Running {}
     let answers = search.answers().map(|(_, answer)| match answer {
-        Answer::Violated(counterexample) => Some(counterexample.cost.time()),
-        Answer::Holds | Answer::NotTested => None,
-        Answer::Unknown => panic!("the search should be conclusive"),
+        SearchAnswer::Violated(counterexample) => Some(counterexample.cost.time()),
+        SearchAnswer::Holds | SearchAnswer::NotTested => None,
+        SearchAnswer::Unknown => panic!("the search should be conclusive"),
     });
     answers.collect()
 }

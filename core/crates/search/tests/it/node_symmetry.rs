@@ -11,7 +11,7 @@ use locklab_history::choices::Choices;
 use locklab_history::{ClientEvent, Event, EventKind, GrantEvent};
 use locklab_i18n::Language;
 use locklab_scenario::Scenario;
-use locklab_simulator::{FaultDurations, Model, Plan, Progress, Sink, TimingProfile, World, parse_budget};
+use locklab_simulator::{FaultDurations, Model, Plan, Sink, StepStatus, TimingProfile, World, parse_budget};
 
 /// Hashes of what a run has shown, without node numbers.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -71,7 +71,7 @@ fn outcomes(start: World<Model, Outcome>) -> (BTreeSet<Outcome>, usize) {
             let branch = |index| prefix.iter().copied().chain(defaults.clone()).chain([index]).collect();
             stack.extend(choice.alternatives().map(|index| (before.clone(), branch(index))));
         }
-        if progress != Progress::Running {
+        if progress != StepStatus::Running {
             outcomes.insert(*world.sink());
         } else if !world.last_step_was_redundant() && visited.insert(fingerprint(&world)) {
             stack.push((world, Vec::new()));

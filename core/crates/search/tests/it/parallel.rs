@@ -2,7 +2,7 @@
 
 use locklab_checker::Property;
 use locklab_scenario::Scenario;
-use locklab_search::{Answer, Arrivals, Cost, Progress, Reductions, Search, SearchOptions, Summary};
+use locklab_search::{Arrivals, Cost, Reductions, Search, SearchAnswer, SearchOptions, SearchProgress, Summary};
 use locklab_simulator::parse_budget;
 
 fn search(lock: &str, properties: &[Property], reductions: Reductions) -> Search {
@@ -14,7 +14,7 @@ fn search(lock: &str, properties: &[Property], reductions: Reductions) -> Search
 }
 
 fn undivided(mut search: Search) -> Search {
-    while search.advance(10_000) == Progress::Running {}
+    while search.advance(10_000) == SearchProgress::Running {}
     search
 }
 
@@ -35,7 +35,7 @@ fn on_threads(mut search: Search, threads: usize) -> Search {
     search
 }
 
-fn costs(summary: Summary) -> Vec<(Property, Answer<Cost>)> {
+fn costs(summary: Summary) -> Vec<(Property, SearchAnswer<Cost>)> {
     summary.map(|counterexample| counterexample.cost).answers
 }
 

@@ -5,7 +5,7 @@ use locklab_history::time::Span;
 use locklab_i18n::Language;
 use locklab_locks::{LockSpec, ServerRequirement};
 use locklab_scenario::{ClientSettings, Scenario, Topology};
-use locklab_search::{Answer, Arrivals, Cost, Progress, Reductions, Search, SearchOptions};
+use locklab_search::{Arrivals, Cost, Reductions, Search, SearchAnswer, SearchOptions, SearchProgress};
 use locklab_simulator::parse_budget;
 
 /// A scenario template with two clients and one Redis node. Placeholders start with `@`.
@@ -62,14 +62,14 @@ const MAX_STATES: usize = 60_000;
 /// Returns the state count and the verdict for each property.
 fn run_search(scenario: &Scenario, lock: &LockSpec, options: SearchOptions) -> (usize, Vec<(Property, Verdict)>) {
     let mut search = Search::with_options(scenario, lock, options, &Property::ALL).expect("compatible lock");
-    while search.advance(1_000) == Progress::Running {
+    while search.advance(1_000) == SearchProgress::Running {
         assert!(search.states() < MAX_STATES, "too large for a test: {options:?} in {}", scenario.to_toml());
     }
     let verdicts = search.answers().map(|(property, answer)| match answer {
-        Answer::Violated(counterexample) => (property, Verdict::Violated(counterexample.cost)),
-        Answer::Holds => (property, Verdict::Holds),
-        Answer::NotTested => (property, Verdict::NotApplicable),
-        Answer::Unknown => (property, Verdict::Unknown),
+        SearchAnswer::Violated(counterexample) => (property, Verdict::Violated(counterexample.cost)),
+        SearchAnswer::Holds => (property, Verdict::Holds),
+        SearchAnswer::NotTested => (property, Verdict::NotApplicable),
+        SearchAnswer::Unknown => (property, Verdict::Unknown),
     });
     (search.states(), verdicts.collect())
 }

@@ -5,7 +5,7 @@ use locklab_checker::Property;
 use locklab_history::choices::Choices;
 use locklab_locks::LockSpec;
 use locklab_scenario::{Scenario, library};
-use locklab_search::{Answer, Progress, Search, scenario_budget};
+use locklab_search::{Search, SearchAnswer, SearchProgress, scenario_budget};
 
 const MAX_STATES: usize = 16_000;
 
@@ -39,9 +39,9 @@ fn search_misses_no_violation_of_a_built_in_scenario() {
 fn missed(scenario: &Scenario, lock: &LockSpec, violated: &[Property]) -> Result<Vec<Property>, &'static str> {
     let budget = scenario_budget(scenario).map_err(|_| "a search cannot inject one of its faults")?;
     let mut search = Search::new(scenario, lock, budget, violated).expect("the search starts");
-    if search.advance(MAX_STATES) == Progress::Running {
+    if search.advance(MAX_STATES) == SearchProgress::Running {
         return Err("too many states for this test");
     }
-    let missed = search.answers().filter(|(_, answer)| matches!(answer, Answer::Holds | Answer::NotTested));
+    let missed = search.answers().filter(|(_, answer)| matches!(answer, SearchAnswer::Holds | SearchAnswer::NotTested));
     Ok(missed.map(|(property, _)| property).collect())
 }

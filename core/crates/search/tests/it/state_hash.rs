@@ -12,7 +12,7 @@ use locklab_history::choices::Choices;
 use locklab_history::{EndReason, Event, EventKind};
 use locklab_i18n::Language;
 use locklab_scenario::Scenario;
-use locklab_simulator::{FaultDurations, Model, Plan, Progress, Sink, TimingProfile, World, parse_budget};
+use locklab_simulator::{FaultDurations, Model, Plan, Sink, StepStatus, TimingProfile, World, parse_budget};
 
 /// A scenario template. Words that start with `@` are placeholders.
 const TWO_CLIENTS: &str = r#"
@@ -100,7 +100,7 @@ impl State {
                 }
             }
             world.choices_mut().prepare(&[]);
-            let state = State::new(world, progress != Progress::Running);
+            let state = State::new(world, progress != StepStatus::Running);
             found.insert(state.fingerprint, state);
         }
         found

@@ -2,7 +2,7 @@
 
 use locklab_checker::Property;
 use locklab_scenario::Scenario;
-use locklab_search::{Answer, Cost, Progress, Search};
+use locklab_search::{Cost, Search, SearchAnswer, SearchProgress};
 use locklab_simulator::parse_budget;
 
 const PROPERTIES: [Property; 4] =
@@ -21,11 +21,11 @@ fn costs(lock: &str, faults: &str, [one, other]: [&str; 2]) -> Vec<Option<Cost>>
     let lock = locklab_locks::find(lock).expect("built-in lock");
     let budget = parse_budget(faults).expect("valid budget");
     let mut search = Search::new(&scenario, lock, budget, &PROPERTIES).expect("compatible lock");
-    while search.advance(10_000) == Progress::Running {}
+    while search.advance(10_000) == SearchProgress::Running {}
     let costs = search.answers().map(|(property, answer)| match answer {
-        Answer::Violated(counterexample) => Some(counterexample.cost),
-        Answer::Holds | Answer::NotTested => None,
-        Answer::Unknown => panic!("{property}: the search should be conclusive"),
+        SearchAnswer::Violated(counterexample) => Some(counterexample.cost),
+        SearchAnswer::Holds | SearchAnswer::NotTested => None,
+        SearchAnswer::Unknown => panic!("{property}: the search should be conclusive"),
     });
     costs.collect()
 }

@@ -9,7 +9,7 @@ use locklab_history::time::Span;
 use locklab_history::wire::ClientId;
 use locklab_i18n::Language;
 use locklab_scenario::{Fault, FaultKind, FaultTime, MessageDirection, Milestone, Scenario, Trigger};
-use locklab_search::{Answer, Progress, Search};
+use locklab_search::{Search, SearchAnswer, SearchProgress};
 use locklab_simulator::parse_budget;
 
 /// B starts just after A's first lease would expire.
@@ -78,9 +78,9 @@ fn search_misses_no_violation_caused_by_a_delayed_reply() {
         let violated: Vec<Property> = brute_force_violations(&scenario, lock).into_iter().collect();
         let budget = parse_budget("delay=1").expect("valid budget");
         let mut search = Search::new(&scenario, lock, budget, &violated).expect("compatible lock");
-        let _: Progress = search.advance(60_000);
+        let _: SearchProgress = search.advance(60_000);
         for (property, answer) in search.answers() {
-            let is_missed = matches!(answer, Answer::Holds | Answer::NotTested);
+            let is_missed = matches!(answer, SearchAnswer::Holds | SearchAnswer::NotTested);
             assert!(!is_missed, "{}: {property} can be violated, but the answer is {answer:?}", lock.name);
         }
         searched += usize::from(!violated.is_empty());

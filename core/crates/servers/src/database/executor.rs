@@ -9,10 +9,10 @@ use locklab_history::wire::{Command, Reply};
 use super::locks::LockTarget;
 use super::session::{LockWait, Peer, Progress, Session, Transaction, TransactionKind};
 use super::session_id::SessionId;
-use super::sql::Statement;
+use super::sql::SqlStatement;
 use super::table::Row;
 use super::{ConnectionMode, Database, SqlError};
-use crate::{Delivery, Execution, Outcome};
+use crate::{CommandOutcome, Delivery, Execution};
 
 /// Processes one event (a statement, disconnect or timer) and resumes the statements that it unblocks.
 pub(super) struct Executor<'a> {
@@ -42,13 +42,13 @@ impl<'a> Executor<'a> {
         }
         let args: Vec<_> = command.args().iter().map(|arg| String::from_utf8_lossy(arg)).collect();
         let session = self.session_for(peer);
-        let started = match Statement::parse(&args.join(" ")) {
+        let started = match SqlStatement::parse(&args.join(" ")) {
             Ok(statement) => self.start(session, Arc::new(statement)),
             Err(error) => Err(error),
         };
         let reply = self.finish_statement(session, started);
         let deliveries = self.resume_woken();
-        let outcome = reply.map_or(Outcome::Blocked { timeout: None }, Outcome::Reply);
+        let outcome = reply.map_or(CommandOutcome::Blocked { timeout: None }, CommandOutcome::Reply);
         Execution { outcome, deliveries }
     }
 
@@ -117,7 +117,7 @@ impl<'a> Executor<'a> {
         session
     }
 
-    fn start(&mut self, session: SessionId, statement: Arc<Statement>) -> Result<Step, SqlError> {
+    fn start(&mut self, session: SessionId, statement: Arc<SqlStatement>) -> Result<Step, SqlError> {
         let (now, wall) = (self.now.monotonic, self.now.wall);
         let Some(state) = self.session_mut(session) else { return Err(SqlError::aborted()) };
         let kind = state.transaction.as_ref().map(|transaction| transaction.kind);
@@ -126,33 +126,33 @@ impl<'a> Executor<'a> {
         }
         let done = |tag: &str| Ok(Step::Done(Reply::Status(tag.into())));
         match (&*statement, kind) {
-            (Statement::Rollback, _) => {
+            (SqlStatement::Rollback, _) => {
                 self.roll_back(session);
                 done("ROLLBACK")
             }
-            (Statement::Commit, Some(TransactionKind::Aborted)) => {
+            (SqlStatement::Commit, Some(TransactionKind::Aborted)) => {
                 self.roll_back(session);
                 done("ROLLBACK")
             }
-            (Statement::Commit, _) => {
+            (SqlStatement::Commit, _) => {
                 self.commit(session);
                 done("COMMIT")
             }
             (_, Some(TransactionKind::Aborted)) => Err(SqlError::aborted()),
-            (Statement::Begin, None) => {
+            (SqlStatement::Begin, None) => {
                 state.transaction = Some(Transaction::new(TransactionKind::Explicit, wall));
                 done("BEGIN")
             }
             // A nested `BEGIN` is only a warning in PostgreSQL.
-            (Statement::Begin, Some(_)) => done("BEGIN"),
-            (Statement::Set(..) | Statement::Create { .. }, Some(_)) => {
+            (SqlStatement::Begin, Some(_)) => done("BEGIN"),
+            (SqlStatement::Set(..) | SqlStatement::Create { .. }, Some(_)) => {
                 Err(SqlError::unsupported("SET or CREATE TABLE inside a transaction"))
             }
-            (Statement::Set(setting, span), None) => {
+            (SqlStatement::Set(setting, span), None) => {
                 state.set(*setting, *span);
                 done("SET")
             }
-            (Statement::Create { table, columns, primary }, None) => {
+            (SqlStatement::Create { table, columns, primary }, None) => {
                 self.create_table(table, columns, *primary)?;
                 done("CREATE TABLE")
             }

@@ -59,7 +59,7 @@ mod tests;
 
 pub use datum::{Datum, Type};
 pub use error::SqlError;
-pub use settings::{ConnectionMode, Settings};
+pub use settings::{ConnectionMode, DatabaseConfig};
 
 use std::sync::Arc;
 
@@ -72,7 +72,7 @@ use table::Table;
 /// One PostgreSQL server: its tables, sessions and locks.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Database {
-    settings: Settings,
+    settings: DatabaseConfig,
     tables: LiteMap<Arc<str>, Table>,
     sessions: LiteMap<SessionId, Session>,
     /// The number of sessions opened so far.
@@ -90,7 +90,7 @@ pub struct Database {
 
 impl Database {
     /// Creates an empty database.
-    pub fn new(settings: Settings) -> Database {
+    pub fn new(settings: DatabaseConfig) -> Database {
         Database { settings, ..Database::default() }
     }
 }

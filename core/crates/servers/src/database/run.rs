@@ -11,23 +11,25 @@ use super::executor::{Executor, Step};
 use super::locks::{LockTarget, Scope as LockScope};
 use super::session::{Progress, SnapshotRow};
 use super::session_id::SessionId;
-use super::sql::{Advisory, AdvisoryCall, AdvisoryKey, Column, Condition, Expression, Locking, Output, Statement};
+use super::sql::{
+    Advisory, AdvisoryCall, AdvisoryKey, Column, Locking, Predicate, ResultShape, SqlExpression, SqlStatement,
+};
 use super::table::{EvalContext, Pending, Table, Values};
 
 /// The per-row work of an `UPDATE`, a `DELETE` or a `SELECT ... FOR UPDATE`.
 struct Scan<'a> {
     table: &'a Arc<str>,
-    filter: &'a [Condition],
+    filter: &'a [Predicate],
     locking: Locking,
     change: Change<'a>,
-    output: &'a Output,
+    output: &'a ResultShape,
 }
 
 /// The modification to apply to each locked row.
 enum Change<'a> {
     Nothing,
     Delete,
-    Set(&'a [(Arc<str>, Expression)]),
+    Set(&'a [(Arc<str>, SqlExpression)]),
 }
 
 /// The result of trying to lock a row.
@@ -52,9 +54,13 @@ impl Executor<'_> {
     }
 
     /// Returns the rows that match a statement when it starts, or the new row of an `INSERT`.
-    pub(super) fn snapshot(&mut self, session: SessionId, statement: &Statement) -> Result<Vec<SnapshotRow>, SqlError> {
+    pub(super) fn snapshot(
+        &mut self,
+        session: SessionId,
+        statement: &SqlStatement,
+    ) -> Result<Vec<SnapshotRow>, SqlError> {
         let (table, filter) = match statement {
-            Statement::Update { table, assignments, filter, returning } => {
+            SqlStatement::Update { table, assignments, filter, returning } => {
                 let relation = self.table(table)?;
                 for (column, expression) in assignments {
                     if relation.column(column)? == relation.primary {
@@ -65,19 +71,19 @@ impl Executor<'_> {
                 check_output(relation, returning)?;
                 (table, filter)
             }
-            Statement::Delete { table, filter, returning: output }
-            | Statement::Select { table, output, filter, .. } => {
+            SqlStatement::Delete { table, filter, returning: output }
+            | SqlStatement::Select { table, output, filter, .. } => {
                 check_output(self.table(table)?, output)?;
                 (table, filter)
             }
-            Statement::Insert { table, columns, values, returning, .. } => {
+            SqlStatement::Insert { table, columns, values, returning, .. } => {
                 check_output(self.table(table)?, returning)?;
                 return Ok(vec![self.new_row(session, table, columns, values)?]);
             }
             _ => return Ok(Vec::new()),
         };
         let relation = self.table(table)?;
-        for Condition { column, expression, .. } in filter {
+        for Predicate { column, expression, .. } in filter {
             relation.column(column)?;
             check_names(relation, expression)?;
         }
@@ -95,35 +101,35 @@ impl Executor<'_> {
     pub(super) fn advance(&mut self, session: SessionId, progress: &mut Progress) -> Result<Step, SqlError> {
         let statement = progress.statement.clone();
         match &*statement {
-            Statement::Insert { table, ignore_conflict, returning, .. } => {
+            SqlStatement::Insert { table, ignore_conflict, returning, .. } => {
                 self.insert(session, progress, table, *ignore_conflict, returning)
             }
-            Statement::Update { table, assignments, filter, returning } => {
+            SqlStatement::Update { table, assignments, filter, returning } => {
                 let change = Change::Set(assignments);
                 self.scan(session, progress, &Scan { table, filter, locking: Locking::Wait, change, output: returning })
             }
-            Statement::Delete { table, filter, returning } => {
+            SqlStatement::Delete { table, filter, returning } => {
                 let change = Change::Delete;
                 self.scan(session, progress, &Scan { table, filter, locking: Locking::Wait, change, output: returning })
             }
-            Statement::Select { table, output, filter, locking: Some(locking) } => {
+            SqlStatement::Select { table, output, filter, locking: Some(locking) } => {
                 let change = Change::Nothing;
                 self.scan(session, progress, &Scan { table, filter, locking: *locking, change, output })
             }
-            Statement::Select { table, output, locking: None, .. } => {
+            SqlStatement::Select { table, output, locking: None, .. } => {
                 let relation = self.table(table)?;
                 let projected = progress.snapshot.iter().map(|row| project(relation, output, &row.values));
                 let rows = projected.collect::<Result<Vec<_>, _>>()?;
                 Ok(Step::Done(reply(output, progress.snapshot.len() as i64, &rows)))
             }
             // The statement was blocked and has now been granted the lock.
-            Statement::Advisory(_) if progress.processed > 0 => Ok(Step::Done(Reply::bulk(""))),
-            Statement::Advisory(advisory) => Ok(self.advisory(session, advisory)),
-            Statement::Begin
-            | Statement::Commit
-            | Statement::Rollback
-            | Statement::Set(..)
-            | Statement::Create { .. } => Ok(Step::Done(Reply::ok())),
+            SqlStatement::Advisory(_) if progress.processed > 0 => Ok(Step::Done(Reply::bulk(""))),
+            SqlStatement::Advisory(advisory) => Ok(self.advisory(session, advisory)),
+            SqlStatement::Begin
+            | SqlStatement::Commit
+            | SqlStatement::Rollback
+            | SqlStatement::Set(..)
+            | SqlStatement::Create { .. } => Ok(Step::Done(Reply::ok())),
         }
     }
 
@@ -189,7 +195,7 @@ impl Executor<'_> {
         progress: &mut Progress,
         table: &Arc<str>,
         ignore_conflict: bool,
-        output: &Output,
+        output: &ResultShape,
     ) -> Result<Step, SqlError> {
         let SnapshotRow { key, values, .. } =
             progress.snapshot.first().cloned().expect("the snapshot of an INSERT holds its new row");
@@ -225,7 +231,7 @@ impl Executor<'_> {
         session: SessionId,
         table: &str,
         columns: &[Arc<str>],
-        values: &[Expression],
+        values: &[SqlExpression],
     ) -> Result<SnapshotRow, SqlError> {
         let relation = self.table(table)?;
         let context = self.eval_context(session, relation, None);
@@ -247,7 +253,7 @@ impl Executor<'_> {
         &self,
         session: SessionId,
         table: &str,
-        assignments: &[(Arc<str>, Expression)],
+        assignments: &[(Arc<str>, SqlExpression)],
         values: &Values,
     ) -> Result<Values, SqlError> {
         let relation = self.table(table)?;
@@ -334,35 +340,37 @@ impl Executor<'_> {
     }
 }
 
-fn check_names(table: &Table, expression: &Expression) -> Result<(), SqlError> {
+fn check_names(table: &Table, expression: &SqlExpression) -> Result<(), SqlError> {
     match expression {
-        Expression::Column(name) => table.column(name).map(|_| ()),
-        Expression::Trim(inner) => check_names(table, inner),
-        Expression::Binary(left, _, right) => check_names(table, left).and_then(|()| check_names(table, right)),
-        Expression::Literal(_) | Expression::Quoted(_) | Expression::Now | Expression::ClockTimestamp => Ok(()),
+        SqlExpression::Column(name) => table.column(name).map(|_| ()),
+        SqlExpression::Trim(inner) => check_names(table, inner),
+        SqlExpression::Binary(left, _, right) => check_names(table, left).and_then(|()| check_names(table, right)),
+        SqlExpression::Literal(_) | SqlExpression::Quoted(_) | SqlExpression::Now | SqlExpression::ClockTimestamp => {
+            Ok(())
+        }
     }
 }
 
-fn check_output(table: &Table, output: &Output) -> Result<(), SqlError> {
+fn check_output(table: &Table, output: &ResultShape) -> Result<(), SqlError> {
     match output {
-        Output::RowsAffected | Output::CountStar => Ok(()),
-        Output::Columns(columns) => columns.iter().try_for_each(|column| table.column(column).map(|_| ())),
+        ResultShape::RowsAffected | ResultShape::CountStar => Ok(()),
+        ResultShape::Columns(columns) => columns.iter().try_for_each(|column| table.column(column).map(|_| ())),
     }
 }
 
 /// Returns the output columns of a row.
-fn project(table: &Table, output: &Output, values: &Values) -> Result<Vec<Datum>, SqlError> {
+fn project(table: &Table, output: &ResultShape, values: &Values) -> Result<Vec<Datum>, SqlError> {
     match output {
-        Output::RowsAffected | Output::CountStar => Ok(Vec::new()),
-        Output::Columns(columns) => {
+        ResultShape::RowsAffected | ResultShape::CountStar => Ok(Vec::new()),
+        ResultShape::Columns(columns) => {
             columns.iter().map(|column| table.column(column).map(|index| values[index].clone())).collect()
         }
     }
 }
 
 /// Builds the reply: a row count, nil, a single value, a single row or an array of rows.
-fn reply(output: &Output, count: i64, rows: &[Vec<Datum>]) -> Reply {
-    let Output::Columns(_) = output else { return Reply::Integer(count) };
+fn reply(output: &ResultShape, count: i64, rows: &[Vec<Datum>]) -> Reply {
+    let ResultShape::Columns(_) = output else { return Reply::Integer(count) };
     let row = |values: &Vec<Datum>| match &values[..] {
         [value] => value.to_reply(),
         values => Reply::Array(values.iter().map(Datum::to_reply).collect()),

@@ -8,7 +8,7 @@ use locklab_history::wire::ClientId;
 
 use super::datum::Datum;
 use super::locks::LockTarget;
-use super::sql::{Setting, Statement};
+use super::sql::{SessionParameter, SqlStatement};
 use super::table::Values;
 
 /// The connected client, or `None` for an operator.
@@ -59,7 +59,7 @@ pub(super) enum TransactionKind {
 /// The execution state of a statement.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Progress {
-    pub statement: Arc<Statement>,
+    pub statement: Arc<SqlStatement>,
     /// The matching rows in key order, or the new row of an `INSERT`.
     pub snapshot: Vec<SnapshotRow>,
     /// The number of rows or advisory locks processed so far.
@@ -96,11 +96,11 @@ impl Session {
         Session { opened, peer, timeouts, transaction: None, waiting: None, orphaned: false, partitioned_at: None }
     }
 
-    pub fn set(&mut self, setting: Setting, span: Span) {
+    pub fn set(&mut self, setting: SessionParameter, span: Span) {
         match setting {
-            Setting::LockTimeout => self.timeouts.lock = span,
-            Setting::StatementTimeout => self.timeouts.statement = span,
-            Setting::IdleInTransaction => self.timeouts.idle = span,
+            SessionParameter::LockTimeout => self.timeouts.lock = span,
+            SessionParameter::StatementTimeout => self.timeouts.statement = span,
+            SessionParameter::IdleInTransaction => self.timeouts.idle = span,
         }
     }
 

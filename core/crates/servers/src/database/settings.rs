@@ -4,7 +4,7 @@ use locklab_history::time::Span;
 
 /// The configuration of the server and its optional connection pooler.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub struct Settings {
+pub struct DatabaseConfig {
     /// Whether clients connect directly or through a pooler.
     pub connection_mode: ConnectionMode,
     /// The time that a statement waits for a lock before it checks for a deadlock.
@@ -27,9 +27,9 @@ pub enum ConnectionMode {
 }
 
 /// PostgreSQL's defaults, except that dead connections are detected immediately.
-impl Default for Settings {
-    fn default() -> Settings {
-        Settings {
+impl Default for DatabaseConfig {
+    fn default() -> DatabaseConfig {
+        DatabaseConfig {
             connection_mode: ConnectionMode::Direct,
             deadlock_timeout: Span::from_secs(1),
             keep_alive: Span::ZERO,

@@ -6,7 +6,7 @@ use locklab_history::time::LocalTime;
 
 use super::datum::Datum;
 use super::session::{LockWait, Progress, Session, SnapshotRow, Transaction};
-use super::sql::Statement;
+use super::sql::SqlStatement;
 use super::table::{Pending, Row, Table, Values};
 use super::{ConnectionMode, Database};
 
@@ -54,10 +54,10 @@ impl Database {
     /// Hashes the rows that a blocked statement has yet to visit, and whether each has been replaced since.
     fn hash_snapshot(&self, session: &Session, now: LocalTime, hasher: &mut impl Hasher) {
         let Some(LockWait { progress, .. }) = &session.waiting else { return };
-        let (Statement::Insert { table, .. }
-        | Statement::Update { table, .. }
-        | Statement::Delete { table, .. }
-        | Statement::Select { table, .. }) = &*progress.statement
+        let (SqlStatement::Insert { table, .. }
+        | SqlStatement::Update { table, .. }
+        | SqlStatement::Delete { table, .. }
+        | SqlStatement::Select { table, .. }) = &*progress.statement
         else {
             return;
         };

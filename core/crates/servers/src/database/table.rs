@@ -8,7 +8,7 @@ use locklab_history::wire::ClientId;
 
 use super::datum::Datum;
 use super::session_id::SessionId;
-use super::sql::{Column, Comparison, Condition, Expression, Operator};
+use super::sql::{Column, Operator, Predicate, SqlExpression, SqlOperator};
 use super::{SqlError, Type};
 
 /// The values of a row, in the order of its table's columns.
@@ -101,7 +101,7 @@ impl Table {
 
 impl EvalContext<'_> {
     /// Returns whether the row satisfies all conditions.
-    pub fn matches(&self, filter: &[Condition]) -> Result<bool, SqlError> {
+    pub fn matches(&self, filter: &[Predicate]) -> Result<bool, SqlError> {
         for condition in filter {
             if self.eval_condition(condition)? != Some(true) {
                 return Ok(false);
@@ -110,39 +110,39 @@ impl EvalContext<'_> {
         Ok(true)
     }
 
-    fn eval_condition(&self, condition: &Condition) -> Result<Option<bool>, SqlError> {
+    fn eval_condition(&self, condition: &Predicate) -> Result<Option<bool>, SqlError> {
         let column = self.table.column(&condition.column)?;
         let kind = self.table.columns[column].kind;
         let row = self.row.ok_or_else(|| SqlError::undefined_column(&condition.column))?;
         let right = self.eval(&condition.expression, Some(kind))?;
         let order = row[column].compare(&right, condition.comparison.symbol())?;
         Ok(order.map(|order| match condition.comparison {
-            Comparison::Equal => order == Ordering::Equal,
-            Comparison::NotEqual => order != Ordering::Equal,
-            Comparison::Less => order == Ordering::Less,
-            Comparison::LessOrEqual => order != Ordering::Greater,
-            Comparison::Greater => order == Ordering::Greater,
-            Comparison::GreaterOrEqual => order != Ordering::Less,
+            SqlOperator::Equal => order == Ordering::Equal,
+            SqlOperator::NotEqual => order != Ordering::Equal,
+            SqlOperator::Less => order == Ordering::Less,
+            SqlOperator::LessOrEqual => order != Ordering::Greater,
+            SqlOperator::Greater => order == Ordering::Greater,
+            SqlOperator::GreaterOrEqual => order != Ordering::Less,
         }))
     }
 
     /// Evaluates an expression. A bare string literal is parsed as `expected_type`.
-    pub fn eval(&self, expression: &Expression, expected_type: Option<Type>) -> Result<Datum, SqlError> {
+    pub fn eval(&self, expression: &SqlExpression, expected_type: Option<Type>) -> Result<Datum, SqlError> {
         match expression {
-            Expression::Literal(value) => Ok(value.clone()),
-            Expression::Quoted(text) => expected_type.unwrap_or(Type::Text).parse_literal(text),
-            Expression::Column(name) => {
+            SqlExpression::Literal(value) => Ok(value.clone()),
+            SqlExpression::Quoted(text) => expected_type.unwrap_or(Type::Text).parse_literal(text),
+            SqlExpression::Column(name) => {
                 let row = self.row.ok_or_else(|| SqlError::undefined_column(name))?;
                 Ok(row[self.table.column(name)?].clone())
             }
-            Expression::Now => Ok(Datum::Timestamp(self.began)),
-            Expression::ClockTimestamp => Ok(Datum::Timestamp(self.clock)),
-            Expression::Trim(inner) => match self.eval(inner, Some(Type::Text))? {
+            SqlExpression::Now => Ok(Datum::Timestamp(self.began)),
+            SqlExpression::ClockTimestamp => Ok(Datum::Timestamp(self.clock)),
+            SqlExpression::Trim(inner) => match self.eval(inner, Some(Type::Text))? {
                 Datum::Text(text) => Ok(Datum::text(text.trim_matches(' '))),
                 Datum::Null => Ok(Datum::Null),
                 other => Err(SqlError::new("42883", format!("function btrim({}) does not exist", other.type_name()))),
             },
-            Expression::Binary(left, operator, right) => {
+            SqlExpression::Binary(left, operator, right) => {
                 eval_binary(&self.eval(left, None)?, *operator, &self.eval(right, None)?)
             }
         }

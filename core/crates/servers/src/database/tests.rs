@@ -4,12 +4,12 @@ use expect_test::{Expect, expect};
 use locklab_history::time::{LocalClock, LocalTime, Span, Time};
 use locklab_history::wire::{ClientId, Command};
 
-use super::{ConnectionMode, Database, Settings};
-use crate::{Delivery, Outcome, Service};
+use super::{ConnectionMode, Database, DatabaseConfig};
+use crate::{CommandOutcome, Delivery, Service};
 
 /// Runs a script and returns its transcript. Each line is `A: statement`, `A!` (disconnect), `A?` (partition) or `+1s`
 /// (advance the clock).
-fn run_script(settings: Settings, text: &str) -> String {
+fn run_script(settings: DatabaseConfig, text: &str) -> String {
     let mut database = Database::new(settings);
     let mut log = String::new();
     let mut now = 0_i64;
@@ -52,8 +52,8 @@ fn run_script(settings: Settings, text: &str) -> String {
             let (_, statement) = line.split_once(": ").expect("client: statement");
             let execution = database.execute(at(now), Some(client), &Command::sql(statement));
             match &execution.outcome {
-                Outcome::Reply(reply) => log += &format!("{line} -> {reply}\n"),
-                Outcome::Blocked { .. } => log += &format!("{line} -> waits\n"),
+                CommandOutcome::Reply(reply) => log += &format!("{line} -> {reply}\n"),
+                CommandOutcome::Blocked { .. } => log += &format!("{line} -> waits\n"),
             }
             write(&mut log, execution.deliveries);
         }
@@ -62,7 +62,7 @@ fn run_script(settings: Settings, text: &str) -> String {
 }
 
 fn check(text: &str, expected: Expect) {
-    expected.assert_eq(&run_script(Settings::default(), text));
+    expected.assert_eq(&run_script(DatabaseConfig::default(), text));
 }
 
 #[test]
@@ -275,7 +275,7 @@ fn transaction_advisory_lock_is_released_on_commit() {
 
 #[test]
 fn partitioned_session_rolls_back_after_keepalive() {
-    let settings = Settings { keep_alive: Span::from_secs(60), ..Settings::default() };
+    let settings = DatabaseConfig { keep_alive: Span::from_secs(60), ..DatabaseConfig::default() };
     let log = run_script(
         settings,
         "A: BEGIN
@@ -325,9 +325,9 @@ fn blocked_session_keeps_its_locks_after_disconnect() {
 
 #[test]
 fn pooler_shares_sessions_between_clients() {
-    let settings = Settings {
+    let settings = DatabaseConfig {
         connection_mode: ConnectionMode::Pooled { lifetime: Span::from_secs(3_600) },
-        ..Settings::default()
+        ..DatabaseConfig::default()
     };
     let log = run_script(
         settings,

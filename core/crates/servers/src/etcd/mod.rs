@@ -32,9 +32,9 @@ use locklab_history::wire::{ClientId, Command, Record, RecordValue, Records, Rep
 
 use super::coordinator::{Coordinator, KeyStore};
 use super::lease::LeaseId;
-use super::service::Outcome;
+use super::service::CommandOutcome;
 use super::watch;
-pub use parse::{Operation, Request};
+pub use parse::{EtcdRequest, KeyValueOperation};
 use store::Store;
 
 /// 1.5 times the election timeout of 1 s, rounded up.
@@ -47,45 +47,45 @@ const MAX_TTL_SECONDS: i64 = 9_000_000_000;
 pub type Etcd = Coordinator<Store>;
 
 impl Etcd {
-    fn run(&mut self, now: LocalTime, client: Option<ClientId>, request: Request<'_>) -> Outcome {
+    fn run(&mut self, now: LocalTime, client: Option<ClientId>, request: EtcdRequest<'_>) -> CommandOutcome {
         let reply = match request {
-            Request::Grant { seconds } => {
+            EtcdRequest::Grant { seconds } => {
                 let seconds = seconds.clamp(MIN_TTL_SECONDS, MAX_TTL_SECONDS);
                 let lease = self.leases.grant(now.monotonic, Span::from_secs(seconds.cast_unsigned()));
                 Reply::Array(vec![Reply::bulk(lease.to_string()), Reply::Integer(seconds)])
             }
-            Request::KeepAlive { lease } => {
+            EtcdRequest::KeepAlive { lease } => {
                 let seconds = |ttl: Span| Reply::Integer((ttl.as_millis() / 1_000).cast_signed());
                 self.leases.renew(now.monotonic, lease).map_or_else(lease_not_found, seconds)
             }
-            Request::Revoke { lease } if self.leases.revoke(lease) => {
+            EtcdRequest::Revoke { lease } if self.leases.revoke(lease) => {
                 self.store.delete_attached(lease);
                 Reply::ok()
             }
-            Request::Revoke { .. } => lease_not_found(),
-            Request::Watch { key, revision } => match client {
+            EtcdRequest::Revoke { .. } => lease_not_found(),
+            EtcdRequest::Watch { key, revision } => match client {
                 Some(client) if self.store.exists_since(key, revision) => {
                     return self.watches.register(client, key);
                 }
                 _ => watch::notification(Store::DELETE_EVENT, key),
             },
-            Request::Single(operation) => match self.check_leases(&[operation]) {
+            EtcdRequest::Single(operation) => match self.check_leases(&[operation]) {
                 Some(error) => error,
                 None => {
                     let revision = self.store.next_revision();
                     self.store.apply(operation, client, revision)
                 }
             },
-            Request::Transaction { key, create_revision, then, otherwise } => {
+            EtcdRequest::Transaction { key, create_revision, then, otherwise } => {
                 let succeeded = self.store.create_revision(key) == create_revision;
                 self.transact(client, succeeded, if succeeded { &then } else { &otherwise })
             }
         };
-        Outcome::Reply(reply)
+        CommandOutcome::Reply(reply)
     }
 
     /// Applies the operations atomically, at a single revision.
-    fn transact(&mut self, client: Option<ClientId>, succeeded: bool, operations: &[Operation<'_>]) -> Reply {
+    fn transact(&mut self, client: Option<ClientId>, succeeded: bool, operations: &[KeyValueOperation<'_>]) -> Reply {
         if let Some(error) = self.check_leases(operations) {
             return error;
         }
@@ -98,9 +98,9 @@ impl Etcd {
     }
 
     /// Returns an error reply if any `put` refers to a lease that does not exist.
-    fn check_leases(&self, operations: &[Operation<'_>]) -> Option<Reply> {
-        let missing = |operation: &Operation<'_>| match operation {
-            Operation::Put { lease: Some(lease), .. } => !self.leases.is_active(*lease),
+    fn check_leases(&self, operations: &[KeyValueOperation<'_>]) -> Option<Reply> {
+        let missing = |operation: &KeyValueOperation<'_>| match operation {
+            KeyValueOperation::Put { lease: Some(lease), .. } => !self.leases.is_active(*lease),
             _ => false,
         };
         operations.iter().any(missing).then(lease_not_found)
@@ -114,10 +114,10 @@ fn lease_not_found() -> Reply {
 impl KeyStore for Store {
     const DELETE_EVENT: &str = "DELETE";
 
-    fn run(etcd: &mut Etcd, now: LocalTime, client: Option<ClientId>, command: &Command) -> Outcome {
-        match Request::parse(&command.str_args().unwrap_or_default()) {
+    fn run(etcd: &mut Etcd, now: LocalTime, client: Option<ClientId>, command: &Command) -> CommandOutcome {
+        match EtcdRequest::parse(&command.str_args().unwrap_or_default()) {
             Some(request) => etcd.run(now, client, request),
-            None => Outcome::Reply(super::unsupported::reply("InvalidArgument", command)),
+            None => CommandOutcome::Reply(super::unsupported::reply("InvalidArgument", command)),
         }
     }
 

@@ -2,7 +2,7 @@
 
 /// An etcd request.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Request<'a> {
+pub enum EtcdRequest<'a> {
     /// Creates a lease.
     Grant {
         /// The requested TTL.
@@ -26,7 +26,7 @@ pub enum Request<'a> {
         revision: u64,
     },
     /// An operation outside a transaction.
-    Single(Operation<'a>),
+    Single(KeyValueOperation<'a>),
     /// Compares a key's create revision and atomically runs one of two branches.
     Transaction {
         /// The key to compare.
@@ -34,15 +34,15 @@ pub enum Request<'a> {
         /// The expected create revision, or 0 if the key must not exist.
         create_revision: u64,
         /// Runs if the comparison succeeds.
-        then: Vec<Operation<'a>>,
+        then: Vec<KeyValueOperation<'a>>,
         /// Runs if the comparison fails.
-        otherwise: Vec<Operation<'a>>,
+        otherwise: Vec<KeyValueOperation<'a>>,
     },
 }
 
 /// A key-value operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Operation<'a> {
+pub enum KeyValueOperation<'a> {
     /// Writes a key.
     Put {
         /// The key.
@@ -76,14 +76,14 @@ pub enum Operation<'a> {
     },
 }
 
-impl<'a> Request<'a> {
+impl<'a> EtcdRequest<'a> {
     /// Parses a command. Returns `None` if it is malformed or unsupported.
-    pub fn parse(args: &[&'a str]) -> Option<Request<'a>> {
+    pub fn parse(args: &[&'a str]) -> Option<EtcdRequest<'a>> {
         Some(match *args {
-            ["lease", "grant", seconds] => Request::Grant { seconds: seconds.parse().ok()? },
-            ["lease", "keep-alive", lease] => Request::KeepAlive { lease: lease.parse().ok()? },
-            ["lease", "revoke", lease] => Request::Revoke { lease: lease.parse().ok()? },
-            ["watch", key, revision] => Request::Watch { key, revision: parse_flag(revision, "--rev=")? },
+            ["lease", "grant", seconds] => EtcdRequest::Grant { seconds: seconds.parse().ok()? },
+            ["lease", "keep-alive", lease] => EtcdRequest::KeepAlive { lease: lease.parse().ok()? },
+            ["lease", "revoke", lease] => EtcdRequest::Revoke { lease: lease.parse().ok()? },
+            ["watch", key, revision] => EtcdRequest::Watch { key, revision: parse_flag(revision, "--rev=")? },
             ["txn", "if", condition, "then", ref rest @ ..] => {
                 let (key, create_revision) = condition.strip_prefix("create(")?.split_once(")=")?;
                 let (then, otherwise) = match rest.iter().position(|arg| *arg == "else") {
@@ -91,39 +91,39 @@ impl<'a> Request<'a> {
                     None => (rest, &[][..]),
                 };
                 let (then, otherwise) = (operations(then)?, operations(otherwise)?);
-                Request::Transaction { key, create_revision: create_revision.parse().ok()?, then, otherwise }
+                EtcdRequest::Transaction { key, create_revision: create_revision.parse().ok()?, then, otherwise }
             }
-            _ => match Operation::parse(args)? {
-                (operation, []) => Request::Single(operation),
+            _ => match KeyValueOperation::parse(args)? {
+                (operation, []) => EtcdRequest::Single(operation),
                 _ => return None,
             },
         })
     }
 }
 
-impl<'a> Operation<'a> {
+impl<'a> KeyValueOperation<'a> {
     /// Parses one operation and returns it with the remaining arguments.
-    fn parse<'w>(args: &'w [&'a str]) -> Option<(Operation<'a>, &'w [&'a str])> {
+    fn parse<'w>(args: &'w [&'a str]) -> Option<(KeyValueOperation<'a>, &'w [&'a str])> {
         Some(match args {
             ["put", key, value, lease, rest @ ..] if lease.starts_with("--lease=") => {
-                (Operation::Put { key, value, lease: Some(parse_flag(lease, "--lease=")?) }, rest)
+                (KeyValueOperation::Put { key, value, lease: Some(parse_flag(lease, "--lease=")?) }, rest)
             }
-            ["put", key, value, rest @ ..] => (Operation::Put { key, value, lease: None }, rest),
-            ["del", key, rest @ ..] => (Operation::Delete { key }, rest),
-            ["get", prefix, "--first", rest @ ..] => (Operation::First { prefix }, rest),
+            ["put", key, value, rest @ ..] => (KeyValueOperation::Put { key, value, lease: None }, rest),
+            ["del", key, rest @ ..] => (KeyValueOperation::Delete { key }, rest),
+            ["get", prefix, "--first", rest @ ..] => (KeyValueOperation::First { prefix }, rest),
             ["get", prefix, revision, rest @ ..] if revision.starts_with("--") => {
-                (Operation::LastBefore { prefix, revision: parse_flag(revision, "--last-before=")? }, rest)
+                (KeyValueOperation::LastBefore { prefix, revision: parse_flag(revision, "--last-before=")? }, rest)
             }
-            ["get", key, rest @ ..] => (Operation::Get { key }, rest),
+            ["get", key, rest @ ..] => (KeyValueOperation::Get { key }, rest),
             _ => return None,
         })
     }
 }
 
-fn operations<'a>(mut args: &[&'a str]) -> Option<Vec<Operation<'a>>> {
+fn operations<'a>(mut args: &[&'a str]) -> Option<Vec<KeyValueOperation<'a>>> {
     let mut operations = Vec::new();
     while !args.is_empty() {
-        let (operation, rest) = Operation::parse(args)?;
+        let (operation, rest) = KeyValueOperation::parse(args)?;
         operations.push(operation);
         args = rest;
     }

@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 
 use locklab_history::wire::{ClientId, Reply};
 
-use super::parse::Operation;
+use super::parse::KeyValueOperation;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Store {
     /// The revision of the latest write.
     revision: u64,
-    keys: BTreeMap<String, Entry>,
+    keys: BTreeMap<String, EtcdEntry>,
 }
 
 impl Default for Store {
@@ -21,7 +21,7 @@ impl Default for Store {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct Entry {
+pub struct EtcdEntry {
     pub value: String,
     /// Locks use this as their fencing token.
     pub create_revision: u64,
@@ -31,7 +31,7 @@ pub struct Entry {
 }
 
 impl Store {
-    pub fn keys(&self) -> impl Iterator<Item = (&String, &Entry)> {
+    pub fn keys(&self) -> impl Iterator<Item = (&String, &EtcdEntry)> {
         self.keys.iter()
     }
 
@@ -50,24 +50,24 @@ impl Store {
     }
 
     /// Applies an operation. Writes use `revision`.
-    pub fn apply(&mut self, operation: Operation<'_>, client: Option<ClientId>, revision: u64) -> Reply {
+    pub fn apply(&mut self, operation: KeyValueOperation<'_>, client: Option<ClientId>, revision: u64) -> Reply {
         match operation {
-            Operation::Put { key, value, lease } => {
+            KeyValueOperation::Put { key, value, lease } => {
                 self.put(key, value, lease, client, revision);
                 Reply::Integer(i64::try_from(revision).unwrap_or(i64::MAX))
             }
-            Operation::Delete { key } => {
+            KeyValueOperation::Delete { key } => {
                 let found = self.keys.remove(key).is_some();
                 if found {
                     self.revision = revision;
                 }
                 Reply::Integer(i64::from(found))
             }
-            Operation::Get { key } => self.keys.get_key_value(key).map_or(Reply::Nil, entry_reply),
-            Operation::First { prefix } => {
+            KeyValueOperation::Get { key } => self.keys.get_key_value(key).map_or(Reply::Nil, entry_reply),
+            KeyValueOperation::First { prefix } => {
                 self.with_prefix(prefix).min_by_key(|(_, entry)| entry.create_revision).map_or(Reply::Nil, entry_reply)
             }
-            Operation::LastBefore { prefix, revision } => {
+            KeyValueOperation::LastBefore { prefix, revision } => {
                 let earlier = self.with_prefix(prefix).filter(|(_, entry)| entry.create_revision < revision);
                 earlier.max_by_key(|(_, entry)| entry.create_revision).map_or(Reply::Nil, entry_reply)
             }
@@ -77,10 +77,10 @@ impl Store {
     fn put(&mut self, key: &str, value: &str, lease: Option<u64>, created_by: Option<ClientId>, revision: u64) {
         self.revision = revision;
         let new_entry =
-            Entry { value: value.to_owned(), create_revision: revision, mod_revision: revision, lease, created_by };
+            EtcdEntry { value: value.to_owned(), create_revision: revision, mod_revision: revision, lease, created_by };
         match self.keys.get_mut(key) {
             Some(entry) => {
-                *entry = Entry { create_revision: entry.create_revision, created_by: entry.created_by, ..new_entry }
+                *entry = EtcdEntry { create_revision: entry.create_revision, created_by: entry.created_by, ..new_entry }
             }
             None => drop(self.keys.insert(key.to_owned(), new_entry)),
         }
@@ -95,13 +95,13 @@ impl Store {
         }
     }
 
-    fn with_prefix<'a>(&'a self, prefix: &'a str) -> impl Iterator<Item = (&'a String, &'a Entry)> {
+    fn with_prefix<'a>(&'a self, prefix: &'a str) -> impl Iterator<Item = (&'a String, &'a EtcdEntry)> {
         self.keys.iter().filter(move |(key, _)| key.starts_with(prefix))
     }
 }
 
 /// Builds the reply to `get`.
-fn entry_reply((key, entry): (&String, &Entry)) -> Reply {
+fn entry_reply((key, entry): (&String, &EtcdEntry)) -> Reply {
     let number = |revision: u64| Reply::Integer(i64::try_from(revision).unwrap_or(i64::MAX));
     Reply::Array(vec![
         Reply::bulk(key),

@@ -74,7 +74,7 @@ fn short_ttl_is_raised_to_the_minimum() {
 fn watch_reports_future_and_past_deletions() {
     let mut etcd = Etcd::default();
     run(&mut etcd, 0, "put k A");
-    assert_eq!(execute(&mut etcd, 0, B, "watch k --rev=2").outcome, Outcome::Blocked { timeout: None });
+    assert_eq!(execute(&mut etcd, 0, B, "watch k --rev=2").outcome, CommandOutcome::Blocked { timeout: None });
     let deliveries = execute(&mut etcd, 1, A, "del k").deliveries;
     assert_eq!(
         deliveries,

@@ -8,14 +8,14 @@ use locklab_history::time::LocalTime;
 use locklab_history::wire::{ClientId, Command, Reply};
 
 use super::cost::{Cost, size, value_size};
-use super::data::{Bytes, Entry, Value};
-use super::effect::{Change, DeleteCause, Effect};
+use super::data::{Bytes, KeyEntry, RedisValue};
+use super::effect::{DeleteCause, ReplicatedChange, ReplicationEntry};
 use super::error::CommandError;
 use super::keyspace::Slot;
-use super::outcome::{Delivery, Execution, Outcome};
+use super::outcome::{RedisDelivery, RedisExecution, RedisOutcome};
 use super::session::Caller;
 use super::version::{Feature, Version};
-use super::{Redis, Role};
+use super::{Redis, ReplicationRole};
 use crate::Unsupported;
 
 /// The arguments of a command. As in Redis's `argv`, the first is the command name.
@@ -42,8 +42,8 @@ pub(super) struct Call<'a> {
     pub(super) now_ms: i64,
     pub(super) caller: Caller,
     pub(super) context: Context,
-    pub(super) effects: Vec<Effect>,
-    pub(super) deliveries: Vec<(ClientId, Delivery)>,
+    pub(super) effects: Vec<ReplicationEntry>,
+    pub(super) deliveries: Vec<(ClientId, RedisDelivery)>,
     pub(super) cost: Cost,
     unsupported: Option<Arc<Unsupported>>,
 }
@@ -92,7 +92,7 @@ impl<'a> Call<'a> {
     }
 
     /// Serves clients blocked on lists and returns the result of the call.
-    pub(super) fn finish(mut self, outcome: Outcome) -> Execution {
+    pub(super) fn finish(mut self, outcome: RedisOutcome) -> RedisExecution {
         if !self.redis.waiting.is_empty() {
             self.serve_blocked_clients();
         }
@@ -100,7 +100,7 @@ impl<'a> Call<'a> {
             self.record_write_offset();
         }
         let Call { effects, deliveries, unsupported, cost, .. } = self;
-        Execution { outcome, effects, deliveries, unsupported, cost: cost.counted() }
+        RedisExecution { outcome, effects, deliveries, unsupported, cost: cost.counted() }
     }
 
     /// Records the replication offset that the caller's next WAIT must wait for.
@@ -119,14 +119,14 @@ impl<'a> Call<'a> {
         if !self.redis.keys.entry(index).is_expired(self.now_ms) {
             return slot;
         }
-        if self.redis.role == Role::Master {
+        if self.redis.role == ReplicationRole::Master {
             self.remove(index, DeleteCause::Expired);
         }
         Slot::Vacant(index)
     }
 
     /// Returns the entry at `key`, unless it is missing or expired.
-    pub(super) fn entry(&mut self, key: &[u8]) -> Option<&Entry> {
+    pub(super) fn entry(&mut self, key: &[u8]) -> Option<&KeyEntry> {
         let index = self.lookup(key).occupied()?;
         Some(self.redis.keys.entry(index))
     }
@@ -135,7 +135,7 @@ impl<'a> Call<'a> {
     pub(super) fn text(&mut self, key: &[u8]) -> Result<Option<Bytes>, CommandError> {
         match self.entry(key).map(|entry| &entry.value) {
             None => Ok(None),
-            Some(Value::Text(text)) => Ok(Some(text.clone())),
+            Some(RedisValue::Text(text)) => Ok(Some(text.clone())),
             Some(_) => Err(CommandError::WRONG_TYPE),
         }
     }
@@ -143,7 +143,7 @@ impl<'a> Call<'a> {
     /// Sets a string with the given expiry.
     pub(super) fn set_text(&mut self, slot: Slot, key: &Bytes, text: Bytes, expires_at: Option<i64>) {
         self.cost.bytes += text.len() as u64;
-        let value = Value::Text(text.clone());
+        let value = RedisValue::Text(text.clone());
         let key = match slot {
             Slot::Occupied(index) => {
                 let entry = self.redis.keys.entry_mut(index);
@@ -153,11 +153,11 @@ impl<'a> Call<'a> {
             }
             Slot::Vacant(index) => self.create(index, key, value, expires_at),
         };
-        self.record(Change::Set { key, value: text, expires_at });
+        self.record(ReplicatedChange::Set { key, value: text, expires_at });
     }
 
     /// Stores a modified collection and keeps its expiry. Deletes the key if the collection is empty.
-    pub(super) fn store(&mut self, slot: Slot, key: &Bytes, value: Value, args: Args<'_>) {
+    pub(super) fn store(&mut self, slot: Slot, key: &Bytes, value: RedisValue, args: Args<'_>) {
         let command: Command = args.iter().cloned().collect();
         let (key, value) = match slot {
             Slot::Occupied(index) if value.is_empty() => (self.redis.keys.remove(index).0, None),
@@ -168,13 +168,13 @@ impl<'a> Call<'a> {
             Slot::Vacant(_) if value.is_empty() => return,
             Slot::Vacant(index) => (self.create(index, key, value.clone(), None), Some(value)),
         };
-        self.record(Change::Edit { key, value, command });
+        self.record(ReplicatedChange::Edit { key, value, command });
     }
 
-    fn create(&mut self, index: usize, key: &Bytes, value: Value, expires_at: Option<i64>) -> Bytes {
+    fn create(&mut self, index: usize, key: &Bytes, value: RedisValue, expires_at: Option<i64>) -> Bytes {
         let key = key.clone();
         self.redis.keys_created += 1;
-        let entry = Entry { value, expires_at, created_by: self.caller, created: self.redis.keys_created };
+        let entry = KeyEntry { value, expires_at, created_by: self.caller, created: self.redis.keys_created };
         self.redis.keys.insert(index, key.clone(), entry);
         key
     }
@@ -184,28 +184,28 @@ impl<'a> Call<'a> {
         self.redis.keys.entry_mut(index).expires_at = expires_at;
         let key = self.redis.keys.key(index).clone();
         self.record(match expires_at {
-            Some(at) => Change::ExpireAt { key, at },
-            None => Change::Persist { key },
+            Some(at) => ReplicatedChange::ExpireAt { key, at },
+            None => ReplicatedChange::Persist { key },
         });
     }
 
     /// Deletes an existing key.
-    pub(super) fn remove(&mut self, index: usize, cause: DeleteCause) -> Entry {
+    pub(super) fn remove(&mut self, index: usize, cause: DeleteCause) -> KeyEntry {
         let (key, entry) = self.redis.keys.remove(index);
-        self.record(Change::Delete { key, cause });
+        self.record(ReplicatedChange::Delete { key, cause });
         entry
     }
 
     pub(super) fn evict(&mut self, key: &[u8]) {
         if let Slot::Occupied(index) = self.redis.keys.find(key)
-            && self.redis.role == Role::Master
+            && self.redis.role == ReplicationRole::Master
         {
             self.remove(index, DeleteCause::Evicted);
         }
     }
 
     pub(super) fn expire_all(&mut self) {
-        if self.redis.role != Role::Master {
+        if self.redis.role != ReplicationRole::Master {
             return;
         }
         for index in (0..self.redis.keys.len()).rev() {
@@ -216,7 +216,7 @@ impl<'a> Call<'a> {
     }
 
     /// Appends a change to the replication stream and invalidates watches on its key.
-    pub(super) fn record(&mut self, change: Change) {
+    pub(super) fn record(&mut self, change: ReplicatedChange) {
         if !self.redis.sessions.is_empty()
             && let Some(key) = change.key()
         {
@@ -225,9 +225,9 @@ impl<'a> Call<'a> {
         }
         self.redis.offset += 1;
         let by = match &change {
-            Change::Delete { cause: DeleteCause::Expired | DeleteCause::Evicted, .. } => None,
+            ReplicatedChange::Delete { cause: DeleteCause::Expired | DeleteCause::Evicted, .. } => None,
             _ => self.caller,
         };
-        self.effects.push(Effect { by, change });
+        self.effects.push(ReplicationEntry { by, change });
     }
 }

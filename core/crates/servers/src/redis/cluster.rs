@@ -4,7 +4,7 @@
 
 use locklab_history::wire::{Bytes, NodeId, key_slots, slot_shard};
 
-use super::Role;
+use super::ReplicationRole;
 use super::call::{Args, Call};
 use super::command_table::{Spec, Verb};
 use super::error::CommandError;
@@ -45,7 +45,7 @@ impl Call<'_> {
             return Err("CLUSTERDOWN The cluster is down".into());
         }
         let shard = slot_shard(slot, cluster.masters.len());
-        let serves = self.redis.role == Role::Master || (cluster.reads_from_replica && is_read_only(args));
+        let serves = self.redis.role == ReplicationRole::Master || (cluster.reads_from_replica && is_read_only(args));
         if shard == cluster.shard && serves {
             return Ok(());
         }

@@ -1,6 +1,6 @@
 //! Measures the work that commands cause, so that a run can be stopped at a limit that does not depend on a clock.
 
-use super::data::{Bytes, Value};
+use super::data::{Bytes, RedisValue};
 
 /// The maximum total cost of the commands of one run, in Lua instructions or their equivalent.
 pub const MAX_RUN_COST: u64 = 20_000_000;
@@ -30,13 +30,13 @@ impl Cost {
 }
 
 /// Returns the size of a stored value in bytes.
-pub(super) fn value_size(value: &Value) -> u64 {
+pub(super) fn value_size(value: &RedisValue) -> u64 {
     match value {
-        Value::Text(text) => size([text]),
-        Value::Hash(fields) => size(fields.iter().flat_map(|(field, value)| [field, value])),
-        Value::List(items) => size(items.iter()),
-        Value::Set(members) => size(members.iter()),
-        Value::SortedSet(members) => size(members.iter().map(|(_, member)| member)),
+        RedisValue::Text(text) => size([text]),
+        RedisValue::Hash(fields) => size(fields.iter().flat_map(|(field, value)| [field, value])),
+        RedisValue::List(items) => size(items.iter()),
+        RedisValue::Set(members) => size(members.iter()),
+        RedisValue::SortedSet(members) => size(members.iter().map(|(_, member)| member)),
     }
 }
 

@@ -38,7 +38,7 @@ impl fmt::Debug for Score {
 
 /// A value. Stored collections are never empty: removing the last element deletes the key.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub enum Value {
+pub enum RedisValue {
     /// A string.
     Text(Bytes),
     /// A hash, with its fields in insertion order.
@@ -51,34 +51,34 @@ pub enum Value {
     SortedSet(Arc<Vec<(Score, Bytes)>>),
 }
 
-impl Value {
+impl RedisValue {
     /// Returns the name that TYPE reports.
     pub fn type_name(&self) -> &'static str {
         match self {
-            Value::Text(_) => "string",
-            Value::Hash(_) => "hash",
-            Value::List(_) => "list",
-            Value::Set(_) => "set",
-            Value::SortedSet(_) => "zset",
+            RedisValue::Text(_) => "string",
+            RedisValue::Hash(_) => "hash",
+            RedisValue::List(_) => "list",
+            RedisValue::Set(_) => "set",
+            RedisValue::SortedSet(_) => "zset",
         }
     }
 
     pub(super) fn is_empty(&self) -> bool {
         match self {
-            Value::Text(_) => false,
-            Value::Hash(fields) => fields.is_empty(),
-            Value::List(items) => items.is_empty(),
-            Value::Set(members) => members.is_empty(),
-            Value::SortedSet(members) => members.is_empty(),
+            RedisValue::Text(_) => false,
+            RedisValue::Hash(fields) => fields.is_empty(),
+            RedisValue::List(items) => items.is_empty(),
+            RedisValue::Set(members) => members.is_empty(),
+            RedisValue::SortedSet(members) => members.is_empty(),
         }
     }
 }
 
 /// A key's value and metadata.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct Entry {
+pub struct KeyEntry {
     /// The value.
-    pub value: Value,
+    pub value: RedisValue,
     /// The last millisecond on the server's wall clock at which the key exists, or `None` if it never expires.
     pub expires_at: Option<i64>,
     /// The client that created the key, or `None` for an operator. Overwriting the key does not change this.
@@ -87,7 +87,7 @@ pub struct Entry {
     pub created: u64,
 }
 
-impl Entry {
+impl KeyEntry {
     /// Returns whether the key has expired at `now`, in wall-clock milliseconds. It still exists at `expires_at`.
     pub fn is_expired(&self, now: i64) -> bool {
         self.expires_at.is_some_and(|expiry| now > expiry)

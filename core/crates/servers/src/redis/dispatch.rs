@@ -10,16 +10,16 @@ use super::cluster::is_slot_error;
 use super::command_table::{Spec, SubcommandError, Verb, check_subcommand};
 use super::data::Bytes;
 use super::error::CommandError;
-use super::outcome::Outcome;
+use super::outcome::RedisOutcome;
 use super::session::Session;
-use super::settings::{Memory, Settings, Snapshots, StaleReads, Subscriptions};
+use super::settings::{MemoryUsage, RedisConfig, SnapshotHealth, StaleReads, Subscriptions};
 use super::strings::Condition;
 use super::version::{Feature, Version};
-use super::{Link, Role};
+use super::{Link, ReplicationRole};
 
 impl Call<'_> {
     /// Executes, queues or rejects a command.
-    pub(super) fn process(&mut self, args: Args<'_>) -> Outcome {
+    pub(super) fn process(&mut self, args: Args<'_>) -> RedisOutcome {
         match self.validate(args) {
             Err(error) => {
                 if let Some(transaction) = self.session_mut().and_then(|session| session.transaction.as_mut()) {
@@ -29,21 +29,21 @@ impl Call<'_> {
                     self.end_transaction();
                     self.unwatch();
                     if is_slot_error(&error) {
-                        return Outcome::Reply(self.reject(args, error));
+                        return RedisOutcome::Reply(self.reject(args, error));
                     }
                     let reason = error.text.strip_prefix("ERR ").unwrap_or(&error.text);
                     let text = format!("EXECABORT Transaction discarded because of: {reason}");
-                    return Outcome::Reply(Reply::Error(text));
+                    return RedisOutcome::Reply(Reply::Error(text));
                 }
-                Outcome::Reply(self.reject(args, error))
+                RedisOutcome::Reply(self.reject(args, error))
             }
             Ok(spec) if self.in_transaction() && is_queued(spec.verb) => {
                 let command: Command = args.iter().cloned().collect();
                 let transaction = self.session_mut().and_then(|session| session.transaction.as_mut());
                 transaction.expect("the caller is in a transaction").queue.push(command);
-                Outcome::Reply(Reply::Status("QUEUED".into()))
+                RedisOutcome::Reply(Reply::Status("QUEUED".into()))
             }
-            Ok(spec) => self.run(spec, args).unwrap_or_else(|error| Outcome::Reply(self.reject(args, error))),
+            Ok(spec) => self.run(spec, args).unwrap_or_else(|error| RedisOutcome::Reply(self.reject(args, error))),
         }
     }
 
@@ -65,13 +65,14 @@ impl Call<'_> {
         }
         self.check_slots(spec, args)?;
         let (writes, denies_oom) = self.effective_flags(spec);
-        if self.redis.settings.memory == Memory::Full && (denies_oom || (self.in_transaction() && is_queued(spec.verb)))
+        if self.redis.settings.memory == MemoryUsage::Full
+            && (denies_oom || (self.in_transaction() && is_queued(spec.verb)))
         {
             return Err(CommandError::OUT_OF_MEMORY);
         }
         if writes {
             self.check_write()?;
-        } else if spec.verb == Verb::Ping && self.redis.settings.snapshots == Snapshots::Failing {
+        } else if spec.verb == Verb::Ping && self.redis.settings.snapshots == SnapshotHealth::Failing {
             return Err(CommandError::SNAPSHOT_FAILED);
         }
         if self.redis.settings.subscriptions == Subscriptions::SameConnection
@@ -84,7 +85,7 @@ impl Call<'_> {
             )
             .into());
         }
-        if let Role::Replica { link: Link::Down, .. } = self.redis.role
+        if let ReplicationRole::Replica { link: Link::Down, .. } = self.redis.role
             && self.redis.settings.stale_reads == StaleReads::Rejected
             && !spec.flags.is_allowed_while_stale()
         {
@@ -95,10 +96,10 @@ impl Call<'_> {
 
     /// Rejects writes if snapshots are failing, the server is a replica, or too few replicas are connected.
     pub(super) fn check_write(&self) -> Result<(), CommandError> {
-        let Settings { snapshots, min_replicas_to_write, .. } = self.redis.settings;
-        if snapshots == Snapshots::Failing {
+        let RedisConfig { snapshots, min_replicas_to_write, .. } = self.redis.settings;
+        if snapshots == SnapshotHealth::Failing {
             Err(CommandError::SNAPSHOT_FAILED)
-        } else if self.redis.role != Role::Master {
+        } else if self.redis.role != ReplicationRole::Master {
             Err(CommandError::READ_ONLY)
         } else if self.redis.replicas.len() < usize::from(min_replicas_to_write) {
             Err(CommandError::NO_REPLICAS)
@@ -121,7 +122,7 @@ impl Call<'_> {
     }
 
     /// Executes a validated command.
-    pub(super) fn run(&mut self, spec: &Spec, args: Args<'_>) -> Result<Outcome, CommandError> {
+    pub(super) fn run(&mut self, spec: &Spec, args: Args<'_>) -> Result<RedisOutcome, CommandError> {
         // A script pays for what it does, rather than for its length.
         if !matches!(spec.verb, Verb::Eval | Verb::EvalRo) {
             self.charge(args);
@@ -131,7 +132,7 @@ impl Call<'_> {
             Verb::Wait => self.wait(args),
             Verb::Subscribe | Verb::Psubscribe => self.subscribe(spec.verb, args),
             Verb::Unsubscribe | Verb::Punsubscribe => self.unsubscribe(spec.verb, args),
-            _ => self.run_simple(spec, args).map(Outcome::Reply),
+            _ => self.run_simple(spec, args).map(RedisOutcome::Reply),
         }
     }
 

@@ -5,7 +5,7 @@
 //! but clock skew on the replica can. See "How Redis replication deals with expires on keys" in the Redis
 //! documentation.
 //!
-//! An [`Effect`] carries the key's new value, so a replica cannot diverge from the master by applying it.
+//! An [`ReplicationEntry`] carries the key's new value, so a replica cannot diverge from the master by applying it.
 
 use std::fmt;
 use std::hash::{Hash, Hasher};
@@ -13,31 +13,33 @@ use std::hash::{Hash, Hasher};
 use locklab_history::time::LocalTime;
 use locklab_history::wire::{ClientId, Command};
 
-use super::data::{Bytes, Value};
+use super::data::{Bytes, RedisValue};
 
 /// An entry in the replication stream.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct Effect {
+pub struct ReplicationEntry {
     /// The client that caused the change, or `None` for an operator or the server itself.
     pub by: Option<ClientId>,
     /// The change.
-    pub change: Change,
+    pub change: ReplicatedChange,
 }
 
-impl Effect {
+impl ReplicationEntry {
     /// Hashes the effect with expiries relative to `now`.
     pub fn hash_state<H: Hasher>(&self, now: LocalTime, hasher: &mut H) {
-        let Effect { by, change } = self;
+        let ReplicationEntry { by, change } = self;
         by.hash(hasher);
         match change {
-            Change::Set { key, value, expires_at } => (key, value, micros_until(*expires_at, now)).hash(hasher),
-            Change::ExpireAt { key, at } => (key, micros_until(Some(*at), now)).hash(hasher),
+            ReplicatedChange::Set { key, value, expires_at } => {
+                (key, value, micros_until(*expires_at, now)).hash(hasher)
+            }
+            ReplicatedChange::ExpireAt { key, at } => (key, micros_until(Some(*at), now)).hash(hasher),
             // These contain no expiry, so the derived hash is already canonical.
-            Change::Edit { key: _, value: _, command: _ }
-            | Change::Persist { key: _ }
-            | Change::Delete { key: _, cause: _ }
-            | Change::Flush
-            | Change::Publish { channel: _, message: _ } => change.hash(hasher),
+            ReplicatedChange::Edit { key: _, value: _, command: _ }
+            | ReplicatedChange::Persist { key: _ }
+            | ReplicatedChange::Delete { key: _, cause: _ }
+            | ReplicatedChange::Flush
+            | ReplicatedChange::Publish { channel: _, message: _ } => change.hash(hasher),
         }
     }
 }
@@ -60,7 +62,7 @@ pub enum DeleteCause {
 
 /// A replicated operation.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub enum Change {
+pub enum ReplicatedChange {
     /// A string was set.
     Set {
         /// The key.
@@ -75,7 +77,7 @@ pub enum Change {
         /// The key.
         key: Bytes,
         /// The new value, or `None` if the collection became empty and the key was deleted.
-        value: Option<Value>,
+        value: Option<RedisValue>,
         /// The command, which Redis replicates verbatim.
         command: Command,
     },
@@ -109,38 +111,40 @@ pub enum Change {
     },
 }
 
-impl Change {
+impl ReplicatedChange {
     /// Returns the affected key, or `None` for a flush or a publish.
     pub fn key(&self) -> Option<&Bytes> {
         match self {
-            Change::Set { key, .. }
-            | Change::Edit { key, .. }
-            | Change::ExpireAt { key, .. }
-            | Change::Persist { key }
-            | Change::Delete { key, .. } => Some(key),
-            Change::Flush | Change::Publish { .. } => None,
+            ReplicatedChange::Set { key, .. }
+            | ReplicatedChange::Edit { key, .. }
+            | ReplicatedChange::ExpireAt { key, .. }
+            | ReplicatedChange::Persist { key }
+            | ReplicatedChange::Delete { key, .. } => Some(key),
+            ReplicatedChange::Flush | ReplicatedChange::Publish { .. } => None,
         }
     }
 
     /// Returns the command that Redis sends to its replicas.
     pub fn command(&self) -> Command {
         match self {
-            Change::Set { key, value, expires_at: None } => Command::new([b"SET", key.as_slice(), value]),
-            Change::Set { key, value, expires_at: Some(at) } => {
+            ReplicatedChange::Set { key, value, expires_at: None } => Command::new([b"SET", key.as_slice(), value]),
+            ReplicatedChange::Set { key, value, expires_at: Some(at) } => {
                 Command::new([b"SET", key.as_slice(), value, b"PXAT", at.to_string().as_bytes()])
             }
-            Change::Edit { command, .. } => command.clone(),
-            Change::ExpireAt { key, at } => Command::new([b"PEXPIREAT", key.as_slice(), at.to_string().as_bytes()]),
-            Change::Persist { key } => Command::new([b"PERSIST", key.as_slice()]),
-            Change::Delete { key, .. } => Command::new([b"DEL", key.as_slice()]),
-            Change::Flush => Command::new(["FLUSHALL"]),
-            Change::Publish { channel, message } => Command::new([b"PUBLISH", channel.as_slice(), message]),
+            ReplicatedChange::Edit { command, .. } => command.clone(),
+            ReplicatedChange::ExpireAt { key, at } => {
+                Command::new([b"PEXPIREAT", key.as_slice(), at.to_string().as_bytes()])
+            }
+            ReplicatedChange::Persist { key } => Command::new([b"PERSIST", key.as_slice()]),
+            ReplicatedChange::Delete { key, .. } => Command::new([b"DEL", key.as_slice()]),
+            ReplicatedChange::Flush => Command::new(["FLUSHALL"]),
+            ReplicatedChange::Publish { channel, message } => Command::new([b"PUBLISH", channel.as_slice(), message]),
         }
     }
 }
 
 /// Formats the replicated command in redis-cli syntax.
-impl fmt::Display for Effect {
+impl fmt::Display for ReplicationEntry {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.change.command().fmt(f)
     }

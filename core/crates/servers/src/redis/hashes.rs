@@ -6,7 +6,7 @@ use locklab_history::wire::Reply;
 
 use super::call::{Args, Call, CommandResult};
 use super::command_table::Verb;
-use super::data::{Bytes, Value};
+use super::data::{Bytes, RedisValue};
 use super::error::CommandError;
 use super::number::{self, Decimal};
 
@@ -36,14 +36,14 @@ impl Call<'_> {
     fn hash(&mut self, key: &[u8]) -> Result<Fields, CommandError> {
         match self.entry(key).map(|entry| &entry.value) {
             None => Ok(Fields::default()),
-            Some(Value::Hash(fields)) => Ok(fields.clone()),
+            Some(RedisValue::Hash(fields)) => Ok(fields.clone()),
             Some(_) => Err(CommandError::WRONG_TYPE),
         }
     }
 
     fn store_hash(&mut self, fields: Fields, args: Args<'_>) {
         let slot = self.lookup(&args[1]);
-        self.store(slot, &args[1], Value::Hash(fields), args);
+        self.store(slot, &args[1], RedisValue::Hash(fields), args);
     }
 
     pub(super) fn hset(&mut self, verb: Verb, args: Args<'_>) -> CommandResult {

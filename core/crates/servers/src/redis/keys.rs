@@ -4,8 +4,8 @@ use locklab_history::wire::Reply;
 
 use super::call::{Args, Call, CommandResult};
 use super::command_table::Verb;
-use super::data::{Bytes, Value};
-use super::effect::{Change, DeleteCause};
+use super::data::{Bytes, RedisValue};
+use super::effect::{DeleteCause, ReplicatedChange};
 use super::error::CommandError;
 use super::keyspace::Slot;
 use super::number;
@@ -99,10 +99,10 @@ impl Call<'_> {
     }
 
     /// Stores a value of any type at a key that does not exist.
-    fn put(&mut self, key: &Bytes, value: Value, expires_at: Option<i64>, args: Args<'_>) {
+    fn put(&mut self, key: &Bytes, value: RedisValue, expires_at: Option<i64>, args: Args<'_>) {
         let slot = self.lookup(key);
         match value {
-            Value::Text(text) => self.set_text(slot, key, text, expires_at),
+            RedisValue::Text(text) => self.set_text(slot, key, text, expires_at),
             value => {
                 self.store(slot, key, value, args);
                 if let (Some(at), Some(index)) = (expires_at, self.redis.keys.find(key).occupied()) {
@@ -134,21 +134,21 @@ impl Call<'_> {
         for (key, _) in std::mem::take(&mut self.redis.keys).iter() {
             self.redis.sessions.touch(Some(key), false);
         }
-        self.record(Change::Flush);
+        self.record(ReplicatedChange::Flush);
         Ok(Reply::ok())
     }
 }
 
 /// Returns the OBJECT ENCODING of Redis 7.0, assuming that collections are small.
-fn encoding(value: &Value) -> &'static str {
+fn encoding(value: &RedisValue) -> &'static str {
     match value {
-        Value::Text(text) if number::parse_integer(text).is_some() => "int",
-        Value::Text(text) if text.len() <= 44 => "embstr",
-        Value::Text(_) => "raw",
-        Value::Hash(_) | Value::SortedSet(_) => "listpack",
-        Value::List(_) => "quicklist",
-        Value::Set(members) if members.iter().all(|member| number::parse_integer(member).is_some()) => "intset",
-        Value::Set(_) => "hashtable",
+        RedisValue::Text(text) if number::parse_integer(text).is_some() => "int",
+        RedisValue::Text(text) if text.len() <= 44 => "embstr",
+        RedisValue::Text(_) => "raw",
+        RedisValue::Hash(_) | RedisValue::SortedSet(_) => "listpack",
+        RedisValue::List(_) => "quicklist",
+        RedisValue::Set(members) if members.iter().all(|member| number::parse_integer(member).is_some()) => "intset",
+        RedisValue::Set(_) => "hashtable",
     }
 }
 

@@ -4,12 +4,12 @@
 
 use std::sync::Arc;
 
-use super::data::{Bytes, Entry};
+use super::data::{Bytes, KeyEntry};
 
 /// The entries, sorted by key. Callers are responsible for checking expiry.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Keyspace {
-    entries: Arc<Vec<(Bytes, Entry)>>,
+    entries: Arc<Vec<(Bytes, KeyEntry)>>,
 }
 
 /// The result of a key lookup.
@@ -43,7 +43,7 @@ impl Keyspace {
         self.entries.len()
     }
 
-    pub(super) fn iter(&self) -> impl Iterator<Item = &(Bytes, Entry)> {
+    pub(super) fn iter(&self) -> impl Iterator<Item = &(Bytes, KeyEntry)> {
         self.entries.iter()
     }
 
@@ -51,19 +51,19 @@ impl Keyspace {
         &self.entries[index].0
     }
 
-    pub(super) fn entry(&self, index: usize) -> &Entry {
+    pub(super) fn entry(&self, index: usize) -> &KeyEntry {
         &self.entries[index].1
     }
 
-    pub(super) fn entry_mut(&mut self, index: usize) -> &mut Entry {
+    pub(super) fn entry_mut(&mut self, index: usize) -> &mut KeyEntry {
         &mut Arc::make_mut(&mut self.entries)[index].1
     }
 
-    pub(super) fn insert(&mut self, index: usize, key: Bytes, entry: Entry) {
+    pub(super) fn insert(&mut self, index: usize, key: Bytes, entry: KeyEntry) {
         Arc::make_mut(&mut self.entries).insert(index, (key, entry));
     }
 
-    pub(super) fn remove(&mut self, index: usize) -> (Bytes, Entry) {
+    pub(super) fn remove(&mut self, index: usize) -> (Bytes, KeyEntry) {
         Arc::make_mut(&mut self.entries).remove(index)
     }
 }

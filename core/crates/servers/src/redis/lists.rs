@@ -8,11 +8,11 @@ use locklab_history::wire::{ClientId, Reply};
 
 use super::call::{Args, Call, CommandResult, Context};
 use super::command_table::Verb;
-use super::data::{Bytes, Value};
-use super::effect::Change;
+use super::data::{Bytes, RedisValue};
+use super::effect::ReplicatedChange;
 use super::error::CommandError;
 use super::number;
-use super::outcome::{Blocked, Delivery, Outcome};
+use super::outcome::{BlockingCondition, RedisDelivery, RedisOutcome};
 
 type Items = Arc<VecDeque<Bytes>>;
 
@@ -75,14 +75,14 @@ impl Call<'_> {
     fn list(&mut self, key: &[u8]) -> Result<Items, CommandError> {
         match self.entry(key).map(|entry| &entry.value) {
             None => Ok(Items::default()),
-            Some(Value::List(items)) => Ok(items.clone()),
+            Some(RedisValue::List(items)) => Ok(items.clone()),
             Some(_) => Err(CommandError::WRONG_TYPE),
         }
     }
 
     fn store_list(&mut self, key: &Bytes, items: Items, args: Args<'_>) {
         let slot = self.lookup(key);
-        self.store(slot, key, Value::List(items), args);
+        self.store(slot, key, RedisValue::List(items), args);
     }
 
     pub(super) fn push(&mut self, verb: Verb, args: Args<'_>) -> CommandResult {
@@ -249,22 +249,22 @@ impl Call<'_> {
     }
 
     /// Pops from the first non-empty list or blocks the client. Operators, transactions and scripts never block.
-    pub(super) fn blocking_pop(&mut self, verb: Verb, args: Args<'_>) -> Result<Outcome, CommandError> {
+    pub(super) fn blocking_pop(&mut self, verb: Verb, args: Args<'_>) -> Result<RedisOutcome, CommandError> {
         let end = if verb == Verb::Blpop { End::Left } else { End::Right };
         let (timeout, keys) = args[1..].split_last().expect("the arity was checked");
         let timeout = blocking_timeout(timeout)?;
         for key in keys {
             if let Some(item) = self.pop_one(key, end)? {
-                return Ok(Outcome::Reply(pop_reply(key, &item)));
+                return Ok(RedisOutcome::Reply(pop_reply(key, &item)));
             }
         }
         match self.caller {
             Some(client) if self.context == Context::Direct => {
                 let keys = keys.to_vec();
                 self.redis.waiting.push(BlockedPop { client, keys, end });
-                Ok(Outcome::Blocked(Blocked::List { timeout }))
+                Ok(RedisOutcome::Blocked(BlockingCondition::List { timeout }))
             }
-            _ => Ok(Outcome::Reply(Reply::NilArray)),
+            _ => Ok(RedisOutcome::Reply(Reply::NilArray)),
         }
     }
 
@@ -286,15 +286,15 @@ impl Call<'_> {
                 let BlockedPop { client, end, .. } = self.redis.waiting[index];
                 let Ok(Some(item)) = self.pop_one(&key, end) else { break };
                 self.redis.waiting.remove(index);
-                self.deliveries.push((client, Delivery::Reply(pop_reply(&key, &item))));
+                self.deliveries.push((client, RedisDelivery::Reply(pop_reply(&key, &item))));
             }
         }
     }
 }
 
-fn modified_list_key(change: &Change) -> Option<Bytes> {
+fn modified_list_key(change: &ReplicatedChange) -> Option<Bytes> {
     match change {
-        Change::Edit { key, value: Some(Value::List(_)), .. } => Some(key.clone()),
+        ReplicatedChange::Edit { key, value: Some(RedisValue::List(_)), .. } => Some(key.clone()),
         _ => None,
     }
 }

@@ -70,15 +70,15 @@ mod version;
 pub use cluster::{ClusterView, is_read_only};
 pub use command_table::command_names;
 pub use cost::MAX_RUN_COST;
-pub use data::{Bytes, Entry, Score, Value};
-pub use effect::{Change, DeleteCause, Effect};
+pub use data::{Bytes, KeyEntry, RedisValue, Score};
+pub use effect::{DeleteCause, ReplicatedChange, ReplicationEntry};
 pub use keys::glob;
-pub use outcome::{Blocked, Delivery, Execution, Outcome};
-pub use replication::{Link, Persisted, Role, Snapshot};
+pub use outcome::{BlockingCondition, RedisDelivery, RedisExecution, RedisOutcome};
+pub use replication::{DataSnapshot, Link, Persisted, ReplicationRole};
 pub use script::{
     MAX_SCRIPT_COMMANDS, MAX_SCRIPT_DATA, MAX_SCRIPT_NESTING, MAX_SCRIPT_VALUE, ScriptBudget, ScriptFailure, Scripting,
 };
-pub use settings::{Memory, Settings, Snapshots, StaleReads, Subscriptions};
+pub use settings::{MemoryUsage, RedisConfig, SnapshotHealth, StaleReads, Subscriptions};
 pub use version::Version;
 
 use std::hash::{Hash, Hasher};
@@ -102,7 +102,7 @@ pub struct Redis {
     keys_created: u64,
     /// The replication offset, counted in effects.
     offset: u64,
-    role: Role,
+    role: ReplicationRole,
     /// The connected replicas and the offset that each has acknowledged.
     replicas: Vec<(NodeId, u64)>,
     /// The offset after each caller's latest command, for WAIT. Only tracked while replicas are attached.
@@ -112,30 +112,30 @@ pub struct Redis {
     waiting: Vec<BlockedPop>,
     /// The script cache, from hexadecimal SHA-1 digest to source.
     scripts: Arc<LiteMap<Bytes, Bytes>>,
-    settings: Settings,
+    settings: RedisConfig,
     scripting: Scripting,
 }
 
 impl Redis {
     /// Creates an empty master. Servers created with clones of one `scripting` share memoized script runs.
-    pub fn new(settings: Settings, scripting: Scripting) -> Redis {
+    pub fn new(settings: RedisConfig, scripting: Scripting) -> Redis {
         Redis { settings, scripting, ..Redis::default() }
     }
 
     /// Executes a command at the server's local time `now`. `client` is `None` for an operator.
-    pub fn execute(&mut self, now: LocalTime, client: Option<ClientId>, command: &Command) -> Execution {
+    pub fn execute(&mut self, now: LocalTime, client: Option<ClientId>, command: &Command) -> RedisExecution {
         let mut call = Call::new(self, now, client);
         let outcome = call.process(command.args());
         call.finish(outcome)
     }
 
     /// Returns the configuration.
-    pub fn settings(&self) -> &Settings {
+    pub fn settings(&self) -> &RedisConfig {
         &self.settings
     }
 
     /// Returns the configuration for modification. Changes take effect immediately.
-    pub fn settings_mut(&mut self) -> &mut Settings {
+    pub fn settings_mut(&mut self) -> &mut RedisConfig {
         &mut self.settings
     }
 
@@ -151,17 +151,17 @@ impl Redis {
     }
 
     /// Evicts a key regardless of its expiry. Does nothing on a replica.
-    pub fn evict(&mut self, now: LocalTime, key: &[u8]) -> Execution {
+    pub fn evict(&mut self, now: LocalTime, key: &[u8]) -> RedisExecution {
         let mut call = Call::new(self, now, None);
         call.evict(key);
-        call.finish(Outcome::Reply(locklab_history::wire::Reply::ok()))
+        call.finish(RedisOutcome::Reply(locklab_history::wire::Reply::ok()))
     }
 
     /// Deletes all expired keys, like the active expire cycle. Does nothing on a replica.
-    pub fn active_expire(&mut self, now: LocalTime) -> Execution {
+    pub fn active_expire(&mut self, now: LocalTime) -> RedisExecution {
         let mut call = Call::new(self, now, None);
         call.expire_all();
-        call.finish(Outcome::Reply(locklab_history::wire::Reply::ok()))
+        call.finish(RedisOutcome::Reply(locklab_history::wire::Reply::ok()))
     }
 
     /// Hashes the state for a search, with expiries relative to `now` and counters relative to their latest value.
@@ -182,7 +182,7 @@ impl Redis {
             settings,
             scripting: _, // A cache.
         } = self;
-        for (key, Entry { value, expires_at, created_by, created }) in keys.iter() {
+        for (key, KeyEntry { value, expires_at, created_by, created }) in keys.iter() {
             (key, value, created_by, effect::micros_until(*expires_at, now), last_created - created).hash(hasher);
         }
         hasher.write_u8(0xff);

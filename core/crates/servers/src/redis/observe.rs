@@ -4,7 +4,7 @@ use locklab_history::time::{LocalClock, Time};
 use locklab_history::wire::{Record, RecordValue, Records};
 
 use super::Redis;
-use super::data::{Bytes, Entry, Value};
+use super::data::{Bytes, KeyEntry, RedisValue};
 use super::keyspace::Slot;
 
 impl Redis {
@@ -22,7 +22,7 @@ impl Redis {
     }
 
     /// Returns the entry at `key`, even if it has expired.
-    pub fn entry(&self, key: &[u8]) -> Option<&Entry> {
+    pub fn entry(&self, key: &[u8]) -> Option<&KeyEntry> {
         match self.keys.find(key) {
             Slot::Occupied(index) => Some(self.keys.entry(index)),
             Slot::Vacant(_) => None,
@@ -35,7 +35,7 @@ impl Redis {
     }
 }
 
-fn record(entry: &Entry, clock: &LocalClock, now: Time) -> Option<Record> {
+fn record(entry: &KeyEntry, clock: &LocalClock, now: Time) -> Option<Record> {
     if entry.is_expired(clock.read(now).wall_millis()) {
         return None;
     }
@@ -57,15 +57,15 @@ fn global_expiry(expiry: i64, clock: &LocalClock, now: Time) -> Time {
     }
 }
 
-fn record_value(value: &Value) -> RecordValue {
+fn record_value(value: &RedisValue) -> RecordValue {
     match value {
-        Value::Text(text) => RecordValue::Text(text.to_string_lossy()),
-        Value::Hash(fields) => RecordValue::Fields(
+        RedisValue::Text(text) => RecordValue::Text(text.to_string_lossy()),
+        RedisValue::Hash(fields) => RecordValue::Fields(
             fields.iter().map(|(field, value)| (field.to_string_lossy(), value.to_string_lossy())).collect(),
         ),
-        Value::List(items) => RecordValue::List(items.iter().map(Bytes::to_string_lossy).collect()),
-        Value::Set(members) => RecordValue::List(members.iter().map(Bytes::to_string_lossy).collect()),
-        Value::SortedSet(members) => RecordValue::Scores(
+        RedisValue::List(items) => RecordValue::List(items.iter().map(Bytes::to_string_lossy).collect()),
+        RedisValue::Set(members) => RecordValue::List(members.iter().map(Bytes::to_string_lossy).collect()),
+        RedisValue::SortedSet(members) => RecordValue::Scores(
             members.iter().map(|(score, member)| (member.to_string_lossy(), score.to_string())).collect(),
         ),
     }

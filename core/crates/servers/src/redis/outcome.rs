@@ -6,25 +6,25 @@ use locklab_history::time::Span;
 use locklab_history::wire::{ClientId, Reply};
 
 use super::data::Bytes;
-use super::effect::Effect;
+use super::effect::ReplicationEntry;
 use crate::Unsupported;
 
 /// The result of one command.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Execution {
+pub struct RedisExecution {
     /// The result for the caller.
-    pub outcome: Outcome,
+    pub outcome: RedisOutcome,
     /// The changes to replicate, in order. A replica applies them atomically.
-    pub effects: Vec<Effect>,
+    pub effects: Vec<ReplicationEntry>,
     /// The resulting messages for other clients, in order.
-    pub deliveries: Vec<(ClientId, Delivery)>,
+    pub deliveries: Vec<(ClientId, RedisDelivery)>,
     /// The first command that the model could not execute, even if a script caught the error.
     pub unsupported: Option<Arc<Unsupported>>,
     /// The work that counts towards [`MAX_RUN_COST`](super::MAX_RUN_COST).
     pub cost: u64,
 }
 
-impl Execution {
+impl RedisExecution {
     /// Iterates over the changed keys in order, with repeats. A flush contributes no keys.
     pub fn changed_keys(&self) -> impl Iterator<Item = &Bytes> {
         self.effects.iter().filter_map(|effect| effect.change.key())
@@ -33,27 +33,27 @@ impl Execution {
     /// Returns the first reply, or `None` if the command is blocked.
     pub fn reply(&self) -> Option<&Reply> {
         match &self.outcome {
-            Outcome::Reply(reply) => Some(reply),
-            Outcome::Subscribed(replies) => replies.first(),
-            Outcome::Blocked(_) => None,
+            RedisOutcome::Reply(reply) => Some(reply),
+            RedisOutcome::Subscribed(replies) => replies.first(),
+            RedisOutcome::Blocked(_) => None,
         }
     }
 }
 
 /// The result of a command for its caller.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub enum Outcome {
+pub enum RedisOutcome {
     /// A reply.
     Reply(Reply),
     /// One confirmation for each channel that was subscribed or unsubscribed; at least one.
     Subscribed(Vec<Reply>),
     /// The command is blocked.
-    Blocked(Blocked),
+    Blocked(BlockingCondition),
 }
 
 /// The condition that a blocked command is waiting for.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub enum Blocked {
+pub enum BlockingCondition {
     /// WAIT. The simulator replies with the number of acknowledgements once there are enough, or on timeout.
     Wait {
         /// The required number of replicas.
@@ -63,7 +63,7 @@ pub enum Blocked {
         /// The replication offset that they must have reached.
         offset: u64,
     },
-    /// BLPOP or BRPOP. A later push produces a [`Delivery::Reply`]. On timeout, the simulator calls
+    /// BLPOP or BRPOP. A later push produces a [`RedisDelivery::Reply`]. On timeout, the simulator calls
     /// [`Redis::time_out`](super::Redis::time_out).
     List {
         /// The timeout, or `None` to wait forever.
@@ -73,7 +73,7 @@ pub enum Blocked {
 
 /// An asynchronous message to a client.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub enum Delivery {
+pub enum RedisDelivery {
     /// A pub/sub message.
     Message(Reply),
     /// The reply to a blocked command.

@@ -7,10 +7,10 @@ use locklab_history::wire::Reply;
 use super::call::{Args, Call, CommandResult};
 use super::command_table::Verb;
 use super::data::Bytes;
-use super::effect::Change;
+use super::effect::ReplicatedChange;
 use super::error::CommandError;
 use super::keys::glob;
-use super::outcome::{Delivery, Outcome};
+use super::outcome::{RedisDelivery, RedisOutcome};
 use super::session::Session;
 
 impl Call<'_> {
@@ -19,7 +19,7 @@ impl Call<'_> {
         // Cluster mode is not supported, so shard channels have no subscribers.
         let receivers = if verb == Verb::Publish { self.deliver(channel, message) } else { 0 };
         let (channel, message) = (channel.clone(), message.clone());
-        self.record(Change::Publish { channel, message });
+        self.record(ReplicatedChange::Publish { channel, message });
         Ok(Reply::Integer(receivers))
     }
 
@@ -36,14 +36,14 @@ impl Call<'_> {
             for items in exact.chain(patterns) {
                 receivers += 1;
                 if let Some(client) = caller {
-                    self.deliveries.push((client, Delivery::Message(Reply::Array(items))));
+                    self.deliveries.push((client, RedisDelivery::Message(Reply::Array(items))));
                 }
             }
         }
         receivers
     }
 
-    pub(super) fn subscribe(&mut self, verb: Verb, args: Args<'_>) -> Result<Outcome, CommandError> {
+    pub(super) fn subscribe(&mut self, verb: Verb, args: Args<'_>) -> Result<RedisOutcome, CommandError> {
         let (kind, is_pattern) = match verb {
             Verb::Subscribe => ("subscribe", false),
             _ => ("psubscribe", true),
@@ -57,11 +57,11 @@ impl Call<'_> {
             }
             confirmations.push(confirmation(kind, Some(arg), session));
         }
-        Ok(Outcome::Subscribed(confirmations))
+        Ok(RedisOutcome::Subscribed(confirmations))
     }
 
     /// Unsubscribes from the given channels or patterns, or from all if none are given.
-    pub(super) fn unsubscribe(&mut self, verb: Verb, args: Args<'_>) -> Result<Outcome, CommandError> {
+    pub(super) fn unsubscribe(&mut self, verb: Verb, args: Args<'_>) -> Result<RedisOutcome, CommandError> {
         let (kind, is_pattern) = match verb {
             Verb::Unsubscribe => ("unsubscribe", false),
             _ => ("punsubscribe", true),
@@ -80,7 +80,7 @@ impl Call<'_> {
             confirmations.push(confirmation(kind, None, session));
         }
         self.redis.sessions.remove_if_default(self.caller);
-        Ok(Outcome::Subscribed(confirmations))
+        Ok(RedisOutcome::Subscribed(confirmations))
     }
 
     pub(super) fn pubsub(&mut self, args: Args<'_>) -> CommandResult {

@@ -8,16 +8,16 @@ use locklab_history::wire::{ClientId, NodeId, Reply};
 
 use super::Redis;
 use super::call::{Args, Call, CommandResult, Context};
-use super::data::{Bytes, Entry, Value};
-use super::effect::{Change, Effect};
+use super::data::{Bytes, KeyEntry, RedisValue};
+use super::effect::{ReplicatedChange, ReplicationEntry};
 use super::error::CommandError;
 use super::keyspace::{Keyspace, Slot};
 use super::number;
-use super::outcome::{Blocked, Delivery, Outcome};
+use super::outcome::{BlockingCondition, RedisDelivery, RedisOutcome};
 
 /// A server's replication role.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub enum Role {
+pub enum ReplicationRole {
     /// Accepts writes.
     #[default]
     Master,
@@ -43,7 +43,7 @@ pub enum Link {
 
 /// A point-in-time copy of the keyspace. Models an RDB file, a prefix of the AOF or a full synchronization.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub struct Snapshot {
+pub struct DataSnapshot {
     keys: Keyspace,
     offset: u64,
 }
@@ -56,12 +56,12 @@ pub enum Persisted {
     /// All data, as with an AOF and no power loss.
     Everything,
     /// An earlier state, as with an RDB file or an AOF that lost its tail in a power failure.
-    Snapshot(Snapshot),
+    Snapshot(DataSnapshot),
 }
 
 impl Redis {
     /// Returns the replication role.
-    pub fn role(&self) -> &Role {
+    pub fn role(&self) -> &ReplicationRole {
         &self.role
     }
 
@@ -71,14 +71,14 @@ impl Redis {
     }
 
     /// Takes a constant-time snapshot for [`Redis::restart`] or [`Redis::load`].
-    pub fn snapshot(&self) -> Snapshot {
-        Snapshot { keys: self.keys.clone(), offset: self.offset }
+    pub fn snapshot(&self) -> DataSnapshot {
+        DataSnapshot { keys: self.keys.clone(), offset: self.offset }
     }
 
     /// Restarts the server, dropping all connection state and the script cache. Downtime counts against key TTLs.
     pub fn restart(&mut self, persisted: Persisted) {
         match persisted {
-            Persisted::Nothing => self.load(&Snapshot { keys: Keyspace::default(), offset: self.offset }),
+            Persisted::Nothing => self.load(&DataSnapshot { keys: Keyspace::default(), offset: self.offset }),
             Persisted::Everything => {}
             Persisted::Snapshot(snapshot) => self.load(&snapshot),
         }
@@ -87,32 +87,33 @@ impl Redis {
         self.replicas.clear();
         self.write_offsets.clear();
         self.flush_scripts();
-        if let Role::Replica { link, .. } = &mut self.role {
+        if let ReplicationRole::Replica { link, .. } = &mut self.role {
             *link = Link::Down;
         }
     }
 
     /// Becomes a master and keeps the current keys, like REPLICAOF NO ONE.
     pub fn promote(&mut self) {
-        self.role = Role::Master;
+        self.role = ReplicationRole::Master;
     }
 
     /// Becomes a disconnected replica of `node`. The current keys remain until the first synchronization.
     pub fn replicate_from(&mut self, node: NodeId) {
-        self.role = Role::Replica { host: Bytes::from(HOST.as_bytes()), port: port_of(node), link: Link::Down };
+        self.role =
+            ReplicationRole::Replica { host: Bytes::from(HOST.as_bytes()), port: port_of(node), link: Link::Down };
         self.replicas.clear();
         self.write_offsets.clear();
     }
 
     /// Sets the state of a replica's link to its master. Does nothing on a master.
     pub fn set_link(&mut self, new: Link) {
-        if let Role::Replica { link, .. } = &mut self.role {
+        if let ReplicationRole::Replica { link, .. } = &mut self.role {
             *link = new;
         }
     }
 
     /// Replaces the keyspace with a snapshot, as a full synchronization does.
-    pub fn load(&mut self, snapshot: &Snapshot) {
+    pub fn load(&mut self, snapshot: &DataSnapshot) {
         self.keys = snapshot.keys.clone();
         self.offset = snapshot.offset;
         self.keys_created = self.keys_created.max(self.keys.iter().map(|(_, entry)| entry.created).max().unwrap_or(0));
@@ -120,23 +121,23 @@ impl Redis {
     }
 
     /// Applies an effect from the master and returns the messages for this replica's subscribers.
-    pub fn apply(&mut self, now: LocalTime, effect: &Effect) -> Vec<(ClientId, Delivery)> {
+    pub fn apply(&mut self, now: LocalTime, effect: &ReplicationEntry) -> Vec<(ClientId, RedisDelivery)> {
         self.offset += 1;
         match &effect.change {
-            Change::Set { key, value, expires_at } => {
-                self.put(key, effect.by, Value::Text(value.clone()));
+            ReplicatedChange::Set { key, value, expires_at } => {
+                self.put(key, effect.by, RedisValue::Text(value.clone()));
                 self.put_expiry(key, *expires_at);
             }
-            Change::Edit { key, value: Some(value), .. } => self.put(key, effect.by, value.clone()),
-            Change::Edit { key, value: None, .. } | Change::Delete { key, .. } => {
+            ReplicatedChange::Edit { key, value: Some(value), .. } => self.put(key, effect.by, value.clone()),
+            ReplicatedChange::Edit { key, value: None, .. } | ReplicatedChange::Delete { key, .. } => {
                 if let Slot::Occupied(index) = self.keys.find(key) {
                     self.keys.remove(index);
                 }
             }
-            Change::ExpireAt { key, at } => self.put_expiry(key, Some(*at)),
-            Change::Persist { key } => self.put_expiry(key, None),
-            Change::Flush => self.keys = Keyspace::default(),
-            Change::Publish { channel, message } => {
+            ReplicatedChange::ExpireAt { key, at } => self.put_expiry(key, Some(*at)),
+            ReplicatedChange::Persist { key } => self.put_expiry(key, None),
+            ReplicatedChange::Flush => self.keys = Keyspace::default(),
+            ReplicatedChange::Publish { channel, message } => {
                 let mut call = Call::new(self, now, effect.by);
                 call.deliver(channel, message);
                 return call.deliveries;
@@ -147,12 +148,12 @@ impl Redis {
         Vec::new()
     }
 
-    fn put(&mut self, key: &Bytes, created_by: Option<ClientId>, value: Value) {
+    fn put(&mut self, key: &Bytes, created_by: Option<ClientId>, value: RedisValue) {
         match self.keys.find(key) {
             Slot::Occupied(index) => self.keys.entry_mut(index).value = value,
             Slot::Vacant(index) => {
                 self.keys_created += 1;
-                let entry = Entry { value, expires_at: None, created_by, created: self.keys_created };
+                let entry = KeyEntry { value, expires_at: None, created_by, created: self.keys_created };
                 self.keys.insert(index, key.clone(), entry);
             }
         }
@@ -198,8 +199,8 @@ pub(super) fn port_of(node: NodeId) -> u16 {
 
 impl Call<'_> {
     /// Replies immediately if enough replicas have acknowledged the caller's writes, and blocks otherwise.
-    pub(super) fn wait(&mut self, args: Args<'_>) -> Result<Outcome, CommandError> {
-        if matches!(self.redis.role, Role::Replica { .. }) {
+    pub(super) fn wait(&mut self, args: Args<'_>) -> Result<RedisOutcome, CommandError> {
+        if matches!(self.redis.role, ReplicationRole::Replica { .. }) {
             return Err("ERR WAIT cannot be used with replica instances. Please also note that since Redis 4.0 if a replica is configured \
                         to be writable (which is not the default) writes to replicas are just local and are not propagated."
                 .into());
@@ -214,10 +215,10 @@ impl Call<'_> {
         let acknowledged = self.redis.acknowledged(offset);
         let required = u64::try_from(replicas).unwrap_or(0);
         if acknowledged >= required || self.context != Context::Direct {
-            return Ok(Outcome::Reply(Reply::Integer(acknowledged as i64)));
+            return Ok(RedisOutcome::Reply(Reply::Integer(acknowledged as i64)));
         }
         let timeout = (timeout > 0).then(|| Span((timeout as u64).saturating_mul(1_000)));
-        Ok(Outcome::Blocked(Blocked::Wait { replicas: required, timeout, offset }))
+        Ok(RedisOutcome::Blocked(BlockingCondition::Wait { replicas: required, timeout, offset }))
     }
 
     pub(super) fn replicaof(&mut self, args: Args<'_>) -> CommandResult {
@@ -228,13 +229,13 @@ impl Call<'_> {
         let port = number::parse_integer(&args[2]).and_then(|port| u16::try_from(port).ok());
         let port = port.ok_or("ERR Invalid master port")?;
         let host = args[1].clone();
-        if let Role::Replica { host: old_host, port: old_port, .. } = &self.redis.role
+        if let ReplicationRole::Replica { host: old_host, port: old_port, .. } = &self.redis.role
             && *old_host == host
             && *old_port == port
         {
             return Ok(Reply::Status("OK Already connected to specified master".into()));
         }
-        self.redis.role = Role::Replica { host, port, link: Link::Down };
+        self.redis.role = ReplicationRole::Replica { host, port, link: Link::Down };
         self.redis.replicas.clear();
         self.redis.write_offsets.clear();
         Ok(Reply::ok())
@@ -243,7 +244,7 @@ impl Call<'_> {
     pub(super) fn role(&mut self) -> CommandResult {
         let redis = &self.redis;
         Ok(Reply::Array(match &redis.role {
-            Role::Master => {
+            ReplicationRole::Master => {
                 let replicas = redis.replicas.iter().map(|(node, offset)| {
                     let (port, offset) = (port_of(*node).to_string(), offset.to_string());
                     Reply::Array(vec![Reply::bulk(HOST), Reply::bulk(port), Reply::bulk(offset)])
@@ -252,7 +253,7 @@ impl Call<'_> {
                 let offset = if redis.replicas.is_empty() { 0 } else { redis.offset };
                 vec![Reply::bulk("master"), Reply::Integer(offset as i64), Reply::Array(replicas.collect())]
             }
-            Role::Replica { host, port, link } => {
+            ReplicationRole::Replica { host, port, link } => {
                 let (state, offset) = match link {
                     Link::Up => ("connected", redis.offset as i64),
                     Link::Down => ("connect", -1),

@@ -7,8 +7,8 @@ use super::data::Bytes;
 use super::error::CommandError;
 use super::keys::glob;
 use super::number;
-use super::settings::{Memory, StaleReads, Subscriptions};
-use super::{Redis, Role};
+use super::settings::{MemoryUsage, StaleReads, Subscriptions};
+use super::{Redis, ReplicationRole};
 
 impl Redis {
     /// Times out a client's BLPOP or BRPOP. Returns the reply, or `None` if the client was not blocked.
@@ -119,7 +119,7 @@ impl Call<'_> {
     /// Returns the supported configuration parameters and their values.
     fn configuration(&self) -> Vec<(&'static str, String)> {
         let settings = &self.redis.settings;
-        let memory = if settings.memory == Memory::Full { "1" } else { "0" };
+        let memory = if settings.memory == MemoryUsage::Full { "1" } else { "0" };
         let stale = if settings.stale_reads == StaleReads::Served { "yes" } else { "no" };
         let password = settings.password.as_ref().map(Bytes::to_string_lossy).unwrap_or_default();
         vec![
@@ -143,7 +143,8 @@ impl Call<'_> {
                 const BASELINE_BYTES: u64 = 1_000_000;
                 let bytes = std::str::from_utf8(value).ok().and_then(|value| value.parse::<u64>().ok());
                 let bytes = bytes.ok_or_else(|| failed("argument must be a memory value"))?;
-                settings.memory = if (1..BASELINE_BYTES).contains(&bytes) { Memory::Full } else { Memory::Available };
+                settings.memory =
+                    if (1..BASELINE_BYTES).contains(&bytes) { MemoryUsage::Full } else { MemoryUsage::Available };
             }
             "min-replicas-to-write" => {
                 let min = number::parse_integer(value).and_then(|min| u8::try_from(min).ok());
@@ -190,7 +191,7 @@ impl Call<'_> {
                         option can be used to authenticate the client and select the RESP protocol version at the same time"
                 .into());
         }
-        let role = if self.redis.role == Role::Master { "master" } else { "replica" };
+        let role = if self.redis.role == ReplicationRole::Master { "master" } else { "replica" };
         let id = self.caller.map_or(0, |client| i64::from(client.0) + 1);
         let text = |text: &str| Reply::bulk(text);
         Ok(Reply::Array(vec![
@@ -226,7 +227,7 @@ impl Call<'_> {
             text += &format!("# Server\r\nredis_version:{version}\r\nredis_mode:standalone\r\n");
         }
         if is_requested("replication") {
-            let role = if self.redis.role == Role::Master { "master" } else { "slave" };
+            let role = if self.redis.role == ReplicationRole::Master { "master" } else { "slave" };
             let replicas = self.redis.replicas.len();
             if !text.is_empty() {
                 text += "\r\n";

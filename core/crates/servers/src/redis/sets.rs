@@ -7,7 +7,7 @@ use locklab_history::wire::Reply;
 
 use super::call::{Args, Call, CommandResult};
 use super::command_table::Verb;
-use super::data::{Bytes, Value};
+use super::data::{Bytes, RedisValue};
 use super::error::CommandError;
 use super::number;
 
@@ -18,14 +18,14 @@ impl Call<'_> {
     fn members(&mut self, key: &[u8]) -> Result<Members, CommandError> {
         match self.entry(key).map(|entry| &entry.value) {
             None => Ok(Members::default()),
-            Some(Value::Set(members)) => Ok(members.clone()),
+            Some(RedisValue::Set(members)) => Ok(members.clone()),
             Some(_) => Err(CommandError::WRONG_TYPE),
         }
     }
 
     fn store_set(&mut self, members: Members, args: Args<'_>) {
         let slot = self.lookup(&args[1]);
-        self.store(slot, &args[1], Value::Set(members), args);
+        self.store(slot, &args[1], RedisValue::Set(members), args);
     }
 
     pub(super) fn sadd(&mut self, args: Args<'_>) -> CommandResult {

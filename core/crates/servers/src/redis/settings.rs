@@ -10,13 +10,13 @@ use super::version::Version;
 ///
 /// The default matches a new redis-server: free memory, a working disk and no password.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub struct Settings {
+pub struct RedisConfig {
     /// The version, which determines the available commands.
     pub version: Version,
     /// Whether `maxmemory` is reached.
-    pub memory: Memory,
+    pub memory: MemoryUsage,
     /// Whether the last background save succeeded.
-    pub snapshots: Snapshots,
+    pub snapshots: SnapshotHealth,
     /// `min-replicas-to-write`: writes are rejected while fewer replicas are connected.
     pub min_replicas_to_write: u8,
     /// The state of the cluster, with `cluster-enabled yes`.
@@ -31,7 +31,7 @@ pub struct Settings {
 
 /// Memory usage relative to `maxmemory`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum Memory {
+pub enum MemoryUsage {
     /// Below the limit.
     #[default]
     Available,
@@ -41,7 +41,7 @@ pub enum Memory {
 
 /// Whether snapshots can be written.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum Snapshots {
+pub enum SnapshotHealth {
     /// Snapshots succeed or are disabled.
     #[default]
     Working,

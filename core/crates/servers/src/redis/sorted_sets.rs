@@ -7,7 +7,7 @@ use locklab_history::wire::Reply;
 
 use super::call::{Args, Call, CommandResult};
 use super::command_table::Verb;
-use super::data::{Bytes, Score, Value};
+use super::data::{Bytes, RedisValue, Score};
 use super::error::CommandError;
 use super::lists::range;
 use super::number;
@@ -124,14 +124,14 @@ impl Call<'_> {
     fn sorted_set(&mut self, key: &[u8]) -> Result<Members, CommandError> {
         match self.entry(key).map(|entry| &entry.value) {
             None => Ok(Members::default()),
-            Some(Value::SortedSet(members)) => Ok(members.clone()),
+            Some(RedisValue::SortedSet(members)) => Ok(members.clone()),
             Some(_) => Err(CommandError::WRONG_TYPE),
         }
     }
 
     fn store_sorted_set(&mut self, members: Members, args: Args<'_>) {
         let slot = self.lookup(&args[1]);
-        self.store(slot, &args[1], Value::SortedSet(members), args);
+        self.store(slot, &args[1], RedisValue::SortedSet(members), args);
     }
 
     pub(super) fn zadd(&mut self, args: Args<'_>) -> CommandResult {

@@ -7,7 +7,7 @@ use locklab_history::wire::Reply;
 
 use super::call::{Args, Call, CommandResult, Context};
 use super::dispatch::look_up;
-use super::outcome::Outcome;
+use super::outcome::RedisOutcome;
 use super::session::{Transaction, WatchedKey};
 
 impl Call<'_> {
@@ -63,10 +63,10 @@ impl Call<'_> {
         for command in &transaction.queue {
             let spec = look_up(command.args(), self.version()).expect("queued commands were validated");
             replies.push(match self.run(spec, command.args()) {
-                Ok(Outcome::Reply(reply)) => reply,
+                Ok(RedisOutcome::Reply(reply)) => reply,
                 // Redis sends any further confirmations after the EXEC reply.
-                Ok(Outcome::Subscribed(confirmations)) => confirmations.into_iter().next().unwrap_or(Reply::Nil),
-                Ok(Outcome::Blocked(_)) => unreachable!("nothing blocks in a transaction"),
+                Ok(RedisOutcome::Subscribed(confirmations)) => confirmations.into_iter().next().unwrap_or(Reply::Nil),
+                Ok(RedisOutcome::Blocked(_)) => unreachable!("nothing blocks in a transaction"),
                 Err(error) => self.reject(command.args(), error),
             });
         }

@@ -32,7 +32,7 @@ use locklab_history::wire::{ClientId, Command, Record, RecordValue, Records, Rep
 
 use super::coordinator::{Coordinator, KeyStore};
 use super::lease::LeaseId;
-use super::service::Outcome;
+use super::service::CommandOutcome;
 
 type SessionId = LeaseId;
 
@@ -59,22 +59,22 @@ struct Znode {
 }
 
 impl ZooKeeper {
-    fn run(&mut self, now: LocalTime, client: Option<ClientId>, command: &Command) -> Outcome {
+    fn run(&mut self, now: LocalTime, client: Option<ClientId>, command: &Command) -> CommandOutcome {
         let args = command.str_args().unwrap_or_default();
         if let ["connect", timeout] = args[..] {
             let timeout = timeout.parse();
-            return Outcome::Reply(
+            return CommandOutcome::Reply(
                 timeout.map_or_else(|_| bad_arguments(command), |timeout| self.connect(now, timeout)),
             );
         }
         let (args, session) = match args.split_last() {
             Some((last, args)) if last.starts_with('@') => {
                 let Some(session) = last.strip_prefix('@').and_then(|id| id.parse().ok()) else {
-                    return Outcome::Reply(bad_arguments(command));
+                    return CommandOutcome::Reply(bad_arguments(command));
                 };
                 // Every request counts as a heartbeat.
                 if self.leases.renew(now.monotonic, session).is_none() {
-                    return Outcome::Reply(Reply::Error("SESSIONEXPIRED the session is over".into()));
+                    return CommandOutcome::Reply(Reply::Error("SESSIONEXPIRED the session is over".into()));
                 }
                 (args, Some(session))
             }
@@ -85,7 +85,7 @@ impl ZooKeeper {
         {
             return self.watches.register(client, path);
         }
-        Outcome::Reply(self.dispatch(client, args, session).unwrap_or_else(|| bad_arguments(command)))
+        CommandOutcome::Reply(self.dispatch(client, args, session).unwrap_or_else(|| bad_arguments(command)))
     }
 
     fn dispatch(&mut self, client: Option<ClientId>, args: &[&str], session: Option<SessionId>) -> Option<Reply> {
@@ -166,7 +166,7 @@ fn bad_arguments(command: &Command) -> Reply {
 impl KeyStore for Znodes {
     const DELETE_EVENT: &str = "NodeDeleted";
 
-    fn run(zookeeper: &mut ZooKeeper, now: LocalTime, client: Option<ClientId>, command: &Command) -> Outcome {
+    fn run(zookeeper: &mut ZooKeeper, now: LocalTime, client: Option<ClientId>, command: &Command) -> CommandOutcome {
         zookeeper.run(now, client, command)
     }
 

@@ -50,7 +50,7 @@ fn persistent_znode_outlives_its_session() {
 fn watch_blocks_only_while_the_znode_exists() {
     let mut zookeeper = ensemble_with_sessions();
     run(&mut zookeeper, 0, "create -s -e lock/n- A @1");
-    let blocked = Outcome::Blocked { timeout: None };
+    let blocked = CommandOutcome::Blocked { timeout: None };
     assert_eq!(execute(&mut zookeeper, 0, B, "exists -w lock/n-0000000000 @2").outcome, blocked);
     run(&mut zookeeper, 0, "exists lock/n-0000000000 @1");
     let message = Reply::Array(vec![Reply::bulk("NodeDeleted"), Reply::bulk("lock/n-0000000000")]);

@@ -7,7 +7,7 @@
 
 use std::sync::Arc;
 
-use locklab_history::Step;
+use locklab_history::ClientStep;
 use locklab_history::choices::ChoiceKind;
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::ClientId;
@@ -95,17 +95,17 @@ impl<B: Backend, S: Sink> World<B, S> {
             let wake_at = self.clients[usize::from(id.0)].clock.time_at_monotonic(self.now, wake_at);
             // The client may be in any of its work steps, or before its next run.
             let steps = &client.worker.steps;
-            let after_work = (1..steps.len()).filter(|next| matches!(steps[next - 1], Step::Work(_)));
+            let after_work = (1..steps.len()).filter(|next| matches!(steps[next - 1], ClientStep::Work(_)));
             let resumes_at = after_work.chain((client.worker.runs > 1).then_some(0));
             for (offset, step) in resumes_at.flat_map(|next| offsets(&steps[next..])) {
-                let lease = matches!(step, Step::Lock { .. }).then(|| step.ttl().unwrap_or(client.worker.ttl));
+                let lease = matches!(step, ClientStep::Lock { .. }).then(|| step.ttl().unwrap_or(client.worker.ttl));
                 targets.extend([Span::ZERO].into_iter().chain(lease).map(|lease| wake_at + offset + lease));
             }
         }
         for (_, client) in clients().filter(|(id, _)| self.is_absent(*id)) {
             for (offset, step) in offsets(&client.worker.steps) {
                 // A server rounds an expiry up to the next millisecond, and only an acquire can race.
-                let slack: &[u64] = if matches!(step, Step::Lock { .. }) { &[0, 1, 1_001] } else { &[1] };
+                let slack: &[u64] = if matches!(step, ClientStep::Lock { .. }) { &[0, 1, 1_001] } else { &[1] };
                 let lead = offset + client.worker.start_delay;
                 let aligned =
                     targets.iter().flat_map(|target| slack.iter().map(move |late| *target + Span(*late) - lead));
@@ -125,10 +125,10 @@ impl<B: Backend, S: Sink> World<B, S> {
 }
 
 /// Returns each step that is not work, with the total duration of the work before it.
-fn offsets(steps: &[Step]) -> impl Iterator<Item = (Span, Step)> {
+fn offsets(steps: &[ClientStep]) -> impl Iterator<Item = (Span, ClientStep)> {
     let mut elapsed = Span::ZERO;
     steps.iter().filter_map(move |step| match step {
-        Step::Work(work) => {
+        ClientStep::Work(work) => {
             elapsed += *work;
             None
         }

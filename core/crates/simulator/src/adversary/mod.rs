@@ -65,7 +65,7 @@ use std::sync::Arc;
 use locklab_history::choices::ChoiceKind;
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::{ClientId, NodeId};
-use locklab_history::{ClientEvent, EndReason, Machine, Step};
+use locklab_history::{ClientEvent, ClientStep, EndReason, Machine};
 use locklab_scenario::FaultKind;
 use smallvec::{SmallVec, smallvec};
 
@@ -74,7 +74,7 @@ use super::queue::Rank;
 use super::sink::Sink;
 use super::state::{Pending, Recovery};
 use super::trigger;
-use super::world::{Progress, World};
+use super::world::{StepStatus, World};
 
 /// A position, immediately after an event, at which a fault can be injected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -97,7 +97,7 @@ impl InjectionPoint {
     /// Returns the injection point that follows a client event.
     pub fn after(client: ClientId, event: &ClientEvent) -> InjectionPoint {
         match event {
-            ClientEvent::Step { step } if *step == Step::Read || step.is_write() => {
+            ClientEvent::Step { step } if *step == ClientStep::Read || step.is_write() => {
                 InjectionPoint::BeforeResourceRequest(client)
             }
             event if trigger::is_milestone(event) => InjectionPoint::Client(client),
@@ -198,7 +198,7 @@ impl<B: Backend, S: Sink> World<B, S> {
     }
 
     /// Implements [`World::search_step`].
-    pub(super) fn step_with_adversary(&mut self) -> Result<Progress, B::Error> {
+    pub(super) fn step_with_adversary(&mut self) -> Result<StepStatus, B::Error> {
         self.choose_arrival_mode();
         let expiry = self.next_expiry;
         let queued = self.queue.next_time();
@@ -214,7 +214,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         match queued {
             None if expiry == Time::NEVER => {
                 self.end_step(None);
-                return Ok(Progress::Finished(EndReason::Idle));
+                return Ok(StepStatus::Finished(EndReason::Idle));
             }
             Some(queued) if queued < expiry => {
                 self.advance_to(queued)?;
@@ -244,7 +244,7 @@ impl<B: Backend, S: Sink> World<B, S> {
                 self.end_step(None);
             }
         }
-        Ok(Progress::Running)
+        Ok(StepStatus::Running)
     }
 
     /// Lets the adversary inject faults at `point`. Without an adversary, injects the triggered scenario faults.

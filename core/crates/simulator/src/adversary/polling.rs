@@ -31,7 +31,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         }
     }
 
-    /// Returns whether `client` has reached [`POLLING_ROUNDS`].
+    /// Returns whether `client` has reached `POLLING_ROUNDS`.
     pub(crate) fn is_polling(&self, client: ClientId) -> bool {
         self.adversary.as_ref().is_some_and(|adversary| adversary.polls.reached_limit(client))
     }

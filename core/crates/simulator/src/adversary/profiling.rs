@@ -10,7 +10,7 @@ use locklab_history::{ClientEvent, Event, EventKind, GrantEvent, LockEvent};
 use super::{Adversary, EndTimes, FaultEnd, ProfileTruncation, TimingProfile};
 use crate::sink::{Recorder, Sink};
 use crate::state::{ClientItem, Pending, Recovery};
-use crate::world::{Progress, World};
+use crate::world::{StepStatus, World};
 use crate::{Backend, Model, NodeContext, NotApplicable, Plan};
 
 impl TimingProfile {
@@ -26,7 +26,7 @@ impl TimingProfile {
         let mut previous = Vec::new();
         let mut finished = false;
         for _ in 0..Self::MAX_STEPS {
-            if world.step() != Ok(Progress::Running) {
+            if world.step() != Ok(StepStatus::Running) {
                 finished = true;
                 break;
             }

@@ -14,15 +14,16 @@
 //! requests of other clients *overtake*, that is, execute first. It drops the choice if one of them could as well have
 //! executed afterwards, with the same replies and the same effect on the server.
 //!
-//! The checker cannot tell a postponed request from a prompt one. The lock [promises](Client::treats_nodes_alike)
-//! to change only its own records, so a batch starts or ends the same grants in any order. No monitor depends on the
-//! order of a grant and a simultaneous event of another client, other than a grant.
+//! The checker cannot tell a postponed request from a prompt one. The lock
+//! [promises](AnyLockClient::treats_nodes_alike) to change only its own records, so a batch starts or ends the same
+//! grants in any order. No monitor depends on the order of a grant and a simultaneous event of another client, other
+//! than a grant.
 
 use std::sync::Arc;
 
 use locklab_history::Machine;
 use locklab_history::wire::{ClientId, Command, NodeId};
-use locklab_locks::Client;
+use locklab_locks::AnyLockClient;
 use locklab_scenario::Topology;
 use smallvec::SmallVec;
 
@@ -50,7 +51,11 @@ impl Plan {
         matches!(self.topology, Topology::Independent { nodes: 2.. })
             && self.resource_observer.is_none()
             && !self.has_threads()
-            && self.clients.iter().flat_map(|client| client.initial_worker.locks()).all(Client::treats_nodes_alike)
+            && self
+                .clients
+                .iter()
+                .flat_map(|client| client.initial_worker.locks())
+                .all(AnyLockClient::treats_nodes_alike)
             && (0..self.clients.len() as u16).all(has_equal_links)
     }
 }

@@ -3,7 +3,7 @@
 use locklab_explain::names::{self, clock_offset};
 use locklab_history::time::{Short, Span};
 use locklab_history::wire::{ClientId, NodeId, Record, RecordValue};
-use locklab_history::{CellId, Guard, Machine, NodeRole, ResourceKind, Step};
+use locklab_history::{CellId, ClientStep, Guard, Machine, NodeRole, ResourceKind};
 use locklab_i18n::{Text, tr};
 
 use super::Diagram;
@@ -147,8 +147,8 @@ impl Diagram<'_> {
             }
             _ if is_paused => vec![tr!("paused")],
             Belief::Idle => match client.step {
-                Some(Step::Unlock { .. }) => vec![tr!("releasing")],
-                Some(Step::Lock { .. }) | None => vec![tr!("idle")],
+                Some(ClientStep::Unlock { .. }) => vec![tr!("releasing")],
+                Some(ClientStep::Lock { .. }) | None => vec![tr!("idle")],
                 Some(_) if !self.header.guarantees.exclusion => vec![tr!("working")],
                 Some(_) => vec![tr!("working outside the lock"), tr!("working")],
             },

@@ -14,7 +14,7 @@ use locklab_history::wire::{ClientId, NodeId};
 use locklab_history::{Header, NodeRole};
 use locklab_i18n::{Text, tr};
 
-use super::{Point, Scene, Snapshot, Step};
+use super::{PlaybackStep, Point, Scene, Snapshot};
 
 /// The machines of a run and the messages between them, at one instant.
 #[derive(Clone, Copy, Debug)]
@@ -26,7 +26,7 @@ pub struct Diagram<'r> {
     /// The state to show.
     pub snapshot: &'r Snapshot,
     /// The most recent playback step. Its request is shown even if it has no latency.
-    pub step: Option<&'r Step>,
+    pub step: Option<&'r PlaybackStep>,
     /// The indices of the events that the picture is about. Their requests replace that of `step`.
     pub focus: &'r [u32],
     /// The number of records to leave room for on each server; see [`super::Snapshots::max_records`].

@@ -6,7 +6,7 @@ use locklab_i18n::Language;
 
 use super::inline::{Link, Span, map_code_spans};
 use super::table::Layout;
-use super::{Block, Document, FindingHeading, Inline, Item, ListKind, Medium, Table, Tone, player};
+use super::{Block, Document, FindingHeading, Inline, Item, ListKind, Medium, Table, TextTone, player};
 use crate::markup::{Markup, escape};
 use crate::{AxisMode, Scene, svg};
 
@@ -240,13 +240,13 @@ fn span(Span { text, tone, link }: &Span, language: Language) -> String {
             format!("<a href=\"#{}\" title=\"{}\">{html}</a>", escape(anchor), escape(tooltip.in_language(language)));
     }
     let class = match tone {
-        Tone::Plain => return html,
-        Tone::Strong => "strong",
-        Tone::Muted => "muted",
-        Tone::Success => "success",
-        Tone::Warning => "warning",
-        Tone::Error => "error",
-        Tone::Hint => "hint",
+        TextTone::Plain => return html,
+        TextTone::Strong => "strong",
+        TextTone::Muted => "muted",
+        TextTone::Success => "success",
+        TextTone::Warning => "warning",
+        TextTone::Error => "error",
+        TextTone::Hint => "hint",
     };
     format!("<span class=\"{class}\">{html}</span>")
 }

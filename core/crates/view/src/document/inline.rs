@@ -16,7 +16,7 @@ pub struct Inline {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Span {
     pub text: Text,
-    pub tone: Tone,
+    pub tone: TextTone,
     pub link: Option<Link>,
 }
 
@@ -28,7 +28,7 @@ pub(super) struct Link {
 
 /// The emphasis of a text. Each writer chooses the colors.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Tone {
+pub enum TextTone {
     /// Ordinary text.
     Plain,
     /// Emphasized text.
@@ -45,7 +45,7 @@ pub enum Tone {
     Hint,
 }
 
-impl Tone {
+impl TextTone {
     /// Returns `text` in this tone.
     pub fn text(self, text: impl Localize) -> Inline {
         let text = Text::from_fn(|language| text.localize(language));
@@ -53,12 +53,12 @@ impl Tone {
     }
 }
 
-impl From<RunVerdict> for Tone {
-    fn from(verdict: RunVerdict) -> Tone {
+impl From<RunVerdict> for TextTone {
+    fn from(verdict: RunVerdict) -> TextTone {
         match verdict {
-            RunVerdict::DataCorrupted | RunVerdict::RunsMissed | RunVerdict::LockViolated => Tone::Error,
-            RunVerdict::DataSafe | RunVerdict::Unknown | RunVerdict::NotTested => Tone::Warning,
-            RunVerdict::NoViolations => Tone::Success,
+            RunVerdict::DataCorrupted | RunVerdict::RunsMissed | RunVerdict::LockViolated => TextTone::Error,
+            RunVerdict::DataSafe | RunVerdict::Unknown | RunVerdict::NotTested => TextTone::Warning,
+            RunVerdict::NoViolations => TextTone::Success,
         }
     }
 }
@@ -77,7 +77,7 @@ impl Inline {
     }
 
     /// Returns all of the text in one tone.
-    pub fn with_tone(mut self, tone: Tone) -> Inline {
+    pub fn with_tone(mut self, tone: TextTone) -> Inline {
         self.all_spans().for_each(|span| span.tone = tone);
         self
     }
@@ -103,7 +103,7 @@ impl Inline {
 
 impl<T: Localize> From<T> for Inline {
     fn from(text: T) -> Inline {
-        Tone::Plain.text(text)
+        TextTone::Plain.text(text)
     }
 }
 

@@ -4,7 +4,7 @@ use locklab_i18n::{Language, Localize, tr};
 
 use super::inline::{Span, map_code_spans};
 use super::table::Grid;
-use super::{Block, Document, FindingHeading, Inline, Item, ListKind, Medium, Table, Tone};
+use super::{Block, Document, FindingHeading, Inline, Item, ListKind, Medium, Table, TextTone};
 use crate::markup;
 
 /// The width of a timeline, in characters.
@@ -97,7 +97,7 @@ fn fenced(syntax: &str, content: &str) -> String {
 fn inline(text: &Inline, language: Language) -> String {
     let span = |span: &Span| {
         let text = escape(span.text.in_language(language));
-        if matches!(span.tone, Tone::Strong | Tone::Error) { format!("**{text}**") } else { text }
+        if matches!(span.tone, TextTone::Strong | TextTone::Error) { format!("**{text}**") } else { text }
     };
     text.spans.iter().map(span).collect()
 }

@@ -32,7 +32,7 @@ mod tests;
 pub use figure::{Bucket, Excerpt, Histogram};
 pub use fit::SCREEN_LINES;
 pub use html::Embedding;
-pub use inline::{Inline, Tone};
+pub use inline::{Inline, TextTone};
 pub use medium::{Medium, Remark};
 pub use table::Table;
 pub use terminal::escape_controls;

@@ -8,7 +8,7 @@ use unicode_width::UnicodeWidthStr;
 
 use super::fit::{Selection, fit};
 use super::table::{GAP, Grid, Layout, Row};
-use super::{Block, Document, FindingHeading, Inline, Item, ListKind, Medium, Table, Tone};
+use super::{Block, Document, FindingHeading, Inline, Item, ListKind, Medium, Table, TextTone};
 use crate::Scene;
 use crate::wrap::{segments, visible_width};
 
@@ -71,7 +71,7 @@ impl Writer {
     fn document(&mut self, document: &Document) {
         for block in &document.blocks {
             match block {
-                Block::Title(text) => self.line(&self.paint(text, Tone::Strong)),
+                Block::Title(text) => self.line(&self.paint(text, TextTone::Strong)),
                 Block::Heading(text) => self.heading(text),
                 Block::Section { heading, body }
                 | Block::Details { heading, body, .. }
@@ -79,8 +79,8 @@ impl Writer {
                     self.heading(heading);
                     self.nested(INDENT, |writer| writer.document(body));
                 }
-                Block::Paragraph(text) => self.wrap(&self.paint(text, Tone::Plain)),
-                Block::Line(text) => self.line(&self.paint(text, Tone::Plain)),
+                Block::Paragraph(text) => self.wrap(&self.paint(text, TextTone::Plain)),
+                Block::Line(text) => self.line(&self.paint(text, TextTone::Plain)),
                 Block::List { kind, items } => self.list(*kind, items),
                 Block::Table(table) => self.table(table),
                 Block::Code(code) => {
@@ -105,21 +105,21 @@ impl Writer {
             self.gap();
         }
         if self.has_omissions {
-            self.line(&self.paint(&tr!("For more details, add -v.").into(), Tone::Muted));
+            self.line(&self.paint(&tr!("For more details, add -v.").into(), TextTone::Muted));
         }
         if !conclusion.is_empty() {
-            self.line(&self.paint(conclusion, Tone::Strong));
+            self.line(&self.paint(conclusion, TextTone::Strong));
         }
     }
 
     fn heading(&mut self, text: &Inline) {
         self.gap();
-        self.line(&self.paint(text, Tone::Strong));
+        self.line(&self.paint(text, TextTone::Strong));
     }
 
     fn list(&mut self, kind: ListKind, items: &[Item]) {
         let colon = tr!(":");
-        let label = |item: &Item| self.paint(&(item.label.clone() + &colon), Tone::Strong);
+        let label = |item: &Item| self.paint(&(item.label.clone() + &colon), TextTone::Strong);
         let labels: Vec<String> = items.iter().map(label).collect();
         let label_width = labels.iter().map(|label| visible_width(label) + 1).fold(MIN_LABEL_WIDTH, usize::max);
         for ((number, item), label) in (1_u32..).zip(items).zip(labels) {
@@ -159,15 +159,15 @@ impl Writer {
             self.gap();
         }
         for row in table.rows.iter().filter(|row| has_legend && row.id.is_some()) {
-            self.line(&self.paint(&described(row), Tone::Muted));
+            self.line(&self.paint(&described(row), TextTone::Muted));
         }
         self.gap();
     }
 
     fn grid(&self, table: &Table, label: impl Fn(&Row) -> Inline) -> Grid {
         let paint = |cells: &[Inline], tone| cells.iter().map(|cell| self.paint(cell, tone)).collect();
-        let header = table.header.iter().map(|headings| paint(headings, Tone::Strong));
-        let rows = table.rows.iter().map(|row| paint(&[&[label(row)], &row.cells[..]].concat(), Tone::Plain));
+        let header = table.header.iter().map(|headings| paint(headings, TextTone::Strong));
+        let rows = table.rows.iter().map(|row| paint(&[&[label(row)], &row.cells[..]].concat(), TextTone::Plain));
         Grid(header.chain(rows).collect())
     }
 
@@ -234,8 +234,8 @@ impl Writer {
     }
 
     /// Returns the text with its styles. Plain spans get the tone `base`.
-    fn paint(&self, text: &Inline, base: Tone) -> String {
-        let style = |tone| tone_style(if tone == Tone::Plain { base } else { tone });
+    fn paint(&self, text: &Inline, base: TextTone) -> String {
+        let style = |tone| tone_style(if tone == TextTone::Plain { base } else { tone });
         text.spans.iter().map(|span| styled(span.text.in_language(self.language), style(span.tone))).collect()
     }
 }
@@ -257,26 +257,26 @@ fn styled(text: &str, style: Style) -> String {
     if text.is_empty() { String::new() } else { format!("{style}{}{style:#}", escape_controls(text)) }
 }
 
-fn tone_style(tone: Tone) -> Style {
+fn tone_style(tone: TextTone) -> Style {
     match tone {
-        Tone::Plain => Style::new(),
-        Tone::Strong => Style::new().bold(),
-        Tone::Muted => Style::new().dimmed(),
-        Tone::Success => AnsiColor::Green.on_default().bold(),
-        Tone::Warning => AnsiColor::Yellow.on_default().bold(),
-        Tone::Error => AnsiColor::Red.on_default().bold(),
-        Tone::Hint => AnsiColor::Cyan.on_default().bold(),
+        TextTone::Plain => Style::new(),
+        TextTone::Strong => Style::new().bold(),
+        TextTone::Muted => Style::new().dimmed(),
+        TextTone::Success => AnsiColor::Green.on_default().bold(),
+        TextTone::Warning => AnsiColor::Yellow.on_default().bold(),
+        TextTone::Error => AnsiColor::Red.on_default().bold(),
+        TextTone::Hint => AnsiColor::Cyan.on_default().bold(),
     }
 }
 
 fn timeline_style(style: crate::Style) -> Style {
     match style {
-        crate::Style::Plain => tone_style(Tone::Plain),
-        crate::Style::Faint => tone_style(Tone::Muted),
-        crate::Style::Heading => tone_style(Tone::Strong),
+        crate::Style::Plain => tone_style(TextTone::Plain),
+        crate::Style::Faint => tone_style(TextTone::Muted),
+        crate::Style::Heading => tone_style(TextTone::Strong),
         crate::Style::Client(client) => CLIENT_COLORS[usize::from(client.0) % CLIENT_COLORS.len()].on_default(),
-        crate::Style::Fault => tone_style(Tone::Warning),
-        crate::Style::Violation => tone_style(Tone::Error),
-        crate::Style::Rejected => tone_style(Tone::Success),
+        crate::Style::Fault => tone_style(TextTone::Warning),
+        crate::Style::Violation => tone_style(TextTone::Error),
+        crate::Style::Rejected => tone_style(TextTone::Success),
     }
 }

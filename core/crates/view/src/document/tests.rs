@@ -8,7 +8,7 @@ use super::*;
 fn sample() -> Document {
     let mut table = Table::matrix();
     table.header("Fault", ["锁", "x|y"]);
-    table.row_with_id("pause", "client pauses", [Tone::Error.text("unsafe"), "<ok>".into()]);
+    table.row_with_id("pause", "client pauses", [TextTone::Error.text("unsafe"), "<ok>".into()]);
     let mut doc = Document::default();
     doc.title("1 defect");
     doc.table(table);

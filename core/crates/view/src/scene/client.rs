@@ -3,7 +3,7 @@
 use locklab_explain::names;
 use locklab_history::time::{Rounded, Short, Span};
 use locklab_history::wire::{ClientId, LockId};
-use locklab_history::{ClientEvent, LeaveReason, LockEvent, LockFailure, Phase, Step};
+use locklab_history::{ClientEvent, ClientStep, LeaveReason, LockEvent, LockFailure, Phase};
 use locklab_i18n::{Text, tr};
 
 use super::builder::{BarKey, Builder};
@@ -21,7 +21,7 @@ impl Builder<'_> {
             }
             ClientEvent::Step { step } => {
                 self.close(BarKey::Work(client), point);
-                if let Step::Work(span) = *step {
+                if let ClientStep::Work(span) = *step {
                     let duration = Short(span);
                     let description = tr!("{name} works for {duration}", name, duration);
                     return self.open(

@@ -22,7 +22,7 @@ pub use build::scene;
 pub use fan::Fan;
 pub(super) use messages::{loss, value};
 pub use outline::Outline;
-pub use replication::Replication;
+pub use replication::ReplicatedKey;
 
 use locklab_checker::Property;
 use locklab_history::time::Time;
@@ -51,7 +51,7 @@ pub struct Scene {
     /// Requests that were sent to several nodes of a quorum.
     pub fans: Vec<Fan>,
     /// Lock keys on their way from a master to its replicas.
-    pub replications: Vec<Replication>,
+    pub replications: Vec<ReplicatedKey>,
     /// Collapsed repetitions.
     pub folds: Vec<Fold>,
     /// Violations.

@@ -8,7 +8,7 @@ use super::{Bar, BarKind, Element, LaneId, LaneOwner, MarkKind, Point, Scene, To
 
 /// A lock key that a master granted, on its way to one replica.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Replication {
+pub struct ReplicatedKey {
     /// The master's lane.
     pub source: LaneId,
     /// The replica's lane.
@@ -24,7 +24,7 @@ pub struct Replication {
 }
 
 /// Returns the replications that arrived or were lost. The others were still under way when the run ended.
-pub(super) fn find(scene: &Scene, header: &Header) -> Vec<Replication> {
+pub(super) fn find(scene: &Scene, header: &Header) -> Vec<ReplicatedKey> {
     if !header.has_role(NodeRole::Replica) {
         return Vec::new();
     }
@@ -51,7 +51,7 @@ pub(super) fn find(scene: &Scene, header: &Header) -> Vec<Replication> {
                 None => continue,
             };
             let (source, sent, tone) = (lease.lane, lease.from, lease.tone);
-            replications.push(Replication { source, target, sent, until, is_lost, tone });
+            replications.push(ReplicatedKey { source, target, sent, until, is_lost, tone });
         }
     }
     replications

@@ -9,8 +9,8 @@ use std::ops::RangeInclusive;
 use locklab_history::time::Span;
 use locklab_history::wire::{Command, Reply};
 use locklab_history::{
-    CellId, ClientEvent, CodeLocation, EventKind, Header, History, LockEvent, LockFailure, LossReason, Outcome, Phase,
-    ResourceKind, Step,
+    CellId, ClientEvent, ClientStep, CodeLocation, EventKind, Header, History, LockEvent, LockFailure, LossReason,
+    Outcome, Phase, ResourceKind,
 };
 
 use super::command::CommandKind;
@@ -34,7 +34,7 @@ pub(super) struct Content {
     version: Option<u32>,
     outcome: Option<Discriminant<Outcome>>,
     client_event: Option<Discriminant<ClientEvent>>,
-    step: Option<Discriminant<Step>>,
+    step: Option<Discriminant<ClientStep>>,
     lock_event: Option<Discriminant<LockEvent>>,
     failure: Option<LockFailure>,
 }

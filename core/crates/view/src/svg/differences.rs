@@ -5,7 +5,7 @@ use locklab_i18n::tr;
 use super::Renderer;
 use super::geometry::Rect;
 use super::labels::Priority;
-use crate::{Difference, Element, Exchange, LaneId};
+use crate::{Element, Exchange, LaneId, TimelineDifference};
 
 /// The marker's radius in pixels.
 const RADIUS: i64 = 8;
@@ -56,7 +56,7 @@ impl Renderer<'_> {
     }
 
     /// Positions a marker beside an instantaneous element, or on a bar at its midpoint or point of divergence.
-    fn marker_position(&self, difference: Difference) -> Option<(LaneId, i64, i64)> {
+    fn marker_position(&self, difference: TimelineDifference) -> Option<(LaneId, i64, i64)> {
         let at = self.x_at(difference.at);
         let beside =
             |x: i64| if x + 3 * RADIUS > i64::from(self.options.width) { x - 2 * RADIUS } else { x + 2 * RADIUS };

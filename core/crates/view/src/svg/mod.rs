@@ -55,7 +55,7 @@ use locklab_history::time::Time;
 use locklab_i18n::{Language, Text};
 
 use crate::markup::Markup;
-use crate::{Axis, AxisMode, Difference, Element, Focus, LaneId, LaneOwner, Point, Scene, Tone};
+use crate::{Axis, AxisMode, Element, Focus, LaneId, LaneOwner, Point, Scene, TimelineDifference, Tone};
 
 /// The timeline's style sheet.
 pub const STYLE: &str = include_str!("style.css");
@@ -86,7 +86,7 @@ pub struct Options {
     /// The symbols in the legend, or `None` for those that the scene uses.
     pub legend: Option<Symbols>,
     /// The differences from another run to mark.
-    pub differences: Vec<Difference>,
+    pub differences: Vec<TimelineDifference>,
     /// The earliest time at which the compared runs differ.
     pub first_difference: Option<Time>,
     /// Whether to label the time axis. Stacked timelines need that only once.

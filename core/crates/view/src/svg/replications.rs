@@ -4,7 +4,7 @@ use locklab_i18n::tr;
 
 use super::labels::Priority;
 use super::{Renderer, tone_class};
-use crate::Replication;
+use crate::ReplicatedKey;
 
 impl Renderer<'_> {
     pub(super) fn replications(&mut self) {
@@ -18,7 +18,7 @@ impl Renderer<'_> {
         }
     }
 
-    fn replication(&mut self, replication: &Replication) {
+    fn replication(&mut self, replication: &ReplicatedKey) {
         let (Some(source), Some(target)) =
             (self.layout.bounds(replication.source), self.layout.bounds(replication.target))
         else {

@@ -7,7 +7,7 @@ use locklab_core::tr;
 use locklab_core::wire::Reply;
 
 pub use self::risk::Risk;
-use super::deployment::{ExternalDeployment, Master, Topology, printable};
+use super::deployment::{ExternalDeployment, ExternalTopology, Master, printable};
 use crate::error::LiveError;
 use crate::redis::connection::{Info, items};
 
@@ -144,8 +144,8 @@ fn describe_topology(deployment: &ExternalDeployment) -> Text {
     let masters = Text::list(deployment.endpoints().iter().map(|master| master.server.address.to_string()));
     let first = &deployment.masters[0];
     match (&deployment.topology, first.replica_of(), first.info.number("connected_slaves")) {
-        (Topology::Cluster(_), ..) => tr!("Cluster with the masters {masters}", masters),
-        (Topology::Sentinel(state), ..) => tr!(
+        (ExternalTopology::Cluster(_), ..) => tr!("Cluster with the masters {masters}", masters),
+        (ExternalTopology::Sentinel(state), ..) => tr!(
             "Sentinel; the master \"{name}\" is {masters}; quorum {quorum} of {count}, \
              failure detection after {delay} ms",
             name = shown(state.text("name").map(printable)),
@@ -154,10 +154,10 @@ fn describe_topology(deployment: &ExternalDeployment) -> Text {
             count = shown(state.number("num-other-sentinels").map(|others| others.saturating_add(1))),
             delay = shown(state.number("down-after-milliseconds"))
         ),
-        (Topology::Standalone, Some(master), _) => tr!("replica of {master}", master),
-        (Topology::Standalone, None, Some(0)) => tr!("standalone"),
-        (Topology::Standalone, None, Some(_)) => tr!("master with replicas"),
-        (Topology::Standalone, None, None) => not_visible(),
+        (ExternalTopology::Standalone, Some(master), _) => tr!("replica of {master}", master),
+        (ExternalTopology::Standalone, None, Some(0)) => tr!("standalone"),
+        (ExternalTopology::Standalone, None, Some(_)) => tr!("master with replicas"),
+        (ExternalTopology::Standalone, None, None) => not_visible(),
     }
 }
 

@@ -6,7 +6,7 @@ use locklab_core::i18n::Text;
 use locklab_core::tr;
 
 use super::Settings;
-use crate::redis::external::deployment::Topology;
+use crate::redis::external::deployment::ExternalTopology;
 
 /// A way in which a lock can fail on a deployment.
 #[derive(Debug, PartialEq, Eq)]
@@ -32,7 +32,7 @@ enum Kind {
 }
 
 /// Returns the risks that apply, and those that cannot be checked.
-pub(super) fn assess(topology: &Topology, masters: &[Settings]) -> (Vec<Risk>, Vec<Risk>) {
+pub(super) fn assess(topology: &ExternalTopology, masters: &[Settings]) -> (Vec<Risk>, Vec<Risk>) {
     let (mut present, mut unchecked) = (Vec::new(), Vec::new());
     for kind in Kind::ALL {
         let answers: Vec<Option<bool>> = masters.iter().map(|master| kind.applies(topology, master)).collect();
@@ -61,7 +61,7 @@ impl Kind {
     ];
 
     /// Returns whether the risk applies, or `None` if that depends on a setting that the server does not reveal.
-    fn applies(self, topology: &Topology, master: &Settings) -> Option<bool> {
+    fn applies(self, topology: &ExternalTopology, master: &Settings) -> Option<bool> {
         let required_replicas = if master.max_lag == Some(0) { Some(0) } else { master.min_replicas };
         Some(match self {
             Kind::Replica => master.is_replica,
@@ -69,7 +69,7 @@ impl Kind {
             Kind::Failover => master.is_replica || master.replicas? > 0,
             Kind::SplitBrain => master.replicas? > 0 && required_replicas? == 0,
             Kind::Restart => !master.append_only? || master.append_fsync.as_ref()? != "always",
-            Kind::CrossSlot => matches!(topology, Topology::Cluster(_)),
+            Kind::CrossSlot => matches!(topology, ExternalTopology::Cluster(_)),
             Kind::NoReplica => !master.is_replica && master.replicas? == 0,
             Kind::NoSpareReplica => {
                 !master.is_replica && required_replicas? > 0 && required_replicas? >= master.replicas?
@@ -79,13 +79,13 @@ impl Kind {
         })
     }
 
-    fn scenario(self, topology: &Topology) -> &'static str {
+    fn scenario(self, topology: &ExternalTopology) -> &'static str {
         match (self, topology) {
             (Kind::Replica, _) => "sentinel/stale-read",
             (Kind::Eviction, _) => "pitfalls/key-evicted",
-            (Kind::Failover, Topology::Standalone) => "failover/before-replication",
-            (Kind::Failover, Topology::Sentinel(_)) => "sentinel/lock-lost",
-            (Kind::Failover, Topology::Cluster(_)) => "cluster/shard-failover",
+            (Kind::Failover, ExternalTopology::Standalone) => "failover/before-replication",
+            (Kind::Failover, ExternalTopology::Sentinel(_)) => "sentinel/lock-lost",
+            (Kind::Failover, ExternalTopology::Cluster(_)) => "cluster/shard-failover",
             (Kind::SplitBrain, _) => "sentinel/split-brain",
             (Kind::Restart, _) => "redlock/restart-without-persistence",
             (Kind::CrossSlot, _) => "cluster/cross-slot",

@@ -6,13 +6,13 @@ use locklab_i18n::tr;
 
 use super::loss::{data_loss, operator};
 use super::overrun::used_up;
-use crate::finding::Finding;
+use crate::finding::TracedCause;
 use crate::tolerance::{RENEWAL_INTERVAL_PERCENT, is_most_of};
-use crate::trace::{Fault, Hold, Influence, Trace};
+use crate::trace::{Hold, Influence, Trace, TracedFault};
 use crate::{CauseKind, names};
 
 /// Explains the expiry of a lease that its holder still relied on.
-pub fn expired<'a>(trace: &Trace<'a>, lease: &Lease) -> Option<Finding<'a>> {
+pub fn expired<'a>(trace: &Trace<'a>, lease: &Lease) -> Option<TracedCause<'a>> {
     let mut holds = trace.holds.iter().filter(|hold| hold.client == lease.holder && hold.lock == lease.lock);
     let hold = holds.find(|hold| hold.requested < lease.end && hold.left >= lease.end);
     let section = hold.map_or(NEVER..NEVER, |hold| hold.entered..hold.left);
@@ -29,7 +29,7 @@ pub fn expired<'a>(trace: &Trace<'a>, lease: &Lease) -> Option<Finding<'a>> {
 }
 
 /// Explains, without knowing the leases, a critical section that was older than the TTL when another began at `end`.
-pub fn outlasted_ttl<'a>(trace: &Trace<'a>, hold: &Hold, end: usize) -> Option<Finding<'a>> {
+pub fn outlasted_ttl<'a>(trace: &Trace<'a>, hold: &Hold, end: usize) -> Option<TracedCause<'a>> {
     let ttl = trace.header.ttl?;
     let range = hold.requested..end;
     if trace.span(range.clone()) < ttl {
@@ -61,10 +61,10 @@ fn has_ended_early(trace: &Trace, lease: &Lease, own: &Term) -> bool {
 }
 
 /// Finds that a server's clock jumped or ran fast, and so shortened the holder's `own` last term.
-fn server_clock<'a>(trace: &Trace<'a>, lease: &Lease, own: &Term) -> Option<Finding<'a>> {
+fn server_clock<'a>(trace: &Trace<'a>, lease: &Lease, own: &Term) -> Option<TracedCause<'a>> {
     let ended_early = has_ended_early(trace, lease, own);
     let is_short = trace.requested_ttl(lease.holder, own.position) > Some(trace.span(own.position..lease.end));
-    let (node, error) = trace.faults(0..lease.end).rev().find_map(|Fault { position, event }| match *event {
+    let (node, error) = trace.faults(0..lease.end).rev().find_map(|TracedFault { position, event }| match *event {
         FaultEvent::ClockJumped { machine: Machine::Node(node), by: by @ 1.. }
             if ended_early && position > own.position =>
         {
@@ -86,7 +86,7 @@ fn server_clock<'a>(trace: &Trace<'a>, lease: &Lease, own: &Term) -> Option<Find
 }
 
 /// Finds that a server's failure or an operator replaced the holder's `own` last term with a shorter one.
-fn cut_short<'a>(trace: &Trace<'a>, lease: &Lease, own: &Term) -> Option<Finding<'a>> {
+fn cut_short<'a>(trace: &Trace<'a>, lease: &Lease, own: &Term) -> Option<TracedCause<'a>> {
     if !has_ended_early(trace, lease, own) {
         return None;
     }
@@ -103,7 +103,7 @@ fn cut_short<'a>(trace: &Trace<'a>, lease: &Lease, own: &Term) -> Option<Finding
 }
 
 /// Finds that the renewals since the position `since` could not reach the service.
-fn cut_off<'a>(trace: &Trace<'a>, lease: &Lease, since: usize) -> Option<Finding<'a>> {
+fn cut_off<'a>(trace: &Trace<'a>, lease: &Lease, since: usize) -> Option<TracedCause<'a>> {
     let holder = lease.holder;
     let first = trace.origin(since).filter(|call| call.phase == Phase::Renew).map_or(since, |call| call.sent);
     let mut renewals = trace.calls(holder, Phase::Renew, first..lease.end);

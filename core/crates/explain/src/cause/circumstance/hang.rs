@@ -4,12 +4,12 @@ use locklab_history::{FaultEvent, NEVER, Phase};
 use locklab_i18n::tr;
 
 use crate::CauseKind;
-use crate::finding::Finding;
-use crate::trace::{Fault, Trace};
+use crate::finding::TracedCause;
+use crate::trace::{Trace, TracedFault};
 
 /// Finds a lease that is renewed for work that never resumes. No property forbids this: the lock is still in use.
-pub fn hung_holder<'a>(trace: &Trace<'a>) -> Option<Finding<'a>> {
-    trace.faults(0..NEVER).find_map(|Fault { position, event }| {
+pub fn hung_holder<'a>(trace: &Trace<'a>) -> Option<TracedCause<'a>> {
+    trace.faults(0..NEVER).find_map(|TracedFault { position, event }| {
         let FaultEvent::Paused { client, worker_only: true, duration: None } = *event else { return None };
         let hold = trace.hold_at(client, None, position).filter(|hold| hold.left == NEVER)?;
         let mut leases = trace.leases.during(hold.lock, position..NEVER);

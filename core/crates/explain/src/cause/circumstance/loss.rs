@@ -7,12 +7,12 @@ use locklab_history::wire::{ClientId, NodeId};
 use locklab_history::{EventKind, FaultEvent, KeyChange, Lease, Machine, NEVER, Phase};
 use locklab_i18n::{Text, tr};
 
-use crate::finding::Finding;
-use crate::trace::{Fault, Trace};
+use crate::finding::TracedCause;
+use crate::trace::{Trace, TracedFault};
 use crate::{CauseKind, names};
 
 /// Blames the last command by which an operator changed the lock's data before `position`, if there was one.
-pub fn operator<'a>(trace: &Trace<'a>, position: usize) -> Option<Finding<'a>> {
+pub fn operator<'a>(trace: &Trace<'a>, position: usize) -> Option<TracedCause<'a>> {
     let fault = trace.faults(0..position).rfind(|fault| trace.is_tampering(*fault))?;
     let FaultEvent::Operator { command, .. } = fault.event else { return None };
     let command = names::command(trace.header, command, None);
@@ -22,7 +22,7 @@ pub fn operator<'a>(trace: &Trace<'a>, position: usize) -> Option<Finding<'a>> {
 }
 
 /// Explains a lease that ended without a command and before its expiry.
-pub fn lost<'a>(trace: &Trace<'a>, lease: &Lease) -> Finding<'a> {
+pub fn lost<'a>(trace: &Trace<'a>, lease: &Lease) -> TracedCause<'a> {
     let creator = trace.creator(lease);
     // The fault can be recorded after its effect, at the same instant.
     let end = trace.position(trace.time(lease.end) + Span(1));
@@ -39,7 +39,7 @@ pub fn lost<'a>(trace: &Trace<'a>, lease: &Lease) -> Finding<'a> {
 }
 
 /// Explains an acquire whose writes did not count when it returned.
-pub fn lost_write<'a>(trace: &Trace<'a>, client: ClientId, acquire: Range<usize>) -> Option<Finding<'a>> {
+pub fn lost_write<'a>(trace: &Trace<'a>, client: ClientId, acquire: Range<usize>) -> Option<TracedCause<'a>> {
     let write = trace.calls(client, Phase::Acquire, acquire.clone()).rfind(|call| call.wrote);
     if let Some(finding) = data_loss(trace, client, acquire.clone()) {
         return Some(finding.citing(write));
@@ -54,8 +54,8 @@ pub fn lost_write<'a>(trace: &Trace<'a>, client: ClientId, acquire: Range<usize>
 }
 
 /// Blames the last fault within `range` that can destroy what `client` stored.
-pub fn data_loss<'a>(trace: &Trace<'a>, client: ClientId, range: Range<usize>) -> Option<Finding<'a>> {
-    let Fault { position, event: fault } = trace.data_loss(range.clone())?;
+pub fn data_loss<'a>(trace: &Trace<'a>, client: ClientId, range: Range<usize>) -> Option<TracedCause<'a>> {
+    let TracedFault { position, event: fault } = trace.data_loss(range.clone())?;
     let name = trace.name(client);
     let at = trace.time(position);
     let consequence =
@@ -91,7 +91,7 @@ pub fn data_loss<'a>(trace: &Trace<'a>, client: ClientId, range: Range<usize>) -
 }
 
 /// Says what had become of the lock on `replica`. `range` runs from the lock's creation to the failover.
-fn failover<'a>(trace: &Trace<'a>, client: ClientId, replica: NodeId, range: Range<usize>) -> Finding<'a> {
+fn failover<'a>(trace: &Trace<'a>, client: ClientId, replica: NodeId, range: Range<usize>) -> TracedCause<'a> {
     let is_clock_ahead = trace.clock_offset(Machine::Node(replica), range.end) > 0;
     let state = match replica_copy(trace, client, replica, range.clone()) {
         ReplicaCopy::Gone { at, change: KeyChange::Expired } => tr!("had reached it but had expired there at {at}", at),

@@ -8,9 +8,9 @@ use locklab_history::{ActiveFault, ClientEvent, EventKind, FaultEvent, Lease, Ph
 use locklab_i18n::{Text, tr};
 
 use crate::CauseKind;
-use crate::finding::Finding;
+use crate::finding::TracedCause;
 use crate::tolerance::{SERVER_ROUNDING, is_most_of};
-use crate::trace::{Fault, Trace};
+use crate::trace::{Trace, TracedFault};
 
 /// What took the time of a lease.
 enum Consumer {
@@ -21,7 +21,7 @@ enum Consumer {
 }
 
 /// Blames whatever consumed the lease since the position `since`. `section` is the critical section that relied on it.
-pub fn used_up<'a>(trace: &Trace<'a>, lease: &Lease, since: usize, section: Range<usize>) -> Finding<'a> {
+pub fn used_up<'a>(trace: &Trace<'a>, lease: &Lease, since: usize, section: Range<usize>) -> TracedCause<'a> {
     let holder = lease.holder;
     let name = trace.name(holder);
     let (kind, reason) = match consumer(trace, lease, since, &section) {
@@ -133,7 +133,7 @@ fn resource_time(trace: &Trace, of: ClientId, range: Range<usize>) -> Span {
 /// Describes the last pause of a client or its watchdog that began before `end`.
 fn describe_pause(trace: &Trace, of: ClientId, end: usize) -> Text {
     let name = trace.name(of);
-    for Fault { position, event } in trace.faults(0..end).rev() {
+    for TracedFault { position, event } in trace.faults(0..end).rev() {
         match *event {
             FaultEvent::Paused { client, worker_only, .. } if client == of => {
                 let subject = if worker_only { tr!("{name}'s work", name) } else { Text::same(&name) };

@@ -5,7 +5,7 @@ use locklab_i18n::tr;
 
 use super::preceding::attempt;
 use super::token::reads_own_token;
-use crate::finding::Finding;
+use crate::finding::TracedCause;
 use crate::trace::{Call, Trace};
 use crate::{CauseKind, names};
 
@@ -16,7 +16,7 @@ const FIRST_ARGUMENT: usize = 1;
 const FIRST_SCRIPT_KEY: usize = 3;
 
 /// Finds that the attempt of `call` read an entry, and the holder of `lease` wrote that entry before `call`.
-pub fn race<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>) -> Option<Finding<'a>> {
+pub fn race<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>) -> Option<TracedCause<'a>> {
     let terms = lease.terms.iter().filter(|term| term.by == Some(lease.holder) && term.position < call.executed);
     let mut writes: Vec<Call> = terms.filter_map(|term| trace.origin(term.position)).collect();
     // The acquire may go on to store its owner in another key, which a release or a renewal checks.
@@ -26,7 +26,7 @@ pub fn race<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>) -> Option<Find
 }
 
 /// Like [`race`], given the holder's `writes` before `call`.
-pub fn race_with<'a>(trace: &Trace<'a>, writes: &[Call<'a>], call: Call<'a>) -> Option<Finding<'a>> {
+pub fn race_with<'a>(trace: &Trace<'a>, writes: &[Call<'a>], call: Call<'a>) -> Option<TracedCause<'a>> {
     let latest_first = attempt(trace, call);
     let attempt_start = latest_first.last()?.sent;
     for check in latest_first.into_iter().filter(|check| !check.is_queued()) {
@@ -66,7 +66,7 @@ fn may_derive_key(arg: &str, key: &str) -> bool {
 }
 
 /// Describes a race in which the holder's `write` came between `call` and an earlier command of its attempt.
-fn describe<'a>(trace: &Trace<'a>, call: Call<'a>, write: &Call, attempt_start: usize) -> Finding<'a> {
+fn describe<'a>(trace: &Trace<'a>, call: Call<'a>, write: &Call, attempt_start: usize) -> TracedCause<'a> {
     let claim = tr!(
         "{name}'s {operation} checks the lock and changes it in separate commands, \
          and {holder} {wrote} it in between, at {at}.",

@@ -6,7 +6,7 @@ use locklab_i18n::tr;
 
 use super::preceding::attempt;
 use crate::CauseKind;
-use crate::finding::Finding;
+use crate::finding::TracedCause;
 use crate::tolerance::{TIMESTAMP_SLACK, TIMESTAMP_TTLS, is_most_of};
 use crate::trace::{Call, Trace};
 
@@ -28,7 +28,7 @@ pub fn clock_skew(trace: &Trace, call: Call, other: Machine) -> i64 {
 /// Finds that the sender's clock accounts for most of `error`, the microseconds by which a lease was too long.
 ///
 /// `error` is negative if the lease was too short.
-pub fn expiry_by_client_clock<'a>(trace: &Trace<'a>, call: Call<'a>, error: i64) -> Option<Finding<'a>> {
+pub fn expiry_by_client_clock<'a>(trace: &Trace<'a>, call: Call<'a>, error: i64) -> Option<TracedCause<'a>> {
     let skew = clock_skew(trace, call, Machine::Node(call.node));
     let distance = Span(skew.unsigned_abs());
     if !is_most_of(distance, Span(error.unsigned_abs())) {

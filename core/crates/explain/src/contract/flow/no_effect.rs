@@ -1,15 +1,20 @@
 //! Why a release or a renewal had no effect on its own lease.
 
-use locklab_history::{Lease, Service};
+use locklab_history::{Lease, ServiceKind};
 use locklab_i18n::{Text, tr};
 
 use super::check_then_act::may_read;
-use crate::finding::Finding;
+use crate::finding::TracedCause;
 use crate::names;
 use crate::trace::{Call, Trace};
 
 /// Adds to `finding` what the commands of `attempt` did instead of changing `lease`, and the remedy for that.
-pub fn with_reason<'a>(trace: &Trace<'a>, finding: Finding<'a>, lease: &Lease, attempt: &[Call<'a>]) -> Finding<'a> {
+pub fn with_reason<'a>(
+    trace: &Trace<'a>,
+    finding: TracedCause<'a>,
+    lease: &Lease,
+    attempt: &[Call<'a>],
+) -> TracedCause<'a> {
     let operation = names::phase(finding.operation);
     let Some(last) = attempt.last() else {
         let fix = tr!("Send a command that removes the lock if it still has this client's token.");
@@ -55,7 +60,7 @@ pub fn outcome(call: &Call) -> Text {
 /// Returns whether a Redis command had no error of its own, and was about other keys than those of `lease`.
 pub fn misses_lease(trace: &Trace, lease: &Lease, call: &Call) -> bool {
     let keys = keys(trace, lease);
-    let is_known = trace.header.service() == Service::Redis && !keys.is_empty() && call.first_key().is_some();
+    let is_known = trace.header.service() == ServiceKind::Redis && !keys.is_empty() && call.first_key().is_some();
     is_known
         && !call.wrote
         && (call.is_rejected() || !call.has_error_reply())

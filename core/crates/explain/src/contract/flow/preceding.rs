@@ -1,6 +1,6 @@
 //! The commands whose replies a later command can depend on.
 
-use locklab_history::{Lease, NEVER, Service};
+use locklab_history::{Lease, NEVER, ServiceKind};
 
 use crate::trace::{Call, Trace};
 
@@ -27,7 +27,7 @@ pub fn attempt<'a>(trace: &Trace<'a>, call: Call<'a>) -> Vec<Call<'a>> {
 /// attempts leave votes or a session behind, of the whole acquire.
 pub fn requested_at(trace: &Trace, lease: &Lease) -> usize {
     match trace.creator(lease) {
-        Some(creator) if trace.header.service() == Service::Redis && !trace.header.uses_quorum() => {
+        Some(creator) if trace.header.service() == ServiceKind::Redis && !trace.header.uses_quorum() => {
             attempt(trace, creator).last().unwrap_or(&creator).sent
         }
         creator => {

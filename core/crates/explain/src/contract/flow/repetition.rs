@@ -5,7 +5,7 @@ use std::ops::Range;
 use locklab_history::Phase;
 use locklab_i18n::tr;
 
-use crate::finding::Finding;
+use crate::finding::TracedCause;
 use crate::names;
 use crate::trace::{Call, Trace};
 
@@ -13,7 +13,7 @@ use crate::trace::{Call, Trace};
 const MAX_SEARCHED: usize = 256;
 
 /// Adds to `finding` that a command of its client took effect twice within `range`, if one did.
-pub fn with_repetition<'a>(trace: &Trace<'a>, finding: Finding<'a>, range: Range<usize>) -> Finding<'a> {
+pub fn with_repetition<'a>(trace: &Trace<'a>, finding: TracedCause<'a>, range: Range<usize>) -> TracedCause<'a> {
     let calls = trace.calls.iter().filter(|call| Some(call.client) == finding.client && range.contains(&call.executed));
     let writes: Vec<Call> =
         calls.filter(|call| call.wrote && call.phase != Phase::Renew).take(MAX_SEARCHED).copied().collect();
@@ -26,7 +26,7 @@ pub fn with_repetition<'a>(trace: &Trace<'a>, finding: Finding<'a>, range: Range
         operation = names::phase(first.phase)
     );
     let fix = tr!("Make the command idempotent, for example with a request id, or do not send it again.");
-    Finding { claim, ..finding }.citing([first, second]).with_fix(fix)
+    TracedCause { claim, ..finding }.citing([first, second]).with_fix(fix)
 }
 
 /// Returns whether one operation sent the same command to the same node in both calls.

@@ -8,7 +8,7 @@ use locklab_i18n::tr;
 
 use super::clock::has_timestamp;
 use super::preceding::attempt;
-use crate::finding::Finding;
+use crate::finding::TracedCause;
 use crate::tolerance::CLIENT_ROUNDING;
 use crate::trace::{Call, Trace};
 use crate::{CauseKind, names};
@@ -23,12 +23,12 @@ const AFTER_KEY: usize = 2;
 const AFTER_SCRIPT_KEY: usize = 4;
 
 /// Finds that `call` relied on a token that identifies both its sender and the holder of `lease`.
-pub fn shared_token<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>) -> Option<Finding<'a>> {
+pub fn shared_token<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>) -> Option<TracedCause<'a>> {
     shared_token_with(trace, trace.creator(lease)?, call)
 }
 
 /// Like [`shared_token`], given the command that created the lease.
-pub fn shared_token_with<'a>(trace: &Trace<'a>, creator: Call<'a>, call: Call<'a>) -> Option<Finding<'a>> {
+pub fn shared_token_with<'a>(trace: &Trace<'a>, creator: Call<'a>, call: Call<'a>) -> Option<TracedCause<'a>> {
     let mut stored = stored_tokens(trace, creator);
     // A time is a token only where it is compared, and an acquire or a renewal may merely store the same one.
     if call.phase != Phase::Release {
@@ -38,7 +38,7 @@ pub fn shared_token_with<'a>(trace: &Trace<'a>, creator: Call<'a>, call: Call<'a
     let token = *stored.iter().find(|token| compares(&call, token) || find_read(&preceding, token).is_some())?;
     let read = find_read(&preceding, token);
     if let Some(revival) = revival(trace, creator) {
-        return Some(Finding { event: call.position(), ..revival.citing([call]) });
+        return Some(TracedCause { event: call.position(), ..revival.citing([call]) });
     }
 
     // Threads that share a lock object present a token that they have neither stored nor read.
@@ -61,7 +61,7 @@ pub fn shared_token_with<'a>(trace: &Trace<'a>, creator: Call<'a>, call: Call<'a
 }
 
 /// Finds that `creator` wrote back another client's token, which it had read before that client's lease ended.
-pub fn revival<'a>(trace: &Trace<'a>, creator: Call<'a>) -> Option<Finding<'a>> {
+pub fn revival<'a>(trace: &Trace<'a>, creator: Call<'a>) -> Option<TracedCause<'a>> {
     let preceding = attempt(trace, creator);
     let read = stored_tokens(trace, creator).into_iter().find_map(|token| {
         find_read(&preceding, token)

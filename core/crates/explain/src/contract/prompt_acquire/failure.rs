@@ -1,16 +1,16 @@
 //! An acquire that reports failure although the client and the service were healthy.
 
-use locklab_history::{LockEvent, LockFailure, NEVER, Phase, Service};
+use locklab_history::{LockEvent, LockFailure, NEVER, Phase, ServiceKind};
 use locklab_i18n::tr;
 
 use super::refusal;
-use crate::finding::Finding;
-use crate::trace::{Call, Influence, Operation, Trace};
+use crate::finding::TracedCause;
+use crate::trace::{Call, Influence, LockOperation, Trace};
 use crate::{CauseKind, names};
 
 /// Finds that an acquire failed with an error that no fault accounts for, or gave up on a lock that was free.
-pub fn check<'a>(trace: &Trace<'a>, acquire: &Operation) -> Option<Finding<'a>> {
-    let Operation { client, start, end, .. } = *acquire;
+pub fn check<'a>(trace: &Trace<'a>, acquire: &LockOperation) -> Option<TracedCause<'a>> {
+    let LockOperation { client, start, end, .. } = *acquire;
     let Some(LockEvent::AcquireFailed { reason }) = acquire.result else { return None };
     if *reason == LockFailure::Cancelled || trace.was_ever(start..end, |faults| !trace.is_healthy(faults, client)) {
         return None;
@@ -40,7 +40,7 @@ pub fn check<'a>(trace: &Trace<'a>, acquire: &Operation) -> Option<Finding<'a>> 
 /// Returns whether `acquire` failed with an error that neither a held lock nor a fault accounts for.
 ///
 /// `attempt` has its last commands.
-fn is_unexcused_error(trace: &Trace, acquire: &Operation, reason: &LockFailure, attempt: &[Call]) -> bool {
+fn is_unexcused_error(trace: &Trace, acquire: &LockOperation, reason: &LockFailure, attempt: &[Call]) -> bool {
     if !is_error(trace, reason, attempt) || is_due_to_fault(trace, acquire, attempt) {
         return false;
     }
@@ -48,7 +48,7 @@ fn is_unexcused_error(trace: &Trace, acquire: &Operation, reason: &LockFailure, 
         return true;
     }
     // A database ends a wait for a held lock with an error, after a timeout or in a deadlock.
-    if trace.header.service() != Service::Redis {
+    if trace.header.service() != ServiceKind::Redis {
         return false;
     }
     match reason {
@@ -67,7 +67,7 @@ fn is_error(trace: &Trace, reason: &LockFailure, attempt: &[Call]) -> bool {
 }
 
 /// Returns whether the lock is known to have had no lease during `acquire`, except those of its own attempts.
-fn was_free_during(trace: &Trace, acquire: &Operation) -> bool {
+fn was_free_during(trace: &Trace, acquire: &LockOperation) -> bool {
     let mut leases = trace.leases.during(acquire.lock, acquire.start..acquire.end);
     trace.header.untracked().is_none()
         && leases.all(|lease| lease.holder == acquire.client && lease.start > acquire.start)
@@ -75,14 +75,14 @@ fn was_free_during(trace: &Trace, acquire: &Operation) -> bool {
 
 /// Returns whether the error `code` can be how this lock learns that it is held: from a reply that its definition has
 /// no case for, or from an error after which the client tries again.
-fn can_be_refusal(trace: &Trace, acquire: &Operation, code: &str) -> bool {
+fn can_be_refusal(trace: &Trace, acquire: &LockOperation, code: &str) -> bool {
     let calls = trace.calls(acquire.client, Phase::Acquire, acquire.start..acquire.end);
     let has_retried_after_error = calls.filter(Call::has_error_reply).count() > 1;
     code == LockFailure::UNEXPECTED || has_retried_after_error
 }
 
 /// Returns whether a fault can account for the error that ended `acquire`, whose last commands are `attempt`.
-fn is_due_to_fault(trace: &Trace, acquire: &Operation, attempt: &[Call]) -> bool {
+fn is_due_to_fault(trace: &Trace, acquire: &LockOperation, attempt: &[Call]) -> bool {
     let was_rejected = attempt.iter().any(|call| call.is_rejected() && !call.is_redirected());
     // A flushed script can be sent again, and another client's commands can come at any moment.
     let mut influences = trace.influences(acquire.client, 0..acquire.end);
@@ -92,7 +92,7 @@ fn is_due_to_fault(trace: &Trace, acquire: &Operation, attempt: &[Call]) -> bool
 /// Returns whether another client used a lock during `acquire` or within one TTL before it.
 ///
 /// Rivals can split the votes of a quorum or be ahead in a queue, and their entries last for up to one TTL.
-fn has_recent_rival(trace: &Trace, acquire: &Operation) -> bool {
+fn has_recent_rival(trace: &Trace, acquire: &LockOperation) -> bool {
     let mut rivals =
         trace.operations.iter().filter(|other| other.client != acquire.client && other.start < acquire.end);
     rivals.any(|rival| trace.span(rival.end.min(acquire.start)..acquire.start) <= trace.ttl())

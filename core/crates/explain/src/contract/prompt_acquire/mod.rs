@@ -15,11 +15,11 @@ use locklab_history::wire::LockId;
 use locklab_history::{NEVER, Phase};
 
 use self::vacancy::Vacancy;
-use crate::finding::Finding;
-use crate::trace::{Operation, Trace};
+use crate::finding::TracedCause;
+use crate::trace::{LockOperation, Trace};
 
 /// Finds the acquires that hung, failed with an error, gave up or kept waiting although they could have succeeded.
-pub fn check<'a>(trace: &Trace<'a>) -> Vec<Finding<'a>> {
+pub fn check<'a>(trace: &Trace<'a>) -> Vec<TracedCause<'a>> {
     let vacancies_by_lock: Vec<Vec<Vacancy>> =
         (0..trace.header.locks.len()).map(|id| vacancy::of_lock(trace, LockId(id as u8))).collect();
     // Once an operator has changed the lock's keys, they may hold anything.
@@ -38,10 +38,10 @@ pub fn check<'a>(trace: &Trace<'a>) -> Vec<Finding<'a>> {
 /// Judges one acquire. Unless the keys are intact, the lock may be right to refuse it.
 fn breach<'a>(
     trace: &Trace<'a>,
-    acquire: &Operation,
+    acquire: &LockOperation,
     vacancies: &[Vacancy],
     are_keys_intact: bool,
-) -> Option<Finding<'a>> {
+) -> Option<TracedCause<'a>> {
     if let Some(finding) = unanswered::check(trace, acquire) {
         return Some(finding);
     }

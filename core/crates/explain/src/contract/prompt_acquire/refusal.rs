@@ -7,15 +7,20 @@ use locklab_history::{ActiveFault, ActiveFaults, EventKind, KeyChange, Machine, 
 use locklab_i18n::{Text, tr};
 
 use crate::contract::flow;
-use crate::finding::Finding;
+use crate::finding::TracedCause;
 use crate::tolerance::{SLOW_REPLY_PERCENT, is_most_of};
-use crate::trace::{Call, Operation, Trace};
+use crate::trace::{Call, LockOperation, Trace};
 use crate::{CauseKind, names};
 
 /// Says what kept the attempts within `range` from a free lock.
 ///
 /// Returns `None` if the lock has a single node and is not to blame. A quorum lock always gets a finding.
-pub fn explain<'a>(trace: &Trace<'a>, acquire: &Operation, range: Range<usize>, claim: Text) -> Option<Finding<'a>> {
+pub fn explain<'a>(
+    trace: &Trace<'a>,
+    acquire: &LockOperation,
+    range: Range<usize>,
+    claim: Text,
+) -> Option<TracedCause<'a>> {
     let calls: Vec<Call> = trace.calls(acquire.client, Phase::Acquire, acquire.start..range.end).collect();
     if let Some(error) = persistent_error(&calls, &range) {
         return Some(CauseKind::AcquireError.at(range.start, claim).citing([error]));
@@ -40,11 +45,11 @@ pub fn explain<'a>(trace: &Trace<'a>, acquire: &Operation, range: Range<usize>, 
 /// Blames the lock's own logic, unless no command had finished or the service itself failed.
 fn on_single_node<'a>(
     trace: &Trace<'a>,
-    acquire: &Operation,
+    acquire: &LockOperation,
     calls: &[Call<'a>],
     range: Range<usize>,
     claim: Text,
-) -> Option<Finding<'a>> {
+) -> Option<TracedCause<'a>> {
     let last_finished = calls.iter().rfind(|call| call.end() < range.end)?;
     if trace.was_ever(range.clone(), has_failed_node) || is_unserved(last_finished, &range) {
         return None;
@@ -75,7 +80,7 @@ fn meets_marker(trace: &Trace, call: &Call) -> bool {
 }
 
 /// Names the kind of faulty node that the lock failed to tolerate. If there was none, blames the lock's own logic.
-fn on_quorum<'a>(trace: &Trace<'a>, calls: &[Call<'a>], range: Range<usize>, claim: Text) -> Finding<'a> {
+fn on_quorum<'a>(trace: &Trace<'a>, calls: &[Call<'a>], range: Range<usize>, claim: Text) -> TracedCause<'a> {
     if let Some(refusal) = first_refusal(trace, calls, &range) {
         let node = names::node(trace.header, refusal.node);
         let finding = CauseKind::Stalled.at(range.start, claim).citing([refusal]);
@@ -102,7 +107,7 @@ fn first_refusal<'a>(trace: &Trace<'a>, calls: &[Call<'a>], range: &Range<usize>
 }
 
 /// Blames the node that did not answer `call` in time, with the remedy that the client still lacks.
-fn silent_node<'a>(trace: &Trace<'a>, call: Call<'a>, range: Range<usize>, claim: Text) -> Finding<'a> {
+fn silent_node<'a>(trace: &Trace<'a>, call: Call<'a>, range: Range<usize>, claim: Text) -> TracedCause<'a> {
     let finding = CauseKind::SilentNode.at(range.start, claim).citing([call]);
     if call.failed == NEVER {
         return finding;

@@ -4,11 +4,11 @@ use locklab_history::{NEVER, Phase};
 use locklab_i18n::tr;
 
 use crate::CauseKind;
-use crate::finding::Finding;
-use crate::trace::{Call, Operation, Trace};
+use crate::finding::TracedCause;
+use crate::trace::{Call, LockOperation, Trace};
 
 /// Finds that a client of one server waited for more than a TTL for a message that was lost.
-pub fn check<'a>(trace: &Trace<'a>, acquire: &Operation) -> Option<Finding<'a>> {
+pub fn check<'a>(trace: &Trace<'a>, acquire: &LockOperation) -> Option<TracedCause<'a>> {
     if trace.header.uses_quorum() {
         return None;
     }
@@ -30,13 +30,13 @@ pub fn is_lost(trace: &Trace, call: &Call) -> bool {
 }
 
 /// Describes the wait for the reply to `call`.
-pub fn no_timeout<'a>(trace: &Trace<'a>, call: Call<'a>) -> Finding<'a> {
+pub fn no_timeout<'a>(trace: &Trace<'a>, call: Call<'a>) -> TracedCause<'a> {
     let claim = tr!("{name} kept waiting for a reply that did not arrive.", name = trace.name(call.client));
     CauseKind::NoTimeout.at_call(call, claim)
 }
 
 /// Returns whether `call` was lost, and the running client waited for it for more than a TTL of `acquire`.
-fn hangs_on(trace: &Trace, acquire: &Operation, call: &Call) -> bool {
+fn hangs_on(trace: &Trace, acquire: &LockOperation, call: &Call) -> bool {
     if !is_lost(trace, call) {
         return false;
     }

@@ -10,9 +10,9 @@ use locklab_i18n::tr;
 use super::vacancy::Vacancy;
 use super::{refusal, unanswered};
 use crate::contract::lease_end::was_removed_by_holder;
-use crate::finding::Finding;
+use crate::finding::TracedCause;
 use crate::tolerance::{JITTER_PERCENT, MAX_SLEEP_PERCENT, SAME_MOMENT_PERCENT, is_most_of};
-use crate::trace::{Call, Influence, Operation, Trace};
+use crate::trace::{Call, Influence, LockOperation, Trace};
 use crate::{CauseClass, CauseKind, names};
 
 /// Finds that a healthy client waited through much of a vacancy.
@@ -20,10 +20,10 @@ use crate::{CauseClass, CauseKind, names};
 /// `are_keys_intact` says that no operator has changed the keys. Otherwise, refused attempts are not the lock's fault.
 pub fn check<'a>(
     trace: &Trace<'a>,
-    acquire: &Operation,
+    acquire: &LockOperation,
     vacancy: &Vacancy,
     are_keys_intact: bool,
-) -> Option<Finding<'a>> {
+) -> Option<TracedCause<'a>> {
     let wait = Wait::measure(trace, acquire, vacancy)?;
     if let Some(last) = wait.calls().next_back()
         && wait.is_asleep_after(&last)
@@ -44,7 +44,7 @@ fn sleep_limit(trace: &Trace) -> Span {
 }
 
 /// Returns when `acquire` sent the command that ended `vacancy`, unless that command itself waited for the lock.
-fn successful_try(trace: &Trace, acquire: &Operation, vacancy: &Vacancy) -> Time {
+fn successful_try(trace: &Trace, acquire: &LockOperation, vacancy: &Vacancy) -> Time {
     let lease = trace.last_lease(acquire.client, acquire.lock, acquire.start..acquire.end);
     let creator =
         lease.filter(|lease| trace.time(lease.start) == vacancy.period.end).and_then(|lease| trace.creator(lease));
@@ -55,7 +55,7 @@ fn successful_try(trace: &Trace, acquire: &Operation, vacancy: &Vacancy) -> Time
 /// The longest part of a vacancy in which a client was both acquiring and healthy.
 struct Wait<'t, 'a> {
     trace: &'t Trace<'a>,
-    acquire: &'t Operation<'t>,
+    acquire: &'t LockOperation<'t>,
     vacancy: &'t Vacancy,
     period: Range<Time>,
     /// The positions of the events in `period`.
@@ -68,7 +68,7 @@ struct Wait<'t, 'a> {
 
 impl<'t, 'a> Wait<'t, 'a> {
     /// Returns `None` if the client was never healthy, or if the wait is too short to break any limit.
-    fn measure(trace: &'t Trace<'a>, acquire: &'t Operation<'t>, vacancy: &'t Vacancy) -> Option<Wait<'t, 'a>> {
+    fn measure(trace: &'t Trace<'a>, acquire: &'t LockOperation<'t>, vacancy: &'t Vacancy) -> Option<Wait<'t, 'a>> {
         let is_endless = acquire.end == NEVER && trace.has_ended_idle();
         let acquire_end = if is_endless { Time::NEVER } else { trace.time(acquire.end) };
         let start = vacancy.period.start.max(trace.time(acquire.start));
@@ -118,7 +118,7 @@ impl<'t, 'a> Wait<'t, 'a> {
     }
 
     /// Judges a client that was asleep after its `last` command.
-    fn overslept(&self, last: Call<'a>) -> Option<Finding<'a>> {
+    fn overslept(&self, last: Call<'a>) -> Option<TracedCause<'a>> {
         let trace = self.trace;
         // A client that fell asleep before a loss of data cannot know that the lock is free.
         let is_excused = self.vacancy.is_unannounced && trace.time(last.position()) <= self.vacancy.period.start;
@@ -154,7 +154,7 @@ impl<'t, 'a> Wait<'t, 'a> {
     }
 
     /// Judges a client that was awake, and still did not get the lock.
-    fn tried_in_vain(&self) -> Option<Finding<'a>> {
+    fn tried_in_vain(&self) -> Option<TracedCause<'a>> {
         let trace = self.trace;
         if self.length <= wait_limit(trace) {
             return None;

@@ -5,14 +5,14 @@ use locklab_i18n::tr;
 
 use crate::CauseKind;
 use crate::contract::flow;
-use crate::finding::Finding;
+use crate::finding::TracedCause;
 use crate::tolerance::{
     JITTER_PERCENT, RENEWAL_INTERVAL_PERCENT, RETRY_PERCENT, SAME_MOMENT_PERCENT, WATCHDOG_DUE_PERCENT,
 };
 use crate::trace::{Call, Hold, Trace};
 
 /// Judges the renewals between the last one that worked and the expiry.
-pub fn check<'a>(trace: &Trace<'a>, lease: &Lease, hold: &Hold) -> Option<Finding<'a>> {
+pub fn check<'a>(trace: &Trace<'a>, lease: &Lease, hold: &Hold) -> Option<TracedCause<'a>> {
     if is_cut_short(trace, lease, hold) {
         return None;
     }
@@ -104,7 +104,7 @@ fn not_retried<'a>(
     hold: &Hold,
     renewals: &[Call],
     failed: Call<'a>,
-) -> Option<Finding<'a>> {
+) -> Option<TracedCause<'a>> {
     let holder = lease.holder;
     let learned = failed.end();
     let has_retried = trace
@@ -141,7 +141,7 @@ fn not_retried<'a>(
 }
 
 /// Finds that the holder waited for the lost reply to `pending`, although it had the time to try again.
-fn unanswered<'a>(trace: &Trace<'a>, lease: &Lease, pending: Call<'a>) -> Option<Finding<'a>> {
+fn unanswered<'a>(trace: &Trace<'a>, lease: &Lease, pending: Call<'a>) -> Option<TracedCause<'a>> {
     if pending.received != NEVER || trace.span(pending.sent..lease.end) < trace.percent_of_ttl(RETRY_PERCENT) {
         return None;
     }
@@ -154,7 +154,7 @@ fn unanswered<'a>(trace: &Trace<'a>, lease: &Lease, pending: Call<'a>) -> Option
 }
 
 /// Describes renewals after the position `since` that were answered, but left the expiry as it was.
-fn ineffective<'a>(trace: &Trace<'a>, lease: &Lease, since: usize) -> Finding<'a> {
+fn ineffective<'a>(trace: &Trace<'a>, lease: &Lease, since: usize) -> TracedCause<'a> {
     let claim = tr!(
         "{name}'s renewal did not extend its valid lease, which expired at {at}.",
         name = trace.name(lease.holder),
@@ -169,7 +169,7 @@ fn ineffective<'a>(trace: &Trace<'a>, lease: &Lease, since: usize) -> Finding<'a
 }
 
 /// Finds that a lock with automatic renewal sent none during the last term.
-fn too_late<'a>(trace: &Trace<'a>, lease: &Lease, hold: &Hold) -> Option<Finding<'a>> {
+fn too_late<'a>(trace: &Trace<'a>, lease: &Lease, hold: &Hold) -> Option<TracedCause<'a>> {
     let renewals = trace.calls(lease.holder, Phase::Renew, hold.entered..hold.left);
     let automatic: Vec<Call> = renewals.filter(|call| !trace.is_manual(call)).collect();
     let first_after_expiry = automatic.iter().find(|call| call.sent > lease.end);

@@ -5,12 +5,12 @@ use locklab_i18n::tr;
 
 use crate::CauseKind;
 use crate::contract::{Rule, flow};
-use crate::finding::Finding;
+use crate::finding::TracedCause;
 use crate::tolerance::RENEWAL_INTERVAL_PERCENT;
 use crate::trace::{Call, Hold, Trace};
 
 /// Finds that a loss was reported that neither a fault nor a safety margin accounts for.
-pub fn check<'a>(trace: &Trace<'a>, lease: &Lease, hold: &Hold) -> Option<Finding<'a>> {
+pub fn check<'a>(trace: &Trace<'a>, lease: &Lease, hold: &Hold) -> Option<TracedCause<'a>> {
     let during = hold.entered.max(lease.start)..hold.left.min(lease.end);
     let report = trace.loss_report(hold.client, during)?;
     if trace.is_influenced(hold.client, flow::requested_at(trace, lease).min(hold.entered)..report) {
@@ -30,7 +30,7 @@ pub fn check<'a>(trace: &Trace<'a>, lease: &Lease, hold: &Hold) -> Option<Findin
     let renewal = trace.last_attempt(hold.client, Phase::Renew, hold.entered..report);
     if renewal.last().is_some_and(|call| is_from_earlier_hold(trace, lease, call)) {
         let finding = CauseKind::RenewedAfterRelease.at(report, claim).by(hold.client, Phase::Renew).citing(renewal);
-        return Some(Finding { rule: Some(Rule::NoLeftovers), ..finding });
+        return Some(TracedCause { rule: Some(Rule::NoLeftovers), ..finding });
     }
     let finding = CauseKind::FalseLoss.at(report, claim).by(hold.client, Phase::Renew).citing(renewal.iter().copied());
     Some(match renewal.iter().rfind(|call| call.wrote && trace.time(call.received) == trace.time(report)) {

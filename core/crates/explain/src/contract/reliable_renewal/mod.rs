@@ -10,16 +10,16 @@ use locklab_i18n::tr;
 use super::flow;
 use super::lease_end::{end_reason, was_removed_by_holder};
 use crate::CauseKind;
-use crate::finding::Finding;
+use crate::finding::TracedCause;
 use crate::trace::{Hold, Trace};
 
 /// Finds the holds whose lease expired, was removed by the holder itself, or was given up for no reason.
-pub fn check<'a>(trace: &Trace<'a>, earlier: &[Finding]) -> Vec<Finding<'a>> {
+pub fn check<'a>(trace: &Trace<'a>, earlier: &[TracedCause]) -> Vec<TracedCause<'a>> {
     trace.leases.iter().filter_map(|lease| Some(breach(trace, lease, earlier)?.affecting(lease))).collect()
 }
 
 /// Judges the hold that relied on `lease`, if there was one.
-fn breach<'a>(trace: &Trace<'a>, lease: &Lease, earlier: &[Finding]) -> Option<Finding<'a>> {
+fn breach<'a>(trace: &Trace<'a>, lease: &Lease, earlier: &[TracedCause]) -> Option<TracedCause<'a>> {
     let hold = trace.hold_at(lease.holder, Some(lease.lock), lease.end).filter(|hold| hold.requested < lease.end)?;
     // A client can also have an old entry, which it has given up and so does not renew.
     let mut others = trace.leases.during(lease.lock, lease.end..lease.end);
@@ -44,7 +44,7 @@ fn breach<'a>(trace: &Trace<'a>, lease: &Lease, earlier: &[Finding]) -> Option<F
 }
 
 /// Finds renewals that never address the lock, which a lease that is too long would otherwise hide.
-fn wrong_key<'a>(trace: &Trace<'a>, lease: &Lease, hold: &Hold) -> Option<Finding<'a>> {
+fn wrong_key<'a>(trace: &Trace<'a>, lease: &Lease, hold: &Hold) -> Option<TracedCause<'a>> {
     let during = hold.entered.max(lease.start)..hold.left;
     let mut renewals = trace.calls(hold.client, Phase::Renew, during.clone());
     let has_outlasted_ttl = trace.healthy_time(hold.client, during.clone()) > trace.header.ttl?;

@@ -5,12 +5,12 @@ use locklab_i18n::tr;
 
 use crate::CauseKind;
 use crate::contract::flow;
-use crate::finding::Finding;
+use crate::finding::TracedCause;
 use crate::tolerance::SAME_MOMENT_PERCENT;
 use crate::trace::{Call, Hold, Trace};
 
 /// Judges the command with which the holder removed `lease`.
-pub fn check<'a>(trace: &Trace<'a>, lease: &Lease, hold: &Hold) -> Option<Finding<'a>> {
+pub fn check<'a>(trace: &Trace<'a>, lease: &Lease, hold: &Hold) -> Option<TracedCause<'a>> {
     let removal = trace.origin(lease.end)?;
     // The client may replace its lease, or release that of a nested acquire, or clean up after reporting the loss.
     let mut leases = trace.leases.during(lease.lock, hold.entered..trace.last_effect(removal));
@@ -48,7 +48,7 @@ pub fn check<'a>(trace: &Trace<'a>, lease: &Lease, hold: &Hold) -> Option<Findin
 }
 
 /// Finds that the holder answered a failed renewal with `removal`, and reported the loss at once.
-fn gave_up<'a>(trace: &Trace<'a>, lease: &Lease, hold: &Hold, removal: Call<'a>) -> Option<Finding<'a>> {
+fn gave_up<'a>(trace: &Trace<'a>, lease: &Lease, hold: &Hold, removal: Call<'a>) -> Option<TracedCause<'a>> {
     let report = trace.loss_report(hold.client, lease.end..hold.left)?;
     if trace.at_least(trace.span(lease.end..report)) >= trace.percent_of_ttl(SAME_MOMENT_PERCENT) {
         return None;

@@ -8,7 +8,7 @@ use locklab_history::{InvalidValue, LockEvent, LockFailure, Section};
 use super::program::{Bindings, Program, Variables};
 use super::transaction::{Closing, Transaction};
 use super::values::Values;
-use crate::dsl::{Assignment, FENCE, Line, Outcome, Part};
+use crate::dsl::{Assignment, CaseAction, DefinitionLine, FENCE, Part};
 use crate::machine::{Context, Response};
 
 /// A section that is running at one instant.
@@ -22,7 +22,7 @@ pub(crate) struct Execution<'a> {
 /// Where a section stands after the client has run the lines that need no response.
 pub(crate) struct Step {
     /// `Goto` with the next command or `await`, `Done` if the section has succeeded, or else how it has failed.
-    pub outcome: Outcome,
+    pub outcome: CaseAction,
     /// The reason to report for a failure.
     pub reason: LockFailure,
     /// Whether a line on the way had the outcome `ignore`.
@@ -33,7 +33,7 @@ pub(crate) struct Step {
 impl Execution<'_> {
     /// Runs a section up to its first command.
     pub fn start(mut self, cx: &mut Context, section: Section) -> Step {
-        let first = Outcome::Goto(self.program.definition.section(section).start);
+        let first = CaseAction::Goto(self.program.definition.section(section).start);
         let step = self.run_to_command(section, Step::new(first, rejection(section)));
         step.unwrap_or_else(|invalid| abort(cx, section, invalid))
     }
@@ -48,12 +48,12 @@ impl Execution<'_> {
         let step = step.unwrap_or_else(|invalid| abort(cx, line.section, invalid));
 
         let transaction = transaction.after(line, response);
-        let sends_more = matches!(step.outcome, Outcome::Goto(next) if self.program.line(next).is_command());
+        let sends_more = matches!(step.outcome, CaseAction::Goto(next) if self.program.line(next).is_command());
         let Some(verb) = transaction.closing_verb().filter(|_| !sends_more) else {
             return Step { transaction, ..step };
         };
         let closing = Closing { verb, outcome: step.outcome, reason: step.reason.clone() };
-        Step { outcome: Outcome::Goto(index), transaction: Transaction::Closing(Arc::new(closing)), ..step }
+        Step { outcome: CaseAction::Goto(index), transaction: Transaction::Closing(Arc::new(closing)), ..step }
     }
 
     /// Applies the cases of the line at `index` to its response, and saves the reply.
@@ -65,32 +65,32 @@ impl Execution<'_> {
             // The timeout of a wait is no failure of the server, and its end must not pass for a successful acquire.
             _ if line.is_await() => {
                 let is_last = index + 1 == self.program.definition.section(line.section).end;
-                let default = if line.cases.is_empty() && !is_last { Outcome::Next } else { Outcome::Retry };
+                let default = if line.cases.is_empty() && !is_last { CaseAction::Next } else { CaseAction::Retry };
                 Step::new(matched.unwrap_or(default), rejection)
             }
             (Some(outcome), result, _) => Step::new(outcome, result.err().unwrap_or(rejection)),
             (None, Ok(_), _) if line.cases.is_empty() || line.batch_end.is_some() => {
-                Step::new(Outcome::Next, rejection)
+                Step::new(CaseAction::Next, rejection)
             }
             (None, Ok(_), _) => Step::unhandled(line.section, unexpected()),
             // A batching client has already sent the rest, and the server will reject its EXEC.
             (None, Err(LockFailure::Error(_)), Some(_)) if line.verb() != Some("MULTI") => {
-                Step::new(Outcome::Next, rejection)
+                Step::new(CaseAction::Next, rejection)
             }
             (None, Err(_), Some(exec)) => return self.handle(exec, response),
             // An acquire without a reply may have succeeded, so it is rolled back if the client can release then.
             (None, Err(reason @ (LockFailure::TimedOut | LockFailure::Disconnected)), None)
                 if line.section == Section::Acquire && !self.program.definition.release_needs_hold =>
             {
-                Step::new(Outcome::ReleaseThenRefused, reason)
+                Step::new(CaseAction::ReleaseThenRefused, reason)
             }
             (None, Err(reason), None) => Step::unhandled(line.section, reason),
         };
-        let goes_on = matches!(step.outcome, Outcome::Next | Outcome::Ignore | Outcome::Done);
+        let goes_on = matches!(step.outcome, CaseAction::Next | CaseAction::Ignore | CaseAction::Done);
         if goes_on && response.reply().is_ok_and(|reply| self.is_invalid_fence(line, reply)) {
-            return Ok(Step::new(Outcome::ReleaseThenRefused, unexpected()));
+            return Ok(Step::new(CaseAction::ReleaseThenRefused, unexpected()));
         }
-        if goes_on || matches!(step.outcome, Outcome::Goto(_)) {
+        if goes_on || matches!(step.outcome, CaseAction::Goto(_)) {
             self.save(line, response.reply().unwrap_or(&Reply::Nil));
         }
         let outcome = step.outcome;
@@ -98,9 +98,9 @@ impl Execution<'_> {
     }
 
     fn run_to_command(&mut self, section: Section, mut step: Step) -> Result<Step, InvalidValue> {
-        while let Outcome::Goto(index) = step.outcome {
+        while let CaseAction::Goto(index) = step.outcome {
             if index == self.program.definition.section(section).end {
-                return Ok(Step { outcome: Outcome::Done, ..step });
+                return Ok(Step { outcome: CaseAction::Done, ..step });
             }
             let line = self.program.line(index);
             if line.is_command() || line.is_await() {
@@ -110,7 +110,7 @@ impl Execution<'_> {
             if let Some(assignment) = line.assignment() {
                 let value = self.compute(line, assignment)?;
                 if self.is_invalid_fence(line, &value) {
-                    return Ok(Step::new(Outcome::ReleaseThenRefused, unexpected()));
+                    return Ok(Step::new(CaseAction::ReleaseThenRefused, unexpected()));
                 }
                 self.save(line, &value);
             }
@@ -119,12 +119,12 @@ impl Execution<'_> {
             if case.is_some() && step.reason == rejection(section) && line.uses(|part| *part == Part::ElapsedMillis) {
                 step.reason = LockFailure::Expired;
             }
-            step = step.after(index, case.map_or(Outcome::Next, |case| case.outcome));
+            step = step.after(index, case.map_or(CaseAction::Next, |case| case.outcome));
         }
         Ok(step)
     }
 
-    fn compute(&self, line: &Line, assignment: &Assignment) -> Result<Reply, InvalidValue> {
+    fn compute(&self, line: &DefinitionLine, assignment: &Assignment) -> Result<Reply, InvalidValue> {
         let mut values = self.values(line);
         let current = line.binding.map_or(&Reply::Nil, |variable| values.bindings.variable(variable));
         if assignment.is_once && *current != Reply::Nil {
@@ -136,18 +136,18 @@ impl Execution<'_> {
         values.assigned(assignment)
     }
 
-    fn values<'a>(&'a self, line: &'a Line) -> Values<'a> {
+    fn values<'a>(&'a self, line: &'a DefinitionLine) -> Values<'a> {
         Values { program: self.program, line, bindings: self.bindings.with(self.variables) }
     }
 
-    fn is_invalid_fence(&self, line: &Line, value: &Reply) -> bool {
+    fn is_invalid_fence(&self, line: &DefinitionLine, value: &Reply) -> bool {
         line.section == Section::Acquire
             && line.binding.is_some_and(|index| self.program.definition.variables[usize::from(index)] == FENCE)
             && value.integer().is_none_or(|number| number < 0)
     }
 
     /// Sets the variable of `line`, if it has one.
-    fn save(&mut self, line: &Line, value: &Reply) {
+    fn save(&mut self, line: &DefinitionLine, value: &Reply) {
         let Some(index) = line.binding.map(usize::from) else { return };
         let variables = Arc::make_mut(self.variables.get_or_insert_default());
         if variables.len() <= index {
@@ -158,25 +158,28 @@ impl Execution<'_> {
 }
 
 impl Step {
-    fn new(outcome: Outcome, reason: LockFailure) -> Step {
+    fn new(outcome: CaseAction, reason: LockFailure) -> Step {
         Step { outcome, reason, ignored: false, transaction: Transaction::Closed }
     }
 
     /// Handles a response that matches no case.
     fn unhandled(section: Section, reason: LockFailure) -> Step {
         let outcome = match section {
-            Section::Acquire => Outcome::Refused,
-            Section::Renew => Outcome::Retry,
-            Section::Release | Section::Check => Outcome::Lost,
+            Section::Acquire => CaseAction::Refused,
+            Section::Renew => CaseAction::Retry,
+            Section::Release | Section::Check => CaseAction::Lost,
         };
         Step::new(outcome, reason)
     }
 
     /// Applies the outcome of the line at `index`.
-    fn after(self, index: u16, outcome: Outcome) -> Step {
-        let ignored = self.ignored || outcome == Outcome::Ignore;
-        let outcome =
-            if matches!(outcome, Outcome::Next | Outcome::Ignore) { Outcome::Goto(index + 1) } else { outcome };
+    fn after(self, index: u16, outcome: CaseAction) -> Step {
+        let ignored = self.ignored || outcome == CaseAction::Ignore;
+        let outcome = if matches!(outcome, CaseAction::Next | CaseAction::Ignore) {
+            CaseAction::Goto(index + 1)
+        } else {
+            outcome
+        };
         Step { outcome, ignored, ..self }
     }
 }

@@ -23,8 +23,8 @@ use state::{Acquisition, AfterRollback, Attempt, Hold, Operation, SentLine, Stat
 use subscription::Subscriptions;
 use transaction::Transaction;
 
-use super::{Definition, Outcome, RenewalMode};
-use crate::machine::{Backoff, Context, Deadline, Instant, Renewal, Response, StateMachine, Unhashed, earliest};
+use super::{CaseAction, Definition, RenewalMode};
+use crate::machine::{Backoff, Context, Instant, Renewal, Response, StateMachine, Unhashed, WaitDeadline, earliest};
 use crate::{Capability, Identity, LockRequestId, Params};
 
 /// The name of the parameter that overrides the renewal interval.
@@ -80,8 +80,8 @@ impl Interpreter {
     fn continue_acquire(&mut self, cx: &mut Context, attempt: Attempt, started_at: Instant, step: Step) {
         let Step { outcome, reason, transaction, .. } = step;
         match outcome {
-            Outcome::Goto(line) if self.program.line(line).is_await() => self.start_wait(cx, attempt, line),
-            Outcome::Goto(line) => {
+            CaseAction::Goto(line) if self.program.line(line).is_await() => self.start_wait(cx, attempt, line),
+            CaseAction::Goto(line) => {
                 if self.program.line(line).uses_channel() {
                     let command = attempt.acquisition.command(cx, &self.program, line);
                     self.subscriptions.on_send(self.program.line(line), &command);
@@ -89,10 +89,10 @@ impl Interpreter {
                 let sent = attempt.acquisition.send(cx, &self.program, line, transaction);
                 self.state = State::Running(Operation::Acquire(attempt, started_at), sent);
             }
-            Outcome::Done => self.finish_acquire(cx, attempt.acquisition, started_at),
-            Outcome::Retry => self.schedule_retry(cx, attempt, reason),
-            Outcome::ReleaseThenRetry => self.start_rollback(cx, attempt, AfterRollback::Retry(reason)),
-            Outcome::ReleaseThenRefused => self.start_rollback(cx, attempt, AfterRollback::Fail(reason)),
+            CaseAction::Done => self.finish_acquire(cx, attempt.acquisition, started_at),
+            CaseAction::Retry => self.schedule_retry(cx, attempt, reason),
+            CaseAction::ReleaseThenRetry => self.start_rollback(cx, attempt, AfterRollback::Retry(reason)),
+            CaseAction::ReleaseThenRefused => self.start_rollback(cx, attempt, AfterRollback::Fail(reason)),
             _ => self.fail_acquire(cx, reason),
         }
     }
@@ -104,8 +104,8 @@ impl Interpreter {
         if let Some(message) = self.subscriptions.read() {
             return self.finish_wait(cx, attempt, line, &Response::Reply(message));
         }
-        let limit = Deadline::after(cx.now, attempt.acquisition.wait_limit(cx, &self.program, line));
-        let until = Deadline(earliest([limit.0, attempt.deadline.0]));
+        let limit = WaitDeadline::after(cx.now, attempt.acquisition.wait_limit(cx, &self.program, line));
+        let until = WaitDeadline(earliest([limit.0, attempt.deadline.0]));
         attempt.acquisition.lease_start = None;
         self.state = State::Awaiting { attempt, line, until };
     }
@@ -159,7 +159,7 @@ impl Interpreter {
     }
 
     fn continue_rollback(&mut self, cx: &mut Context, attempt: Attempt, after: AfterRollback, step: Step) {
-        if let Outcome::Goto(line) = step.outcome {
+        if let CaseAction::Goto(line) = step.outcome {
             let sent = attempt.acquisition.send(cx, &self.program, line, step.transaction);
             self.state = State::Running(Operation::Rollback(attempt, after), sent);
             return;
@@ -187,26 +187,26 @@ impl Interpreter {
 
     fn continue_release(&mut self, cx: &mut Context, acquisition: Acquisition, step: Step) {
         match step.outcome {
-            Outcome::Goto(line) => {
+            CaseAction::Goto(line) => {
                 let sent = acquisition.send(cx, &self.program, line, step.transaction);
                 self.state = State::Running(Operation::Release(acquisition), sent);
             }
-            Outcome::Done => cx.emit(LockEvent::Released),
+            CaseAction::Done => cx.emit(LockEvent::Released),
             _ => cx.emit(LockEvent::ReleaseFailed { reason: step.reason }),
         }
     }
 
     fn continue_check(&mut self, cx: &mut Context, step: Step) {
         let Some(hold) = self.holds.last_mut() else { return };
-        if let Outcome::Goto(line) = step.outcome {
+        if let CaseAction::Goto(line) = step.outcome {
             self.state =
                 State::Running(Operation::Check, hold.acquisition.send(cx, &self.program, line, step.transaction));
             return;
         }
-        if step.outcome == Outcome::Lost {
+        if step.outcome == CaseAction::Lost {
             (hold.lost, hold.renewal) = (true, Renewal::Off);
         }
-        cx.emit(LockEvent::OwnershipChecked { is_owner: step.outcome == Outcome::Done });
+        cx.emit(LockEvent::OwnershipChecked { is_owner: step.outcome == CaseAction::Done });
     }
 
     fn continue_operation(&mut self, cx: &mut Context, operation: Operation, sent: SentLine, response: &Response) {
@@ -269,7 +269,7 @@ impl StateMachine for Interpreter {
             acquisition.set_ttl(ttl, &self.program);
         }
         acquisition.wait = self.program.bound_wait(wait);
-        let (deadline, backoff) = (Deadline::after(cx.now, wait), Backoff(self.program.params.retry));
+        let (deadline, backoff) = (WaitDeadline::after(cx.now, wait), Backoff(self.program.params.retry));
         self.start_attempt(cx, Attempt { acquisition, deadline, backoff });
     }
 

@@ -7,9 +7,9 @@ use locklab_history::Section;
 use locklab_history::time::Span;
 use locklab_history::wire::{Bytes, Command, Reply, tagged_key};
 
-use crate::dsl::{Definition, FENCE, Line, Part, RenewalInterval, Template, Unit};
+use crate::dsl::{Definition, DefinitionLine, FENCE, Part, RenewalInterval, Template, Unit};
 use crate::machine::Instant;
-use crate::{Identity, Params, Value};
+use crate::{Identity, LockParameter, Params};
 
 /// A lock definition bound to one client's parameters. Immutable.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -18,7 +18,7 @@ pub(crate) struct Program {
     pub identity: Identity,
     pub params: Params,
     /// The values of the declared parameters, after applying the scenario's overrides.
-    values: Vec<Value>,
+    values: Vec<LockParameter>,
     /// Pre-rendered arguments by line. `None` marks an argument that varies between acquisitions.
     constant_args: Vec<Vec<Option<Bytes>>>,
     /// Whether the `acquire` section uses `{token}`.
@@ -83,7 +83,7 @@ impl<'a> Bindings<'a> {
 
 impl Program {
     pub fn new(definition: Arc<Definition>, params: Params, identity: Identity) -> Program {
-        let resolve = |(name, default): &(String, Value)| params.extra.get(name).unwrap_or(default).clone();
+        let resolve = |(name, default): &(String, LockParameter)| params.extra.get(name).unwrap_or(default).clone();
         let values = definition.parameters.iter().map(resolve).collect();
         let has_token = definition.sends(Section::Acquire, |part| *part == Part::Token);
         let has_lease = definition.has_lease();
@@ -110,7 +110,7 @@ impl Program {
         program
     }
 
-    fn constant_args(&self, line: &Line) -> Vec<Option<Bytes>> {
+    fn constant_args(&self, line: &DefinitionLine) -> Vec<Option<Bytes>> {
         let varies = |part: &Part| is_dynamic(part) || matches!(part, Part::Token | Part::TtlMillis | Part::TtlSeconds);
         let constant = |argument: &Template| {
             (!argument.uses(varies)).then(|| Bytes::from(self.render(argument, Bindings::default())))
@@ -134,7 +134,7 @@ impl Program {
         Some(self.params.span(super::RENEW_EVERY).unwrap_or(declared).max(Span(1)))
     }
 
-    /// See [`Client::depends_on_wall_clock`](crate::Client::depends_on_wall_clock).
+    /// See [`AnyLockClient::depends_on_wall_clock`](crate::AnyLockClient::depends_on_wall_clock).
     pub fn depends_on_wall_clock(&self) -> bool {
         self.reads_clock || self.definition.may_use_server_time()
     }
@@ -155,7 +155,7 @@ impl Program {
         wait.filter(|_| self.reads_wait)
     }
 
-    pub fn line(&self, index: u16) -> &Line {
+    pub fn line(&self, index: u16) -> &DefinitionLine {
         &self.definition.lines[usize::from(index)]
     }
 
@@ -167,7 +167,7 @@ impl Program {
     /// Pre-renders the command of each line. An entry is `None` if there is none, or it [is dynamic](is_dynamic).
     pub fn commands(&self, bindings: Bindings) -> Arc<[Option<Arc<Command>>]> {
         let token = self.bound_token(bindings).into();
-        let prerender = |(index, line): (usize, &Line)| {
+        let prerender = |(index, line): (usize, &DefinitionLine)| {
             (line.is_command() && !line.sends(is_dynamic)).then(|| Arc::new(self.command(index, bindings, &token)))
         };
         self.definition.lines.iter().enumerate().map(prerender).collect()
@@ -222,13 +222,13 @@ fn is_dynamic(part: &Part) -> bool {
     part.is_clock() || matches!(part, Part::ElapsedMillis | Part::WaitSeconds | Part::Variable(_) | Part::Element(..))
 }
 
-fn format_value(value: &Value, unit: Unit) -> String {
+fn format_value(value: &LockParameter, unit: Unit) -> String {
     match (value, unit) {
-        (Value::Span(span), Unit::Seconds) => whole_seconds(*span).to_string(),
-        (Value::Span(span), _) => span.as_millis().to_string(),
-        (Value::Integer(number), _) => number.to_string(),
-        (Value::Keyword(keyword), _) => keyword.clone(),
-        (Value::Bool(on), _) => u8::from(*on).to_string(),
+        (LockParameter::Span(span), Unit::Seconds) => whole_seconds(*span).to_string(),
+        (LockParameter::Span(span), _) => span.as_millis().to_string(),
+        (LockParameter::Integer(number), _) => number.to_string(),
+        (LockParameter::Keyword(keyword), _) => keyword.clone(),
+        (LockParameter::Bool(on), _) => u8::from(*on).to_string(),
     }
 }
 

@@ -5,7 +5,7 @@ use locklab_history::{LockEvent, LockFailure, Section};
 use super::Interpreter;
 use super::execution::Step;
 use super::state::{RunningRenewal, State};
-use crate::dsl::{Outcome, Part, RenewalMode};
+use crate::dsl::{CaseAction, Part, RenewalMode};
 use crate::machine::{Context, Instant, Renewal, Response};
 
 impl Interpreter {
@@ -65,7 +65,7 @@ impl Interpreter {
         let hold = &mut self.holds[index];
         let Step { outcome, reason, ignored, transaction } = step;
         let event = match outcome {
-            Outcome::Goto(line) => {
+            CaseAction::Goto(line) => {
                 let mut acquisition = hold.acquisition.clone();
                 if let Some(ttl) = hold.acquisition.extension {
                     acquisition.set_ttl(ttl, &self.program);
@@ -73,12 +73,12 @@ impl Interpreter {
                 let sent = acquisition.send(cx, &self.program, line, transaction);
                 return hold.renewal = Renewal::Running(RunningRenewal { sent, fired_at, ignored });
             }
-            Outcome::Done => return self.finish_renewal(cx, index, fired_at, ignored),
-            Outcome::Lost => {
+            CaseAction::Done => return self.finish_renewal(cx, index, fired_at, ignored),
+            CaseAction::Lost => {
                 hold.lost = true;
                 LockEvent::Lost
             }
-            Outcome::Stop => LockEvent::RenewFailed { reason },
+            CaseAction::Stop => LockEvent::RenewFailed { reason },
             _ => {
                 hold.renewal = Renewal::after(fired_at, self.program.renew_every(hold.acquisition.ttl), cx.now);
                 LockEvent::RenewFailed { reason }

@@ -10,7 +10,7 @@ use super::execution::{Execution, Step};
 use super::program::{Bindings, Program, Variables};
 use super::transaction::Transaction;
 use crate::dsl::Local;
-use crate::machine::{Backoff, Context, Deadline, Instant, Renewal, Request, Response, Unhashed};
+use crate::machine::{Backoff, Context, Instant, Renewal, Request, Response, Unhashed, WaitDeadline};
 use crate::params::MAX_TTL;
 
 /// The state of the foreground operation.
@@ -21,7 +21,7 @@ pub(super) enum State {
     /// A command is in flight.
     Running(Operation, SentLine),
     /// Waiting for a message at an `await` line.
-    Awaiting { attempt: Attempt, line: u16, until: Deadline },
+    Awaiting { attempt: Attempt, line: u16, until: WaitDeadline },
     /// The attempt failed, and the driver is choosing the retry jitter.
     ChoosingJitter(Attempt, LockFailure),
     /// Waiting to retry at the given time.
@@ -43,7 +43,7 @@ pub(super) enum Operation {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Attempt {
     pub acquisition: Acquisition,
-    pub deadline: Deadline,
+    pub deadline: WaitDeadline,
     pub backoff: Backoff,
 }
 

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use locklab_history::wire::{Bytes, Command, NodeId, Reply};
 use locklab_history::{CodeLocation, Phase};
 
-use crate::dsl::Line;
+use crate::dsl::DefinitionLine;
 use crate::machine::Context;
 
 /// The client's end of its Pub/Sub connection.
@@ -25,7 +25,7 @@ struct Channel {
 
 impl Subscriptions {
     /// Records a `SUBSCRIBE` or an `UNSUBSCRIBE` when it is sent, because it can take effect without a reply.
-    pub fn on_send(&mut self, line: &Line, command: &Command) {
+    pub fn on_send(&mut self, line: &DefinitionLine, command: &Command) {
         let Some(name) = command.args().get(1) else { return };
         self.channels.retain(|channel| channel.name != *name);
         if line.verb() == Some("SUBSCRIBE") {

@@ -8,7 +8,7 @@ use locklab_history::time::{LocalTime, Span};
 use locklab_history::wire::{NodeId, Reply};
 
 use crate::test_support::{Harness, client};
-use crate::{Client, Identity, Input, LockClient, LockSpec, MAX_RENEWALS, Output, Params, Value, find};
+use crate::{AnyLockClient, Identity, Input, LockClient, LockParameter, LockSpec, MAX_RENEWALS, Output, Params, find};
 
 pub(super) fn new_harness(lock: &str) -> Harness {
     harness_with(lock, |_| {})
@@ -18,7 +18,7 @@ pub(super) fn harness_with(lock: &str, configure: impl FnOnce(&mut Params)) -> H
     harness_for_client(client(lock, 1, configure))
 }
 
-pub(super) fn harness_for_client(client: Client) -> Harness {
+pub(super) fn harness_for_client(client: AnyLockClient) -> Harness {
     let mut harness = Harness::with_client(client, format_request);
     harness.choose = |count| count / 2;
     harness
@@ -333,7 +333,7 @@ fn backoff_doubles_the_delay_up_to_the_cap() {
 #[test]
 fn watchdog_stops_silently_after_max_renewals() {
     let mut harness =
-        harness_with("watchdog", |params| params.extra = [(MAX_RENEWALS.to_owned(), Value::Integer(1))].into());
+        harness_with("watchdog", |params| params.extra = [(MAX_RENEWALS.to_owned(), LockParameter::Integer(1))].into());
     harness.acquire(None).reply(ok()).advance_to(3_333).reply(int(1)).advance_to(20_000).release().reply(int(0));
     harness.assert_log(expect![[r#"
         0s Acquiring

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use locklab_history::LockFailure;
 use locklab_history::wire::{Command, Reply};
 
-use crate::dsl::{Line, Outcome};
+use crate::dsl::{CaseAction, DefinitionLine};
 use crate::machine::Response;
 
 /// The state of a section's connection when it sends a command.
@@ -25,13 +25,13 @@ pub(crate) enum Transaction {
 #[derive(Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Closing {
     pub verb: &'static str,
-    pub outcome: Outcome,
+    pub outcome: CaseAction,
     pub reason: LockFailure,
 }
 
 impl Transaction {
     /// Returns the state after the response to `line`. Without a reply, the connection is gone.
-    pub fn after(&self, line: &Line, response: &Response) -> Transaction {
+    pub fn after(&self, line: &DefinitionLine, response: &Response) -> Transaction {
         match response {
             Response::TimedOut | Response::Disconnected => Transaction::Closed,
             Response::Reply(Reply::Error(_)) if line.verb() != Some("EXEC") => self.clone(),
@@ -40,12 +40,12 @@ impl Transaction {
     }
 
     /// Returns whether a transaction would stay open if the section stopped while `line` is in flight.
-    pub fn outlasts(&self, line: &Line) -> bool {
+    pub fn outlasts(&self, line: &DefinitionLine) -> bool {
         self.after_success(line) != Transaction::Closed
     }
 
     /// Returns the state after the server has accepted the command of `line`.
-    fn after_success(&self, line: &Line) -> Transaction {
+    fn after_success(&self, line: &DefinitionLine) -> Transaction {
         match (self, line.verb()) {
             (Transaction::Closing(_), _)
             | (Transaction::Queuing, Some("EXEC" | "DISCARD"))

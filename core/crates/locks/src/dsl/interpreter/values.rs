@@ -4,13 +4,13 @@ use locklab_history::wire::Reply;
 use locklab_history::{InvalidValue, ValueUse};
 
 use super::program::{Bindings, Program};
-use crate::dsl::{Assignment, Case, Comparison, Line, Local, Part, Pattern, Template};
+use crate::dsl::{Assignment, Case, ComparisonOperator, DefinitionLine, Local, Part, Pattern, Template};
 use crate::machine::Response;
 
 /// One line with the current values of its placeholders.
 pub(super) struct Values<'a> {
     pub program: &'a Program,
-    pub line: &'a Line,
+    pub line: &'a DefinitionLine,
     pub bindings: Bindings<'a>,
 }
 
@@ -99,9 +99,9 @@ impl<'a> Values<'a> {
         })
     }
 
-    fn compare(&self, left: &str, comparison: Comparison, right: &Template) -> Result<bool, InvalidValue> {
+    fn compare(&self, left: &str, comparison: ComparisonOperator, right: &Template) -> Result<bool, InvalidValue> {
         let right = self.text(right)?;
-        if !matches!(comparison, Comparison::Equal | Comparison::NotEqual) {
+        if !matches!(comparison, ComparisonOperator::Equal | ComparisonOperator::NotEqual) {
             self.check_integer(left)?;
             self.check_integer(&right)?;
         }

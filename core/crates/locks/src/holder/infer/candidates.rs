@@ -5,11 +5,11 @@ use std::sync::Arc;
 use super::DeclaredLayout;
 use super::change::MAX_ENTRIES;
 use super::experiment::{Acquisition, Role};
-use super::trial::Trial;
+use super::trial::InferenceTrial;
 use crate::holder::entry::Entry;
 use crate::holder::pattern::{digits, split_decimal};
 use crate::holder::replay::client_names;
-use crate::holder::{EntryPattern, Layout, Pattern, Piece};
+use crate::holder::{EntryPattern, LeaseLayout, Piece, StringPattern};
 
 /// Bounds the work for a lock that stores a lot of data.
 const MAX_LAYOUTS: usize = 2_000;
@@ -28,7 +28,7 @@ pub(super) struct Sample<'a> {
 }
 
 impl<'a> Sample<'a> {
-    pub fn new(acquisition: &'a Acquisition, trial: &'a Trial) -> Option<Sample<'a>> {
+    pub fn new(acquisition: &'a Acquisition, trial: &'a InferenceTrial) -> Option<Sample<'a>> {
         let header = &trial.history.header;
         let lock = header.locks.first()?;
         let names = client_names(header);
@@ -52,7 +52,7 @@ impl<'a> Sample<'a> {
     }
 
     /// Returns patterns for the keys that have a part in the lease.
-    pub fn lease_keys(&self) -> impl Iterator<Item = Pattern> {
+    pub fn lease_keys(&self) -> impl Iterator<Item = StringPattern> {
         let parts = self.acquisition.changes.iter().filter(|(role, _)| *role < Role::Undecided);
         parts.map(|(_, change)| self.shape(&change.key))
     }
@@ -71,18 +71,18 @@ impl<'a> Sample<'a> {
     }
 
     /// Returns the candidates that agree with the declaration.
-    pub fn layouts(&self, declared: &DeclaredLayout) -> impl Iterator<Item = Layout> {
+    pub fn layouts(&self, declared: &DeclaredLayout) -> impl Iterator<Item = LeaseLayout> {
         let given = declared.lease.clone().or(self.entries.is_empty().then(|| EntryPattern::string(self.lock_key)));
         let entries = if given.is_some() { &[] } else { &self.entries[..] };
         let given = given.into_iter().flat_map(move |lease| self.with_expiries(lease, None, declared));
         let layouts =
             given.chain(entries.iter().flat_map(move |(role, entry)| self.layouts_of(*role, *entry, declared)));
         let queues = layouts.clone().filter(|layout| !layout.lease.has_fixed_name());
-        layouts.chain(queues.map(move |layout| Layout { queue: Some(self.permits), ..layout })).take(MAX_LAYOUTS)
+        layouts.chain(queues.map(move |layout| LeaseLayout { queue: Some(self.permits), ..layout })).take(MAX_LAYOUTS)
     }
 
     /// Returns the layouts in which `entry` stands for the lease.
-    fn layouts_of(&self, role: Role, entry: Entry<'_>, declared: &DeclaredLayout) -> Vec<Layout> {
+    fn layouts_of(&self, role: Role, entry: Entry<'_>, declared: &DeclaredLayout) -> Vec<LeaseLayout> {
         let layouts = self.leases(entry).into_iter().flat_map(|lease| self.with_expiries(lease, Some(entry), declared));
         let takes_permit =
             self.acquisition.changes.iter().any(|(role, change)| *role <= Role::Exclusion && change.existed());
@@ -96,9 +96,9 @@ impl<'a> Sample<'a> {
 
     /// Returns the ways to read `entry` as a lease.
     fn leases(&self, entry: Entry<'_>) -> Vec<EntryPattern> {
-        let named = Pattern(vec![Piece::Any, Piece::Owner, Piece::Any]);
+        let named = StringPattern(vec![Piece::Any, Piece::Owner, Piece::Any]);
         // The lease belongs to the last writer, to the client that it names, to its creator, or to whoever set a flag.
-        let mut values = vec![Some(Pattern::any()), Some(named), None, Some(Pattern::literal(entry.value))];
+        let mut values = vec![Some(StringPattern::any()), Some(named), None, Some(StringPattern::literal(entry.value))];
         // A release may keep the owner's name, in another form.
         let shape = self.shape(entry.value);
         if shape.0.contains(&Piece::Owner) {
@@ -114,26 +114,33 @@ impl<'a> Sample<'a> {
     }
 
     /// Returns the layouts in which `lease` ends with its key, at a time that it contains, or at a time next to it.
-    fn with_expiries(&self, lease: EntryPattern, own: Option<Entry<'_>>, declared: &DeclaredLayout) -> Vec<Layout> {
-        let mut layouts = vec![Layout { expiry: declared.expiry.clone(), ..Layout::new(lease.clone()) }];
+    fn with_expiries(
+        &self,
+        lease: EntryPattern,
+        own: Option<Entry<'_>>,
+        declared: &DeclaredLayout,
+    ) -> Vec<LeaseLayout> {
+        let mut layouts = vec![LeaseLayout { expiry: declared.expiry.clone(), ..LeaseLayout::new(lease.clone()) }];
         if declared.expiry.is_some() || lease.has_time() {
             return layouts;
         }
-        if let Some(entry) = own.filter(|_| lease.value == Some(Pattern::any())) {
-            layouts.extend(self.with_times(&lease, entry).map(Layout::new));
+        if let Some(entry) = own.filter(|_| lease.value == Some(StringPattern::any())) {
+            layouts.extend(self.with_times(&lease, entry).map(LeaseLayout::new));
             // A release may leave the time in place, and clear a number next to it.
             let others = self.entries.iter().map(|(_, other)| other).filter(|other| **other != entry);
             let numbers = others.filter(|other| other.value.parse::<u64>().is_ok());
             for place in numbers.filter_map(|other| self.places(*other).into_iter().next()) {
-                let expiry = Some(EntryPattern { value: Some(Pattern(vec![Piece::Number])), ..place });
-                let ended = |lease| Layout { expiry: expiry.clone(), ..Layout::new(lease) };
+                let expiry = Some(EntryPattern { value: Some(StringPattern(vec![Piece::Number])), ..place });
+                let ended = |lease| LeaseLayout { expiry: expiry.clone(), ..LeaseLayout::new(lease) };
                 layouts.extend(self.with_times(&lease, entry).map(ended));
             }
         }
         for (_, entry) in &self.entries {
             for place in self.places(*entry) {
                 let expiries = self.with_times(&place, *entry);
-                layouts.extend(expiries.map(|expiry| Layout { expiry: Some(expiry), ..Layout::new(lease.clone()) }));
+                layouts.extend(
+                    expiries.map(|expiry| LeaseLayout { expiry: Some(expiry), ..LeaseLayout::new(lease.clone()) }),
+                );
             }
         }
         layouts
@@ -150,7 +157,7 @@ impl<'a> Sample<'a> {
     fn places(&self, entry: Entry<'_>) -> Vec<EntryPattern> {
         let names = entry.name.map_or(vec![None], |name| self.generalize(name).into_iter().map(Some).collect());
         // A key pattern must not match the keys of other locks.
-        let keys = self.generalize(entry.key).into_iter().filter(|key| *key != Pattern::any());
+        let keys = self.generalize(entry.key).into_iter().filter(|key| *key != StringPattern::any());
         keys.flat_map(|key| {
             names.iter().map(move |name| EntryPattern { key: key.clone(), name: name.clone(), value: None })
         })
@@ -158,21 +165,21 @@ impl<'a> Sample<'a> {
     }
 
     /// Returns ever wider patterns for a text that may differ between acquisitions.
-    fn generalize(&self, text: &str) -> Vec<Pattern> {
-        let mut patterns = vec![Pattern::literal(text), self.shape(text)];
+    fn generalize(&self, text: &str) -> Vec<StringPattern> {
+        let mut patterns = vec![StringPattern::literal(text), self.shape(text)];
         // A random token follows a fixed prefix, which ends at a separator and has no digits after the lock's name.
         let start = text.find(self.lock_key).map_or(0, |at| at + self.lock_key.len());
         let fixed = text[start..].split(|char: char| char.is_ascii_digit()).next().unwrap_or_default();
         for (at, _) in fixed.rmatch_indices(|char: char| char.is_ascii_punctuation()) {
-            patterns.push(Pattern(vec![Piece::text(&text[..=start + at]), Piece::Any]));
+            patterns.push(StringPattern(vec![Piece::text(&text[..=start + at]), Piece::Any]));
         }
-        patterns.push(Pattern::any());
+        patterns.push(StringPattern::any());
         patterns.dedup();
         patterns
     }
 
     /// Replaces the client names and numbers in `text` with wildcards.
-    fn shape(&self, text: &str) -> Pattern {
+    fn shape(&self, text: &str) -> StringPattern {
         let mut pieces = Vec::new();
         let mut rest = text;
         while let Some(char) = rest.chars().next() {
@@ -189,7 +196,7 @@ impl<'a> Sample<'a> {
     }
 
     /// Returns a pattern for each number in `text` that is a recent or future time, in any usual unit.
-    fn times(&self, text: &str) -> Vec<Pattern> {
+    fn times(&self, text: &str) -> Vec<StringPattern> {
         let now = self.now as f64;
         let pattern = |(at, _): (usize, &str)| {
             let before = Some(&text[..at]).filter(|before| !before.ends_with(|char: char| char.is_ascii_digit()))?;
@@ -201,7 +208,7 @@ impl<'a> Sample<'a> {
             let anchor = member.or(before.char_indices().next_back().map(|(at, _)| at));
             let prefix = anchor.into_iter().flat_map(|at| [Piece::Any, Piece::text(&before[at..])]);
             let suffix = (!after.is_empty()).then_some(Piece::Any);
-            Some(prefix.chain([Piece::Time(unit)]).chain(suffix).collect::<Pattern>())
+            Some(prefix.chain([Piece::Time(unit)]).chain(suffix).collect::<StringPattern>())
         };
         text.match_indices(|char: char| char.is_ascii_digit()).filter_map(pattern).take(MAX_ENTRIES).collect()
     }

@@ -7,7 +7,7 @@ use locklab_history::time::Time;
 use locklab_history::wire::{ClientId, Command, NodeId, Record, RecordValue};
 use locklab_history::{Event, EventKind};
 
-use super::trial::Trial;
+use super::trial::InferenceTrial;
 use crate::holder::entry::Entry;
 
 /// Bounds the work for a lock that stores a lot of data.
@@ -36,7 +36,7 @@ pub(super) enum Members {
 }
 
 /// Returns the changes of the first acquire of `client`, in order. On a quorum, one node stands for all.
-pub(super) fn of_acquire(trial: &Trial, client: ClientId) -> Vec<Change> {
+pub(super) fn of_acquire(trial: &InferenceTrial, client: ClientId) -> Vec<Change> {
     let events = &trial.history.events;
     let events = &events[..trial.entry_of(client).unwrap_or(events.len())];
     let mut changes: Vec<Change> = Vec::new();
@@ -86,12 +86,12 @@ impl Change {
     }
 
     /// Returns whether the entry was as before the acquire after the last command of a run.
-    pub fn is_reverted_in(&self, trial: &Trial) -> bool {
+    pub fn is_reverted_in(&self, trial: &InferenceTrial) -> bool {
         values(&self.final_record(trial), self.name.as_deref()) == values(&self.before, self.name.as_deref())
     }
 
     /// Returns whether the clients of a run have left the whole key as the acquire did.
-    pub fn is_untouched_in(&self, trial: &Trial) -> bool {
+    pub fn is_untouched_in(&self, trial: &InferenceTrial) -> bool {
         self.after.is_some() && self.final_record(trial) == self.after
     }
 
@@ -101,7 +101,7 @@ impl Change {
     }
 
     /// Returns the whole key at the last reply of a run.
-    fn final_record(&self, trial: &Trial) -> Option<Arc<Record>> {
+    fn final_record(&self, trial: &InferenceTrial) -> Option<Arc<Record>> {
         let events = &trial.history.events;
         let last_reply = events.iter().rposition(|event| matches!(event.kind, EventKind::Received { .. }));
         last_record(&events[..last_reply.unwrap_or(0)], self.node, &self.key)

@@ -9,7 +9,7 @@ use locklab_history::wire::{ClientId, Command, NodeId};
 use locklab_history::{ClientEvent, LockEvent};
 
 use super::change::{self, Change, Members};
-use super::trial::Trial;
+use super::trial::InferenceTrial;
 
 /// A command that an operator runs as soon as the holder has the lock.
 #[derive(Clone, Debug)]
@@ -30,7 +30,7 @@ pub enum Probe {
 }
 
 /// Performs one experiment.
-type RunExperiment<'a, E> = dyn Fn(&[Undo], Probe) -> Result<Trial, E> + 'a;
+type RunExperiment<'a, E> = dyn Fn(&[Undo], Probe) -> Result<InferenceTrial, E> + 'a;
 
 /// What a change is for, best candidate for the lease first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -57,7 +57,7 @@ pub struct Acquisition {
 
 impl Acquisition {
     /// Returns the acquisition of the first client of a run, if it needs no experiment: it changed at most one entry.
-    pub fn if_obvious(alone: &Trial) -> Option<Acquisition> {
+    pub fn if_obvious(alone: &InferenceTrial) -> Option<Acquisition> {
         let changes = change::of_acquire(alone, ClientId(0));
         let changes: Vec<(Role, Change)> = changes.into_iter().map(|change| (Role::Exclusion, change)).collect();
         (changes.len() <= 1).then_some(Acquisition { changes })
@@ -67,7 +67,11 @@ impl Acquisition {
     ///
     /// # Errors
     /// Returns the first error of `run`, which performs one experiment. For n changes, there are at most 3n + 5.
-    pub fn examine<E>(control: &Trial, holder: ClientId, run: &RunExperiment<'_, E>) -> Result<Acquisition, E> {
+    pub fn examine<E>(
+        control: &InferenceTrial,
+        holder: ClientId,
+        run: &RunExperiment<'_, E>,
+    ) -> Result<Acquisition, E> {
         let changes = change::of_acquire(control, holder);
         let mut lab = Lab { control, holder, run, changes: &changes, missing: Members::List, known: BTreeMap::new() };
         let roles = lab.roles()?;
@@ -79,7 +83,7 @@ impl Acquisition {
 type Subset = BTreeSet<usize>;
 
 struct Lab<'a, E> {
-    control: &'a Trial,
+    control: &'a InferenceTrial,
     holder: ClientId,
     run: &'a RunExperiment<'a, E>,
     changes: &'a [Change],
@@ -167,7 +171,7 @@ impl<E> Lab<'_, E> {
         Ok(needed)
     }
 
-    fn has_released(&self, trial: &Trial) -> bool {
+    fn has_released(&self, trial: &InferenceTrial) -> bool {
         trial.find(self.holder, |event| matches!(event, ClientEvent::Lock { event: LockEvent::Released, .. })).is_some()
     }
 

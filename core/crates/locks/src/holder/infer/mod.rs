@@ -13,8 +13,8 @@ mod trial;
 use std::collections::{BTreeMap, BTreeSet};
 
 pub use experiment::{Acquisition, Probe, Undo};
-pub use self_check::Mismatch;
-pub use trial::Trial;
+pub use self_check::RuleMismatch;
+pub use trial::InferenceTrial;
 
 use candidates::Sample;
 use experiment::Role;
@@ -26,7 +26,7 @@ use locklab_history::{
 use locklab_i18n::Text;
 
 use super::replay::{client_names, with_grants};
-use super::{EntryPattern, EntryRule, HolderRule, Layout, Pattern};
+use super::{EntryPattern, EntryRule, HolderRule, LeaseLayout, StringPattern};
 
 /// The parts of a key layout that a lock definition declares.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -43,7 +43,7 @@ pub struct DeclaredLayout {
 ///
 /// # Errors
 /// Explains why no rule accounts for the holders.
-pub fn infer_holder_rule(acquisition: &Acquisition, trials: &[Trial]) -> Result<EntryRule, Text> {
+pub fn infer_holder_rule(acquisition: &Acquisition, trials: &[InferenceTrial]) -> Result<EntryRule, Text> {
     let nodes = trials.first().map_or(&[][..], |trial| &trial.history.header.nodes);
     let independent = (0..).zip(nodes).filter(|(_, node)| node.role == NodeRole::Independent);
     let rule = EntryRule::new(Vec::new(), &independent.map(|(id, _)| NodeId(id)).collect::<Vec<_>>());
@@ -53,18 +53,18 @@ pub fn infer_holder_rule(acquisition: &Acquisition, trials: &[Trial]) -> Result<
         Err(_) if rule.needed > 1 => infer(&EntryRule { has_token_per_node: true, ..rule }),
         inferred => inferred,
     };
-    rule.map_err(Mismatch::message)
+    rule.map_err(RuleMismatch::message)
 }
 
 impl Acquisition {
     /// Returns the `lease = ...` lines that a `holder:` section could have. `trials` supply the key and the names.
-    pub fn declarations(&self, trials: &[Trial]) -> Vec<String> {
+    pub fn declarations(&self, trials: &[InferenceTrial]) -> Vec<String> {
         sample(self, trials).map(|sample| sample.declarations()).unwrap_or_default()
     }
 }
 
 /// Takes the clients' names from the trial that has the most.
-fn sample<'a>(acquisition: &'a Acquisition, trials: &'a [Trial]) -> Option<Sample<'a>> {
+fn sample<'a>(acquisition: &'a Acquisition, trials: &'a [InferenceTrial]) -> Option<Sample<'a>> {
     Sample::new(acquisition, trials.iter().max_by_key(|trial| trial.history.header.clients.len())?)
 }
 
@@ -78,15 +78,15 @@ impl EntryRule {
         mode: Mode,
         declared: &DeclaredLayout,
         acquisition: &Acquisition,
-        trials: &[Trial],
-    ) -> Result<EntryRule, Mismatch> {
+        trials: &[InferenceTrial],
+    ) -> Result<EntryRule, RuleMismatch> {
         let Some(sample) = sample(acquisition, trials) else {
             let DeclaredLayout { lease, expiry, expiry_offset } = declared.clone();
-            let lease = lease.ok_or(Mismatch::HolderWithoutLease)?;
-            return Ok(self.with_layout(Layout { mode, lease, expiry, expiry_offset, queue: None }));
+            let lease = lease.ok_or(RuleMismatch::HolderWithoutLease)?;
+            return Ok(self.with_layout(LeaseLayout { mode, lease, expiry, expiry_offset, queue: None }));
         };
         if declared.lease.is_none() && acquisition.changes.iter().any(|(role, _)| *role == Role::Undecided) {
-            return Err(Mismatch::Undecided);
+            return Err(RuleMismatch::Undecided);
         }
         let (mut closest, mut fallback) = (None, None);
         for mut layout in sample.layouts(declared) {
@@ -103,7 +103,7 @@ impl EntryRule {
             (layout.mode, layout.expiry_offset) = (mode, measured.unwrap_or(declared.expiry_offset));
             let mut rule = self.with_layout(layout);
             rule.related_keys.extend(sample.lease_keys());
-            let failure = |(passed, trial): (usize, &Trial)| {
+            let failure = |(passed, trial): (usize, &InferenceTrial)| {
                 EntryRule { modes: modes(trial), ..rule.clone() }.check(trial).err().map(|mismatch| (passed, mismatch))
             };
             let Some((passed, mismatch)) = trials.iter().enumerate().find_map(failure) else {
@@ -118,14 +118,14 @@ impl EntryRule {
                 closest = Some((passed, mismatch));
             }
         }
-        fallback.ok_or(closest.map_or(Mismatch::HolderWithoutLease, |(_, mismatch)| mismatch))
+        fallback.ok_or(closest.map_or(RuleMismatch::HolderWithoutLease, |(_, mismatch)| mismatch))
     }
 
     /// Returns the value of [`LockInfo::lease_keys`], which is empty unless `trials` also wrote other keys.
-    pub fn lease_keys(&self, trials: &[Trial]) -> Vec<String> {
+    pub fn lease_keys(&self, trials: &[InferenceTrial]) -> Vec<String> {
         let entries = self.layouts.iter().flat_map(|layout| layout.expiry.iter().chain([&layout.lease]));
         let keys: BTreeSet<String> =
-            entries.map(|entry| &entry.key).chain(&self.related_keys).map(Pattern::glob).collect();
+            entries.map(|entry| &entry.key).chain(&self.related_keys).map(StringPattern::glob).collect();
         let lock = LockInfo { lease_keys: keys.into_iter().collect(), ..LockInfo::new("") };
         let mut events = trials.iter().flat_map(|trial| &trial.history.events);
         let has_side_key =
@@ -134,14 +134,14 @@ impl EntryRule {
     }
 
     /// Returns whether, by this rule, one command replaced a valid lease with another.
-    fn shows_early_takeover(&self, trial: &Trial) -> bool {
+    fn shows_early_takeover(&self, trial: &InferenceTrial) -> bool {
         with_grants(&trial.history, trial.epoch, &HolderRule::Entries(self.clone())).windows(2).any(|pair| {
             matches!(pair[0].kind, EventKind::Grant { event: GrantEvent::Ended { reason: GrantEnd::Removed, .. }, .. })
                 && matches!(pair[1].kind, EventKind::Grant { event: GrantEvent::Granted { .. }, .. })
         })
     }
 
-    fn with_layout(&self, layout: Layout) -> EntryRule {
+    fn with_layout(&self, layout: LeaseLayout) -> EntryRule {
         let mut rule = self.clone();
         rule.layouts.push(layout);
         rule
@@ -151,7 +151,7 @@ impl EntryRule {
     ///
     /// # Errors
     /// Returns the first observation that the rule cannot account for.
-    pub fn check(&self, trial: &Trial) -> Result<(), Mismatch> {
+    pub fn check(&self, trial: &InferenceTrial) -> Result<(), RuleMismatch> {
         let names = client_names(&trial.history.header);
         let is_lease_key = |key: &str| {
             let mut patterns = self.layouts.iter().map(|layout| &layout.lease.key).chain(&self.related_keys);
@@ -163,7 +163,7 @@ impl EntryRule {
 }
 
 /// Returns the mode in which each client entered. Those that never did are writers.
-fn modes(trial: &Trial) -> Vec<Option<Mode>> {
+fn modes(trial: &InferenceTrial) -> Vec<Option<Mode>> {
     let mut modes = vec![Some(Mode::Exclusive); trial.history.header.clients.len()];
     for event in &trial.history.events {
         if let EventKind::Client { client, event: ClientEvent::Entered { mode, .. } } = &event.kind {
@@ -174,7 +174,7 @@ fn modes(trial: &Trial) -> Vec<Option<Mode>> {
 }
 
 /// If a client took over from a crashed holder before its key expired, returns how long after the stored time.
-fn expiry_offset(layout: &Layout, trial: &Trial) -> Option<i64> {
+fn expiry_offset(layout: &LeaseLayout, trial: &InferenceTrial) -> Option<i64> {
     let pattern = layout.time_pattern()?;
     let History { header, events } = &trial.history;
     let crash = events.iter().position(|event| matches!(event.kind, EventKind::Fault(FaultEvent::Crashed { .. })))?;

@@ -13,7 +13,7 @@ use locklab_i18n::{Text, tr};
 
 /// An observation that a holder rule cannot account for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Mismatch {
+pub enum RuleMismatch {
     /// The experiments did not show which of several entries is the lease.
     Undecided,
     /// The lock admitted a client that has no lease of its own.
@@ -26,24 +26,34 @@ pub enum Mismatch {
     UnseenLease,
 }
 
-impl Mismatch {
+impl RuleMismatch {
     /// Returns a sentence that says why the holders are unknown.
     pub fn message(self) -> Text {
         let detail = match self {
-            Mismatch::Undecided => tr!("undoing the changes of an acquire did not show which of them keeps others out"),
-            Mismatch::HolderWithoutLease => {
+            RuleMismatch::Undecided => {
+                tr!("undoing the changes of an acquire did not show which of them keeps others out")
+            }
+            RuleMismatch::HolderWithoutLease => {
                 tr!("a client acquired the lock, but no key, field or member could be attributed to it")
             }
-            Mismatch::LeaseWithoutHolder => tr!("the data of the holders could not be told from the lock's other data"),
-            Mismatch::UnseenExpiry => tr!("a client acquired the lock although the previous lease had no visible end"),
-            Mismatch::UnseenLease => tr!("a client was refused although every visible lease had ended"),
+            RuleMismatch::LeaseWithoutHolder => {
+                tr!("the data of the holders could not be told from the lock's other data")
+            }
+            RuleMismatch::UnseenExpiry => {
+                tr!("a client acquired the lock although the previous lease had no visible end")
+            }
+            RuleMismatch::UnseenLease => tr!("a client was refused although every visible lease had ended"),
         };
         tr!("Locklab cannot tell who holds this lock: in a trial run, {detail}.", detail)
     }
 }
 
 /// Checks the events of a trial, including the derived grants.
-pub(super) fn check(header: &Header, events: &[Event], is_lease_key: &dyn Fn(&str) -> bool) -> Result<(), Mismatch> {
+pub(super) fn check(
+    header: &Header,
+    events: &[Event],
+    is_lease_key: &dyn Fn(&str) -> bool,
+) -> Result<(), RuleMismatch> {
     let mut check = SelfCheck {
         is_lease_key,
         permits: header.locks.first().and_then(|lock| lock.permits).unwrap_or(1) as usize,
@@ -91,7 +101,7 @@ enum Stage {
 }
 
 impl<'a> SelfCheck<'a> {
-    fn step(&mut self, event: &'a Event) -> Result<(), Mismatch> {
+    fn step(&mut self, event: &'a Event) -> Result<(), RuleMismatch> {
         match &event.kind {
             EventKind::Key { node, key, record, by, .. } => {
                 let changed = match record {
@@ -106,7 +116,7 @@ impl<'a> SelfCheck<'a> {
             EventKind::Grant { event: GrantEvent::Granted { holder, .. }, .. } => {
                 let Client { stage, displaced, .. } = *self.client(*holder);
                 self.client(*holder).granted = true;
-                require(stage != Stage::Released || displaced.is_none(), Mismatch::LeaseWithoutHolder)?;
+                require(stage != Stage::Released || displaced.is_none(), RuleMismatch::LeaseWithoutHolder)?;
             }
             EventKind::Grant { lock, event: GrantEvent::Ended { grant, reason, by } } => {
                 match (self.leases.find(*lock, *grant).map(|lease| lease.holder), reason, *by) {
@@ -125,7 +135,7 @@ impl<'a> SelfCheck<'a> {
         Ok(())
     }
 
-    fn on_client_event(&mut self, id: ClientId, event: &ClientEvent) -> Result<(), Mismatch> {
+    fn on_client_event(&mut self, id: ClientId, event: &ClientEvent) -> Result<(), RuleMismatch> {
         let is_inside = self.stage(id) == Stage::Inside;
         match event {
             ClientEvent::Lock { event: LockEvent::Acquiring, .. } if !is_inside => {
@@ -135,12 +145,12 @@ impl<'a> SelfCheck<'a> {
             ClientEvent::Lock { event: LockEvent::Acquired { .. } | LockEvent::Reentered { .. }, .. } if is_inside => {
                 require(
                     !self.client(id).entered_with_lease || self.has_lease(Stage::Inside),
-                    Mismatch::HolderWithoutLease,
+                    RuleMismatch::HolderWithoutLease,
                 )?;
             }
             ClientEvent::Lock { event: LockEvent::AcquireFailed { reason }, .. } if !is_inside => {
                 let is_refused = matches!(reason, LockFailure::Held | LockFailure::NoQuorum);
-                require(!(is_refused && self.client(id).found_free), Mismatch::UnseenLease)?;
+                require(!(is_refused && self.client(id).found_free), RuleMismatch::UnseenLease)?;
                 self.check_waiters()?;
             }
             ClientEvent::Entered { mode, .. } if !is_inside => {
@@ -158,7 +168,7 @@ impl<'a> SelfCheck<'a> {
         Ok(())
     }
 
-    fn check_admission(&mut self, id: ClientId, mode: Mode) -> Result<(), Mismatch> {
+    fn check_admission(&mut self, id: ClientId, mode: Mode) -> Result<(), RuleMismatch> {
         let Client { wrote, may_have_lease, granted, expired, displaced, .. } = *self.client(id);
         let has_room = mode == Mode::Shared || self.count(Stage::Inside) < self.permits;
         let own: Vec<Mode> = self.leases.held_by(id).map(|lease| lease.mode).collect();
@@ -167,19 +177,19 @@ impl<'a> SelfCheck<'a> {
             let is_handed_over = self.count(Stage::Inside) == 0 && self.count(Stage::Released) > 0;
             let wrote = if has_room { wrote } else { may_have_lease };
             let is_explained = !wrote && (!is_handed_over || self.values.is_empty());
-            return require(is_explained || (granted && expired), Mismatch::HolderWithoutLease);
+            return require(is_explained || (granted && expired), RuleMismatch::HolderWithoutLease);
         }
-        require(own == [mode] || !granted, Mismatch::LeaseWithoutHolder)?;
-        require(!(has_room && displaced == Some(Stage::Inside)), Mismatch::HolderWithoutLease)?;
+        require(own == [mode] || !granted, RuleMismatch::LeaseWithoutHolder)?;
+        require(!(has_room && displaced == Some(Stage::Inside)), RuleMismatch::HolderWithoutLease)?;
         let is_outlived = |stage| displaced == Some(stage) || self.has_lease(stage);
-        require(!is_outlived(Stage::Released) && !is_outlived(Stage::Crashed), Mismatch::UnseenExpiry)
+        require(!is_outlived(Stage::Released) && !is_outlived(Stage::Crashed), RuleMismatch::UnseenExpiry)
     }
 
     /// While the lock is full, the clients that wait for it have no lease.
-    fn check_waiters(&self) -> Result<(), Mismatch> {
+    fn check_waiters(&self) -> Result<(), RuleMismatch> {
         require(
             self.count(Stage::Inside) < self.permits || !self.has_lease(Stage::Outside),
-            Mismatch::LeaseWithoutHolder,
+            RuleMismatch::LeaseWithoutHolder,
         )
     }
 
@@ -200,6 +210,6 @@ impl<'a> SelfCheck<'a> {
     }
 }
 
-fn require(condition: bool, otherwise: Mismatch) -> Result<(), Mismatch> {
+fn require(condition: bool, otherwise: RuleMismatch) -> Result<(), RuleMismatch> {
     if condition { Ok(()) } else { Err(otherwise) }
 }

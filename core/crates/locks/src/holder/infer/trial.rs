@@ -7,14 +7,14 @@ use locklab_history::{ClientEvent, EventKind, History};
 ///
 /// If a client enters after others have crashed or released, those must have had all the permits.
 #[derive(Clone, Debug)]
-pub struct Trial {
+pub struct InferenceTrial {
     /// The run.
     pub history: History,
     /// The Unix time at the start of the run, in microseconds.
     pub epoch: i64,
 }
 
-impl Trial {
+impl InferenceTrial {
     /// Returns the position at which a client first entered the critical section.
     pub fn entry_of(&self, client: ClientId) -> Option<usize> {
         self.find(client, |event| matches!(event, ClientEvent::Entered { .. }))

@@ -25,6 +25,6 @@ mod parse;
 mod statement;
 
 pub use statement::{
-    Advisory, AdvisoryCall, AdvisoryKey, Column, Comparison, Condition, Expression, Locking, Operator, Output, Setting,
-    Statement,
+    Advisory, AdvisoryCall, AdvisoryKey, Column, Locking, Operator, Predicate, ResultShape, SessionParameter,
+    SqlExpression, SqlOperator, SqlStatement,
 };

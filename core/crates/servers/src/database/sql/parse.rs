@@ -8,17 +8,17 @@ use super::super::SqlError;
 use super::super::datum::{Datum, Type};
 use super::lexer::{Token, tokenize};
 use super::statement::{
-    Advisory, AdvisoryCall, AdvisoryKey, Column, Comparison, Condition, Expression, Locking, Operator, Output, Setting,
-    Statement,
+    Advisory, AdvisoryCall, AdvisoryKey, Column, Locking, Operator, Predicate, ResultShape, SessionParameter,
+    SqlExpression, SqlOperator, SqlStatement,
 };
 
-impl Statement {
+impl SqlStatement {
     /// Parses one statement.
     ///
     /// # Errors
     ///
     /// Returns 42601 at the first unexpected token, or 0A000 for a PostgreSQL feature that the model lacks.
-    pub fn parse(text: &str) -> Result<Statement, SqlError> {
+    pub fn parse(text: &str) -> Result<SqlStatement, SqlError> {
         let tokens = tokenize(text)?;
         let mut parser = Parser { tokens: &tokens, depth: 0 };
         let statement = parser.statement()?;
@@ -39,11 +39,11 @@ struct Parser<'a> {
 }
 
 impl<'a> Parser<'a> {
-    fn statement(&mut self) -> Result<Statement, SqlError> {
+    fn statement(&mut self) -> Result<SqlStatement, SqlError> {
         match self.word()?.as_str() {
-            "begin" => Ok(Statement::Begin),
-            "commit" => Ok(Statement::Commit),
-            "rollback" => Ok(Statement::Rollback),
+            "begin" => Ok(SqlStatement::Begin),
+            "commit" => Ok(SqlStatement::Commit),
+            "rollback" => Ok(SqlStatement::Rollback),
             "set" => self.set(),
             "create" => self.create(),
             "insert" => self.insert(),
@@ -54,11 +54,11 @@ impl<'a> Parser<'a> {
         }
     }
 
-    fn set(&mut self) -> Result<Statement, SqlError> {
+    fn set(&mut self) -> Result<SqlStatement, SqlError> {
         let setting = match self.word()?.as_str() {
-            "lock_timeout" => Setting::LockTimeout,
-            "statement_timeout" => Setting::StatementTimeout,
-            "idle_in_transaction_session_timeout" => Setting::IdleInTransaction,
+            "lock_timeout" => SessionParameter::LockTimeout,
+            "statement_timeout" => SessionParameter::StatementTimeout,
+            "idle_in_transaction_session_timeout" => SessionParameter::IdleInTransaction,
             other => return Err(SqlError::unsupported(&format!("the setting {other}"))),
         };
         if !self.eat_keyword("to") {
@@ -67,10 +67,10 @@ impl<'a> Parser<'a> {
         let millis = self.integer()?;
         let millis = u64::try_from(millis).ok().filter(|millis| *millis <= i32::MAX as u64);
         let millis = millis.ok_or_else(|| SqlError::new("22023", "timeout must be between 0 and 2147483647 ms"))?;
-        Ok(Statement::Set(setting, Span::from_millis(millis)))
+        Ok(SqlStatement::Set(setting, Span::from_millis(millis)))
     }
 
-    fn create(&mut self) -> Result<Statement, SqlError> {
+    fn create(&mut self) -> Result<SqlStatement, SqlError> {
         self.expect_keyword("table")?;
         let table = self.name()?;
         self.expect_punct("(")?;
@@ -91,7 +91,7 @@ impl<'a> Parser<'a> {
         }
         self.expect_punct(")")?;
         let primary = primary.ok_or_else(|| SqlError::unsupported("a table without a primary key"))?;
-        Ok(Statement::Create { table, columns, primary })
+        Ok(SqlStatement::Create { table, columns, primary })
     }
 
     fn column(&mut self) -> Result<(Column, bool), SqlError> {
@@ -102,7 +102,7 @@ impl<'a> Parser<'a> {
             "timestamptz" => Type::Timestamp,
             other => return Err(SqlError::unsupported(&format!("the type {other}"))),
         };
-        let default = Expression::Literal(Datum::Null);
+        let default = SqlExpression::Literal(Datum::Null);
         let mut column = Column { name, kind, not_null: false, default, check: None };
         let mut primary = false;
         loop {
@@ -124,7 +124,7 @@ impl<'a> Parser<'a> {
         }
     }
 
-    fn insert(&mut self) -> Result<Statement, SqlError> {
+    fn insert(&mut self) -> Result<SqlStatement, SqlError> {
         self.expect_keyword("into")?;
         let table = self.name()?;
         self.expect_punct("(")?;
@@ -148,10 +148,10 @@ impl<'a> Parser<'a> {
             self.expect_keyword("do")?;
             self.expect_keyword("nothing")?;
         }
-        Ok(Statement::Insert { table, columns, values, ignore_conflict, returning: self.returning()? })
+        Ok(SqlStatement::Insert { table, columns, values, ignore_conflict, returning: self.returning()? })
     }
 
-    fn update(&mut self) -> Result<Statement, SqlError> {
+    fn update(&mut self) -> Result<SqlStatement, SqlError> {
         let table = self.name()?;
         self.expect_keyword("set")?;
         let assignments = self.comma_separated(|parser| {
@@ -160,17 +160,17 @@ impl<'a> Parser<'a> {
             Ok((column, parser.expression()?))
         })?;
         let filter = self.filter()?;
-        Ok(Statement::Update { table, assignments, filter, returning: self.returning()? })
+        Ok(SqlStatement::Update { table, assignments, filter, returning: self.returning()? })
     }
 
-    fn delete(&mut self) -> Result<Statement, SqlError> {
+    fn delete(&mut self) -> Result<SqlStatement, SqlError> {
         self.expect_keyword("from")?;
         let table = self.name()?;
         let filter = self.filter()?;
-        Ok(Statement::Delete { table, filter, returning: self.returning()? })
+        Ok(SqlStatement::Delete { table, filter, returning: self.returning()? })
     }
 
-    fn select(&mut self) -> Result<Statement, SqlError> {
+    fn select(&mut self) -> Result<SqlStatement, SqlError> {
         if let Some(Token::Word(name)) = self.tokens.first()
             && name.starts_with("pg_")
         {
@@ -180,9 +180,9 @@ impl<'a> Parser<'a> {
             self.expect_punct("(")?;
             self.expect_punct("*")?;
             self.expect_punct(")")?;
-            Output::CountStar
+            ResultShape::CountStar
         } else {
-            Output::Columns(self.comma_separated(Parser::name)?)
+            ResultShape::Columns(self.comma_separated(Parser::name)?)
         };
         self.expect_keyword("from")?;
         let table = self.name()?;
@@ -196,10 +196,10 @@ impl<'a> Parser<'a> {
         } else {
             None
         };
-        if locking.is_some() && output == Output::CountStar {
+        if locking.is_some() && output == ResultShape::CountStar {
             return Err(SqlError::new("0A000", "FOR UPDATE is not allowed with aggregate functions"));
         }
-        Ok(Statement::Select { table, output, filter, locking })
+        Ok(SqlStatement::Select { table, output, filter, locking })
     }
 
     fn locking(&mut self) -> Result<Locking, SqlError> {
@@ -213,7 +213,7 @@ impl<'a> Parser<'a> {
         Ok(Locking::Wait)
     }
 
-    fn advisory(&mut self) -> Result<Statement, SqlError> {
+    fn advisory(&mut self) -> Result<SqlStatement, SqlError> {
         let function = self.word()?;
         let call = match function.as_str() {
             "pg_advisory_lock" => AdvisoryCall::Lock,
@@ -224,7 +224,7 @@ impl<'a> Parser<'a> {
             "pg_advisory_unlock_all" => {
                 self.expect_punct("(")?;
                 self.expect_punct(")")?;
-                return Ok(Statement::Advisory(Advisory::UnlockAll));
+                return Ok(SqlStatement::Advisory(Advisory::UnlockAll));
             }
             other => return Err(SqlError::new("42883", format!("function {other} does not exist"))),
         };
@@ -238,11 +238,11 @@ impl<'a> Parser<'a> {
             AdvisoryKey::Number(self.integer()?)
         };
         self.expect_punct(")")?;
-        Ok(Statement::Advisory(Advisory::Call(call, key)))
+        Ok(SqlStatement::Advisory(Advisory::Call(call, key)))
     }
 
     /// Parses the only supported `pg_locks` query, which counts the session's advisory locks.
-    fn pg_locks_query(&mut self, output: &Output) -> Result<Statement, SqlError> {
+    fn pg_locks_query(&mut self, output: &ResultShape) -> Result<SqlStatement, SqlError> {
         self.expect_keyword("where")?;
         self.expect_keyword("locktype")?;
         self.expect_punct("=")?;
@@ -253,22 +253,22 @@ impl<'a> Parser<'a> {
         self.expect_keyword("pg_backend_pid")?;
         self.expect_punct("(")?;
         self.expect_punct(")")?;
-        if !advisory || *output != Output::CountStar {
+        if !advisory || *output != ResultShape::CountStar {
             return Err(SqlError::unsupported("this pg_locks query"));
         }
-        Ok(Statement::Advisory(Advisory::Count))
+        Ok(SqlStatement::Advisory(Advisory::Count))
     }
 
-    fn returning(&mut self) -> Result<Output, SqlError> {
+    fn returning(&mut self) -> Result<ResultShape, SqlError> {
         if self.eat_keyword("returning") {
-            Ok(Output::Columns(self.comma_separated(Parser::name)?))
+            Ok(ResultShape::Columns(self.comma_separated(Parser::name)?))
         } else {
-            Ok(Output::RowsAffected)
+            Ok(ResultShape::RowsAffected)
         }
     }
 
     /// Parses the `WHERE` clause. It is mandatory, so that a statement cannot lock or modify every row by accident.
-    fn filter(&mut self) -> Result<Vec<Condition>, SqlError> {
+    fn filter(&mut self) -> Result<Vec<Predicate>, SqlError> {
         self.expect_keyword("where")?;
         let mut conditions = vec![self.condition()?];
         while self.eat_keyword("and") {
@@ -277,21 +277,21 @@ impl<'a> Parser<'a> {
         Ok(conditions)
     }
 
-    fn condition(&mut self) -> Result<Condition, SqlError> {
+    fn condition(&mut self) -> Result<Predicate, SqlError> {
         let column = self.name()?;
         let comparison = match self.next()? {
-            Token::Punct("=") => Comparison::Equal,
-            Token::Punct("<>") => Comparison::NotEqual,
-            Token::Punct("<") => Comparison::Less,
-            Token::Punct("<=") => Comparison::LessOrEqual,
-            Token::Punct(">") => Comparison::Greater,
-            Token::Punct(">=") => Comparison::GreaterOrEqual,
+            Token::Punct("=") => SqlOperator::Equal,
+            Token::Punct("<>") => SqlOperator::NotEqual,
+            Token::Punct("<") => SqlOperator::Less,
+            Token::Punct("<=") => SqlOperator::LessOrEqual,
+            Token::Punct(">") => SqlOperator::Greater,
+            Token::Punct(">=") => SqlOperator::GreaterOrEqual,
             other => return Err(SqlError::syntax(other.text())),
         };
-        Ok(Condition { column, comparison, expression: self.expression()? })
+        Ok(Predicate { column, comparison, expression: self.expression()? })
     }
 
-    fn expression(&mut self) -> Result<Expression, SqlError> {
+    fn expression(&mut self) -> Result<SqlExpression, SqlError> {
         let mut left = self.term()?;
         loop {
             let operator = match self.tokens.first() {
@@ -302,39 +302,39 @@ impl<'a> Parser<'a> {
             };
             self.next()?;
             self.descend()?;
-            left = Expression::Binary(Box::new(left), operator, Box::new(self.term()?));
+            left = SqlExpression::Binary(Box::new(left), operator, Box::new(self.term()?));
         }
     }
 
-    fn term(&mut self) -> Result<Expression, SqlError> {
+    fn term(&mut self) -> Result<SqlExpression, SqlError> {
         match self.next()?.clone() {
-            Token::Number(digits) => Ok(Expression::Literal(Datum::Integer(parse_integer(&digits, false)?))),
+            Token::Number(digits) => Ok(SqlExpression::Literal(Datum::Integer(parse_integer(&digits, false)?))),
             Token::Punct("-") => match self.next()? {
-                Token::Number(digits) => Ok(Expression::Literal(Datum::Integer(parse_integer(digits, true)?))),
+                Token::Number(digits) => Ok(SqlExpression::Literal(Datum::Integer(parse_integer(digits, true)?))),
                 other => Err(SqlError::syntax(other.text())),
             },
-            Token::Quoted(text) => Ok(Expression::Quoted(Arc::from(text))),
+            Token::Quoted(text) => Ok(SqlExpression::Quoted(Arc::from(text))),
             Token::Word(word) => self.identifier_term(&word),
             other => Err(SqlError::syntax(other.text())),
         }
     }
 
-    fn identifier_term(&mut self, word: &str) -> Result<Expression, SqlError> {
+    fn identifier_term(&mut self, word: &str) -> Result<SqlExpression, SqlError> {
         let is_call = matches!(self.tokens.first(), Some(Token::Punct("(")));
         match (word, is_call) {
-            ("null", false) => Ok(Expression::Literal(Datum::Null)),
+            ("null", false) => Ok(SqlExpression::Literal(Datum::Null)),
             ("interval", false) => {
                 let text = self.string_literal()?;
-                interval(&text).map(|micros| Expression::Literal(Datum::Interval(micros))).ok_or_else(|| {
+                interval(&text).map(|micros| SqlExpression::Literal(Datum::Interval(micros))).ok_or_else(|| {
                     SqlError::unsupported(&format!("the interval format '{text}' (use '250 ms' or '5 seconds')"))
                 })
             }
-            (_, false) if !is_reserved(word) => Ok(Expression::Column(Arc::from(word))),
+            (_, false) if !is_reserved(word) => Ok(SqlExpression::Column(Arc::from(word))),
             (_, false) => Err(SqlError::syntax(word)),
             ("now" | "clock_timestamp", true) => {
                 self.expect_punct("(")?;
                 self.expect_punct(")")?;
-                Ok(if word == "now" { Expression::Now } else { Expression::ClockTimestamp })
+                Ok(if word == "now" { SqlExpression::Now } else { SqlExpression::ClockTimestamp })
             }
             ("to_timestamp", true) => {
                 self.expect_punct("(")?;
@@ -350,14 +350,14 @@ impl<'a> Parser<'a> {
                 };
                 self.expect_punct(")")?;
                 let micros = if negative { -micros } else { micros };
-                Ok(Expression::Literal(Datum::Timestamp(micros)))
+                Ok(SqlExpression::Literal(Datum::Timestamp(micros)))
             }
             ("trim", true) => {
                 self.descend()?;
                 self.expect_punct("(")?;
                 let inner = self.expression()?;
                 self.expect_punct(")")?;
-                Ok(Expression::Trim(Box::new(inner)))
+                Ok(SqlExpression::Trim(Box::new(inner)))
             }
             (other, true) => Err(SqlError::new("42883", format!("function {other} does not exist"))),
         }

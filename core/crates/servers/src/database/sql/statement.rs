@@ -8,7 +8,7 @@ use super::super::datum::{Datum, Type};
 
 /// A parsed SQL statement.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub enum Statement {
+pub enum SqlStatement {
     /// `BEGIN`
     Begin,
     /// `COMMIT`
@@ -16,7 +16,7 @@ pub enum Statement {
     /// `ROLLBACK`
     Rollback,
     /// `SET name = milliseconds`. Zero disables the timeout.
-    Set(Setting, Span),
+    Set(SessionParameter, Span),
     /// `CREATE TABLE`
     Create {
         /// The table.
@@ -33,40 +33,40 @@ pub enum Statement {
         /// The target columns.
         columns: Vec<Arc<str>>,
         /// One value per target column.
-        values: Vec<Expression>,
+        values: Vec<SqlExpression>,
         /// `ON CONFLICT DO NOTHING`
         ignore_conflict: bool,
         /// The `RETURNING` clause.
-        returning: Output,
+        returning: ResultShape,
     },
     /// `UPDATE`
     Update {
         /// The table.
         table: Arc<str>,
         /// Columns and their new values.
-        assignments: Vec<(Arc<str>, Expression)>,
+        assignments: Vec<(Arc<str>, SqlExpression)>,
         /// The `WHERE` conditions, joined by `AND`.
-        filter: Vec<Condition>,
+        filter: Vec<Predicate>,
         /// The `RETURNING` clause.
-        returning: Output,
+        returning: ResultShape,
     },
     /// `DELETE`
     Delete {
         /// The table.
         table: Arc<str>,
         /// The `WHERE` conditions, joined by `AND`.
-        filter: Vec<Condition>,
+        filter: Vec<Predicate>,
         /// The `RETURNING` clause.
-        returning: Output,
+        returning: ResultShape,
     },
     /// `SELECT ... FROM`
     Select {
         /// The table.
         table: Arc<str>,
         /// The select list.
-        output: Output,
+        output: ResultShape,
         /// The `WHERE` conditions, joined by `AND`.
-        filter: Vec<Condition>,
+        filter: Vec<Predicate>,
         /// `FOR UPDATE`.
         locking: Option<Locking>,
     },
@@ -76,7 +76,7 @@ pub enum Statement {
 
 /// A session parameter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum Setting {
+pub enum SessionParameter {
     /// `lock_timeout`
     LockTimeout,
     /// `statement_timeout`
@@ -95,14 +95,14 @@ pub struct Column {
     /// The `NOT NULL` constraint.
     pub not_null: bool,
     /// The value to use when an `INSERT` omits the column.
-    pub default: Expression,
+    pub default: SqlExpression,
     /// The `CHECK` constraint.
-    pub check: Option<Condition>,
+    pub check: Option<Predicate>,
 }
 
 /// The shape of a statement's result.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub enum Output {
+pub enum ResultShape {
     /// Only the number of affected rows.
     RowsAffected,
     /// `count(*)`: the number of rows, as one row.
@@ -124,18 +124,18 @@ pub enum Locking {
 
 /// `column op expression`
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct Condition {
+pub struct Predicate {
     /// The left operand.
     pub column: Arc<str>,
     /// The operator.
-    pub comparison: Comparison,
+    pub comparison: SqlOperator,
     /// The right operand.
-    pub expression: Expression,
+    pub expression: SqlExpression,
 }
 
 /// A comparison operator.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum Comparison {
+pub enum SqlOperator {
     /// `=`
     Equal,
     /// `<>`
@@ -152,7 +152,7 @@ pub enum Comparison {
 
 /// A scalar expression.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub enum Expression {
+pub enum SqlExpression {
     /// A constant of known type, or `NULL`.
     Literal(Datum),
     /// A string literal, whose type is inferred from its context.
@@ -164,9 +164,9 @@ pub enum Expression {
     /// `clock_timestamp()`: the server's current wall-clock time.
     ClockTimestamp,
     /// `trim(e)`
-    Trim(Box<Expression>),
+    Trim(Box<SqlExpression>),
     /// `e + e`, `e - e`, `e || e`
-    Binary(Box<Expression>, Operator, Box<Expression>),
+    Binary(Box<SqlExpression>, Operator, Box<SqlExpression>),
 }
 
 /// A binary operator.
@@ -215,16 +215,16 @@ pub enum AdvisoryKey {
     Text(Arc<str>),
 }
 
-impl Comparison {
+impl SqlOperator {
     /// Returns the SQL spelling.
     pub fn symbol(self) -> &'static str {
         match self {
-            Comparison::Equal => "=",
-            Comparison::NotEqual => "<>",
-            Comparison::Less => "<",
-            Comparison::LessOrEqual => "<=",
-            Comparison::Greater => ">",
-            Comparison::GreaterOrEqual => ">=",
+            SqlOperator::Equal => "=",
+            SqlOperator::NotEqual => "<>",
+            SqlOperator::Less => "<",
+            SqlOperator::LessOrEqual => "<=",
+            SqlOperator::Greater => ">",
+            SqlOperator::GreaterOrEqual => ">=",
         }
     }
 }

@@ -22,13 +22,13 @@ use locklab_history::wire::{Reply, key_slots, script_digest};
 use memo::Memo;
 use run::{Run, ScriptState};
 
-use super::Role;
+use super::ReplicationRole;
 use super::call::{Args, Call, CommandResult};
 use super::command_table::Verb;
 use super::data::Bytes;
 use super::error::CommandError;
 use super::number;
-use super::settings::Memory;
+use super::settings::MemoryUsage;
 
 /// The Lua runtime: resource limits and a memoization cache. Clones share the cache, which never affects results
 /// as long as their servers have the same version.
@@ -196,12 +196,12 @@ impl Call<'_> {
             if is_read_only {
                 return Err("ERR Can not execute a script with write flag using *_ro command.".into());
             }
-            if self.redis.role != Role::Master {
+            if self.redis.role != ReplicationRole::Master {
                 return Err("READONLY Can not run script with write flag on readonly replica.".into());
             }
             self.check_write()?;
         }
-        if self.redis.settings.memory == Memory::Full && !shebang.allow_oom && !shebang.no_writes {
+        if self.redis.settings.memory == MemoryUsage::Full && !shebang.allow_oom && !shebang.no_writes {
             return Err(
                 "OOM allow-oom flag is not set on the script, can not run it when used memory > 'maxmemory'".into()
             );

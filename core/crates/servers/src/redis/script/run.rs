@@ -11,8 +11,8 @@ use crate::redis::command_table::{Spec, is_known_command};
 use crate::redis::data::Bytes;
 use crate::redis::dispatch::look_up;
 use crate::redis::error::CommandError;
-use crate::redis::outcome::Outcome;
-use crate::redis::settings::Memory;
+use crate::redis::outcome::RedisOutcome;
+use crate::redis::settings::MemoryUsage;
 
 /// The permissions and counters of a running script.
 #[derive(Clone, Copy, Debug)]
@@ -124,7 +124,7 @@ impl Call<'_> {
         match self.validate_script_command(args, state) {
             Err(error) => self.reject(args, error),
             Ok(spec) => match self.run(spec, args) {
-                Ok(Outcome::Reply(reply)) => reply,
+                Ok(RedisOutcome::Reply(reply)) => reply,
                 Ok(_) => unreachable!("scripts can neither block nor subscribe"),
                 Err(error) => self.reject(args, error),
             },
@@ -155,7 +155,7 @@ impl Call<'_> {
             }
             self.check_write()?;
         }
-        if self.redis.settings.memory == Memory::Full
+        if self.redis.settings.memory == MemoryUsage::Full
             && spec.flags.denies_oom()
             && !state.has_written
             && !state.allow_oom
