@@ -31,6 +31,7 @@ fn counterexample_is_reproduced_by_its_replay_code_and_its_faults() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn success_exits_with_zero_and_lists_the_bounds() {
     let output = explore(&["--lock", "fenced", "--property", "no-stale-write", "--property", "no-lost-update"]);
     assert_eq!(output.code, Some(0), "{}{}", output.stdout, output.stderr);

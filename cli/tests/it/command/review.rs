@@ -122,6 +122,7 @@ fn quorum_lock_must_tolerate_one_failed_node() {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn finding_can_be_reproduced_and_accepted() {
     let (_, report) = review(&["get-then-del", "--ttl", "4s", "--only", "pause"]);
     let finding = &report.findings[0];

@@ -40,6 +40,7 @@ fn up_to(random: &mut Choices, seconds: u32) -> Span {
 }
 
 #[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn a_late_arrival_corrupts_data_that_the_scripted_starts_leave_intact() {
     let scenario = two_clients("token-lua", Topology::Single, [Span::ZERO, Span::from_secs(1)]);
     let free = explore(&request(&scenario, "pause=1"));
