@@ -1,4 +1,7 @@
 //! The application under test: its Redis, its proxies, and the commands that act on it.
+//!
+//! The commands are the user's: `server`, `reset`, `done`, `check` or `state`, and the *actions* A and B, each of which
+//! sends one request. An action's exit code and output are its *answer*.
 
 use std::env;
 use std::fs;
@@ -24,14 +27,13 @@ use super::shell::{Process, Shell, Variables};
 use super::sqlite::SqliteFiles;
 use super::stop::Stop;
 use crate::error::{LiveError, LiveErrorKind};
-use crate::net::forward::ProxiedConnection;
 use crate::redis::server::{LivePersistence, RedisProgram, RedisServer};
 use crate::supervisor::Supervisor;
 
-/// The pause between two looks at the application.
+/// The pause between two polls of the application.
 const TICK: Duration = Duration::from_millis(2);
 
-/// How often leases are extended during a pause. It is well below the second that they have left at least.
+/// How often leases are extended during a pause. `keyspace.lua` leaves each at least one second.
 const KEEP_ALIVE_INTERVAL: Duration = Duration::from_millis(100);
 
 /// The variable with the path of an empty folder for the user's commands.
@@ -48,7 +50,7 @@ pub struct Application<'a> {
     pub recorder: Arc<TrafficRecorder>,
     /// The current run of each action.
     actions: PerActor<Option<Action>>,
-    /// The exit code and the whole output of each action whose output is in its files.
+    /// The answer of each action that has ended since the last reset. A repetition does not replace it.
     pub answers: PerActor<Option<Answer>>,
     /// The running `server` commands, in their order.
     pub servers: Vec<Process>,
@@ -59,7 +61,7 @@ pub struct Application<'a> {
     pub databases: Databases,
     keyspace: Arc<Mutex<KeyspaceClient>>,
     snapshot: KeyspaceSnapshot,
-    /// What the servers send while `state` runs.
+    /// The steps that `state` makes the servers send, which must not be taken for those of a request.
     state_labels: Vec<Label>,
     last_keep_alive: Option<Instant>,
     _redis: RedisServer,
@@ -68,7 +70,7 @@ pub struct Application<'a> {
 
 struct Action {
     process: Process,
-    /// Whether the trace has its end.
+    /// Whether its exit has been recorded in the trace.
     is_recorded: bool,
     /// Whether the check gets to see its output.
     is_visible: bool,
@@ -80,7 +82,7 @@ pub struct Reading {
     pub is_success: bool,
     /// The message of a check, or the whole output of `state`. Passwords are hidden.
     pub text: String,
-    /// The ends of both its outputs, for an error message.
+    /// The last lines of its stdout and stderr, for an error message.
     pub log: String,
 }
 
@@ -110,14 +112,14 @@ impl<'a> Application<'a> {
 
         let recorder = Arc::new(TrafficRecorder::new());
         let keyspace = Arc::new(Mutex::new(KeyspaceClient::new(redis.connect()?)));
-        let route = ServiceProxy {
+        let proxy = ServiceProxy {
             service: Some(0),
             origin: Origin::Unknown,
             target: redis.address(),
             recorder: recorder.clone(),
             keyspace: Some(keyspace.clone()),
         };
-        let environment = CommandEnvironment::open(spec, base, &route, options.allows_remote)?;
+        let environment = CommandEnvironment::open(spec, base, &proxy, options.allows_remote)?;
         recorder.state().secrets = find_secrets(spec, &environment);
         Ok(Application {
             spec,
@@ -160,9 +162,11 @@ impl<'a> Application<'a> {
         self.end_actions();
         self.environment.close_proxies();
         let open = std::mem::take(&mut self.recorder.state().open);
-        open.iter()
-            .filter_map(Weak::upgrade)
-            .for_each(|connection| connection.get().into_iter().for_each(ProxiedConnection::close));
+        for slot in open.iter().filter_map(Weak::upgrade) {
+            if let Some(connection) = slot.get() {
+                connection.close();
+            }
+        }
         self.databases.finish()
     }
 
@@ -223,7 +227,7 @@ impl<'a> Application<'a> {
         Ok(())
     }
 
-    /// Returns whether the action has been started, and the trace does not have its end yet.
+    /// Returns whether the action has been started, and its exit has not been recorded yet.
     pub fn is_running(&self, actor: Actor) -> bool {
         self.actions[actor].as_ref().is_some_and(|action| !action.is_recorded)
     }
@@ -236,7 +240,7 @@ impl<'a> Application<'a> {
         has_actions || !self.servers.is_empty() || self.daemons.iter_mut().any(|daemon| !daemon.is_gone())
     }
 
-    /// Waits for an action that nothing disturbs, and fails if it hangs or cannot be run.
+    /// Waits for an action that runs without pauses or faults, and fails if it hangs or cannot be run.
     pub fn await_action(&mut self, actor: Actor) -> Result<(), Stop> {
         let limit = self.options.command_limit();
         let has_ended = self.wait_until(limit, |application| Ok(!application.is_running(actor)))?;
@@ -249,17 +253,20 @@ impl<'a> Application<'a> {
     }
 
     /// Runs `check` or `state`, if there is one.
-    pub fn read(&mut self) -> Result<Option<Reading>, Stop> {
+    pub fn run_judge(&mut self) -> Result<Option<Reading>, Stop> {
         let judge = &self.spec.judge;
         let Some(command) = judge.command() else { return Ok(None) };
         let process = self.run(if judge.is_state() { "state" } else { "check" }, command)?;
         let is_success = process.has_succeeded();
-        let state = judge.is_state().then(|| process.stdout()).filter(|state| is_success || !state.is_empty());
-        let text = state.unwrap_or_else(|| process.message());
-        Ok(Some(Reading { is_success, text: self.hide(&text), log: self.hide(&process.log()) }))
+        let state = judge.is_state().then(|| process.stdout());
+        let text = match state {
+            Some(state) if is_success || !state.is_empty() => state,
+            _ => process.message(),
+        };
+        Ok(Some(Reading { is_success, text: self.hide_secrets(&text), log: self.hide_secrets(&process.log()) }))
     }
 
-    /// Returns what `state` prints before any request, and learns what it sends through the application.
+    /// Returns what `state` prints before any request, and learns which steps it causes.
     pub fn read_initial_state(&mut self) -> Result<Option<String>, Stop> {
         self.recorder.update(|run| run.give_turn(Actor::A));
         let state = self.read_state()?;
@@ -267,25 +274,25 @@ impl<'a> Application<'a> {
         Ok(state)
     }
 
-    /// Returns what `state` prints, if the verdict comes from it. Its own traffic is not recorded, but a request's work
-    /// that happens to come meanwhile is.
+    /// Returns what `state` prints, if there is such a command. The steps that it causes are not recorded, but other
+    /// steps that arrive meanwhile are.
     pub fn read_state(&mut self) -> Result<Option<String>, Stop> {
         if !self.spec.judge.is_state() {
             return Ok(None);
         }
         self.recorder.state().muted = self.state_labels.clone();
-        let reading = self.read()?;
+        let reading = self.run_judge()?;
         self.recorder.state().muted.clear();
         Ok(reading.map(|reading| reading.text))
     }
 
-    /// Runs `done`, if there is one, and returns whether it succeeded.
+    /// Runs `done`, and returns whether it succeeded. Returns true if there is no such command.
     pub fn is_done(&mut self) -> Result<bool, Stop> {
         let Some(command) = &self.spec.done else { return Ok(true) };
         Ok(self.run("done", command)?.has_succeeded())
     }
 
-    /// Runs a command with the direct addresses to its end.
+    /// Runs a command whose traffic is not recorded, and waits for its exit.
     pub fn run(&mut self, name: &str, command: &str) -> Result<Process, Stop> {
         let mut variables = self.environment.direct.clone();
         for actor in Actor::BOTH {
@@ -322,7 +329,7 @@ impl<'a> Application<'a> {
     ) -> Result<bool, Stop> {
         let start = Instant::now();
         loop {
-            self.look()?;
+            self.poll()?;
             if condition(self)? {
                 return Ok(true);
             }
@@ -338,7 +345,7 @@ impl<'a> Application<'a> {
     }
 
     /// Notices interrupts and exits, and keeps leases from expiring while a request is held.
-    pub fn look(&mut self) -> Result<(), Stop> {
+    pub fn poll(&mut self) -> Result<(), Stop> {
         if self.console.is_interrupted() {
             return Err(Stop::Interrupted);
         }
@@ -368,7 +375,7 @@ impl<'a> Application<'a> {
         state.run.trace.events.push(RequestEvent { at, actor, kind: RequestEventKind::Ended(answer) });
     }
 
-    /// Fails if a server has exited. One that has put itself in the background has not.
+    /// Fails if a server has exited, unless it exited with 0 and left a daemon running.
     fn check_server(&mut self, index: usize) -> Result<(), Stop> {
         let Some(exit) = self.servers[index].exit() else { return Ok(()) };
         if exit.code == 0 && !self.servers[index].is_gone() {
@@ -385,7 +392,7 @@ impl<'a> Application<'a> {
 
     /// Appends the end of a command's output to a message.
     pub fn with_output(&self, problem: Text, process: &Process) -> Text {
-        quote(problem, &self.hide(&process.log()))
+        quote(problem, &self.hide_secrets(&process.log()))
     }
 
     /// Appends the end of the output of each server that has printed something.
@@ -397,10 +404,11 @@ impl<'a> Application<'a> {
         problem
     }
 
-    pub fn hide(&self, text: &str) -> String {
+    pub fn hide_secrets(&self, text: &str) -> String {
         self.recorder.state().secrets.hide(text)
     }
 
+    /// Returns the error for a command that did not finish within `limit`.
     pub fn hung(&self, name: &str, limit: Span, process: &Process) -> Stop {
         let problem = tr!("`{name}` did not finish within {limit}", name, limit);
         Stop::could_not_run(

@@ -1,4 +1,7 @@
 //! Reads the outcome of each run for the [`Comparison`], and runs the experiments that it asks for.
+//!
+//! The *outcome* is what a run has changed: rows, Redis keys, API calls and answers, or else the output of the user's
+//! `state` command. An *experiment* is a further serial run, which may show that a difference is only noise.
 
 use std::time::{Instant, SystemTime, UNIX_EPOCH};
 
@@ -24,7 +27,7 @@ pub struct Comparer {
     pub comparison: Comparison,
     /// The contents after the last reset.
     before: Contents,
-    /// What had changed at the last look.
+    /// The changes that [`compare`](Self::compare) last read.
     last: Changes,
     /// The end of the last serial run before the trials.
     rehearsed_at: Instant,
@@ -40,13 +43,13 @@ impl Comparer {
         }
     }
 
-    /// Resets the data, and notes what it is.
+    /// Resets the data, and records its contents before the run.
     pub fn reset(&mut self, application: &mut Application) -> Result<(), Stop> {
         application.reset()?;
         self.note_start(application)
     }
 
-    /// Adds the serial run that has just ended. `state` is what that command printed.
+    /// Adds the serial run that has just ended. `state` is the output of the user's `state` command.
     pub fn add_serial(&mut self, application: &Application, first: Actor, state: Option<String>) -> Result<(), Stop> {
         let changes = self.changes(application, state)?;
         self.comparison.add_serial(first, changes);
@@ -60,8 +63,8 @@ impl Comparer {
         Ok(self.problem(application, baseline))
     }
 
-    /// Runs the serial orders again, and returns the differences of the last comparison that they do not show too. The
-    /// data of the trial is lost afterwards.
+    /// Runs experiments, and returns `problem` without the differences that also occur in them. This overwrites the
+    /// data of the trial.
     pub fn rule_out_noise(
         &mut self,
         application: &mut Application,
@@ -78,12 +81,15 @@ impl Comparer {
             self.run(application, &mut pace.clone(), &experiment)?;
         }
         let problem = self.problem(application, baseline);
-        problem.iter().for_each(|problem| self.comparison.confirm(problem.differences()));
+        if let Some(problem) = &problem {
+            self.comparison.confirm(problem.differences());
+        }
         Ok(problem)
     }
 
     fn run(&mut self, application: &mut Application, pace: &mut Pace, experiment: &Experiment) -> Result<(), Stop> {
         application.reset()?;
+        // Skipping ids reveals which values are generated ids, or refer to them.
         match &experiment.skips {
             Some(Generator::Sequences) => application.databases.skip_ids(),
             Some(Generator::Counter(counter)) => application.keyspace().increase(&counter.key, SKIPPED_IDS)?,
@@ -109,7 +115,7 @@ impl Comparer {
 
     /// Runs `state`, if there is one, and returns what the current run has changed.
     fn read_changes(&mut self, application: &mut Application) -> Result<Changes, Stop> {
-        let state = application.read()?.map(|reading| reading.text);
+        let state = application.run_judge()?.map(|reading| reading.text);
         self.changes(application, state)
     }
 
@@ -144,7 +150,7 @@ impl Comparer {
                     || application.databases.has_relation(service, table)
                     || self.comparison.ignores_table(table)
             });
-            // A quoted name can have a space in it.
+            // The label is tried too, because a quoted table name can have a space in it.
             if !is_known && !application.databases.has_relation(service, &step.label.object) {
                 let variable = &application.environment.services[service].variable;
                 return Err(Stop::bad_input(

@@ -1,6 +1,7 @@
-//! Opens the proxies, and builds the environments: one with the direct addresses, and one for each action and server.
+//! Opens the proxies, and builds the environment variables of the user's commands.
 //!
-//! Each of those has proxies of its own, so the port that a connection arrives at tells which process opened it.
+//! Each action and server gets the addresses of its own proxies, so the port that a connection arrives at tells which
+//! process opened it. Other commands, such as `reset`, get the *direct* addresses, whose traffic is not recorded.
 
 use std::collections::BTreeMap;
 use std::env;
@@ -38,7 +39,7 @@ pub struct CommandEnvironment {
     listeners: Vec<Listener>,
 }
 
-/// A proxied variable, with the log-in that it and the variables beside it give.
+/// A proxied variable, with the database log-in from its value or from related variables.
 #[derive(Debug)]
 pub struct Account {
     pub variable: String,
@@ -63,8 +64,9 @@ struct Source {
     target: Option<SocketAddr>,
 }
 
+/// How a variable gives its address.
 enum Form {
-    /// The value contains the whole address.
+    /// The value contains the host and the port, as a URL does.
     Whole(ServiceAddress),
     /// The value is a port, and another variable may have the host.
     Port { host_variable: String },
@@ -76,7 +78,7 @@ pub fn port_variable(index: usize) -> String {
 }
 
 impl CommandEnvironment {
-    /// Opens the proxies of `spec`. `redis` leads to the temporary Redis, and `base` has further variables.
+    /// Opens the proxies of `spec`. `redis` is the proxy for the temporary Redis, and every command gets `base`.
     pub fn open(
         spec: &Spec,
         mut base: Variables,
@@ -86,7 +88,7 @@ impl CommandEnvironment {
         for index in 0..spec.servers.len() {
             base.insert(port_variable(index), free_port()?.to_string());
         }
-        // Even the direct address is a proxy. It records nothing, but accepts any password, as the other ones do.
+        // Even the direct address of Redis is a proxy, so that it accepts any password. It records nothing.
         let direct_redis = ServiceProxy { service: None, ..redis.clone() }.listen(0).map_err(LiveError::listen)?;
         let redis_port = direct_redis.address().port();
         base.insert(REDIS_URL.to_owned(), format!("redis://{LOOPBACK}:{redis_port}"));
@@ -99,19 +101,22 @@ impl CommandEnvironment {
         let origins = Actor::BOTH.map(Origin::Action).into_iter().chain((0..spec.servers.len()).map(Origin::Server));
         let mut proxied: BTreeMap<Origin, Variables> = origins.map(|origin| (origin, Variables::new())).collect();
         let mut direct = Variables::new();
-        let mut named = Vec::new();
+        let mut other_services = Vec::new();
         for source in &sources {
             let address = source.target.unwrap_or(redis.target);
             let service = services.iter().position(|known| known.address == address).unwrap_or_else(|| {
                 services.push(ProxyTarget { variable: source.variable.clone(), address });
                 services.len() - 1
             });
-            named.extend(source.target.map(|_| (source.variable.clone(), service)));
-            let keyspace = redis.keyspace.clone().filter(|_| source.target.is_none());
-            let route = ServiceProxy { service: Some(service), target: address, keyspace, ..redis.clone() };
-            listeners.extend(source.open_proxies(spec, &route, &mut proxied)?);
+            let is_redis = source.target.is_none();
+            if !is_redis {
+                other_services.push((source.variable.clone(), service));
+            }
+            let keyspace = if is_redis { redis.keyspace.clone() } else { None };
+            let proxy = ServiceProxy { service: Some(service), target: address, keyspace, ..redis.clone() };
+            listeners.extend(source.open_proxies(spec, &proxy, &mut proxied)?);
             match source.target {
-                Some(target) => source.describe(target, spec, &mut direct),
+                Some(target) => source.set_host_and_port(target, spec, &mut direct),
                 None => source.point_at((Ipv4Addr::LOCALHOST, redis_port).into(), spec, &mut direct),
             }
         }
@@ -124,7 +129,7 @@ impl CommandEnvironment {
             }
         }
         let ports = (0..spec.servers.len()).map(|index| server_port(&direct, index)).collect::<Result<_, _>>()?;
-        let accounts = named.into_iter().filter_map(|(variable, service)| {
+        let accounts = other_services.into_iter().filter_map(|(variable, service)| {
             let login = Login::find(&variable, |name| lookup(&direct, name))?;
             Some(Account { variable, service, login })
         });
@@ -150,26 +155,26 @@ impl Source {
     fn open_proxies(
         &self,
         spec: &Spec,
-        route: &ServiceProxy,
+        proxy: &ServiceProxy,
         proxied: &mut BTreeMap<Origin, Variables>,
     ) -> Result<Vec<Listener>, LiveError> {
         if let Some((variable, port)) = spec.listen.iter().find(|(variable, _)| *variable == self.variable) {
-            let listener = listen_on_fixed_port(route, variable, *port)?;
+            let listener = listen_on_fixed_port(proxy, variable, *port)?;
             proxied.values_mut().for_each(|variables| self.point_at(listener.address(), spec, variables));
             return Ok(vec![listener]);
         }
         let mut listeners = Vec::new();
         for (origin, variables) in proxied {
-            let listener = ServiceProxy { origin: *origin, ..route.clone() }.listen(0).map_err(LiveError::listen)?;
+            let listener = ServiceProxy { origin: *origin, ..proxy.clone() }.listen(0).map_err(LiveError::listen)?;
             self.point_at(listener.address(), spec, variables);
             listeners.push(listener);
         }
         Ok(listeners)
     }
 
-    /// Makes the variable, and those that go with it, name `address`.
+    /// Sets the variable, and the related host and port variables, to `address`.
     fn point_at(&self, address: SocketAddr, spec: &Spec, variables: &mut Variables) {
-        self.describe(address, spec, variables);
+        self.set_host_and_port(address, spec, variables);
         match &self.form {
             Form::Whole(whole) => _ = variables.insert(self.variable.clone(), whole.replaced(LOOPBACK, address.port())),
             Form::Port { host_variable } => {
@@ -179,8 +184,8 @@ impl Source {
         }
     }
 
-    /// For `NAME_URL`, offers the parts of `address` as `NAME_HOST` and `NAME_PORT`, unless `[env]` has its own.
-    fn describe(&self, address: SocketAddr, spec: &Spec, variables: &mut Variables) {
+    /// For `NAME_URL`, sets `NAME_HOST` and `NAME_PORT` to the parts of `address`, unless `[env]` defines them.
+    fn set_host_and_port(&self, address: SocketAddr, spec: &Spec, variables: &mut Variables) {
         let stem = self.variable.trim_end_matches("_URL");
         let parts =
             [(format!("{stem}_HOST"), address.ip().to_string()), (format!("{stem}_PORT"), address.port().to_string())];
@@ -190,8 +195,8 @@ impl Source {
     }
 }
 
-fn listen_on_fixed_port(route: &ServiceProxy, variable: &str, port: u16) -> Result<Listener, LiveError> {
-    route.clone().listen(port).map_err(|error| {
+fn listen_on_fixed_port(proxy: &ServiceProxy, variable: &str, port: u16) -> Result<Listener, LiveError> {
+    proxy.clone().listen(port).map_err(|error| {
         let cause = describe_io_error(&error);
         LiveError::unusable(
             format!("{LOOPBACK}:{port}"),
@@ -201,13 +206,13 @@ fn listen_on_fixed_port(route: &ServiceProxy, variable: &str, port: u16) -> Resu
     })
 }
 
-/// Reads the address in each variable that is to be proxied. `values` has those of `[env]`.
+/// Reads the address in each variable that is to be proxied. `values` has the expanded variables of `[env]`.
 fn find_sources(spec: &Spec, values: &Variables, allows_remote: bool) -> Result<Vec<Source>, LiveError> {
-    let implied = [REDIS_URL].into_iter().chain(Some(REDIS_PORT).filter(|name| spec.defines(name)));
+    let implied = [REDIS_URL].into_iter().chain(spec.defines(REDIS_PORT).then_some(REDIS_PORT));
     let listed = spec.proxy.iter().chain(spec.listen.iter().map(|(variable, _)| variable)).map(String::as_str);
     let mut sources: Vec<Source> = Vec::new();
     for variable in implied.chain(listed) {
-        // A host stands for the port that goes with it.
+        // If the user lists `DB_HOST`, the variable to proxy is `DB_PORT`.
         let port_variable = variable.replace("HOST", "PORT");
         let is_host = lookup(values, variable).is_some_and(|value| ServiceAddress::find(&value).is_none());
         let variable = if is_host && lookup(values, &port_variable).is_some() { &port_variable } else { variable };
@@ -292,18 +297,20 @@ fn resolve(variable: &str, host: &str, port: u16, allows_remote: bool) -> Result
     }
 }
 
+/// How to expand a reference to a variable that is not set.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Undefined {
     IsEmpty,
     IsError,
 }
 
-/// Returns `base` and `fixed` with the variables of `[env]`, each of which can use earlier ones. `fixed` prevails.
+/// Merges `base`, `[env]` and `fixed`, in rising precedence. A value in `[env]` can refer to earlier variables.
 fn expand(spec: &Spec, base: &Variables, fixed: &Variables, undefined: Undefined) -> Result<Variables, LiveError> {
     let mut variables = base.clone();
     variables.extend(fixed.clone());
     for (name, value) in spec.env.iter().filter(|(name, _)| !fixed.contains_key(name)) {
         let expanded = shellexpand::env_with_context(value, |used| match lookup(&variables, used) {
+            // After an error, `shellexpand` uses the default of `${NAME:-default}`, if there is one.
             None if undefined == Undefined::IsError || value.contains(":-") => Err(()),
             found => Ok(Some(found.unwrap_or_default())),
         });
@@ -317,6 +324,7 @@ fn expand(spec: &Spec, base: &Variables, fixed: &Variables, undefined: Undefined
     Ok(variables)
 }
 
+/// Returns the value in `variables`, or else in Locklab's own environment.
 fn lookup(variables: &Variables, name: &str) -> Option<String> {
     let is_valid = !name.is_empty() && !name.contains(['=', '\0']);
     variables.get(name).cloned().or_else(|| is_valid.then(|| env::var(name).ok()).flatten())

@@ -1,4 +1,4 @@
-//! Locklab's own access to the temporary Redis, in all its databases.
+//! Locklab's own access to the temporary Redis, in all its databases. Each operation is a function in `keyspace.lua`.
 
 use locklab_core::race::{Key, ObservedKeyChange, RedisEntry, Stored, bytes_as_text};
 use locklab_core::time::Span;
@@ -41,10 +41,11 @@ impl KeyspaceClient {
     /// Returns every key with its value.
     pub fn entries(&mut self) -> Result<Vec<RedisEntry>, LiveError> {
         let reply = self.call("entries", [])?;
-        let entries = items(&reply).chunks_exact(5).map(|fields| RedisEntry {
-            key: Key { database: fields[0].integer().unwrap_or(0) as u32, name: bytes(&fields[1]).to_vec() },
-            expires: fields[2].integer().is_some_and(|ttl| ttl >= 0),
-            value: stored(&text(&fields[3]), items(&fields[4])),
+        let (records, _) = items(&reply).as_chunks();
+        let entries = records.iter().map(|[database, name, ttl, kind, value]| RedisEntry {
+            key: Key { database: database.integer().unwrap_or(0) as u32, name: bytes(name).to_vec() },
+            expires: ttl.integer().is_some_and(|ttl| ttl >= 0),
+            value: stored(&text(kind), items(value)),
         });
         Ok(entries.collect())
     }
@@ -67,10 +68,11 @@ impl KeyspaceClient {
 
     pub fn observe(&mut self, keys: &[Key]) -> Result<Vec<KeyObservation>, LiveError> {
         let reply = self.call("observe", key_arguments(keys))?;
-        let observations = items(&reply).chunks_exact(3).map(|fields| KeyObservation {
-            digest: fields[0].text().filter(|digest| !digest.is_empty()),
-            ttl: fields[1].integer().and_then(|millis| u64::try_from(millis).ok()).map(Span::from_millis),
-            is_collection: !matches!(fields[2].text().as_deref(), Some("none" | "string")),
+        let (records, _) = items(&reply).as_chunks();
+        let observations = records.iter().map(|[digest, ttl, kind]| KeyObservation {
+            digest: digest.text().filter(|digest| !digest.is_empty()),
+            ttl: ttl.integer().and_then(|millis| u64::try_from(millis).ok()).map(Span::from_millis),
+            is_collection: !matches!(kind.text().as_deref(), Some("none" | "string")),
         });
         Ok(observations.collect())
     }
@@ -108,7 +110,7 @@ pub fn changes(keys: Vec<Key>, before: Vec<KeyObservation>, after: Vec<KeyObserv
     changes.collect()
 }
 
-/// Reads the value of a key whose type is `kind`. What Redis returns in any order is sorted.
+/// Reads the value of a key whose type is `kind`. Pairs, such as the fields of a hash, are sorted.
 fn stored(kind: &str, values: &[Reply]) -> Stored {
     let pairs = |values: &[Reply]| {
         let mut pairs: Vec<(String, String)> =

@@ -1,8 +1,8 @@
 //! One proxied connection. Its two gates, one for each direction, report every step and reply to the
 //! [`TrafficRecorder`], and wait for as long as the current run holds them back.
 //!
-//! A Redis step runs alone, and its keys are read just before and after it. That shows what it did, even if it is a
-//! script.
+//! A [`Ticket`] identifies a step within the run. A Redis step is *observed*: it runs alone, and its keys are read just
+//! before and after it. That shows what it did, even if it is a script.
 
 use std::collections::VecDeque;
 use std::io::{self, Write};
@@ -20,11 +20,11 @@ use super::recorder::{Channel, PartialMessage, Traffic, TrafficRecorder};
 use crate::net::forward::{Gate, Listener, ProxiedConnection};
 use crate::resp::encode_command;
 
-/// Redis rejects this command itself, which keeps the replies of a pipeline in order.
+/// Replaces a Redis step that is to fail. The error then comes from Redis, so a pipeline's replies stay in order.
 const FAILING_COMMAND: &str = "ERROR-INJECTED-BY-LOCKLAB";
 
-/// How long other Redis steps wait for the reply to one.
-const TURN_TIMEOUT: Duration = Duration::from_secs(1);
+/// How long an observed step waits for its reply. No other step can be observed meanwhile.
+const REPLY_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The proxy for one service.
 #[derive(Clone)]
@@ -48,10 +48,10 @@ impl ServiceProxy {
     fn connect(&self, client: TcpStream) -> io::Result<()> {
         let conversation = if self.keyspace.is_some() { Conversation::with_redis() } else { Conversation::default() };
         let link = Arc::new(Link {
-            route: self.clone(),
+            proxy: self.clone(),
             number: self.count_connection(),
             conversation: Mutex::new(conversation),
-            flight: Mutex::default(),
+            in_flight: Mutex::default(),
             answered: Condvar::new(),
             connection: Arc::default(),
             call: Mutex::default(),
@@ -74,11 +74,13 @@ impl ServiceProxy {
     }
 }
 
+/// The state that the two gates of a connection share.
 struct Link {
-    route: ServiceProxy,
+    proxy: ServiceProxy,
     number: u64,
     conversation: Mutex<Conversation>,
-    flight: Mutex<Flight>,
+    in_flight: Mutex<InFlight>,
+    /// Signalled whenever the server has sent something or closed.
     answered: Condvar,
     /// The sockets, so that the driver can close them for as long as the link exists.
     connection: Arc<OnceLock<ProxiedConnection>>,
@@ -88,14 +90,16 @@ struct Link {
 
 /// What has been passed on, and not yet answered.
 #[derive(Default)]
-struct Flight {
+struct InFlight {
     unanswered: VecDeque<Unanswered>,
     /// The step that the last reply belonged to.
     last_answered: Option<Ticket>,
 }
 
 struct Unanswered {
+    /// `None` if it is not a recorded step.
     ticket: Option<Ticket>,
+    /// Whether it is a read that waits for work, such as `BLPOP`.
     is_blocking: bool,
     /// Whether the step's keys will be observed after the reply.
     is_observed: bool,
@@ -114,11 +118,12 @@ struct Request {
 /// A piece of the server's stream on its way to the client.
 struct Response {
     bytes: Vec<u8>,
-    /// The steps whose replies it has a part of.
+    /// The steps that these bytes answer, wholly or in part.
     tickets: Vec<Ticket>,
     recorder: Arc<TrafficRecorder>,
 }
 
+/// A [`ChunkRole`] after the recorder has seen the chunk. A step that it did not record is `Other`.
 #[derive(Clone, Copy)]
 enum Part {
     Start(Ticket),
@@ -136,7 +141,7 @@ impl Gate for Requests {
     fn receive(&self, bytes: &[u8]) -> Vec<Request> {
         let link = &self.0;
         if bytes.is_empty() {
-            link.route.recorder.update(|run| run.close(link.number));
+            link.proxy.recorder.update(|run| run.close(link.number));
         }
         let mut conversation = lock(&link.conversation);
         let chunks = conversation.read_requests(bytes);
@@ -145,21 +150,22 @@ impl Gate for Requests {
 
     fn deliver(&self, mut request: Request, server: &TcpStream) -> io::Result<()> {
         let link = &self.0;
-        let recorder = &link.route.recorder;
-        if matches!(request.part, Part::Other | Part::BlockingRead) && link.route.service.is_some() {
+        let recorder = &link.proxy.recorder;
+        // A frozen run also holds back the traffic that is not a step.
+        if matches!(request.part, Part::Other | Part::BlockingRead) && link.proxy.service.is_some() {
             drop(recorder.wait_while(|run| run.is_frozen));
         }
         if let Part::Start(ticket) = request.part {
             let fate = recorder.wait_while(|run| run.holds(ticket, Direction::Request)).run.fate(ticket);
             match fate {
                 Fate::Deliver => {}
-                Fate::Fail if link.route.keyspace.is_some() && !request.ends_block => {
+                Fate::Fail if link.proxy.keyspace.is_some() && !request.ends_block => {
                     request.bytes = encode_command(&Command::new([FAILING_COMMAND]));
                     request.keys.clear();
                 }
                 // A closed connection is the one error that every protocol has.
                 Fate::Fail | Fate::Drop => {
-                    link.route.recorder.state().run.settle(ticket);
+                    link.proxy.recorder.state().run.settle(ticket);
                     return Err(io::ErrorKind::ConnectionAborted.into());
                 }
             }
@@ -173,17 +179,18 @@ impl Gate for Replies {
 
     fn receive(&self, bytes: &[u8]) -> Vec<Response> {
         let link = &self.0;
-        let recorder = Arc::clone(&link.route.recorder);
+        let recorder = Arc::clone(&link.proxy.recorder);
         let mut tickets = Vec::new();
         if bytes.is_empty() {
-            let unanswered = std::mem::take(&mut lock(&link.flight).unanswered);
+            // The server has closed the connection, so no more replies will come.
+            let unanswered = std::mem::take(&mut lock(&link.in_flight).unanswered);
             let run = &mut recorder.state().run;
             unanswered.into_iter().filter_map(|request| request.ticket).for_each(|ticket| run.settle(ticket));
         } else {
             let replies = lock(&link.conversation).read_replies(bytes);
-            // Without the end of a reply, these bytes are the start of the next one.
+            // Bytes that complete no reply still belong to the oldest unanswered request.
             let count = replies.len().max(1);
-            tickets.extend(lock(&link.flight).unanswered.iter().take(count).filter_map(|request| request.ticket));
+            tickets.extend(lock(&link.in_flight).unanswered.iter().take(count).filter_map(|request| request.ticket));
             tickets.iter().for_each(|ticket| recorder.state().run.begin_return(*ticket));
             replies.into_iter().for_each(|reply| link.answer(reply));
         }
@@ -192,12 +199,9 @@ impl Gate for Replies {
     }
 
     fn deliver(&self, response: Response, mut client: &TcpStream) -> io::Result<()> {
-        drop(
-            response
-                .recorder
-                .wait_while(|run| response.tickets.iter().any(|ticket| run.holds(*ticket, Direction::Reply))),
-        );
-        client.write_all(&response.bytes)
+        let Response { bytes, tickets, recorder } = &response;
+        drop(recorder.wait_while(|run| tickets.iter().any(|ticket| run.holds(*ticket, Direction::Reply))));
+        client.write_all(bytes)
     }
 }
 
@@ -211,16 +215,16 @@ impl Drop for Response {
 impl Link {
     fn admit(&self, chunk: Chunk, protocol: Option<Protocol>) -> Request {
         let Chunk { bytes, role, has_reply, keys, password, ends_block } = chunk;
-        let mut state = self.route.recorder.state();
+        let mut state = self.proxy.recorder.state();
         password.iter().for_each(|password| state.secrets.add(password));
         if protocol == Some(Protocol::Http) {
             self.record_call(&mut state, &role, &bytes);
         }
-        let part = match (role, self.route.service) {
+        let part = match (role, self.proxy.service) {
             (ChunkRole::Step(message), Some(service)) => {
                 let known = state.protocols.entry(service).or_insert(Protocol::Unknown);
                 *known = protocol.unwrap_or(Protocol::Unknown).max(*known);
-                let channel = Channel { service, origin: self.route.origin, number: self.number };
+                let channel = Channel { service, origin: self.proxy.origin, number: self.number };
                 state.admit(channel, message).map_or(Part::Other, Part::Start)
             }
             (ChunkRole::Continuation, _) => Part::Continuation,
@@ -230,31 +234,36 @@ impl Link {
         Request { bytes, part, has_reply, keys, ends_block }
     }
 
+    /// Collects the bytes of each HTTP request that may write, for the comparison of outcomes.
     fn record_call(&self, state: &mut Traffic, role: &ChunkRole, bytes: &[u8]) {
         let mut call = lock(&self.call);
         if let ChunkRole::Step(message) = role {
             *call = (message.access == Access::Write).then(PartialMessage::default);
-            state.calls.extend(self.route.service.zip(call.clone()));
+            if let (Some(service), Some(call)) = (self.proxy.service, &*call) {
+                state.calls.push((service, Arc::clone(call)));
+            }
         }
-        call.iter().for_each(|call| lock(call).extend(bytes));
+        if let Some(call) = &*call {
+            lock(call).extend(bytes);
+        }
     }
 
-    /// Passes a request on. A Redis step runs alone, between two looks at its keys, so that its effect is known.
+    /// Passes a request on, and observes it if it is a Redis step with keys.
     fn send(&self, request: Request, server: &TcpStream) -> io::Result<()> {
         let ticket = if let Part::Start(ticket) = request.part { Some(ticket) } else { None };
-        let is_behind_blocking_read = lock(&self.flight).unanswered.iter().any(|earlier| earlier.is_blocking);
+        let is_behind_blocking_read = lock(&self.in_flight).unanswered.iter().any(|earlier| earlier.is_blocking);
         let is_observable = !request.keys.is_empty() && !is_behind_blocking_read;
-        let (Some(step), Some(keyspace), true) = (ticket, &self.route.keyspace, is_observable) else {
+        let (Some(step), Some(keyspace), true) = (ticket, &self.proxy.keyspace, is_observable) else {
             return self.write(&request, ticket, /* is_observed */ false, server);
         };
         let mut keyspace = lock(keyspace);
         let before = keyspace.observe(&request.keys).unwrap_or_default();
         let result = self.write(&request, ticket, /* is_observed */ true, server);
-        let is_unanswered = |flight: &mut Flight| result.is_ok() && !flight.unanswered.is_empty();
-        drop(self.answered.wait_timeout_while(lock(&self.flight), TURN_TIMEOUT, is_unanswered));
+        let is_unanswered = |in_flight: &mut InFlight| result.is_ok() && !in_flight.unanswered.is_empty();
+        drop(self.answered.wait_timeout_while(lock(&self.in_flight), REPLY_TIMEOUT, is_unanswered));
         // If Redis has gone, the driver's next command reports that.
         let after = keyspace.observe(&request.keys).unwrap_or_default();
-        let run = &mut self.route.recorder.state().run;
+        let run = &mut self.proxy.recorder.state().run;
         run.observe(step, changes(request.keys, before, after));
         run.settle(step);
         result
@@ -268,31 +277,33 @@ impl Link {
         mut server: &TcpStream,
     ) -> io::Result<()> {
         if let Part::Start(ticket) = request.part {
-            self.route.recorder.state().run.deliver(ticket, request.has_reply);
+            self.proxy.recorder.state().run.deliver(ticket, request.has_reply);
         }
         if request.has_reply {
             let is_blocking = matches!(request.part, Part::BlockingRead);
-            lock(&self.flight).unanswered.push_back(Unanswered { ticket, is_blocking, is_observed });
+            lock(&self.in_flight).unanswered.push_back(Unanswered { ticket, is_blocking, is_observed });
         }
         server.write_all(&request.bytes)
     }
 
+    /// Matches a reply with the oldest unanswered request.
     fn answer(&self, reply: ReplyKind) {
-        let mut flight = lock(&self.flight);
-        let run = &mut self.route.recorder.state().run;
-        let Some(request) = flight.unanswered.pop_front() else {
+        let mut in_flight = lock(&self.in_flight);
+        let run = &mut self.proxy.recorder.state().run;
+        let Some(request) = in_flight.unanswered.pop_front() else {
             // MySQL can report an error after the first rows.
             if let (ReplyKind::Error | ReplyKind::Duplicate | ReplyKind::Deadlock, Some(ticket)) =
-                (reply, flight.last_answered)
+                (reply, in_flight.last_answered)
             {
                 run.answer(ticket, reply);
             }
             return;
         };
-        if let Some(actor) = run.turn.filter(|_| request.is_blocking && reply == ReplyKind::Data) {
+        let has_worker_got_job = request.is_blocking && reply == ReplyKind::Data;
+        if has_worker_got_job && let Some(actor) = run.turn {
             run.record(actor, RequestEventKind::HandedOff);
         }
-        flight.last_answered = request.ticket;
+        in_flight.last_answered = request.ticket;
         if let Some(ticket) = request.ticket {
             run.answer(ticket, reply);
             if !request.is_observed {

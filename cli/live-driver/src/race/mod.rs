@@ -1,9 +1,9 @@
-//! Runs an unmodified application behind proxies, as the lab of a [race search](locklab_core::race).
+//! Runs an unmodified application behind proxies for a [race search](locklab_core::race), whose page defines the terms.
 //!
 //! ```text
 //! action --> server --> link --> Redis, database, API      reset, check and done use the direct addresses
 //!                        |
-//!                     recorder <-- turns <-- trial <-- Search
+//!                     recorder <-- turns <-- trial <-- RaceSearch
 //! ```
 //!
 //! This module has the processes, the sockets and the clock. The rules that they follow are in
@@ -62,7 +62,7 @@ pub fn race(spec: &Spec, options: &RaceOptions, console: &dyn Console) -> Result
     application.finish().and(result).map_err(into_error)
 }
 
-/// Returns the reason that a search has ended. Ctrl-C also reaches the temporary Redis, which can show first.
+/// Replaces `stop` by `Interrupted` after Ctrl-C. The signal also ends the temporary Redis, whose error can come first.
 fn or_interrupt(stop: Stop, console: &dyn Console) -> Stop {
     if console.is_interrupted() { Stop::Interrupted } else { stop }
 }
@@ -88,19 +88,22 @@ fn search(application: &mut Application) -> Result<RaceReport, Stop> {
         None => search.run(&mut trials),
     };
     let result = result.map_err(|stop| or_interrupt(stop, application.console));
-    let is_interrupted = result.is_err();
-    if !matches!(result, Err(Stop::Interrupted)) && !search.has_found_race() {
-        result?;
-    }
+    // After an interrupt, or an error once a race has been found, the trials so far are still reported.
+    let is_interrupted = match result {
+        Ok(()) => false,
+        Err(Stop::Interrupted) => true,
+        Err(_) if search.has_found_race() => true,
+        Err(stop) => return Err(stop),
+    };
     let command: Vec<String> =
         options.command.iter().map(|word| shell_word(&hide_in_word(application, word))).collect();
     let conditions = conditions(application, &comparer, &rehearsal, is_interrupted);
     Ok(RaceReport::new(&search, &conditions, &command.join(" ")))
 }
 
-/// Hides the passwords in a word of the command line. The name of the file stays as it is.
+/// Hides the passwords in a word of the command line. A word without a space or `=`, such as a path, is left alone.
 fn hide_in_word(application: &Application, word: &str) -> String {
-    if word.contains([' ', '=']) { application.hide(word) } else { word.to_owned() }
+    if word.contains([' ', '=']) { application.hide_secrets(word) } else { word.to_owned() }
 }
 
 fn conditions(

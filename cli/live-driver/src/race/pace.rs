@@ -1,7 +1,8 @@
 //! Runs a request alone, and waits for the end of its work, which can come well after its response.
 //!
-//! The first run is watched for over a second, to tell such work from background traffic. Later runs wait only as long
-//! as [`Finishing`] says.
+//! The first run is *watched*: the driver keeps recording after the response, to tell such work from background traffic
+//! such as a worker's polling. Later runs wait only as long as [`Finishing`] says. `done` and `state` are the user's
+//! commands that tell whether the work has finished, and that print the data.
 
 use locklab_core::race::schedule::{Finishing, QUIET, SHORT_WATCH, WATCH, watch_time};
 use locklab_core::race::{Actor, Noise, RunTrace, SerialRun, Step};
@@ -17,7 +18,7 @@ pub const DONE_INTERVAL: Span = Span::from_millis(10);
 /// What has been learned about the time that a request needs after its response.
 #[derive(Clone, Debug, Default)]
 pub struct Pace {
-    /// For how long the application was watched for work after a response, unless `done` says that.
+    /// The shortest time for which a response was watched. `None` with `done`, or if no process was left to watch.
     pub watched_for: Option<Span>,
     finishing: Finishing,
 }
@@ -50,8 +51,8 @@ impl Pace {
         Ok(())
     }
 
-    /// Watches what follows the response to `actor`, and tells its work from background traffic: the first stops, and
-    /// the second goes on. `initial` is what `state` printed before the requests.
+    /// Watches what follows the response to `actor`, and tells its work, which stops, from background traffic, which
+    /// goes on. `initial` is what `state` printed before the requests.
     pub fn watch(&mut self, application: &mut Application, actor: Actor, initial: Option<&str>) -> Result<(), Stop> {
         await_done(application, actor)?;
         let ended = application.recorder.state().run.now();
@@ -67,6 +68,7 @@ impl Pace {
         };
         let work = remove_background(application, watch)?;
         let last = work.steps_of(actor).next_back().map_or(Time::START, Step::last_time);
+        // The data has changed since the action ended, and no step of the request explains that.
         if last <= ended && application.read_state()? != state_at_end {
             return Err(still_working());
         }
@@ -87,8 +89,12 @@ pub fn still_working() -> Stop {
 
 fn await_done(application: &mut Application, actor: Actor) -> Result<(), Stop> {
     let limit = application.options.command_limit();
-    let is_done =
-        |application: &mut Application| Ok(application.is_done()? || application.wait(DONE_INTERVAL).map(|()| false)?);
+    let is_done = |application: &mut Application| {
+        if application.is_done()? {
+            return Ok(true);
+        }
+        application.wait(DONE_INTERVAL).map(|()| false)
+    };
     if application.wait_until(limit, is_done)? {
         return Ok(());
     }
@@ -106,6 +112,7 @@ fn await_done(application: &mut Application, actor: Actor) -> Result<(), Stop> {
 /// Learns the background traffic, and returns the current trace without it.
 fn remove_background(application: &mut Application, watch: Span) -> Result<RunTrace, Stop> {
     if await_no_new_label(application, watch)? {
+        // Whatever arrives from now on is background traffic, including what `done` causes.
         let start = application.recorder.state().run.trace.steps.len();
         application.wait_until(watch.min(WATCH), |application| application.is_done().map(|_| false))?;
         let state = &mut *application.recorder.state();
@@ -116,15 +123,15 @@ fn remove_background(application: &mut Application, watch: Span) -> Result<RunTr
     Ok(state.noise.remove_from(&state.run.trace))
 }
 
-/// Waits until no new label has come for `watch`. Returns whether messages with known labels kept coming, which are
-/// then background traffic.
+/// Waits until no new label has come for `watch`. Returns whether known labels were still repeating after the last new
+/// one, which shows that there is background traffic. A label is a step without its values, such as `GET stock`.
 fn await_no_new_label(application: &mut Application, watch: Span) -> Result<bool, Stop> {
     let mut seen = Noise::default();
     let mut count = 0;
     let mut last_new = application.recorder.state().run.now();
     let mut has_repeats = false;
     application.wait_until(application.options.command_limit(), |application| {
-        // `done` may ask the application, and that traffic is background too.
+        // `done` may call the application. Running it here makes that traffic count as background too.
         application.is_done()?;
         let run = &application.recorder.state().run;
         for step in &run.trace.steps[count..] {

@@ -1,5 +1,5 @@
-//! The state that the driver shares with the threads of all proxies: the current [`JsonRun`] and its clock, under one
-//! lock.
+//! The state that the driver shares with the threads of all proxies: the current [`ScheduledRun`] and its clock,
+//! under one lock.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, OnceLock, PoisonError, Weak};
@@ -26,20 +26,20 @@ pub struct TrafficRecorder {
 pub struct Traffic {
     /// The current run.
     pub run: ScheduledRun,
-    /// When it began.
+    /// When the current run began.
     start: Instant,
     /// The background traffic that has been learned so far.
     pub noise: Noise,
-    /// The labels that are not recorded at the moment.
+    /// The labels that are not recorded at the moment: those that the user's `state` command causes, while it runs.
     pub muted: Vec<Label>,
     pub secrets: Secrets,
-    /// What the clients of each service spoke. Of several protocols, the last in their order is kept.
+    /// The protocol of each service, by its index. If its connections differ, the greatest [`Protocol`] is kept.
     pub protocols: BTreeMap<usize, Protocol>,
     /// The services that a proxy could not connect to.
     pub unreachable: BTreeSet<usize>,
     /// The number of connections so far.
     pub connections: u64,
-    /// Those that may still be open.
+    /// The connections that may still be open.
     pub open: Vec<Weak<OnceLock<ProxiedConnection>>>,
     /// The HTTP requests since the last reset that may have had an effect, each with the index of its service.
     pub calls: Vec<(usize, PartialMessage)>,
@@ -49,10 +49,10 @@ pub struct Traffic {
     pub baseline: Option<Baseline>,
 }
 
-/// What has arrived of a message so far.
+/// The bytes of an HTTP request that have arrived so far.
 pub type PartialMessage = Arc<Mutex<Vec<u8>>>;
 
-/// A proxied connection.
+/// Identifies a proxied connection: the index of its service, the process that opened it, and its serial number.
 #[derive(Clone, Copy, Debug)]
 pub struct Channel {
     pub service: usize,
@@ -79,21 +79,21 @@ impl TrafficRecorder {
         TrafficRecorder { state: Mutex::new(state), changed: Condvar::new() }
     }
 
-    /// Locks the state. The time of its run is that of this moment, and stands still until the lock is released.
+    /// Locks the state, and sets the run's clock to the present. The clock stands still until the lock is released.
     pub fn state(&self) -> MutexGuard<'_, Traffic> {
         let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
         state.advance_clock();
         state
     }
 
-    /// Changes the run in a way that may let a waiting message go.
+    /// Changes the run, and wakes the proxies whose messages are waiting.
     pub fn update<T>(&self, change: impl FnOnce(&mut ScheduledRun) -> T) -> T {
         let result = change(&mut self.state().run);
         self.changed.notify_all();
         result
     }
 
-    /// Ends the run, lets its messages go, and returns its trace.
+    /// Starts a new run, which releases all held messages. Returns the trace of the run that has ended.
     pub fn next_run(&self) -> RunTrace {
         let mut state = self.state();
         let next = state.run.next();
@@ -104,7 +104,7 @@ impl TrafficRecorder {
         ended.trace
     }
 
-    /// Blocks a proxy's thread for as long as `is_held` says.
+    /// Blocks a proxy's thread for as long as `is_held` returns true.
     pub fn wait_while(&self, mut is_held: impl FnMut(&mut ScheduledRun) -> bool) -> MutexGuard<'_, Traffic> {
         let has_to_wait = |state: &mut Traffic| {
             state.advance_clock();
@@ -135,14 +135,13 @@ impl Traffic {
         self.run.advance_to(now);
     }
 
-    /// Returns a message as the first step of `actor`.
+    /// Builds the step for a message. Its `actor` and `occurrence` are provisional: [`schedule::admit`] corrects them.
     fn describe(&self, actor: Actor, channel: Channel, message: ProtocolMessage) -> Step {
         let ProtocolMessage { verb, object, variant, access, touches, is_conditional } = message;
         let unmasked = Names::default();
         let names = self.baseline.as_ref().map_or(&unmasked, |baseline| &baseline.names);
         let label = Label { service: channel.service, verb, object: self.secrets.hide_in_name(&object), variant };
-        let named =
-            |touch: Touch| names.mask_touch(Touch { object: self.secrets.hide_in_name(&touch.object), ..touch });
+        let mask = |touch: Touch| names.mask_touch(Touch { object: self.secrets.hide_in_name(&touch.object), ..touch });
         Step {
             actor,
             is_inferred: false,
@@ -151,7 +150,7 @@ impl Traffic {
             name: StepName { label: Label { object: names.mask(&label.object), ..label.clone() }, occurrence: 1 },
             label,
             access,
-            touches: touches.into_iter().map(named).collect(),
+            touches: touches.into_iter().map(mask).collect(),
             is_conditional,
             connection: channel.number,
             sent: self.run.now(),

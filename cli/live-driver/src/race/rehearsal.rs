@@ -2,6 +2,9 @@
 //!
 //! After a warm-up, each order runs twice, so that whatever differs between identical runs can be masked. Most mistakes
 //! in the user's commands show here, such as a `reset` that misses a table, and each gets its own message.
+//!
+//! `reset`, `check`, `state` and `done` are those commands. An *action* is the command that sends a request, and its
+//! exit code and output are the request's *answer*.
 
 use locklab_core::i18n::Text;
 use locklab_core::race::schedule::{SHORT_WATCH, WATCH};
@@ -25,7 +28,7 @@ pub struct Rehearsal {
     pub baseline: Baseline,
     /// What `check` or `state` prints after each serial order.
     pub states: Vec<String>,
-    /// Whether that is also what it prints before the requests.
+    /// Whether `state` prints the same after every serial order as before the requests.
     pub is_state_constant: bool,
     pub pace: Pace,
     /// The race that a serial run has already shown, if any has.
@@ -56,10 +59,11 @@ pub fn rehearse(application: &mut Application, comparer: &mut Comparer) -> Resul
         runs.push(pace.run_both(application, first)?);
         sqlite = sqlite.or(databases.changed());
         expect_steps(application, &runs[number], sqlite.as_deref())?;
-        if number == 1 {
+        let has_tried_both_orders = number == 1;
+        if has_tried_both_orders {
             expect_a_success(&runs)?;
         }
-        match application.read()? {
+        match application.run_judge()? {
             Some(reading) if !reading.is_success => {
                 serial_failure = Some(explain_failure(application, &mut pace, &runs[number], reading)?);
                 break;
@@ -71,18 +75,21 @@ pub fn rehearse(application: &mut Application, comparer: &mut Comparer) -> Resul
         }
     }
     expect_restored_rows(application, comparer)?;
-    initial.iter().try_for_each(|initial| expect_stable_state(application, comparer, initial, &states))?;
+    if let Some(initial) = &initial {
+        expect_stable_state(application, comparer, initial, &states)?;
+    }
     let is_state_constant = initial.is_some_and(|initial| states.iter().all(|state| *state == initial));
     if is_state_constant && states[0].is_empty() {
         let problem = quote(
             tr!("`state` is empty both before and after the requests"),
-            &application.read()?.map(|reading| reading.log).unwrap_or_default(),
+            &application.run_judge()?.map(|reading| reading.log).unwrap_or_default(),
         );
         return Err(Stop::bad_input(problem, tr!("it must print the data that the requests change")));
     }
     application.recorder.state().noise.separate(&mut runs);
     let mut baseline = Baseline::learn(&warm_up, &runs, application.spec.has_identical_actions());
     if let Some(file) = sqlite {
+        // The SQLite file is a more specific explanation of the work that the proxies did not see.
         baseline.unreached.retain(|sign| !matches!(sign, Unreached::BypassesProxies(_)));
         baseline.unreached.insert(0, Unreached::SqliteFile(file));
     }
@@ -102,7 +109,7 @@ pub fn rehearse(application: &mut Application, comparer: &mut Comparer) -> Resul
 fn warm_up(application: &mut Application, pace: &mut Pace, initial: Option<&str>) -> Result<RunTrace, Stop> {
     await_first_answer(application)?;
     let trace = application.recorder.state().run.trace.clone();
-    // Nothing that follows could make up for this, and `done` may never succeed.
+    // Report an action that failed without sending a step now, because waiting for `done` might only time out.
     if trace.steps.is_empty() && trace.answer(Actor::A).is_some_and(Answer::is_failure) {
         expect_steps(application, &SerialRun { first: Actor::A, trace }, None)?;
     }
@@ -118,14 +125,15 @@ fn warm_up(application: &mut Application, pace: &mut Pace, initial: Option<&str>
     Ok(application.recorder.state().noise.remove_from(&trace))
 }
 
-/// Runs A. If it calls a server on a port that Locklab does not know, it is run again until that server is ready.
+/// Runs A, and repeats it while it fails because a server on a port that Locklab does not know may still be starting.
 pub fn await_first_answer(application: &mut Application) -> Result<(), Stop> {
     let has_answered = |application: &mut Application| {
         application.recorder.next_run();
         application.start_action(Actor::A)?;
         application.await_action(Actor::A)?;
         let has_failed = application.recorder.state().run.trace.answer(Actor::A).is_some_and(Answer::is_failure);
-        if !has_failed || !application.spec.names_local_host() || !servers::has_no_open_port(application) {
+        let should_retry = has_failed && application.spec.names_local_host() && servers::has_no_open_port(application);
+        if !should_retry {
             return Ok(true);
         }
         application.wait(SHORT_WATCH).map(|()| false)
@@ -136,7 +144,8 @@ pub fn await_first_answer(application: &mut Application) -> Result<(), Stop> {
 /// Finds out why `check` or `state` failed after a serial run.
 ///
 /// # Errors
-/// Fails unless two workers did the same work, and the check passes without one of them.
+/// Almost always, with the explanation. The exception is a race within one request: two workers made the same write,
+/// and the check passes without one of them.
 fn explain_failure(
     application: &mut Application,
     pace: &mut Pace,
@@ -149,7 +158,7 @@ fn explain_failure(
     }
     if application.has_processes() {
         application.wait(WATCH)?;
-        if application.read()?.is_some_and(|reading| reading.is_success) {
+        if application.run_judge()?.is_some_and(|reading| reading.is_success) {
             return Err(still_working());
         }
     }
@@ -157,15 +166,14 @@ fn explain_failure(
         "it must pass when the requests run one after the other, and `reset` must undo all that they do ({answers})",
         answers = answers(&run.trace, run.first)
     );
-    if let Some(twins) = run.trace.write_by_two_workers().map(|twins| twins.map(|index| &run.trace.steps[index])) {
-        if passes_without(application, pace, run, twins[0].origin.max(twins[1].origin))? {
+    if let Some(indexes) = run.trace.write_by_two_workers() {
+        let [write, duplicate] = indexes.map(|index| &run.trace.steps[index]);
+        let later_server = write.origin.max(duplicate.origin);
+        if passes_without(application, pace, run, later_server)? {
             return Ok(SerialFailure { trace: run.trace.clone(), problem: Problem::Check(text) });
         }
-        hint = tr!(
-            "{hint}. Two servers both sent `{step}` for one request, so they may race",
-            hint,
-            step = twins[0].text()
-        );
+        hint =
+            tr!("{hint}. Two servers both sent `{step}` for one request, so they may race", hint, step = write.text());
     }
     let problem = tr!(
         "`check` fails without any concurrency, after {first} and then {second}",
@@ -187,7 +195,7 @@ fn passes_without(
     application.reset()?;
     let again = pace.run_both(application, run.first)?;
     let statuses = |run: &SerialRun| Actor::BOTH.map(|actor| run.trace.answer(actor).map(|answer| answer.status));
-    Ok(statuses(&again) == statuses(run) && application.read()?.is_some_and(|reading| reading.is_success))
+    Ok(statuses(&again) == statuses(run) && application.run_judge()?.is_some_and(|reading| reading.is_success))
 }
 
 fn answers(trace: &RunTrace, first: Actor) -> Text {
@@ -200,7 +208,8 @@ fn answers(trace: &RunTrace, first: Actor) -> Text {
 fn expect_steps(application: &Application, run: &SerialRun, sqlite: Option<&str>) -> Result<(), Stop> {
     let answer = run.trace.answer(run.first);
     let unreachable = application.recorder.state().unreachable.first().copied();
-    if let Some(service) = unreachable.filter(|_| answer.is_some_and(Answer::is_failure)) {
+    let has_failed = answer.is_some_and(Answer::is_failure);
+    if has_failed && let Some(service) = unreachable {
         let target = &application.environment.services[service];
         return Err(Stop::unreachable(target.address, &target.variable));
     }
@@ -269,6 +278,7 @@ fn expect_stable_state(
     initial: &str,
     states: &[String],
 ) -> Result<(), Stop> {
+    // Runs that are two apart in `ORDERS` have the same order.
     let Some((first, second)) = states.iter().zip(&states[2..]).find(|(first, again)| first != again) else {
         return Ok(());
     };
@@ -292,11 +302,13 @@ fn expect_stable_state(
 fn expect_restored_rows(application: &Application, comparer: &Comparer) -> Result<(), Stop> {
     let comparison = &comparer.comparison;
     let is_restored = application.spec.has_snapshot || application.spec.reset.is_some();
-    let problem = match comparison.changed_table().filter(|_| !is_restored) {
-        Some(table) => Some(tr!("the requests change `{table}`, and nothing restores it", table)),
-        None => comparison.survivor().map(|name| tr!("`reset` does not restore `{name}`", name)),
-    };
-    problem.map_or(Ok(()), |problem| Err(not_restored(problem)))
+    if !is_restored && let Some(table) = comparison.changed_table() {
+        return Err(not_restored(tr!("the requests change `{table}`, and nothing restores it", table)));
+    }
+    if let Some(name) = comparison.survivor() {
+        return Err(not_restored(tr!("`reset` does not restore `{name}`", name)));
+    }
+    Ok(())
 }
 
 fn not_restored(problem: Text) -> Stop {

@@ -54,6 +54,7 @@ pub fn set_up(application: &mut Application) -> Result<(), Stop> {
 
 fn run_setup(application: &mut Application, command: &str) -> Result<(), Stop> {
     application.console.show_status(&tr!("Running `setup`"));
+    // Until the servers start, placeholders listen on their ports and keep the connections that `setup` opens.
     let (sender, callers) = mpsc::channel();
     let mut placeholders = Vec::new();
     for port in &application.environment.ports {
@@ -134,7 +135,7 @@ fn await_port(application: &mut Application, index: usize) -> Result<(), Stop> {
     Err(Stop::could_not_run(application.with_output(problem, &application.servers[index]), Some(hint)))
 }
 
-/// Waits for a process whose port no command uses. It is probably a worker, which has none.
+/// Waits for a server whose port variable no command mentions. It is probably a worker, which listens on no port.
 fn await_worker(application: &mut Application, index: usize, connections_before: u64) -> Result<(), Stop> {
     let port = application.environment.ports[index];
     let is_ready = |application: &mut Application| {
@@ -147,7 +148,7 @@ fn await_worker(application: &mut Application, index: usize, connections_before:
     application.wait_until(WORKER_LIMIT, is_ready).map(drop)
 }
 
-/// Returns whether the port accepts connections, and otherwise lets a moment pass.
+/// Returns whether the port accepts connections, after a short wait if it does not.
 fn probe(application: &mut Application, port: u16) -> Result<bool, Stop> {
     if accepts(port) {
         return Ok(true);

@@ -27,15 +27,15 @@ pub type Variables = BTreeMap<String, String>;
 /// Starts commands in the folder of the user's file.
 #[derive(Debug)]
 pub struct Shell {
-    folder: PathBuf,
-    /// Where the outputs are kept.
-    dir: PathBuf,
+    working_dir: PathBuf,
+    output_dir: PathBuf,
     supervisor: Supervisor,
 }
 
 /// A command that has been started. Dropping it ends all its processes.
 #[derive(Debug)]
 pub struct Process {
+    /// The helper process that starts the command, reports its exit, and lives as long as any descendant.
     reaper: Child,
     exit: Arc<OnceLock<CommandExit>>,
     stdout: PathBuf,
@@ -50,13 +50,13 @@ pub struct CommandExit {
 }
 
 impl Shell {
-    pub fn new(folder: PathBuf, dir: PathBuf, supervisor: Supervisor) -> Shell {
-        Shell { folder, dir, supervisor }
+    pub fn new(working_dir: PathBuf, output_dir: PathBuf, supervisor: Supervisor) -> Shell {
+        Shell { working_dir, output_dir, supervisor }
     }
 
     /// Returns the files with the standard output and the standard error of the last command called `name`.
     pub fn output_files(&self, name: &str) -> [PathBuf; 2] {
-        ["out", "err"].map(|extension| self.dir.join(name).with_extension(extension))
+        ["out", "err"].map(|extension| self.output_dir.join(name).with_extension(extension))
     }
 
     /// Empties the output files of `name`, and returns the one for errors.
@@ -70,11 +70,11 @@ impl Shell {
     pub fn spawn(&mut self, name: &str, command: &str, variables: &Variables) -> Result<Process, LiveError> {
         let errors = self.clear_output(name)?;
         let [stdout, stderr] = self.output_files(name);
-        // The reaper reports on its standard output, so the command gets another one.
+        // The reaper reports the exit on its standard output, so the command's is redirected to a file.
         let script = format!("exec >{} </dev/null; {command}", shell_word(&stdout.to_string_lossy()));
         let mut reaper = tree::start(
             &script,
-            |helper| helper.current_dir(&self.folder).envs(variables).stdout(Stdio::piped()).stderr(errors),
+            |helper| helper.current_dir(&self.working_dir).envs(variables).stdout(Stdio::piped()).stderr(errors),
             |id| self.supervisor.register_tree(id),
         )?;
         drop(reaper.stdin.take());
@@ -115,7 +115,7 @@ impl Process {
         Some(tail(&self.stdout)).filter(|text| !text.is_empty()).unwrap_or_else(|| tail(&self.stderr))
     }
 
-    /// Returns the ends of both outputs.
+    /// Returns the last lines of both outputs.
     pub fn log(&self) -> String {
         format!("{}\n{}", tail(&self.stdout), tail(&self.stderr)).trim().to_owned()
     }
@@ -142,6 +142,7 @@ fn tail(path: &Path) -> String {
     });
     let text = anstream::adapter::strip_str(&String::from_utf8_lossy(&bytes)).to_string();
     let lines: Vec<&str> = text.trim().lines().collect();
+    // If the read began in the middle of the file, the first line is probably cut off.
     let partial_lines = usize::from(start > 0 && lines.len() > 1);
     lines[lines.len().saturating_sub(TAIL_LINES).max(partial_lines)..].join("\n")
 }

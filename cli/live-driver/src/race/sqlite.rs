@@ -27,7 +27,7 @@ impl SqliteFiles {
         SqliteFiles(databases)
     }
 
-    /// Returns the name of one that has been written since it was found.
+    /// Returns the file name of a database that has been written since [`find`](Self::find).
     pub fn changed(&self) -> Option<String> {
         let (path, _) = self.0.iter().find(|(path, written)| last_write(path) != **written)?;
         Some(path.file_name()?.to_string_lossy().into_owned())
@@ -39,7 +39,7 @@ fn is_database(path: &Path) -> bool {
     File::open(path).and_then(|mut file| file.read_exact(&mut header)).is_ok() && header == *HEADER
 }
 
-/// A write may have reached only the write-ahead log. A reader leaves that empty.
+/// Returns when the database or its write-ahead log was modified. An empty log, which a reader creates, is ignored.
 fn last_write(path: &Path) -> Option<SystemTime> {
     let log = PathBuf::from(format!("{}-wal", path.display()));
     let files = [path, &log].into_iter().filter_map(|file| fs::metadata(file).ok());

@@ -1,14 +1,16 @@
 //! Runs one trial on the application, and judges it.
 //!
-//! A trial resets the data, and sets a *trap* for each preemption of its plan. It starts the first request, which runs
-//! until a trap holds one of its steps, and then gives the turn to the other. Once both have finished, the user's check
-//! or the comparison gives the outcome.
+//! A trial resets the data, and sets a *trap* for each preemption of its plan: a step that the proxy will hold back. It
+//! starts the first request, which runs until a trap holds one of its steps, and then gives the turn to the other. Once
+//! both have finished, the user's check or the comparison with the serial runs gives the outcome.
+//!
+//! [`locklab_core::race`] defines the other terms, such as *action* and *answer*.
 
 use std::time::Instant;
 
 use locklab_core::i18n::Text;
 use locklab_core::race::schedule::{
-    Cast, DEADLOCK, Ending, RequestStatus, ScheduledRun, TrapEffect, blocked_after_last_step, patience,
+    DEADLOCK, Ending, Participants, RequestStatus, ScheduledRun, TrapEffect, blocked_after_last_step, patience,
     patience_with_both, silence_limit,
 };
 use locklab_core::race::{
@@ -26,13 +28,13 @@ use super::stop::Stop;
 use super::turns::Turns;
 
 /// How long to wait for the steps that a request sends in parallel with its paused one.
-const PARALLEL_STEPS: Span = Span::from_millis(5);
+const PARALLEL_WAIT: Span = Span::from_millis(5);
 
-/// The wait before a failed check is run again, in case something was still being written.
-const SECOND_LOOK: Span = Span::from_millis(100);
+/// A short wait for work that is still in flight, as before a failed check is run again.
+const SETTLE_TIME: Span = Span::from_millis(100);
 
 /// The time for a server to finish a request whose client has gone, or for one that has just been unblocked.
-const DRAIN: Span = Span::from_millis(1_500);
+const DRAIN_TIME: Span = Span::from_millis(1_500);
 
 /// The [`Lab`] that runs trials on a real application.
 pub struct Trials<'a, 'r> {
@@ -61,24 +63,24 @@ impl Lab for Trials<'_, '_> {
 
     fn run(&mut self, plan: &TrialPlan) -> Result<Trial, Stop> {
         let is_hostile = plan.kind != Kind::Pause || self.stops;
-        let mut trial = self.guarded(plan, is_hostile, |trials| match plan.kind {
+        let mut trial = self.run_fresh(plan, is_hostile, |trials| match plan.kind {
             Kind::Error => trials.fail_step(plan),
             Kind::Pause | Kind::LongPause | Kind::Expiry => trials.interleave(plan, Span::ZERO, trials.long_pause()),
         })?;
-        // Repetitions do not stop.
+        // Only the requested trial waits for the user, not the repetitions that confirm it.
         self.stops = false;
         if let (Kind::LongPause, TrialOutcome::GaveUp, Some(pause)) =
             (plan.kind, &trial.outcome, trial.trace.pauses().pop())
         {
-            // A client has timed out, so try again with a pause that it will sit through.
-            let bearable = Span(pause.length().micros() / 3 * 2);
-            trial = self.guarded(plan, is_hostile, |trials| trials.interleave(plan, Span::ZERO, bearable))?;
+            // A client has timed out, so try again with two thirds of the pause.
+            let shorter = Span(pause.length().micros() / 3 * 2);
+            trial = self.run_fresh(plan, is_hostile, |trials| trials.interleave(plan, Span::ZERO, shorter))?;
         }
         Ok(trial)
     }
 
     fn run_control(&mut self, trial: &Trial, control: Control) -> Result<Trial, Stop> {
-        self.guarded(&trial.plan, /* is_hostile */ true, |trials| match control {
+        self.run_fresh(&trial.plan, /* is_hostile */ true, |trials| match control {
             Control::Alone => trials.pause_alone(trial, TrapEffect::Pause),
             Control::InOrder => trials.pause_alone(trial, TrapEffect::Freeze),
             Control::LateStart => {
@@ -121,14 +123,15 @@ impl<'a, 'r> Trials<'a, 'r> {
     }
 
     /// Runs a trial on reset data. A server that a fault makes exit is restarted; any other exit ends the search.
-    fn guarded(
+    fn run_fresh(
         &mut self,
         plan: &TrialPlan,
         is_hostile: bool,
         run: impl FnOnce(&mut Self) -> Result<Report, Stop>,
     ) -> Result<Trial, Stop> {
         let start = Instant::now();
-        match self.comparer.reset(self.application).and_then(|()| self.application.look()) {
+        // A server may exit only now because of the previous trial.
+        match self.comparer.reset(self.application).and_then(|()| self.application.poll()) {
             Err(Stop::ServerExited(_)) if self.was_hostile => {
                 self.restart()?;
                 self.comparer.reset(self.application)?;
@@ -154,12 +157,12 @@ impl<'a, 'r> Trials<'a, 'r> {
         })
     }
 
-    /// Runs both requests under the schedule of `plan`. Each pause starts with `delay`, in which neither moves, and a
-    /// long one lasts at most `long_pause`.
+    /// Runs both requests under the schedule of `plan`. Each pause starts with `delay`, in which neither request moves.
+    /// The pause of a `LongPause` trial lasts at most `long_pause`.
     fn interleave(&mut self, plan: &TrialPlan, delay: Span, long_pause: Span) -> Result<Report, Stop> {
         self.start(&plan.preemptions, TrapEffect::Pause, plan.first().actor)?;
         for (index, preemption) in plan.preemptions.iter().enumerate() {
-            match self.run_to_trap(Cast::Both, plan.preemptions.len() - index - 1)? {
+            match self.run_to_trap(Participants::Both, plan.preemptions.len() - index - 1)? {
                 Ending::Reached => self.prepare_pause(plan, preemption)?,
                 ending => return self.conclude(ending, /* has_waited */ false).map(Report::missed),
             }
@@ -180,7 +183,7 @@ impl<'a, 'r> Trials<'a, 'r> {
         let other = actor.other();
         let limit = self.application.options.command_limit();
         let mut status = self.turns().await_status(other, limit, |status| *status != RequestStatus::Working)?;
-        // The last pause goes on until the other request has finished or is blocked, and a long one beyond that.
+        // The last pause lasts until the other request has finished or is blocked. A long pause outlasts the blocking.
         let has_waited = matches!(status, RequestStatus::Blocked(_));
         if plan.kind == Kind::LongPause && status != RequestStatus::Finished {
             let elapsed = self.with_run(|run| run.now().since(run.turn_start));
@@ -192,8 +195,8 @@ impl<'a, 'r> Trials<'a, 'r> {
             status = self.turns().await_status(other, rest, is_over)?;
         }
         self.stop_for_user(&tr!("{other} has run as far as it can, and {actor} is still paused.", actor, other))?;
-        let silent = self.with_run(|run| blocked_after_last_step(run, other));
-        let sent = self.with_run(|run| run.trace.steps_of(other).count());
+        let silently_blocked = self.with_run(|run| blocked_after_last_step(run, other));
+        let sent_before = self.with_run(|run| run.trace.steps_of(other).count());
         if !self.turns().has_given_up() {
             self.turns().switch(other, &status)?;
         }
@@ -201,15 +204,15 @@ impl<'a, 'r> Trials<'a, 'r> {
         let report = self.conclude(ending, has_waited)?;
         let blocked = match status {
             RequestStatus::Blocked(blocked) => Some(blocked),
-            RequestStatus::Working | RequestStatus::Held => Some(silent),
-            // It sent more steps after the pause, so its job was waiting, as when the only worker was paused.
-            RequestStatus::Idle => (report.trace.steps_of(other).count() > sent).then_some(silent),
+            RequestStatus::Working | RequestStatus::Held => Some(silently_blocked),
+            // If it sent more steps after the pause, its job was waiting, as when the only worker was paused.
+            RequestStatus::Idle => (report.trace.steps_of(other).count() > sent_before).then_some(silently_blocked),
             RequestStatus::Finished => None,
         };
         Ok(Report { blocked, ..report })
     }
 
-    /// Holds the same steps as `trial`, for as long, but runs the second request only after the first.
+    /// Repeats the pauses of `trial`, at the same steps and for the same time, but runs one request after the other.
     fn pause_alone(&mut self, trial: &Trial, effect: TrapEffect) -> Result<Report, Stop> {
         let plan = &trial.plan;
         let mut ending = Ending::Finished;
@@ -218,7 +221,7 @@ impl<'a, 'r> Trials<'a, 'r> {
             let traps: Vec<Preemption> = plan.preemptions.iter().filter(is_own).cloned().collect();
             self.start(&traps, effect, actor)?;
             for (index, pause) in trial.trace.pauses().iter().filter(|pause| pause.actor == actor).enumerate() {
-                if self.run_to_trap(Cast::Started, traps.len() - index - 1)? == Ending::Reached {
+                if self.run_to_trap(Participants::Started, traps.len() - index - 1)? == Ending::Reached {
                     self.expire_leases(plan)?;
                     // A pause that waited for the user need not be as long again.
                     let limit = self.long_pause() + self.application.options.command_limit();
@@ -242,31 +245,29 @@ impl<'a, 'r> Trials<'a, 'r> {
         let other = actor.other();
         let baseline = self.baseline;
         self.start(&plan.preemptions, TrapEffect::Fail, actor)?;
-        if self.run_to_trap(Cast::Started, 0)? != Ending::Reached {
+        if self.run_to_trap(Participants::Started, 0)? != Ending::Reached {
             return self.abandon(TrialOutcome::Missed);
         }
         // A request that still runs may be about to retry the step.
-        if !self
-            .application
-            .wait_until(DEADLOCK + patience(baseline, actor), |application| Ok(!application.is_running(actor)))?
-        {
+        let limit = DEADLOCK + patience(baseline, actor);
+        let has_exited = self.application.wait_until(limit, |application| Ok(!application.is_running(actor)))?;
+        if !has_exited {
             return self.abandon(TrialOutcome::GaveUp);
         }
         let may_work_on = self.with_run(|run| baseline.profiles[actor].may_work_after(run.trace.answer(actor)));
         let grace = if may_work_on { DEADLOCK } else { patience(baseline, actor) };
-        if self
-            .application
-            .wait_until(grace, |application| Ok(held_locks(application, baseline, actor, |_| true)?.is_empty()))?
-        {
+        let has_released =
+            |application: &mut Application| Ok(held_locks(application, baseline, actor, |_| true)?.is_empty());
+        if self.application.wait_until(grace, has_released)? {
             return self.abandon(TrialOutcome::Passed);
         }
 
         // The request has left a lock behind. See whether the other one still gets it.
         self.application.start_action(other)?;
         let ending = self.finish(Kind::Error)?;
-        let left = held_locks(self.application, baseline, actor, |_| true)?;
+        let leaked = held_locks(self.application, baseline, actor, |_| true)?;
         let trace = self.with_run(|run| run.trace.clone());
-        if left.is_empty() || baseline.lock_use(&trace).has_acquired_any(other, &left) {
+        if leaked.is_empty() || baseline.lock_use(&trace).has_acquired_any(other, &leaked) {
             return self.abandon(TrialOutcome::Passed);
         }
         match ending {
@@ -275,14 +276,14 @@ impl<'a, 'r> Trials<'a, 'r> {
             _ => return self.abandon(TrialOutcome::GaveUp),
         };
         // The answer of the request that failed is bound to differ from the serial runs, so answers do not count.
-        let Some(problem) = self.problem()?.and_then(Problem::without_answers) else {
+        let Some(problem) = self.find_problem()?.and_then(Problem::without_answers) else {
             return Ok(Report { outcome: TrialOutcome::Passed, trace, blocked: None });
         };
-        // The lock is the cause if the other request gets in once it has been removed.
-        self.application.keyspace().delete(&left)?;
+        // The lock is the cause if the other request acquires it once it has been deleted.
+        self.application.keyspace().delete(&leaked)?;
         self.application.start_action(other)?;
         self.finish(Kind::Error)?;
-        let is_cause = self.with_run(|run| baseline.lock_use(&run.trace).has_acquired_any(other, &left));
+        let is_cause = self.with_run(|run| baseline.lock_use(&run.trace).has_acquired_any(other, &leaked));
         self.abandon(if is_cause { TrialOutcome::Failed(problem) } else { TrialOutcome::Passed })
             .map(|report| Report { trace, ..report })
     }
@@ -297,25 +298,28 @@ impl<'a, 'r> Trials<'a, 'r> {
     }
 
     /// Lets the requests take turns until the next trap holds a step, so that `left` traps remain.
-    fn run_to_trap(&mut self, cast: Cast, left: usize) -> Result<Ending, Stop> {
+    fn run_to_trap(&mut self, participants: Participants, left: usize) -> Result<Ending, Stop> {
         let limit = silence_limit(Kind::Pause, self.application.options);
-        self.turns().take(cast, limit, |run| run.traps.len() <= left)
+        self.turns().take(participants, limit, |run| run.traps.len() <= left)
     }
 
     /// Lets the rest of a request's work go as far as it can while one of its messages is held.
     fn prepare_pause(&mut self, plan: &TrialPlan, preemption: &Preemption) -> Result<(), Stop> {
         let profile = &self.baseline.profiles[preemption.actor];
+        // The steps of a serial run from the held one on. Concurrent work gets 1.5 times their usual time to send them.
         let mut rest = profile.steps().iter().skip_while(|step| step.name != preemption.name).peekable();
         let usual_time = rest.peek().zip(profile.steps().last()).map(|(held, last)| last.sent.since(held.sent));
-        if let Some(usual_time) = usual_time.filter(|_| profile.has_background_work) {
+        if profile.has_background_work
+            && let Some(usual_time) = usual_time
+        {
             self.application.wait_until(Span(usual_time.micros() * 3 / 2), |application| {
                 let trace = &application.recorder.state().run.trace;
                 Ok(rest.clone().all(|usual| trace.steps_of(usual.actor).any(|step| step.name == usual.name)))
             })?;
         }
-        self.application.wait(PARALLEL_STEPS)?;
-        // The effect of the previous step may not have been recorded yet.
-        self.application.wait_until(SECOND_LOOK, |application| {
+        self.application.wait(PARALLEL_WAIT)?;
+        // Wait until only the held step is unanswered, so that the effect of the previous one has been recorded.
+        self.application.wait_until(SETTLE_TIME, |application| {
             let run = &application.recorder.state().run;
             Ok(run.awaited().filter(|index| run.trace.steps[*index].actor == preemption.actor).count() <= 1)
         })?;
@@ -343,12 +347,12 @@ impl<'a, 'r> Trials<'a, 'r> {
         Ok(())
     }
 
-    /// Lets the held message of `actor` go. Whatever was frozen with it follows once it has been answered.
+    /// Releases the held message of `actor`, waits for its reply, and only then releases any other frozen traffic.
     fn resume_first(&mut self, actor: Actor) -> Result<(), Stop> {
         let held = self.with_run(|run| run.held(actor)).map(|held| held.index);
         if !self.turns().has_given_up() {
             self.turns().pass_to(actor)?;
-            self.application.wait_until(DRAIN, |application| {
+            self.application.wait_until(DRAIN_TIME, |application| {
                 Ok(application.recorder.state().run.awaited().all(|index| Some(index) != held))
             })?;
         }
@@ -359,14 +363,14 @@ impl<'a, 'r> Trials<'a, 'r> {
     /// Lets the requests that have been started take turns until all their work is over.
     fn finish(&mut self, kind: Kind) -> Result<Ending, Stop> {
         let limit = silence_limit(kind, self.application.options);
-        let ending = self.turns().take(Cast::Started, limit, |_| false)?;
+        let ending = self.turns().take(Participants::Started, limit, |_| false)?;
         // A worker whose release fails after an expiry may never report that it is done.
         let is_waiting_for_done = !Actor::BOTH.iter().any(|actor| self.application.is_running(*actor));
         let is_over = kind == Kind::Expiry && is_waiting_for_done && matches!(ending, Ending::Silent(_));
         Ok(if is_over { Ending::Finished } else { ending })
     }
 
-    /// Judges a run that has ended. `has_waited` if a request was blocked during the pause.
+    /// Judges a run that has ended. `has_waited` is whether a request was blocked during the pause.
     fn conclude(&mut self, ending: Ending, has_waited: bool) -> Result<Report, Stop> {
         match ending {
             Ending::Finished | Ending::Reached => {
@@ -386,15 +390,16 @@ impl<'a, 'r> Trials<'a, 'r> {
         }
     }
 
-    /// Judges the data. A request that was turned away is sent again, as its user would do, before a failure counts.
+    /// Judges the data. Before a failure counts, late work gets time to finish, and a request that was *turned away*
+    /// (it found the lock busy and answered 503, say) is sent again, as its user would do.
     fn judge(&mut self, trace: &RunTrace, has_waited: bool) -> Result<TrialOutcome, Stop> {
-        let Some(mut problem) = self.problem()? else { return Ok(TrialOutcome::Passed) };
+        let Some(mut problem) = self.find_problem()? else { return Ok(TrialOutcome::Passed) };
         let is_compared = !self.application.spec.judge.is_check();
         let turned_away = self.baseline.turned_away(trace, is_compared);
         if (turned_away.is_empty() || has_waited) && self.application.has_processes() {
             // The action may have timed out while its server went on.
-            self.application.wait(if turned_away.is_empty() { SECOND_LOOK } else { DRAIN })?;
-            let Some(lasting) = self.problem()? else { return Ok(TrialOutcome::Passed) };
+            self.application.wait(if turned_away.is_empty() { SETTLE_TIME } else { DRAIN_TIME })?;
+            let Some(lasting) = self.find_problem()? else { return Ok(TrialOutcome::Passed) };
             problem = lasting;
         }
         // A worker may retry a job later. With `done`, that has already been waited for.
@@ -402,8 +407,8 @@ impl<'a, 'r> Trials<'a, 'r> {
             let limit = self.long_pause();
             let start = Instant::now();
             while elapsed(start) < limit {
-                self.application.wait(DRAIN)?;
-                if self.problem()?.is_none() {
+                self.application.wait(DRAIN_TIME)?;
+                if self.find_problem()?.is_none() {
                     return Ok(TrialOutcome::Passed);
                 }
             }
@@ -424,18 +429,20 @@ impl<'a, 'r> Trials<'a, 'r> {
         if turned_away.is_empty() {
             return Ok(TrialOutcome::Failed(problem));
         }
-        // The differences are those that the repetition has not mended.
-        Ok(self
-            .problem()?
-            .map_or(TrialOutcome::TurnedAway, |left| TrialOutcome::Failed(if is_compared { left } else { problem })))
+        Ok(match self.find_problem()? {
+            None => TrialOutcome::TurnedAway,
+            // A comparison reports only the differences that remain after the repetition.
+            Some(remaining) if is_compared => TrialOutcome::Failed(remaining),
+            Some(_) => TrialOutcome::Failed(problem),
+        })
     }
 
     /// Runs `check` or compares the outcome with the serial orders, and returns what is wrong.
-    fn problem(&mut self) -> Result<Option<Problem>, Stop> {
+    fn find_problem(&mut self) -> Result<Option<Problem>, Stop> {
         if !self.application.spec.judge.is_check() {
             return self.comparer.compare(self.application, self.baseline);
         }
-        let reading = self.application.read()?;
+        let reading = self.application.run_judge()?;
         self.reading = reading.as_ref().map(|reading| reading.text.clone());
         Ok(reading.filter(|reading| !reading.is_success).map(|reading| Problem::Check(reading.text)))
     }
@@ -446,20 +453,22 @@ impl<'a, 'r> Trials<'a, 'r> {
         let trace = self.with_run(|run| run.trace.clone());
         self.recover()?;
         if outcome == TrialOutcome::GaveUp && self.application.has_processes() {
-            self.application.wait(DRAIN)?;
+            self.application.wait(DRAIN_TIME)?;
         }
         Ok(Report { outcome, trace, blocked: None })
     }
 
-    /// Leaves no request running. If taking the locks away does not achieve that, the servers are restarted.
+    /// Lets both requests finish, and deletes their locks if they are slow to. If they still run, restarts the servers.
     fn recover(&mut self) -> Result<(), Stop> {
         self.application.recorder.update(ScheduledRun::release_all);
         let baseline = self.baseline;
         let start = Instant::now();
-        let is_over = self.application.wait_until(DRAIN + patience_with_both(baseline), |application| {
-            for actor in Actor::BOTH.into_iter().filter(|_| elapsed(start) > SECOND_LOOK) {
-                let locks = held_locks(application, baseline, actor, |_| true)?;
-                application.keyspace().delete(&locks)?;
+        let is_over = self.application.wait_until(DRAIN_TIME + patience_with_both(baseline), |application| {
+            for actor in Actor::BOTH {
+                if elapsed(start) > SETTLE_TIME {
+                    let locks = held_locks(application, baseline, actor, |_| true)?;
+                    application.keyspace().delete(&locks)?;
+                }
             }
             Ok(Turns { application, baseline }.is_over() && application.is_done()?)
         })?;
@@ -512,7 +521,7 @@ fn elapsed(start: Instant) -> Span {
     Span(start.elapsed().as_micros() as u64)
 }
 
-/// Returns the chosen locks that `actor` has taken in the current run, and that still exist.
+/// Returns the Redis locks that `actor` has taken in the current run, that still exist, and that `is_chosen` accepts.
 fn held_locks(
     application: &Application,
     baseline: &Baseline,

@@ -1,7 +1,9 @@
 //! Passes the turn between the requests, so that only one of them moves at a time.
+//!
+//! Only the steps of the request that has the *turn* reach their services. A *silent* request makes no progress.
 
 use locklab_core::race::schedule::{
-    Cast, Commands, DEADLOCK, Ending, RequestStatus, RunSituation, ScheduledRun, Standing, has_given_up,
+    DEADLOCK, Ending, Participants, RequestStatus, RunSituation, ScheduledRun, Standing, UserCommands, has_given_up,
     patience_with_both, status,
 };
 use locklab_core::race::{Actor, Baseline, PerActor};
@@ -18,19 +20,19 @@ pub struct Turns<'a, 'r> {
 }
 
 impl Turns<'_, '_> {
-    /// Lets the requests take turns until `is_reached`. They may be silent for `limit`.
+    /// Lets the requests take turns until `is_reached` holds, they finish or give up, or they are silent for `limit`.
     pub fn take(
         &mut self,
-        cast: Cast,
+        participants: Participants,
         limit: Span,
         is_reached: impl Fn(&ScheduledRun) -> bool,
     ) -> Result<Ending, Stop> {
         let baseline = self.baseline;
         let slack = patience_with_both(baseline);
         let mut ending = None;
-        // A request that keeps sending new steps is not silent, but the trial must end.
+        // A request that keeps sending new steps is never silent, so the total time has a limit too.
         self.application.wait_until(Span(limit.micros() * 4) + slack, |application| {
-            ending = Turns { application, baseline }.look(cast, limit + slack, &is_reached)?;
+            ending = Turns { application, baseline }.advance(participants, limit + slack, &is_reached)?;
             Ok(ending.is_some())
         })?;
         Ok(ending.unwrap_or(Ending::Silent(limit)))
@@ -45,7 +47,7 @@ impl Turns<'_, '_> {
         Ok(())
     }
 
-    /// Waits for at most `limit` until the status of the request that has the turn is one that `is_final` accepts.
+    /// Returns the status of `actor` once `is_final` accepts it, a client has given up, or `limit` has passed.
     pub fn await_status(
         &mut self,
         actor: Actor,
@@ -62,16 +64,16 @@ impl Turns<'_, '_> {
         Ok(last)
     }
 
-    /// Takes the turn away from a request that has this status, and gives it to the other.
+    /// Takes the turn away from `actor`, whose status is `status`, and gives it to the other request.
     pub fn switch(&mut self, actor: Actor, status: &RequestStatus) -> Result<(), Stop> {
-        // Both change at once, so that no step arrives while neither request may move.
+        // One update changes both requests, so that no step arrives while neither request may move.
         let has_started = self.application.recorder.update(|run| run.switch(actor, *status == RequestStatus::Finished));
         if has_started { Ok(()) } else { self.application.start_action(actor.other()) }
     }
 
     /// Returns whether the requests that have been started have no more work, as far as their steps show.
     pub fn is_over(&self) -> bool {
-        self.situation(Cast::Started, DEADLOCK, |_| false).is_over
+        self.situation(Participants::Started, DEADLOCK, |_| false).is_over
     }
 
     pub fn has_given_up(&self) -> bool {
@@ -79,36 +81,44 @@ impl Turns<'_, '_> {
     }
 
     /// Passes the turn if the request that has it cannot move, and returns the ending once there is one.
-    fn look(
+    fn advance(
         &mut self,
-        cast: Cast,
+        participants: Participants,
         limit: Span,
         is_reached: impl Fn(&ScheduledRun) -> bool,
     ) -> Result<Option<Ending>, Stop> {
-        let RunSituation { actor, own, can_other_move, is_over, ending } = self.situation(cast, limit, &is_reached);
-        if ending.is_none() && can_other_move && own != RequestStatus::Working {
-            self.switch(actor, &own)?;
-        } else if is_over && !matches!(ending, Some(Ending::Reached | Ending::GaveUp)) {
+        // Reaching the condition and giving up both take precedence over finishing.
+        let seems_finished =
+            |now: &RunSituation| now.is_over && !matches!(now.ending, Some(Ending::Reached | Ending::GaveUp));
+        let situation = self.situation(participants, limit, &is_reached);
+        let RunSituation { actor, own: status, can_other_move, ending, .. } = situation.clone();
+        if ending.is_none() && can_other_move && status != RequestStatus::Working {
+            self.switch(actor, &status)?;
+        } else if seems_finished(&situation) {
             if self.application.is_done()? {
-                // The requests have gone on while `done` ran.
-                let now = self.situation(cast, limit, is_reached);
-                let has_changed = !now.is_over || matches!(now.ending, Some(Ending::Reached | Ending::GaveUp));
-                return Ok((!has_changed).then_some(Ending::Finished));
+                // The requests may have gone on while the user's `done` command ran.
+                let is_still_finished = seems_finished(&self.situation(participants, limit, is_reached));
+                return Ok(is_still_finished.then_some(Ending::Finished));
             }
             self.application.wait(DONE_INTERVAL)?;
-        } else if ending.is_none() && own == RequestStatus::Held {
+        } else if ending.is_none() && status == RequestStatus::Held {
             // There is no other request to give the turn to.
             self.pass_to(actor)?;
         }
         Ok(ending)
     }
 
-    fn situation(&self, cast: Cast, limit: Span, is_reached: impl Fn(&ScheduledRun) -> bool) -> RunSituation {
+    fn situation(
+        &self,
+        participants: Participants,
+        limit: Span,
+        is_reached: impl Fn(&ScheduledRun) -> bool,
+    ) -> RunSituation {
         let run = &self.application.recorder.state().run;
-        let commands = Commands {
+        let commands = UserCommands {
             is_running: PerActor::from_fn(|actor| self.application.is_running(actor)),
             has_done: self.application.spec.done.is_some(),
         };
-        RunSituation::of(self.baseline, run, &commands, cast, limit, is_reached)
+        RunSituation::of(self.baseline, run, &commands, participants, limit, is_reached)
     }
 }

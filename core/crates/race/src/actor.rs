@@ -6,12 +6,12 @@ use std::ops::{Index, IndexMut};
 use locklab_i18n::{Language, Localize};
 use serde::Serialize;
 
-/// One of the two requests. An action finds its name in the variable `ACTOR`.
+/// One of the two requests. Its action, the shell command that sends it, gets `A` or `B` in the variable `ACTOR`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 pub enum Actor {
-    /// The first action.
+    /// The request that the user's first action sends.
     A,
-    /// The second action, or the first one again.
+    /// The request that the second action sends. If the user gave only one action, that one sends both.
     B,
 }
 

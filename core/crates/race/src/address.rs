@@ -4,7 +4,7 @@
 
 use std::ops::Range;
 
-/// The port of a URL that states none, by the last word of its scheme that is listed here.
+/// The default port of each URL scheme.
 const DEFAULT_PORTS: [(&str, u16); 12] = [
     ("amqp", 5672),
     ("http", 80),
@@ -31,14 +31,13 @@ pub struct ServiceAddress {
     position: Position,
 }
 
+/// The byte ranges of the address in the connection string.
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Position {
     /// `host:port`, or only the host.
     Together(Range<usize>),
-    Apart {
-        host: Range<usize>,
-        port: Range<usize>,
-    },
+    /// The values in `host=... port=...`.
+    Apart { host: Range<usize>, port: Range<usize> },
 }
 
 impl ServiceAddress {
@@ -75,6 +74,7 @@ impl ServiceAddress {
             Position::Together(range) => text.replace_range(range, &format!("{host}:{port}")),
             Position::Apart { host: host_range, port: port_range } => {
                 let mut edits = [(host_range, host.to_owned()), (port_range, port.to_string())];
+                // The later range is replaced first, so that the earlier one stays valid.
                 edits.sort_by_key(|(range, _)| range.start);
                 edits.into_iter().rev().for_each(|(range, value)| text.replace_range(range, &value));
             }
@@ -82,6 +82,7 @@ impl ServiceAddress {
         text
     }
 
+    /// Parses `host:port` or `host` at `range` of `text`. The host may be an IPv6 address, as in `[::1]`.
     fn together(text: &str, range: Range<usize>, default_port: Option<u16>) -> Option<ServiceAddress> {
         let address = &text[range.clone()];
         let (host, port) = match address.rsplit_once(':') {
@@ -96,6 +97,7 @@ impl ServiceAddress {
     }
 }
 
+/// Looks up the last known word of a scheme, which may have several, as `jdbc:mysql` and `postgresql+psycopg` do.
 fn default_port(scheme: &str) -> Option<u16> {
     let mut words = scheme.rsplit([':', '+']);
     words.find_map(|word| DEFAULT_PORTS.iter().find(|(name, _)| *name == word)).map(|(_, port)| *port)

@@ -1,4 +1,7 @@
-//! The trials that are still to run, in order, and the requirements that those so far have met.
+//! The queue of trials that are still to run, and the requirements that earlier trials have met.
+//!
+//! A trial runs both requests and pauses one of them at a step, which is a message to a service. A [`Requirement`] is
+//! something that must be tested before the search may pass, such as a pause at one particular write.
 //!
 //! The agenda starts with a pause at each conflicting step of the serial runs. Every trial can add to it: further
 //! preemptions, a long pause where a request was blocked, and faults for a key that has turned out to be a lock.
@@ -18,7 +21,7 @@ use crate::trial::{Blocked, Trial, TrialOutcome};
 /// The most long pauses for one requirement. Each takes seconds.
 const MAX_LONG_PAUSES: usize = 3;
 
-/// How soon a trial runs.
+/// The priority of a trial. Earlier variants run first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Rank {
     /// A write to something that the request has read. Most races show there.
@@ -43,7 +46,7 @@ pub(crate) enum Rank {
 pub(crate) struct Candidate {
     pub plan: TrialPlan,
     pub rank: Rank,
-    /// What it meets if it is conclusive.
+    /// The requirement that the trial meets if it is conclusive.
     pub requirement: Option<Requirement>,
     /// Whether this is its second attempt.
     is_retry: bool,
@@ -52,10 +55,10 @@ pub(crate) struct Candidate {
 #[derive(Debug)]
 pub(crate) struct Agenda<'a> {
     baseline: &'a Baseline,
-    /// The requests whose writes must be tested.
+    /// The requests whose writes must be tested: only A if B sends the same steps.
     paused: &'a [Actor],
     pending: Vec<Candidate>,
-    /// Every plan that has been pending.
+    /// Every plan that was ever queued or run, so that none is added twice.
     planned: BTreeSet<TrialPlan>,
     /// Every requirement so far, and whether it has been met.
     pub requirements: BTreeMap<Requirement, bool>,
@@ -86,7 +89,7 @@ impl<'a> Agenda<'a> {
         agenda
     }
 
-    /// Returns the pending trials, in order.
+    /// Returns the pending trials, in order. A trial whose requirement is no longer open ranks as `Extra` at best.
     pub fn pending(&self) -> Vec<&Candidate> {
         let mut pending: Vec<&Candidate> = self.pending.iter().collect();
         pending.sort_by_key(|candidate| match candidate.requirement {
@@ -110,11 +113,13 @@ impl<'a> Agenda<'a> {
         if let Some(requirement) = &candidate.requirement {
             self.settle(requirement, &candidate, trial, is_conclusive);
         }
+        // If holding the step blocked both requests or caused a time-out, hold the reply to the previous step instead.
         if trial.calls_for_held_reply()
             && trial.plan.kind != Kind::Error
             && let Some(plan) = with_held_reply(self.baseline, trial)
         {
-            self.add(plan, candidate.rank, candidate.requirement.clone().filter(|_| !is_conclusive));
+            let unmet = if is_conclusive { None } else { candidate.requirement.clone() };
+            self.add(plan, candidate.rank, unmet);
         }
         let has_passed = trial.outcome.has_passed();
         if trial.plan.kind == Kind::Pause && has_passed && self.paused.contains(&trial.plan.first().actor) {
@@ -153,15 +158,15 @@ impl<'a> Agenda<'a> {
         }
     }
 
-    /// Adds a pause at each step of `actor` that can conflict. Those at writes are required, and those at reads are
-    /// not.
+    /// Adds a pause at each step of `actor` that can conflict. Only the pauses at writes are required.
     fn add_pauses(&mut self, actor: Actor) {
         let baseline = self.baseline;
         let profile = &baseline.profiles[actor];
         let usual = profile.steps();
         let steps = usual.iter().chain(&profile.occasional_steps).enumerate();
         let conflicting = steps.filter(|(_, step)| baseline.can_conflict(step));
-        for (number, (index, step)) in conflicting.enumerate() {
+        let has_hidden_conflicts = profile.has_background_work || !baseline.unreached.is_empty();
+        for (earlier_conflicts, (index, step)) in conflicting.enumerate() {
             let plan = TrialPlan::new(Kind::Pause, Preemption::before(step, index));
             if index >= usual.len() {
                 // Only some serial runs sent this step.
@@ -170,14 +175,14 @@ impl<'a> Agenda<'a> {
                 }
             } else if step.may_write() {
                 self.add(plan, rank(profile, index), Some(Requirement::write(actor, first_in_loop(profile, index))));
-            } else if number > 0 || profile.has_background_work || !baseline.unreached.is_empty() {
-                // Otherwise this is the first conflicting step, and a pause before it only gives a serial order.
+            } else if earlier_conflicts > 0 || has_hidden_conflicts {
+                // A read is skipped if no conflict can precede it, because a pause there only gives a serial order.
                 self.add(plan, rank(profile, index), None);
             }
         }
     }
 
-    /// Adds the likeliest pauses of B, which sends the steps of A but perhaps with other values.
+    /// Adds only the most promising pauses of B, for when B sends the same steps as A. Its values may still differ.
     fn add_mirror_pauses(&mut self) {
         let baseline = self.baseline;
         let profile = &baseline.profiles[Actor::B];
@@ -199,18 +204,19 @@ impl<'a> Agenda<'a> {
             }
             return;
         }
-        if !self.is_required(candidate) || (trial.plan.kind != Kind::Pause && trial.outcome != TrialOutcome::Missed) {
+        let can_retry = trial.plan.kind == Kind::Pause || trial.outcome == TrialOutcome::Missed;
+        if !self.is_required(candidate) || !can_retry {
             return;
         }
         let last = trial.plan.last();
         let steps = self.baseline.profiles[last.actor].steps();
+        // Whether the only preemption is at a step that the request sent in every serial run in which it ran first.
         let is_usual = trial.plan.preemptions.len() == 1 && last.index < steps.len();
-        // Whether nothing that conflicts comes before the pause.
         let is_serial = is_usual && !steps[..last.position()].iter().any(|step| self.baseline.can_conflict(step));
-        // Whether the request may not always send the step.
-        let is_doubtful = !is_usual || steps[last.index].is_like_background;
+        let is_optional_step = !is_usual || steps[last.index].is_like_background;
+        let is_last_chance = self.pending.iter().all(|other| other.requirement != candidate.requirement);
         match trial.outcome {
-            // With nothing before it that conflicts, the trial would only have repeated a serial order.
+            // No conflicting step precedes the pause, so the trial would only have repeated a serial order.
             TrialOutcome::GaveUp if is_serial => _ = self.requirements.insert(requirement.clone(), true),
             TrialOutcome::Missed | TrialOutcome::GaveUp | TrialOutcome::Failed(_) if !candidate.is_retry => {
                 self.pending.push(Candidate {
@@ -219,9 +225,8 @@ impl<'a> Agenda<'a> {
                     ..candidate.clone()
                 });
             }
-            TrialOutcome::Missed
-                if is_doubtful && self.pending.iter().all(|other| other.requirement != candidate.requirement) =>
-            {
+            // The step did not come in the second attempt either, so it is no longer required.
+            TrialOutcome::Missed if is_optional_step && is_last_chance => {
                 self.requirements.remove(requirement);
                 self.vanished.insert(requirement.clone());
             }
@@ -229,7 +234,7 @@ impl<'a> Agenda<'a> {
         }
     }
 
-    /// Repeats a pause that blocked the other request as a long one, to see what that does when it stops waiting.
+    /// If the pause blocked the other request, adds a long pause, to see what that request does when it stops waiting.
     fn add_long_pause(&mut self, trial: &Trial) {
         let [preemption] = trial.plan.preemptions.as_slice() else { return };
         let wait = match &trial.blocked {
@@ -270,6 +275,7 @@ impl<'a> Agenda<'a> {
         continuations.sort_by_key(|continuation| !continuation.step.may_write());
         for Continuation { plan, step } in continuations {
             if is_new(step) && step.may_write() {
+                // If B sends the same steps as A, a write of B is required in A's name.
                 let actor = if self.paused.contains(&step.actor) { step.actor } else { step.actor.other() };
                 self.add(plan, Rank::Write, Some(Requirement::write(actor, step)));
             } else {
@@ -280,7 +286,7 @@ impl<'a> Agenda<'a> {
     }
 }
 
-/// Returns the locks under which an error or an expiry at the step at `index` can show something.
+/// Returns the locks that are held at the step at `index`, and that an error or an expiry there would test.
 pub(crate) fn faulty_holds(profile: &Profile, kind: Kind, index: usize) -> impl Iterator<Item = &RequestHold> {
     let step = &profile.steps()[index];
     let event = profile.locks.events[index].as_ref();
@@ -295,15 +301,14 @@ pub(crate) fn faulty_holds(profile: &Profile, kind: Kind, index: usize) -> impl 
 /// Returns how soon to pause at the step at `index`.
 fn rank(profile: &Profile, index: usize) -> Rank {
     let step = &profile.steps()[index];
-    let mut earlier = profile.steps()[..index].iter().rev();
     let is_read = |earlier: &Step| matches!(earlier.access, Access::Read | Access::Lock | Access::Begin);
     let writes_after_read = step.touches.iter().filter(|touch| touch.is_write).any(|touch| {
-        let last_use = earlier.clone().find(|earlier| earlier.touch_of(step.label.service, &touch.object).is_some());
-        last_use.is_some_and(is_read)
+        let uses_object = |earlier: &&Step| earlier.touch_of(step.label.service, &touch.object).is_some();
+        profile.steps()[..index].iter().rfind(uses_object).is_some_and(is_read)
     });
     if writes_after_read && step.access == Access::Write && !profile.releases(index) {
         Rank::WriteAfterRead
-    } else if step.access == Access::Commit || (earlier.next().is_some() && profile.releases(index - 1)) {
+    } else if step.access == Access::Commit || (index > 0 && profile.releases(index - 1)) {
         Rank::Commit
     } else if step.may_write() {
         Rank::Write

@@ -1,4 +1,4 @@
-//! Tells whether two answers of an action mean the same.
+//! Tells whether two answers mean the same. An answer is the exit code and output of the command that sends a request.
 //!
 //! If identical serial runs print `200 order=7f3a` and `200 order=91c0`, the last word is an id, and is ignored from
 //! then on. So `200 order=55d1` is a usual answer, and `409 order=55d1` is not.
@@ -9,21 +9,22 @@ use crate::actor::Actor;
 use crate::trace::{Answer, SerialRun};
 use crate::words;
 
-/// A shorter word that varies is a number to show, not a token to hide.
+/// A varying word of at least this length is taken for a token, which reports hide. A shorter one is shown.
 const MIN_TOKEN_LENGTH: usize = 8;
 
-/// Compares answers, ignoring the words that differ between identical serial runs.
+/// An equivalence relation on answers: equality, apart from the words that differ between identical serial runs.
 ///
-/// Any other word counts, also a number: that is often the meaning, as an HTTP status is.
+/// Every other word must match. That includes numbers, because a number such as an HTTP status often is the meaning.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Likeness {
-    /// Each word that varies, as the number of words in its answer and its position among them.
+    /// The words that vary, as `(word count of the answer, word index)`. `(3, 2)` is the last word of three.
     varying: BTreeSet<(usize, usize)>,
     /// Whether identical runs printed different numbers of words, which leaves only the exit code to compare.
     ignores_output: bool,
 }
 
 impl Likeness {
+    /// Learns which words vary, from the pairs of runs that have the same order and the same exit code.
     pub fn learn(runs: &[SerialRun]) -> Likeness {
         let mut likeness = Likeness::default();
         for (index, run) in runs.iter().enumerate() {
@@ -32,7 +33,7 @@ impl Likeness {
                 for (first, second) in
                     pairs.into_iter().flatten().filter(|(first, second)| first.status == second.status)
                 {
-                    likeness.compare(first, second);
+                    likeness.learn_pair(first, second);
                 }
             }
         }
@@ -46,8 +47,9 @@ impl Likeness {
         varying.map(|index| words[index]).filter(|word| word.len() >= MIN_TOKEN_LENGTH).collect()
     }
 
-    /// Returns whether two answers mean the same.
-    pub fn holds(&self, first: &Answer, second: &Answer) -> bool {
+    /// Returns whether the relation holds between two answers: they have the same exit code, and their outputs differ
+    /// only in words that are known to vary.
+    pub fn are_equivalent(&self, first: &Answer, second: &Answer) -> bool {
         let [left, right] = [first, second].map(words);
         let is_same_word = |index: usize| left[index] == right[index] || self.varying.contains(&(left.len(), index));
         let is_same_output = left.len() == right.len() && (0..left.len()).all(is_same_word);
@@ -55,7 +57,7 @@ impl Likeness {
     }
 
     /// Notes what differs between the answers of two identical runs.
-    fn compare(&mut self, first: &Answer, second: &Answer) {
+    fn learn_pair(&mut self, first: &Answer, second: &Answer) {
         let [left, right] = [first, second].map(words);
         if left.len() != right.len() {
             self.ignores_output = true;
@@ -82,9 +84,9 @@ mod tests {
     fn a_status_counts_beside_a_random_id() {
         let usual = answer(r#"{"code":200,"id":"kq-zw-aa-bb"}"#);
         let mut likeness = Likeness::default();
-        likeness.compare(&usual, &answer(r#"{"code":200,"id":"abcd"}"#));
-        assert!(likeness.holds(&usual, &answer(r#"{"code":200,"id":"x"}"#)));
-        assert!(!likeness.holds(&usual, &answer(r#"{"code":409,"id":"x"}"#)));
+        likeness.learn_pair(&usual, &answer(r#"{"code":200,"id":"abcd"}"#));
+        assert!(likeness.are_equivalent(&usual, &answer(r#"{"code":200,"id":"x"}"#)));
+        assert!(!likeness.are_equivalent(&usual, &answer(r#"{"code":409,"id":"x"}"#)));
         assert_eq!(likeness.tokens(&usual), ["kq-zw-aa-bb"]);
     }
 
@@ -92,7 +94,7 @@ mod tests {
     fn the_next_minute_is_no_new_answer() {
         let at = |time: &str| answer(&format!("2026-12-29T{time}.5 or {time}"));
         let mut likeness = Likeness::default();
-        likeness.compare(&at("22:24:50"), &at("22:24:52"));
-        assert!(likeness.holds(&at("22:24:50"), &at("22:25:01")));
+        likeness.learn_pair(&at("22:24:50"), &at("22:24:52"));
+        assert!(likeness.are_equivalent(&at("22:24:50"), &at("22:25:01")));
     }
 }

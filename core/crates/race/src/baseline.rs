@@ -1,4 +1,6 @@
-//! What the requests do when they run one after the other. Trials are planned from it and compared with it.
+//! What the requests A and B do in serial runs, in which one ends before the other starts.
+//!
+//! Trials, which interleave the requests' steps (their messages to services), are planned from this baseline.
 
 use std::collections::BTreeSet;
 
@@ -18,7 +20,7 @@ use crate::unreached::{self, Unreached};
 pub struct Baseline {
     /// The masks for random keys and paths.
     pub names: Names,
-    /// Each request when it runs first.
+    /// The steps, timing and answers of each request in the serial runs.
     pub profiles: PerActor<Profile>,
     /// The signs of state that the proxies or `reset` do not reach.
     pub unreached: Vec<Unreached>,
@@ -33,13 +35,13 @@ impl Baseline {
     /// Learns from the serial runs, of which there are two in each order.
     ///
     /// `warm_up` is the run before them, in which A was the first request that the application ever got.
-    /// `has_same_command` is whether nothing in the two actions tells the requests apart.
+    /// `has_same_command` is whether the shell commands that send A and B are indistinguishable.
     pub fn learn(warm_up: &RunTrace, runs: &[SerialRun], has_same_command: bool) -> Baseline {
         let mut names = Names::default();
         for actor in Actor::BOTH {
-            let solos: Vec<Vec<&Step>> =
+            let when_first: Vec<Vec<&Step>> =
                 runs.iter().filter(|run| run.first == actor).map(|run| run.trace.steps_of(actor).collect()).collect();
-            if let [first, second, ..] = solos.as_slice() {
+            if let [first, second, ..] = when_first.as_slice() {
                 names.learn(first, second);
             }
         }
@@ -51,8 +53,8 @@ impl Baseline {
         let unreached = unreached::find(&warm_up.renamed(&names), &runs, &profiles);
         let has_conflicts = Actor::BOTH.into_iter().any(|actor| {
             let profile = &profiles[actor];
-            let meets_own_work = |step| profile.has_background_work && profile.has_rival_on_other_connection(step);
-            profile.steps().iter().any(|step| profiles[actor.other()].has_rival(step) || meets_own_work(step))
+            let races_with_itself = |step| profile.has_background_work && profile.has_rival_on_other_connection(step);
+            profile.steps().iter().any(|step| profiles[actor.other()].has_rival(step) || races_with_itself(step))
         });
         let step_names = |actor: Actor| {
             profiles[actor].steps().iter().filter(|step| !step.is_like_background).map(|step| &step.name)
@@ -66,7 +68,7 @@ impl Baseline {
         self.locks.read(trace, &self.names)
     }
 
-    /// Returns the requests whose writes must be tested: only A if B is its mirror image.
+    /// Returns the requests whose writes must be tested: only A if B is the same command with the same steps.
     pub(crate) fn paused(&self) -> &'static [Actor] {
         if self.is_mirror { &[Actor::A] } else { &Actor::BOTH }
     }
@@ -93,7 +95,7 @@ impl Baseline {
         without_tokens(&tokens.fold(text.to_owned(), |text, token| text.replace(token, "*")))
     }
 
-    /// Masks the tokens of the answers in `trace` in a text that quotes the check.
+    /// Applies `mask_tokens` to each language of `text`, with the answers of both requests in `trace`.
     pub(crate) fn mask_text(&self, text: &Text, trace: &RunTrace) -> Text {
         let answers = Actor::BOTH.map(|actor| trace.answer(actor));
         Text::from_fn(|language| self.mask_tokens(text.in_language(language), answers.into_iter().flatten()))
@@ -114,7 +116,7 @@ impl Baseline {
         })
     }
 
-    /// Returns whether a request that works on after its response has left out one of its usual writes in `trace`.
+    /// Returns whether `trace` lacks a usual write of a request that keeps working after its response.
     pub fn has_unfinished_job(&self, trace: &RunTrace) -> bool {
         let mut profiles = Actor::BOTH.into_iter().map(|actor| &self.profiles[actor]);
         profiles.any(|profile| profile.has_late_steps && profile.has_missing_write(trace))
@@ -123,7 +125,7 @@ impl Baseline {
     /// Returns the requests of `trace` that were refused, and that a user would send again.
     ///
     /// A typical one finds the lock busy, writes nothing, and prints `503`, which it never does in a serial run. A
-    /// scheduled job may instead skip its work without a word. That counts only with `counts_silence`.
+    /// scheduled job may instead skip its work and print nothing. It is included only if `counts_silence` is set.
     ///
     /// No request was turned away if both made all their writes, or if they were in a deadlock.
     pub fn turned_away(&self, trace: &RunTrace, counts_silence: bool) -> Vec<Actor> {
@@ -137,12 +139,13 @@ impl Baseline {
         for actor in Actor::BOTH {
             let Some(answer) = trace.answer(actor) else { continue };
             let profile = &self.profiles[actor];
-            let says_so =
+            let reports_refusal =
                 !profile.is_usual(answer) && (answer.is_failure() || !profile.made_all_writes(actor, trace, &locks));
-            let was_refused =
+            let found_lock_busy =
                 locks.steps_of(trace, actor).any(|(_, event)| matches!(event, Some(LockAction::Refused(_))));
-            let has_skipped = was_refused && answer.output.is_empty() && locks.writes_of(trace, actor).next().is_none();
-            if says_so || (counts_silence && has_skipped) {
+            let has_skipped_silently =
+                found_lock_busy && answer.output.is_empty() && locks.writes_of(trace, actor).next().is_none();
+            if reports_refusal || (counts_silence && has_skipped_silently) {
                 turned_away.push(actor);
             }
         }

@@ -1,4 +1,5 @@
-//! The circumstances of a search.
+//! What the report needs to know about a search for races besides its trials: the settings and the environment.
+//! `check`, `state` and `done` are shell commands from the user's file.
 
 use locklab_history::time::Span;
 use serde::Serialize;
@@ -8,28 +9,28 @@ use crate::problem::Problem;
 use crate::spec::Judge;
 use crate::trace::RunTrace;
 
-/// The circumstances of a search, which the live driver observes.
+/// The settings of a search, and what the live driver observed about the application.
 #[derive(Clone, Debug, Default)]
 pub struct Conditions {
-    /// The proxied services, by the index that labels use.
+    /// The proxied services, indexed by [`Label::service`](crate::Label::service).
     pub services: Vec<ProxiedService>,
     /// Whether both requests seem to go to the same server process.
     pub has_one_server: bool,
-    /// The labels of the background traffic.
+    /// The labels of the messages that were taken for background traffic, and so were never paused.
     pub background: Vec<String>,
-    /// Without a `done` command, for how long the application was watched for work after a response.
+    /// How long the application was watched for work after a response. `None` with `done`, or if no process was left.
     pub watched_for: Option<Span>,
     /// What gives the verdict.
     pub judge: Judge,
-    /// What has been compared, which is nothing if there is a `check`.
+    /// The data that was compared with the serial runs. Empty if there is a `check`.
     pub scope: ComparedScope,
-    /// Whether the verdict depends on the answers of the actions.
+    /// Whether the verdict depends on the exit codes and output of the commands that send the requests.
     pub judges_answers: bool,
     /// Whether the `state` command printed the same before and after the requests.
     pub is_state_constant: bool,
-    /// What `check` or `state` printed after each serial run. The orders alternate.
+    /// What `check` or `state` printed after each serial run. The runs alternate between the two orders.
     pub serial_readings: Vec<String>,
-    /// The time for trials.
+    /// The time limit for all trials together.
     pub budget: Span,
     /// How long a long pause lasts at most.
     pub long_pause: Span,
@@ -41,7 +42,7 @@ pub struct Conditions {
     pub serial_failure: Option<SerialFailure>,
 }
 
-/// A serial run that fails because two workers did the same work. It passes without one of them.
+/// A serial run that fails because two workers did the same work. It passes with one worker less.
 #[derive(Clone, Debug)]
 pub struct SerialFailure {
     /// The run.
@@ -55,7 +56,7 @@ pub struct SerialFailure {
 pub struct ProxiedService {
     /// The variable that holds its address.
     pub variable: String,
-    /// What its clients spoke, or `None` if none sent a step.
+    /// The protocol of its clients, or `None` if no client sent a step.
     pub protocol: Option<Protocol>,
 }
 
@@ -63,13 +64,13 @@ pub struct ProxiedService {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Protocol {
-    /// Any other one.
+    /// None of the protocols below.
     Unknown,
-    /// RESP.
+    /// RESP, the protocol of Redis.
     Redis,
-    /// PostgreSQL's.
+    /// The PostgreSQL wire protocol.
     Postgres,
-    /// That of MySQL and MariaDB.
+    /// The protocol of MySQL and MariaDB.
     MySql,
     /// HTTP/1.
     Http,

@@ -1,16 +1,17 @@
 //! Decides by experiment whether a failure is a race.
 //!
-//! The trial is repeated, and then run with one possible cause taken away at a time (see [`Control`]):
+//! The failed trial is repeated. Then it is run as two [`Control`] experiments, which keep its pause but each take away
+//! a possible cause. In `Alone`, the requests do not overlap. In `InOrder`, nothing at all overtakes the paused step.
 //!
-//! | Fails again | Fails without overlap | Fails with nothing reordered | Conclusion |
+//! | Fails again | Fails in `Alone` | Fails in `InOrder` | Conclusion |
 //! | --- | --- | --- | --- |
 //! | no | | | Not a confirmed race |
 //! | yes | no | | The two requests race |
 //! | yes | yes | no | One request races with its own background work |
 //! | yes | yes | yes | The delay alone does the harm, as when a client times out |
 //!
-//! Each difference is judged by itself. If a pause changes a recorded duration and also loses an update, the duration
-//! is excused, and the lost update is still a race.
+//! Each difference from the serial runs is judged by itself. If a pause changes a recorded duration and also loses an
+//! update, the duration is *excused*, or listed as harmless, and the lost update is still a race.
 
 use crate::comparison::Reason;
 use crate::plan::Kind;
@@ -18,7 +19,7 @@ use crate::problem::Problem;
 use crate::search::{Control, Lab, RaceSearch};
 use crate::trial::{Trial, TrialOutcome};
 
-/// A failure that does not come again in this many repetitions is not reported as a race.
+/// A failure that does not recur in this many repetitions is not reported as a race.
 const MAX_REPETITIONS: usize = 3;
 
 impl RaceSearch<'_> {
@@ -33,7 +34,9 @@ impl RaceSearch<'_> {
         self.trials[index].outcome = TrialOutcome::Unconfirmed(problem.clone());
         trial.outcome = self.repeat(&trial, class, problem, lab)?;
         // An error trial is its own experiment: it removes the lock and tries again.
-        if let Some(problem) = trial.outcome.problem().cloned().filter(|_| trial.plan.kind != Kind::Error) {
+        if trial.plan.kind != Kind::Error
+            && let Some(problem) = trial.outcome.problem().cloned()
+        {
             trial = self.run_controls(trial, problem, lab)?;
         }
         let is_confirmed = trial.outcome.problem().is_some();
@@ -44,7 +47,7 @@ impl RaceSearch<'_> {
         Ok(is_confirmed)
     }
 
-    /// Returns the outcome of `trial` with only what comes again.
+    /// Repeats `trial` until it fails in the same `class`. The outcome keeps only the part of `problem` that recurs.
     fn repeat<L: Lab>(
         &mut self,
         trial: &Trial,
@@ -55,13 +58,14 @@ impl RaceSearch<'_> {
         let mut last = TrialOutcome::NotRepeated(problem.clone());
         for _ in 0..MAX_REPETITIONS {
             let again = lab.run(&trial.plan)?;
-            let repeated = again.outcome.problem().filter(|_| self.class(&again) == Some(class));
+            let repeated = if self.class(&again) == Some(class) { again.outcome.problem() } else { None };
             if let Some(shared) = problem.split_by(repeated).shared {
                 return Ok(TrialOutcome::Failed(shared));
             }
             last = again.outcome;
         }
-        // Now and then, an application cleans up or fetches a new block of ids, whatever the schedule is.
+        // Now and then, an application cleans up or fetches a new block of ids, whatever the schedule is. So a one-time
+        // difference is excused if it is in data that the serial runs never change.
         let differences = problem.differences();
         if last.has_passed() && !differences.is_empty() && differences.iter().all(|one| !one.is_in_usual_place) {
             self.excuse(&problem, Reason::Sporadic);
@@ -70,12 +74,11 @@ impl RaceSearch<'_> {
         Ok(TrialOutcome::NotRepeated(problem))
     }
 
-    /// Runs the controls for a failure that has come again, and returns the trial to report with its corrected outcome.
-    /// That is the control without overlap if the request races with its own work.
+    /// Runs the controls for a failure that has recurred, and returns the trial to report with its corrected outcome.
+    /// If the request races with its own background work, that trial is the `Alone` control.
     fn run_controls<L: Lab>(&mut self, trial: Trial, problem: Problem, lab: &mut L) -> Result<Trial, L::Error> {
-        let has_result = |control: &Trial| control.outcome.is_conclusive();
         let alone = lab.run_control(&trial, Control::Alone)?;
-        if !has_result(&alone) {
+        if !alone.outcome.is_conclusive() {
             return Ok(Trial { outcome: TrialOutcome::Unconfirmed(problem), ..trial });
         }
         if problem.split_by(alone.outcome.problem()).shared.is_none() {
@@ -84,9 +87,12 @@ impl RaceSearch<'_> {
         let in_order = lab.run_control(&trial, Control::InOrder)?;
         let by_delay = problem.split_by(in_order.outcome.problem());
         // An expiry trial also deletes the lease, so it cannot show that a delay alone makes a difference.
-        let excused = by_delay.shared.iter().filter(|_| trial.plan.kind != Kind::Expiry);
-        excused.for_each(|excused| self.excuse(excused, Reason::Delay));
-        let Some(rest) = by_delay.rest else {
+        if trial.plan.kind != Kind::Expiry
+            && let Some(caused_by_delay) = &by_delay.shared
+        {
+            self.excuse(caused_by_delay, Reason::Delay);
+        }
+        let Some(unexplained) = by_delay.rest else {
             let outcome = if self.is_only_slower(&in_order, &problem) {
                 TrialOutcome::Passed
             } else {
@@ -94,15 +100,17 @@ impl RaceSearch<'_> {
             };
             return Ok(Trial { outcome, ..trial });
         };
-        Ok(match rest.split_by(alone.outcome.problem()).rest {
-            Some(needs_rival) if !has_result(&in_order) => {
-                Trial { outcome: TrialOutcome::Failed(needs_rival), ..trial }
-            }
-            Some(_) => Trial { outcome: TrialOutcome::Failed(rest), ..trial },
-            None if !has_result(&in_order) => Trial { outcome: TrialOutcome::Unconfirmed(rest), ..trial },
+        let is_delay_ruled_out = in_order.outcome.is_conclusive();
+        let needs_overlap = unexplained.split_by(alone.outcome.problem()).rest;
+        Ok(match needs_overlap {
+            // The delay may be the cause of whatever also fails in `Alone`, so only the other part is certain.
+            Some(part) if !is_delay_ruled_out => Trial { outcome: TrialOutcome::Failed(part), ..trial },
+            None if !is_delay_ruled_out => Trial { outcome: TrialOutcome::Unconfirmed(unexplained), ..trial },
+            Some(_) => Trial { outcome: TrialOutcome::Failed(unexplained), ..trial },
+            // All of it also fails in `Alone`, so the request races with its own background work.
             None => {
-                let own = alone.outcome.problem().and_then(|own| own.split_by(Some(&rest)).shared);
-                Trial { outcome: TrialOutcome::Failed(own.unwrap_or(rest)), ..alone }
+                let own = alone.outcome.problem().and_then(|own| own.split_by(Some(&unexplained)).shared);
+                Trial { outcome: TrialOutcome::Failed(own.unwrap_or(unexplained)), ..alone }
             }
         })
     }

@@ -1,6 +1,7 @@
 //! Which steps conflict.
 //!
-//! Two steps conflict if one may write what the other touches. Swapping two neighbors that do not conflict changes
+//! A [`Step`] is a message from a request to a service, and has a [`Touch`] for each table or key that it uses. Two
+//! steps conflict if one may write what the other uses. Swapping two adjacent steps that do not conflict changes
 //! neither their results nor the data, so only the order of conflicting steps needs to be searched (Flanagan and
 //! Godefroid, "Dynamic partial-order reduction for model checking software", 2005).
 
@@ -20,10 +21,12 @@ impl Step {
             && self.touches.iter().any(|own| other.touches.iter().any(|others| is_conflict(own, others)))
     }
 
-    /// Returns how the step uses `object` of `service`, if it names that: as a write, if it does both.
+    /// Returns the step's use of the table or key `object` on `service`. A write takes precedence over a read.
     pub(crate) fn touch_of(&self, service: usize, object: &str) -> Option<&Touch> {
-        let named = self.touches.iter().filter(|touch| !object.is_empty() && touch.object == object);
-        named.min_by_key(|touch| !touch.is_write).filter(|_| self.label.service == service)
+        if self.label.service != service || object.is_empty() {
+            return None;
+        }
+        self.touches.iter().filter(|touch| touch.object == object).min_by_key(|touch| !touch.is_write)
     }
 
     /// Returns whether the step may write something that `other` names.
@@ -33,7 +36,8 @@ impl Step {
     }
 }
 
-/// Returns whether both may be about the same data. Two keys named `job:*` count, as they may be equal in another run.
+/// Returns whether two touches may use the same data. An empty name stands for anything on the service. Two random keys
+/// with the masked name `job:*` also overlap, because they may be equal in another run.
 fn overlap(first: &Touch, second: &Touch) -> bool {
     first.name.is_empty() || second.name.is_empty() || first.name == second.name
 }

@@ -1,4 +1,6 @@
-//! What a search tested, and whether that is enough for a pass.
+//! What a search for races tested, and whether that is enough for a pass.
+//!
+//! A pass needs a conclusive trial for each [`Requirement`], such as a pause at each conflicting write.
 
 use locklab_history::time::Span;
 use locklab_i18n::{Text, tr};
@@ -17,7 +19,7 @@ use crate::trial::TrialOutcome;
 /// An estimate of the budget is rounded up to a multiple of this.
 const BUDGET_STEP: Span = Span::from_secs(10);
 
-/// How much of what a pass needs has had a conclusive trial.
+/// Which of the requirements for a pass have had a conclusive trial.
 #[derive(Clone, Debug, Serialize)]
 pub struct ScheduleCoverage {
     /// The number of conflicting writes and commits. Those that a loop repeats count once.
@@ -28,7 +30,7 @@ pub struct ScheduleCoverage {
     pub locks: Vec<String>,
     /// The writes, commits, long waits and errors that were not tested.
     pub untested: Vec<Text>,
-    /// A budget that would probably be enough for them, if it was the time that ran out.
+    /// A time budget that would probably be enough to test them. `None` unless the search ran out of time.
     #[serde(skip)]
     pub(crate) budget_needed: Option<Span>,
 }
@@ -44,7 +46,7 @@ pub struct Tally {
     pub failed: u64,
     /// How many of those never reached their step.
     pub missed: u64,
-    /// How many of those reached their step, and still showed nothing.
+    /// How many of those reached their step, but gave no result, as when a client timed out.
     pub inconclusive: u64,
     /// The number that were planned, but left out because of the budget or an interrupt.
     pub left_out: u64,
@@ -53,14 +55,13 @@ pub struct Tally {
 impl ScheduleCoverage {
     pub(crate) fn new(search: &RaceSearch, conditions: &Conditions) -> ScheduleCoverage {
         let requirements = search.agenda.requirements.iter();
-        let mut required: Vec<(&Requirement, &bool)> = requirements
-            .filter(|(requirement, _)| requirement.kind() != Kind::Expiry || conditions.denies_expiry)
-            .collect();
-        required.retain(|_| !search.is_replay);
+        let is_required = |kind: Kind| !search.is_replay && (kind != Kind::Expiry || conditions.denies_expiry);
+        let required: Vec<(&Requirement, &bool)> =
+            requirements.filter(|(requirement, _)| is_required(requirement.kind())).collect();
         let writes = || required.iter().filter(|(requirement, _)| requirement.kind() == Kind::Pause);
         let untested = required.iter().filter(|(_, is_met)| !**is_met);
         let time_needed = search.time_needed(conditions.long_pause);
-        // The trials that are still to run can reveal further locks and branches.
+        // The time is doubled, because the trials that are still to run can reveal further locks and branches.
         let estimate = conditions.budget + time_needed + time_needed;
         ScheduleCoverage {
             writes: writes().count() as u64,
@@ -78,15 +79,12 @@ impl ScheduleCoverage {
         if conditions.is_interrupted {
             return Some(tr!("interrupted before any race was found"));
         }
+        if search.is_replay {
+            let inconclusive = search.trials.iter().find(|trial| !trial.outcome.is_conclusive());
+            return inconclusive.map(|trial| search.describe(trial));
+        }
         let mut counted =
             search.trials.iter().filter(|trial| trial.plan.kind != Kind::Expiry || conditions.denies_expiry);
-        if search.is_replay {
-            return search
-                .trials
-                .iter()
-                .find(|trial| !trial.outcome.is_conclusive())
-                .map(|trial| search.describe(trial));
-        }
         if let Some(trial) = counted.find(|trial| trial.outcome.is_unexplained() || search.is_unreported_failure(trial))
         {
             let id = trial.plan.id().to_string();
@@ -155,20 +153,21 @@ pub(crate) fn tallies(search: &RaceSearch) -> Vec<Tally> {
 /// Describes a trial that passed only after a request was sent again, if it is unclear whether that was right.
 ///
 /// Say that B fails on a duplicate key. That is a deliberate refusal in one application, and an unhandled error in the
-/// next. The same goes for an unusual answer that no lock explains, which the repetition has replaced. Only the user
-/// can tell, so the search has no result.
+/// next. The same goes for an unusual exit code or output that no lock explains. Sending B again hides both, and only
+/// the user can tell whether they are bugs, so the search has no result.
 pub(crate) fn rejection(search: &RaceSearch, conditions: &Conditions) -> Option<Text> {
-    let mut healed = search
+    let mut passed_on_retry = search
         .trials
         .iter()
         .filter(|trial| trial.outcome == TrialOutcome::TurnedAway && trial.plan.kind != Kind::Expiry);
-    healed.find_map(|trial| {
+    passed_on_retry.find_map(|trial| {
         let trace = &trial.trace;
-        let actor = search.baseline.turned_away(trace, !conditions.judge.is_check()).into_iter().find(|actor| {
+        let counts_silence = !conditions.judge.is_check();
+        let compares_answers = conditions.judges_answers && !conditions.judge.is_check();
+        let actor = search.baseline.turned_away(trace, counts_silence).into_iter().find(|actor| {
             let has_duplicate = trace.steps_of(*actor).any(|step| is_unexpected_duplicate(search, step));
-            let has_no_reason = trial.blocked.is_none() && !was_refused(search, trace, *actor);
-            (has_duplicate && !conditions.judge.is_state())
-                || (has_no_reason && conditions.judges_answers && !conditions.judge.is_check())
+            let is_answer_unexplained = trial.blocked.is_none() && !was_refused(search, trace, *actor);
+            (has_duplicate && !conditions.judge.is_state()) || (is_answer_unexplained && compares_answers)
         })?;
         Some(tr!(
             "In trial {id}, {actor} ended with {answer}, and the result was right only after {actor} had been sent \

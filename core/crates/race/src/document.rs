@@ -1,4 +1,7 @@
-//! The report of a search as a document.
+//! Lays out a [`RaceReport`] as a [`Document`].
+//!
+//! A finding is either a race or a *limit*: a failure that happens only when a lease expires. Its *window* is the range
+//! of steps of one request at which a pause triggers it.
 
 use locklab_i18n::{Text, tr};
 use locklab_view::document::{Document, Extent, FindingHeading, Inline, Medium, Priority, Table, TextTone};
@@ -10,10 +13,10 @@ use crate::report::{RaceReport, RaceVerdict, RequestSummary, TrialSummary};
 use crate::step::list_labels;
 use crate::trace::{Answer, EXCERPT_CHARS, excerpt};
 
-/// A request with more steps has only its first ones listed on a screen.
-const LISTED_STEPS: usize = 8;
+/// The length of a shortened list of steps, compared names or diff lines.
+const LISTED_ITEMS: usize = 8;
 
-/// The same for the differences of a finding.
+/// The length of a shortened list of a finding's differences.
 const LISTED_DIFFERENCES: usize = 3;
 
 impl RaceReport {
@@ -31,13 +34,14 @@ impl RaceReport {
             .for_each(|warning| doc.paragraph(Inline::from(warning.clone()).with_tone(TextTone::Warning)));
         match self.races.split_first() {
             Some((race, others)) => self.write_races(&mut doc, race, others),
-            None => self.write_absence(&mut doc),
+            None => self.write_no_race(&mut doc),
         }
         doc.in_full(|doc| self.write_details(doc));
         doc.conclude(tone.text(self.headline()));
         doc
     }
 
+    /// Adds `race` in full, and then the other races and the limits, each headed by its first difference that is new.
     fn write_races(&self, doc: &mut Document, race: &RaceFinding, others: &[RaceFinding]) {
         doc.gap();
         write_finding(doc, race, tr!("Add `--stop` to look at the data, or attach a debugger, during the pause."));
@@ -67,10 +71,10 @@ impl RaceReport {
             shown.extend(&other.differences);
             doc.shortenable(Priority::High, |doc| doc.paragraph(summary), |doc| write_secondary(doc, heading, other));
         }
-        doc.in_full(|doc| doc.details(tr!("Tried"), false, |doc| self.write_tried(doc)));
+        doc.in_full(|doc| doc.details(tr!("Tried"), /* is_open */ false, |doc| self.write_tried(doc)));
     }
 
-    fn write_absence(&self, doc: &mut Document) {
+    fn write_no_race(&self, doc: &mut Document) {
         for (index, limit) in self.limits.iter().enumerate() {
             let heading = tr!("If a lease expires: {message}", message = limit.message);
             let write = |doc: &mut Document| write_secondary(doc, heading, limit);
@@ -106,19 +110,20 @@ impl RaceReport {
             );
         }
         if let Some(scope) = self.comparison.as_ref().filter(|scope| !scope.compared.is_empty()) {
-            let listed = if doc.is_full() { usize::MAX } else { LISTED_STEPS };
+            let listed = if doc.is_full() { usize::MAX } else { LISTED_ITEMS };
             doc.field(tr!("Compared"), list_labels(&scope.compared, listed));
         }
         if self.races.is_empty() {
             self.write_left_out(doc);
         }
-        match self.trials.first().filter(|_| self.is_replay) {
-            Some(trial) => doc.field(tr!("Trial"), describe_trial(trial)),
-            None => doc.field(tr!("Trials"), Text::join_clauses(self.tallies.iter().map(describe_tally))),
+        match self.trials.first() {
+            Some(trial) if self.is_replay => doc.field(tr!("Trial"), describe_trial(trial)),
+            _ => doc.field(tr!("Trials"), Text::join_clauses(self.tallies.iter().map(describe_tally))),
         }
         doc.gap();
     }
 
+    /// Lists the data that was not compared with the serial runs, grouped by the reason.
     fn write_left_out(&self, doc: &mut Document) {
         let Some(scope) = self.comparison.as_ref().filter(|scope| !scope.left_out.is_empty()) else { return };
         let write = |doc: &mut Document, listed: usize| {
@@ -134,7 +139,7 @@ impl RaceReport {
 
     fn write_details(&self, doc: &mut Document) {
         for request in self.requests.iter().filter(|request| request.is_paused) {
-            doc.details(tr!("Steps of {actor}", actor = request.actor), false, |doc| {
+            doc.details(tr!("Steps of {actor}", actor = request.actor), /* is_open */ false, |doc| {
                 request.steps.iter().for_each(|label| doc.step(|doc| doc.paragraph(format!("`{label}`"))));
             });
         }
@@ -142,7 +147,7 @@ impl RaceReport {
         for trial in &self.trials {
             table.row(&trial.id, [describe_trial(trial)]);
         }
-        doc.details(tr!("All trials"), false, |doc| doc.table(table));
+        doc.details(tr!("All trials"), /* is_open */ false, |doc| doc.table(table));
     }
 }
 
@@ -157,7 +162,9 @@ fn write_finding(doc: &mut Document, finding: &RaceFinding, hint: Text) {
         doc.field(tr!("Cause"), &cause.description);
         cause.fix.iter().for_each(|fix| doc.field(tr!("Fix"), fix));
     }
-    if let Some(line) = finding.accept.as_ref().filter(|_| !finding.is_expiry()) {
+    if let Some(line) = &finding.accept
+        && !finding.is_expiry()
+    {
         doc.field_with(tr!("If intended"), |doc| doc.command(line));
     }
     let Some(place) = &finding.place else { return };
@@ -170,7 +177,7 @@ fn write_finding(doc: &mut Document, finding: &RaceFinding, hint: Text) {
     });
 }
 
-/// Adds the diff of `state`, or the differences besides the worst, which is the finding's message.
+/// Adds the diff of the `state` command's output, if any, and every difference but the worst, which is the message.
 fn write_differences(doc: &mut Document, differences: &[Difference]) {
     let Some((worst, others)) = differences.split_first() else { return };
     if let Some(diff) = &worst.diff {
@@ -180,7 +187,7 @@ fn write_differences(doc: &mut Document, differences: &[Difference]) {
                 doc.paragraph(TextTone::Muted.text(tr!("`-` is the nearest serial run, and `+` is this trial.")));
             });
         };
-        let start: String = diff.split_inclusive('\n').take(LISTED_STEPS).collect();
+        let start: String = diff.split_inclusive('\n').take(LISTED_ITEMS).collect();
         doc.shortenable(Priority::High, |doc| write(doc, &start), |doc| write(doc, diff));
     }
     let write = |doc: &mut Document, listed: usize| {
@@ -209,9 +216,10 @@ fn write_timeline(doc: &mut Document, finding: &RaceFinding) {
     }
 }
 
+/// Adds a finding other than the first race.
 fn write_secondary(doc: &mut Document, title: Text, finding: &RaceFinding) {
     let key = finding.place.as_ref().map(|place| place.trial_id.clone()).unwrap_or_default();
-    doc.finding(FindingHeading { key, title: title.into(), tags: Vec::new() }, true, |doc| {
+    doc.finding(FindingHeading { key, title: title.into(), tags: Vec::new() }, /* is_open */ true, |doc| {
         write_finding(doc, finding, Text::default());
         doc.in_full(|doc| {
             doc.gap();
@@ -227,7 +235,7 @@ fn describe_trial(trial: &TrialSummary) -> Inline {
 
 fn list_steps(request: &RequestSummary) -> Text {
     let count = request.steps.len() as u64;
-    tr!("{count} step: {labels}" | "{count} steps: {labels}", count, labels = list_labels(&request.steps, LISTED_STEPS))
+    tr!("{count} step: {labels}" | "{count} steps: {labels}", count, labels = list_labels(&request.steps, LISTED_ITEMS))
 }
 
 /// Describes the trials of one kind, such as `pause 7 (1 missed its step)`.

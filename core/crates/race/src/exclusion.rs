@@ -1,4 +1,6 @@
 //! Tells a lock from a cached value or a marker: a key is a lock if it has kept a request out.
+//!
+//! The candidates are the keys that a request creates and later deletes. A [`RequestHold`] is the time in between.
 
 use crate::baseline::Baseline;
 use crate::locks::{LockAction, RequestHold};
@@ -16,10 +18,11 @@ pub(crate) fn locks_shown_by(baseline: &Baseline, trace: &RunTrace) -> Vec<Strin
         let actor = hold.actor.other();
         let profile = &baseline.profiles[actor];
         let steps: Vec<(&Step, Option<&LockAction>)> = usage.steps_of(trace, actor).collect();
-        let Some(found) = steps.iter().position(|(step, event)| finds_taken(step, *event, hold)) else { return false };
-        let mut until_next_attempt =
-            steps[found + 1..].iter().map(|(step, _)| *step).take_while(|step| step.label != steps[found].0.label);
-        let has_tried_again = until_next_attempt.clone().count() < steps.len() - found - 1;
+        let Some(index) = steps.iter().position(|(step, event)| finds_taken(step, *event, hold)) else { return false };
+        let (attempt, _) = steps[index];
+        let later = || steps[index + 1..].iter().map(|(step, _)| *step);
+        let has_tried_again = later().any(|step| step.label == attempt.label);
+        let mut until_next_attempt = later().take_while(|step| step.label != attempt.label);
         let goes_on = next_work(profile, hold)
             .is_some_and(|next| until_next_attempt.any(|step| step.name.label == next.name.label));
         !goes_on && (has_tried_again || trace.ending(actor).is_some())
@@ -27,13 +30,15 @@ pub(crate) fn locks_shown_by(baseline: &Baseline, trace: &RunTrace) -> Vec<Strin
     usage.holds.iter().filter(keeps_out).map(|hold| hold.name.clone()).collect()
 }
 
+/// Returns whether `step` used the key during `hold` and found that it exists, without taking or releasing it.
 fn finds_taken(step: &Step, event: Option<&LockAction>, hold: &RequestHold) -> bool {
     matches!(event, Some(LockAction::Refused(_) | LockAction::Touched(_)))
         && step.keys.iter().any(|change| change.key == hold.key && change.existed)
         && step.delivered.is_some_and(|at| hold.covers(at))
 }
 
-/// Returns the first step on other data that the request sends once it has the key of `hold`, or else its release.
+/// Returns what the request does in a serial run after it has taken the key of `hold`: its next step on other data, or
+/// else the release.
 fn next_work<'a>(profile: &'a Profile, hold: &RequestHold) -> Option<&'a Step> {
     let usual = profile.locks.holds.iter().find(|usual| usual.name == hold.name)?;
     let mut later = profile.steps()[usual.acquire + 1..].iter();

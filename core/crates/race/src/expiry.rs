@@ -37,8 +37,10 @@ impl RaceSearch<'_> {
     }
 }
 
-/// Returns whether the other request waited less in `late` than in `original`. A waiter that only counts its attempts
-/// is also quicker on an idle machine, but makes as many.
+/// Returns whether the other request waited less in `late` than in `original`.
+///
+/// A waiter that makes a fixed number of attempts is also a little quicker on an idle machine. So the wait must also
+/// have had fewer attempts, or have taken less than half the time.
 fn gets_in_sooner(late: &RunTrace, original: &RunTrace) -> bool {
     let time = time_in_pause(late);
     let has_fewer_steps = steps_in_pause(late).len() < steps_in_pause(original).len();
@@ -51,7 +53,7 @@ fn steps_in_pause(trace: &RunTrace) -> Vec<&Step> {
     trace.steps_of(pause.actor.other()).filter(|step| step.sent < pause.until && !step.is_like_background).collect()
 }
 
-/// Returns the time from the first of those steps to the last.
+/// Returns the time from the first to the last of the [`steps_in_pause`].
 fn time_in_pause(trace: &RunTrace) -> Span {
     let steps = steps_in_pause(trace);
     steps.first().zip(steps.last()).map_or(Span::ZERO, |(first, last)| last.sent.since(first.sent))
@@ -70,9 +72,9 @@ fn contended_object(trace: &RunTrace) -> Option<String> {
     uses.filter(|(count, name)| *count > 1 && !name.is_empty()).max().map(|(_, name)| name.clone())
 }
 
-/// Returns a key that one request took after it had vanished from the other's hands, once its TTL had passed.
+/// Returns a key that expired while one request held it, and that the other request took after the TTL had passed.
 ///
-/// A lease that also runs out when nothing disturbs its holder is too short, and excuses nothing.
+/// A lease that also runs out in a serial run is simply too short. It is not returned, so the failure stays a race.
 fn expired_key(baseline: &Baseline, trial: &Trial) -> Option<String> {
     let holds = baseline.lock_use(&trial.trace).holds;
     let has_run_out = |first: &RequestHold, second: &RequestHold| {

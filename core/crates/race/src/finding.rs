@@ -1,4 +1,8 @@
-//! A failure that has been confirmed, in the application's terms.
+//! Describes a confirmed failure for the report: what was wrong, at which steps it happens, and why.
+//!
+//! A failure's [`Window`] is the range of consecutive steps of one request at which a trial triggers it. If A reads in
+//! step 2 and writes in step 5, a pause before step 3, 4 or 5 loses the update. The window is then steps 3 to 5, which
+//! the report words as "after `GET n`, before `SET n`".
 
 use locklab_i18n::{Text, tr};
 use serde::Serialize;
@@ -19,23 +23,23 @@ use crate::trace::RunTrace;
 use crate::trial::{Blocked, Trial};
 use crate::window::Window;
 
-/// A race, or the limit of a lease.
+/// A race, or a failure that happens only when a lease expires.
 #[derive(Clone, Debug, Serialize)]
 pub struct RaceFinding {
     /// What was wrong: the check's own words if it printed any, or the worst difference.
     pub message: Text,
-    /// How the outcome differs from the serial orders, the worst first. A check gives none.
+    /// How the outcome differs from the serial orders, the worst first. Empty if a `check` gave the verdict.
     pub differences: Vec<Difference>,
-    /// The line for the user's file that accepts those differences.
+    /// The `ignore = [...]` line with which the user can accept those differences as intended.
     pub accept: Option<String>,
-    /// Where a trial makes it happen, unless it happens in a serial run.
+    /// The steps at which a trial triggers the failure. `None` if it occurs in a serial run, without any trial.
     #[serde(flatten)]
     pub place: Option<Place>,
-    /// What happens in the run that the timeline shows.
+    /// A description of the run that the timeline shows, such as "A is paused before `SET n`, while B runs."
     pub trial: Text,
     /// The cause, if the steps show one.
     pub cause: Option<Cause>,
-    /// Whether the sender of a step in that run had to be inferred.
+    /// Whether Locklab had to infer, for some step of that run, which request sent it.
     #[serde(skip)]
     pub(crate) has_inferred_senders: bool,
     #[serde(skip)]
@@ -47,15 +51,15 @@ pub struct RaceFinding {
 pub struct Place {
     /// The kind of that trial, or [`Kind::Expiry`] if a lease ran out in it.
     pub kind: Kind,
-    /// The request that is held last, or whose step fails.
+    /// The request that the trial pauses last, or whose step it makes fail.
     pub actor: Actor,
     /// The number of the window's first step, from 1.
     pub first_step: usize,
     /// The number of its last step. Steps between the two may not have been tried.
     pub last_step: usize,
-    /// The label of the step before the window, unless it starts with the request.
+    /// The pause must come after the step with this label, which precedes `first_step`. `None` if no step does.
     pub after: Option<String>,
-    /// The label of the window's last step, unless it ends with the request.
+    /// The pause must come before the step with this label, which is `last_step`. `None` if it follows all steps.
     pub before: Option<String>,
     /// The window as a sentence.
     pub window: Text,
@@ -65,42 +69,43 @@ pub struct Place {
     pub(crate) trial_id: String,
 }
 
-/// The steps of one request, and the range of them that a window covers.
-struct Range<'a> {
+/// All steps of one request, and the range of them that a window covers.
+struct WindowSteps<'a> {
     actor: Actor,
     steps: Vec<&'a Step>,
     /// The text of each step, with its role if it takes or releases a lock.
     texts: Vec<Text>,
+    /// `first..=last` are the window's indexes in `steps`. Both are `steps.len()` for a pause that follows all steps.
     first: usize,
     last: usize,
 }
 
 impl RaceFinding {
-    /// Describes a window. `command` is the one that started the search.
+    /// Describes the failure in `window`. `command` is the shell command that started the search.
     pub(crate) fn new(search: &RaceSearch, window: &Window, conditions: &Conditions, command: &str) -> RaceFinding {
         let trial = search.result(&window.plan).expect("a window has a trial");
-        let range = Range::new(search, window, trial);
-        let after = range.first.checked_sub(1).map(|index| range.steps[index]);
-        let before = range.steps.get(range.last).copied();
+        let range = WindowSteps::new(search, window, trial);
+        let preceding_step = range.first.checked_sub(1).map(|index| range.steps[index]);
+        let last_step = range.steps.get(range.last).copied();
         let place = Place {
             kind: window.class,
             actor: range.actor,
             first_step: range.first + 1,
             last_step: range.last + 1,
-            after: after.map(Step::text),
-            before: before.map(Step::text),
+            after: preceding_step.map(Step::text),
+            before: last_step.map(Step::text),
             window: range.describe(window, search.is_replay),
             replay: format!("{command} --trial {}", trial.plan.id()),
             trial_id: trial.plan.id().to_string(),
         };
-        let edges = after.into_iter().chain(before).collect();
+        let edges = preceding_step.into_iter().chain(last_step).collect();
         let problem = trial.outcome.problem().expect("the trial failed");
-        let expired = search.expired_lease(trial).filter(|_| window.class == Kind::Expiry);
+        let expired = if window.class == Kind::Expiry { search.expired_lease(trial) } else { None };
         let finding = RaceFinding::of_run(search, &trial.trace, problem, edges, expired, conditions);
         RaceFinding { place: Some(place), trial: describe_run(search, trial), ..finding }
     }
 
-    /// Describes a race between workers that needed no trial.
+    /// Describes a race between two of the application's workers, which showed in a serial run.
     pub(crate) fn of_serial_run(search: &RaceSearch, failure: &SerialFailure, conditions: &Conditions) -> RaceFinding {
         let trace = failure.trace.renamed(&search.baseline.names);
         let trial =
@@ -108,6 +113,7 @@ impl RaceFinding {
         RaceFinding { trial, ..RaceFinding::of_run(search, &trace, &failure.problem, Vec::new(), None, conditions) }
     }
 
+    /// Builds a finding whose `place` and `trial` are left to the caller. `edges` are the steps that bound the window.
     fn of_run(
         search: &RaceSearch,
         trace: &RunTrace,
@@ -136,18 +142,19 @@ impl RaceFinding {
         }
     }
 
-    /// Returns whether it needs a lease to expire.
+    /// Returns whether the failure happens only when a lease expires.
     pub(crate) fn is_expiry(&self) -> bool {
         self.place.as_ref().is_some_and(|place| place.kind == Kind::Expiry)
     }
 }
 
-impl<'a> Range<'a> {
-    fn new(search: &'a RaceSearch, window: &Window, trial: &'a Trial) -> Range<'a> {
+impl<'a> WindowSteps<'a> {
+    fn new(search: &'a RaceSearch, window: &Window, trial: &'a Trial) -> WindowSteps<'a> {
         let held = trial.preemptions().last().expect("a plan has a preemption");
         let profile: &Profile = &search.baseline.profiles[held.actor];
         let (trace, steps, range) = match &window.steps {
             Some(range) => (&profile.trace, profile.steps().iter().collect(), range.clone()),
+            // The serial runs cannot locate this failure, so its window is the one point at which the trial paused.
             None => {
                 let steps = numbered_steps(search.baseline, &trial.trace, held.actor);
                 let index = steps.iter().position(|step| step.name == held.name);
@@ -157,7 +164,7 @@ impl<'a> Range<'a> {
         };
         let locks = search.lock_use(trace);
         let texts = steps.iter().map(|step: &&Step| step_text(trace, &locks, step.actor, &step.name)).collect();
-        Range { actor: held.actor, steps, texts, first: *range.start(), last: *range.end() }
+        WindowSteps { actor: held.actor, steps, texts, first: *range.start(), last: *range.end() }
     }
 
     fn describe(&self, window: &Window, is_replay: bool) -> Text {
@@ -187,12 +194,17 @@ impl<'a> Range<'a> {
     }
 }
 
-/// Returns the line that adds `differences` to the entries of `ignore`.
+/// Returns the TOML line that adds `differences` to the entries of `ignore`. Returns `None` if there are none, or if
+/// they are in the output of the user's `state` command.
 fn accept_line(differences: &[Difference], ignore: &[String]) -> Option<String> {
-    differences.first().filter(|worst| !worst.is_state())?;
+    if differences.first().is_none_or(Difference::is_state) {
+        return None;
+    }
     let mut entries: Vec<&String> = ignore.iter().collect();
     for Difference { name, .. } in differences {
-        entries.extend((!entries.contains(&name)).then_some(name));
+        if !entries.contains(&name) {
+            entries.push(name);
+        }
     }
     // A JSON string is also a TOML string.
     let quoted: Vec<String> =
@@ -213,7 +225,7 @@ fn step_text(trace: &RunTrace, locks: &LockUse, actor: Actor, name: &StepName) -
     }
 }
 
-/// Says where each preemption of `trial` holds a request: `A before X, B after Y`.
+/// Says where each preemption of `trial` holds a request, such as "A is paused before `SET n`".
 pub(crate) fn describe_preemptions(search: &RaceSearch, trial: &Trial) -> Text {
     let locks = search.lock_use(&trial.trace);
     Text::join_clauses(trial.preemptions().iter().map(|preemption| {
@@ -227,12 +239,16 @@ pub(crate) fn describe_preemptions(search: &RaceSearch, trial: &Trial) -> Text {
     }))
 }
 
-/// Describes a trial, with any request that was sent again before the outcome was compared.
+/// Describes a trial, and names each request that was turned away: refused, as by a busy lock, and so sent again.
 fn describe_run(search: &RaceSearch, trial: &Trial) -> Text {
-    let is_compared = !trial.outcome.differences().is_empty() && trial.plan.kind != Kind::Error;
-    let repeated =
-        search.baseline.turned_away(&trial.trace, /* counts_silence */ true).into_iter().filter(|_| is_compared);
-    repeated.fold(describe_trial(search, trial), |trial, actor| {
+    let description = describe_trial(search, trial);
+    // Only differences from the serial orders reflect the second attempt, and an error trial makes no such attempt.
+    if trial.outcome.differences().is_empty() || trial.plan.kind == Kind::Error {
+        return description;
+    }
+    // A request that found the lock busy and skipped its work silently is also sent again.
+    let sent_again = search.baseline.turned_away(&trial.trace, /* counts_silence */ true);
+    sent_again.into_iter().fold(description, |trial, actor| {
         tr!("{trial} {actor} is turned away, and is sent again afterwards.", trial, actor)
     })
 }

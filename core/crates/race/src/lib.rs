@@ -29,7 +29,7 @@
 //!    (`exclusion`).
 //! 3. A trial fails only if the [`Comparison`] finds a difference, if the check fails, or if a request is seen to wait
 //!    for a lock that will not be released.
-//! 4. Experiments decide whether the failure counts (`confirm`). It must come again, for example, and the delay alone
+//! 4. Experiments decide whether the failure counts (`confirm`). It must recur, for example, and the delay alone
 //!    must not cause it. `edges` then finds the steps at which it happens, and `cause` explains it.
 //! 5. A search without a failure passes only if it has met every `requirement`, such as a pause at each conflicting
 //!    write. Otherwise `coverage` says why there is no result.
@@ -49,7 +49,7 @@
 //! | `schedule::situation`, `schedule::finishing` | That the work of a run is over, or that it is stuck |
 //! | `schedule::sender` | Which request a server was working for when it sent a step |
 //! | [`Baseline::turned_away`] | Which requests were refused, and are sent again before a failure counts |
-//! | `expiry` | That a failure is the limit of a lease and no race, because a key vanished after its TTL |
+//! | `expiry` | That a failure is due to an expired lease and is no race, because a key vanished after its TTL |
 //! | `comparison::masks` | How much of a value that varies between runs is hidden |
 //! | `comparison::expiring` | That a key with a TTL may be missing |
 //! | `unreached`, `ScheduleCoverage::why_no_result` | That a search has seen too little to pass |

@@ -1,4 +1,4 @@
-//! Finds the keys that are used like locks, from what the steps of a trace did to them.
+//! Finds the Redis keys that are used like locks, from what each step (a message from a request) did to them.
 //!
 //! A key is used like a lock if, in a serial run, a request creates it only when it is absent and removes it again:
 //! `SET k NX` and later `DEL k`. An idempotency key or a heartbeat stays, so it does not fit. Some cached values do
@@ -14,7 +14,7 @@ use crate::secrets::without_tokens;
 use crate::step::{Key, Label, ObservedKeyChange, ReplyKind, Step};
 use crate::trace::{RequestEventKind, RunTrace};
 
-/// The locks of an application, and the labels of the steps that take and release them. Names are masked.
+/// The locks of an application, and the labels of the steps that take and release them. Random parts of names are `*`.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Locks {
     keys: BTreeSet<String>,
@@ -47,14 +47,14 @@ impl LockAction {
     }
 }
 
-/// The time for which a request had a lock.
+/// A hold: the period in which one request had a lock.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RequestHold {
     /// The holder.
     pub actor: Actor,
     /// The lock's key.
     pub key: Key,
-    /// The name of that key in every run.
+    /// The name of that key, with `*` for any random part.
     pub name: String,
     /// The index of the step that took it.
     pub acquire: usize,
@@ -103,11 +103,9 @@ impl Locks {
             // `GET k` and then `SET k` is meant as a lock too, although it is not atomic.
             let has_looked =
                 changes[..index].iter().any(|(step, change)| step.actor == creator.actor && change.key == creation.key);
-            if creation.existed
-                || !creation.exists
-                || is_release
-                || !(creator.is_conditional || (has_looked && !creation.is_collection))
-            {
+            let checks_absence = creator.is_conditional || (has_looked && !creation.is_collection);
+            let is_created = !creation.existed && creation.exists;
+            if !is_created || !checks_absence || is_release {
                 continue;
             }
             let later: Vec<&(&Step, &ObservedKeyChange)> = changes[index..]
@@ -119,8 +117,8 @@ impl Locks {
             let is_queue =
                 creation.is_collection && !is_set_if_absent && later.iter().all(|(_, change)| change.ttl.is_none());
             let is_gone = later.last().is_some_and(|(_, change)| !change.exists);
-            let remover = later.iter().find(|(_, change)| !change.exists);
-            if let Some((remover, _)) = remover.filter(|_| is_gone && !is_queue) {
+            let Some((remover, _)) = later.iter().find(|(_, change)| !change.exists) else { continue };
+            if is_gone && !is_queue {
                 self.keys.insert(names.mask(&creation.key.text()));
                 self.acquires.insert(creator.name.label.clone());
                 self.releases.insert(remover.name.label.clone());
@@ -137,7 +135,7 @@ impl Locks {
             let step = &trace.steps[index];
             let Some(at) = step.delivered else { continue };
             usage.apply_expiries(trace, at);
-            // A script can take several locks at once. Its first key stands for the step.
+            // A script can take several locks at once. In reverse order, its first key is left as the step's event.
             for change in step.keys.iter().rev() {
                 let name = names.mask(&change.key.text());
                 if self.keys.contains(&name) {
@@ -163,12 +161,13 @@ impl Locks {
     /// Updates the holds for one step on one lock. `attempt` is the hold that begins if the step takes the lock.
     fn apply(&self, step: &Step, change: &ObservedKeyChange, attempt: RequestHold, usage: &mut LockUse) -> LockAction {
         let key = change.key.clone();
+        let (now, step_index) = (attempt.from, attempt.acquire);
         let release = |hold: &mut RequestHold| {
-            hold.until = Some(attempt.from);
-            hold.release = Some(attempt.acquire);
+            hold.until = Some(now);
+            hold.release = Some(step_index);
         };
         if !change.existed {
-            usage.expire(&key, attempt.from);
+            usage.expire(&key, now);
         }
         if change.existed && !change.exists {
             usage.open_holds(&key).for_each(release);
@@ -179,6 +178,7 @@ impl Locks {
         let is_shared = usage.open_holds(&key).count() > 1;
         if let Some(own) = usage.open_holds(&change.key).find(|hold| hold.actor == step.actor) {
             own.ttl = own.ttl.or(change.ttl);
+            // With several holders, as in a read lock, a release changes the key but does not delete it.
             if is_shared && is_written && is_release {
                 release(own);
                 return LockAction::Released(key);
@@ -237,7 +237,7 @@ impl LockUse {
         matches!(last, LockAction::Refused(_)).then(|| last.key())
     }
 
-    /// Returns the hold that A waited for and the one that B waited for, if each had the other's lock at one moment.
+    /// Returns the hold that A waited for and the one that B waited for, if they were in a deadlock.
     pub fn cycle(&self, trace: &RunTrace) -> Option<[&RequestHold; 2]> {
         for (at, wanted_by_a) in self.refusals(trace, Actor::A) {
             for (other_at, wanted_by_b) in self.refusals(trace, Actor::B) {
@@ -271,7 +271,7 @@ impl LockUse {
         }
     }
 
-    /// Ends the leases that Locklab made expire up to the time `now`.
+    /// Ends the holds whose leases Locklab had forced to expire by the time `now`.
     fn apply_expiries(&mut self, trace: &RunTrace, now: Time) {
         for event in trace.events.iter().filter(|event| event.at <= now) {
             if let RequestEventKind::Expired(key) = &event.kind {

@@ -4,12 +4,12 @@ use percent_encoding::percent_decode_str;
 
 use crate::sql::Dialect;
 
-/// The keywords of a connection string, in lower case, and the endings of the variables beside it.
+/// The names of each part of a log-in. They match a keyword, as in `user=ann`, and a variable's ending: `DB_USER`.
 const USER: [&str; 4] = ["user", "username", "uid", "user id"];
 const PASSWORD: [&str; 4] = ["password", "pass", "pwd", "passwd"];
 const DATABASE: [&str; 4] = ["dbname", "database", "name", "db"];
 
-/// The endings of a variable with an address. What precedes them is shared with the variables beside it.
+/// The endings of a variable with an address. The rest of its name, such as `DB_`, also starts the related variables.
 const ADDRESS_ENDINGS: [&str; 4] = ["URL", "URI", "DSN", "PORT"];
 
 /// The parts of a log-in that were found. A client has its own defaults for the others.
@@ -27,7 +27,7 @@ pub struct Login {
 
 impl Login {
     /// Reads the connection string or the port in `variable`, in the forms of
-    /// [`ServiceAddress`](crate::ServiceAddress). What that lacks comes from the variables beside it: `DB_USER`,
+    /// [`ServiceAddress`](crate::ServiceAddress). Missing parts come from the related variables: `DB_USER`,
     /// `DB_PASSWORD` and `DB_NAME` for `DB_URL` or `DB_PORT`.
     ///
     /// Returns `None` for the URL of an HTTP API.
@@ -43,13 +43,13 @@ impl Login {
         };
         let stem = ADDRESS_ENDINGS.iter().find_map(|ending| variable.strip_suffix(ending));
         let stem = stem.map_or_else(|| format!("{variable}_"), str::to_owned);
-        let beside =
+        let related =
             |endings: [&str; 4]| endings.iter().find_map(|ending| lookup(&(stem.clone() + &ending.to_uppercase())));
         Some(stated.or(Login {
             dialect: None,
-            user: beside(USER),
-            password: beside(PASSWORD),
-            database: beside(DATABASE),
+            user: related(USER),
+            password: related(PASSWORD),
+            database: related(DATABASE),
         }))
     }
 
@@ -77,8 +77,8 @@ impl Login {
     }
 
     fn in_keywords<'a>(pairs: impl Iterator<Item = &'a str>, decode: impl Fn(&str) -> String) -> Login {
-        // PHP's PDO writes its driver before the first keyword: `mysql:dbname=...`.
         let pairs = pairs.filter_map(|pair| pair.split_once('='));
+        // PHP's PDO writes its driver before the first keyword: `mysql:dbname=...`.
         let pairs: Vec<(String, &str)> =
             pairs.map(|(name, value)| (name.rsplit(':').next().unwrap_or(name).trim().to_lowercase(), value)).collect();
         let find = |names: [&str; 4]| {

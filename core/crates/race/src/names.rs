@@ -9,16 +9,16 @@ use std::fmt;
 use crate::step::{Label, Step};
 use crate::touch::Touch;
 
-/// Gives an object the same name in every run. The default changes nothing.
+/// Gives an object (a key, table or path) the same name in every run. The default leaves every name as it is.
 #[derive(Clone, Debug, Default)]
 pub struct Names {
-    /// The objects that both runs of a request had.
+    /// The objects that occurred in both runs of a request, and so have no random part.
     stable: BTreeSet<String>,
-    /// The most specific first.
+    /// The patterns of the other objects, the most specific first.
     patterns: Vec<Pattern>,
 }
 
-/// Any text between a prefix and a suffix.
+/// A pattern such as `session:*:cart`, which matches any text between its prefix and its suffix.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Pattern {
     prefix: String,
@@ -32,13 +32,14 @@ impl Names {
         let second_objects: BTreeSet<String> = second.iter().flat_map(|step| objects(step)).collect();
         self.stable.extend(first_objects.intersection(&second_objects).cloned());
 
+        // Pair each object that only the first run has with the most similar one that only the second has.
         let mut counterparts: Vec<Label> = second.iter().flat_map(|step| operations(step)).collect();
         counterparts.retain(|other| !first_objects.contains(&other.object));
         for label in
             first.iter().flat_map(|step| operations(step)).filter(|label| !second_objects.contains(&label.object))
         {
-            let same = counterparts.iter().filter(|other| is_same_operation(&label, other));
-            let patterns = same.map(|other| Pattern::common(&label.object, &other.object));
+            let candidates = counterparts.iter().filter(|other| is_same_operation(&label, other));
+            let patterns = candidates.map(|other| Pattern::common(&label.object, &other.object));
             if let Some(pattern) = patterns.max_by_key(Pattern::length).filter(|new| !self.patterns.contains(new)) {
                 self.patterns.push(pattern);
             }
@@ -54,7 +55,7 @@ impl Names {
         if let Some(pattern) = self.patterns.iter().find(|pattern| pattern.matches(object)) {
             return pattern.to_string();
         }
-        // A key can contain the current minute, which two runs in a row do not reveal.
+        // A key with the current minute looks stable in two runs in a row, so `rate:2906` gets the name `rate:2905`.
         let object_shape = shape(object);
         self.stable.iter().find(|stable| shape(stable) == object_shape).map_or(object, String::as_str).to_owned()
     }
@@ -66,7 +67,7 @@ impl Names {
 }
 
 impl Pattern {
-    /// Returns the whole words that two different texts start and end with.
+    /// Returns the pattern of two different texts: the whole words that both start with, and that both end with.
     pub fn common(first: &str, second: &str) -> Pattern {
         let first: Vec<&str> = words(first).collect();
         let second: Vec<&str> = words(second).collect();
@@ -93,7 +94,7 @@ impl fmt::Display for Pattern {
     }
 }
 
-/// Returns `text` with `#` in place of every word that contains a digit.
+/// Returns `text` with `#` in place of every word that contains a digit: `order:17` has the shape `order:#`.
 pub(crate) fn shape(text: &str) -> String {
     words(text).map(|word| if has_digit(word) { "#" } else { word }).collect()
 }
@@ -117,7 +118,7 @@ pub(crate) fn has_digit(word: &str) -> bool {
     word.contains(|char: char| char.is_ascii_digit())
 }
 
-/// Returns whether a word is long enough to be a time, or the start of one.
+/// Returns whether a word has a digit, and is long enough to be a timestamp or the start of one.
 fn is_long_number(word: &str) -> bool {
     word.len() >= 6 && has_digit(word)
 }

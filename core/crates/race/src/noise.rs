@@ -1,7 +1,10 @@
 //! Background traffic: what an application sends while no request runs, such as heartbeats and polls.
 //!
-//! It is learned while the application is idle, and is never paused. The hard case is a label that both a worker's poll
-//! and a request send, such as `SELECT jobs`: [`Noise::separate`] decides whether it stays a step.
+//! It is learned while the application is idle, and is never paused. Messages are recognized by their [`Label`]. A
+//! *family* is the messages whose labels differ only in numbers, such as `SET beat:17` and `SET beat:18`.
+//!
+//! The hard case is a label that both a worker's poll and a request send, such as `SELECT jobs`. [`Noise::separate`]
+//! decides whether it counts as a step of the request.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,24 +18,25 @@ use crate::trace::{RequestEventKind, RunTrace, SerialRun};
 /// The labels that were seen while the application was idle.
 #[derive(Clone, Debug, Default)]
 pub struct Noise {
-    /// The messages by their label without its numbers.
+    /// The families, keyed by their label with the numbers masked.
     families: BTreeMap<Label, Family>,
-    /// The connections that carry nothing else, while the requests use others.
+    /// The connections that carry only background traffic.
     dedicated: BTreeSet<u64>,
     /// For how long the application was watched.
     pub watched_for: Span,
 }
 
-/// The messages whose labels differ only in numbers, such as `SET beat:17` and `SET beat:18`.
+/// What was seen of one family of messages.
 #[derive(Clone, Debug, Default)]
 struct Family {
+    /// The keys, tables or paths, with their numbers.
     objects: BTreeSet<String>,
     count: usize,
     connections: BTreeSet<u64>,
 }
 
 impl Noise {
-    /// Records a message as background traffic, and returns whether its label is new, apart from numbers.
+    /// Records a message as background traffic, and returns whether it is the first of its family.
     pub fn add(&mut self, step: &Step) -> bool {
         let family = self.families.entry(without_numbers(&step.label)).or_default();
         family.objects.insert(step.label.object.clone());
@@ -41,7 +45,7 @@ impl Noise {
         family.count == 1
     }
 
-    /// Returns whether a message is background traffic. What an action itself sends never is.
+    /// Returns whether a message is background traffic. A message from the request's own command never is.
     ///
     /// The label of an unknown protocol says little, so it counts only on the connections that sent it while idle.
     pub fn contains(&self, step: &Step) -> bool {
@@ -60,15 +64,16 @@ impl Noise {
 
     /// Removes the background traffic from serial runs, except for the labels that the requests send as well.
     ///
-    /// A label stays if it conflicts with another, and comes each time that the request runs first. A read must also
-    /// come more often than it does while idle. Whether a write is the request's shows when a trial holds it.
+    /// A label that looks like background traffic is kept if it conflicts with another label, and is sent in every run
+    /// in which the request goes first. A read must also be more frequent than it is while idle. A write needs no such
+    /// test, because a trial that holds it shows whether the request waits for it.
     pub fn separate(&mut self, runs: &mut [SerialRun]) {
         self.remove_dedicated(runs);
         let steps = || runs.iter().flat_map(|run| &run.trace.steps);
         let is_own = |step: &Step| {
-            let mut solos = runs.iter().filter(|run| run.first == step.actor);
+            let mut runs_as_first = runs.iter().filter(|run| run.first == step.actor);
             let can_matter = steps().any(|other| other.label != step.label && other.conflicts_with(step));
-            can_matter && solos.all(|run| self.is_frequent(run, step))
+            can_matter && runs_as_first.all(|run| self.exceeds_idle_rate(run, step))
         };
         let doubtful = steps().filter(|step| step.is_like_background);
         let own: BTreeSet<(Actor, Label)> =
@@ -102,18 +107,19 @@ impl Noise {
         }
     }
 
-    /// Returns whether the first request of `run` sent steps like this more often than background work would explain.
-    fn is_frequent(&self, run: &SerialRun, like: &Step) -> bool {
-        let family = &without_numbers(&like.label);
+    /// Returns whether the first request of `run` sent more steps of the family of `like` than background traffic would
+    /// explain: its rate while idle, times the duration of the request. For a write, one step is enough.
+    fn exceeds_idle_rate(&self, run: &SerialRun, like: &Step) -> bool {
+        let label = &without_numbers(&like.label);
         let trace = &run.trace;
         let times = trace.time_of(run.first, &RequestEventKind::Started).zip(trace.ending(run.first));
         let duration = times.map_or(Span::ZERO, |(started, (ended, _))| ended.since(started));
-        // What a dedicated connection sends is no longer in the run.
-        let remaining = self.families.get(family).filter(|family| !family.connections.is_subset(&self.dedicated));
+        // The steps of dedicated connections have been removed from the run, so none of them are expected.
+        let remaining = self.families.get(label).filter(|family| !family.connections.is_subset(&self.dedicated));
         let idle_count = remaining.map_or(0, |family| family.count as u64);
         let expected =
             if like.may_write() { 0 } else { idle_count * duration.micros() / self.watched_for.micros().max(1) };
-        trace.steps_of(run.first).filter(|step| without_numbers(&step.label) == *family).count() as u64 > expected
+        trace.steps_of(run.first).filter(|step| without_numbers(&step.label) == *label).count() as u64 > expected
     }
 
     /// Returns the labels for display.
@@ -133,8 +139,9 @@ impl Noise {
 }
 
 impl Family {
-    /// Returns whether each message had another long number, as `beat:170000017` has the time. Any such key is then
-    /// background traffic. A short number, as in `stock:2`, is an id that a request may use as well.
+    /// Returns whether every message had a different long number, such as the timestamp in `beat:170000017`. Keys of
+    /// this family that have not been seen are then background traffic too. A short number, as in `stock:2`, is an id
+    /// that a request may use as well.
     fn never_repeats(&self) -> bool {
         self.count > 1 && self.objects.len() == self.count && self.objects.iter().all(|object| has_long_number(object))
     }

@@ -11,19 +11,19 @@ use crate::plan::TrialId;
 pub struct RaceOptions {
     /// The folder in which the commands run.
     pub folder: PathBuf,
-    /// The time for trials. The limits on commands grow with it.
+    /// The total time for trials. The time limits of the user's commands grow with it.
     pub budget: Span,
-    /// How long a long pause lasts at most.
+    /// The longest time for which a request is held while the other waits for a lock.
     pub long_pause: Span,
-    /// Whether a failure that needs a lease to expire is a race.
+    /// Whether a failure that needs a lease to expire counts as a race (`--deny expiry`).
     pub denies_expiry: bool,
     /// Whether a proxied service may be on another machine.
     pub allows_remote: bool,
-    /// Whether a difference shows values other than numbers.
+    /// Whether the report quotes text values of the data that differs. Numbers are always shown.
     pub shows_text: bool,
-    /// The only trial to run.
+    /// The trial to replay instead of searching (`--trial`).
     pub trial: Option<TrialId>,
-    /// Whether that trial waits for the user during its pause.
+    /// Whether the replayed trial waits for the user during its pause (`--stop`).
     pub stops: bool,
     /// The `redis-server` to start instead of the one on `PATH`.
     pub server_binary: Option<PathBuf>,
@@ -42,7 +42,7 @@ impl RaceOptions {
         self.share_of_budget(4, Span::from_secs(10))
     }
 
-    fn share_of_budget(&self, parts: u64, at_least: Span) -> Span {
-        Span::from_millis(self.budget.as_millis() / parts).max(at_least)
+    fn share_of_budget(&self, divisor: u64, at_least: Span) -> Span {
+        Span::from_millis(self.budget.as_millis() / divisor).max(at_least)
     }
 }

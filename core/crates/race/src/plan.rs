@@ -1,4 +1,7 @@
-//! The plan of a trial: a schedule, and what else Locklab does to the requests.
+//! The plan of a trial, which is one run of both requests with a forced order.
+//!
+//! A *step* is a message from a request to a service. A *preemption* holds a request at one of its steps, and lets the
+//! other request run. A plan has a *schedule*, which is a list of preemptions, and a [`Kind`].
 
 use std::fmt;
 use std::str::FromStr;
@@ -9,7 +12,7 @@ use serde::{Serialize, Serializer};
 use crate::actor::Actor;
 use crate::step::{Step, StepName};
 
-/// The number of preemptions that a schedule has at most.
+/// The maximum number of preemptions in a schedule.
 pub(crate) const MAX_PREEMPTIONS: usize = 3;
 
 /// In a trial id, this follows the number of a step whose reply is held.
@@ -20,9 +23,9 @@ const REPLY_SUFFIX: &str = "r";
 pub enum Kind {
     /// The requests take turns as the schedule says. No lease expires meanwhile.
     Pause,
-    /// A pause that lasts until the blocked request stops waiting.
+    /// A pause that lasts until the other request stops waiting for a lock, up to a time limit.
     LongPause,
-    /// The step fails. Only a lock that is left behind counts.
+    /// The step gets an error. The trial fails only if that leaves a lock behind.
     Error,
     /// A pause in which the paused request's leases expire.
     Expiry,
@@ -60,8 +63,8 @@ impl Serialize for Kind {
 
 /// A trial to run.
 ///
-/// One request moves at a time, starting with that of the first preemption. It keeps its turn until it comes to the
-/// next preemption, ends or is blocked.
+/// One request runs at a time, starting with the one that the first preemption holds. A request keeps its turn until
+/// it reaches the next preemption, ends or is blocked.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct TrialPlan {
     /// What to do.
@@ -75,12 +78,12 @@ pub struct TrialPlan {
 pub struct Preemption {
     /// The request that is held.
     pub actor: Actor,
-    /// The index of its step. For the first preemption, this counts the steps of its [`Profile`](crate::Profile). For
-    /// a later one, it counts those that it sends under the earlier preemptions, without retries.
+    /// The index of the step. The first preemption counts the steps of the request's [`Profile`](crate::Profile). A
+    /// later one counts the steps that the request sends in the trial with only the earlier ones, without retries.
     pub index: usize,
     /// The name of that step.
     pub name: StepName,
-    /// Whether the step runs and its reply is held. Otherwise the step itself is.
+    /// Whether the step runs and its reply is held. Otherwise the step is held before it reaches the service.
     pub holds_reply: bool,
 }
 
@@ -128,7 +131,8 @@ impl TrialPlan {
     }
 }
 
-/// A trial as users write it: `pause:A7`, or `pause:A2:B1r:A5`. Steps count from 1 there, and from 0 here.
+/// A trial as users write it: `pause:A7`, or `pause:A2:B1r:A5`, where `B1r` holds the reply to B's first step. The text
+/// counts steps from 1, and the fields from 0.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TrialId {
     pub(crate) kind: Kind,
@@ -166,14 +170,15 @@ fn parse_id(text: &str) -> Option<TrialId> {
     let kind = Kind::ALL.into_iter().find(|known| known.id() == kind)?;
     let points: Vec<Point> = points.split(':').map(parse_point).collect::<Option<_>>()?;
     let max = if kind == Kind::Pause { MAX_PREEMPTIONS } else { 1 };
-    (points.len() <= max && !(kind == Kind::Error && points[0].holds_reply)).then_some(TrialId { kind, points })
+    let is_error_at_reply = kind == Kind::Error && points[0].holds_reply;
+    (points.len() <= max && !is_error_at_reply).then_some(TrialId { kind, points })
 }
 
 fn parse_point(text: &str) -> Option<Point> {
     let actor = Actor::BOTH.into_iter().find(|actor| text.starts_with(&actor.to_string()))?;
-    let number = text[1..].strip_suffix(REPLY_SUFFIX);
-    let index = number.unwrap_or(&text[1..]).parse::<usize>().ok()?.checked_sub(1)?;
-    Some(Point { actor, index, holds_reply: number.is_some() })
+    let number = text[1..].strip_suffix(REPLY_SUFFIX).unwrap_or(&text[1..]);
+    let index = number.parse::<usize>().ok()?.checked_sub(1)?;
+    Some(Point { actor, index, holds_reply: text.ends_with(REPLY_SUFFIX) })
 }
 
 #[cfg(test)]

@@ -1,4 +1,4 @@
-//! What was wrong after a trial.
+//! Why a trial, which is one run of both requests with a forced order, counts as failed.
 
 use locklab_history::time::Span;
 use locklab_i18n::{Text, tr};
@@ -15,16 +15,16 @@ const MESSAGE_CHARS: usize = 160;
 pub enum Problem {
     /// The check failed, and printed this.
     Check(String),
-    /// The outcome is that of no serial order. There is at least one difference, and the worst comes first.
+    /// The outcome matches neither A then B, nor B then A. There is at least one difference, and the worst comes first.
     Differs(Vec<Difference>),
     /// Each request had been waiting for this long for a lock that the other holds.
     Deadlock(Span),
-    /// The other request waits for a lock that nobody will release.
+    /// This request waits for a lock that nobody will release.
     Waiting(Actor),
 }
 
 impl Problem {
-    /// Returns the problem of having these differences, if there are any.
+    /// Returns [`Problem::Differs`], or `None` if `differences` is empty.
     pub fn of_differences(differences: Vec<Difference>) -> Option<Problem> {
         (!differences.is_empty()).then_some(Problem::Differs(differences))
     }
@@ -45,29 +45,29 @@ impl Problem {
         if let Problem::Differs(differences) = self { differences } else { &[] }
     }
 
-    /// Returns the problem without any differences in the answers.
+    /// Removes the differences in the requests' exit codes and output. Returns `None` if that leaves no problem.
     pub fn without_answers(self) -> Option<Problem> {
         let Problem::Differs(differences) = self else { return Some(self) };
         Problem::of_differences(differences.into_iter().filter(|difference| !difference.is_answer()).collect())
     }
 
-    /// Splits the problem into the part that another run has too, and the rest. Only differences can be told apart:
-    /// any other failure is taken to be the same one.
-    pub(crate) fn split_by(&self, other: Option<&Problem>) -> Overlap {
+    /// Splits the problem into the part that `other`, the problem of another run, has too, and the rest. Two lists of
+    /// differences are matched by name. Any other two problems count as the same.
+    pub(crate) fn split_by(&self, other: Option<&Problem>) -> SplitProblem {
         match (self, other) {
-            (_, None) => Overlap { shared: None, rest: Some(self.clone()) },
+            (_, None) => SplitProblem { shared: None, rest: Some(self.clone()) },
             (Problem::Differs(own), Some(Problem::Differs(others))) => {
                 let is_shared = |difference: &Difference| others.iter().any(|other| other.name == difference.name);
                 let (shared, rest) = own.iter().cloned().partition(is_shared);
-                Overlap { shared: Problem::of_differences(shared), rest: Problem::of_differences(rest) }
+                SplitProblem { shared: Problem::of_differences(shared), rest: Problem::of_differences(rest) }
             }
-            (_, Some(_)) => Overlap { shared: Some(self.clone()), rest: None },
+            (_, Some(_)) => SplitProblem { shared: Some(self.clone()), rest: None },
         }
     }
 }
 
-/// The two parts of a problem, of which at least one exists.
-pub(crate) struct Overlap {
+/// The result of [`Problem::split_by`]. At least one of the two parts exists.
+pub(crate) struct SplitProblem {
     pub shared: Option<Problem>,
     pub rest: Option<Problem>,
 }

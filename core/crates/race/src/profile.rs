@@ -1,4 +1,7 @@
-//! The steps, timing and answers of one request in the serial runs.
+//! The steps, timing and answers of one request in the serial runs, in which one request ends before the other starts.
+//!
+//! A *step* is a message to a service. The *action* is the shell command that sends the request, and the *answer* is
+//! its exit code and output. A request runs *first*, on freshly reset data, or *second*, after the other request.
 
 use std::collections::BTreeSet;
 
@@ -11,7 +14,7 @@ use crate::names::Names;
 use crate::step::{Access, Step, StepName};
 use crate::trace::{Answer, RequestEventKind, RunTrace, SerialRun};
 
-/// One request, when nothing disturbs it.
+/// What one request does when nothing disturbs it.
 #[derive(Clone, Debug)]
 pub struct Profile {
     /// The steps that it sent whenever it ran first, in order, and the other events of its last such run.
@@ -40,15 +43,15 @@ pub struct Profile {
 
 impl Profile {
     pub(crate) fn learn(actor: Actor, runs: &[SerialRun], locks: &Locks, names: &Names) -> Profile {
-        let solos: Vec<&RunTrace> = runs.iter().filter(|run| run.first == actor).map(|run| &run.trace).collect();
+        let firsts: Vec<&RunTrace> = runs.iter().filter(|run| run.first == actor).map(|run| &run.trace).collect();
         let sent: Vec<BTreeSet<&StepName>> =
-            solos.iter().map(|trace| trace.steps_of(actor).map(|step| &step.name).collect()).collect();
-        let stable: Vec<RunTrace> = solos.iter().map(|trace| only_steps_in(trace, actor, &sent)).collect();
+            firsts.iter().map(|trace| trace.steps_of(actor).map(|step| &step.name).collect()).collect();
+        let stable: Vec<RunTrace> = firsts.iter().map(|trace| common_part(trace, actor, &sent)).collect();
         let trace = stable.last().cloned().unwrap_or_default();
         let seconds = || runs.iter().filter(|run| run.first != actor).map(|run| &run.trace);
         let mut seen: BTreeSet<&StepName> = trace.steps.iter().map(|step| &step.name).collect();
         let occasional_steps =
-            solos.iter().flat_map(|solo| solo.steps_of(actor)).filter(|step| seen.insert(&step.name));
+            firsts.iter().flat_map(|trace| trace.steps_of(actor)).filter(|step| seen.insert(&step.name));
         Profile {
             occasional_steps: occasional_steps.cloned().collect(),
             second_steps: seconds().next_back().into_iter().flat_map(|trace| trace.steps_of(actor)).cloned().collect(),
@@ -58,7 +61,7 @@ impl Profile {
             longest_step_gap: longest_gap(trace.steps.iter().map(|step| step.sent).collect()),
             has_late_steps: stable.iter().any(|trace| has_late_steps(trace, actor)),
             likeness: Likeness::learn(runs),
-            first_answers: solos.iter().filter_map(|trace| trace.answer(actor)).cloned().collect(),
+            first_answers: firsts.iter().filter_map(|trace| trace.answer(actor)).cloned().collect(),
             second_answers: seconds().filter_map(|trace| trace.answer(actor)).cloned().collect(),
             trace,
         }
@@ -74,8 +77,8 @@ impl Profile {
         self.steps().iter().chain(&self.occasional_steps).chain(&self.second_steps)
     }
 
-    /// Returns whether a step is progress and not a retry. Of five attempts at `SET lock NX`, the first is progress,
-    /// and so is the one that gets the lock.
+    /// Returns whether a step is not a retry: it is the first with its label, is one of the usual steps, or gets a
+    /// lock. Of five attempts at `SET lock NX`, the first is progress, and so is the one that succeeds.
     pub fn is_progress(&self, step: &Step) -> bool {
         let mut usual = (0..).zip(self.steps()).filter(|(_, usual)| usual.name.label == step.name.label);
         let has_got_lock = |index: usize| self.acquires(index) && step.took_effect();
@@ -84,19 +87,20 @@ impl Profile {
 
     /// Returns whether the request gives this answer in some serial order.
     pub fn is_usual(&self, answer: &Answer) -> bool {
-        self.first_answers.iter().chain(&self.second_answers).any(|usual| self.likeness.holds(usual, answer))
+        self.first_answers.iter().chain(&self.second_answers).any(|usual| self.likeness.are_equivalent(usual, answer))
     }
 
     /// Returns whether steps may still follow once the action has ended with `answer`.
     ///
-    /// Background work can be faster than the action's exit, so an ordinary answer does not rule it out.
+    /// Background work may have ended before the action's exit in every serial run. It is therefore ruled out only if
+    /// no late steps were seen, and the answer is not the one that the request gives when it runs first.
     pub fn may_work_after(&self, answer: Option<&Answer>) -> bool {
         self.has_late_steps || answer.is_none_or(|answer| self.is_first_answer(answer))
     }
 
     /// Returns whether the request gives this answer when it runs first.
     pub(crate) fn is_first_answer(&self, answer: &Answer) -> bool {
-        self.first_answers.iter().any(|first| self.likeness.holds(first, answer))
+        self.first_answers.iter().any(|first| self.likeness.are_equivalent(first, answer))
     }
 
     /// Returns whether `trace` lacks a write that the request makes when it runs first.
@@ -112,8 +116,8 @@ impl Profile {
         self.known_steps().any(|own| own.conflicts_with(step))
     }
 
-    /// Returns whether a step of this request conflicts with another of its own, which could overtake it because it is
-    /// on another connection.
+    /// Returns whether `step`, which is this request's, conflicts with one of its own steps on another connection. That
+    /// step could overtake it.
     pub(crate) fn has_rival_on_other_connection(&self, step: &Step) -> bool {
         let Some(usual) = self.steps().iter().find(|usual| usual.name == step.name) else { return false };
         self.steps().iter().any(|own| own.connection != usual.connection && own.conflicts_with(usual))
@@ -130,7 +134,8 @@ impl Profile {
             || self.steps()[index].access == Access::Unlock
     }
 
-    /// Returns whether the request certainly wrote the same in `trace` as it does alone.
+    /// Returns whether the request made the same writes in `trace` as when it runs first. That is never certain if it
+    /// has a step with an unknown effect.
     pub(crate) fn made_all_writes(&self, actor: Actor, trace: &RunTrace, locks: &LockUse) -> bool {
         let usual: BTreeSet<&StepName> = self.locks.writes_of(&self.trace, actor).map(|step| &step.name).collect();
         let made: BTreeSet<&StepName> = locks.writes_of(trace, actor).map(|step| &step.name).collect();
@@ -138,8 +143,8 @@ impl Profile {
     }
 }
 
-/// Returns the part of `trace` that concerns `actor`, without the steps that some run did not send.
-fn only_steps_in(trace: &RunTrace, actor: Actor, runs: &[BTreeSet<&StepName>]) -> RunTrace {
+/// Returns the events of `actor` in `trace`, and those of its steps that are in every one of `runs`.
+fn common_part(trace: &RunTrace, actor: Actor, runs: &[BTreeSet<&StepName>]) -> RunTrace {
     let steps = trace.steps_of(actor).filter(|step| runs.iter().all(|sent| sent.contains(&step.name)));
     let events = trace.events.iter().filter(|event| event.actor == actor);
     RunTrace { steps: steps.cloned().collect(), events: events.cloned().collect() }

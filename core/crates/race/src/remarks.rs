@@ -1,4 +1,5 @@
 //! The remarks that qualify the result of a search: what it left out, what it noticed, and what it cannot see.
+//! `check`, `state`, `ignore`, `proxy` and `done` are keys of the user's [`Spec`](crate::Spec).
 
 use locklab_history::time::Rounded;
 use locklab_i18n::{Text, tr};
@@ -20,7 +21,7 @@ const BACKGROUND_SAMPLE: usize = 4;
 /// The number of untested items that a warning names.
 const UNTESTED_SAMPLE: usize = 6;
 
-/// Returns what qualifies the result.
+/// Returns the warnings of a report. Those about gaps in the search are left out if it found a race anyway.
 pub(crate) fn warnings(
     search: &RaceSearch,
     coverage: &ScheduleCoverage,
@@ -28,15 +29,15 @@ pub(crate) fn warnings(
     races: &[RaceFinding],
 ) -> Vec<Remark> {
     let mut warnings = Vec::new();
-    // State that no proxy sees is also why a race can have no cause.
+    // State that no proxy sees explains both why no race was found, and why a race has no known cause.
     if races.iter().all(|race| race.cause.is_none()) {
         warnings.extend(search.baseline.unreached.iter().map(|unreached| Remark::from(unreached.describe())));
     }
     if races.is_empty() {
-        warnings.extend(unusual_reading(search, conditions).map(Remark::from));
+        warnings.extend(unusual_check_output(search, conditions).map(Remark::from));
         warnings.extend(rejection(search, conditions).map(Remark::from));
         warnings.extend(gaps(search, coverage, conditions));
-        warnings.extend(doubt(search, conditions).map(Remark::from));
+        warnings.extend(misconfiguration(search, conditions).map(Remark::from));
     }
     if !conditions.scope.unmatched.is_empty() {
         let entries = list_labels(&conditions.scope.unmatched, usize::MAX);
@@ -62,16 +63,21 @@ pub(crate) fn warnings(
     warnings
 }
 
-/// Describes a trial in which the check passed with an output that no serial run gives, as one that cannot fail would.
-fn unusual_reading(search: &RaceSearch, conditions: &Conditions) -> Option<Text> {
+/// Describes a trial in which `check` exited with 0, but printed something that it never prints after a serial run.
+/// That suggests a check that cannot fail.
+fn unusual_check_output(search: &RaceSearch, conditions: &Conditions) -> Option<Text> {
     let serial = &conditions.serial_readings;
-    let is_repeatable =
-        conditions.judge.is_check() && serial.iter().zip(serial.iter().skip(2)).all(|(first, again)| first == again);
+    // The two serial orders alternate, so runs in the same order are two apart.
+    let is_repeatable = serial.iter().zip(serial.iter().skip(2)).all(|(first, again)| first == again);
+    if !conditions.judge.is_check() || !is_repeatable {
+        return None;
+    }
     let mut passed =
         search.trials.iter().filter(|trial| trial.outcome == TrialOutcome::Passed && trial.plan.kind == Kind::Pause);
     passed.find_map(|trial| {
-        let reading = trial.reading.as_ref().filter(|reading| is_repeatable && !serial.contains(reading))?;
-        search.baseline.turned_away(&trial.trace, /* counts_silence */ true).is_empty().then(|| {
+        let reading = trial.reading.as_ref().filter(|reading| !serial.contains(reading))?;
+        let refused_requests = search.baseline.turned_away(&trial.trace, /* counts_silence */ true);
+        refused_requests.is_empty().then(|| {
             tr!(
                 "In trial {id}, the check printed \"{reading}\", as it never does after a serial run, but exited \
                  with 0. Make sure that it can fail.",
@@ -92,7 +98,9 @@ fn gaps(search: &RaceSearch, coverage: &ScheduleCoverage, conditions: &Condition
     let budget = conditions.budget;
     if conditions.is_interrupted && !search.is_replay {
         gaps.push(tr!("The search was interrupted, with {left_out} of the planned trials left.", left_out).into());
-    } else if let Some(needed) = coverage.budget_needed.filter(|_| !coverage.untested.is_empty()) {
+    } else if !coverage.untested.is_empty()
+        && let Some(needed) = coverage.budget_needed
+    {
         let text = tr!("The budget of {budget} ran out. About {needed} would probably be enough.", budget, needed);
         gaps.push(Remark::new(text, tr!("Raise it with `--budget`.")));
     } else if left_out > 0 {
@@ -117,10 +125,11 @@ fn sample(items: &[Text]) -> Text {
     Text::join_clauses(items.iter().take(UNTESTED_SAMPLE).cloned().chain(rest))
 }
 
-/// Returns a sign that the commands do not test what the user means them to.
-fn doubt(search: &RaceSearch, conditions: &Conditions) -> Option<Text> {
+/// Returns a hint if the user's commands do not seem to test what they are meant to.
+fn misconfiguration(search: &RaceSearch, conditions: &Conditions) -> Option<Text> {
     let baseline = search.baseline;
     if !baseline.unreached.is_empty() {
+        // The warning about state that no proxy sees already explains the result.
         None
     } else if !conditions.scope.blurred.is_empty() {
         Some(tr!(
@@ -143,7 +152,7 @@ fn doubt(search: &RaceSearch, conditions: &Conditions) -> Option<Text> {
     }
 }
 
-/// Returns what a search that found no race observed on the way, and that a reader should weigh.
+/// Returns the notes that qualify a result of no race, such as a client that gave up during a pause.
 pub(crate) fn observations(search: &RaceSearch, conditions: &Conditions) -> Vec<Remark> {
     let mut notes = Vec::new();
     let trials: Vec<&Trial> = search.trials.iter().collect();
@@ -200,7 +209,7 @@ fn outcome_notes(search: &RaceSearch, trials: &[&Trial]) -> Vec<Text> {
     notes
 }
 
-/// Describes the longest pause that a blocked request waited out.
+/// Describes the longest pause at whose end the other request was still waiting for a lock.
 fn longest_wait(trials: &[&Trial], conditions: &Conditions) -> Option<Remark> {
     let still_waiting = trials.iter().filter(|trial| trial.plan.kind == Kind::LongPause && trial.blocked.is_some());
     let longest = still_waiting.flat_map(|trial| trial.trace.pauses()).map(|pause| pause.length()).max()?;

@@ -1,4 +1,5 @@
 //! The result of a search, as data. See `docs/race.md` for the JSON.
+//! A *trial* is one run of both requests with a forced order. In a *serial run*, one ends before the other starts.
 
 use locklab_i18n::{Text, tr};
 use locklab_view::document::Remark;
@@ -19,17 +20,17 @@ use crate::trial::Trial;
 /// What a search found, and what it tried.
 #[derive(Clone, Debug, Serialize)]
 pub struct RaceReport {
-    /// The answer.
+    /// Whether a race was found.
     pub verdict: RaceVerdict,
     /// The findings that make the verdict a race.
     pub races: Vec<RaceFinding>,
-    /// The findings that need a lease to expire, unless those count as races.
+    /// The failures that need a lease to expire. With `--deny expiry`, those are in `races` instead.
     pub limits: Vec<RaceFinding>,
-    /// How much of what a pass needs was tested.
+    /// How many of the required trials were conclusive, and what was not tested.
     pub coverage: ScheduleCoverage,
-    /// What was compared with the serial orders, and what was left out. A check gives none.
+    /// What was compared with the serial orders, and what was left out. `None` if the user gave a `check`.
     pub comparison: Option<ComparedScope>,
-    /// Each request when nothing disturbs it.
+    /// What each request does in the serial runs.
     pub requests: Vec<RequestSummary>,
     /// The proxied services.
     pub services: Vec<ProxiedService>,
@@ -37,27 +38,29 @@ pub struct RaceReport {
     pub tallies: Vec<Tally>,
     /// Every trial, in the order in which they ran.
     pub trials: Vec<TrialSummary>,
-    /// What qualifies any result, such as the end of the budget.
+    /// Caveats about the result, such as that the time budget ran out.
     pub warnings: Vec<Remark>,
-    /// What qualifies the absence of a race.
+    /// Further notes, which matter only if no race was found.
     pub observations: Vec<Remark>,
     /// What no trial can show.
     pub blind_spots: Vec<Text>,
     #[serde(skip)]
     pub(crate) is_replay: bool,
+    /// Why the search is inconclusive if it has found no race.
     #[serde(skip)]
     no_result: Option<Text>,
+    /// What `check` or `state` printed after the first serial run.
     #[serde(skip)]
     pub(crate) serial_reading: String,
 }
 
-/// The answer of a search.
+/// The verdict of a search.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum RaceVerdict {
     /// When the requests overlap, the check fails or the outcome is that of no serial order.
     Race,
-    /// It passed in every trial, and those covered all that a pass needs.
+    /// No trial showed a race, and everything that must be tested was.
     NoRaceFound,
     /// The trials tested too little, a failure did not repeat, or the search was interrupted.
     Inconclusive,
@@ -68,13 +71,13 @@ pub enum RaceVerdict {
 pub struct RequestSummary {
     /// Its name.
     pub actor: Actor,
-    /// Whether it took a turn at being paused. B does not if it does the same as A.
+    /// Whether its writes had to be tested by pausing it. That is false for B if it does the same as A.
     pub is_paused: bool,
     /// The labels of its steps.
     pub steps: Vec<String>,
-    /// Its answer when it ran first.
+    /// Its exit code and output when it ran first.
     pub answer_first: Option<Answer>,
-    /// Its answer when it ran after the other request.
+    /// Its exit code and output when it ran after the other request.
     pub answer_second: Option<Answer>,
 }
 
@@ -94,7 +97,7 @@ pub struct TrialSummary {
     pub description: Text,
     /// Whether the trial tested what it was meant to test.
     pub is_conclusive: bool,
-    /// Whether it failed, as a race or as a limit.
+    /// Whether it failed, because of a race or of an expired lease.
     pub has_failed: bool,
     /// Whether it is a part of one of the report's races.
     pub is_race: bool,
@@ -108,6 +111,7 @@ impl RaceReport {
         let findings = search.windows.iter().map(|window| RaceFinding::new(search, window, conditions, command));
         let (mut races, limits): (Vec<RaceFinding>, Vec<RaceFinding>) =
             serial.chain(findings).partition(|finding| conditions.denies_expiry || !finding.is_expiry());
+        // The most severe difference comes first, and expiries come last.
         races.sort_by_key(|race| (race.is_expiry(), race.differences.first().map(|worst| worst.rank)));
         let coverage = ScheduleCoverage::new(search, conditions);
         let no_result = coverage.why_no_result(search, conditions);
@@ -160,7 +164,7 @@ impl RaceReport {
     }
 }
 
-/// Adds to the scope of the comparison what the search's own experiments have left out.
+/// Returns what was compared. The differences that an experiment has shown to be harmless are listed as left out.
 fn scope(search: &RaceSearch, conditions: &Conditions) -> ComparedScope {
     let mut scope = conditions.scope.clone();
     for (reason, name) in &search.excused {

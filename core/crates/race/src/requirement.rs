@@ -1,4 +1,5 @@
-//! What a search must have tested before it may pass.
+//! What a search must have tested before it may report that it found no race. A *trial* is one run of both requests
+//! with a forced order, and a *step* is a message from a request to a service.
 
 use locklab_i18n::{Text, tr};
 
@@ -12,7 +13,7 @@ use crate::step::{Access, Step, StepName};
 /// Something that needs one conclusive trial.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Requirement {
-    /// A pause at a conflicting write or commit. The repetitions of a loop have the name of the first.
+    /// A pause before a conflicting write or commit. All iterations of a loop share the requirement of the first.
     Write { actor: Actor, name: StepName, text: String },
     /// A long pause of this request, while the other is blocked in this way.
     LongPause(Actor, Wait),
@@ -27,16 +28,16 @@ pub(crate) enum Requirement {
 pub(crate) struct Wait {
     /// The key or table of its last step, if it has sent any.
     pub object: Option<String>,
-    /// Whether the service makes it wait. Otherwise the application does, with its own time-out.
+    /// Whether it waits for a reply, as for a row lock. Otherwise the application itself waits, as by polling.
     pub is_in_service: bool,
 }
 
 impl Requirement {
     /// Returns the requirement to pause at `step`, on behalf of `actor`.
     pub fn write(actor: Actor, step: &Step) -> Requirement {
-        let text = match step.touches.first().filter(|_| step.access == Access::Commit) {
-            Some(written) => format!("{} ({})", step.text(), written.name),
-            None => step.text(),
+        let text = match (step.access, step.touches.first()) {
+            (Access::Commit, Some(written)) => format!("{} ({})", step.text(), written.name),
+            _ => step.text(),
         };
         Requirement::Write { actor, name: step.name.clone(), text }
     }
@@ -71,14 +72,14 @@ impl Requirement {
     }
 }
 
-/// Returns the first of the steps that a loop repeats with the one at `index`. One trial covers them all.
+/// Returns the step at `index` or, if it is in a loop, the same step of the first iteration. One trial covers them all.
 ///
 /// In `GET k:1, SET k:1, GET k:2, SET k:2`, the second `SET` repeats the first: they differ only in numbers, and so do
-/// their neighbors. It counts by itself if only one of the two is also made when the request runs second, as when `k:2`
-/// is the last item in stock.
+/// their neighbors. They count as different steps, however, if only one of them still takes effect when the request
+/// runs after the other request. That happens if `k:2` is the last item in stock.
 pub(crate) fn first_in_loop(profile: &Profile, index: usize) -> &Step {
     let steps = profile.steps();
-    let is_repeated =
+    let writes_when_second =
         |step: &Step| profile.second_steps.iter().any(|again| again.name == step.name && again.took_effect());
     let is_alike = |first: usize, second: usize| {
         let Some((first, second)) = steps.get(first).zip(steps.get(second)) else { return false };
@@ -88,13 +89,14 @@ pub(crate) fn first_in_loop(profile: &Profile, index: usize) -> &Step {
         };
         form(first) == form(second)
     };
-    let has_same_context =
+    let has_alike_neighbor =
         |earlier: usize| is_alike(earlier + 1, index + 1) || (earlier > 0 && is_alike(earlier - 1, index - 1));
-    match (0..index).find(|earlier| {
+    let earlier_iteration = (0..index).find(|earlier| {
         is_alike(*earlier, index)
-            && has_same_context(*earlier)
-            && is_repeated(&steps[*earlier]) == is_repeated(&steps[index])
-    }) {
+            && has_alike_neighbor(*earlier)
+            && writes_when_second(&steps[*earlier]) == writes_when_second(&steps[index])
+    });
+    match earlier_iteration {
         Some(earlier) => first_in_loop(profile, earlier),
         None => &steps[index],
     }

@@ -1,4 +1,8 @@
-//! Runs the trials of the agenda, and records each confirmed failure as a [`Window`]: the steps at which it happens.
+//! The main loop of a search: choose a trial from the [`Agenda`], run it, and confirm it if it fails.
+//!
+//! A *trial* runs both requests, and pauses one at a *step* (a message to a service) so that the other overtakes it. It
+//! fails if the user's check fails, or if there is a [`Difference`] from running them one after the other. A confirmed
+//! failure is recorded as a [`Window`]: the range of consecutive steps at which a pause causes it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -27,7 +31,7 @@ pub trait Lab {
     /// Resets the data, runs the trial and judges it.
     fn run(&mut self, plan: &TrialPlan) -> Result<Trial, Self::Error>;
 
-    /// Holds the same steps for as long as `trial` did, but changes when the other request runs.
+    /// Holds the same steps for as long as `trial` did, but changes when the other request runs, as `control` says.
     fn run_control(&mut self, trial: &Trial, control: Control) -> Result<Trial, Self::Error>;
 
     /// Returns what is left of the time budget.
@@ -36,7 +40,7 @@ pub trait Lab {
     /// Returns how long a long pause lasts at most.
     fn long_pause(&self) -> Span;
 
-    /// Is told about the progress before each trial.
+    /// Reports the progress. It is called before each trial.
     fn show(&mut self, progress: RaceProgress);
 }
 
@@ -47,7 +51,7 @@ pub enum Control {
     Alone,
     /// Nothing overtakes the held step, so only the delay is left.
     InOrder,
-    /// The other request starts only when the pause has lasted as long, and the pause then goes on.
+    /// The other request starts only after the original pause would have ended, and the pause is extended for it.
     LateStart,
 }
 
@@ -58,7 +62,7 @@ pub struct RaceProgress {
     pub trial: TrialId,
     /// The number of trials that have run.
     pub done: usize,
-    /// The number that are planned so far, including those.
+    /// The number of trials that have run or are planned so far.
     pub planned: usize,
     /// Whether a race has been confirmed.
     pub has_found_race: bool,
@@ -72,11 +76,11 @@ pub struct RaceSearch<'a> {
     /// The last run of each plan, in order.
     pub(crate) trials: Vec<Trial>,
     pub(crate) windows: Vec<Window>,
-    /// The names of the keys that have kept a request out.
+    /// The names of the Redis keys that have proved to be locks, by keeping a request out.
     pub(crate) locks: BTreeSet<String>,
-    /// The long pauses that outlast a deadline, each with the key or table that has it.
+    /// The long pauses that outlasted a deadline in the data, such as `locked_until`, each with its key or table.
     pub(crate) deadlines: BTreeMap<TrialPlan, String>,
-    /// The names of the differences that an experiment has explained, each with the reason.
+    /// The names of the differences that an experiment has shown not to be races, each with the reason.
     pub(crate) excused: BTreeSet<(Reason, String)>,
     /// Whether a single trial was asked for.
     pub(crate) is_replay: bool,
@@ -127,6 +131,7 @@ impl<'a> RaceSearch<'a> {
             let problem = tr!("the trial {trial} needs a step that is sent while a Redis lock is held", trial);
             return Err(Error::new(problem).into());
         }
+        // A later preemption names a step of the trial that has only the earlier ones, so that trial runs first.
         for point in &id.points[1..] {
             let shorter = lab.run(&plan)?;
             plan.preemptions.push(resolve(id, *point, &numbered_steps(self.baseline, &shorter.trace, point.actor))?);
@@ -143,8 +148,7 @@ impl<'a> RaceSearch<'a> {
 
     /// Returns the trials that the search would still run, in order.
     ///
-    /// After a failed check, it only looks for further windows at the likeliest steps. After a difference, it runs all
-    /// that a pass would need, because the first difference is often not the worst.
+    /// Once a race has been found, only required trials remain: those without which a search could not pass.
     pub(crate) fn remaining(&self) -> Vec<&Candidate> {
         let mut remaining = if self.is_replay { Vec::new() } else { self.agenda.pending() };
         let has_differences =
@@ -153,7 +157,9 @@ impl<'a> RaceSearch<'a> {
         remaining.retain(|candidate| {
             let is_required = self.agenda.is_required(candidate);
             match (has_differences, self.has_found_race()) {
+                // The first difference is often not the worst, so even the pauses within a window still run.
                 (true, _) => is_required && (candidate.plan.kind == Kind::Pause || !is_in_window(&candidate.plan)),
+                // After a race without a named difference, such as a failed check, try only the likeliest steps.
                 (false, true) => {
                     is_required && candidate.rank == Rank::WriteAfterRead && !is_in_window(&candidate.plan)
                 }
@@ -173,10 +179,12 @@ impl<'a> RaceSearch<'a> {
         self.trials.iter().find(|trial| trial.plan == *plan)
     }
 
-    /// Returns the class of the failure of `trial`, if it failed. That is the kind of the trial, or [`Kind::Expiry`] if
-    /// a lease ran out in it.
+    /// Returns the *class* of a failure: the kind of the trial, or [`Kind::Expiry`] if a lease ran out in it. Returns
+    /// `None` if `trial` did not fail.
     pub(crate) fn class(&self, trial: &Trial) -> Option<Kind> {
-        trial.outcome.problem()?;
+        if !matches!(trial.outcome, TrialOutcome::Failed(_)) {
+            return None;
+        }
         let is_expiry = trial.plan.kind != Kind::Error && self.expired_lease(trial).is_some();
         Some(if is_expiry { Kind::Expiry } else { trial.plan.kind })
     }
@@ -186,12 +194,13 @@ impl<'a> RaceSearch<'a> {
         self.baseline.mask_text(&trial.outcome.describe(), &trial.trace)
     }
 
-    /// Returns whether `trial` failed outside every window, as one that was run to find an edge can.
+    /// Returns whether `trial` failed outside every window. That can happen while the edges of a window are probed.
     pub(crate) fn is_unreported_failure(&self, trial: &Trial) -> bool {
         trial.outcome.problem().is_some() && self.windows.iter().all(|window| !window.contains(&trial.plan))
     }
 
-    /// Returns the time that the trials for the open requirements would take, judging by those so far.
+    /// Estimates the time for the requirements that are still open: the mean duration of a trial for each, plus
+    /// `long_pause` for each that needs a long pause.
     pub(crate) fn time_needed(&self, long_pause: Span) -> Span {
         let short = self.trials.iter().filter(|trial| trial.plan.kind != Kind::LongPause);
         let mean = short.clone().map(|trial| trial.duration.micros()).sum::<u64>() / short.count().max(1) as u64;
@@ -201,7 +210,7 @@ impl<'a> RaceSearch<'a> {
         Span(mean * open.len() as u64 + long_pause.micros() * long)
     }
 
-    /// Returns the next trial. Long pauses come last, but before the time that is left gets too short for them.
+    /// Returns the next trial in the agenda's order, except that the required trials go first when time is short.
     fn choose(&self, lab: &impl Lab) -> Option<TrialPlan> {
         if lab.time_left() == Span::ZERO {
             return None;
@@ -210,17 +219,18 @@ impl<'a> RaceSearch<'a> {
         let longest =
             self.trials.iter().filter(|trial| trial.plan.kind != Kind::LongPause).map(|trial| trial.duration).max();
         let is_short_of_time = lab.time_left() < self.time_needed(lab.long_pause()) + longest.unwrap_or_default();
-        let required = remaining.iter().find(|candidate| is_short_of_time && self.agenda.is_required(candidate));
-        required.or(remaining.first()).map(|candidate| candidate.plan.clone())
+        let urgent = remaining.iter().find(|candidate| is_short_of_time && self.agenda.is_required(candidate));
+        urgent.or(remaining.first()).map(|candidate| candidate.plan.clone())
     }
 
-    /// Runs a trial, and opens a window if it shows a race or the limit of a lease. Returns whether it did.
+    /// Runs a trial, and adds a window if it fails in a new way and experiments confirm that. Returns whether it did.
     fn try_and_confirm<L: Lab>(&mut self, plan: &TrialPlan, lab: &mut L) -> Result<bool, L::Error> {
         self.try_once(plan, lab)?;
-        // The experiments can take away the only new difference.
+        // `confirm` can rule out the only new difference, so `is_known` is checked again after it.
         let is_confirmed = !self.is_known(self.last()) && self.confirm(lab)? && !self.is_known(self.last());
-        if let Some(class) = self.class(self.last()).filter(|_| is_confirmed) {
+        if is_confirmed && let Some(class) = self.class(self.last()) {
             let trial = self.last();
+            // The worst new difference, or else the worst one, defines the window, unless it is in `state` output.
             let worst = self.new_differences(trial).chain(trial.outcome.differences()).next();
             let difference = worst.filter(|worst| !worst.is_state()).map(|worst| worst.name.clone());
             self.windows.push(Window::new(self.baseline, plan, class, difference));
@@ -283,9 +293,13 @@ impl<'a> RaceSearch<'a> {
         self.agenda.record(trial, is_conclusive);
     }
 
+    /// Records the keys that kept a request out in `trial`, and plans errors and expiries under each new one.
     fn learn_locks(&mut self, trial: &Trial) {
-        // After an error, a request skips its work for that reason.
-        for lock in locks_shown_by(self.baseline, &trial.trace).into_iter().filter(|_| trial.plan.kind != Kind::Error) {
+        // After an injected error, a request may skip its work because of the error, and not because of a lock.
+        if trial.plan.kind == Kind::Error {
+            return;
+        }
+        for lock in locks_shown_by(self.baseline, &trial.trace) {
             if self.locks.insert(lock.clone()) {
                 self.agenda.add_faults(&lock);
             }
@@ -299,7 +313,8 @@ impl<'a> RaceSearch<'a> {
         let profile = &self.baseline.profiles[actor];
         let mut probed = BTreeSet::new();
         for hold in profile.locks.holds.iter().filter(|hold| probed.insert(&hold.name)) {
-            // On a shared connection, the other request finds the key taken only if it queues behind the acquire.
+            // Pause at the step after the acquire, and then, if necessary, at the acquire itself. On a shared
+            // connection, the other request finds the key taken only if it queues behind the acquire.
             for (index, step) in profile.steps().iter().enumerate().skip(hold.acquire).take(2).rev() {
                 if self.locks.contains(&hold.name) || lab.time_left() == Span::ZERO {
                     break;
@@ -307,7 +322,8 @@ impl<'a> RaceSearch<'a> {
                 let plan = TrialPlan::new(Kind::Pause, Preemption::before(step, index));
                 let trial = self.result(&plan).cloned().map_or_else(|| lab.run(&plan), Ok)?;
                 self.learn_locks(&trial);
-                if trial.blocked != Some(Blocked::Queued) && !profile.has_background_work {
+                let may_share_connection = trial.blocked == Some(Blocked::Queued) || profile.has_background_work;
+                if !may_share_connection {
                     break;
                 }
             }

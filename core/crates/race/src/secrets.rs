@@ -19,16 +19,16 @@ const SECRET_NAMES: [&str; 11] = [
     "API_KEY",
 ];
 
-/// A shorter value would also match parts of ordinary words.
+/// The shortest secret that is hidden. A shorter one would also match parts of ordinary words.
 const MIN_LENGTH: usize = 3;
 
-/// A key or table can have a shorter password in its name by coincidence.
+/// The shortest secret that is hidden in the name of a key or table. A shorter one can occur there by coincidence.
 const MIN_LENGTH_IN_NAMES: usize = 8;
 
 /// The words of a command that are followed by a secret.
 const SECRET_MARKERS: [&str; 4] = ["Basic", "Bearer", "--pass", "--password"];
 
-/// A word of this length with digits in it is taken for a session id or another token.
+/// A word of at least this length with several digits is taken for a session id or another token.
 const TOKEN_LENGTH: usize = 20;
 
 const MASK: &str = "***";
@@ -38,7 +38,7 @@ const MASK: &str = "***";
 pub struct Secrets(BTreeSet<String>);
 
 impl Secrets {
-    /// Remembers a password.
+    /// Remembers a password, unless it is very short or is a reference to a variable, such as `$PASSWORD`.
     pub fn add(&mut self, secret: &str) {
         if secret.len() >= MIN_LENGTH && !secret.starts_with('$') {
             self.0.insert(secret.to_owned());
@@ -57,19 +57,23 @@ impl Secrets {
     /// Remembers the passwords in a connection string, a shell command or a TOML file: `user:password@`,
     /// `password=value`, curl's `-u user:password`, a token in a header and the `-ppassword` of MySQL's clients.
     pub fn add_within(&mut self, text: &str) {
+        // A TOML line, such as `DB_PASSWORD = 'x'`. The form without spaces is a parameter, and is handled below.
         for (name, value) in text.lines().filter_map(|line| line.split_once('=')) {
             if is_secret_name(name.trim()) && name.ends_with(' ') {
                 self.add(value.trim_matches([' ', '[', ']', '\'', '"']));
             }
         }
+        // Drop the quotes, and rewrite `--user=ann:x` and `-uann:x` as `-u ann:x`.
         let text = text.replace(['\'', '"'], "").replace("--user=", "-u ").replace(" -u", " -u ");
         let words: Vec<&str> = text.split_whitespace().collect();
+        let is_mysql = text.contains("mysql") || text.contains("mariadb");
         for (previous, word) in [""].iter().chain(&words).zip(&words) {
             let is_secret_header =
                 previous.strip_suffix(':').is_some_and(|name| is_secret_name(&name.replace('-', "_")));
             if is_secret_header || SECRET_MARKERS.contains(previous) {
                 self.add(word);
             }
+            // A login is `user:password`, either before the `@` of an address or after `-u`.
             let is_login = ["-u", "--user"].contains(previous) && !word.contains("://");
             let login = word.rsplit_once('@').map(|(login, _)| login).or(is_login.then_some(word));
             // Hiding a password that is also the user's name would hide that name, and so give it away.
@@ -78,9 +82,7 @@ impl Secrets {
             {
                 self.add(password);
             }
-            if let Some(password) =
-                word.strip_prefix("-p").filter(|_| text.contains("mysql") || text.contains("mariadb"))
-            {
+            if is_mysql && let Some(password) = word.strip_prefix("-p") {
                 self.add(password);
             }
             for (name, value) in word.split(['?', '&', ';']).filter_map(|parameter| parameter.split_once('=')) {
@@ -107,7 +109,7 @@ impl Secrets {
         self.longest_first().fold(text.to_owned(), |text, secret| text.replace(secret, &"*".repeat(secret.len())))
     }
 
-    /// One password can be a part of another.
+    /// Returns the secrets in the order in which to replace them, since one can be a part of another.
     fn longest_first(&self) -> impl Iterator<Item = &str> {
         let mut secrets: Vec<&str> = self.0.iter().map(String::as_str).collect();
         secrets.sort_by_key(|secret| std::cmp::Reverse(secret.len()));

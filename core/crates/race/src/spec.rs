@@ -1,4 +1,6 @@
 //! What the user writes: the commands that start, reset, exercise and check an application.
+//!
+//! An *action* is the command that sends one request. A *trial* is one run of both requests with a forced order.
 
 use locklab_i18n::{msg, tr};
 use locklab_jobs::Error;
@@ -18,19 +20,19 @@ const KEYS: &[&str] =
 pub struct Spec {
     /// The long-running processes: servers and workers.
     pub servers: Vec<String>,
-    /// Runs once. Redis returns to its state after this before every trial.
+    /// Runs once. Before every trial, Redis is restored to the state that this command left.
     pub setup: Option<String>,
-    /// Whether the proxied SQL databases return to their state after `setup` too.
+    /// Whether the proxied SQL databases are restored in the same way.
     pub has_snapshot: bool,
     /// Runs before every trial.
     pub reset: Option<String>,
-    /// Sends each request.
+    /// The command that sends each request.
     pub actions: PerActor<String>,
     /// Succeeds once the work that follows the responses has finished.
     pub done: Option<String>,
     /// Decides whether the data is right.
     pub judge: Judge,
-    /// The tables, columns, keys, API paths or answers that are not compared. `*` stands for any text.
+    /// The tables, columns, keys, API paths or outputs of actions that are not compared. `*` stands for any text.
     pub ignore: Vec<String>,
     /// The variables that hold the address of a service to proxy.
     pub proxy: Vec<String>,
@@ -43,12 +45,12 @@ pub struct Spec {
 /// What gives the verdict.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum Judge {
-    /// The rows, keys, API calls and answers must be those of a serial order.
+    /// The rows, keys, API calls and the actions' results must be as if one request had run after the other.
     #[default]
     Outcome,
-    /// Exits with 0 if the data is right.
+    /// A command that exits with 0 if the data is right.
     Check(String),
-    /// Prints the data, which must be that of a serial order.
+    /// A command that prints the data, which must be as if one request had run after the other.
     State(String),
 }
 
@@ -86,7 +88,7 @@ impl Spec {
         self.defines(name) || texts.any(|text| variables_in(text).any(|variable| variable == name))
     }
 
-    /// Returns whether there are servers, and no action is seen to use the port of the second one.
+    /// Returns whether both requests seem to go to one server: `servers` is not empty, and no action uses `$PORT2`.
     pub fn has_one_server(&self) -> bool {
         let mut variables = Actor::BOTH.into_iter().flat_map(|actor| variables_in(&self.actions[actor]));
         !self.servers.is_empty() && !variables.any(|variable| variable == "PORT2")
@@ -97,7 +99,8 @@ impl Spec {
         self.actions[Actor::A] == self.actions[Actor::B]
     }
 
-    /// Returns whether they are, and that command does not mention `ACTOR`. A script that it starts may still use it.
+    /// Returns whether both requests are the same command, and it does not mention `$ACTOR` (the request's name). A
+    /// script that it starts may still read that variable.
     pub fn has_identical_actions(&self) -> bool {
         self.has_one_action() && !variables_in(&self.actions[Actor::A]).any(|variable| variable == "ACTOR")
     }
@@ -120,7 +123,7 @@ impl Spec {
     }
 }
 
-/// A part of a [`Spec`], from a file or from flags. The fields have the meanings that they have there.
+/// An incomplete [`Spec`], read from a file or from flags. The fields mean the same as those of `Spec`.
 #[derive(Clone, Debug, Default)]
 #[expect(missing_docs, reason = "`Spec` describes the fields")]
 pub struct PartialSpec {
@@ -285,6 +288,7 @@ fn entries<T>(
     pairs.sort_by_key(|(name, _)| name.span().start);
     let mut entries = Vec::new();
     for (name, value) in pairs {
+        // In TOML, a top-level key that is written below a table header becomes a key of that table.
         if KEYS.contains(&name.get_ref().as_ref()) {
             diagnostics
                 .add(name.span(), tr!("`{name}` is inside the table `[{key}]`", name = name.get_ref().to_string(), key))

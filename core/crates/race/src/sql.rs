@@ -1,6 +1,8 @@
 //! Labels an SQL statement by its verb and tables, for PostgreSQL and MySQL. A label never contains a value.
 //!
 //! A parser would reject every statement that it does not know, so this only splits the text into words.
+//! `UPDATE stock SET n = 0 FROM orders` gets the verb `UPDATE` and the object `stock`. It also gets a [`Touch`] for
+//! each table that it uses: a write of `stock` and a read of `orders`.
 
 use std::collections::BTreeSet;
 
@@ -53,7 +55,7 @@ pub struct SqlSummary {
     pub access: Access,
     /// The tables that it reads, and those that it writes or locks.
     pub touches: Vec<Touch>,
-    /// The words of the statement that are the same for all values, sorted and joined.
+    /// The keywords and names of the statement, sorted and joined. It identifies the statement whatever its values are.
     pub skeleton: String,
 }
 
@@ -80,7 +82,8 @@ pub fn label(query: &str, dialect: Dialect) -> Option<SqlSummary> {
     most_significant(split(query, dialect).iter().filter_map(|words| classify(words, query)))
 }
 
-/// Merges statements that are sent together. The one whose access matters most gives the label, and all give tables.
+/// Merges statements that are sent together. The result has the label of the most significant one, such as a write
+/// rather than a read, and the tables of all.
 pub fn most_significant(statements: impl Iterator<Item = SqlSummary>) -> Option<SqlSummary> {
     let statements: Vec<SqlSummary> = statements.collect();
     let touches = statements.iter().flat_map(|statement| statement.touches.clone()).collect();
@@ -94,11 +97,13 @@ pub fn most_significant(statements: impl Iterator<Item = SqlSummary>) -> Option<
     Some(SqlSummary { touches, ..first })
 }
 
+/// Summarizes one statement. Returns `None` if it is housekeeping, or if it has no verb.
 fn classify(words: &[Word], query: &str) -> Option<SqlSummary> {
     let first = words.first().filter(|word| !word.is_quoted)?;
     let mut verb = first.text.to_ascii_uppercase();
     let mut rest = words;
     if verb == "WITH" {
+        // The verb is the first write, or else the outer `SELECT`. `FOR UPDATE` and `FOR NO KEY UPDATE` are not writes.
         let write = words.windows(2).position(|two| is_write(&two[1]) && !two[0].is("FOR") && !two[0].is("KEY"));
         let main = write
             .map(|before| before + 1)
@@ -117,7 +122,7 @@ fn classify(words: &[Word], query: &str) -> Option<SqlSummary> {
         _ if HOUSEKEEPING.contains(&verb.as_str()) => return None,
         "SELECT" | "DO" if rest.len() > 1 => select(rest)?,
         "SELECT" => return None,
-        // A notification that is sent before this arrives is missed.
+        // `LISTEN` counts as a read, because it misses the notifications that are sent before it.
         "LISTEN" => (String::new(), Access::Read),
         "INSERT" | "REPLACE" | "MERGE" => (name_after(rest, "INTO").unwrap_or_else(|| first_name(rest)), Access::Write),
         "DELETE" => (name_after(rest, "FROM").unwrap_or_default(), Access::Write),
@@ -134,20 +139,21 @@ fn classify(words: &[Word], query: &str) -> Option<SqlSummary> {
 }
 
 fn statement(verb: &str, object: String, access: Access, words: &[Word]) -> SqlSummary {
-    // Generated aliases and savepoints have numbers, and lists have as many words as values.
+    // Drop what varies: words with digits, such as generated aliases, and words that a list repeats for each value.
     let fixed = words.iter().filter(|word| !has_digit(word.text));
     let skeleton: BTreeSet<&str> = fixed.map(|word| word.text).collect();
     let touches = touches(verb, &object, access, words);
     SqlSummary { verb: verb.to_owned(), object, access, touches, skeleton: Vec::from_iter(skeleton).join(" ") }
 }
 
-/// Returns the tables of a statement. Those behind a view, a trigger or a cascade are not in its text.
+/// Returns the tables that a statement names. It cannot see those behind a view, a trigger or a cascade.
 fn touches(verb: &str, object: &str, access: Access, words: &[Word]) -> Vec<Touch> {
     let mut touches = match access {
         Access::Begin | Access::Commit | Access::Rollback => return Vec::new(),
         Access::Unknown => return vec![Touch::anything(verb)],
         Access::Lock | Access::Unlock if object.ends_with("()") => vec![Touch::write(verb, ADVISORY_LOCKS)],
         Access::Write | Access::Lock | Access::Unlock => {
+            // The table is the first word of an object such as `stock FOR UPDATE`.
             vec![Touch::write(verb, &object.split(' ').next().unwrap_or_default().to_lowercase())]
         }
         Access::Read if verb == "LISTEN" => vec![Touch::read(verb, NOTIFICATIONS)],
@@ -181,7 +187,7 @@ fn selects_own_function(words: &[Word]) -> bool {
 /// Returns the name of everything that a statement takes rows from or puts rows in, and whether it is a function.
 fn sources(words: &[Word]) -> Vec<(String, bool)> {
     let mut sources = Vec::new();
-    // The depths at which a list of tables is open.
+    // The parenthesis depths at which a `FROM` list is open, so that a comma there is followed by a table.
     let mut lists: BTreeSet<usize> = BTreeSet::new();
     for (index, word) in words.iter().enumerate().skip(1) {
         let previous = &words[index - 1];
@@ -189,7 +195,9 @@ fn sources(words: &[Word]) -> Vec<(String, bool)> {
         let is_listed = word.follows_comma && lists.contains(&word.depth);
         let is_source = previous.is("FROM") || previous.is("JOIN") || is_listed;
         let is_target = previous.is("INTO") || (previous.is("UPDATE") && words[0].is("WITH") && !word.is("SET"));
-        if (is_source || is_target || (previous.is("USING") && previous.depth == word.depth)) && !word.is("SELECT") {
+        // `DELETE ... USING b` names a table, but `JOIN ... USING (id)` names a column.
+        let is_using_table = previous.is("USING") && previous.depth == word.depth;
+        if (is_source || is_target || is_using_table) && !word.is("SELECT") {
             let name = words[index..].iter().find(|name| name.next != '.' && !name.is("ONLY")).unwrap_or(word);
             sources.push((name.text.to_lowercase(), is_source && name.next == '('));
         }
@@ -224,6 +232,7 @@ fn select(words: &[Word]) -> Option<(String, Access)> {
         let function = calls().find(|name| !HOUSEKEEPING_FUNCTIONS.contains(&name.as_str()))?;
         return Some((format!("{function}()"), Access::Unknown));
     };
+    // The clauses are `FOR UPDATE`, `FOR NO KEY UPDATE`, `FOR SHARE`, `FOR KEY SHARE` and `LOCK IN SHARE MODE`.
     let mode = words.windows(2).find(|two| two[0].is("FOR") || two[0].is("LOCK")).map(|two| &two[1]);
     Some(match mode {
         Some(mode) if mode.is("UPDATE") || mode.is("NO") => (format!("{table} FOR UPDATE"), Access::Lock),
@@ -286,6 +295,7 @@ fn token_length(text: &str, dialect: Dialect) -> usize {
         [b'\'' | b'"', ..] => quoted_length(text, is_mysql),
         [b'`', ..] => quoted_length(text, false),
         [b'E' | b'e', b'\'', ..] => 1 + quoted_length(&text[1..], true),
+        // PostgreSQL's `$tag$text$tag$`, as opposed to the parameter `$1`.
         [b'$', second, ..] if !is_mysql && !second.is_ascii_digit() => {
             let tag = &text[..end_of(text, 1, "$")];
             end_of(text, tag.len(), tag)
@@ -302,7 +312,7 @@ fn end_of(text: &str, start: usize, terminator: &str) -> usize {
     text[start..].find(terminator).map_or(text.len(), |at| start + at + terminator.len())
 }
 
-/// Returns the length of a quoted text. A doubled quote just starts another one.
+/// Returns the length of a quoted text. `'it''s'` is read as two texts, which is just as good here.
 fn quoted_length(text: &str, has_escapes: bool) -> usize {
     let quote = text.as_bytes()[0];
     let mut bytes = text.bytes().enumerate().skip(1);

@@ -1,4 +1,7 @@
 //! A step: one message from a request to a service, without its values.
+//!
+//! A proxy that sees `SET cart:7f3a 2` records a [`Step`] with the [`Label`] `SET cart:7f3a`. Its [`StepName`], "the
+//! first `SET cart:*` of this request", finds the same step in another run.
 
 use std::fmt;
 
@@ -12,7 +15,7 @@ use crate::touch::Touch;
 /// The verb of a step that consists of several Redis commands.
 pub const MULTI: &str = "MULTI";
 
-/// The number of those commands that the text of a step lists.
+/// The maximum number of commands that the text of such a step lists.
 const LISTED_COMMANDS: usize = 4;
 
 /// What a message does, in the application's terms.
@@ -43,10 +46,10 @@ pub struct StepName {
     pub occurrence: usize,
 }
 
-/// The process that opened a connection. Each has proxies of its own, so this is observed.
+/// The process that opened a connection. It is known because each process connects to proxies of its own.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Origin {
-    /// An action, or one of its descendants.
+    /// The shell command that sends this request, or a process that it started.
     Action(Actor),
     /// The server or worker with this index.
     Server(usize),
@@ -141,9 +144,9 @@ pub struct ObservedKeyChange {
 pub struct Step {
     /// The request that sent it.
     pub actor: Actor,
-    /// Whether that had to be inferred, because a server was free to work for either request.
+    /// Whether `actor` had to be inferred, because the server could have been working for either request.
     pub is_inferred: bool,
-    /// Whether background work sends the same label, so that it may not be a part of the request.
+    /// Whether the idle application sends the same label too, so that the step may not belong to the request.
     pub is_like_background: bool,
     /// The process that sent it.
     pub origin: Origin,
@@ -153,7 +156,7 @@ pub struct Step {
     pub name: StepName,
     /// The kind of access.
     pub access: Access,
-    /// The tables and keys that it reads or may write. A commit has those that its transaction wrote or locked.
+    /// The tables and keys that it reads or may write. For a commit, those that its transaction wrote or locked.
     pub touches: Vec<Touch>,
     /// Whether it can refuse to write a key that exists, as a script or a command with `NX` can.
     pub is_conditional: bool,
@@ -176,14 +179,16 @@ pub struct Step {
 impl Step {
     /// Returns whether the step is a write or a commit that the service accepted, and that had an effect.
     pub fn took_effect(&self) -> bool {
+        let has_changed_key = self.keys.iter().any(|change| change.is_changed);
         let is_accepted = match self.reply {
-            _ if self.keys.iter().any(|change| change.is_changed) => true,
             Some(ReplyKind::Confirmed | ReplyKind::Data) => true,
             Some(ReplyKind::Rows(count)) => count > 0,
             Some(ReplyKind::Status(status)) => status < 400,
             Some(ReplyKind::Nil | ReplyKind::Error | ReplyKind::Duplicate | ReplyKind::Deadlock) | None => false,
         };
-        matches!(self.access, Access::Write | Access::Commit) && is_accepted && !self.touches.is_empty()
+        // The commit of a read-only transaction has no `touches`.
+        let is_write = matches!(self.access, Access::Write | Access::Commit) && !self.touches.is_empty();
+        is_write && (has_changed_key || is_accepted)
     }
 
     /// Returns whether the step took effect, or does something that Locklab cannot see.

@@ -1,4 +1,4 @@
-//! Traces for unit tests.
+//! Builds the traces of runs for unit tests, from lists of messages such as `A GET n, B SET n`.
 
 use std::collections::BTreeMap;
 
@@ -105,7 +105,7 @@ pub fn trace(steps: &str) -> RunTrace {
     recording.trace
 }
 
-/// Returns the baseline of two requests that both do what A does in `steps`.
+/// Returns the [`Baseline`] of two requests that both do what A does in `steps`.
 pub fn baseline(steps: &str) -> Baseline {
     baseline_of(steps, &steps.replace("A ", "B "))
 }

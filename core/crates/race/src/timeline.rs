@@ -1,7 +1,8 @@
 //! Draws a run: as a [`Scene`] with a lane for each request and each service, and as a table with a column for each
 //! request.
 //!
-//! A trace has no critical sections, grants or resource, so it is not turned into a history first.
+//! A *step* is a message from a request to a service, and is drawn as an [`Exchange`]. A trace has no critical
+//! sections, grants or resource, so it is drawn directly and not turned into a history first.
 
 use std::collections::BTreeSet;
 
@@ -9,7 +10,7 @@ use locklab_history::Phase;
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::{ClientId, NodeId};
 use locklab_i18n::{Text, tr};
-use locklab_view::document::{self, Inline, Table};
+use locklab_view::document::{Inline, Table, TextTone};
 use locklab_view::{
     Bar, BarKind, Element, Exchange, ExchangeTarget, Lane, LaneId, LaneOwner, Mark, MarkKind, Point, Prominence, Scene,
     Tone,
@@ -25,10 +26,10 @@ use crate::trace::{RequestEvent, RequestEventKind, RunTrace};
 
 const FAULT_LANE: LaneId = LaneId(0);
 
-/// The lane of the first service, which is Redis. It follows those of the faults and the requests.
+/// The lane of the first service, which is Redis. The lanes are the faults, A, B, and then the services.
 const REDIS_LANE: u16 = 3;
 
-/// A reply that takes longer is drawn apart from its request, which was probably waiting for a lock.
+/// A reply that takes longer is drawn separately from its step, which was probably waiting for a lock.
 const SLOW_REPLY: Span = Span::from_millis(50);
 
 /// In a table with more rows, neighboring steps that have no part in the failure share a row.
@@ -48,7 +49,7 @@ struct Row {
     actor: Actor,
     text: Text,
     /// Plain for a step that has no part in the failure.
-    tone: document::TextTone,
+    tone: TextTone,
 }
 
 /// Something that has a position in the timeline.
@@ -69,11 +70,11 @@ struct Builder<'a> {
     baseline: &'a Baseline,
     trace: &'a RunTrace,
     locks: &'a LockUse,
-    /// The indexes of the steps that a short timeline keeps, beside those that take or release a lock.
+    /// The indexes of the conflicting steps. An abridged timeline keeps them, and those that take or release a lock.
     cited: BTreeSet<usize>,
     /// The exact time of each item. Those of the scene are rounded to milliseconds.
     times: Vec<Time>,
-    /// The exchange of each step that has one.
+    /// For each step that has been drawn, the index of its exchange in the scene.
     exchanges: Vec<Option<usize>>,
     scene: Scene,
     rows: Vec<Row>,
@@ -114,31 +115,32 @@ impl Timeline {
     pub fn columns(&self) -> Table {
         let mut table = Table::listing();
         table.header(tr!("Time"), Actor::BOTH);
-        let is_foldable = |row: &Row| row.tone == document::TextTone::Plain && self.rows.len() > MAX_UNFOLDED_ROWS;
+        let is_foldable = |row: &Row| row.tone == TextTone::Plain && self.rows.len() > MAX_UNFOLDED_ROWS;
         for group in
             self.rows.chunk_by(|first, second| first.actor == second.actor && is_foldable(first) && is_foldable(second))
         {
             let text = match group {
                 [row] => row.tone.text(&row.text),
-                _ => document::TextTone::Muted.text(tr!("{count} other steps", count = group.len() as u64)),
+                _ => TextTone::Muted.text(tr!("{count} other steps", count = group.len() as u64)),
             };
             let cells = Actor::BOTH.map(|actor| if actor == group[0].actor { text.clone() } else { Inline::default() });
-            table.row(document::TextTone::Muted.text(group[0].at), cells);
+            table.row(TextTone::Muted.text(group[0].at), cells);
         }
         table
     }
 }
 
-/// Returns everything to draw, in order. The retries of a step are counted instead.
+/// Returns everything to draw, in order. Consecutive retries of a step get no items of their own, and are counted.
 fn items<'a>(baseline: &Baseline, trace: &'a RunTrace) -> Vec<(Time, Item<'a>)> {
     let events = trace.events.iter().filter(|event| event.kind != RequestEventKind::HandedOff);
     let mut items: Vec<(Time, Item)> = events.map(|event| (event.at, Item::Event(event))).collect();
     for actor in Actor::BOTH {
-        // The position in `items` of the request's last step, if the next one could be a retry of it.
-        let mut retried: Option<(usize, &Step)> = None;
+        // The request's last step that has an item, with its position in `items`.
+        let mut previous: Option<(usize, &Step)> = None;
         for (index, step) in trace.steps.iter().enumerate().filter(|(_, step)| step.actor == actor) {
             let Some(delivered) = step.delivered else { continue };
-            if let Some((position, earlier)) = retried
+            // A retry has the same label and the same result as the previous step, and makes no progress.
+            if let Some((position, earlier)) = previous
                 && earlier.label == step.label
                 && earlier.took_effect() == step.took_effect()
                 && !baseline.profiles[actor].is_progress(step)
@@ -147,9 +149,11 @@ fn items<'a>(baseline: &Baseline, trace: &'a RunTrace) -> Vec<(Time, Item<'a>)> 
                 *retries += 1;
                 continue;
             }
-            retried = Some((items.len(), step));
+            previous = Some((items.len(), step));
             items.push((delivered, Item::Step { index, retries: 0 }));
-            items.extend(step.is_queued.then_some((step.sent, Item::Queued(index))));
+            if step.is_queued {
+                items.push((step.sent, Item::Queued(index)));
+            }
             items.extend(late_reply(trace, step).map(|at| (at, Item::Reply(index))));
         }
     }
@@ -180,14 +184,14 @@ impl Builder<'_> {
                     point,
                     step.actor,
                     tr!("{sent} → {reply}", sent = format!("`{}`", step.text()), reply),
-                    document::TextTone::Strong,
+                    TextTone::Strong,
                 );
                 Element::Exchange(exchange as u32)
             }
             Item::Queued(index) => {
                 let actor = self.trace.steps[index].actor;
                 let step = self.trace.steps[index].text();
-                self.row(point, actor, tr!("`{step}` waits on the shared connection", step), document::TextTone::Muted);
+                self.row(point, actor, tr!("`{step}` waits on the shared connection", step), TextTone::Muted);
                 let text = tr!("{actor}'s {step} waits behind it on the same connection", actor, step);
                 self.mark(lane(actor), point, MarkKind::Note, tone(actor), tr!("queued"), text)
             }
@@ -195,10 +199,11 @@ impl Builder<'_> {
         self.scene.owners.push(owner);
     }
 
-    fn row(&mut self, at: Point, actor: Actor, text: Text, tone: document::TextTone) {
+    fn row(&mut self, at: Point, actor: Actor, text: Text, tone: TextTone) {
         self.rows.push(Row { at: at.time, actor, text, tone });
     }
 
+    /// Appends an event at the time `at` to the scene, and returns its position.
     fn next_point(&mut self, at: Time) -> Point {
         let time = Time::START + Span::from_millis(at.since(Time::START).as_millis());
         self.times.push(at);
@@ -243,12 +248,7 @@ impl Builder<'_> {
             }
         };
         let is_fault = !matches!(kind, MarkKind::Entered | MarkKind::Note);
-        self.row(
-            at,
-            actor,
-            text.clone(),
-            if is_fault { document::TextTone::Warning } else { document::TextTone::Muted },
-        );
+        self.row(at, actor, text.clone(), if is_fault { TextTone::Warning } else { TextTone::Muted });
         self.mark(lane, at, kind, if is_fault { Tone::Fault } else { tone(actor) }, label, text)
     }
 
@@ -264,10 +264,10 @@ impl Builder<'_> {
 
     fn step(&mut self, index: usize, retries: u64, at: Point) -> Element {
         let step = &self.trace.steps[index];
-        let event = self.locks.events[index].as_ref();
+        let lock_action = self.locks.events[index].as_ref();
         let request = Text::same(step.text());
         let sent = tr!("{actor}: {request}", actor = step.actor, request);
-        let reply = describe_reply(step, event);
+        let reply = describe_reply(step, lock_action);
         let is_late = late_reply(self.trace, step).is_some();
         let with_result = |text: Text| {
             let text = reply.as_ref().map_or(text.clone(), |reply| tr!("{sent} → {reply}", sent = text, reply));
@@ -278,24 +278,23 @@ impl Builder<'_> {
             }
         };
         let description = with_result(sent.clone());
-        let changed_holder = matches!(event, Some(LockAction::Acquired(_) | LockAction::Released(_)));
-        let is_first_refusal = matches!(event, Some(LockAction::Refused(_))) && step.name.occurrence == 1;
+        let changed_holder = matches!(lock_action, Some(LockAction::Acquired(_) | LockAction::Released(_)));
+        let is_first_refusal = matches!(lock_action, Some(LockAction::Refused(_))) && step.name.occurrence == 1;
         let element = Element::Exchange(self.scene.exchanges.len() as u32);
-        let row_tone = match self.cited.contains(&index) {
-            true if event.is_none() => document::TextTone::Error,
-            is_cited if is_cited || changed_holder || is_first_refusal => document::TextTone::Strong,
-            _ => document::TextTone::Plain,
+        let is_cited = self.cited.contains(&index);
+        let row_tone = if is_cited && lock_action.is_none() {
+            TextTone::Error
+        } else if is_cited || changed_holder || is_first_refusal {
+            TextTone::Strong
+        } else {
+            TextTone::Plain
         };
-        if row_tone != document::TextTone::Plain {
+        if row_tone != TextTone::Plain {
             self.scene.cited.push(element);
         }
         let code = Text::same(format!("`{}`", step.text()));
-        self.row(
-            at,
-            step.actor,
-            if is_late { tr!("{step} waits for its reply", step = code) } else { with_result(code) },
-            row_tone,
-        );
+        let row_text = if is_late { tr!("{step} waits for its reply", step = code) } else { with_result(code) };
+        self.row(at, step.actor, row_text, row_tone);
         self.exchanges[index] = Some(self.scene.exchanges.len());
         self.scene.exchanges.push(Exchange {
             reply_due: None,
@@ -322,6 +321,7 @@ impl Builder<'_> {
         element
     }
 
+    /// Adds a bar for each pause, and two for each hold of a lock: on the lane of Redis, and on that of the holder.
     fn add_bars(&mut self) {
         for pause in self.trace.pauses() {
             let bar =
@@ -331,6 +331,7 @@ impl Builder<'_> {
         for (index, hold) in self.locks.holds.iter().enumerate() {
             let RequestHold { actor, from, until, .. } = hold;
             let bar = self.bar(*actor, *from, *until, tr!("{actor} holds {key}", actor, key = hold.text()));
+            // Holds that overlap in time are stacked in rows.
             let earlier = self.locks.holds[..index].iter();
             let row = earlier.filter(|hold| hold.until.is_none_or(|until| until > *from)).count() as u8;
             let redis = &mut self.scene.lanes[usize::from(REDIS_LANE)];
@@ -373,8 +374,8 @@ impl Builder<'_> {
 }
 
 /// Returns what a reply means, unless it is an ordinary success.
-fn describe_reply(step: &Step, event: Option<&LockAction>) -> Option<Text> {
-    Some(match (event, step.reply?) {
+fn describe_reply(step: &Step, lock_action: Option<&LockAction>) -> Option<Text> {
+    Some(match (lock_action, step.reply?) {
         (Some(LockAction::Acquired(_)), _) => tr!("locked"),
         (Some(LockAction::Released(_)), _) => tr!("unlocked"),
         (Some(LockAction::Refused(_)), _) => tr!("lock busy"),

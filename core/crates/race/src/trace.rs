@@ -1,4 +1,5 @@
 //! The record of one run: the steps of both requests, and what Locklab did to them.
+//! A *step* is a message from a request to a service. The *action* is the shell command that sends the request.
 
 use locklab_history::time::{Span, Time};
 use locklab_i18n::{Text, tr};
@@ -53,7 +54,7 @@ pub enum RequestEventKind {
     Failed(usize),
     /// The lease on this key was made to expire.
     Expired(Key),
-    /// A consumer's blocking read received work.
+    /// The request handed work to a queue consumer, whose blocking read returned it.
     HandedOff,
     /// The action exited.
     Ended(Answer),
@@ -68,7 +69,7 @@ pub struct Answer {
     pub output: String,
 }
 
-/// The time for which a preemption held a request.
+/// A period during which Locklab held back a step of a request, or its reply.
 #[derive(Clone, Copy, Debug)]
 pub struct Pause {
     /// The request.
@@ -141,7 +142,8 @@ impl RunTrace {
         self.steps.iter().position(|step| step.reply == Some(ReplyKind::Deadlock))
     }
 
-    /// Returns whether one request was started during a pause of the other, or before its last step.
+    /// Returns whether the second request was started while the first was still paused or had steps to send. Without
+    /// any start event, the requests are assumed to overlap.
     pub(crate) fn has_overlap(&self) -> bool {
         let Some(second) = self.events.iter().rfind(|event| event.kind == RequestEventKind::Started) else {
             return true;
@@ -164,7 +166,7 @@ impl RunTrace {
         })
     }
 
-    /// Returns the preemptions, in order.
+    /// Returns the pauses, in order.
     pub fn pauses(&self) -> Vec<Pause> {
         let mut pauses = Vec::new();
         for (index, event) in self.events.iter().enumerate() {
@@ -185,14 +187,15 @@ impl RunTrace {
         order
     }
 
-    /// Returns the steps on `connection` since its last commit or rollback, back to a `BEGIN`. The last comes first.
+    /// Returns the steps of the open transaction on `connection`, newest first. They go back to its `BEGIN` or, if it
+    /// has none, to just after the previous commit or rollback.
     pub fn open_transaction(&self, connection: u64) -> impl Iterator<Item = &Step> {
         let on_connection =
             self.steps.iter().rev().filter(move |step| step.connection == connection && !step.is_like_background);
-        let mut has_begun = false;
+        let mut has_reached_begin = false;
         on_connection.take_while(move |step| {
-            let is_inside = !has_begun && !matches!(step.access, Access::Commit | Access::Rollback);
-            has_begun = step.access == Access::Begin;
+            let is_inside = !has_reached_begin && !matches!(step.access, Access::Commit | Access::Rollback);
+            has_reached_begin = step.access == Access::Begin;
             is_inside
         })
     }

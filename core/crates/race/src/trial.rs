@@ -1,4 +1,5 @@
-//! A trial that has run, and its result.
+//! The result of a trial, which is one run of both requests. At each *preemption*, a trial holds a step (a message to a
+//! service) of one request, or the reply to that step, and lets the other request run.
 
 use locklab_history::time::{Rounded, Span};
 use locklab_i18n::{Text, tr};
@@ -18,7 +19,7 @@ pub struct Trial {
     pub outcome: TrialOutcome,
     /// What the proxies saw.
     pub trace: RunTrace,
-    /// Why the other request had not finished when the last pause ended, if it had not.
+    /// What the other request was waiting for when the last pause ended. `None` if it had finished.
     pub blocked: Option<Blocked>,
     /// What `check` printed, if it ran.
     pub reading: Option<String>,
@@ -27,7 +28,7 @@ pub struct Trial {
 }
 
 impl Trial {
-    /// Returns the preemptions that took place, or the planned ones if the trial did not fail.
+    /// Returns the planned preemptions. For a failed trial, it returns only those that took place, but at least one.
     pub(crate) fn preemptions(&self) -> &[Preemption] {
         let planned = &self.plan.preemptions;
         let made = self.trace.pauses().len().clamp(1, planned.len());
@@ -39,7 +40,8 @@ impl Trial {
         self.blocked == Some(Blocked::Queued) && !self.plan.last().holds_reply
     }
 
-    /// Returns whether the last preemption is better made by holding the reply to the previous step.
+    /// Returns whether to repeat the trial with the reply to the previous step held instead, because holding the step
+    /// itself blocked both requests or caused a time-out.
     pub(crate) fn calls_for_held_reply(&self) -> bool {
         self.has_held_both() || (self.outcome.has_timed_out() && !self.plan.last().holds_reply)
     }
@@ -61,7 +63,7 @@ pub enum Blocked {
 pub enum TrialOutcome {
     /// The data was right.
     Passed,
-    /// A request was turned away, and the data was right once it had been sent again.
+    /// The application refused a request, as with "lock busy", and the data was right once it had been sent again.
     TurnedAway,
     /// The data was wrong, or the requests did not finish.
     Failed(Problem),
@@ -69,7 +71,7 @@ pub enum TrialOutcome {
     NotRepeated(Problem),
     /// The trial failed, and the experiments that decide whether that is a race were interrupted or gave no result.
     Unconfirmed(Problem),
-    /// The trial failed, but so did the same delay when nothing could overtake the held step.
+    /// The trial failed, but it also fails with the same delay and no reordering, so the failure is not a race.
     FailsByDelay(Problem),
     /// The requests had not finished after this time, and were not seen to wait for each other.
     Unfinished(Span),

@@ -2,7 +2,8 @@
 //!
 //! Say that B answers "sold out" when it runs after A, although it has read nothing that A wrote through a proxy. It
 //! must have learned that in some other way. Locklab cannot force a race on such state, so a search that has seen such
-//! a sign never passes.
+//! a sign never passes. The signs come from the *serial runs*, in which one request ends before the other starts, and
+//! from the *warm-up*, which is the very first run.
 
 use std::collections::BTreeSet;
 
@@ -62,12 +63,13 @@ impl Unreached {
 
 /// Compares the serial runs with each other, and with the `warm_up` before them.
 pub(crate) fn find(warm_up: &RunTrace, runs: &[SerialRun], profiles: &PerActor<Profile>) -> Vec<Unreached> {
-    let survivor = write_of_first_run(warm_up, &profiles[Actor::A]).map(|step| Unreached::SurvivesReset(step.text()));
-    let bypasser = Actor::BOTH.into_iter().rev().find(|actor| {
+    let one_time_write = write_of_first_run(warm_up, &profiles[Actor::A]);
+    let survives_reset = one_time_write.map(|step| Unreached::SurvivesReset(step.text()));
+    let bypassing_actor = Actor::BOTH.into_iter().rev().find(|actor| {
         let seconds: Vec<&RunTrace> = runs.iter().filter(|run| run.first != *actor).map(|run| &run.trace).collect();
         !seconds.is_empty() && seconds.iter().all(|trace| differs_without_reason(trace, *actor, &profiles[*actor]))
     });
-    survivor.into_iter().chain(bypasser.map(Unreached::BypassesProxies)).collect()
+    survives_reset.into_iter().chain(bypassing_actor.map(Unreached::BypassesProxies)).collect()
 }
 
 /// Returns a write that A made only in the warm-up, and that mattered: A's answer was different, or both requests read
@@ -75,18 +77,19 @@ pub(crate) fn find(warm_up: &RunTrace, runs: &[SerialRun], profiles: &PerActor<P
 ///
 /// That leaves out harmless first writes, such as those with which a client library sets itself up.
 fn write_of_first_run<'a>(warm_up: &'a RunTrace, profile: &Profile) -> Option<&'a Step> {
-    let later = effects(profile.steps().iter().chain(&profile.occasional_steps));
+    let later_effects = effects(profile.steps().iter().chain(&profile.occasional_steps));
     let has_other_answer = warm_up.answer(Actor::A).is_some_and(|answer| !profile.is_first_answer(answer));
+    // B ran after A, so any read of B counts. A's own read must precede the write, as in a check before an update.
     let was_read_by = |write: &Step, actor: Actor| {
         let mut reads = warm_up.steps_of(actor).filter(|read| matches!(read.access, Access::Read | Access::Lock));
         reads.any(|read| write.writes_object_of(read) && (actor == Actor::B || read.sent < write.sent))
     };
-    let mut only_then = warm_up.steps_of(Actor::A).filter(|step| !effects([*step]).is_subset(&later));
-    only_then.find(|write| has_other_answer || Actor::BOTH.into_iter().all(|actor| was_read_by(write, actor)))
+    let mut one_time_writes = warm_up.steps_of(Actor::A).filter(|step| !effects([*step]).is_subset(&later_effects));
+    one_time_writes.find(|write| has_other_answer || Actor::BOTH.into_iter().all(|actor| was_read_by(write, actor)))
 }
 
 /// Returns whether `actor`, as the second request of `trace`, answered differently or left out a write, although it
-/// touched nothing that the first one may have written.
+/// has no step that conflicts with a step of the first request.
 fn differs_without_reason(trace: &RunTrace, actor: Actor, profile: &Profile) -> bool {
     let has_other_answer = trace.answer(actor).is_some_and(|answer| !profile.is_first_answer(answer));
     let has_fewer_writes = !effects(profile.steps()).is_subset(&effects(trace.steps_of(actor)));
@@ -95,7 +98,7 @@ fn differs_without_reason(trace: &RunTrace, actor: Actor, profile: &Profile) -> 
     (has_other_answer || has_fewer_writes) && !has_reason
 }
 
-/// Returns the verb and the form of the object of each write that took effect.
+/// Returns the verb and the object of each write that took effect, with numbers masked: `("SET", "order:#")`.
 fn effects<'a>(steps: impl IntoIterator<Item = &'a Step>) -> BTreeSet<(String, String)> {
     let writes = steps.into_iter().filter(|step| step.access == Access::Write && step.took_effect());
     writes.map(|step| (step.label.verb.clone(), shape(&step.name.label.object))).collect()

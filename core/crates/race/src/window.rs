@@ -1,4 +1,5 @@
-//! A window: the neighboring steps of a request at which a trial fails.
+//! A window: a range of consecutive steps (messages to a service) of one request, at any of which a pause causes the
+//! same failure.
 //!
 //! If a request reads in step 2 and writes in step 5, a pause before step 3, 4 or 5 loses the update. The report has
 //! one finding for that window, and not three.
@@ -15,12 +16,13 @@ pub(crate) struct Window {
     pub plan: TrialPlan,
     /// The kind of failure, which is [`Kind::Expiry`] for any trial in which a lease ran out.
     pub class: Kind,
-    /// The name of the difference from the serial orders that all its trials have, unless a command gave the verdict.
+    /// The name of the data that differs from the serial runs in all of the window's trials. `None` if `check` or
+    /// `state` gave the verdict, or if a request was stuck.
     pub difference: Option<String>,
-    /// The indexes in the request's profile of the steps before which a pause fails. `None` if the failure needs
-    /// several preemptions, or a step that is not in the profile.
+    /// The steps before which a pause causes the failure, as indexes into those that the request usually sends. `None`
+    /// if the failure needs several pauses, or a pause at any other step.
     pub steps: Option<RangeInclusive<usize>>,
-    /// Whether the steps on both sides were tried.
+    /// Whether the steps just outside the range are known not to fail. If not, the window may be wider.
     pub has_exact_edges: bool,
 }
 

@@ -1,4 +1,4 @@
-//! Splits a value into words, and recognizes the numbers and times among them.
+//! Splits a stored value or a command's output into words, and recognizes the numbers and times among them.
 
 use std::ops::Range;
 
@@ -10,13 +10,13 @@ const SEPARATORS: &str = "{}[]()\"',:;<>&|=";
 /// The numbers of digits of a Unix time in seconds, milliseconds, microseconds and nanoseconds, from 2001 to 2286.
 const UNIX_TIME_DIGITS: [usize; 4] = [10, 13, 16, 19];
 
-/// Times are compared to this many seconds. Every time zone is a multiple of it.
-const TIME_STEP: i64 = 300;
+/// Times are rounded to buckets of five minutes. The offset of every time zone is a multiple of that.
+const BUCKET_SECS: i64 = 300;
 
-/// How many seconds before a step a time still belongs to it. The rest of the step is for the length of the run.
-const TIME_LEAD: i64 = 60;
+/// A bucket starts this much early, so `now` covers the minute before the start of a run and the four minutes after it.
+const BUCKET_LEAD_SECS: i64 = 60;
 
-/// How a time during the run is written.
+/// The word that stands for a time during the run.
 pub const NOW: &str = "now";
 
 /// Returns where the words of `text` are. A time of day is one word, together with any date before it.
@@ -26,8 +26,9 @@ pub fn spans(text: &str) -> Vec<Range<usize>> {
     let mut end = 0;
     while let Some(gap) = text[end..].find(|char| !is_separator(char)) {
         let start = end + gap;
-        let time = date_time(&text[start..]).map(|(_, rest)| rest).or_else(|| after_time_of_day(&text[start..]));
-        let rest = time.unwrap_or(&text[start..]);
+        // A time contains separators, so the search for the end of the word starts after it.
+        let after_time = date_time(&text[start..]).map(|(_, rest)| rest).or_else(|| after_time_of_day(&text[start..]));
+        let rest = after_time.unwrap_or(&text[start..]);
         end = text.len() - rest.len() + rest.find(is_separator).unwrap_or(rest.len());
         spans.push(start..end);
     }
@@ -50,12 +51,14 @@ pub fn unix_time(word: &str) -> Option<i64> {
         return Some(time.and_utc().timestamp());
     }
     let whole = word.split('.').next()?;
-    (is_number(word) && UNIX_TIME_DIGITS.contains(&whole.len())).then(|| whole[..10].parse().ok()).flatten()
+    let is_unix_time = is_number(word) && UNIX_TIME_DIGITS.contains(&whole.len());
+    // In every unit, the first ten digits are the seconds.
+    if is_unix_time { whole[..10].parse().ok() } else { None }
 }
 
 /// Writes a time roughly, and relative to `start`: `now`, `now+15m`, `now-30d`.
 pub fn relative_time(time: i64, start: i64) -> String {
-    let minutes = (time - start + TIME_LEAD).div_euclid(TIME_STEP) * (TIME_STEP / 60);
+    let minutes = (time - start + BUCKET_LEAD_SECS).div_euclid(BUCKET_SECS) * (BUCKET_SECS / 60);
     match minutes {
         0 => NOW.to_owned(),
         _ if minutes % (24 * 60) == 0 => format!("{NOW}{:+}d", minutes / (24 * 60)),
@@ -69,7 +72,7 @@ pub fn is_relative_time(word: &str) -> bool {
     word.strip_prefix(NOW).is_some_and(|rest| rest.is_empty() || is_number(rest.trim_end_matches(['d', 'h', 'm'])))
 }
 
-/// Reads the ISO 8601 date and time that `text` starts with, and returns the rest.
+/// Reads the ISO 8601 date and time that `text` starts with, and returns it with the rest of the text.
 fn date_time(text: &str) -> Option<(NaiveDateTime, &str)> {
     let format = match text.as_bytes() {
         [_, _, _, _, b'-', _, _, b'-', _, _, b'T', ..] => "%Y-%m-%dT%H:%M:%S%.f",
@@ -79,9 +82,10 @@ fn date_time(text: &str) -> Option<(NaiveDateTime, &str)> {
     NaiveDateTime::parse_and_remainder(text, format).ok()
 }
 
+/// Returns the rest of `text` if it starts with a time of day, such as `21:40:15`.
 fn after_time_of_day(text: &str) -> Option<&str> {
-    let is_possible = text.as_bytes().get(2) == Some(&b':');
-    Some(is_possible.then(|| NaiveTime::parse_and_remainder(text, "%H:%M:%S"))?.ok()?.1)
+    let [_, _, b':', ..] = text.as_bytes() else { return None };
+    NaiveTime::parse_and_remainder(text, "%H:%M:%S").ok().map(|(_, rest)| rest)
 }
 
 #[cfg(test)]

@@ -16,8 +16,10 @@ pub const COPY: &str = "locklab_snapshot";
 const MAX_ROWS: usize = 1_000_000;
 const MAX_MEGABYTES: u64 = 256;
 
-/// Each query selects a row for each stored column: the schema, the relation, whether that is the application's table,
-/// its size in bytes, the column, whether that is in the primary key, and its type.
+/// A row of the two queries below, which describes one stored column: schema, table or view, whether it is one of the
+/// application's tables, the table's size in bytes, column, whether it is in the primary key, and type (MySQL only).
+type ColumnRow<'a> = [&'a str; 7];
+
 const POSTGRES_COLUMNS: &str = "
     SELECT n.nspname, c.relname,
       (c.relkind = 'r' AND c.oid NOT IN (SELECT objid FROM pg_depend WHERE deptype = 'e'))::int, pg_table_size(c.oid),
@@ -37,18 +39,18 @@ const MYSQL_COLUMNS: &str = "
     WHERE t.table_schema = DATABASE() AND c.table_schema = DATABASE() AND COALESCE(c.generation_expression, '') = ''
     ORDER BY BINARY t.table_name, c.ordinal_position";
 
-/// The parts of the names of MySQL's types whose values are bytes.
+/// A MySQL type holds bytes if its name contains one of these.
 const BINARY_TYPES: [&str; 7] = ["binary", "blob", "bit", "geom", "point", "polygon", "linestring"];
 
 /// The tables of a database.
 #[derive(Clone, Debug, Default)]
 pub struct TableCatalog {
     pub tables: Vec<Relation>,
-    /// Whether it has a saved copy, which is not among `tables`.
+    /// Whether the database has the tables of a snapshot (see [`COPY`]). They are not among `tables`.
     pub has_copy: bool,
     /// The names of all tables and views, in lower case.
     names: BTreeSet<String>,
-    bytes: u64,
+    total_bytes: u64,
 }
 
 /// How to read a table.
@@ -58,7 +60,7 @@ pub struct Relation {
     pub source: String,
     /// The quoted names of its columns.
     pub columns: Vec<String>,
-    /// The expression that prints each of them.
+    /// The SQL expression that prints each column.
     values: Vec<String>,
     /// The table without its rows.
     empty: TableRows,
@@ -68,16 +70,18 @@ impl TableCatalog {
     pub fn read(client: &DatabaseClient) -> Result<TableCatalog, Text> {
         let query = if client.dialect == Dialect::Postgres { POSTGRES_COLUMNS } else { MYSQL_COLUMNS };
         let output = client.run(&client.select(query))?;
-        let rows: Vec<[&str; 7]> =
+        let rows: Vec<ColumnRow> =
             output.lines().filter_map(|line| Vec::from_iter(line.split('\t')).try_into().ok()).collect();
         let mut catalog = TableCatalog::default();
+        // Group the columns by schema and table.
         for columns in rows.chunk_by(|first, second| first[..2] == second[..2]) {
             let [schema, name, is_table, bytes, ..] = columns[0];
             catalog.names.insert(name.to_lowercase());
             if schema == COPY || name.starts_with(COPY) {
                 catalog.has_copy = true;
             } else if is_table == "1" {
-                catalog.bytes += bytes.parse().unwrap_or(0);
+                catalog.total_bytes += bytes.parse().unwrap_or(0);
+                // Reports add the schema if another table has the same name, or if it is the name of the answers.
                 let is_ambiguous = name == ANSWERS || rows.iter().any(|other| other[1] == name && other[0] != schema);
                 let shown = if is_ambiguous { format!("{schema}.{name}") } else { name.to_owned() };
                 catalog.tables.push(Relation::new(client, shown, columns));
@@ -96,9 +100,10 @@ impl TableCatalog {
             let rows = MAX_ROWS as u64;
             tr!("it has more than {rows} rows or {megabytes} MB; use a smaller one", rows, megabytes = MAX_MEGABYTES)
         };
-        if self.bytes > MAX_MEGABYTES << 20 {
+        if self.total_bytes > MAX_MEGABYTES << 20 {
             return Err(too_large());
         }
+        // One script reads all tables, so each row starts with the index of its table.
         let queries = self.tables.iter().enumerate().map(|(index, Relation { source, values, .. })| {
             let table = client.only(source);
             client.select(&format!("SELECT {index}, {} FROM {table} LIMIT {}", values.join(", "), MAX_ROWS + 1))
@@ -120,7 +125,7 @@ impl TableCatalog {
 
 impl Relation {
     /// Builds the relation from the rows of the query for columns.
-    fn new(client: &DatabaseClient, name: String, rows: &[[&str; 7]]) -> Relation {
+    fn new(client: &DatabaseClient, name: String, rows: &[ColumnRow]) -> Relation {
         let mut relation = Relation {
             source: format!("{}.{}", client.quote_name(rows[0][0]), client.quote_name(rows[0][1])),
             columns: Vec::new(),
@@ -137,7 +142,9 @@ impl Relation {
             });
             relation.columns.push(quoted);
             relation.empty.columns.push((*column).to_owned());
-            relation.empty.primary_key.extend((*is_key == "1").then_some(index));
+            if *is_key == "1" {
+                relation.empty.primary_key.push(index);
+            }
         }
         relation
     }

@@ -33,16 +33,16 @@ const SCRIPT_TIMEOUT: Duration = Duration::from_secs(120);
 
 const POLL_INTERVAL: Duration = Duration::from_millis(1);
 
-/// The settings under which values are written alike in every session, and no row is hidden.
+/// Settings that make every session print values in the same way, and see every row.
 const POSTGRES_SETTINGS: &str = "SET lock_timeout = '10s'; SET statement_timeout = 0; SET client_min_messages = error; \
     SET DateStyle = ISO; SET TimeZone = UTC; SET extra_float_digits = 3; SET row_security = off;";
 
-/// The same for MySQL, with those under which any saved row can be inserted again.
+/// The same for MySQL, plus settings that allow any saved row to be inserted again.
 const MYSQL_SETTINGS: &str = "SET lock_wait_timeout = 10, innodb_lock_wait_timeout = 10, time_zone = '+00:00', \
     sql_mode = 'NO_AUTO_VALUE_ON_ZERO', sql_safe_updates = 0, foreign_key_checks = 0, autocommit = 1; \
     /*!80000 SET information_schema_stats_expiry = 0 */;";
 
-/// The access to one database.
+/// Runs SQL on one database.
 #[derive(Debug)]
 pub struct DatabaseClient {
     /// The variable that names it.
@@ -55,7 +55,7 @@ pub struct DatabaseClient {
 }
 
 impl DatabaseClient {
-    /// Returns the client for `account`, if that is one of a database. Unless its URL says which, the service is asked.
+    /// Returns the client for `account`, if its service is a database. It is probed unless the URL gives the dialect.
     pub fn detect(account: &Account, address: SocketAddr, environment: &Variables) -> Option<DatabaseClient> {
         Some(DatabaseClient {
             variable: account.variable.clone(),
@@ -120,7 +120,7 @@ impl DatabaseClient {
         format!("{prefix}'{}'", text.replace('\\', "\\\\").replace('\'', "''"))
     }
 
-    /// Returns a shell command that runs the script which `query` selects. It has no password.
+    /// Returns a shell command that runs the script which `query` selects. The command contains no password.
     pub fn command_for(&self, query: &str) -> String {
         let program = self.program().ok().and_then(|path| Some(path.file_name()?.to_string_lossy().into_owned()));
         let words: Vec<String> = program.into_iter().chain(self.arguments()).map(|word| shell_word(&word)).collect();
@@ -148,7 +148,7 @@ impl DatabaseClient {
         })
     }
 
-    /// Reports a failure as the user's to mend, unless the database is not running.
+    /// Reports a failure as bad input, or as an unreachable service if the database accepts no connection.
     pub fn error(&self, problem: Text, hint: Text) -> Stop {
         if self.program().is_err() || TcpStream::connect_timeout(&self.address, PROBE_TIMEOUT).is_ok() {
             return Stop::bad_input(problem, hint);
@@ -160,9 +160,11 @@ impl DatabaseClient {
         let Login { user, database, .. } = &self.login;
         let (host, port) = (self.address.ip(), self.address.port());
         let (options, user_option) = match self.dialect {
+            // -XqAtw: no psqlrc, quiet, unaligned, rows only, and no password prompt.
             Dialect::Postgres => (format!("-XqAtw -vON_ERROR_STOP=1 -h{host} -p{port}"), "-U"),
-            // A password in an option file would prevail over that of the application's user.
+            // -BN: tab-separated rows without column names.
             Dialect::MySql => {
+                // A password in an option file would override that of the application's user.
                 let defaults = if user.is_some() { "--no-defaults" } else { "" };
                 (format!("{defaults} -BN --default-character-set=utf8mb4 -h{host} -P{port}"), "-u")
             }

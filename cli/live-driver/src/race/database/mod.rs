@@ -34,10 +34,9 @@ impl Databases {
     pub fn find(environment: &CommandEnvironment) -> Databases {
         let mut databases: Vec<Database> = Vec::new();
         for account in &environment.accounts {
-            let client =
-                DatabaseClient::detect(account, environment.services[account.service].address, &environment.direct);
-            if let Some(client) = client.filter(|new| databases.iter().all(|known| !known.client.is_same_database(new)))
-            {
+            let address = environment.services[account.service].address;
+            let Some(client) = DatabaseClient::detect(account, address, &environment.direct) else { continue };
+            if !databases.iter().any(|known| known.client.is_same_database(&client)) {
                 databases.push(Database {
                     service: account.service,
                     client,
@@ -49,16 +48,18 @@ impl Databases {
         Databases(databases)
     }
 
-    /// Fails if a snapshot is already known to be impossible. `setup` may yet start a database that does not answer.
+    /// Fails if a snapshot is already known to be impossible. An unreachable database passes: `setup` may start it.
     pub fn check_before_setup(&self) -> Result<(), Stop> {
         for Database { client, .. } in &self.0 {
             client.program().map_err(|error| snapshot::cannot_save(client, error))?;
-            TableCatalog::read(client).iter().try_for_each(|catalog| snapshot::expect_no_leftover(client, catalog))?;
+            if let Ok(catalog) = TableCatalog::read(client) {
+                snapshot::expect_no_leftover(client, &catalog)?;
+            }
         }
         Ok(())
     }
 
-    /// Copies the rows of every database within it. All are checked before the first is changed.
+    /// Saves each database's rows in extra tables of that database. All databases are checked before any is changed.
     pub fn save(&mut self) -> Result<(), Stop> {
         if self.0.is_empty() {
             return Err(Stop::bad_input(
@@ -79,25 +80,28 @@ impl Databases {
 
     /// Brings back the saved rows, if there are any.
     pub fn restore(&self) -> Result<(), Stop> {
-        self.0
-            .iter()
-            .try_for_each(|database| database.snapshot.iter().try_for_each(|saved| saved.restore(&database.client)))
+        for database in &self.0 {
+            if let Some(snapshot) = &database.snapshot {
+                snapshot.restore(&database.client)?;
+            }
+        }
+        Ok(())
     }
 
-    /// Restores each database for the last time, and drops its copy. A failure does not keep the others from that.
+    /// Restores each database for the last time, and drops its copy. Goes on after an error, and returns the first.
     pub fn finish(&mut self) -> Result<(), Stop> {
         let finish =
             |database: &mut Database| database.snapshot.take().map_or(Ok(()), |saved| saved.finish(&database.client));
         self.0.iter_mut().map(finish).fold(Ok(()), Result::and)
     }
 
-    /// Returns the rows before a run. Unless `is_changed` since the restore, they are the saved ones.
-    pub fn read_before(&mut self, is_changed: bool) -> Result<Vec<TableRows>, Stop> {
+    /// Returns the rows before a run. The saved rows are reused, unless a `reset` command may have changed them.
+    pub fn read_before(&mut self, has_reset: bool) -> Result<Vec<TableRows>, Stop> {
         let mut tables = Vec::new();
         for database in &mut self.0 {
-            tables.push(match database.snapshot.as_ref().filter(|_| !is_changed) {
-                Some(snapshot) => snapshot.tables.clone(),
-                None => {
+            tables.push(match &database.snapshot {
+                Some(snapshot) if !has_reset => snapshot.tables.clone(),
+                _ => {
                     database.catalog =
                         TableCatalog::read(&database.client).map_err(|error| database.cannot_read(error))?;
                     database.read()?
@@ -114,29 +118,32 @@ impl Databases {
 
     /// Makes every sequence skip some values, as far as the privileges allow.
     pub fn skip_ids(&self) {
-        // With a snapshot, the counters of MySQL keep counting anyway.
-        for Database { client, .. } in
-            self.0.iter().filter(|it| it.client.dialect == Dialect::Postgres || it.snapshot.is_none())
-        {
-            // If this fails, ids that swap are reported as a difference.
+        for Database { client, snapshot, .. } in &self.0 {
+            // A restore does not rewind the counters of MySQL, so its ids differ from run to run anyway.
+            if client.dialect == Dialect::MySql && snapshot.is_some() {
+                continue;
+            }
+            // If this fails, two requests that merely get each other's ids are reported as a difference.
             let _ = catalog::counter_statements(client, SKIPPED_IDS).and_then(|statements| client.run(&statements));
         }
     }
 
-    /// Returns whether a database of the service with this index is read.
+    /// Returns whether Locklab reads a database of the service with this index.
     pub fn has_service(&self, service: usize) -> bool {
         self.0.iter().any(|database| database.service == service)
     }
 
-    /// Returns whether one of those has a table or a view called `name`.
+    /// Returns whether a database of that service has a table or a view called `name`.
     pub fn has_relation(&self, service: usize, name: &str) -> bool {
         self.0.iter().any(|database| database.service == service && database.catalog.has_relation(name))
     }
 
     /// Joins the tables of all databases. With several, each name starts with the variable of its database.
     fn merge(&self, mut tables: Vec<Vec<TableRows>>) -> Vec<TableRows> {
-        for (database, tables) in self.0.iter().zip(&mut tables).filter(|_| self.0.len() > 1) {
-            tables.iter_mut().for_each(|table| table.name = format!("{}.{}", database.client.variable, table.name));
+        if self.0.len() > 1 {
+            for (database, tables) in self.0.iter().zip(&mut tables) {
+                tables.iter_mut().for_each(|table| table.name = format!("{}.{}", database.client.variable, table.name));
+            }
         }
         tables.into_iter().flatten().collect()
     }

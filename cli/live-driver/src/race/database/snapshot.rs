@@ -13,7 +13,7 @@ use super::catalog::{COPY, Relation, TableCatalog, counter_statements};
 use super::client::DatabaseClient;
 use crate::race::stop::Stop;
 
-/// How often the last restore is made if a statement that was still running undoes it.
+/// How many times the final restore is tried. A statement that was still running can undo an attempt.
 const FINAL_ATTEMPTS: usize = 3;
 
 /// The saved copy of a database.
@@ -30,11 +30,11 @@ pub struct DatabaseSnapshot {
 /// How a restore gets past foreign keys.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Method {
-    /// PostgreSQL suspends them, and all triggers, as it does on a replica. That needs a privilege.
+    /// PostgreSQL suspends foreign keys and triggers, as it does on a replica. That needs a privilege.
     Replica,
-    /// One statement empties all tables and another fills them. PostgreSQL checks foreign keys after each.
+    /// One statement empties all tables and another fills them. PostgreSQL checks keys only at a statement's end.
     AllTables,
-    /// Any user may suspend them.
+    /// MySQL lets any user suspend foreign keys.
     MySql,
 }
 
@@ -42,7 +42,7 @@ enum Method {
 pub fn prepare(client: &DatabaseClient) -> Result<TableCatalog, Stop> {
     let catalog = TableCatalog::read(client).map_err(|error| cannot_save(client, error))?;
     expect_no_leftover(client, &catalog)?;
-    check(client, &catalog).map_err(|error| cannot_save(client, error))?;
+    check_restorable(client, &catalog).map_err(|error| cannot_save(client, error))?;
     Ok(catalog)
 }
 
@@ -69,6 +69,7 @@ impl DatabaseSnapshot {
         let counters = counter_statements(client, 0).map_err(|error| cannot_save(client, error))?;
         let mut snapshot =
             DatabaseSnapshot { tables: Vec::new(), catalog: catalog.clone(), counters, method: Method::choose(client) };
+        // The same catalog, but reading from the copied tables.
         let mut copies = catalog.clone();
         (0..).zip(&mut copies.tables).for_each(|(index, table)| table.source = copy_of(client, index));
         // If another search has made a copy meanwhile, this fails, and that copy must stay.
@@ -126,7 +127,7 @@ impl DatabaseSnapshot {
             }
             Dialect::MySql => tables.map(|table| format!("LOCK TABLES {table} READ; UNLOCK TABLES;\n")).collect(),
         };
-        // MySQL has a privilege for this, which the user may lack.
+        // In MySQL, `LOCK TABLES` needs a privilege that the user may lack, so an error is ignored.
         client
             .run(&script)
             .map(drop)
@@ -156,7 +157,7 @@ impl DatabaseSnapshot {
         Ok((0..current.len()).filter(|index| current[*index] != self.tables[*index]).collect())
     }
 
-    /// Creates the table of scripts. Until the copy is complete, there is nothing to restore.
+    /// Returns the SQL that creates the table of scripts. Until the copy is complete, both scripts only drop it.
     fn claim_script(&self, client: &DatabaseClient) -> String {
         let scripts = scripts_table(client);
         let drop = client.quote_text(&self.drop_script(client));
@@ -170,6 +171,7 @@ impl DatabaseSnapshot {
         )
     }
 
+    /// Returns the SQL that copies every table, and then stores the real restore script.
     fn copy_script(&self, client: &DatabaseClient) -> String {
         let begin = match client.dialect {
             Dialect::Postgres => "BEGIN ISOLATION LEVEL REPEATABLE READ;",
@@ -198,7 +200,8 @@ impl DatabaseSnapshot {
 }
 
 /// Fails unless the database is small enough, and the user may do all that a restore does.
-fn check(client: &DatabaseClient, catalog: &TableCatalog) -> Result<(), Text> {
+fn check_restorable(client: &DatabaseClient, catalog: &TableCatalog) -> Result<(), Text> {
+    // Reading fails if the database is too large.
     catalog.read_rows(client)?;
     let method = Method::choose(client);
     let triggers = match method {
@@ -223,17 +226,18 @@ fn check(client: &DatabaseClient, catalog: &TableCatalog) -> Result<(), Text> {
             ));
         }
     }
-    let rehearsal = catalog.tables.iter().map(|Relation { source, columns, .. }| {
+    // Statements that change nothing still need the privileges of a real restore.
+    let dry_run = catalog.tables.iter().map(|Relation { source, columns, .. }| {
         let columns = columns.join(", ");
         let insert = method.insert(source, &columns);
         format!("DELETE FROM {source} WHERE false; {insert} SELECT {columns} FROM {source} WHERE false;\n")
     });
-    client.run(&format!("{}{}ROLLBACK;", method.begin(), rehearsal.collect::<String>()))?;
-    let rest = match client.dialect {
+    client.run(&format!("{}{}ROLLBACK;", method.begin(), dry_run.collect::<String>()))?;
+    let cleanup_dry_run = match client.dialect {
         Dialect::Postgres => counter_statements(client, 0)?,
         Dialect::MySql => format!("DROP TABLE IF EXISTS {};", copy_of(client, catalog.tables.len())),
     };
-    client.run(&rest).map(drop)
+    client.run(&cleanup_dry_run).map(drop)
 }
 
 impl Method {
@@ -245,7 +249,7 @@ impl Method {
         }
     }
 
-    /// Starts the transaction of a restore, which the user may also run without the client's settings.
+    /// Returns the SQL that begins a restore. It has its own settings, because the user may run the script by hand.
     fn begin(self) -> &'static str {
         match self {
             Method::Replica => "BEGIN; SET LOCAL session_replication_role = replica;\n",
@@ -259,7 +263,7 @@ impl Method {
         format!("INSERT INTO {table} ({columns}){overriding}")
     }
 
-    /// Returns SQL that runs these statements.
+    /// Returns SQL that runs these statements. For `AllTables`, they become the `WITH` clauses of a single statement.
     fn join(self, statements: impl Iterator<Item = String>) -> String {
         match self {
             Method::Replica | Method::MySql => statements.map(|statement| statement + ";\n").collect(),

@@ -1,7 +1,7 @@
 //! HTTP/1. A step is a request, labelled by its method and its path without the query.
 //!
-//! A client waits for each response before its next request, so every request starts a read, and the proxy need
-//! not parse bodies. Those are looked at only after a run.
+//! A client waits for each response before its next request, so a request always begins at the start of a
+//! socket read, and the proxy need not find the end of a body. [`parse_call`] reads bodies only after a run.
 
 use locklab_core::race::{Access, ApiCall, Protocol, ReplyKind, Touch, bytes_as_text};
 
@@ -31,6 +31,7 @@ impl Parser for Http {
         let mut response = httparse::Response::new(&mut []);
         // There is no room for headers, so this stops after the status line.
         let _ = response.parse(bytes);
+        // A 1xx status is not the final response.
         Vec::from_iter(response.code.filter(|code| *code >= 200).map(ReplyKind::Status))
     }
 }
@@ -40,11 +41,10 @@ pub fn request_line(bytes: &[u8]) -> Option<ProtocolMessage> {
     let mut request = httparse::Request::new(&mut []);
     // There is no room for headers, so this stops after the request line.
     let _ = request.parse(bytes);
-    request.version?;
-    let method = request.method?;
+    let (Some(method), Some(path), Some(_)) = (request.method, request.path, request.version) else { return None };
     Some(ProtocolMessage {
         verb: method.to_owned(),
-        object: request.path?.split(['?', ';']).next()?.to_owned(),
+        object: path.split(['?', ';']).next()?.to_owned(),
         variant: 0,
         // Any call may have an effect, and paths do not show which data they share.
         touches: vec![Touch::anything(method)],
@@ -75,6 +75,7 @@ pub fn parse_call(service: usize, bytes: &[u8]) -> Option<ApiCall> {
     })
 }
 
+/// Decodes a body with `Transfer-Encoding: chunked`.
 fn join_chunks(mut bytes: &[u8]) -> Vec<u8> {
     let mut body = Vec::new();
     while let Ok(httparse::Status::Complete((start, length @ 1..))) = httparse::parse_chunk_size(bytes)

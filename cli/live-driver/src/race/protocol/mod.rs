@@ -1,7 +1,8 @@
-//! Splits the bytes of a connection into messages, and labels those that are steps.
+//! Splits the bytes of a connection into *chunks*, which a proxy passes on whole, and labels those that are *steps*:
+//! messages whose effect the other request could observe, such as `SET` but not `PING`.
 //!
-//! The first bytes show the protocol. A parser only observes, apart from Redis log-ins: input that it does not
-//! understand is passed on unchanged, and the connection is then treated as one of an unknown protocol.
+//! The first bytes show the protocol. A parser only observes, except that it replaces Redis log-ins. Input that
+//! it does not understand is passed on unchanged, and [`Opaque`] takes over the connection.
 
 mod http;
 mod mysql;
@@ -38,7 +39,7 @@ pub struct Chunk {
     pub password: Option<String>,
 }
 
-/// What a chunk is to a race.
+/// Whether a chunk is a step, a part of one, or neither.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub enum ChunkRole {
     /// The start of a step.
@@ -52,7 +53,7 @@ pub enum ChunkRole {
     Housekeeping,
 }
 
-/// What a step does. The fields are those of its [`Step`](locklab_core::race::Step) and of that one's label.
+/// What a step does. The fields are documented in [`Step`](locklab_core::race::Step) and in its `Label`.
 #[derive(Debug, PartialEq, Eq)]
 pub struct ProtocolMessage {
     pub verb: String,
@@ -79,8 +80,8 @@ trait Parser: Send {
     /// Returns a reply for each chunk that `bytes` answer.
     fn read_replies(&mut self, bytes: &[u8]) -> Vec<ReplyKind>;
 
-    /// Returns what the stream has turned into, if this parser can no longer follow it.
-    fn lost_to(&self) -> Option<Protocol> {
+    /// Returns the protocol to report from now on if this parser can no longer follow the stream, as after TLS starts.
+    fn fallback(&self) -> Option<Protocol> {
         None
     }
 
@@ -107,7 +108,7 @@ impl Conversation {
         self.parser.as_ref().map(|parser| parser.protocol())
     }
 
-    /// Returns the chunks that the client's `bytes` complete. Without bytes, the client has closed the connection.
+    /// Returns the chunks that the client's `bytes` complete. Empty `bytes` mean that the client has closed.
     pub fn read_requests(&mut self, bytes: &[u8]) -> Vec<Chunk> {
         if bytes.is_empty() {
             let rest = self.parser.as_mut().map(|parser| parser.take_rest()).unwrap_or_default();
@@ -115,7 +116,7 @@ impl Conversation {
         }
         let parser = self.parser.get_or_insert_with(|| parser_for_client(bytes));
         let mut chunks = parser.read_requests(bytes);
-        if let Some(protocol) = parser.lost_to() {
+        if let Some(protocol) = parser.fallback() {
             let rest = parser.take_rest();
             *parser = Box::new(Opaque::new(protocol));
             if !rest.is_empty() {
@@ -147,6 +148,7 @@ fn parser_for_server(first_bytes: &[u8]) -> Box<dyn Parser> {
     if mysql::is_greeting(first_bytes) { Box::new(MySql::default()) } else { Box::new(Opaque::new(Protocol::Unknown)) }
 }
 
+/// Returns the hash that tells different scripts or statements on one object apart.
 fn variant_of(text: &str) -> u64 {
     let mut hasher = DefaultHasher::new();
     text.hash(&mut hasher);
@@ -175,6 +177,7 @@ mod tests {
             start in 0..5_usize,
             pieces in prop::collection::vec((any::<bool>(), prop::collection::vec(prop::sample::select(b"\0\0\0\x01\x03\x05\x16\x17\xffQPBESZ*$1\r\n".to_vec()), 1..24)), 0..12),
         ) {
+            // `start` selects the protocol: Redis, PostgreSQL, HTTP, MySQL (whose server speaks first) or none.
             let mut conversation = if start == 0 { Conversation::with_redis() } else { Conversation::default() };
             let mut sent = [&b""[..], b"\0\0\0\x08\0\x03\0\0", b"GET / HTTP/1.1\r\n", b"", b""][start].to_vec();
             if start == 3 {

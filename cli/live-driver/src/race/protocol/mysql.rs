@@ -29,20 +29,25 @@ const LAST_PREPARED: [u8; 4] = [0xff; 4];
 
 const OK: u8 = 0x00;
 const ERROR: u8 = 0xff;
+/// The largest integer that is encoded in one byte.
+const MAX_ONE_BYTE_INTEGER: u8 = 250;
 const ER_DUP_ENTRY: u16 = 1062;
 const ER_LOCK_DEADLOCK: u16 = 1213;
 
 #[derive(Default)]
 pub struct MySql {
+    /// The client's bytes that are not yet in a chunk.
     requests: Vec<u8>,
+    /// The start of an incomplete packet from the server.
     replies: Vec<u8>,
     has_logged_in: bool,
-    lost_to: Option<Protocol>,
-    /// The statement behind each id.
+    /// See [`Parser::fallback`].
+    fallback: Option<Protocol>,
+    /// The prepared statements by id, or `None` for one that is not a step.
     prepared: BTreeMap<[u8; 4], Option<SqlSummary>>,
     /// The commands whose responses have not begun.
     unanswered: VecDeque<Unanswered>,
-    /// Whether the server's last packet had the number 0, after which the numbers of a long response start again.
+    /// Whether a long response has just wrapped around to the sequence number 0, so that a 1 starts no new response.
     has_wrapped: bool,
 }
 
@@ -65,13 +70,14 @@ impl Parser for MySql {
     fn read_requests(&mut self, bytes: &[u8]) -> Vec<Chunk> {
         self.requests.extend_from_slice(bytes);
         let mut chunks = Vec::new();
-        while self.lost_to.is_none()
+        while self.fallback.is_none()
             && let Some(length) = packet_length(&self.requests)
         {
             let mut chunk = Chunk { bytes: self.requests.drain(..length).collect(), ..Chunk::default() };
+            // The client's answer to the greeting has the sequence number 1, and starts with its capability flags.
             match *chunk.bytes {
                 [_, _, _, 1, low, high, ..] if !self.has_logged_in => self.log_in(u16::from_le_bytes([low, high])),
-                [_, _, _, 0, command, ..] => self.label(command, &mut chunk),
+                [_, _, _, 0, command, ..] => self.read_command(command, &mut chunk),
                 _ => {}
             }
             chunks.push(chunk);
@@ -98,8 +104,8 @@ impl Parser for MySql {
         replies
     }
 
-    fn lost_to(&self) -> Option<Protocol> {
-        self.lost_to
+    fn fallback(&self) -> Option<Protocol> {
+        self.fallback
     }
 
     fn take_rest(&mut self) -> Vec<u8> {
@@ -111,19 +117,23 @@ impl MySql {
     fn log_in(&mut self, capabilities: u16) {
         self.has_logged_in = true;
         if capabilities & CLIENT_SSL != 0 {
-            self.lost_to = Some(Protocol::Encrypted);
+            self.fallback = Some(Protocol::Encrypted);
         } else if capabilities & CLIENT_COMPRESS != 0 {
-            self.lost_to = Some(Protocol::Unknown);
+            self.fallback = Some(Protocol::Unknown);
         }
     }
 
-    fn label(&mut self, command: u8, chunk: &mut Chunk) {
+    /// Sets the role of a command's chunk, and notes which response to expect.
+    fn read_command(&mut self, command: u8, chunk: &mut Chunk) {
         let argument = &chunk.bytes[HEADER_LENGTH + 1..];
         let id = argument.first_chunk::<4>().copied().unwrap_or_default();
         self.has_wrapped = false;
         let executed = match command {
             COM_QUIT | COM_STMT_SEND_LONG_DATA => return,
-            COM_STMT_CLOSE => return drop(self.prepared.remove(&id)),
+            COM_STMT_CLOSE => {
+                self.prepared.remove(&id);
+                return;
+            }
             COM_STMT_PREPARE => {
                 let statement = label(argument);
                 self.prepared.insert(LAST_PREPARED, statement.clone());
@@ -131,7 +141,7 @@ impl MySql {
                 chunk.has_reply = true;
                 return;
             }
-            // Since MySQL 8.0.23, the number of query attributes and of their sets can precede the text.
+            // Since MySQL 8.0.23, the text can follow two counts: 0 query attributes, in 1 set.
             COM_QUERY => label(argument.strip_prefix(&[0, 1]).unwrap_or(argument)),
             COM_STMT_EXECUTE | COM_STMT_BULK_EXECUTE => self.prepared.get(&id).cloned().flatten(),
             _ => None,
@@ -142,6 +152,7 @@ impl MySql {
         chunk.role = executed.map_or(ChunkRole::Housekeeping, |statement| ChunkRole::Step(statement.into()));
     }
 
+    /// Classifies the response to the oldest unanswered command. An OK packet starts with a statement id or row count.
     fn summarize(&mut self, payload: &[u8]) -> ReplyKind {
         match (self.unanswered.pop_front(), payload) {
             (_, [ERROR, low, high, ..]) if u16::from_le_bytes([*low, *high]) == ER_LOCK_DEADLOCK => ReplyKind::Deadlock,
@@ -153,8 +164,7 @@ impl MySql {
             }
             // MySQL does not count a row that an `UPDATE` leaves as it was, but it has been written all the same.
             (Some(Unanswered::Write), [OK, 0, ..]) => ReplyKind::Rows(matched_rows(payload).unwrap_or(0)),
-            // A larger count takes more bytes.
-            (Some(Unanswered::Write), [OK, count @ 0..=250, ..]) => ReplyKind::Rows(u64::from(*count)),
+            (Some(Unanswered::Write), [OK, count @ 0..=MAX_ONE_BYTE_INTEGER, ..]) => ReplyKind::Rows(u64::from(*count)),
             _ => ReplyKind::Data,
         }
     }

@@ -28,9 +28,10 @@ impl Parser for Opaque {
         if self.protocol == Protocol::Encrypted && is_tls_handshake(bytes) {
             return vec![chunk];
         }
-        if std::mem::replace(&mut self.is_awaiting_reply, true) {
+        if self.is_awaiting_reply {
             return vec![Chunk { role: ChunkRole::Continuation, ..chunk }];
         }
+        self.is_awaiting_reply = true;
         let verb = command_word(bytes).unwrap_or("message").to_owned();
         let touches = vec![Touch::anything(&verb)];
         let message = ProtocolMessage {
@@ -45,16 +46,17 @@ impl Parser for Opaque {
     }
 
     fn read_replies(&mut self, _: &[u8]) -> Vec<ReplyKind> {
-        Vec::from_iter(std::mem::take(&mut self.is_awaiting_reply).then_some(ReplyKind::Data))
+        if std::mem::take(&mut self.is_awaiting_reply) { vec![ReplyKind::Data] } else { Vec::new() }
     }
 }
 
-/// Returns whether the bytes start a TLS record of the type handshake or change-cipher-spec (RFC 8446, section 5.1).
+/// Returns whether the bytes start a TLS record of the type handshake (0x16) or change-cipher-spec (0x14). The major
+/// version, 3, follows the type (RFC 8446, section 5.1).
 pub fn is_tls_handshake(bytes: &[u8]) -> bool {
     matches!(bytes, [0x16 | 0x14, 3, ..])
 }
 
-/// Returns the first word of a text protocol such as memcached's. A line of one word could be a password.
+/// Returns the first word of a text protocol such as memcached's, but not a lone word, which could be a password.
 fn command_word(bytes: &[u8]) -> Option<&str> {
     let length = bytes.iter().take(MAX_VERB_LENGTH + 1).position(|byte| !byte.is_ascii_alphabetic())?;
     str::from_utf8(&bytes[..length]).ok().filter(|word| !word.is_empty() && bytes[length] == b' ')

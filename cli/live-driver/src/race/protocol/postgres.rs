@@ -1,6 +1,8 @@
 //! PostgreSQL. A step is a simple query, or the messages up to a `Sync` if they execute a statement.
 //!
-//! Source: "Frontend/Backend Protocol" in the PostgreSQL documentation.
+//! After the start-up phase, a message has a type byte, a 4-byte length and a body. `Parse` prepares a statement,
+//! `Bind` makes a *portal* from it by adding parameters, and `Execute` runs the portal. Source: "Frontend/Backend
+//! Protocol" in the PostgreSQL documentation.
 
 use std::collections::BTreeMap;
 
@@ -10,9 +12,27 @@ use locklab_core::race::{Protocol, ReplyKind};
 use super::opaque::is_tls_handshake;
 use super::{Chunk, ChunkRole, Parser};
 
-/// The upper half of the version in a start-up message, and in a request for TLS or a cancellation.
+const HEADER_LENGTH: usize = 5;
+
+/// The major protocol version in a start-up message.
 const PROTOCOL_3: [u8; 2] = [0, 3];
+/// What a request for encryption or for a cancellation has in place of the major version.
 const SPECIAL_REQUEST: [u8; 2] = [0x04, 0xd2];
+
+// The types of the client's messages.
+const QUERY: u8 = b'Q';
+const PARSE: u8 = b'P';
+const BIND: u8 = b'B';
+const EXECUTE: u8 = b'E';
+const DESCRIBE: u8 = b'D';
+const CLOSE: u8 = b'C';
+const SYNC: u8 = b'S';
+const FUNCTION_CALL: u8 = b'F';
+
+// The types of the server's messages.
+const COMMAND_COMPLETE: u8 = b'C';
+const ERROR_RESPONSE: u8 = b'E';
+const READY_FOR_QUERY: u8 = b'Z';
 
 /// The SQLSTATEs `unique_violation` and `deadlock_detected`, as fields of an error.
 const DUPLICATE_FIELD: &[u8] = b"C23505";
@@ -20,14 +40,19 @@ const DEADLOCK_FIELD: &[u8] = b"C40P01";
 
 #[derive(Default)]
 pub struct PostgresDecoder {
-    /// The client's bytes that are not yet in a chunk. Those before `parsed` are whole messages.
+    /// The client's bytes that are not yet in a chunk.
     requests: Vec<u8>,
+    /// How many of those bytes have been read as whole messages.
     parsed: usize,
+    /// The start of an incomplete message from the server.
     replies: Vec<u8>,
+    /// Whether the client has sent its start-up message.
     has_started: bool,
-    lost_to: Option<Protocol>,
-    /// The statement behind the name of each prepared statement and portal. Drivers send its text only once.
+    /// See [`Parser::fallback`].
+    fallback: Option<Protocol>,
+    /// The prepared statements by name, or `None` for one that is not a step. Drivers send the text only once.
     prepared: BTreeMap<Vec<u8>, Option<SqlSummary>>,
+    /// The statement of each portal, by the portal's name.
     portals: BTreeMap<Vec<u8>, Option<SqlSummary>>,
     /// The statements that the messages before `parsed` execute.
     executed: Vec<SqlSummary>,
@@ -56,12 +81,15 @@ impl Parser for PostgresDecoder {
         {
             let message = self.requests[self.parsed..self.parsed + length].to_vec();
             self.parsed += length;
-            if self.note(message[0], &message[5..]) {
+            let kind = message[0];
+            self.track_statements(kind, &message[HEADER_LENGTH..]);
+            // The chunk ends at any message after which the client may wait for the server.
+            if !matches!(kind, PARSE | BIND | EXECUTE | DESCRIBE | CLOSE) {
                 let step = sql::most_significant(self.executed.drain(..));
                 chunks.push(Chunk {
                     bytes: self.requests.drain(..std::mem::take(&mut self.parsed)).collect(),
                     role: step.map_or(ChunkRole::Housekeeping, |statement| ChunkRole::Step(statement.into())),
-                    has_reply: matches!(message[0], b'Q' | b'S' | b'F'),
+                    has_reply: matches!(kind, QUERY | SYNC | FUNCTION_CALL),
                     ..Chunk::default()
                 });
             }
@@ -78,13 +106,11 @@ impl Parser for PostgresDecoder {
         let mut replies = Vec::new();
         let mut rest = self.replies.as_slice();
         while let Some(length) = message_length(rest) {
-            let body = &rest[5..length];
+            let body = &rest[HEADER_LENGTH..length];
             match rest[0] {
-                b'Z' => replies.push(self.reply.take().unwrap_or(ReplyKind::Data)),
-                b'C' => self.reply = completion(body).or(self.reply),
-                b'E' if fields(body).any(|field| field == DEADLOCK_FIELD) => self.reply = Some(ReplyKind::Deadlock),
-                b'E' if fields(body).any(|field| field == DUPLICATE_FIELD) => self.reply = Some(ReplyKind::Duplicate),
-                b'E' => self.reply = Some(ReplyKind::Error),
+                READY_FOR_QUERY => replies.push(self.reply.take().unwrap_or(ReplyKind::Data)),
+                COMMAND_COMPLETE => self.reply = changed_rows(body).or(self.reply),
+                ERROR_RESPONSE => self.reply = Some(error_kind(body)),
                 _ => {}
             }
             rest = &rest[length..];
@@ -93,8 +119,8 @@ impl Parser for PostgresDecoder {
         replies
     }
 
-    fn lost_to(&self) -> Option<Protocol> {
-        self.lost_to
+    fn fallback(&self) -> Option<Protocol> {
+        self.fallback
     }
 
     fn take_rest(&mut self) -> Vec<u8> {
@@ -107,33 +133,34 @@ impl PostgresDecoder {
     /// Reads a message of the start-up phase, which has a length but no type.
     fn read_start(&mut self) -> Option<Chunk> {
         if is_tls_handshake(&self.requests) {
-            self.lost_to = Some(Protocol::Encrypted);
+            self.fallback = Some(Protocol::Encrypted);
             return None;
         }
         let [a, b, c, d, major, minor, ..] = *self.requests else { return None };
         let length = u32::from_be_bytes([a, b, c, d]) as usize;
         if !is_start(&self.requests) {
-            self.lost_to = Some(Protocol::Unknown);
+            self.fallback = Some(Protocol::Unknown);
             return None;
         }
-        self.requests.get(..length)?;
+        if self.requests.len() < length {
+            return None;
+        }
         self.has_started = [major, minor] == PROTOCOL_3;
         Some(Chunk { bytes: self.requests.drain(..length).collect(), ..Chunk::default() })
     }
 
-    /// Records what a message prepares or executes. Returns whether the client may now wait for the server.
-    fn note(&mut self, kind: u8, body: &[u8]) -> bool {
+    /// Records what a message prepares or executes.
+    fn track_statements(&mut self, kind: u8, body: &[u8]) {
         let mut fields = fields(body);
-        let first = fields.next().unwrap_or_default();
-        let second = fields.next().unwrap_or_default();
-        match kind {
-            b'Q' => self.executed.extend(label(first)),
-            b'P' => _ = self.prepared.insert(first.to_vec(), label(second)),
-            b'B' => _ = self.portals.insert(first.to_vec(), self.prepared.get(second).cloned().flatten()),
-            b'E' => self.executed.extend(self.portals.get(first).cloned().flatten()),
+        match (kind, fields.next().unwrap_or_default(), fields.next().unwrap_or_default()) {
+            (QUERY, query, _) => self.executed.extend(label(query)),
+            (PARSE, name, query) => _ = self.prepared.insert(name.to_vec(), label(query)),
+            (BIND, portal, name) => {
+                self.portals.insert(portal.to_vec(), self.prepared.get(name).cloned().flatten());
+            }
+            (EXECUTE, portal, _) => self.executed.extend(self.portals.get(portal).cloned().flatten()),
             _ => {}
         }
-        !b"PBEDC".contains(&kind)
     }
 }
 
@@ -141,19 +168,31 @@ fn label(query: &[u8]) -> Option<SqlSummary> {
     sql::label(&String::from_utf8_lossy(query), Dialect::Postgres)
 }
 
-/// Returns the length of the message that `bytes` start with, if it is complete. Its header is a type and a length.
+/// Returns the length of the message that `bytes` start with, if it is complete.
 fn message_length(bytes: &[u8]) -> Option<usize> {
     let [_, a, b, c, d, ..] = *bytes else { return None };
+    // The length field counts its own four bytes, but not the type byte.
     let length = 1 + u32::from_be_bytes([a, b, c, d]).max(4) as usize;
     (length <= bytes.len()).then_some(length)
 }
 
+/// Splits a body into its null-terminated strings.
 fn fields(body: &[u8]) -> impl Iterator<Item = &[u8]> {
     body.split(|byte| *byte == 0)
 }
 
-/// Reads a command tag such as `UPDATE 1`. A `COMMIT` of a failed transaction has the tag `ROLLBACK`.
-fn completion(body: &[u8]) -> Option<ReplyKind> {
+fn error_kind(body: &[u8]) -> ReplyKind {
+    if fields(body).any(|field| field == DEADLOCK_FIELD) {
+        ReplyKind::Deadlock
+    } else if fields(body).any(|field| field == DUPLICATE_FIELD) {
+        ReplyKind::Duplicate
+    } else {
+        ReplyKind::Error
+    }
+}
+
+/// Reads the row count in a command tag such as `UPDATE 1`. A `COMMIT` of a failed transaction has the tag `ROLLBACK`.
+fn changed_rows(body: &[u8]) -> Option<ReplyKind> {
     let tag = str::from_utf8(fields(body).next()?).ok()?;
     match tag.split(' ').next()? {
         "INSERT" | "UPDATE" | "DELETE" | "MERGE" => Some(ReplyKind::Rows(tag.rsplit(' ').next()?.parse().ok()?)),
@@ -168,6 +207,9 @@ mod tests {
     use super::super::tests::labels;
     use super::*;
 
+    const SSL_REQUEST: &[u8] = b"\0\0\0\x08\x04\xd2\x16\x2f";
+    const STARTUP_MESSAGE: &[u8] = b"\0\0\0\x09\0\x03\0\0\0";
+
     fn messages(list: &[(u8, &str)]) -> Vec<u8> {
         let encode = |(kind, body): &(u8, &str)| {
             [&[*kind][..], &(body.len() as u32 + 4).to_be_bytes(), body.as_bytes()].concat()
@@ -177,29 +219,34 @@ mod tests {
 
     fn started() -> Conversation {
         let mut conversation = Conversation::default();
-        conversation.read_requests(b"\0\0\0\x08\x04\xd2\x16\x2f");
+        conversation.read_requests(SSL_REQUEST);
         conversation.read_replies(b"N");
-        conversation.read_requests(b"\0\0\0\x09\0\x03\0\0\0");
+        conversation.read_requests(STARTUP_MESSAGE);
         conversation
     }
 
     #[test]
     fn a_prepared_statement_keeps_its_label() {
-        let prepare = messages(&[(b'p', "password\0"), (b'P', "s1\0UPDATE stock SET n = $1\0"), (b'S', "")]);
-        let execute = messages(&[(b'B', "\0s1\0"), (b'E', "\0"), (b'S', ""), (b'Q', "COMMIT\0")]);
+        let prepare = messages(&[(b'p', "password\0"), (PARSE, "s1\0UPDATE stock SET n = $1\0"), (SYNC, "")]);
+        let execute = messages(&[(BIND, "\0s1\0"), (EXECUTE, "\0"), (SYNC, ""), (QUERY, "COMMIT\0")]);
         assert_eq!(labels(&mut started(), &[prepare, execute].concat()), ["UPDATE stock", "COMMIT"]);
     }
 
     #[test]
     fn a_reply_has_its_row_count_or_its_deadlock() {
-        let replies = messages(&[(b'C', "UPDATE 0\0"), (b'Z', "T"), (b'E', "SERROR\0C40P01\0\0"), (b'Z', "E")]);
+        let replies = messages(&[
+            (COMMAND_COMPLETE, "UPDATE 0\0"),
+            (READY_FOR_QUERY, "T"),
+            (ERROR_RESPONSE, "SERROR\0C40P01\0\0"),
+            (READY_FOR_QUERY, "E"),
+        ]);
         assert_eq!(started().read_replies(&replies), [ReplyKind::Rows(0), ReplyKind::Deadlock]);
     }
 
     #[test]
     fn tls_after_the_request_for_it_is_recognized() {
         let mut conversation = Conversation::default();
-        conversation.read_requests(b"\0\0\0\x08\x04\xd2\x16\x2f");
+        conversation.read_requests(SSL_REQUEST);
         conversation.read_replies(b"S");
         assert_eq!(conversation.read_requests(b"\x16\x03\x01hello")[0].role, ChunkRole::Housekeeping);
         assert_eq!(conversation.protocol(), Some(Protocol::Encrypted));

@@ -10,7 +10,7 @@ use locklab_core::wire::{self, Command, key_positions};
 use super::{Chunk, ChunkRole, Parser, ProtocolMessage, variant_of};
 use crate::resp::{Decoder, Frame, HOUSEKEEPING, encode_command};
 
-/// Further commands that no other request can observe.
+/// The commands that no other request can observe, in addition to [`HOUSEKEEPING`].
 const UNOBSERVABLE: &str = "ACL DISCARD FUNCTION MULTI RESET SCRIPT TIME UNWATCH WAIT WAITAOF";
 
 /// The commands that change nothing. Source: the flag `readonly` in `COMMAND INFO`. Any other one may write.
@@ -20,7 +20,7 @@ const READ_ONLY: &str = "BITCOUNT BITPOS DBSIZE DUMP EVALSHA_RO EVAL_RO EXISTS E
     TTL TYPE WATCH XLEN XPENDING XRANGE XREAD XREVRANGE ZCARD ZCOUNT ZMSCORE ZRANGE ZRANGEBYLEX ZRANGEBYSCORE ZRANK \
     ZREVRANGE ZREVRANGEBYSCORE ZREVRANK ZSCAN ZSCORE";
 
-/// The commands without a known key position whose first argument is the only key or channel that they use.
+/// The commands that [`key_positions`] does not know, and whose first argument is their only key or channel.
 const SINGLE_KEY: &str = "BITCOUNT BITPOS DUMP GETBIT PFADD PUBLISH SETBIT SPUBLISH SSCAN SSUBSCRIBE SUBSCRIBE XACK \
     XADD XAUTOCLAIM XCLAIM XDEL XLEN XPENDING XRANGE XREVRANGE XTRIM ZMSCORE ZRANGEBYLEX ZSCAN";
 
@@ -33,7 +33,8 @@ pub struct RedisDecoder {
     transaction: Option<Transaction>,
     /// Whether the connection has subscribed, after which some arrays are not replies.
     has_subscribed: bool,
-    is_lost: bool,
+    /// Whether either side has sent something that is not RESP.
+    has_parse_error: bool,
 }
 
 #[derive(Default)]
@@ -55,7 +56,7 @@ impl Parser for RedisDecoder {
                 Ok(Some(frame)) => chunks.push(self.chunk(frame)),
                 Ok(None) => return chunks,
                 Err(_) => {
-                    self.is_lost = true;
+                    self.has_parse_error = true;
                     return chunks;
                 }
             }
@@ -64,16 +65,16 @@ impl Parser for RedisDecoder {
 
     fn read_replies(&mut self, bytes: &[u8]) -> Vec<ReplyKind> {
         let mut replies = Vec::new();
-        if !self.is_lost {
+        if !self.has_parse_error {
             self.replies.feed(bytes);
         }
-        while !self.is_lost {
+        while !self.has_parse_error {
             match self.replies.frame() {
                 Ok(Some(frame)) if self.is_push(&frame) => {}
                 Ok(Some(frame)) => replies.push(summarize(&frame.value)),
                 Ok(None) => break,
                 Err(_) => {
-                    self.is_lost = true;
+                    self.has_parse_error = true;
                     replies.push(ReplyKind::Data);
                 }
             }
@@ -81,8 +82,8 @@ impl Parser for RedisDecoder {
         replies
     }
 
-    fn lost_to(&self) -> Option<Protocol> {
-        self.is_lost.then_some(Protocol::Redis)
+    fn fallback(&self) -> Option<Protocol> {
+        self.has_parse_error.then_some(Protocol::Redis)
     }
 
     fn take_rest(&mut self) -> Vec<u8> {
@@ -109,8 +110,9 @@ impl RedisDecoder {
                 chunk.ends_block = true;
             }
             _ if name.ends_with("SUBSCRIBE") => {
-                // A message that is published before the subscription arrives is missed.
-                if !name.contains("UN") {
+                // Subscribing is a step, because a message that is published before it is missed.
+                let is_unsubscribe = name.contains("UN");
+                if !is_unsubscribe {
                     self.label(&command, &mut chunk);
                     chunk.keys.clear();
                 }
@@ -125,6 +127,7 @@ impl RedisDecoder {
         chunk
     }
 
+    /// Makes `chunk` a step or a blocking read, or adds its command to the open `MULTI` block.
     fn label(&mut self, command: &Command, chunk: &mut Chunk) {
         let name = command.name();
         let keys = self.keys(command);
@@ -140,7 +143,7 @@ impl RedisDecoder {
                 "WATCH" => Access::Begin,
                 "PUBLISH" | "SPUBLISH" => Access::Write,
                 _ if is_script && keys.is_empty() => Access::Unknown,
-                // The effect on the keys shows later whether this was a write.
+                // This becomes `Write` later if the keys are seen to change.
                 _ => Access::Read,
             },
             is_conditional,
@@ -159,10 +162,12 @@ impl RedisDecoder {
         }
     }
 
+    /// Returns the keys of a command. For one that [`key_positions`] does not know, it guesses the first key.
     fn keys(&self, command: &Command) -> Vec<Key> {
         let args = command.args();
         let positions: Vec<usize> = match key_positions(args) {
             Some(positions) => positions.collect(),
+            // FCALL function numkeys key ...
             None if command.name().starts_with("FCALL") => vec![3],
             None => vec![argument_position(command, "STREAMS").map_or(1, |position| position + 1)],
         };
@@ -187,6 +192,7 @@ impl RedisDecoder {
         }
     }
 
+    /// Returns whether a frame is a pub/sub message or another push, which answers no chunk.
     fn is_push(&self, frame: &Frame) -> bool {
         let wire::Reply::Array(items) = &frame.value else { return false };
         let kind = items.first().and_then(wire::Reply::text).unwrap_or_default();
@@ -200,7 +206,12 @@ fn touches(command: &Command, verb: &str, keys: &[Key]) -> Vec<Touch> {
     let is_among = |names: &str| names.split(' ').any(|known| known == name);
     let touch = |object: &str| Touch { is_write: !is_among(READ_ONLY), ..Touch::read(verb, object) };
     let has_known_keys = !keys.is_empty() && (key_positions(command.args()).is_some() || is_among(SINGLE_KEY));
-    keys.iter().map(|key| touch(&key.text())).chain((!has_known_keys).then(|| touch(""))).collect()
+    let mut touches: Vec<Touch> = keys.iter().map(|key| touch(&key.text())).collect();
+    if !has_known_keys {
+        // An empty name stands for any key.
+        touches.push(touch(""));
+    }
+    touches
 }
 
 /// Returns the step that runs the commands of a `MULTI` block, unless there are none.

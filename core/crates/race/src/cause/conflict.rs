@@ -56,9 +56,11 @@ pub(super) struct Conflict<'a> {
 }
 
 impl<'a> Conflict<'a> {
-    /// Returns the conflict that lies closest to the window, and of those the one that is most like a lost update.
+    /// Returns the conflict that best explains the failure. It prefers one whose steps bound the window, which is the
+    /// range of steps at which a pause fails, and one that looks like a lost update.
     pub fn find(evidence: &Evidence<'a>) -> Option<Conflict<'a>> {
         let dependencies = dependencies(&uses(evidence));
+        // `into` leads from the interrupted request to the other, and `back` returns to a later step of the first.
         let conflicts = dependencies.iter().flat_map(|into| {
             let closes_cycle = |back: &&Dependency| {
                 back.later.step.actor == into.earlier.step.actor && into.earlier.at < back.later.at
@@ -78,6 +80,7 @@ impl<'a> Conflict<'a> {
             // Only the request that was held was stopped at the window's last step.
             let closes_window = is_edge(conflict.last.step) && evidence.edges[0].actor == conflict.actor();
             let is_lost_update = conflict.is_on_one_object() && conflict.is_check_then_act();
+            // Arrays compare in order, so the first sign weighs most. Ties go to the latest and shortest conflict.
             let signs = [
                 is_lost_update && (opens_window || closes_window),
                 opens_window,
@@ -100,7 +103,7 @@ impl<'a> Conflict<'a> {
         !self.first.is_write && self.last.is_write
     }
 
-    pub fn fact(&self, trace: &RunTrace) -> Fact {
+    pub fn describe(&self, trace: &RunTrace) -> Fact {
         let actor = self.actor();
         let other = actor.other();
         let text = if self.is_on_one_object() && self.intruder.is_write {
@@ -119,10 +122,10 @@ impl<'a> Conflict<'a> {
                 last = self.last.describe_again()
             )
         };
-        let is_own = |index: &usize| trace.steps[*index].actor == other;
+        let is_by_other = |index: &usize| trace.steps[*index].actor == other;
         // The other request's own read shows that both acted on the same value.
         let same_read =
-            (0..trace.steps.len()).filter(is_own).find(|index| trace.steps[*index].name == self.first.step.name);
+            (0..trace.steps.len()).filter(is_by_other).find(|index| trace.steps[*index].name == self.first.step.name);
         Fact::new(
             text,
             [self.first, self.intruder, self.overtaker, self.last].map(|used| used.index).into_iter().chain(same_read),
@@ -175,28 +178,30 @@ fn uses<'a>(evidence: &Evidence<'a>) -> Vec<Use<'a>> {
         for touch in step.touches.iter().filter(|touch| !touch.object.is_empty()) {
             let is_write = has_written(step, touch);
             let used = Use { index, step, touch, is_write, at: step.last_time() };
-            let is_committed = |earlier: &Use| {
+            let is_write_committed_here = |earlier: &Use| {
                 earlier.is_write
                     && earlier.is_on_object_of(&used)
                     && trace.transaction_end(earlier.index) == Some(index)
             };
             let counts = match step.access {
-                Access::Commit => is_write && uses.iter().any(is_committed),
+                Access::Commit => is_write && uses.iter().any(is_write_committed_here),
                 // A write without effect counts as a read only in Redis, where a refused `SET NX` has seen the key.
                 Access::Write => is_write || !touch.is_write || !step.keys.is_empty(),
                 _ => true,
             };
-            uses.extend(counts.then_some(used));
+            if counts {
+                uses.push(used);
+            }
         }
     }
     uses
 }
 
-/// Returns whether `step` wrote the object of `touch`. A plain Redis write counts even if it stores the same value.
+/// Returns whether `step` wrote the object of `touch`. An unconditional Redis write counts even if nothing changed.
 fn has_written(step: &Step, touch: &Touch) -> bool {
-    let is_plain = !step.is_conditional && matches!(step.reply, Some(ReplyKind::Confirmed | ReplyKind::Data));
+    let is_unconditional = !step.is_conditional && matches!(step.reply, Some(ReplyKind::Confirmed | ReplyKind::Data));
     match step.keys.iter().find(|change| change.key.text() == touch.object) {
-        Some(change) => touch.is_write && (change.is_changed || is_plain),
+        Some(change) => touch.is_write && (change.is_changed || is_unconditional),
         None => touch.is_write && step.took_effect(),
     }
 }
@@ -207,7 +212,7 @@ fn dependencies<'a>(uses: &[Use<'a>]) -> Vec<Dependency<'a>> {
         let rivals = uses[..position]
             .iter()
             .filter(|earlier| earlier.step.actor != later.step.actor && earlier.is_on_object_of(later));
-        // Of a loop or a poll, the last read and the last write are enough.
+        // To keep loops and polls small, take only the last write, and the last read with each label.
         let last_write = rivals.clone().rfind(|earlier| earlier.is_write);
         let reads = rivals.rev().filter(|earlier| !earlier.is_write && later.is_write);
         let mut labels = Vec::new();

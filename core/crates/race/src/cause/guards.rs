@@ -2,6 +2,7 @@
 //!
 //! For example, if A unlocks between its `UPDATE` and its `COMMIT`, and B reads the row just then, the fact is "A
 //! released the lock before `COMMIT`". A *guard* is a lock of either kind: a Redis key, or a lock of the database.
+//! [`Conflict`] defines the steps `first`, `intruder`, `overtaker` and `last`.
 
 use locklab_history::time::{Rounded, Time};
 use locklab_i18n::{Text, tr};
@@ -19,19 +20,21 @@ struct Guard {
     actor: Actor,
     text: String,
     acquire: usize,
-    /// The step with which the holder ended it.
+    /// The index of the step with which the holder released it, if it did.
     release: Option<usize>,
     from: Time,
     until: Time,
 }
 
 /// Returns why the locks did not prevent `conflict`.
-pub(super) fn facts(evidence: &Evidence, conflict: &Conflict) -> Vec<Fact> {
+pub(super) fn explain(evidence: &Evidence, conflict: &Conflict) -> Vec<Fact> {
     let guards = guards(evidence, conflict);
     let own = || guards.iter().filter(|guard| guard.actor == conflict.actor());
     let mut facts: Vec<Fact> = own().filter_map(|guard| misplaced(evidence, conflict, guard)).collect();
-    let has_released_early = facts.iter().any(|fact| fact.kind != Some(CauseKind::ReadBeforeLock));
-    facts.extend(intruder_released_early(&guards, conflict).filter(|_| !has_released_early));
+    // One early release is enough, so look at the other request only if this one has none.
+    if facts.iter().all(|fact| fact.kind == Some(CauseKind::ReadBeforeLock)) {
+        facts.extend(intruder_released_early(&guards, conflict));
+    }
     facts.extend(broken_locks(evidence));
     facts.extend(short_lease(evidence, conflict));
     facts.extend(not_obtained(evidence, conflict));
@@ -65,7 +68,7 @@ pub(super) fn broken_locks(evidence: &Evidence) -> Vec<Fact> {
             let text = tr!(
                 "{other}'s `{step}` removed the lock `{key}`, which {holder} held.",
                 other = holder.other(),
-                step = evidence.text(release),
+                step = evidence.step_text(release),
                 key,
                 holder
             );
@@ -96,30 +99,20 @@ fn guards(evidence: &Evidence, conflict: &Conflict) -> Vec<Guard> {
     for hold in &evidence.locks.holds {
         let release = hold.release.filter(|release| steps[*release].actor == hold.actor);
         let until = hold.until.unwrap_or(Time::NEVER);
-        guards.push(Guard {
-            actor: hold.actor,
-            text: hold.text(),
-            acquire: hold.acquire,
-            release,
-            from: hold.from,
-            until,
-        });
+        let RequestHold { actor, acquire, from, .. } = *hold;
+        guards.push(Guard { actor, text: hold.text(), acquire, release, from, until });
     }
     for (acquire, step) in steps.iter().enumerate().filter(|(_, step)| step.access == Access::Lock) {
+        // An advisory lock is labelled with its function, such as `pg_advisory_lock()`. Any other is a row lock.
         let is_advisory = step.label.object.ends_with("()");
         let unlock = (acquire..steps.len())
             .find(|later| steps[*later].access == Access::Unlock && steps[*later].connection == step.connection);
-        let release = unlock.filter(|_| is_advisory).or(evidence.trace.transaction_end(acquire));
+        let transaction_end = evidence.trace.transaction_end(acquire);
+        let release = if is_advisory { unlock.or(transaction_end) } else { transaction_end };
         if is_advisory || (step.writes_object_of(conflict.first.step) && release.is_some()) {
             let until = release.map_or(Time::NEVER, |release| steps[release].last_time());
-            guards.push(Guard {
-                actor: step.actor,
-                text: step.text(),
-                acquire,
-                release,
-                from: step.last_time(),
-                until,
-            });
+            let from = step.last_time();
+            guards.push(Guard { actor: step.actor, text: step.text(), acquire, release, from, until });
         }
     }
     guards
@@ -154,7 +147,7 @@ fn taken_late(evidence: &Evidence, guard: &Guard, read: &Use) -> Fact {
 
 fn ineffective(evidence: &Evidence, guard: &Guard) -> Fact {
     let actor = guard.actor;
-    let step = evidence.text(guard.acquire);
+    let step = evidence.step_text(guard.acquire);
     let text = tr!(
         "{actor} had run `{step}` before these steps, but that did not keep {other} out.",
         actor,
@@ -164,7 +157,7 @@ fn ineffective(evidence: &Evidence, guard: &Guard) -> Fact {
     Fact::new(text, [guard.acquire])
 }
 
-/// Returns the fact that the interrupted request read under a lock, which the other had released before its write.
+/// Returns the fact that the interrupted request read under a lock, which the other released before its own write.
 fn intruder_released_early(guards: &[Guard], conflict: &Conflict) -> Option<Fact> {
     let Conflict { first, intruder, .. } = conflict;
     let covers =
@@ -193,7 +186,7 @@ fn released_early(guard: &Guard, last: &Use) -> Fact {
 
 fn is_foreign_release(evidence: &Evidence, hold: &RequestHold, release: usize) -> bool {
     let remover = evidence.trace.steps[release].actor;
-    // If both had the lock at once, each removes it, and the acquire is at fault.
+    // If both held the lock at once, the remover ended its own hold too, and the mistake is in the acquire.
     let has_shared = evidence.locks.holds.iter().any(|other| other.actor == remover && other.release == Some(release));
     remover != hold.actor && !has_shared
 }
@@ -203,7 +196,7 @@ fn not_exclusive(evidence: &Evidence, hold: &RequestHold) -> Option<Fact> {
     let key = hold.text();
     let other = hold.actor.other();
     let text = if !evidence.trace.steps[hold.acquire].is_conditional {
-        let step = evidence.text(hold.acquire);
+        let step = evidence.step_text(hold.acquire);
         tr!("`{step}` has no `NX`, so it takes the lock even if the other request has just taken it.", step)
     } else if evidence.locks.held_by(other, hold.from).any(|first| first.key == hold.key) {
         tr!("{second} took the lock `{key}` while {first} still held it.", second = hold.actor, key, first = other)
@@ -214,13 +207,13 @@ fn not_exclusive(evidence: &Evidence, hold: &RequestHold) -> Option<Fact> {
     Some(Fact::new(text, [hold.acquire]).mistake(CauseKind::TwoHolders, fix))
 }
 
-/// Returns the hold of the same key that ran out when nothing disturbed its request.
+/// Returns the request's hold of the same key in a serial run, if it expired there too.
 fn usual_expiry<'a>(evidence: &Evidence<'a>, hold: &RequestHold) -> Option<&'a RequestHold> {
     let usual = &evidence.baseline.profiles[hold.actor].locks.holds;
     usual.iter().find(|usual| usual.name == hold.name && usual.has_expired)
 }
 
-/// Returns the fact that the interrupted request's key had run out, as it does in every run.
+/// Returns the fact that the interrupted request's lease expired, as it does in a serial run too.
 fn short_lease(evidence: &Evidence, conflict: &Conflict) -> Option<Fact> {
     let actor = conflict.actor();
     let holds = evidence.baseline.lock_use(evidence.trace).holds;

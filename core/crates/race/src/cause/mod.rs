@@ -1,7 +1,7 @@
-//! The cause of a failure: the conflict that its trace shows, and where each lock stood at the time.
+//! The cause of a failure: the conflict that its trace shows, and which locks were held at the time.
 //!
-//! The verdict never depends on this module. Each sentence states something that the trace shows, and every sentence
-//! that applies is given.
+//! A cause is a list of facts. Each [`Fact`] is one sentence that the trace supports, such as "A released the lock
+//! before `COMMIT`". The verdict never depends on this module.
 
 mod conflict;
 mod guards;
@@ -24,7 +24,7 @@ pub struct Cause {
     pub kinds: Vec<CauseKind>,
     /// The conflict, and the locks and transactions around it.
     pub description: Text,
-    /// What to change, where that follows.
+    /// The suggested fix, if the mistakes imply one.
     pub fix: Option<Text>,
     /// The indexes of the steps that `description` is about.
     #[serde(skip)]
@@ -71,9 +71,9 @@ pub enum CauseKind {
 pub(crate) struct Evidence<'a> {
     pub baseline: &'a Baseline,
     pub trace: &'a RunTrace,
-    /// The use of the keys that have kept a request out.
+    /// How the trace uses the keys that have proved to be locks, by keeping a request out.
     pub locks: &'a LockUse,
-    /// The steps that experiments have put at the two ends of the window.
+    /// The step before the window and its last step. The window is the range of steps at which a pause fails.
     pub edges: Vec<&'a Step>,
     /// The key or table of a lease that ran out by itself.
     pub expired_lease: Option<String>,
@@ -93,6 +93,7 @@ impl Fact {
         Fact { kind: None, text, fix: None, steps: steps.into_iter().collect() }
     }
 
+    /// Marks the fact as a mistake of the application, with its fix if there is one.
     fn mistake(self, kind: CauseKind, fix: impl Into<Option<Text>>) -> Fact {
         Fact { kind: Some(kind), fix: fix.into(), ..self }
     }
@@ -101,11 +102,12 @@ impl Fact {
 impl Evidence<'_> {
     /// Returns the cause, if the steps show one.
     pub fn cause(&self) -> Option<Cause> {
-        let mut facts: Vec<Fact> = waiting::facts(self).into_iter().chain(own_work::fact(self)).collect();
+        let mut facts = waiting::unavailable_locks(self);
+        facts.extend(own_work::race_with_itself(self));
         if facts.is_empty() {
             facts = match Conflict::find(self) {
                 Some(conflict) => {
-                    [conflict.fact(self.trace)].into_iter().chain(guards::facts(self, &conflict)).collect()
+                    [conflict.describe(self.trace)].into_iter().chain(guards::explain(self, &conflict)).collect()
                 }
                 None => guards::broken_locks(self),
             };
@@ -118,7 +120,7 @@ impl Evidence<'_> {
         })
     }
 
-    fn text(&self, index: usize) -> String {
+    fn step_text(&self, index: usize) -> String {
         self.trace.steps[index].text()
     }
 }

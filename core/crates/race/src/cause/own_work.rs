@@ -1,4 +1,7 @@
 //! Explains a failure in a run whose requests did not overlap: one of them raced with itself.
+//!
+//! For example, a request queues a job before its `COMMIT`, and the worker reads the row while that `COMMIT` is paused.
+//! The worker's read is then the *overtaker*: it was sent after the held step, but ran before it.
 
 use locklab_i18n::tr;
 
@@ -6,7 +9,8 @@ use super::{CauseKind, Evidence, Fact};
 use crate::step::Step;
 use crate::trace::RunTrace;
 
-pub(super) fn fact(evidence: &Evidence) -> Option<Fact> {
+/// Returns the sentence of the report that says how a request raced with itself, if one did.
+pub(super) fn race_with_itself(evidence: &Evidence) -> Option<Fact> {
     let trace = evidence.trace;
     if trace.has_overlap() {
         return None;
@@ -14,6 +18,7 @@ pub(super) fn fact(evidence: &Evidence) -> Option<Fact> {
     done_twice(trace).or_else(|| overtaken(trace))
 }
 
+/// Explains a job that two workers both ran.
 fn done_twice(trace: &RunTrace) -> Option<Fact> {
     let [first, second] = trace.write_by_two_workers()?;
     let Step { actor, .. } = trace.steps[first];
@@ -23,20 +28,21 @@ fn done_twice(trace: &RunTrace) -> Option<Fact> {
     Some(Fact::new(text, [first, second]).mistake(CauseKind::WorkDoneTwice, fix))
 }
 
-/// Returns the fact that a conflicting step of the paused request itself ran during the pause.
+/// Explains a held step that a conflicting step of the same request overtook.
 fn overtaken(trace: &RunTrace) -> Option<Fact> {
     trace.pauses().into_iter().find_map(|pause| {
         let held = &trace.steps[pause.step];
-        let is_meanwhile = |step: &Step| step.delivered.is_some_and(|at| pause.from < at && at < pause.until);
-        let index = trace.steps.iter().position(|step| is_meanwhile(step) && step.conflicts_with(held))?;
+        let ran_in_pause = |step: &Step| step.delivered.is_some_and(|at| pause.from < at && at < pause.until);
+        let index = trace.steps.iter().position(|step| ran_in_pause(step) && step.conflicts_with(held))?;
         let overtaker = &trace.steps[index];
         let text = tr!(
             "{actor} races with its own work: its `{overtaker}` ran before its `{step}`, which was sent first.",
             actor = pause.actor,
-            overtaker = part_about(overtaker, held),
-            step = part_about(held, overtaker)
+            overtaker = relevant_text(overtaker, held),
+            step = relevant_text(held, overtaker)
         );
         let previous = trace.steps[..pause.step].iter().rposition(|step| step.connection == held.connection);
+        // The held step is the second of two reads, and the overtaker changed what the first had read.
         let stale_read = previous.filter(|previous| {
             let read = &trace.steps[*previous];
             !held.may_write() && !read.may_write() && overtaker.writes_object_of(read)
@@ -47,21 +53,24 @@ fn overtaken(trace: &RunTrace) -> Option<Fact> {
                 first = trace.steps[read].text(),
                 second = held.text()
             )),
+            // The overtaker read too early, before the held write.
             None if !overtaker.may_write() => Some(tr!(
                 "Start that work only after `{step}` has finished: queue a job after the commit, and await the write.",
                 step = held.text()
             )),
             None => None,
         };
-        Some(
-            Fact::new(text, [pause.step, index].into_iter().chain(stale_read))
-                .mistake(CauseKind::OwnWorkOvertakes, fix),
-        )
+        let steps = [pause.step, index].into_iter().chain(stale_read);
+        Some(Fact::new(text, steps).mistake(CauseKind::OwnWorkOvertakes, fix))
     })
 }
 
-/// Returns the text of the command within `step` that names the same key as `other`, or else that of the whole step.
-fn part_about(step: &Step, other: &Step) -> String {
+/// Returns the text of `step`. Of a Redis step, such as a `MULTI`, it is only the command on a key that `other` names.
+fn relevant_text(step: &Step, other: &Step) -> String {
     let shared = step.touches.iter().find(|touch| other.touch_of(step.label.service, &touch.object).is_some());
-    shared.filter(|_| !step.keys.is_empty()).map_or_else(|| step.text(), |touch| touch.to_string())
+    let is_redis = !step.keys.is_empty();
+    match shared {
+        Some(touch) if is_redis => touch.to_string(),
+        _ => step.text(),
+    }
 }

@@ -6,25 +6,27 @@ use super::{CauseKind, Evidence, Fact};
 use crate::locks::LockAction;
 use crate::trace::RequestEventKind;
 
-pub(super) fn facts(evidence: &Evidence) -> Vec<Fact> {
+/// Returns a sentence of the report for each of the two problems that the trace shows.
+pub(super) fn unavailable_locks(evidence: &Evidence) -> Vec<Fact> {
     deadlock(evidence).into_iter().chain(left_behind(evidence)).collect()
 }
 
+/// Explains a deadlock, either between two Redis locks or one that a database has detected.
 fn deadlock(evidence: &Evidence) -> Option<Fact> {
     let trace = evidence.trace;
     let fact = match evidence.baseline.lock_use(trace).cycle(trace) {
-        Some([of_b, of_a]) => {
+        Some([held_by_b, held_by_a]) => {
             let text = tr!(
                 "Deadlock: A holds `{first}` and waits for `{second}`, while B holds `{second}` and waits for `{first}`.",
-                first = of_a.text(),
-                second = of_b.text()
+                first = held_by_a.text(),
+                second = held_by_b.text()
             );
-            Fact::new(text, [of_a.acquire, of_b.acquire])
+            Fact::new(text, [held_by_a.acquire, held_by_b.acquire])
         }
         None => {
             let aborted = trace.deadlock_victim()?;
             Fact::new(
-                tr!("Deadlock: the database aborts `{step}` to break it.", step = evidence.text(aborted)),
+                tr!("Deadlock: the database aborts `{step}` to break it.", step = evidence.step_text(aborted)),
                 [aborted],
             )
         }
@@ -44,11 +46,11 @@ fn left_behind(evidence: &Evidence) -> Option<Fact> {
     let holder = hold.actor;
     let other = holder.other();
     let key = hold.text();
-    let failed = trace
+    let injected_error = trace
         .events
         .iter()
         .find_map(|event| if let RequestEventKind::Failed(index) = event.kind { Some(index) } else { None });
-    let text = match failed.map(|index| evidence.text(index)) {
+    let text = match injected_error.map(|index| evidence.step_text(index)) {
         Some(step) => tr!(
             "When `{step}` fails, {holder} does not release `{key}`, and that lock keeps {other} out.",
             step,

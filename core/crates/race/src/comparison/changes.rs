@@ -1,4 +1,4 @@
-//! Turns the contents before and after a run into the items that it changed.
+//! Turns the contents before and after a run into an [`Item`] for each row, key, call and answer that it changed.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,6 +16,7 @@ pub fn between(before: &Contents, after: &Contents, ignore: &mut Ignore) -> Chan
         items.extend(changed_rows(old.map_or(&[], |old| &old.rows), table, ignore));
     }
     items.extend(changed_keys(&before.entries, &after.entries, ignore));
+    // Calls with the same idempotency key count once.
     let mut keys = BTreeSet::new();
     let is_first =
         |call: &&ApiCall| call.idempotency_key.as_ref().is_none_or(|key| keys.insert((call.service, key.clone())));
@@ -37,11 +38,12 @@ fn item(subject: &Subject, id: Option<String>, old: Option<Values>, new: Option<
     Item { subject: subject.clone(), id, fate, expires: false, cells }
 }
 
+/// Compares the rows. An old and a new row with the same primary key, or with none, are paired as an update.
 fn changed_rows(old_rows: &[String], table: &TableRows, ignore: &mut Ignore) -> Vec<Item> {
     let subject = Subject { source: SubjectSource::Table, name: table.name.clone() };
     let is_ignored: Vec<bool> =
         table.columns.iter().map(|column| ignore.matches(&subject.field(&[Segment::Name(column.clone())]))).collect();
-    let keeps_key = table.primary_key.iter().all(|index| !is_ignored[*index]);
+    let is_key_ignored = table.primary_key.iter().any(|index| is_ignored[*index]);
     let key = |row: &str| {
         let values: Vec<&str> = row.split('\t').collect();
         let parts: Option<Vec<&str>> = table.primary_key.iter().map(|index| values.get(*index).copied()).collect();
@@ -52,12 +54,12 @@ fn changed_rows(old_rows: &[String], table: &TableRows, ignore: &mut Ignore) -> 
     let mut items = Vec::new();
     for old in without(old_rows, &table.rows) {
         let new = added.get_mut(&key(old)).and_then(|candidates| take_most_similar(candidates, old));
-        // Without a primary key, a row is known by what it was.
+        // Without a primary key, a row is identified by all its old values.
         let id = key(old).unwrap_or_else(|| old.to_owned());
         items.push(item(&subject, Some(id), Some(row_values(table, old)), new.map(|new| row_values(table, new))));
     }
     for (id, rows) in added {
-        let id = id.filter(|_| keeps_key);
+        let id = if is_key_ignored { None } else { id };
         items.extend(rows.into_iter().map(|row| item(&subject, id.clone(), None, Some(row_values(table, row)))));
     }
     items
@@ -86,6 +88,7 @@ fn row_values(table: &TableRows, row: &str) -> Values {
     values
 }
 
+/// Decodes a value in the text format of PostgreSQL's `COPY`, in which `\N` is a null.
 fn unescape(value: &str) -> String {
     if value == "\\N" {
         return NULL.to_owned();
@@ -143,12 +146,8 @@ fn call_item(call: &ApiCall) -> Item {
     let mut values = Values::default();
     values.add(&[Segment::Name("query".to_owned())], &call.query);
     values.add(&[Segment::Name("body".to_owned())], &call.body);
-    item(
-        &Subject { source: SubjectSource::Calls, name: format!("{} {}", call.method, call.path) },
-        None,
-        None,
-        Some(values),
-    )
+    let subject = Subject { source: SubjectSource::Calls, name: format!("{} {}", call.method, call.path) };
+    item(&subject, None, None, Some(values))
 }
 
 fn answer_item(actor: Actor, answer: &Answer) -> Item {
@@ -158,12 +157,8 @@ fn answer_item(actor: Actor, answer: &Answer) -> Item {
         Some(_) => values.add(&[], &answer.output),
         None => values.add_lines(&answer.output),
     }
-    item(
-        &Subject { source: SubjectSource::Answers, name: ANSWERS.to_owned() },
-        Some(actor.to_string()),
-        None,
-        Some(values),
-    )
+    let subject = Subject { source: SubjectSource::Answers, name: ANSWERS.to_owned() };
+    item(&subject, Some(actor.to_string()), None, Some(values))
 }
 
 fn state_item(state: &str) -> Item {

@@ -19,7 +19,7 @@ pub struct Contents {
     pub calls: Vec<ApiCall>,
     /// How each action ended, with its whole output.
     pub answers: PerActor<Option<Answer>>,
-    /// What `state` printed.
+    /// What the user's `state` command printed.
     pub state: Option<String>,
 }
 

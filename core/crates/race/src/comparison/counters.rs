@@ -1,7 +1,7 @@
 //! Finds the Redis keys that may generate ids, as with `INCR next-order`.
 //!
 //! That is only a guess: a stock count also goes up by one. It is tested by a serial run in which the counter has
-//! skipped some values. If the names of new keys or rows follow, they are generated ids.
+//! skipped some values. If the names of new keys or rows skip by the same amount, they are generated ids.
 
 use super::item::{Changes, Item, ItemFate, SubjectSource};
 use super::usage::Usage;
@@ -23,14 +23,14 @@ pub struct Counter {
 impl Counter {
     /// Returns the counters whose values the run has used in the name of a new key or row.
     ///
-    /// A key that a request reads is not one, because an update of it can be lost.
+    /// A key that a request reads does not count, because an update of it can be lost.
     pub(super) fn find(changes: &Changes, baseline: &Baseline) -> Vec<Counter> {
         let unread = changes.items.iter().filter(|item| Usage::of(&item.subject, baseline).reads == 0);
-        unread.filter_map(Counter::read).filter(|counter| counter.names_something(changes, 0)).collect()
+        unread.filter_map(Counter::from_item).filter(|counter| counter.is_in_new_name(changes, 0)).collect()
     }
 
     /// Returns whether a new key or row has a value of this counter, plus `offset`, in its name.
-    pub(super) fn names_something(&self, changes: &Changes, offset: i64) -> bool {
+    pub(super) fn is_in_new_name(&self, changes: &Changes, offset: i64) -> bool {
         let names = changes.items.iter().filter(|item| item.fate == ItemFate::Created).filter_map(|item| {
             match item.subject.source {
                 SubjectSource::Table => item.id.as_ref(),
@@ -43,8 +43,12 @@ impl Counter {
         numbers.any(|number| self.values.contains(&(number - offset)))
     }
 
-    fn read(item: &Item) -> Option<Counter> {
-        let cell = item.cells.iter().find(|cell| item.subject.source == SubjectSource::Key && cell.path.is_empty())?;
+    /// Reads a change to a Redis string that holds an integer. The id of a key's item is its database number.
+    fn from_item(item: &Item) -> Option<Counter> {
+        if item.subject.source != SubjectSource::Key {
+            return None;
+        }
+        let cell = item.cells.iter().find(|cell| cell.path.is_empty())?;
         let old: i64 = cell.old.as_deref().unwrap_or("0").parse().ok()?;
         Some(Counter {
             key: Key { database: item.id.as_ref()?.parse().ok()?, name: item.subject.name.clone().into_bytes() },

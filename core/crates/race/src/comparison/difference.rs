@@ -1,4 +1,7 @@
-//! How the outcome of a trial differs from the serial orders, in words.
+//! Ranks and describes how the outcome of a trial differs from the serial orders.
+//!
+//! Each [`Mismatch`] with the nearer order becomes a [`Difference`], such as "`stock.on_hand`: 7, but 4 in either
+//! serial order". Text may be private, so by default only *plain* values are shown, such as amounts and nulls.
 
 use std::cmp::Reverse;
 
@@ -20,7 +23,7 @@ const LISTED_VALUES: usize = 4;
 /// The number of lines of a diff that a report has.
 const DIFF_LINES: usize = 200;
 
-/// A longer number is not an amount, and may be that of a card or an account.
+/// The most digits that an amount has. A longer number may be a card or account number, and is not shown.
 const AMOUNT_DIGITS: usize = 12;
 
 /// The words besides numbers that reveal nothing: the ways in which a null and a boolean are written.
@@ -48,13 +51,14 @@ pub struct Difference {
 /// Orders differences, the worst first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Rank {
-    /// Whether one serial order has what the trial has there.
+    /// Whether the other serial order agrees with the trial on this field.
     is_order_dependent: bool,
     harm: Harm,
     /// The number of steps that use its table or key.
     uses: Reverse<usize>,
 }
 
+/// What kind of thing differs, from most to least severe.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Harm {
     RowsOrCalls,
@@ -69,7 +73,7 @@ enum Harm {
 pub(super) struct Writer<'a> {
     /// The mismatches with the nearest run of each order.
     pub orders: &'a PerActor<Vec<Mismatch>>,
-    /// The order to describe the differences from, by its first request.
+    /// The first request of the nearer order, with which the descriptions compare the trial.
     pub first: Actor,
     /// The passwords to hide.
     pub secrets: &'a Secrets,
@@ -90,7 +94,7 @@ impl Difference {
 }
 
 impl Writer<'_> {
-    /// Ranks a mismatch with the order that is described. `uses` steps use its subject.
+    /// Ranks a mismatch with the nearer order. `uses` is the number of steps that use its table or key.
     pub fn rank(&self, mismatch: &Mismatch, uses: usize) -> Rank {
         let harm = match (mismatch.field.subject.source, mismatch.aspect) {
             (SubjectSource::Answers, _) => Harm::Answer,
@@ -103,7 +107,7 @@ impl Writer<'_> {
         Rank { is_order_dependent: self.counterpart(mismatch).is_none(), harm, uses: Reverse(uses) }
     }
 
-    /// Describes a mismatch with the order that is described.
+    /// Describes a mismatch with the nearer order.
     pub fn describe(&self, mismatch: &Mismatch) -> Text {
         let name = self.name(&mismatch.field);
         let other = self.counterpart(mismatch);
@@ -114,6 +118,7 @@ impl Writer<'_> {
         let difference = match mismatch.aspect {
             Aspect::Arrangement => tr!("the same values as {when}, but in another order or in other rows", when),
             Aspect::Created | Aspect::Deleted if is_one_key(mismatch) && other.is_none_or(is_one_key) => {
+                // The trial has the key if it created more keys than the serial run, or deleted fewer.
                 match (mismatch.aspect == Aspect::Created) == (mismatch.found > mismatch.expected) {
                     true => tr!("the key exists, but not {when}", when),
                     false => tr!("the key is missing, but exists {when}", when),
@@ -123,8 +128,9 @@ impl Writer<'_> {
                 tr!("other text than {when}", when)
             }
             _ => {
-                let found = self.found(mismatch);
+                let found = self.describe_found(mismatch);
                 let expected = self.values(mismatch, &mismatch.expected);
+                // If the two orders expect different values, name both where they are comparable.
                 match other.filter(|other| other.expected != mismatch.expected) {
                     None => tr!("{found}, but {expected} {when}", found, expected, when),
                     Some(other) if other.found == mismatch.found && other.aspect == mismatch.aspect => {
@@ -141,10 +147,12 @@ impl Writer<'_> {
         tr!("`{name}`: {difference}", name, difference)
     }
 
-    /// Says how the other order differs, unless that has been said because it differs in the same place.
+    /// Names a field in which the other order differs. `None` if some field differs from both orders.
     pub fn describe_other_order(&self) -> Option<Text> {
-        let has_common = self.orders[self.first].iter().any(|mismatch| self.counterpart(mismatch).is_some());
-        let name = self.name(&self.orders[self.first.other()].first().filter(|_| !has_common)?.field);
+        if self.orders[self.first].iter().any(|mismatch| self.counterpart(mismatch).is_some()) {
+            return None;
+        }
+        let name = self.name(&self.orders[self.first.other()].first()?.field);
         Some(tr!("in the other order, `{name}` differs", name))
     }
 
@@ -182,7 +190,7 @@ impl Writer<'_> {
         self.shows_text || is_output || is_plain(mismatch)
     }
 
-    fn found(&self, mismatch: &Mismatch) -> Text {
+    fn describe_found(&self, mismatch: &Mismatch) -> Text {
         let values = self.values(mismatch, &mismatch.found);
         let count: u64 = match mismatch.found.as_slice() {
             [Some(count)] => count.parse().unwrap_or(0),
@@ -235,7 +243,7 @@ impl Writer<'_> {
     }
 }
 
-/// Returns whether `mismatch` is about whether a certain key exists.
+/// Returns whether `mismatch` is about the existence of a single key, and not of a pattern such as `order:*`.
 fn is_one_key(mismatch: &Mismatch) -> bool {
     let subject = &mismatch.field.subject;
     matches!(mismatch.aspect, Aspect::Created | Aspect::Deleted)

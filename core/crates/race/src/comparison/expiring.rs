@@ -1,86 +1,93 @@
-//! Allows for keys with a TTL. Such a key is usually a cache entry, which may be missing at any time, so only a value
-//! that contradicts the serial runs counts.
+//! Compares a trial with a serial run, tolerating missing keys that have a TTL.
 //!
-//! If the serial runs leave `cache:stock` at 3, a trial may leave it at 3 or leave no such key, but not leave it at 4.
-//! To that end, both sides are adjusted before they are compared: the serial run keeps only as many of these keys as
-//! the trial has.
+//! Such a key is usually a cache entry, which may be missing at any time. If the serial runs leave `cache:stock` at 3,
+//! a trial may leave it at 3 or leave no such key, but not leave it at 4.
+//!
+//! A [`Subject`] here is a key name, or a pattern such as `session:*`. An [`Item`] is what a run did to one such key.
 
 use std::collections::BTreeSet;
 
 use super::item::{Changes, Item, ItemFate, Subject};
 use super::mismatch::{self, Aspect, Mismatch, is_same};
 
-/// Returns how `found` differs from `expected`, which is one of the `serial` runs.
-pub fn mismatches(found: &Changes, expected: &Changes, serial: &[Changes]) -> Vec<Mismatch> {
-    let expiring = [found, expected].into_iter().flat_map(|run| &run.items).filter(|item| item.expires);
+/// Returns how `trial` differs from `serial`, which is one of `all_serial`.
+pub fn mismatches(trial: &Changes, serial: &Changes, all_serial: &[Changes]) -> Vec<Mismatch> {
+    let expiring = [trial, serial].into_iter().flat_map(|run| &run.items).filter(|item| item.expires);
     let mut subjects: BTreeSet<&Subject> = expiring.map(|item| &item.subject).collect();
     // A key that has lost its TTL is compared like any other.
-    subjects.retain(|subject| of(found, subject).all(|item| item.expires));
-    let mut adjusted = [found, expected].map(Changes::clone);
-    adjusted.iter_mut().for_each(|run| run.items.retain(|item| !subjects.contains(&item.subject)));
-    // A key that the trial has, and that only another serial run has too.
-    let mut surplus = None;
+    subjects.retain(|subject| changed_keys(trial, subject).all(|item| item.expires));
+
+    // Remove these subjects from both runs, and then put back only the keys that must match.
+    let (mut adjusted_trial, mut adjusted_serial) = (trial.clone(), serial.clone());
+    adjusted_trial.items.retain(|item| !subjects.contains(&item.subject));
+    adjusted_serial.items.retain(|item| !subjects.contains(&item.subject));
+    let mut matched_in_other_run = None;
     for subject in subjects {
-        let present: Vec<&Item> = live(found, subject).collect();
-        let is_untouched = of(found, subject).next().is_none();
-        let usual: Vec<&Item> = match live(expected, subject).next() {
-            // A value from before the run is stale if the serial run has replaced it.
-            Some(item) if is_untouched && item.fate == ItemFate::Updated => live(expected, subject).collect(),
-            Some(_) => closest(live(expected, subject), &present),
-            // This serial run has no such key, so the key is compared with the most similar of any serial run.
-            None => {
-                let elsewhere = serial.iter().map(|run| closest(live(run, subject), &present));
-                let best = elsewhere.filter(|items| !items.is_empty()).max_by_key(|items| count_same(items, &present));
-                surplus = surplus.or(best.as_ref().map(|_| (subject, present.len())));
-                let is_always_deleted =
-                    serial.iter().all(|run| of(run, subject).any(|item| item.fate == ItemFate::Deleted));
-                match best {
-                    Some(items) => items,
-                    // Every serial run invalidates the key, so it is stale if the trial has left it.
-                    None if is_always_deleted && (is_untouched || !present.is_empty()) => {
-                        of(expected, subject).collect()
-                    }
-                    None => continue,
-                }
-            }
+        let trial_keys: Vec<&Item> = written_keys(trial, subject).collect();
+        let is_untouched = changed_keys(trial, subject).next().is_none();
+        let serial_keys: Vec<&Item> = if let Some(key) = written_keys(serial, subject).next() {
+            // If the trial has kept a value that the serial run replaced, the key is stale and not merely missing.
+            let is_stale = is_untouched && key.fate == ItemFate::Updated;
+            if is_stale { written_keys(serial, subject).collect() } else { closest(serial, subject, &trial_keys) }
+        } else if let Some(keys) = closest_in_any(all_serial, subject, &trial_keys) {
+            matched_in_other_run.get_or_insert((subject, trial_keys.len()));
+            keys
+        } else if is_always_deleted(all_serial, subject) && (is_untouched || !trial_keys.is_empty()) {
+            // Every serial run invalidates the key, but the trial has kept or rewritten it.
+            changed_keys(serial, subject).collect()
+        } else {
+            continue;
         };
-        adjusted[0].items.extend(present.into_iter().cloned());
-        adjusted[1].items.extend(usual.into_iter().cloned());
+        adjusted_trial.items.extend(trial_keys.into_iter().cloned());
+        adjusted_serial.items.extend(serial_keys.into_iter().cloned());
     }
-    let mut mismatches = mismatch::between(&adjusted[0], &adjusted[1]);
-    // Each order may have a key of its own, such as the session of the winner, but none has both.
-    if let Some((subject, count)) = surplus.filter(|_| has_more_than_any(found, serial)) {
-        mismatches.push(mismatch::of_count(subject, Aspect::Created, [count, 0]));
+
+    let mut mismatches = mismatch::between(&adjusted_trial, &adjusted_serial);
+    // Each order may create a key of its own, such as the winner's session. A trial must not create both.
+    if let Some((subject, count)) = matched_in_other_run
+        && creates_more_than_any(trial, all_serial)
+    {
+        mismatches.push(mismatch::count_mismatch(subject, Aspect::Created, [count, 0]));
     }
     mismatches
 }
 
-/// Returns what `run` has changed of `subject`.
-fn of<'a>(run: &'a Changes, subject: &'a Subject) -> impl Iterator<Item = &'a Item> {
+/// Returns the keys of `subject` that `run` has created, updated or deleted.
+fn changed_keys<'a>(run: &'a Changes, subject: &'a Subject) -> impl Iterator<Item = &'a Item> {
     run.items.iter().filter(move |item| item.subject == *subject)
 }
 
-/// Returns those of these items that still exist after the run.
-fn live<'a>(run: &'a Changes, subject: &'a Subject) -> impl Iterator<Item = &'a Item> {
-    of(run, subject).filter(|item| item.fate != ItemFate::Deleted)
+/// Returns the keys of `subject` that `run` has created or updated.
+fn written_keys<'a>(run: &'a Changes, subject: &'a Subject) -> impl Iterator<Item = &'a Item> {
+    changed_keys(run, subject).filter(|item| item.fate != ItemFate::Deleted)
 }
 
-/// Returns at most as many of `items` as are `present`, those first that are the same.
-fn closest<'a>(items: impl Iterator<Item = &'a Item>, present: &[&Item]) -> Vec<&'a Item> {
-    let mut items: Vec<&Item> = items.collect();
-    items.sort_by_key(|item| !present.iter().any(|other| is_same(item, other)));
-    items.truncate(present.len());
-    items
+/// Returns the written keys of `serial`, but no more than the trial has. Those equal to a trial key come first.
+fn closest<'a>(serial: &'a Changes, subject: &'a Subject, trial_keys: &[&Item]) -> Vec<&'a Item> {
+    let mut keys: Vec<&Item> = written_keys(serial, subject).collect();
+    keys.sort_by_key(|key| !is_among(key, trial_keys));
+    keys.truncate(trial_keys.len());
+    keys
 }
 
-fn count_same(items: &[&Item], present: &[&Item]) -> usize {
-    items.iter().filter(|item| present.iter().any(|other| is_same(item, other))).count()
+/// Returns the [`closest`] keys of the serial run that agrees best with the trial, if any run has some.
+fn closest_in_any<'a>(all_serial: &'a [Changes], subject: &'a Subject, trial_keys: &[&Item]) -> Option<Vec<&'a Item>> {
+    let candidates = all_serial.iter().map(|run| closest(run, subject, trial_keys)).filter(|keys| !keys.is_empty());
+    candidates.max_by_key(|keys| keys.iter().filter(|key| is_among(key, trial_keys)).count())
 }
 
-/// Returns whether `found` has made more of the serial runs' expiring keys than any one of them.
-fn has_more_than_any(found: &Changes, serial: &[Changes]) -> bool {
+fn is_among(key: &Item, keys: &[&Item]) -> bool {
+    keys.iter().any(|other| is_same(key, other))
+}
+
+fn is_always_deleted(all_serial: &[Changes], subject: &Subject) -> bool {
+    all_serial.iter().all(|run| changed_keys(run, subject).any(|item| item.fate == ItemFate::Deleted))
+}
+
+/// Returns whether `trial` creates more keys with a TTL than any serial run. A key that none writes does not count.
+fn creates_more_than_any(trial: &Changes, all_serial: &[Changes]) -> bool {
     let is_new = |item: &&Item| item.expires && item.fate == ItemFate::Created;
-    let is_known = |item: &&Item| serial.iter().any(|run| live(run, &item.subject).next().is_some());
-    let count = found.items.iter().filter(is_new).filter(is_known).count();
-    serial.iter().all(|run| run.items.iter().filter(is_new).count() < count)
+    let is_known = |item: &&Item| all_serial.iter().any(|run| written_keys(run, &item.subject).next().is_some());
+    let count = trial.items.iter().filter(is_new).filter(is_known).count();
+    all_serial.iter().all(|run| run.items.iter().filter(is_new).count() < count)
 }

@@ -1,4 +1,4 @@
-//! The differences that the user has accepted.
+//! The `ignore` setting: patterns for the differences that the user accepts, such as `orders.note` or `session:*`.
 
 use glob::Pattern;
 
@@ -28,7 +28,7 @@ impl Ignore {
         Ignore(entries.iter().map(entry).collect())
     }
 
-    /// Returns whether an entry names `field` or something that contains it, and notes that it does.
+    /// Returns whether an entry matches `field` or a parent of it, such as its table, and marks each entry that does.
     pub fn matches(&mut self, field: &Field) -> bool {
         if self.0.is_empty() || field.subject.source == SubjectSource::State {
             return false;
@@ -40,11 +40,15 @@ impl Ignore {
             let paths: Vec<String> = names.iter().filter_map(|name| Some(name.split_once(' ')?.1.to_owned())).collect();
             names.extend(paths);
         }
-        let matching = self.0.iter_mut().filter(|entry| names.iter().any(|name| entry.pattern.matches(name)));
-        matching.map(|entry| entry.has_matched = true).count() > 0
+        let mut is_ignored = false;
+        for entry in self.0.iter_mut().filter(|entry| names.iter().any(|name| entry.pattern.matches(name))) {
+            entry.has_matched = true;
+            is_ignored = true;
+        }
+        is_ignored
     }
 
-    /// Removes the ignored cells of `item`, and returns whether anything is left to compare.
+    /// Removes the ignored values of `item`, and returns whether anything is left to compare.
     pub fn filter(&mut self, item: &mut Item) -> bool {
         item.cells.retain(|cell| !self.matches(&item.subject.field(&cell.path)));
         !self.matches(&item.subject.field(&[])) && (item.fate != ItemFate::Updated || !item.cells.is_empty())

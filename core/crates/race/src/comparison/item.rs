@@ -1,7 +1,7 @@
 //! The one form in which rows, keys, calls and answers are compared: an item with a flat list of cells.
 //!
 //! `UPDATE stock SET on_hand = 2 WHERE id = 7` gives an [`Item`] whose [`Subject`] is the table `stock` and whose id is
-//! 7. It has one [`ItemValue`], with the path `on_hand` and the old and new values.
+//! 7. It has one cell, an [`ItemValue`] with the path `on_hand` and the old and new values.
 
 use std::collections::BTreeMap;
 
@@ -29,17 +29,17 @@ pub struct Changes {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Item {
     pub subject: Subject,
-    /// Which one of its subject it is: the primary key of a row, the database of a key, or the request that answered.
+    /// Its identity within the subject: the primary key of a row, the database of a key, or the request that answered.
     /// `None` if nothing identifies it across runs.
     pub id: Option<String>,
     pub fate: ItemFate,
     /// Whether it is a key with a TTL.
     pub expires: bool,
-    /// Of an updated item only those that changed, and of a deleted one none.
+    /// Its values. An updated item has only those that changed, and a deleted item has none.
     pub cells: Vec<ItemValue>,
 }
 
-/// A table, the keys or the calls with one name, the answers or the state.
+/// A group of items that are compared together, such as the table `stock`, the keys `order:*` or `POST /charges`.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Subject {
     pub source: SubjectSource,
@@ -153,7 +153,7 @@ impl Values {
         text.lines().enumerate().for_each(|(index, line)| self.set(&[Segment::Index(index)], line));
     }
 
-    /// Returns a cell for each value that `self` or `old` has.
+    /// Pairs these values with the `old` ones, in a cell for each path that either has.
     pub fn since(mut self, old: Values) -> Vec<ItemValue> {
         let known = old.0.into_iter().map(|(path, old)| ItemValue { new: self.0.remove(&path), path, old: Some(old) });
         let mut cells: Vec<ItemValue> = known.collect();

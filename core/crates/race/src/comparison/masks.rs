@@ -1,6 +1,7 @@
 //! Learns which values differ between identical runs, and masks no more of each than is necessary.
 //!
-//! A value is masked word by word, and a mask keeps what could still show a race:
+//! *Identical runs* are serial runs of the same order. A value is masked word by word, and a mask keeps what could
+//! still show a race:
 //!
 //! | Value | Masked | What still shows |
 //! | --- | --- | --- |
@@ -28,8 +29,10 @@ const TOKEN_LENGTH: usize = 8;
 /// A word of this length does not occur in two fields by chance.
 const UNIQUE_LENGTH: usize = 16;
 
-/// A word that varies is encoded data if it always starts with the same text of this length, or is longer than a token.
+/// A word that varies is encoded data if it always starts with the same text of this length.
 const ENCODED_PREFIX: usize = 16;
+
+/// A word that varies is also encoded data if it is always longer than this.
 const MAX_TOKEN_LENGTH: usize = 128;
 
 /// A token can end with a counter of up to this many digits, as `9f3c…-2` does.
@@ -43,7 +46,7 @@ const CLOCK_SLACK: i64 = 1;
 pub struct Masks {
     naming: Naming,
     values: BTreeMap<(Owner, Path), ValueMask>,
-    /// The groups of items whose number varies. They are left out.
+    /// The groups of items whose number varies, such as the new rows of a log table. They are not compared.
     pub uncountable: BTreeSet<(Subject, ItemFate)>,
     /// The fields that have a mask, each with what it hides.
     pub fields: BTreeSet<(Field, Hidden)>,
@@ -65,9 +68,9 @@ pub enum Hidden {
 enum ValueMask {
     /// The mask of each word that varies, by the number of words in the value and its position.
     Words(BTreeMap<(usize, usize), WordMask>),
-    /// Any value but a null. Even the number of words varies.
+    /// Masks the whole value unless it is null, because even its number of words varies.
     Whole,
-    /// Whether there is a value varies.
+    /// Leaves the value out, because it is null or missing in only some runs.
     Dropped,
 }
 
@@ -79,7 +82,7 @@ enum WordMask {
     Id(Class),
     /// Any word of the class. The mask keeps nothing.
     Any(Class),
-    /// All but the counter at its end.
+    /// A token that ends with a counter, as `9f3c…-2` does. The mask keeps the counter.
     BeforeCounter,
     /// Encoded data, such as a serialized object.
     Encoded,
@@ -97,7 +100,7 @@ enum Class {
 #[derive(Clone, Copy)]
 struct Word<'a> {
     text: &'a str,
-    /// The start of its run.
+    /// The start of its run, in seconds of Unix time.
     start: i64,
     /// How often it occurs in that run.
     occurrences: usize,
@@ -146,12 +149,13 @@ impl Masks {
             let cells = changes.items.iter().flat_map(|item| item.cells.iter().map(move |cell| (item, cell)));
             cells.map(move |(item, cell)| {
                 let field = item.subject.field(&cell.path);
-                let word = |text| Word { text, start: changes.from, occurrences: occurrences.of(&field, text) };
+                let word = |text| Word { text, start: changes.from, occurrences: occurrences.get(&field, text) };
                 let value = cell.new.as_deref().filter(|value| *value != NULL);
                 ((owner(item), cell.path.clone()), value.map(|value| words(value).into_iter().map(word).collect()))
             })
         });
         for ((owner, path), samples) in places {
+            // A run in which a key with a TTL is missing says nothing about its value.
             let samples = if expiring.contains_key(&owner) { samples.without_empty_runs() } else { samples };
             if let Some(mask) = ValueMask::learn(&samples) {
                 self.fields.extend(mask.hides().into_iter().map(|hidden| (owner.0.field(&path), hidden)));
@@ -168,7 +172,7 @@ impl Masks {
                 let Some(mask) = self.values.get(&(owner.clone(), cell.path.clone())) else { return true };
                 let field = owner.0.field(&cell.path);
                 for value in [&mut cell.old, &mut cell.new].into_iter().flatten() {
-                    *value = mask.apply(value, changes.from, |word| occurrences.of(&field, word));
+                    *value = mask.apply(value, changes.from, |word| occurrences.get(&field, word));
                 }
                 !matches!(mask, ValueMask::Dropped) && (item.fate != ItemFate::Updated || cell.old != cell.new)
             });
@@ -233,6 +237,7 @@ impl WordMask {
         let class = [Class::Number, Class::Token].into_iter().find(is_class).unwrap_or(Class::Word);
         let is_long = varying.iter().all(|text| text.len() >= TOKEN_LENGTH);
         let can_be_id = class != Class::Word && (is_long || is_counting(&texts));
+        // The first of these under which the runs agree is chosen.
         let candidates = [
             Some(WordMask::Time),
             (class == Class::Token).then_some(WordMask::BeforeCounter),
@@ -287,7 +292,7 @@ impl Occurrences {
         Occurrences(counts)
     }
 
-    fn of(&self, field: &Field, word: &str) -> usize {
+    fn get(&self, field: &Field, word: &str) -> usize {
         self.0.get(&Occurrences::key(field, word)).copied().unwrap_or(0)
     }
 
@@ -296,7 +301,7 @@ impl Occurrences {
     }
 }
 
-/// Returns whether `word` says nothing but that something was masked.
+/// Returns whether `word` is the replacement for a masked word: `*`, `*×2` or `now`.
 pub fn is_masked(word: &str) -> bool {
     word.starts_with(MASK) || word == NOW
 }
@@ -326,9 +331,11 @@ fn mask_current_times(changes: &mut Changes) -> Vec<Field> {
         item.cells.retain_mut(|cell| {
             let Some(new) = &mut cell.new else { return true };
             let masked = replace_words(new, mask);
-            fields.extend((masked != *new).then(|| item.subject.field(&cell.path)));
+            if masked != *new {
+                fields.push(item.subject.field(&cell.path));
+            }
             *new = masked;
-            // A time that is merely refreshed may or may not change, if it is in whole seconds.
+            // Drop a time that was only set to now. In whole seconds, it changes in some runs and not in others.
             let was_time = cell.old.as_deref().and_then(unix_time).is_some();
             !(item.fate == ItemFate::Updated && was_time && new == NOW)
         });

@@ -1,4 +1,7 @@
-//! Compares the changes of a trial with those of one serial run. Both are without their noise.
+//! Compares the changes of a trial (`found`) with those of one serial run (`expected`). Both are already masked.
+//!
+//! For each [`Subject`], such as a table, it first counts the created and deleted [`Item`]s, such as rows. It then
+//! compares their *cells*, the single values.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,7 +13,7 @@ use super::samples::sorted;
 pub struct Mismatch {
     pub field: Field,
     pub aspect: Aspect,
-    /// The number of items, or the values that differ. `None` stands for a value that does not exist.
+    /// The trial's number of items, or its values that differ. `None` stands for a value that does not exist.
     pub found: Vec<Option<String>>,
     /// The same for the serial run.
     pub expected: Vec<Option<String>>,
@@ -23,7 +26,7 @@ pub struct Mismatch {
 pub enum Aspect {
     /// The number of rows, keys or calls that are new.
     Created,
-    /// The number that were deleted.
+    /// The number of rows or keys that were deleted.
     Deleted,
     Size,
     ExitCode,
@@ -70,16 +73,16 @@ pub fn between(found: &Changes, expected: &Changes) -> Vec<Mismatch> {
     for (side, changes) in [found, expected].into_iter().enumerate() {
         changes.items.iter().for_each(|item| subjects.entry(&item.subject).or_default()[side].push(item));
     }
-    subjects.into_iter().flat_map(|(subject, [found, expected])| of_subject(subject, found, expected)).collect()
+    subjects.into_iter().flat_map(|(subject, [found, expected])| compare_items(subject, found, expected)).collect()
 }
 
-/// Returns a mismatch in the number of items.
-pub fn of_count(subject: &Subject, aspect: Aspect, counts: [usize; 2]) -> Mismatch {
+/// Returns a mismatch in the number of items. `counts` has that of the trial, and then that of the serial run.
+pub fn count_mismatch(subject: &Subject, aspect: Aspect, counts: [usize; 2]) -> Mismatch {
     let [found, expected] = counts.map(|count| vec![Some(count.to_string())]);
     Mismatch { field: subject.field(&[]), aspect, found, expected, is_update: false }
 }
 
-/// Returns whether two items leave the same behind.
+/// Returns whether two items have the same id, fate and new values.
 pub fn is_same(first: &Item, second: &Item) -> bool {
     first.id == second.id && first.fate == second.fate && new_values(first) == new_values(second)
 }
@@ -88,9 +91,9 @@ fn new_values(item: &Item) -> Vec<(&Path, &Option<String>)> {
     sorted(item.cells.iter().map(|cell| (&cell.path, &cell.new)))
 }
 
-fn of_subject<'a>(subject: &Subject, mut found: Vec<&'a Item>, mut expected: Vec<&'a Item>) -> Vec<Mismatch> {
+fn compare_items<'a>(subject: &Subject, mut found: Vec<&'a Item>, mut expected: Vec<&'a Item>) -> Vec<Mismatch> {
     let mut mismatches = Vec::new();
-    // What one run has deleted has no values to compare.
+    // If either run has deleted an item, an update of it in the other has nothing to be compared with.
     let deleted = found.iter().chain(&expected).filter(|item| item.fate == ItemFate::Deleted);
     let deleted: BTreeSet<&String> = deleted.flat_map(|item| &item.id).collect();
     for items in [&mut found, &mut expected] {
@@ -99,37 +102,32 @@ fn of_subject<'a>(subject: &Subject, mut found: Vec<&'a Item>, mut expected: Vec
     for (fate, aspect) in [(ItemFate::Created, Aspect::Created), (ItemFate::Deleted, Aspect::Deleted)] {
         let counts = [&found, &expected].map(|items| items.iter().filter(|item| item.fate == fate).count());
         if counts[0] != counts[1] {
-            mismatches.push(of_count(subject, aspect, counts));
-            // Their values would only repeat that.
+            mismatches.push(count_mismatch(subject, aspect, counts));
+            // Comparing the values of these items would only report the same difference again.
             [&mut found, &mut expected].into_iter().for_each(|items| items.retain(|item| item.fate != fate));
         }
     }
-    // Both answers are shown, also if only one differs.
-    let is_whole = subject.source == SubjectSource::Answers;
+    // Both answers are shown, even if only one differs.
+    let shows_all_values = subject.source == SubjectSource::Answers;
     let [all_found, all_expected] = [found.clone(), expected.clone()];
     remove_common(&mut found, &mut expected, |first, second| is_same(first, second));
     if found.is_empty() && expected.is_empty() {
         return mismatches;
     }
-    let cells = of_cells(subject, &found, &expected);
-    mismatches.extend(cells.into_iter().map(|mismatch| match is_whole {
+    let cells = compare_cells(subject, &found, &expected);
+    mismatches.extend(cells.into_iter().map(|mismatch| match shows_all_values {
         true => with_all_values(mismatch, &all_found, &all_expected),
         false => mismatch,
     }));
+    // The items differ but their cells do not, so the same values are spread over the items differently.
     if mismatches.is_empty() {
-        let field = subject.field(&[]);
-        mismatches.push(Mismatch {
-            field,
-            aspect: Aspect::Arrangement,
-            found: vec![],
-            expected: vec![],
-            is_update: true,
-        });
+        let (field, aspect) = (subject.field(&[]), Aspect::Arrangement);
+        mismatches.push(Mismatch { field, aspect, found: vec![], expected: vec![], is_update: true });
     }
     mismatches
 }
 
-fn of_cells(subject: &Subject, found: &[&Item], expected: &[&Item]) -> Vec<Mismatch> {
+fn compare_cells(subject: &Subject, found: &[&Item], expected: &[&Item]) -> Vec<Mismatch> {
     let mut places: BTreeMap<Place, Sides> = BTreeMap::new();
     cells(found).for_each(|(place, cell)| places.entry(place).or_default().found.push(cell));
     cells(expected).for_each(|(place, cell)| places.entry(place).or_default().expected.push(cell));
@@ -156,8 +154,8 @@ fn of_cells(subject: &Subject, found: &[&Item], expected: &[&Item]) -> Vec<Misma
 
 fn cells<'a>(items: &[&'a Item]) -> impl Iterator<Item = (Place<'a>, &'a ItemValue)> {
     items.iter().flat_map(|item| {
-        let id =
-            item.id.as_ref().filter(|_| item.fate != ItemFate::Created || item.subject.source != SubjectSource::Table);
+        let is_new_row = item.fate == ItemFate::Created && item.subject.source == SubjectSource::Table;
+        let id = if is_new_row { None } else { item.id.as_ref() };
         item.cells.iter().map(move |cell| (Place { fate: item.fate, id, path: &cell.path }, cell))
     })
 }
@@ -177,6 +175,7 @@ fn aspect_of(path: &Path) -> Aspect {
     }
 }
 
+/// Changes the aspect to [`Aspect::Arrangement`] if both runs have the same values.
 fn note_arrangement(mut mismatch: Mismatch) -> Mismatch {
     let [mut found, mut expected] = [mismatch.found.clone(), mismatch.expected.clone()];
     remove_common(&mut found, &mut expected, PartialEq::eq);
@@ -186,7 +185,7 @@ fn note_arrangement(mut mismatch: Mismatch) -> Mismatch {
     mismatch
 }
 
-/// Gives `mismatch` one value for each item, if no item has several.
+/// Lists the value of every item in `mismatch`, equal or not. Several values of one item are joined as lines.
 fn with_all_values(mismatch: Mismatch, found: &[&Item], expected: &[&Item]) -> Mismatch {
     let aspect = if mismatch.aspect == Aspect::Arrangement { Aspect::Value } else { mismatch.aspect };
     let value = |item: &&Item| {

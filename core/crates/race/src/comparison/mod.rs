@@ -7,8 +7,8 @@
 //! ```
 //!
 //! Rows, keys, calls, answers and the output of `state` all become `item`s. Whatever differs between two serial runs of
-//! the same order is noise: `naming` hides such names, and `masks` such values. Nothing is noise because of what it is
-//! called. Before a difference counts, the [`Experiment`]s give the serial orders another chance to show it.
+//! the same order is noise: `naming` hides such names, and `masks` such values. A name such as `updated_at` plays no
+//! part in that. A difference counts only if it remains after some more serial runs, the [`Experiment`]s.
 
 mod changes;
 mod contents;
@@ -68,7 +68,7 @@ pub struct Comparison {
 pub struct Experiment {
     /// The request that runs first.
     pub first: Actor,
-    /// What skips [`SKIPPED_IDS`] values before the run, so that its ids and all references to them change.
+    /// The generator to advance by [`SKIPPED_IDS`] before the run, so that its ids and all references to them change.
     pub skips: Option<Generator>,
 }
 
@@ -82,7 +82,7 @@ pub enum Generator {
 }
 
 impl Comparison {
-    /// Starts without serial runs. Descriptions have values other than numbers only if `shows_text`.
+    /// Starts without serial runs. Descriptions quote text values only if `shows_text`, and numbers always.
     pub fn new(ignore: &[String], shows_text: bool) -> Comparison {
         Comparison {
             ignore: Ignore::new(ignore),
@@ -115,6 +115,7 @@ impl Comparison {
     /// Returns how `changes` differ from the nearest serial order, the worst first. There must be a run of each order.
     pub fn differences(&self, changes: &Changes, baseline: &Baseline, secrets: &Secrets) -> Vec<Difference> {
         let found = self.masks.apply(changes);
+        // Each serial order is indexed by the request that runs first in it.
         let nearest = PerActor::from_fn(|first| self.nearest(&found, first));
         let orders = PerActor::from_fn(|first| nearest[first].1.clone());
         let first = if orders[Actor::B].len() < orders[Actor::A].len() { Actor::B } else { Actor::A };
@@ -151,18 +152,18 @@ impl Comparison {
 
     /// Adds the run of an experiment to the serial runs.
     ///
-    /// It is discarded if skipping changed more than ids, such as an exit code. What skipped was then real data, such
-    /// as a stock count, and no generator of ids.
+    /// It is discarded if skipping changed more than ids, such as an exit code. The skipped value was then real
+    /// data, such as a stock count, and not a generator of ids.
     pub fn record(&mut self, experiment: &Experiment, changes: Changes) {
         let (_, mismatches) = self.nearest(&self.masks.apply(&changes), experiment.first);
-        let has_other_work = mismatches.iter().any(|mismatch| match mismatch.aspect {
+        let has_other_effects = mismatches.iter().any(|mismatch| match mismatch.aspect {
             Aspect::Created | Aspect::Deleted => mismatch.field.subject.source == SubjectSource::Table,
             aspect => aspect == Aspect::ExitCode,
         });
         let is_valid = match &experiment.skips {
             None => true,
-            Some(Generator::Sequences) => !has_other_work,
-            Some(Generator::Counter(counter)) => !has_other_work && counter.names_something(&changes, SKIPPED_IDS),
+            Some(Generator::Sequences) => !has_other_effects,
+            Some(Generator::Counter(counter)) => !has_other_effects && counter.is_in_new_name(&changes, SKIPPED_IDS),
         };
         if is_valid {
             self.add_serial(experiment.first, changes);
@@ -174,7 +175,7 @@ impl Comparison {
         self.confirmed.extend(differences.iter().map(|difference| difference.name.clone()));
     }
 
-    /// Returns the serial run of one order that is most like `found`, and how they differ.
+    /// Returns the serial run that starts with `first` and is most like `found`, and how they differ.
     fn nearest(&self, found: &Changes, first: Actor) -> (&Changes, Vec<Mismatch>) {
         let of_order = self.serial.iter().zip(&self.runs).filter(|(_, run)| run.first == first);
         let compared = of_order.map(|(expected, _)| (expected, expiring::mismatches(found, expected, &self.serial)));
@@ -184,7 +185,7 @@ impl Comparison {
     fn difference(&self, mismatch: &Mismatch, writer: &Writer, baseline: &Baseline) -> Difference {
         let subject = &mismatch.field.subject;
         let usage = Usage::of(subject, baseline);
-        let is_built_on = match subject.source {
+        let may_be_read_back = match subject.source {
             SubjectSource::Table => mismatch.is_update && usage.reads > 0,
             SubjectSource::Key => usage.reads > 0,
             SubjectSource::State => true,
@@ -196,7 +197,7 @@ impl Comparison {
             diff: None,
             rank: writer.rank(mismatch, usage.reads + usage.writes),
             is_in_usual_place: self.serial.iter().flat_map(|run| &run.items).any(|item| item.subject == *subject),
-            is_only_recorded: mismatch.aspect == Aspect::Value && !is_built_on,
+            is_only_recorded: mismatch.aspect == Aspect::Value && !may_be_read_back,
         }
     }
 }

@@ -3,6 +3,9 @@
 //!
 //! If one run creates the key `order:7f3a` and the next `order:91c0`, both become `order:*`, so that their values can
 //! be compared. In the same way, a row with a generated id loses that id.
+//!
+//! *Identical runs* are serial runs of the same order, and a name is *stable* if all runs of some order have it. A
+//! [`Subject`] is a table, key or API path, an [`Item`] is one of its rows, keys or calls, and a *cell* is one value.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,24 +13,24 @@ use super::item::{Changes, Item, ItemFate, ItemValue, Path, Segment, Subject, Su
 use super::samples::{Samples, Serial, by_place};
 use crate::names::{Pattern, has_digit};
 
-/// The items of one subject that have the same id.
+/// The subject and the id of the item that a cell belongs to.
 pub type Owner = (Subject, Option<String>);
 
 /// Gives items and cells the same names in every run.
 #[derive(Debug, Default)]
 pub struct Naming {
-    /// The keys and paths that all runs of some order have.
+    /// The stable keys and API paths, which keep their names.
     stable_subjects: BTreeSet<Subject>,
-    /// The patterns of the others, the most specific first.
+    /// The patterns of the other keys and API paths, the most specific first.
     patterns: Vec<(SubjectSource, Pattern)>,
-    /// Where some ids vary, the ids that do not.
+    /// The stable ids of each group of rows in which some ids vary. The other rows lose their ids.
     stable_ids: BTreeMap<(Subject, ItemFate), BTreeSet<Option<String>>>,
-    /// Where some names below a path vary, the names that do not.
+    /// The stable field names of each hash, set or JSON object in which some vary. The others become [`Segment::Any`].
     stable_names: BTreeMap<(Owner, Path), BTreeSet<Segment>>,
 }
 
 impl Naming {
-    /// Learns from `runs`, and renames what they have.
+    /// Learns from `runs`, and renames their items.
     pub fn learn(runs: &mut [Serial]) -> Naming {
         let mut naming = Naming::default();
         naming.learn_subjects(runs);
@@ -42,7 +45,7 @@ impl Naming {
         naming
     }
 
-    /// Renames what another run has.
+    /// Renames the items of another run.
     pub fn apply(&self, changes: &mut Changes) {
         for item in &mut changes.items {
             self.rename_subject(&mut item.subject);
@@ -51,6 +54,7 @@ impl Naming {
         }
     }
 
+    /// Pairs each name that only one of two identical runs has with the most similar name that only the other has.
     fn learn_subjects(&mut self, runs: &[Serial]) {
         let subjects = by_place(runs, |changes| changes.items.iter().map(|item| (item.subject.source, &item.subject)));
         for (source, samples) in
@@ -74,7 +78,9 @@ impl Naming {
     pub fn rename_subject(&self, subject: &mut Subject) {
         let found =
             self.patterns.iter().find(|(source, pattern)| *source == subject.source && pattern.matches(&subject.name));
-        if let Some((_, pattern)) = found.filter(|_| !self.stable_subjects.contains(subject)) {
+        if let Some((_, pattern)) = found
+            && !self.stable_subjects.contains(subject)
+        {
             subject.name = pattern.to_string();
         }
     }
@@ -84,10 +90,10 @@ impl Naming {
             let rows = changes.items.iter().filter(|item| item.subject.source == SubjectSource::Table);
             rows.map(|item| ((item.subject.clone(), item.fate), item.id.clone()))
         });
-        for (place, samples) in ids.into_iter().filter(|(_, samples)| !samples.unstable().is_empty()) {
-            // A generated id that every run had is a coincidence.
-            let stable = samples.stable().into_iter().filter(|_| place.1 != ItemFate::Created).cloned().collect();
-            self.stable_ids.insert(place, stable);
+        for ((table, fate), samples) in ids.into_iter().filter(|(_, samples)| !samples.unstable().is_empty()) {
+            // If the ids of new rows are generated, one that every run had is a coincidence.
+            let stable = if fate == ItemFate::Created { BTreeSet::new() } else { samples.stable() };
+            self.stable_ids.insert((table, fate), stable.into_iter().cloned().collect());
         }
     }
 
@@ -138,7 +144,7 @@ fn can_vary(item: &Item, cell: &ItemValue, index: usize) -> bool {
     !is_column && cell.old.is_none() && matches!(cell.path.get(index), Some(Segment::Name(_) | Segment::Member(_)))
 }
 
-/// Returns the pattern of two names, unless nothing suggests that they are of one kind.
+/// Returns the pattern of two names, if they share a prefix or a suffix, or both contain a digit.
 fn common_pattern(first: &str, second: &str) -> Option<Pattern> {
     Some(Pattern::common(first, second))
         .filter(|pattern| pattern.length() > 0 || (has_digit(first) && has_digit(second)))

@@ -10,16 +10,16 @@ use crate::actor::Actor;
 /// What a serial run changed.
 #[derive(Clone, Debug)]
 pub struct Serial {
-    /// The request that ran first. Two runs with the same are *identical runs*.
+    /// The request that ran first. Two runs with the same first request are *identical runs*.
     pub first: Actor,
     pub changes: Changes,
 }
 
-/// For each serial run, in order, its first request and its values.
+/// The values that the serial runs had at one place: for each run, in order, its first request and its values.
 #[derive(Clone, Debug)]
 pub struct Samples<T>(Vec<(Actor, Vec<T>)>);
 
-/// Groups what `collect` finds in each run by its place.
+/// Calls `collect` on each run, and groups the `(place, value)` pairs that it returns by place.
 pub fn by_place<'a, P: Ord, T, I: IntoIterator<Item = (P, T)>>(
     runs: &'a [Serial],
     mut collect: impl FnMut(&'a Changes) -> I,
@@ -76,7 +76,7 @@ impl<T: Ord> Samples<T> {
         Actor::BOTH.into_iter().flat_map(of_order).collect()
     }
 
-    /// Returns the other values.
+    /// Returns the values that are not [`stable`](Self::stable).
     pub fn unstable(&self) -> BTreeSet<&T> {
         &self.values().collect() - &self.stable()
     }

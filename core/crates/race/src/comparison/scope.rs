@@ -1,4 +1,7 @@
 //! What a comparison covers, what it leaves out, and when it leaves out too much for a pass.
+//!
+//! A *mask* hides the part of a value that varies between serial runs of the same order. A [`Subject`] is a table, key
+//! or API path, and a [`Field`] is a subject or one of its columns.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -92,15 +95,16 @@ impl Comparison {
         }
     }
 
-    /// Returns whether noise is all that `state` prints, or changes its number of lines.
+    /// Returns whether the output of `state` is too noisy to use: its number of lines varies, or all of it is masked.
     pub fn is_state_unstable(&self) -> bool {
         let has_noise = self.masks.fields.iter().any(|(field, _)| field.subject.source == SubjectSource::State);
         let cells = || self.serial.iter().flat_map(|run| &run.items).flat_map(|item| &item.cells);
-        let is_known = |value: &Option<String>| {
+        let has_unmasked_word = |value: &Option<String>| {
             words(value.as_deref().unwrap_or_default()).into_iter().any(|word| !is_masked(word))
         };
         let (sizes, lines): (Vec<_>, Vec<_>) = cells().partition(|cell| cell.path == [Segment::Size]);
-        has_noise && (sizes.iter().any(|size| !is_known(&size.new)) || lines.iter().all(|line| !is_known(&line.new)))
+        let does_length_vary = sizes.iter().any(|size| !has_unmasked_word(&size.new));
+        has_noise && (does_length_vary || lines.iter().all(|line| !has_unmasked_word(&line.new)))
     }
 
     /// Returns the fields that the requests read and write, and in which a mask could hide a lost update.
@@ -114,6 +118,7 @@ impl Comparison {
             items.any(|item| {
                 let mut values =
                     item.cells.iter().filter(|cell| cell.path != [Segment::Ttl]).flat_map(|cell| &cell.new);
+                // Created or deleted rows and calls are still compared by their number.
                 let is_counted = subject.source != SubjectSource::Key && item.fate != ItemFate::Updated;
                 is_counted || values.any(|value| words(value).into_iter().any(|word| !is_masked(word)))
             })
@@ -125,7 +130,7 @@ impl Comparison {
             })
         };
         let data = self.masks.fields.iter().filter(|(field, hidden)| match hidden {
-            // The second request replaces a key that the first has created.
+            // Overwritten encoded data can hide a lost update. A new key counts too, as the second request replaces it.
             Hidden::Encoded if field.subject.source == SubjectSource::Key || is_replaced(field) => true,
             Hidden::Encoded | Hidden::Number => !has_compared_value(&field.subject),
             Hidden::Time | Hidden::Id | Hidden::Other => false,

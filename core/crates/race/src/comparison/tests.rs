@@ -10,8 +10,12 @@ use crate::trace::Answer;
 /// The start of the first run: 2026-12-29 21:40:15.
 const START: i64 = 1_798_580_415;
 
-/// Reads `name: columns; row; row` for a table whose first column is its key (`#name` if it has none), `key=value`
-/// (`key~value` with a TTL, `key[a,b]` for a list), `POST /path key body` and `A output`, with ` | ` between them.
+/// Parses these parts, with ` | ` between them:
+///
+/// - `name: columns; row; row` is a table whose first column is its primary key. `#name: ...` has no primary key.
+/// - `key=value` is a Redis string, `key~value` one with a TTL, and `key[a,b]` a list.
+/// - `POST /path key body` is an API call with an idempotency key, or with `-` for none.
+/// - `A output` is an answer, and `state:line;line` the output of `state`.
 fn contents(text: &str, time: i64) -> Contents {
     let mut contents = Contents { time, ..Contents::default() };
     for part in text.split(" | ").filter(|part| !part.is_empty()) {
@@ -57,7 +61,7 @@ struct Runs {
 }
 
 impl Runs {
-    /// The orders of the `serial` outcomes alternate. Two are repeated, and so is one.
+    /// Adds four serial runs in alternating order, A first. Their outcomes cycle through `serial`.
     fn new(before: &str, serial: &[&str], ignore: &[&str]) -> Runs {
         let ignore: Vec<String> = ignore.iter().map(|entry| entry.to_string()).collect();
         let mut runs = Runs { comparison: Comparison::new(&ignore, false), before: before.into(), time: START };
@@ -68,7 +72,7 @@ impl Runs {
         runs
     }
 
-    /// `NOW` stands for the time of the run, and `LATER` for 30 days after it.
+    /// Returns the changes of one more run. In `after`, `NOW` stands for its time, and `LATER` for 30 days later.
     fn changes(&mut self, after: &str) -> Changes {
         self.time += 10;
         let [now, later] = [0, 30 * 86_400].map(|offset| (self.time + offset).to_string());

@@ -1,4 +1,4 @@
-//! How the requests use a table, a key or an API path.
+//! Counts how often the requests read and write a [`Subject`], such as a table or a key.
 
 use super::item::{Subject, SubjectSource};
 use crate::actor::Actor;
@@ -21,16 +21,16 @@ impl Usage {
         Usage { reads: uses.len() - writes, writes }
     }
 
-    /// Returns whether a request may compute what it writes there from what it has read there.
+    /// Returns whether the subject is both read and written, so that an update of it could be lost.
     pub fn is_read_and_written(self) -> bool {
         self.reads > 0 && self.writes > 0
     }
 }
 
-/// Returns for each use of `subject` by `step` whether it is a write.
+/// Returns a flag for each use of `subject` by `step`: `true` for a write, and `false` for a read.
 fn uses(step: &Step, subject: &Subject) -> Vec<bool> {
     let is_meant = |name: &str| match subject.source {
-        // A step has a table without its schema, and as the statement spells it.
+        // A step names a table without its schema, and in the letter case of its statement.
         SubjectSource::Table => subject.name.rsplit('.').next().is_some_and(|table| table.eq_ignore_ascii_case(name)),
         SubjectSource::Key => subject.name == name,
         SubjectSource::Calls | SubjectSource::State | SubjectSource::Answers => false,

@@ -1,6 +1,6 @@
 //! A model of an application, for testing the search from outside its own logic.
 //!
-//! Two small programs run on a store of numbers. A run fails if the store ends up as after neither serial order.
+//! Two small programs run on a store of numbers. A run fails if the final store matches neither serial order.
 
 mod tests;
 
@@ -38,6 +38,7 @@ impl ModelProgram {
 struct Machine<'a> {
     program: &'a ModelProgram,
     recording: Recording,
+    /// The index of each request's next instruction.
     counters: PerActor<usize>,
     registers: PerActor<u64>,
 }
@@ -72,14 +73,17 @@ impl<'a> Machine<'a> {
         }
     }
 
-    /// Sends the next step of `actor`. Returns `false` if that was refused a lock.
+    /// Sends the next step of `actor`. Returns `false` if it was refused a lock, and so has to try again.
     fn step(&mut self, actor: Actor) -> bool {
         let (command, key) = self.next(actor).expect("the request has not finished");
+        // The value to write depends on all that the request has read, and is never zero.
         let before = self.recording.send(actor, command, key, self.registers[actor] * 2 + 1);
         if command == "SETNX" && before.is_some() {
             return false;
         }
-        self.registers[actor] += before.filter(|_| command == "GET").unwrap_or_default();
+        if command == "GET" {
+            self.registers[actor] += before.unwrap_or_default();
+        }
         self.counters[actor] += 1;
         true
     }
@@ -102,10 +106,10 @@ fn serial_states(program: &ModelProgram) -> [BTreeMap<String, u64>; 2] {
     Actor::BOTH.map(|first| Machine::serial(program, first).recording.store)
 }
 
-/// Can replace the outcome of each run. It gets the control experiment, if the run is one.
+/// A test's hook to override the outcome of a run. Its second argument is `Some` if the run is a control experiment.
 type Interference = Box<dyn FnMut(&TrialPlan, Option<Control>) -> Option<TrialOutcome>>;
 
-/// A lab that runs a [`Program`].
+/// A lab that runs a [`ModelProgram`].
 pub struct ModelLab {
     program: ModelProgram,
     /// The number of runs that there is time for.
@@ -127,7 +131,7 @@ impl ModelLab {
     /// Follows the schedule of `plan`. Errors and expiries are not modelled: they are plain pauses.
     fn follow(&self, plan: &TrialPlan) -> Trial {
         let mut machine = Machine::new(&self.program);
-        let mut traps = plan.preemptions.iter().peekable();
+        let mut preemptions = plan.preemptions.iter().peekable();
         let mut actor = plan.first().actor;
         let mut blocked = None;
         let mut is_paused = PerActor::<bool>::default();
@@ -137,25 +141,26 @@ impl ModelLab {
             }
             while let Some((command, key)) = machine.next(actor) {
                 let name = machine.recording.next_name(actor, command, key);
-                if traps.next_if(|trap| trap.actor == actor && trap.name == name).is_some() {
-                    // The held step is recorded only when it is sent, so this names another.
+                if preemptions.next_if(|next| next.actor == actor && next.name == name).is_some() {
+                    // The model records the held step only after the pause, so the index 0 is a placeholder.
                     machine.recording.event(actor, RequestEventKind::Paused(0));
                     is_paused[actor] = true;
                     blocked = None;
                     break;
                 }
                 if !machine.step(actor) {
-                    blocked = blocked.or(is_paused[actor.other()].then_some(Blocked::After(Some(name.label))));
+                    if blocked.is_none() && is_paused[actor.other()] {
+                        blocked = Some(Blocked::After(Some(name.label)));
+                    }
                     break;
                 }
             }
             actor = actor.other();
         }
         Actor::BOTH.into_iter().for_each(|actor| machine.recording.end(actor));
-        let outcome = match traps.next() {
-            _ if plan.kind == Kind::Pause && !serial_states(&self.program).contains(&machine.recording.store) => {
-                failure()
-            }
+        let is_serializable = serial_states(&self.program).contains(&machine.recording.store);
+        let outcome = match preemptions.next() {
+            _ if plan.kind == Kind::Pause && !is_serializable => failure(),
             Some(_) => TrialOutcome::Missed,
             None => TrialOutcome::Passed,
         };

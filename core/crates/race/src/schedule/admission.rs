@@ -10,9 +10,10 @@ use crate::touch::Touch;
 
 /// Adds `step` to the run, with its sender and its name, unless it is background traffic.
 ///
-/// The caller sets its `actor` to the request that has the turn. There is no `baseline` during the serial runs.
+/// The caller sets `step.actor` to the request that has the turn. There is no `baseline` during the serial runs.
 pub fn admit(run: &mut ScheduledRun, mut step: Step, noise: &Noise, baseline: Option<&Baseline>) -> Option<Ticket> {
     let transaction: Vec<&Step> = run.trace.open_transaction(step.connection).collect();
+    // Background work may send `COMMIT` too, but one that ends a request's open transaction belongs to that request.
     let ends_transaction = matches!(step.access, Access::Commit | Access::Rollback) && !transaction.is_empty();
     step.is_like_background = noise.contains(&step) && !ends_transaction;
     if step.is_like_background && !may_be_own(run, &step, noise, baseline) {
@@ -34,7 +35,8 @@ pub fn admit(run: &mut ScheduledRun, mut step: Step, noise: &Noise, baseline: Op
 
 /// Returns whether a message that looks like background traffic may be a step of the request that has the turn.
 ///
-/// The serial runs record all those that come before the answer, to learn which of them the request sends too.
+/// The action must still be running, and the connection must not be one that only background work uses. A trial then
+/// accepts only the request's usual steps. A serial run accepts all, to learn which of them the request sends too.
 fn may_be_own(run: &ScheduledRun, step: &Step, noise: &Noise, baseline: Option<&Baseline>) -> bool {
     let name = run.trace.next_name(step.actor, &step.name.label, &Names::default());
     let is_usual = |baseline: &Baseline| baseline.profiles[step.actor].steps().iter().any(|usual| usual.name == name);

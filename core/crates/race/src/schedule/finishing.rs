@@ -1,7 +1,8 @@
 //! Decides when a request that runs alone has finished, including the work that follows its response.
 //!
 //! A server may answer at once and leave the write to a worker. A long wait after every run would be safe, but slow.
-//! So the driver watches the first run for long, and a later run is over as soon as it has ended with the same step.
+//! So the driver *watches* only the first run: it waits until nothing new has happened for over a second. A later run
+//! is over as soon as it has ended with the same step. `done` is the user's optional command that tells when work ends.
 
 use std::collections::BTreeSet;
 
@@ -16,10 +17,10 @@ use crate::trace::{RequestEventKind, RunTrace};
 /// longest period of background traffic that is certain to be recognized.
 pub const WATCH: Span = Span::from_millis(1_200);
 
-/// The same if the request seems to have left its work to something else.
+/// Replaces [`WATCH`] if the request seems to have left its work to a worker.
 const LONG_WATCH: Span = Span::from_secs(4);
 
-/// The same if `done` tells when the work has finished, so that only background traffic is left to find.
+/// Replaces [`WATCH`] if `done` tells when the work has finished, so that only background traffic is left to find.
 pub const SHORT_WATCH: Span = Span::from_millis(400);
 
 /// The silence that ends a request whose work is known to be over.
@@ -28,7 +29,7 @@ pub const QUIET: Span = Span::from_millis(10);
 /// How the requests that ran alone have finished so far.
 #[derive(Clone, Debug, Default)]
 pub struct Finishing {
-    /// For how long steps follow the end of an action and of `done`.
+    /// The longest time from the end of an action, and of any `done`, to the last step of its request.
     tail: Span,
     /// The longest time from the start of a request to its last step.
     duration: Span,
@@ -45,7 +46,7 @@ struct LastStep {
     is_second: bool,
     /// The verb and the variant of the step, if there was one. Its object may be random.
     operation: Option<(String, u64)>,
-    /// The number of such steps.
+    /// The number of the request's steps with that operation.
     count: usize,
 }
 
@@ -69,7 +70,7 @@ impl Finishing {
         Span(self.tail.micros() * 3 / 2)
     }
 
-    /// Returns for how long to keep asking.
+    /// Returns for how long to keep asking [`has_finished`](Self::has_finished).
     pub fn longest_wait(&self) -> Span {
         LONG_WATCH + self.tail
     }
@@ -79,11 +80,13 @@ impl Finishing {
     pub fn has_finished(&self, run: &ScheduledRun, actor: Actor, since: Time, may_work_on: bool) -> bool {
         let silence = run.now().since(run.trace.steps.last().map_or(Time::START, Step::last_time));
         let last = LastStep::of(&run.trace, actor);
-        let has_ended =
-            !may_work_on || self.is_known(&last) || silence.min(run.now().since(since)) >= self.wait_for(&last);
-        has_ended && silence >= QUIET && (run.awaited().next().is_none() || silence >= SHORT_WATCH)
+        let has_waited_enough = silence.min(run.now().since(since)) >= self.wait_for(&last);
+        let expects_no_more_steps = !may_work_on || self.is_known(&last) || has_waited_enough;
+        let expects_no_reply = run.awaited().next().is_none() || silence >= SHORT_WATCH;
+        expects_no_more_steps && expects_no_reply && silence >= QUIET
     }
 
+    /// Returns whether an earlier request has ended with `last`. A second request may also end as a first one did.
     fn is_known(&self, last: &LastStep) -> bool {
         self.last_steps.contains(last) || self.last_steps.contains(&LastStep { is_second: false, ..last.clone() })
     }

@@ -1,7 +1,8 @@
 //! The rules by which the live driver makes two real requests follow a schedule.
 //!
-//! The driver's proxies report each message to a [`ScheduledRun`], and ask it whether the message has to wait. The
-//! driver itself looks at the run every few milliseconds to decide whose turn it is. For the trial `pause:A3`:
+//! Only the request that has the *turn* may move. The driver's proxies report each message to a [`ScheduledRun`], and
+//! ask it whether the message has to wait. The driver itself looks at the run every few milliseconds to decide whose
+//! turn it is. For the trial `pause:A3`:
 //!
 //! 1. A starts. [`admit`] records its messages as steps, and leaves out background traffic.
 //! 2. [`ScheduledRun::holds`] holds back A's third step, and B gets the turn.
@@ -21,4 +22,4 @@ pub use admission::admit;
 pub use finishing::{Finishing, QUIET, SHORT_WATCH, WATCH, watch_time};
 pub use progress::{RequestStatus, blocked_after_last_step, has_given_up, patience, patience_with_both, status};
 pub use run::{Direction, Fate, Held, ScheduledRun, Standing, Ticket, TrapEffect};
-pub use situation::{Cast, Commands, DEADLOCK, Ending, RunSituation, silence_limit};
+pub use situation::{DEADLOCK, Ending, Participants, RunSituation, UserCommands, silence_limit};

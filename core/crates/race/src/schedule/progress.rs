@@ -22,10 +22,10 @@ use crate::trial::Blocked;
 /// After this much silence, a request is no longer in the middle of a burst of steps.
 const QUIET: Span = Span::from_millis(15);
 
-/// The silence beyond its usual gaps after which a request counts as blocked, if a step shows that it is waiting.
+/// A request with a sign of waiting counts as blocked after twice its longest gap between steps, plus this margin.
 const MARGIN_WITH_SIGN: Span = Span::from_millis(40);
 
-/// The same if no step shows that.
+/// A request without such a sign counts as blocked after three times its longest gap, plus this margin.
 const MARGIN_WITHOUT_SIGN: Span = Span::from_millis(250);
 
 /// What a request is doing.
@@ -52,18 +52,20 @@ pub fn status(baseline: &Baseline, run: &ScheduledRun, actor: Actor, since: Time
     let trace = &run.trace;
     let silence = run.now().since(last_progress(baseline, run, actor).max(since));
     let awaited = || run.awaited().filter(|index| trace.steps[*index].actor == actor);
+    // Its step is behind a held message of the other request, on a connection that they share.
     if awaited().any(|index| run.is_queued(index)) {
         return if silence < QUIET { RequestStatus::Working } else { RequestStatus::Blocked(Blocked::Queued) };
     }
-    // A message of an unknown protocol may have no reply.
+    // A delivered message of an unknown protocol does not count, because it may have no reply.
     let unanswered = awaited()
         .map(|index| &trace.steps[index])
         .find(|step| step.delivered.is_none() || step.access != Access::Unknown);
     let has_exited = trace.ending(actor).is_some();
     if has_exited && unanswered.is_none() {
         let sent: BTreeSet<&StepName> = trace.steps_of(actor).map(|step| &step.name).collect();
-        let is_complete = profile.steps().iter().all(|usual| sent.contains(&usual.name));
-        if is_complete || (!profile.may_work_after(trace.answer(actor)) && silence >= QUIET) {
+        let has_sent_all = profile.steps().iter().all(|usual| sent.contains(&usual.name));
+        let has_ended_early = !profile.may_work_after(trace.answer(actor)) && silence >= QUIET;
+        if has_sent_all || has_ended_early {
             return RequestStatus::Finished;
         }
     }
@@ -124,6 +126,7 @@ pub fn waits_for_other(baseline: &Baseline, run: &ScheduledRun, actor: Actor) ->
     if let Some(key) = locks.wanted_by(trace, actor) {
         return locks.held_by(actor.other(), run.now()).any(|hold| hold.key == *key);
     }
+    // In a database, its statement is unanswered, and conflicts with a write or lock in the other's open transaction.
     let mut in_service = run.awaited().map(|index| &trace.steps[index]).filter(|step| step.delivered.is_some());
     in_service.any(|step| {
         let is_open = |lock: &Step| trace.open_transaction(lock.connection).any(|open| open == lock);
@@ -150,8 +153,8 @@ fn sign_of_waiting(
     // A waiter may poll in a transaction, or subscribe to the release. Neither says what it is waiting for.
     let is_attempt = |step: &Step| !step.access.is_transaction_boundary() && !step.label.verb.ends_with("SUBSCRIBE");
     let (last, event) = steps.find(|(step, _)| is_attempt(step))?;
-    // A request that has exited after its last attempt has gone, unless it usually works on after its response.
-    let has_gone = run.trace.ending(actor).is_some_and(|(ended, _)| last.sent < ended) && !profile.has_late_steps;
+    // A request that exited after its last attempt has stopped waiting, unless it usually works on after its response.
+    let has_stopped = run.trace.ending(actor).is_some_and(|(ended, _)| last.sent < ended) && !profile.has_late_steps;
     let is_waiting = !profile.is_progress(last) || matches!(event, Some(LockAction::Refused(_)));
-    (is_waiting && !has_gone).then(|| Blocked::After(Some(last.name.label.clone())))
+    (is_waiting && !has_stopped).then(|| Blocked::After(Some(last.name.label.clone())))
 }

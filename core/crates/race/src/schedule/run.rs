@@ -2,6 +2,8 @@
 //!
 //! A proxy gets a [`Ticket`] for each step. With it, the proxy waits while the run [`holds`](ScheduledRun::holds) the
 //! step, asks for its [`fate`](ScheduledRun::fate), and then reports the delivery and the reply.
+//!
+//! A *trap* is a planned [`Preemption`] that has not happened yet. It *springs* when its step reaches a proxy.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -12,7 +14,7 @@ use crate::plan::Preemption;
 use crate::step::{Access, ObservedKeyChange, ReplyKind, Step};
 use crate::trace::{RequestEvent, RequestEventKind, RunTrace};
 
-/// A client that closes its connection sooner after a message never meant to wait for the reply.
+/// A client that closes its connection within this time of sending a message never meant to wait for the reply.
 const FIRE_AND_FORGET: Span = Span::from_millis(100);
 
 /// The state of one run of both requests.
@@ -26,7 +28,7 @@ pub struct ScheduledRun {
     pub turn_start: Time,
     /// Where each request stands.
     pub standing: PerActor<Standing>,
-    /// The preemptions that have not happened yet. The first is a *trap*: it springs when its step arrives.
+    /// The preemptions that have not happened yet, in order. Only the first can spring.
     pub traps: VecDeque<Preemption>,
     /// What a trap does to its step.
     pub effect: TrapEffect,
@@ -36,7 +38,7 @@ pub struct ScheduledRun {
     pub has_client_given_up: bool,
     /// The steps that have not been answered yet, or whose effect is still being observed.
     unanswered: BTreeSet<usize>,
-    /// The step of each piece of a reply that has not been passed on to its client.
+    /// For each chunk of a reply that a proxy has not yet passed on to the client, the index of its step.
     unreturned: Vec<usize>,
     /// The steps that are not to reach their service.
     fates: BTreeMap<usize, Fate>,
@@ -53,7 +55,7 @@ pub enum Standing {
     NotStarted,
     /// Its messages pass.
     Moving,
-    /// It lost its turn because it was blocked. If it wakes, its next step or reply is held.
+    /// It lost its turn while it was blocked, and has no message to hold yet. Its next step or reply makes it `Held`.
     Parked,
     /// One of its messages is held back.
     Held(Held),
@@ -68,7 +70,7 @@ pub struct Held {
     pub index: usize,
     /// Whether it is the step itself or its reply.
     pub direction: Direction,
-    /// Whether the schedule asks for this, and not just for one request to move at a time.
+    /// Whether a trap holds it. Otherwise it only waits for the turn, because its request was parked.
     pub is_preemption: bool,
 }
 
@@ -93,7 +95,7 @@ pub enum TrapEffect {
     Fail,
 }
 
-/// Refers to a step. It refers to nothing once its run is over.
+/// A proxy's handle for a step. A ticket from an earlier run is ignored.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Ticket {
     run: u64,
@@ -199,7 +201,8 @@ impl ScheduledRun {
         Ticket { run: self.number, index }
     }
 
-    /// Returns whether a message that is next on its connection has to wait. It is asked again until it need not.
+    /// Returns whether a step or its reply has to wait, and springs its trap if it has one. The proxy calls this when
+    /// the message is next on its connection, and again until the result is `false`.
     pub fn holds(&mut self, ticket: Ticket, direction: Direction) -> bool {
         let index = ticket.index;
         if ticket.run != self.number || self.fates.contains_key(&index) {
@@ -217,6 +220,7 @@ impl ScheduledRun {
                 self.standing[actor] = Standing::Held(Held { index, direction, is_preemption: false });
                 true
             }
+            // A freeze holds every step that was sent after the paused one, but lets replies pass.
             _ => {
                 self.is_frozen
                     && direction == Direction::Request
@@ -227,7 +231,10 @@ impl ScheduledRun {
 
     /// Returns what to do with a step that no longer has to wait.
     pub fn fate(&self, ticket: Ticket) -> Fate {
-        self.fates.get(&ticket.index).filter(|_| ticket.run == self.number).copied().unwrap_or(Fate::Deliver)
+        match self.fates.get(&ticket.index) {
+            Some(fate) if ticket.run == self.number => *fate,
+            _ => Fate::Deliver,
+        }
     }
 
     /// Notes that a step has been passed on. Unless `is_awaited`, no reply will come, and it is settled at once.
@@ -252,6 +259,7 @@ impl ScheduledRun {
     /// Notes what a Redis step did to its keys, which also shows whether it was a write.
     pub fn observe(&mut self, ticket: Ticket, keys: Vec<ObservedKeyChange>) {
         let Some(step) = self.step(ticket) else { return };
+        // A command that is answered with `OK` counts as a write even if it stored the same value again.
         let is_confirmed_write = step.access == Access::Read && step.reply == Some(ReplyKind::Confirmed);
         if is_confirmed_write || keys.iter().any(|change| change.is_changed) {
             step.access = Access::Write;
@@ -266,12 +274,14 @@ impl ScheduledRun {
         }
     }
 
-    /// Notes that the proxy has a piece of the reply to a step.
+    /// Notes that the proxy has received a chunk of the reply to a step.
     pub fn begin_return(&mut self, ticket: Ticket) {
-        self.unreturned.extend((ticket.run == self.number).then_some(ticket.index));
+        if ticket.run == self.number {
+            self.unreturned.push(ticket.index);
+        }
     }
 
-    /// Notes that the proxy no longer has that piece.
+    /// Notes that the proxy has passed on or discarded a chunk of the reply to a step.
     pub fn end_return(&mut self, ticket: Ticket) {
         if let Some(position) =
             self.unreturned.iter().position(|index| ticket == Ticket { run: self.number, index: *index })
@@ -280,7 +290,7 @@ impl ScheduledRun {
         }
     }
 
-    /// Notes that the client has closed `connection`. What it was still waiting for is never delivered.
+    /// Notes that the client has closed `connection`. The steps that it was still waiting for are dropped.
     pub fn close(&mut self, connection: u64) {
         let now = self.now;
         let is_abandoned = |step: &Step| {
@@ -310,7 +320,7 @@ impl ScheduledRun {
         self.is_queued(index) || held.is_some_and(|held| held.index == index)
     }
 
-    /// Applies the next trap to the step at `index`, and returns whether that has to wait.
+    /// Applies the next trap to the step at `index`, and returns whether the step has to wait.
     fn spring(&mut self, actor: Actor, index: usize, direction: Direction) -> bool {
         self.traps.pop_front();
         if self.effect == TrapEffect::Fail {
@@ -325,6 +335,6 @@ impl ScheduledRun {
     }
 
     fn step(&mut self, ticket: Ticket) -> Option<&mut Step> {
-        self.trace.steps.get_mut(ticket.index).filter(|_| ticket.run == self.number)
+        if ticket.run == self.number { self.trace.steps.get_mut(ticket.index) } else { None }
     }
 }

@@ -27,7 +27,7 @@ pub fn identify(run: &ScheduledRun, baseline: Option<&Baseline>, step: &Step) ->
     let inferred = match (step.origin, run.standing[other], baseline) {
         (Origin::Action(actor), ..) => return Sender { actor, is_inferred: false },
         (_, Standing::Held(held), Some(baseline)) => {
-            is_own_work(run, baseline, &run.trace.steps[held.index], step).then_some(other)
+            belongs_to_held_request(run, baseline, &run.trace.steps[held.index], step).then_some(other)
         }
         (_, Standing::Parked | Standing::Moving, Some(baseline)) if !awaits_reply(run, other) => {
             Some(likelier_sender(run, baseline, step))
@@ -37,8 +37,9 @@ pub fn identify(run: &ScheduledRun, baseline: Option<&Baseline>, step: &Step) ->
     Sender { actor: inferred.unwrap_or(step.actor), is_inferred: inferred.is_some() }
 }
 
-/// Returns whether `step` belongs to the request that is waiting for `held`, as the renewal of its lease does.
-fn is_own_work(run: &ScheduledRun, baseline: &Baseline, held: &Step, step: &Step) -> bool {
+/// Returns whether `step` belongs to the request that is paused at `held`, as the renewal of its lease does, and not to
+/// the *moving* request, which has the turn.
+fn belongs_to_held_request(run: &ScheduledRun, baseline: &Baseline, held: &Step, step: &Step) -> bool {
     let moving = || run.trace.steps_of(step.actor);
     let has_other_connection =
         moving().any(|own| own.label.service == step.label.service && own.connection != step.connection);
@@ -72,7 +73,8 @@ fn likelier_sender(run: &ScheduledRun, baseline: &Baseline, step: &Step) -> Acto
         .find(|earlier| earlier.access == Access::Begin && earlier.touches.is_empty());
     let on_connection = || trace.steps.iter().rev().filter(|earlier| earlier.connection == step.connection);
     // On a shared connection, the previous sender says nothing about the next.
-    let previous = on_connection().next().filter(|_| !on_connection().any(|earlier| earlier.is_queued));
+    let is_shared = on_connection().any(|earlier| earlier.is_queued);
+    let previous = if is_shared { None } else { on_connection().next() };
     only(|actor| !awaits_reply(run, actor))
         .or(begin.map(|begin| begin.actor))
         .or_else(|| only(|actor| expects(run, baseline, actor, step)))
@@ -98,6 +100,7 @@ fn awaits_reply(run: &ScheduledRun, actor: Actor) -> bool {
 fn expects(run: &ScheduledRun, baseline: &Baseline, actor: Actor, step: &Step) -> bool {
     let usual = || baseline.profiles[actor].known_steps();
     let name = run.trace.next_name(actor, &step.name.label, &Names::default());
+    // Its last conditional write, such as `SET lock NX`, usually succeeds but had no effect this time.
     let is_refused = run.trace.steps_of(actor).rev().find(|last| last.is_conditional).is_some_and(|last| {
         let usually_writes = usual().any(|usual| usual.name.label == last.name.label && usual.took_effect());
         usually_writes && !last.keys.is_empty() && !last.took_effect()

@@ -1,4 +1,8 @@
 //! Decides whether the turn should pass to the other request, and whether a run is over.
+//!
+//! A request's [`Standing`] is what the schedule has done to it. It is *held* while a proxy keeps back one of its
+//! messages. It is *parked* if it lost the turn while it was blocked, as on a lock, and has had no message since. Its
+//! [`RequestStatus`] is what its steps show. *Silence* is the time since either request last made progress.
 
 use locklab_history::time::Span;
 
@@ -13,39 +17,39 @@ use crate::problem::Problem;
 /// Two requests that wait for each other for this long are in a deadlock.
 pub const DEADLOCK: Span = Span::from_secs(6);
 
-/// The work that follows an answer has been dropped if it makes no progress for this long.
-const DROPPED: Span = Span::from_secs(3);
+/// After this much silence, the background job of an action that has exited is assumed to have been dropped.
+const DROPPED_JOB_SILENCE: Span = Span::from_secs(3);
 
-/// A request may be silent for at least this long, because it may be sleeping between two attempts.
+/// The longest time for which a client is assumed to sleep between two attempts to take a lock.
 const LONGEST_BACKOFF: Span = Span::from_secs(30);
 
 /// Why the requests stopped taking turns.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Ending {
-    /// The caller's condition holds.
+    /// The condition `is_reached` of [`RunSituation::of`] holds.
     Reached,
     /// Every request that is to run has finished its work.
     Finished,
     /// A client has timed out.
     GaveUp,
-    /// They are seen to wait for a lock that will not be released.
+    /// A request is seen to wait for a lock that will not be released.
     Stuck(Problem),
-    /// They have made no progress for this long, and no step says why.
+    /// Neither request has made progress for this long, and no step says why.
     Silent(Span),
 }
 
-/// Which requests run.
+/// Which requests take turns.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Cast {
+pub enum Participants {
     /// Both: one that has not started does so when it gets the turn.
     Both,
     /// Only those that have been started.
     Started,
 }
 
-/// What the driver knows about the user's commands, and the trace does not show.
+/// What the driver knows about the user's shell commands, and the trace does not show.
 #[derive(Clone, Debug)]
-pub struct Commands {
+pub struct UserCommands {
     /// Whether each action is still running.
     pub is_running: PerActor<bool>,
     /// Whether there is a `done` command, which tells when the work that follows a response is over.
@@ -57,7 +61,7 @@ pub struct Commands {
 pub struct RunSituation {
     /// The request that has the turn.
     pub actor: Actor,
-    /// Its status.
+    /// The status of `actor`.
     pub own: RequestStatus,
     /// Whether the other request could use the turn.
     pub can_other_move: bool,
@@ -75,8 +79,8 @@ impl RunSituation {
     pub fn of(
         baseline: &Baseline,
         run: &ScheduledRun,
-        commands: &Commands,
-        cast: Cast,
+        commands: &UserCommands,
+        participants: Participants,
         limit: Span,
         is_reached: impl Fn(&ScheduledRun) -> bool,
     ) -> RunSituation {
@@ -85,20 +89,25 @@ impl RunSituation {
         let progress = last_progress_of_both(baseline, run);
         let silence = run.now().since(progress);
         let own = status(baseline, run, actor, run.turn_start);
-        // A worker that was refused a lock may have dropped its job. With `done`, the user says when work is over.
-        let is_dropped = |actor: Actor| !commands.is_running[actor] && (commands.has_done || silence > DROPPED);
+        // A worker that was refused a lock looks blocked, but may have dropped its job. If there is a `done` command,
+        // the driver runs it to find out, so there is no need to wait for the silence.
+        let may_have_dropped_job =
+            |actor: Actor| !commands.is_running[actor] && (commands.has_done || silence > DROPPED_JOB_SILENCE);
         let has_ended = |actor: Actor, status: &RequestStatus| match status {
             RequestStatus::Finished | RequestStatus::Idle => true,
-            RequestStatus::Working | RequestStatus::Blocked(_) => is_dropped(actor) && run.awaited().next().is_none(),
+            RequestStatus::Working | RequestStatus::Blocked(_) => {
+                may_have_dropped_job(actor) && run.awaited().next().is_none()
+            }
             RequestStatus::Held => false,
         };
         let has_other_ended = match run.standing[other] {
-            Standing::NotStarted => cast == Cast::Started,
+            Standing::NotStarted => participants == Participants::Started,
             Standing::Finished => true,
             _ => has_ended(other, &status(baseline, run, other, progress)),
         };
         let can_other_move = match run.standing[other] {
-            Standing::NotStarted => cast == Cast::Both,
+            Standing::NotStarted => participants == Participants::Both,
+            // A parked request is probably waiting for this one, so it gets the turn only when this one has ended.
             Standing::Parked => own == RequestStatus::Finished || (own == RequestStatus::Idle && !has_other_ended),
             Standing::Held(_) => true,
             Standing::Moving | Standing::Finished => false,
@@ -108,13 +117,13 @@ impl RunSituation {
         } else if is_reached(run) {
             Some(Ending::Reached)
         } else {
-            stall(baseline, run, silence, limit)
+            ending_after_silence(baseline, run, silence, limit)
         };
         RunSituation { actor, is_over: has_ended(actor, &own) && has_other_ended, own, can_other_move, ending }
     }
 }
 
-/// Returns for how long the requests may make no progress in a trial of this kind.
+/// Returns the silence that ends a trial of this kind. A pause trial waits long enough to outlast a client's backoff.
 pub fn silence_limit(kind: Kind, options: &RaceOptions) -> Span {
     match kind {
         Kind::Error | Kind::Expiry => DEADLOCK,
@@ -123,7 +132,9 @@ pub fn silence_limit(kind: Kind, options: &RaceOptions) -> Span {
 }
 
 /// Returns the ending of a run that has made no progress for `silence`, if that is long enough for one.
-fn stall(baseline: &Baseline, run: &ScheduledRun, silence: Span, limit: Span) -> Option<Ending> {
+///
+/// If each request waits for the other, [`DEADLOCK`] is long enough. Any other ending needs the whole `limit`.
+fn ending_after_silence(baseline: &Baseline, run: &ScheduledRun, silence: Span, limit: Span) -> Option<Ending> {
     if silence < DEADLOCK.min(limit) {
         return None;
     }
