@@ -1,4 +1,5 @@
-//! How a request uses an entry. The log has no replies, so this decides what the request can show about a lock.
+//! How a request uses an [`Entry`]: the key or member that stores a lock. The log has no replies, so the kind of access
+//! determines what the request can show about that lock.
 
 use super::entry::Entry;
 use super::request::Request;
@@ -12,7 +13,7 @@ const MAX_ARGUMENTS: usize = 32;
 pub(super) enum Access {
     /// Nothing is written.
     Read,
-    /// The entry is written only if it does not exist. The log does not show whether it did.
+    /// A write that fails if the entry exists, such as `SET NX`. The log does not show whether it failed.
     Conditional,
     /// A script has read the entry and then written it, which shows that its test passed.
     Checked,
@@ -28,8 +29,10 @@ pub(super) enum Access {
 
 impl Access {
     /// Classifies the commands that a request ran on an entry, if it ran any.
-    pub fn of(request: &Request, entry: &Entry) -> Option<Access> {
-        request.calls_on(entry).next()?;
+    pub fn classify(request: &Request, entry: &Entry) -> Option<Access> {
+        if request.calls_on(entry).count() == 0 {
+            return None;
+        }
         if request.calls_on(entry).any(|call| call.syntax.verb == Verb::Unknown) {
             return Some(Access::Unknown);
         }
@@ -40,8 +43,9 @@ impl Access {
         if is_bulk {
             return Some(Access::BulkWrite);
         }
-        // That a member is new says nothing about the rest of its key.
-        if write.verb == Verb::Create && write.members.is_empty() == entry.member.is_none() {
+        // `HSETNX` is conditional for its field, but not for the whole key, which may have other fields.
+        let has_same_scope = write.members.is_empty() == entry.member.is_none();
+        if write.verb == Verb::Create && has_same_scope {
             return Some(Access::Conditional);
         }
         let mut before_write = request.calls_on(entry).take_while(|call| !call.syntax.writes());

@@ -1,4 +1,7 @@
-//! What each argument of a lock's request means. Reports and drafts show only these meanings, never the values.
+//! What each argument of a lock's request means: in `SET order:7 9f86d081 NX PX 30000`, the key, the token and the TTL.
+//!
+//! Output is built from these meanings, so that it never has a token or a stored value. The request's [`Hold`], which
+//! is its sender's use of the lock, supplies the key, token and TTL to compare with.
 
 use locklab_history::time::Span;
 use locklab_history::wire::{Bytes, Command};
@@ -34,7 +37,7 @@ pub(super) enum Argument {
     Script,
     /// The lock's key.
     Key,
-    /// The member that names the lock.
+    /// The field or member that is the lock, as `job` in `HSETNX locks job token`.
     Member(Bytes),
     OtherKey(Bytes),
     /// The owner token.
@@ -49,8 +52,8 @@ pub(super) enum Argument {
     Unknown,
 }
 
-/// A placeholder of a definition, which a number stands for if `number * unit` is within `tolerance` of `expected`.
-/// These three are in microseconds.
+/// A placeholder of a lock definition, such as `{ttl_ms}`. A number matches it if `number * unit` is within `tolerance`
+/// of `expected`. All three are in microseconds.
 struct TimePlaceholder {
     name: &'static str,
     unit: u64,
@@ -66,13 +69,13 @@ pub(super) fn arguments(hold: &Hold, request: &Request) -> Vec<Argument> {
 fn meaning(hold: &Hold, request: &Request, index: usize) -> Argument {
     let argument = &request.command.args()[index];
     let text = argument.to_string_lossy();
-    let number = text.parse().map_or(Argument::Unknown, |number| number_meaning(number, hold, request));
+    let as_number = text.parse().map_or(Argument::Unknown, |number| number_meaning(number, hold, request));
     let is_expiry = match request.syntax() {
         Some(syntax) => syntax.expiry_index == Some(index),
-        // If a script gets a token that equals its TTL, the token is taken to come first.
+        // A script's token can equal its TTL. Of two equal arguments, the second is then taken for the TTL.
         None => {
             let mut earlier_values = request.command.args()[..index].iter().skip(request.first_value_index());
-            matches!(number, Argument::Time { .. }) && earlier_values.any(|value| value == argument)
+            matches!(as_number, Argument::Time { .. }) && earlier_values.any(|value| value == argument)
         }
     };
     match index {
@@ -82,7 +85,7 @@ fn meaning(hold: &Hold, request: &Request, index: usize) -> Argument {
             let key_count = request.first_value_index().saturating_sub(FIRST_SCRIPT_KEY_INDEX);
             Argument::Word(key_count.to_string())
         }
-        _ if is_expiry => number,
+        _ if is_expiry => as_number,
         _ if *argument == hold.entry().key => Argument::Key,
         _ if index < request.first_value_index() => Argument::OtherKey(argument.clone()),
         _ if hold.entry().member.as_ref() == Some(argument) => Argument::Member(argument.clone()),
@@ -91,7 +94,7 @@ fn meaning(hold: &Hold, request: &Request, index: usize) -> Argument {
             Argument::Word(text.to_ascii_uppercase())
         }
         _ if request.is_script && is_among(argument, &BOOLEANS) => Argument::Word(text),
-        _ => number,
+        _ => as_number,
     }
 }
 
@@ -126,7 +129,7 @@ pub(super) fn redacted(hold: &Hold, request: &Request, key: &str, token: &str) -
         words.push(match argument {
             Argument::Word(word) => word,
             Argument::Member(member) => without_ids(&member.to_string_lossy()),
-            Argument::Script if request.lacks_call() => HIDDEN.to_owned(),
+            Argument::Script if request.lacks_eval_line() => HIDDEN.to_owned(),
             Argument::Script => request.shape().chars().take(SHOWN_SCRIPT_CHARS).collect(),
             Argument::Key => key.to_owned(),
             Argument::Token => token.to_owned(),
@@ -145,7 +148,7 @@ pub(super) fn describe(hold: &Hold, request: &Request, key: &str, token: &str) -
     if inner.is_empty() { command.to_string() } else { format!("{command} ({inner})") }
 }
 
-/// Returns the names of the commands that a script ran on the lock's key, such as `GET, DEL`. Empty for no script.
+/// Returns the names of the commands that a script ran on the lock's key, such as `GET, DEL`, or else nothing.
 pub(super) fn script_commands(hold: &Hold, request: &Request) -> String {
     if !request.is_script {
         return String::new();

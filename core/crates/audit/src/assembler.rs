@@ -1,6 +1,7 @@
 //! Groups the lines of a log into requests. `MONITOR` prints the commands of a script after the line that calls it.
 //!
-//! A log that was filtered by key lacks that line if the script builds the key. Only time then separates two scripts.
+//! Those commands have `[0 lua]` in place of a connection. A log filtered with `grep KEY` lacks the `EVAL` line
+//! of a script that builds the key itself. Only a pause between two lines then separates two scripts.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -17,8 +18,8 @@ const MAX_TRANSACTIONS: usize = 10_000;
 const MAX_SCRIPT_COMMANDS: usize = 10_000;
 const MAX_SCRIPT_BYTES: usize = 16 << 20;
 
-/// The longest time between two lines of one script. They are microseconds apart unless the server is descheduled, so
-/// the lower limit applies once the log is known to lack calls.
+/// The longest time between two lines of one script. They are microseconds apart unless the server is descheduled. The
+/// stricter limit applies once the log is known to lack `EVAL` lines.
 const MAX_SCRIPT_PAUSE: Span = Span::from_millis(50);
 const MAX_FILTERED_SCRIPT_PAUSE: Span = Span::from_millis(2);
 
@@ -31,7 +32,7 @@ pub(super) struct Assembler {
     script_bytes: usize,
     /// The time of the last line.
     last: Option<Time>,
-    /// Whether a script without its call has followed a request that cannot have run it.
+    /// Whether the log is known to lack `EVAL` lines: a `[0 lua]` line came when no called script was running.
     is_filtered: bool,
     /// Whether a line of the current script may have been unreadable.
     is_interrupted: bool,
@@ -48,8 +49,9 @@ impl Assembler {
     pub fn push(&mut self, line: Line) -> Result<Option<Request>, StrayScriptCommand> {
         let pause = self.last.replace(line.at).map_or(Span::ZERO, |last| line.at.since(last));
         let mut is_in_transaction = false;
-        if let Some(source) = &line.source {
-            is_in_transaction = self.track_transaction(&line.command.name(), source);
+        // Only a client's own command has a connection. The other branches handle a `[0 lua]` line.
+        if let Some(connection) = &line.connection {
+            is_in_transaction = self.track_transaction(&line.command.name(), connection);
         } else if self.is_interrupted && pause <= MAX_SCRIPT_PAUSE {
             return Err(StrayScriptCommand);
         } else if let Some(open) = &mut self.open {
@@ -63,7 +65,7 @@ impl Assembler {
                 open.add_call(line.command);
                 return Ok(None);
             }
-            self.is_filtered |= !open.is_script || open.lacks_call();
+            self.is_filtered |= !open.is_script || open.lacks_eval_line();
         }
         self.is_interrupted = false;
         self.script_bytes = 0;
@@ -85,16 +87,16 @@ impl Assembler {
     }
 
     /// Returns whether the connection is in a transaction after this command.
-    fn track_transaction(&mut self, command_name: &str, source: &Arc<str>) -> bool {
+    fn track_transaction(&mut self, command_name: &str, connection: &Arc<str>) -> bool {
         match command_name {
             "WATCH" | "MULTI" if self.transactions.len() < MAX_TRANSACTIONS => {
-                self.transactions.insert(source.clone());
+                self.transactions.insert(connection.clone());
             }
             "EXEC" | "DISCARD" | "UNWATCH" => {
-                self.transactions.remove(source);
+                self.transactions.remove(connection);
             }
             _ => {}
         }
-        self.transactions.contains(source)
+        self.transactions.contains(connection)
     }
 }

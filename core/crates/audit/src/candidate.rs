@@ -1,4 +1,5 @@
-//! Decides from which request on an entry is followed.
+//! Decides whether a request may have taken or renewed a lock, so that the audit starts to follow its [`Entry`]: the
+//! key, or the member of it, that stores the lock. The [`Hold`] constructors test this on a model of Redis.
 
 use std::sync::Arc;
 
@@ -18,16 +19,17 @@ pub(super) struct Candidate {
 }
 
 /// A request for a key, with what else is known about that key.
-pub(super) struct Sighting<'a> {
+pub(super) struct KeyUse<'a> {
     pub key: &'a Bytes,
     pub request: &'a Arc<Request>,
-    /// The reads and expiries that came before.
+    /// The last few requests for the key, mostly reads and `EXPIRE`s.
     pub earlier: &'a [Arc<Request>],
-    /// Whether the user has named the key as a lock.
+    /// Whether the user has selected the key with `--key`.
     pub is_named: bool,
 }
 
-impl Sighting<'_> {
+impl KeyUse<'_> {
+    /// Returns the entry to follow, if the request may have taken or renewed a lease.
     pub fn candidate(&self) -> Option<Candidate> {
         let whole = Entry::whole(self.key);
         let write = self.request.calls_on(&whole).find(|call| call.syntax.writes())?;
@@ -36,28 +38,28 @@ impl Sighting<'_> {
             return self.script_entry(member).map(|entry| Candidate { entry, is_read_then_set: false });
         }
         let entry = Entry { key: self.key.clone(), member };
-        let access = Access::of(self.request, &entry)?;
+        let access = Access::classify(self.request, &entry)?;
         let may_be_lease = match access {
-            // Any use of a set looks like a lock, because no member is added twice.
+            // Every `SADD` is conditional, so it suggests a lock only if the user has selected the key.
             Access::Conditional => self.is_named || entry.member.is_none() || write.command.name() != "SADD",
             Access::Blind if write.syntax.verb == Verb::Expire => self.is_named,
-            Access::Blind => self.follows_test(&entry) && Hold::begin(&entry, self.request).is_some(),
+            Access::Blind => self.follows_test(&entry) && Hold::from_acquire(&entry, self.request).is_some(),
             Access::Read | Access::Checked | Access::BulkRead | Access::BulkWrite | Access::Unknown => false,
         };
         may_be_lease.then_some(Candidate { entry, is_read_then_set: access == Access::Blind && !self.is_named })
     }
 
-    /// Returns the entry of a script whose first write names `member`.
+    /// Returns what a script locks: the whole key, or the `member` that its first write names. `None` if neither.
     fn script_entry(&self, member: Option<Bytes>) -> Option<Entry> {
         let whole = Entry::whole(self.key);
-        // A script that tests only the member that it was given leaves the other members to other locks.
-        let is_one_of_many = member.as_ref().is_some_and(|member| {
+        // If the script tests only the member that it was given, each member of the key is a separate lock.
+        let locks_one_member = member.as_ref().is_some_and(|member| {
             let mut tests = self.request.calls_on(&whole).take_while(|call| !call.syntax.writes());
             self.request.presents(member) && tests.all(|test| test.syntax.members.contains(member))
         });
-        let renews =
-            Access::of(self.request, &whole) == Some(Access::Checked) && Hold::inherit(&whole, self.request).is_some();
-        if renews || (!is_one_of_many && self.script_acquires(&whole)) {
+        let reads_then_writes = Access::classify(self.request, &whole) == Some(Access::Checked);
+        let renews = reads_then_writes && Hold::from_renewal(&whole, self.request).is_some();
+        if renews || (!locks_one_member && self.script_acquires(&whole)) {
             return Some(whole);
         }
         let entry = Entry { key: self.key.clone(), member: Some(member?) };
@@ -65,19 +67,22 @@ impl Sighting<'_> {
     }
 
     fn script_acquires(&self, entry: &Entry) -> bool {
-        match Access::of(self.request, entry) {
-            Some(Access::Conditional | Access::Checked) => Hold::begin(entry, self.request).is_some_and(|hold| {
-                let stores_token = hold.has_unique_token() && self.request.presents(&hold.token);
-                entry.member.is_none() || stores_token || self.is_named
-            }),
-            Some(Access::Blind) => Hold::assigned(entry, self.request).is_some(),
+        match Access::classify(self.request, entry) {
+            Some(Access::Conditional | Access::Checked) => {
+                Hold::from_acquire(entry, self.request).is_some_and(|hold| {
+                    // Scripts often add members to ordinary collections, so a member needs a token to count as a lock.
+                    let stores_token = hold.has_unique_token() && self.request.presents(&hold.token);
+                    entry.member.is_none() || stores_token || self.is_named
+                })
+            }
+            Some(Access::Blind) => Hold::from_blind_write(entry, self.request).is_some(),
             None | Some(Access::Read | Access::BulkRead | Access::BulkWrite | Access::Unknown) => false,
         }
     }
 
     /// Returns whether the writer has read the entry. For a named key, it may have used another connection of a pool.
     fn follows_test(&self, entry: &Entry) -> bool {
-        let mut reads = self.earlier.iter().filter(|read| Access::of(read, entry) == Some(Access::Read));
+        let mut reads = self.earlier.iter().filter(|read| Access::classify(read, entry) == Some(Access::Read));
         reads.any(|read| self.is_named || (entry.member.is_none() && read.shares_connection(self.request)))
     }
 }

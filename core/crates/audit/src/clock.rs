@@ -1,11 +1,11 @@
-//! The log's clock: which numbers are readings of it, and how a report shows it.
+//! Recognizes Unix times among the numbers in a log, and formats times for a report.
 
 use chrono::DateTime;
 use locklab_history::time::{LocalTime, Span, Time};
 
 use super::durations::{MICROS_PER_MILLI, MICROS_PER_SECOND};
 
-/// A number that is further from the log's clock is neither the current time nor the end of a lease.
+/// A number is taken for a time only if it is within this distance of the log's current time.
 const MAX_DISTANCE: Span = Span::from_secs(31 * 24 * 60 * 60);
 
 /// Seconds, milliseconds, microseconds and nanoseconds, each in microseconds.

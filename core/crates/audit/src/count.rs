@@ -1,9 +1,12 @@
-//! The events that are counted for each family.
+//! The events that are counted for each family of similar keys, such as `order:*`.
+//!
+//! An *entry* is the key or member that stores a lock, and a *hold* is one client's use of it. A *change* is a renewal
+//! or a release. An *owner check* is a read with which a client makes sure that it still holds the lock.
 
-/// Something that happens less often may be a coincidence.
+/// How often an event must occur to count as a pattern, and not as a coincidence.
 pub(super) const MIN_REPETITIONS: u64 = 3;
 
-/// Something that a family counts. One event can add to several counters.
+/// A counter of a family. One event can add to several counters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Count {
     // How holds begin.
@@ -17,13 +20,13 @@ pub(super) enum Count {
     ConditionalWrites,
     /// Acquires with a read and then a separate write.
     ReadThenWriteAcquires,
-    /// Acquires of an entry that had been released.
-    Retaken,
+    /// Acquires, by any client, of an entry that had been released.
+    Reacquired,
     /// Acquires of a released entry on another connection than its last holder's.
-    RetakenOnOtherConnection,
+    ReacquiredOnOtherConnection,
     /// Acquires of a released entry that stored another value than its last holder's.
-    RetakenWithOtherValue,
-    /// Acquires that stored another value than the last one on their connection, so that it is no fixed id.
+    ReacquiredWithOtherValue,
+    /// Acquires whose token differs from the previous one on their connection. Tokens are then not fixed client ids.
     ChangedTokens,
 
     // How clients wait.
@@ -41,7 +44,7 @@ pub(super) enum Count {
     RetriesWithSameToken,
     /// Acquires that came too long after a refusal on their connection to tell a retry from a new request.
     SlowRetries,
-    /// Waiters for which their key had no room, or that paused so long that they may have given up in between.
+    /// Waiters that were dropped because the list was full, or that paused so long that they may have given up.
     ForgottenWaiters,
     /// Waiters that got the key after its release.
     Handovers,
@@ -56,19 +59,19 @@ pub(super) enum Count {
     /// Released holds that never had an expiry.
     ReleasedWithoutTtl,
     /// Renewals and releases that presented the owner token, in time or late.
-    WithToken,
+    ChangesWithToken,
     /// Releases that presented the owner token in time.
     TokenReleases,
     /// Removals that did not present the holder's token, whoever sent them.
     TokenlessRemovals,
     /// Renewals and releases that followed a read of the value.
-    WithCheck,
+    OwnerChecks,
     /// Renewals and releases on the connection of the acquire.
-    SameConnection,
+    ChangesOnSameConnection,
     /// Renewals and releases on another connection than that of the acquire.
-    OtherConnection,
+    ChangesOnOtherConnection,
     /// Renewals and releases on a connection on which no lease had been acquired.
-    NewConnection,
+    ChangesOnNewConnection,
     /// Leases that expired, whether or not their holder came back.
     Expired,
     /// Leases that were deleted without their token, and whose holder is not known to have gone on working.
@@ -87,19 +90,19 @@ pub(super) enum Count {
     RemovedByRival,
 
     // What the audit could not follow.
-    /// Renewals and releases of a free key that no former holder accounts for.
+    /// Renewals and releases of a free key that cannot be attributed to a client whose lease had ended.
     ChangesWithoutHolder,
-    /// Failed renewals and releases, beside a holder, with a token that no attempt in the log had.
+    /// Failed renewals and releases of a held key, with a token that no known client has.
     UnknownTokens,
-    /// Holds that the log contradicted.
-    Resynchronized,
-    /// Owners that were added to a collection beside another one.
+    /// Holds that were discarded, because a later line contradicted the model of Redis.
+    Contradicted,
+    /// Owners that were added to a hash, set or sorted set that already had one, as in a semaphore.
     SecondOwners,
-    /// Commands that the model does not have.
+    /// Commands that the model of Redis does not implement.
     UnknownCommands,
-    /// Writes that stored something in a named key, but took no lease.
+    /// Writes that stored something in a key selected with `--key`, but took no lease.
     OtherWrites,
-    /// Entries that got a tracker.
+    /// Entries that got a [`Tracker`](crate::tracker::Tracker), which follows their holders.
     Entries,
     /// Entries that got no tracker at their first write, because their family's keys are hardly ever used again.
     SkippedEntries,

@@ -1,4 +1,5 @@
-//! Picks one acquire, one renewal and one release from the steps of a hold.
+//! Picks one acquire, one renewal and one release from a [`Hold`], which is one client's use of a lock. Reports show
+//! this *cycle* as the lock's commands. Each [`Step`] is one request of the client.
 
 use locklab_history::Phase;
 
@@ -10,7 +11,7 @@ const ATTEMPT_AND_EXPIRE: usize = 2;
 /// One use of an operation of a lock.
 pub(super) struct Operation<'a> {
     pub phase: Phase,
-    /// Its commands, with the owner check before them. Empty if the hold does not show the operation.
+    /// Its requests, such as the `GET` and the `DEL` of a release. Empty if the hold does not show the operation.
     pub steps: Vec<&'a Step>,
 }
 
@@ -20,13 +21,11 @@ pub(super) fn cycle(hold: &Hold) -> [Operation<'_>; 3] {
     let renewal = steps.iter().position(|step| step.phase == Phase::Renew && step.change != Change::None);
     let release = steps.iter().rposition(|step| step.phase == Phase::Release);
     let acquire = if hold.start == Start::Unseen { &[] } else { acquire_steps(steps) };
+    let steps_at = |index| with_owner_check(steps, index);
     [
         Operation { phase: Phase::Acquire, steps: hold.test.iter().chain(acquire).collect() },
-        Operation { phase: Phase::Renew, steps: renewal.map_or_else(Vec::new, |index| with_owner_check(steps, index)) },
-        Operation {
-            phase: Phase::Release,
-            steps: release.map_or_else(Vec::new, |index| with_owner_check(steps, index)),
-        },
+        Operation { phase: Phase::Renew, steps: renewal.map(steps_at).unwrap_or_default() },
+        Operation { phase: Phase::Release, steps: release.map(steps_at).unwrap_or_default() },
     ]
 }
 
@@ -38,11 +37,12 @@ fn acquire_steps(steps: &[Step]) -> &[Step] {
     if lacks_expiry && next_sets_expiry { &steps[..ATTEMPT_AND_EXPIRE] } else { std::slice::from_ref(attempt) }
 }
 
-/// Returns the step at `index`, with the step before it if that is its owner check.
+/// Returns the step at `index`, preceded by the read that checked the owner for it, if any. A script checks by itself.
 fn with_owner_check(steps: &[Step], index: usize) -> Vec<&Step> {
     let step = &steps[index];
-    let check =
-        steps[..index].last().filter(|previous| previous.phase == step.phase && previous.change == Change::None);
-    // A script makes its own check.
-    check.filter(|_| !step.request.is_script).into_iter().chain([step]).collect()
+    let is_owner_check = |previous: &Step| previous.phase == step.phase && previous.change == Change::None;
+    match steps[..index].last() {
+        Some(previous) if is_owner_check(previous) && !step.request.is_script => vec![previous, step],
+        _ => vec![step],
+    }
 }

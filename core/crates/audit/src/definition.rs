@@ -1,6 +1,8 @@
-//! Writes a lock definition from one cycle of a family: its acquire, a renewal and its release.
+//! Writes a lock definition from one *cycle* in the log: an acquire, a renewal and a release.
 //!
-//! The log shows the commands, but not what the client does with a reply, so every outcome is marked as assumed.
+//! The cycle comes from one [`Hold`], which is one client's use of the lock. The [`Family`] of similar keys supplies
+//! the timing. The log does not show what the client does with a reply, so each outcome, such as `-> nil: retry`, is
+//! marked as assumed. A *gap* is a part of the lock that the user has to add by hand.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -46,7 +48,7 @@ pub(super) struct Definition {
 }
 
 impl Definition {
-    /// Writes the lock of which `hold` is the sample. `sources` has the scripts of the log, by digest.
+    /// Writes the definition from the cycle of `hold`. `sources` has the scripts of the log, by digest.
     pub fn write(family: &Family, hold: &Hold, sources: &BTreeMap<String, String>) -> Definition {
         let mut writer = Writer {
             family,
@@ -112,7 +114,7 @@ enum Role {
 
 impl Role {
     /// Returns the role of the step at `index` in an operation.
-    fn of(step: &Step, index: usize) -> Role {
+    fn for_step(step: &Step, index: usize) -> Role {
         match step.phase {
             Phase::Acquire if index == 0 && step.change == Change::None => Role::Test,
             Phase::Acquire if index == 0 => Role::Attempt,
@@ -135,17 +137,12 @@ impl Role {
 impl Writer<'_> {
     /// Adds the heading and the commands of an operation.
     fn section(&mut self, operation: &Operation) {
+        let repeats_acquire_script =
+            |step: &&Step| step.request.is_script && self.hold.may_be_acquired_with(&step.request.shape());
         match operation.phase {
             Phase::Acquire => self.lines.push(Line { text: "acquire:".to_owned(), comment: None }),
-            // A repeated acquire may be a re-entry, which no timer sends.
-            Phase::Renew
-                if operation
-                    .steps
-                    .iter()
-                    .all(|step| self.hold.may_be_acquired_with(&step.request.shape()) && step.request.is_script) =>
-            {
-                return;
-            }
+            // Omit the section if there is no renewal, or if it may be the nested acquire of a reentrant lock.
+            Phase::Renew if operation.steps.iter().all(repeats_acquire_script) => return,
             Phase::Renew => {
                 let interval = fraction_of_ttl(self.family.renewal_intervals.median(), self.family.ttls.median());
                 let comment = tr!("assumed: a timer renews, and not the application");
@@ -162,7 +159,7 @@ impl Writer<'_> {
             self.gaps.push(tr!("The log shows no release.").into());
         }
         for (index, step) in operation.steps.iter().enumerate() {
-            self.command(step, Role::of(step, index));
+            self.command(step, Role::for_step(step, index));
         }
     }
 
@@ -174,6 +171,7 @@ impl Writer<'_> {
         let mut runnable = request.command.args().to_vec();
         if request.is_script {
             words[NAME_INDEX] = "EVAL".to_owned();
+            // The shape of a script is its digest.
             let Some(source) = self.sources.get(&request.shape()) else {
                 self.gaps.push(missing_source(self.hold, request, name));
                 return self.add_command_line(&words, None);
@@ -204,7 +202,7 @@ impl Writer<'_> {
         self.lines.push(Line { text: format!("    {}", words.join(" ")), comment });
     }
 
-    /// Returns an argument as a definition has it.
+    /// Returns an argument in the syntax of a definition, such as `{token}`.
     fn word(&mut self, argument: &Argument, script_name: &str) -> String {
         match argument {
             Argument::Word(word) => word.clone(),
@@ -258,7 +256,7 @@ impl Writer<'_> {
         }
     }
 
-    /// Returns the outcomes of an attempt that has just succeeded. A rival's attempt shows the reply of a refusal.
+    /// Returns the outcomes of an attempt that has just succeeded. Repeating it with another token shows a refusal.
     fn attempt_outcomes(&self, attempt: &Command, success: Option<String>) -> String {
         let rival_attempt: Command = attempt
             .args()
@@ -270,12 +268,12 @@ impl Writer<'_> {
         match refusal.reply() {
             Some(Reply::Nil) => "nil: retry, *: next".to_owned(),
             Some(Reply::Integer(0)) => retry_on_zero(),
-            // Any other refusal is recognized as not being the success. If that has no pattern either, 0 is assumed.
+            // Otherwise retry on any reply but the successful one. If no pattern matches that, assume that 0 refuses.
             _ => success.map_or_else(retry_on_zero, |success| format!("{success}: next, *: retry")),
         }
     }
 
-    /// Notes the parts of a lock that one cycle cannot show.
+    /// Adds a gap for each part of the lock that one cycle cannot show.
     fn note_limits(&mut self) {
         let hold = self.hold;
         if hold.steps.iter().any(|step| step.request.is_in_transaction) {
@@ -332,7 +330,7 @@ fn fraction_of_ttl(interval: Option<Span>, ttl: Option<Span>) -> String {
     if numerator == 1 { format!("{{ttl}}/{denominator}") } else { format!("{{ttl}}*{numerator}/{denominator}") }
 }
 
-/// Names a second key of a lock after the lock's own key, without the ids in it.
+/// Names a second key relative to the lock's key: beside `order:7`, `order:7:signal` becomes `{key}:signal`.
 fn other_key_name(key: &Bytes, lock_key: &Bytes) -> String {
     let name = without_ids(&key.to_string_lossy());
     let lock_name = without_ids(&lock_key.to_string_lossy());
@@ -344,8 +342,9 @@ fn other_key_name(key: &Bytes, lock_key: &Bytes) -> String {
     if is_per_call { format!("{{key}}:{suffix}:{{token}}") } else { format!("{{key}}:{suffix}") }
 }
 
+/// Returns the gap for a script whose source is not in the log.
 fn missing_source(hold: &Hold, request: &Request, name: &str) -> Remark {
-    if request.lacks_call() {
+    if request.lacks_eval_line() {
         let text = tr!("The log has the `[0 lua]` lines of a script without the line that calls it.");
         return Remark::new(text, tr!("Filter with `--key` instead."));
     }

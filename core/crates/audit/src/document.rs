@@ -1,4 +1,6 @@
 //! An audit as a document: the verdict, then each lock family with its commands, measurements and findings.
+//!
+//! A *family* is the keys that fit one pattern, such as `order:*`. The short report has to fit on one terminal screen.
 
 use locklab_explain::CauseKind;
 use locklab_history::Phase;
@@ -18,13 +20,13 @@ use super::statistics::{BUCKETS_PER_TTL, HoldTime, Longest, Margin, Statistics};
 /// The share of the TTL that one bar of a plot covers.
 const PERCENT_PER_BUCKET: usize = 100 / BUCKETS_PER_TTL;
 
-/// The number of other families that a report names.
+/// The number of names that a list shows before `...`.
 const MAX_NAMED: usize = 5;
 
-/// The number of locks for which a screen says why they were not understood.
+/// The number of locks for which the short report says why they were not understood.
 const MAX_NOT_UNDERSTOOD: usize = 3;
 
-/// The most families, findings and reasons for doubt that a screen lists together. Each takes about two lines.
+/// The most families, findings and reasons for doubt in the short report. Each takes about two lines.
 const MAX_SCREEN_ITEMS: usize = 8;
 
 impl AuditReport {
@@ -80,7 +82,7 @@ impl AuditReport {
         doc
     }
 
-    /// Returns how many of the first families a screen lists: at least one, if there is any.
+    /// Returns how many of the first families the short report lists: at least one, if there is any.
     fn families_on_screen(&self) -> usize {
         let mut items = 0;
         let fitting = self.families.iter().take_while(|family| {
@@ -214,7 +216,7 @@ impl FamilyReport {
         doc.if_room(Priority::Low, |doc| self.write_measurements(doc));
         self.write_unexamined(doc);
         for (index, finding) in self.findings.iter().enumerate() {
-            // The measurements matter more than the details of a further thing that has not happened.
+            // When space is short, first drop the details of accepted findings, and of further merely possible ones.
             let is_background = finding.accepted || (index > 0 && finding.status == Certainty::Possible);
             let tone = if finding.class == FindingClass::Defect && !finding.accepted {
                 TextTone::Error
@@ -370,7 +372,7 @@ impl Certainty {
 
 impl AuditFinding {
     fn title(&self) -> Text {
-        // A review knows that a holder has stopped, or that an operator has acted, and a log may not.
+        // The usual titles claim that the holder crashed or that an operator acted, which a log may not show.
         let is_ambiguous = self.class == FindingClass::Warning && self.status == Certainty::Probable;
         match self.id {
             CauseKind::Abandoned => tr!("A lease ran out unreleased"),
@@ -387,7 +389,7 @@ impl AuditFinding {
         FindingHeading { key: self.key(), title: tone.text(line).or_on_web(self.title()), tags }
     }
 
-    /// Says when the example began, and which client is A.
+    /// Writes the time and line at which the finding's example begins, and the address of its first client.
     fn write_origin(&self, doc: &mut Document) {
         let Some(first) = self.lines.first() else { return };
         let address =
@@ -404,7 +406,7 @@ impl AuditFinding {
         if self.status != Certainty::Possible {
             self.write_origin(doc);
         }
-        // Of a run of equal commands, such as renewals, a screen has only the last.
+        // Of a run of equal commands, such as renewals, the short report has only the last.
         let runs = self
             .lines
             .chunk_by(|line, next| !doc.is_full() && line.client == next.client && line.command == next.command);

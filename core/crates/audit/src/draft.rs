@@ -1,4 +1,5 @@
-//! A lock definition that is drafted from a log, with the times at which to review it.
+//! A lock definition that is drafted from a log, with the TTL and the hold time at which to review it. There is one for
+//! each [`Family`] of similar keys, such as `order:*`.
 
 use std::collections::BTreeMap;
 
@@ -16,7 +17,7 @@ use super::statistics::Longest;
 /// A lock definition for `locklab review`.
 #[derive(Clone, Debug, Serialize)]
 pub struct DraftDefinition {
-    /// The definition, with its comments in each language. It can contain the source of scripts, so no report has it.
+    /// The definition, with its comments in each language. Reports omit it, because it can contain scripts.
     #[serde(skip)]
     pub definition: Text,
     /// The median TTL, if the lock has one.
@@ -28,7 +29,7 @@ pub struct DraftDefinition {
 }
 
 impl DraftDefinition {
-    /// Drafts the lock of which `hold` is the sample. `sources` has the scripts of the log, by digest.
+    /// Drafts a lock from `hold`, which is one client's use of it. `sources` has the scripts of the log, by digest.
     pub(super) fn new(
         family: &Family,
         hold: &Hold,
@@ -38,8 +39,8 @@ impl DraftDefinition {
         let Definition { text, gaps } = Definition::write(family, hold, sources);
         let work = match longest {
             Longest::Exactly(time) | Longest::AtLeast(time) => Some(time),
-            // An overrun reassures nobody, even if there was a longer one.
-            Longest::Unknown => family.returns().hold_times.maximum(),
+            // Use the longest hold that outlasted its lease, if any. It is a lower bound, but already too long.
+            Longest::Unknown => family.late_holders().hold_times.maximum(),
         };
         let work = work.map(|time| Span::from_millis(time.as_millis().max(1)));
         DraftDefinition { definition: text, ttl: family.ttls.median(), work, gaps }

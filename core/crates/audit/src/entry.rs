@@ -4,8 +4,8 @@ use locklab_history::wire::Bytes;
 
 /// What an acquire tests and then writes: a key, or one member of a hash, set or sorted set.
 ///
-/// An acquire that tests a whole collection and then adds its token has the key as its entry. The member then names the
-/// owner, and not the lock.
+/// The entry of `HSETNX locks job token` is the member `job` of the key `locks`. If a script tests `EXISTS lock` and
+/// then runs `HSET lock token 1`, the entry is the whole key: that member identifies the owner, and not the lock.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Entry {
     pub key: Bytes,

@@ -1,4 +1,5 @@
-//! The log lines that a finding cites, so that it can be traced in the application's own logs.
+//! The log lines that a finding cites, so that it can be traced in the application's own logs. A finding's example has
+//! up to three clients, A, B and C. Each has one [`Hold`], which is its use of the lock.
 
 use locklab_history::time::Time;
 use serde::Serialize;
@@ -25,7 +26,7 @@ pub struct LogLine {
     pub time: String,
     /// The client's name in the example, or `?` if the sender is unknown.
     pub client: &'static str,
-    /// The client's address, unless the log lacks the call of its script.
+    /// The client's address, unless the log lacks the `EVAL` line of its script.
     pub address: Option<String>,
     /// The command, with a short name for the token.
     pub command: String,
@@ -35,7 +36,7 @@ impl LogLine {
     /// Cites a request of the client that has the hold at `index`.
     pub(super) fn new(holds: &[&Hold], index: usize, request: &Request) -> LogLine {
         let hold = holds[index];
-        // Only its order links such a request to the hold, and its connection speaks against that.
+        // The sender is unknown if the request lacks this client's token, and came on another client's connection.
         let is_unlinked =
             request.line > hold.acquire().line && !request.presents(&hold.token) && !hold.shares_connection(request);
         let is_contradicted = is_unlinked && holds.iter().any(|other| other.shares_connection(request));
@@ -44,7 +45,7 @@ impl LogLine {
             at: request.at,
             time: date_and_time(request.at),
             client: if is_contradicted { UNKNOWN_CLIENT } else { NAMES[index] },
-            address: request.source.as_ref().map(|source| source.replace(char::is_control, "?")),
+            address: request.connection.as_ref().map(|connection| connection.replace(char::is_control, "?")),
             command: describe(hold, request, &hold.entry().key.to_string_lossy(), &token_name(holds, index)),
         }
     }
@@ -55,7 +56,7 @@ impl LogLine {
     }
 }
 
-/// Returns the short name of a hold's token, which it shares with any earlier hold that has the same one.
+/// Returns the name that stands for a hold's token, such as `A-1`. Equal tokens get the same name.
 pub(super) fn token_name(holds: &[&Hold], index: usize) -> String {
     let first_user = holds.iter().position(|hold| hold.token == holds[index].token);
     format!("{}-1", NAMES[first_user.unwrap_or(index)])

@@ -1,4 +1,9 @@
-//! What the keys of one family have shown so far.
+//! The statistics of a *family*: the keys that fit one pattern, such as `order:*`.
+//!
+//! - An *entry* is the key or member that stores one lock, and a [`Hold`] is one client's use of it.
+//! - A [`Lapse`] is a hold whose lease ended before its release. If its client sends another request, it is a *late
+//!   holder*. The log rarely proves who sent a request, so the [`Basis`] says what suggests it, such as the token.
+//! - A *shape* identifies a script or a kind of command: a digest, or a name such as `DEL`. See [`Request::shape`].
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -10,19 +15,19 @@ use locklab_history::wire::Bytes;
 use super::count::{Count, MIN_REPETITIONS};
 use super::durations::Durations;
 use super::hold::{Change, Hold, Start, Step};
-use super::lapse::{Attribution, Basis, Ending, Lapse, Returns};
+use super::lapse::{Attribution, Basis, Ending, Lapse, LateHolders};
 use super::request::Request;
 
-/// A renewal is late if less than the TTL divided by this was left.
+/// A renewal is late if less than `ttl / LATE_RENEWAL_DIVISOR` remained of the lease.
 const LATE_RENEWAL_DIVISOR: u64 = 10;
 
-/// The limit on the scripts whose purpose is remembered, in case a client generates them.
+/// The limit on the remembered shapes, and on the command names, in case a client generates scripts.
 const MAX_SHAPES: usize = 64;
 
 /// The limit on the connections that are remembered as those of holders.
 const MAX_CONNECTIONS: usize = 256;
 
-/// A family with this many entries for each renewal or release is not worth a tracker for every new entry.
+/// With more entries than this per renewal or release, a family is write-only, and new entries are not followed.
 const MAX_ENTRIES_PER_CHANGE: u64 = 1_000;
 
 /// The identity of a family.
@@ -31,7 +36,7 @@ pub(super) struct FamilyId {
     pub database: u32,
     /// A pattern for the keys, such as `order:*`.
     pub name: String,
-    /// Entries that are read and then set are kept apart, so that a cache does not hide a lock with a similar name.
+    /// Whether the entries are taken with `GET` and then `SET`. Most are caches, which must not hide a similar lock.
     pub is_read_then_set: bool,
 }
 
@@ -39,9 +44,9 @@ pub(super) struct FamilyId {
 #[derive(Debug, Default)]
 pub(super) struct Family {
     counts: BTreeMap<Count, u64>,
-    /// The purpose of each command or script that has renewed or released a lease.
+    /// Whether each shape renews or releases, if it has done either.
     phases: BTreeMap<String, Phase>,
-    /// The scripts that have acquired a lease.
+    /// The shapes of the scripts that have acquired a lease.
     acquires: BTreeSet<String>,
     /// The connections on which a lease was acquired, up to a limit, each with its last token.
     connections: BTreeMap<Arc<str>, Bytes>,
@@ -58,14 +63,15 @@ pub(super) struct Family {
     pub open_margins: Durations,
     /// The time from the start of a lease, or its last renewal, to each renewal.
     pub renewal_intervals: Durations,
-    /// The holders that came back, by the evidence for that.
-    returns: BTreeMap<Attribution, Returns>,
+    /// The late holders, grouped by how their late requests were attributed to them.
+    late_holders: BTreeMap<Attribution, LateHolders>,
     /// The hold that shows most of the lock's commands.
     pub sample: Option<Hold>,
-    /// The first lease that went to another client without a known release, by the evidence that its holder came back.
-    successions: BTreeMap<Option<Attribution>, Lapse>,
+    /// For each attribution, the first lapse that may have overlapped the next holder. `None` is for clients that were
+    /// not seen again.
+    possible_overlaps: BTreeMap<Option<Attribution>, Lapse>,
     /// A hold without any expiry, if possible one whose acquire is known to have succeeded.
-    pub endless: Option<Hold>,
+    pub without_expiry: Option<Hold>,
 }
 
 /// How well a hold shows the commands of its lock. Greater is better, and the fields are in order of importance.
@@ -96,12 +102,12 @@ impl Family {
         self.total(Count::Holds)
     }
 
-    /// Returns the number of leases that expired, and whose holder is not among the `returns`.
-    pub fn abandoned(&self, returns: &Returns) -> u64 {
-        self.total(Count::Expired) - returns.overruns.count()
+    /// Returns the number of leases that expired, and whose holder is not among the `late_holders`.
+    pub fn abandoned(&self, late_holders: &LateHolders) -> u64 {
+        self.total(Count::Expired) - late_holders.overruns.count()
     }
 
-    /// Returns the number of entries that were written once, and never got a tracker.
+    /// Returns the number of entries that were written once, and were never followed.
     pub fn unfollowed(&self) -> u64 {
         self.total(Count::SkippedEntries).saturating_sub(self.total(Count::ResumedEntries))
     }
@@ -112,9 +118,9 @@ impl Family {
         self.total(Count::Entries) / MAX_ENTRIES_PER_CHANGE > changes && !self.has_tokens()
     }
 
-    /// Returns whether writers use their own values or others change them, as with a cache.
-    pub fn is_common_property(&self) -> bool {
-        let signs = [Count::OwnReads, Count::OtherConnection, Count::Overwritten, Count::ChangesWithoutHolder];
+    /// Returns whether writers read their own values back, or other clients change them.
+    pub fn looks_like_cache(&self) -> bool {
+        let signs = [Count::OwnReads, Count::ChangesOnOtherConnection, Count::Overwritten, Count::ChangesWithoutHolder];
         signs.into_iter().any(|count| self.has(count))
     }
 
@@ -133,32 +139,33 @@ impl Family {
         }
     }
 
-    /// Returns whether the removal that has cleared a lease may have been its holder's own release.
+    /// Returns whether the request that deleted a lease without its token may have been the holder's own release.
     fn may_be_own_release(&self, lapse: &Lapse) -> bool {
-        let names_key = |removal: &&Request| removal.calls_on(lapse.hold.entry()).next().is_some();
-        let Some(removal) = lapse.cleared_by.as_deref().filter(names_key) else { return false };
+        let Some(removal) = lapse.cleared_by.as_deref() else { return false };
+        let is_flush = removal.calls_on(lapse.hold.entry()).next().is_none();
         let is_release = |step: &Step| self.phase(&step.request.shape()).unwrap_or(step.phase) == Phase::Release;
         let releases_need_token =
             self.has(Count::TokenReleases) && self.total(Count::TokenlessRemovals) < MIN_REPETITIONS;
-        lapse.hold.shares_connection(removal) || !(releases_need_token || lapse.late_steps().any(is_release))
+        let suggests_other_sender = releases_need_token || lapse.late_steps().any(is_release);
+        !is_flush && (lapse.hold.shares_connection(removal) || !suggests_other_sender)
     }
 
     /// Remembers the connection on which `hold` was acquired.
     pub fn add_connection(&mut self, hold: &Hold) {
-        let Some(source) = &hold.acquire().source else { return };
-        if self.connections.get(source).is_some_and(|token| *token != hold.token) {
+        let Some(connection) = &hold.acquire().connection else { return };
+        if self.connections.get(connection).is_some_and(|token| *token != hold.token) {
             self.count(Count::ChangedTokens);
         }
         if self.connections.len() < MAX_CONNECTIONS {
-            self.connections.insert(source.clone(), hold.token.clone());
+            self.connections.insert(connection.clone(), hold.token.clone());
         }
     }
 
     /// Returns whether `request` came on a connection on which neither `hold` nor another lease was acquired.
     fn is_on_new_connection(&self, hold: &Hold, request: &Request) -> bool {
-        let is_unknown = request.source.as_ref().is_some_and(|source| !self.connections.contains_key(source));
-        // If the log lacks the connection of the acquire, any other may be the same.
-        is_unknown && hold.acquire().source.is_some() && !hold.shares_connection(request)
+        let is_unknown = request.connection.as_ref().is_some_and(|address| !self.connections.contains_key(address));
+        // If the log does not show the acquire's connection, `request` may have come on it.
+        is_unknown && hold.acquire().connection.is_some() && !hold.shares_connection(request)
     }
 
     pub fn add_purpose(&mut self, shape: String, phase: Phase) {
@@ -177,9 +184,9 @@ impl Family {
         self.phases.get(shape).copied()
     }
 
-    /// Records a change that the holder has made when `left` remained of its lease.
+    /// Records a step with which the holder changed its lease, of which `left` remained.
     ///
-    /// `shape` is that of the step's request, and `check` is the owner check that came before it, if any.
+    /// `shape` is that of the step's request, and `check` is the read of the owner that came before it, if any.
     pub fn add_step(&mut self, hold: &Hold, step: &Step, shape: String, left: Option<Span>, check: Option<&Step>) {
         if let Some(left) = left {
             self.margins.add(left);
@@ -188,25 +195,26 @@ impl Family {
             return;
         }
         let request = &step.request;
-        let is_first_script = hold.may_be_acquired_with(&shape);
-        let repeats_first_step =
-            is_first_script && request.names_on(hold.entry()) == hold.acquire().names_on(hold.entry());
-        if is_first_script && !repeats_first_step {
-            // The script has one branch for a free entry, and another for its own lease.
+        let has_acquire_shape = hold.may_be_acquired_with(&shape);
+        let repeats_acquire =
+            has_acquire_shape && request.names_on(hold.entry()) == hold.acquire().names_on(hold.entry());
+        if has_acquire_shape && !repeats_acquire {
+            // The same script ran other commands this time, so its first run was an acquire and not a renewal.
             self.add_acquire(shape.clone());
         }
         self.add_purpose(shape, step.phase);
-        // An argument can equal a count by chance, and a cache can be given the same value twice.
-        let is_vacated = step.change == Change::Deleted && hold.store.value().is_some();
-        let may_be_count = !hold.has_unique_token() && (is_first_script || is_vacated);
-        if hold.is_compared_by(request) && !repeats_first_step && !may_be_count {
-            self.count(Count::WithToken);
+        // Two things only resemble a comparison of the token: a cache that gets the same value twice, and an argument
+        // that equals a counter's value by chance.
+        let frees_but_keeps_key = step.change == Change::Deleted && hold.store.value().is_some();
+        let may_be_counter = !hold.has_unique_token() && (has_acquire_shape || frees_but_keeps_key);
+        if hold.is_compared_by(request) && !repeats_acquire && !may_be_counter {
+            self.count(Count::ChangesWithToken);
             if step.phase == Phase::Release {
                 self.count(Count::TokenReleases);
             }
         }
-        if check.is_some() || request.lacks_call() {
-            self.count(Count::WithCheck);
+        if check.is_some() || request.lacks_eval_line() {
+            self.count(Count::OwnerChecks);
         }
         self.count(connection_count(hold, request));
         if step.returns_old_value() {
@@ -220,7 +228,7 @@ impl Family {
     fn add_renewal(&mut self, hold: &Hold, step: &Step, left: Option<Span>) {
         self.count(Count::Renewals);
         if self.is_on_new_connection(hold, &step.request) {
-            self.count(Count::NewConnection);
+            self.count(Count::ChangesOnNewConnection);
         }
         self.renewal_intervals.add(step.request.at.since(hold.last().at));
         if let Some(left) = left
@@ -237,11 +245,11 @@ impl Family {
         self.measure_released(hold);
     }
 
-    /// Takes back the release of `hold`, which was counted but not measured, because it may not be the holder's.
+    /// Undoes the counts for the release of `hold`, because another client may have sent it. Its times were not added.
     pub fn withdraw_release(&mut self, hold: &Hold) {
         let release = hold.last();
         let connection = connection_count(hold, release);
-        let check = hold.ends_with_checked_step().then_some(Count::WithCheck);
+        let check = hold.ends_with_checked_step().then_some(Count::OwnerChecks);
         for count in [Count::Released, connection].into_iter().chain(check) {
             self.counts.insert(count, self.total(count).saturating_sub(1));
         }
@@ -251,11 +259,11 @@ impl Family {
     /// Records the times of a hold whose release has been counted.
     pub fn measure_released(&mut self, mut hold: Hold) {
         hold.is_doubtful = false;
-        if hold.is_endless() {
+        if hold.never_expires() {
             self.count(Count::ReleasedWithoutTtl);
         }
         if self.is_on_new_connection(&hold, hold.last()) {
-            self.count(Count::NewConnection);
+            self.count(Count::ChangesOnNewConnection);
         }
         self.hold_times.add(hold.last().at.since(hold.acquire().at));
         self.add_hold(hold);
@@ -273,7 +281,7 @@ impl Family {
     /// Records a hold whose lease ended before its release.
     pub fn add_lapse(&mut self, mut lapse: Lapse) {
         if lapse.basis == Some(Basis::Token) && lapse.hold.has_unique_token() {
-            self.count(Count::WithToken);
+            self.count(Count::ChangesWithToken);
         }
         if lapse.basis == Some(Basis::Token) && self.may_be_own_release(&lapse) {
             lapse.basis = Some(Basis::TokenAfterRemoval);
@@ -289,35 +297,36 @@ impl Family {
             Ending::Removed | Ending::Overtaken => false,
         };
         if may_have_overlapped {
-            self.successions.entry(attribution).or_insert_with(|| lapse.clone());
+            self.possible_overlaps.entry(attribution).or_insert_with(|| lapse.clone());
         }
         if lapse.ending == Ending::Cleared && lapse.basis != Some(Basis::Token) {
             self.count(Count::Cleared);
         }
         self.label_late_checks(&mut lapse);
         if let Some(attribution) = attribution {
+            // The holder's last request is one of these two, if the order of two releases is unknown.
             let mut releases = lapse.later_release.as_deref().into_iter().chain([lapse.hold.last()]);
             if releases.clone().any(|release| lapse.hold.shares_connection(release)) {
-                self.count(Count::SameConnection);
+                self.count(Count::ChangesOnSameConnection);
             } else if releases.all(|release| lapse.rivals.iter().any(|rival| rival.shares_connection(release))) {
                 self.count(Count::RemovedByRival);
             }
-            self.returns.entry(attribution).or_default().add(lapse.clone());
+            self.late_holders.entry(attribution).or_default().add(lapse.clone());
         }
-        // A late read or attempt may not belong to the hold, so it must not become a part of the sample.
+        // A late read or attempt may be another client's, so drop it before the hold can become the sample.
         if matches!(lapse.basis, None | Some(Basis::Read | Basis::ReadOnConnection | Basis::TokenInAttempt)) {
             lapse.hold.steps.retain(|step| step.request.at < lapse.ended || step.change != Change::None);
         }
         self.add_hold(lapse.hold);
     }
 
-    /// Returns the evidence that the holder of a lapse came back, if there is any.
+    /// Returns how the late requests of a lapse are attributed to its holder. `None` if it was not seen again.
     fn attribution(&self, lapse: &Lapse) -> Option<Attribution> {
         let basis = if lapse.ending == Ending::Overtaken { Basis::Race } else { lapse.basis? };
         let is_new = |request: &Request| self.is_on_new_connection(&lapse.hold, request);
         let is_on_new_connection = match (basis, &lapse.later_release) {
             (Basis::Elimination, Some(later_release)) => is_new(lapse.hold.last()) || is_new(later_release),
-            // A request that has changed another client's lease did harm, whoever sent it.
+            // A new connection casts doubt only on harmless requests: changing another's lease is bad from any sender.
             (Basis::Token | Basis::Elimination | Basis::Read, _) => {
                 lapse.late_steps().all(|step| step.change == Change::None && is_new(&step.request))
             }
@@ -326,7 +335,7 @@ impl Family {
         Some(Attribution { basis, is_on_new_connection })
     }
 
-    /// Gives each late step that changed nothing the purpose that its command or script has when it succeeds.
+    /// Labels each failed late step as a renewal or a release, by what its shape does when it succeeds.
     fn label_late_checks(&self, lapse: &mut Lapse) {
         for step in &mut lapse.hold.steps {
             if step.request.at >= lapse.ended && step.phase == Phase::Check {
@@ -338,6 +347,7 @@ impl Family {
 
     fn add_hold(&mut self, mut hold: Hold) {
         self.count(Count::Holds);
+        // If the script that began the hold is known to renew, the real acquire may have come before the log.
         if hold.start == Start::Ambiguous && self.phase(&hold.acquire().shape()) == Some(Phase::Renew) {
             self.count(Count::AmbiguousStarts);
             if !self.acquires_with(&hold.acquire().shape()) {
@@ -348,19 +358,19 @@ impl Family {
             self.count(Count::UnseenStarts);
             self.count(Count::Renewals);
         } else {
-            self.wait_times.add(hold.acquire().at.since(hold.asked));
+            self.wait_times.add(hold.acquire().at.since(hold.waiting_since));
         }
         if let Some(ttl) = hold.ttl {
             self.ttls.add(ttl);
         }
-        self.offer_endless(&hold);
+        self.offer_without_expiry(&hold);
         self.offer_sample(hold);
     }
 
     /// Keeps the last hold without an expiry, which is the one that may be stuck.
-    fn offer_endless(&mut self, hold: &Hold) {
-        if hold.is_endless() && (self.endless.is_none() || !hold.is_doubtful) {
-            self.endless = Some(hold.clone());
+    fn offer_without_expiry(&mut self, hold: &Hold) {
+        if hold.never_expires() && (self.without_expiry.is_none() || !hold.is_doubtful) {
+            self.without_expiry = Some(hold.clone());
         }
     }
 
@@ -383,13 +393,13 @@ impl Family {
         }
     }
 
-    /// Returns whether nothing so far speaks against this kind of evidence.
+    /// Returns whether `basis` can identify a sender, as far as the log has been read.
     pub fn may_trust(&self, basis: Basis) -> bool {
         match basis {
             Basis::Token | Basis::Race => true,
             Basis::ConnectionAndElimination => self.may_trust(Basis::Connection) || self.may_trust(Basis::Elimination),
             // Pools and multiplexers give a connection to several clients.
-            Basis::Connection => self.total(Count::OtherConnection) == 0,
+            Basis::Connection => self.total(Count::ChangesOnOtherConnection) == 0,
             // Some code also releases after a failed acquire.
             Basis::Elimination => self.total(Count::ChangesWithoutHolder) == 0,
             // A read may be a use of the value, or the start of the next attempt.
@@ -401,12 +411,12 @@ impl Family {
         }
     }
 
-    /// Returns the holders that came back, according to the evidence that the whole log has left credible.
-    pub fn returns(&self) -> Returns {
-        let mut all = Returns::default();
-        for (attribution, returns) in &self.returns {
+    /// Returns the late holders whose attribution is credible.
+    pub fn late_holders(&self) -> LateHolders {
+        let mut all = LateHolders::default();
+        for (attribution, late_holders) in &self.late_holders {
             if self.is_credible(*attribution) {
-                all.merge(returns);
+                all.merge(late_holders);
             }
         }
         all
@@ -414,26 +424,26 @@ impl Family {
 
     /// Returns examples of leases that went to another client while their holder may or may not have been working.
     pub fn ambiguous_lapses(&self) -> impl Iterator<Item = &Lapse> {
-        let is_ambiguous = |attribution: Option<Attribution>| !attribution.is_some_and(|it| self.is_credible(it));
-        self.successions.iter().filter(move |(attribution, _)| is_ambiguous(**attribution)).map(|(_, lapse)| lapse)
+        let overlaps = self.possible_overlaps.iter();
+        overlaps.filter(|(attribution, _)| !attribution.is_some_and(|it| self.is_credible(it))).map(|(_, lapse)| lapse)
     }
 
-    /// Returns whether a kind of evidence counts: nothing speaks against it, and the rest of the log speaks for it.
+    /// Returns whether the rest of the log supports an attribution, and does not contradict it.
     ///
-    /// A holder that came back by other evidence is left out of the figures, and gives at most a warning.
+    /// A late holder without a credible attribution is left out of the statistics, and causes at most a warning.
     fn is_credible(&self, attribution: Attribution) -> bool {
-        let Some(returns) = self.returns.get(&attribution) else { return false };
+        let Some(late_holders) = self.late_holders.get(&attribution) else { return false };
         let Attribution { basis, is_on_new_connection } = attribution;
         if is_on_new_connection && !self.explains_new_connection(basis) {
             return false;
         }
         let are_checks_usual =
-            self.has(Count::WithCheck) && 2 * self.total(Count::WithCheck) >= self.total(Count::Released);
-        // Unless holders change their connections, a request on another one may as well be a third client's.
-        let is_pooled = self.has(Count::OtherConnection);
+            self.has(Count::OwnerChecks) && 2 * self.total(Count::OwnerChecks) >= self.total(Count::Released);
+        // Without a connection pool, a request on another connection may as well be a third client's.
+        let is_pooled = self.has(Count::ChangesOnOtherConnection);
         let is_supported = match basis {
-            // Other requests than the late ones show that clients keep their connections.
-            Basis::Connection => self.total(Count::SameConnection) > returns.hold_times.count(),
+            // Requests in time, and not only the late ones, must show that clients keep their connections.
+            Basis::Connection => self.total(Count::ChangesOnSameConnection) > late_holders.hold_times.count(),
             Basis::Elimination => is_pooled,
             Basis::Read => is_pooled && are_checks_usual,
             Basis::ReadOnConnection => {
@@ -446,17 +456,17 @@ impl Family {
         is_supported && self.may_trust(basis)
     }
 
-    /// Returns whether the log gives a reason to take a request on a new connection for a former holder's.
+    /// Returns whether a request on a new connection can be a late holder's, and not that of a restarted client.
     fn explains_new_connection(&self, basis: Basis) -> bool {
         let changes = self.total(Count::Released) + self.total(Count::Renewals);
-        let is_usual = 2 * self.total(Count::NewConnection) > changes;
-        // A token that is made for one acquire does not survive a restart.
+        let is_usual = 2 * self.total(Count::ChangesOnNewConnection) > changes;
+        // If each acquire has a new token, a restarted client cannot know the old one.
         is_usual || (basis == Basis::Token && self.has(Count::ChangedTokens))
     }
 
     /// Returns whether the holders identify themselves with their owner token, which only a lock needs.
     pub fn has_tokens(&self) -> bool {
-        self.has(Count::WithToken)
+        self.has(Count::ChangesWithToken)
     }
 
     /// Returns the number of different commands and scripts that have released a lease.
@@ -472,7 +482,7 @@ impl Family {
         self.acquires.extend(other.acquires);
         self.connections.extend(other.connections);
         self.command_names.extend(other.command_names);
-        self.successions.extend(other.successions);
+        self.possible_overlaps.extend(other.possible_overlaps);
         self.open_margins.merge(&other.open_margins);
         self.ttls.merge(&other.ttls);
         self.hold_times.merge(&other.hold_times);
@@ -480,11 +490,11 @@ impl Family {
         self.open_times.merge(&other.open_times);
         self.margins.merge(&other.margins);
         self.renewal_intervals.merge(&other.renewal_intervals);
-        for (attribution, returns) in &other.returns {
-            self.returns.entry(*attribution).or_default().merge(returns);
+        for (attribution, late_holders) in &other.late_holders {
+            self.late_holders.entry(*attribution).or_default().merge(late_holders);
         }
-        if let Some(hold) = &other.endless {
-            self.offer_endless(hold);
+        if let Some(hold) = &other.without_expiry {
+            self.offer_without_expiry(hold);
         }
         if let Some(hold) = other.sample {
             self.offer_sample(hold);
@@ -494,5 +504,5 @@ impl Family {
 
 /// Returns what a renewal or a release counts as, by its connection.
 fn connection_count(hold: &Hold, request: &Request) -> Count {
-    if hold.shares_connection(request) { Count::SameConnection } else { Count::OtherConnection }
+    if hold.shares_connection(request) { Count::ChangesOnSameConnection } else { Count::ChangesOnOtherConnection }
 }

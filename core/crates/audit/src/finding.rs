@@ -1,4 +1,8 @@
-//! The findings of an audit: those that the log shows, and those that a review of the draft shows to be possible.
+//! The findings for one [`Family`] of similar keys, such as `order:*`.
+//!
+//! Most come from a [`Lapse`]: a use of the lock whose lease ended before its release. Its client is called A, and the
+//! next holder B. Others come from a review of the *draft*, the lock definition that the audit writes from the log. A
+//! family is *doubtful* if its keys may be ordinary data, and all its findings are then warnings.
 
 use locklab_checker::{Property, check};
 use locklab_explain::{CauseKind, Rule};
@@ -13,7 +17,7 @@ use super::excerpt::LogLine;
 use super::family::Family;
 use super::hold::Hold;
 use super::incident::Incident;
-use super::lapse::{Basis, Ending, Lapse, Returns};
+use super::lapse::{Basis, Ending, Lapse, LateHolders};
 use super::request::Request;
 use super::statistics::Statistics;
 
@@ -62,7 +66,7 @@ pub enum Certainty {
 }
 
 impl Certainty {
-    fn of(lapse: &Lapse) -> Certainty {
+    fn for_lapse(lapse: &Lapse) -> Certainty {
         if lapse.basis == Some(Basis::Token) { Certainty::Certain } else { Certainty::Probable }
     }
 }
@@ -99,15 +103,15 @@ pub(super) fn follows_from_commands(defect: &Finding) -> bool {
     defect.rule.is_some_and(|rule| COMMAND_RULES.contains(&rule)) && defect.id != CauseKind::WrongTtl
 }
 
-/// Checks each example, and keeps the most severe and best supported one for each finding.
+/// Returns the findings that the log itself shows, each with its most severe and best supported example.
 pub(super) fn observed_findings(
     family: &Family,
-    returns: &Returns,
+    late_holders: &LateHolders,
     statistics: &Statistics,
     is_doubtful: bool,
 ) -> Vec<AuditFinding> {
     let mut findings: Vec<AuditFinding> =
-        returns.examples.values().flat_map(|lapse| check_example(lapse, family, is_doubtful)).collect();
+        late_holders.examples.values().flat_map(|lapse| check_example(lapse, family, is_doubtful)).collect();
     findings.extend(no_expiry(family, is_doubtful));
     findings.extend(family.ambiguous_lapses().filter_map(|lapse| ambiguous(lapse, statistics)));
     // Of those with one key, the first is kept: defects sort first, then certain ones, then short examples.
@@ -119,7 +123,7 @@ pub(super) fn observed_findings(
 
 /// Reports leases without a TTL. The commands that ran show this, so it needs no draft and no script's source.
 fn no_expiry(family: &Family, is_doubtful: bool) -> Option<AuditFinding> {
-    let hold = family.endless.as_ref()?;
+    let hold = family.without_expiry.as_ref()?;
     // Where other leases have a TTL, a single one without it can be a line that the log lacks.
     if family.ttls.count() > 0 && family.total(Count::ReleasedWithoutTtl) <= 1 {
         return None;
@@ -144,13 +148,15 @@ fn no_expiry(family: &Family, is_doubtful: bool) -> Option<AuditFinding> {
     })
 }
 
-/// Warns of a lease that went to the next client while its holder may still have been working, and names both readings.
+/// Warns of a lease that went to the next client while its holder may still have been working, and gives both readings.
 fn ambiguous(lapse: &Lapse, statistics: &Statistics) -> Option<AuditFinding> {
     let holds = [&lapse.hold, lapse.rivals.first()?];
     let mut lines: Vec<_> = (0..holds.len()).map(|index| LogLine::new(&holds, index, holds[index].acquire())).collect();
     let late = lapse.later_release.as_deref().unwrap_or(lapse.hold.last());
     let line = late.line.to_string();
-    let readings = match lapse.basis.filter(|_| lapse.is_seen_after_successor()) {
+    // What suggests that A sent a request after B had got the lock, if anything does.
+    let overlap_basis = if lapse.is_seen_after_successor() { lapse.basis } else { None };
+    let readings = match overlap_basis {
         None => tr!("The log cannot tell a crash from an overrun: if A was still working, both were holders."),
         Some(Basis::Token) => {
             lines.push(LogLine::new(&holds, 0, late));
@@ -238,7 +244,7 @@ fn check_example(lapse: &Lapse, family: &Family, is_doubtful: bool) -> Vec<Audit
     let mut findings = Vec::new();
     for cause in locklab_explain::findings(&history, &report) {
         let breaks_rule = cause.rule.is_some();
-        // What a release did to the next lease depends on the order of the releases.
+        // If it is unknown which of two releases was A's, it is also unknown whether A's release broke a rule.
         if cause.kind == CauseKind::Unexplained || (breaks_rule && lapse.later_release.is_some()) {
             continue;
         }
@@ -249,7 +255,7 @@ fn check_example(lapse: &Lapse, family: &Family, is_doubtful: bool) -> Vec<Audit
             operation: cause.operation,
             class: if is_defect { FindingClass::Defect } else { FindingClass::Warning },
             accepted: false,
-            status: Certainty::of(lapse),
+            status: Certainty::for_lapse(lapse),
             cause: if overlaps { with_overlap(&cause.summary, lapse, family) } else { cause.summary },
             fix: cause.fix,
             lines: lines.clone(),
@@ -265,6 +271,7 @@ fn check_example(lapse: &Lapse, family: &Family, is_doubtful: bool) -> Vec<Audit
 fn cleared(lapse: &Lapse, request: &Request, family: &Family, is_doubtful: bool) -> AuditFinding {
     let command = request.command.name().escape_debug().to_string();
     let line = request.line.to_string();
+    // A lease that was only cut short has still ended by expiring.
     let is_shortening = lapse.ending == Ending::Expired;
     let cause = if is_shortening {
         tr!(
@@ -288,7 +295,7 @@ fn cleared(lapse: &Lapse, request: &Request, family: &Family, is_doubtful: bool)
         operation: Phase::Release,
         class: if lapse.has_rival() && !is_doubtful { FindingClass::Defect } else { FindingClass::Warning },
         accepted: false,
-        status: if is_shortening { Certainty::Probable } else { Certainty::of(lapse) },
+        status: if is_shortening { Certainty::Probable } else { Certainty::for_lapse(lapse) },
         cause: if lapse.has_rival() { with_overlap(&cause, lapse, family) } else { cause },
         fix,
         lines,
@@ -311,6 +318,7 @@ fn with_overlap(cause: &Text, lapse: &Lapse, family: &Family) -> Text {
             line = release.line.to_string()
         );
     }
+    // `Elimination` means that a release was attributed to A only because nobody held the key.
     let is_sender_unknown = lapse.basis == Some(Basis::Elimination)
         || (lapse.basis == Some(Basis::ConnectionAndElimination) && !family.may_trust(Basis::Connection));
     if is_sender_unknown {

@@ -1,4 +1,7 @@
-//! One client's use of a lock, as far as the log shows it.
+//! A *hold*: one client's use of a lock from acquire to release, as far as the log shows it.
+//!
+//! The lock is stored in an [`Entry`], which is a key or one of its members. The log has no replies, so each hold runs
+//! the requests on its own model of that entry, a [`Store`].
 
 use std::sync::Arc;
 
@@ -14,7 +17,7 @@ use super::store::Store;
 use super::syntax::Verb;
 
 /// How far a real expiry can be from the model's. Errors of up to 7 ms were measured on a busy Redis 7.0.
-pub(super) const MARGIN: Span = Span::from_millis(10);
+pub(super) const EXPIRY_ERROR: Span = Span::from_millis(10);
 
 /// A holder that replaces its value with one of these, such as a count of no holders, frees the entry.
 const VACANT_VALUES: [&[u8]; 2] = [b"0", b""];
@@ -37,22 +40,22 @@ pub(super) struct Hold {
     pub is_in_collection: bool,
     /// Whether a time was stored with the lease, by which clients may decide that it has ended.
     pub has_time: bool,
-    /// Whether the score of the lease is its end, and not the time of its last renewal.
+    /// Whether the lease is a member of a sorted set whose score is its end, and not the time of its last renewal.
     pub has_deadline: bool,
     pub start: Start,
-    /// The separate read with which the client found the entry free.
+    /// The separate read with which the client found the entry free, as in `GET` followed by `SET`.
     pub test: Option<Step>,
     /// The holder's requests. The first one is the successful attempt, unless the start is unseen.
     pub steps: Vec<Step>,
-    /// The first time at which the lease has ended.
+    /// The first instant at which the lease is no longer valid.
     pub expires_at: Option<Time>,
     /// The length of the lease when it first got an expiry, or when a script shortened it.
     pub ttl: Option<Span>,
     /// The time of the client's first attempt.
-    pub asked: Time,
+    pub waiting_since: Time,
     /// Whether the attempt may have failed: the key's earlier state was unknown, or another lease was just expiring.
     pub is_doubtful: bool,
-    /// Whether the holder's last request was a script whose commands are not in the log.
+    /// Whether the log may hide a renewal or release: a script's commands are missing, or a line was unreadable.
     pub is_unobserved: bool,
     /// Another client's change of the expiry, unless the holder has renewed the lease since.
     pub shortening: Option<Shortening>,
@@ -113,7 +116,7 @@ pub(super) enum Change {
 
 impl Hold {
     /// Returns the hold that `request` begins if the entry is free. There is none if it does not store one owner token.
-    pub fn begin(entry: &Entry, request: &Arc<Request>) -> Option<Hold> {
+    pub fn from_acquire(entry: &Entry, request: &Arc<Request>) -> Option<Hold> {
         let mut store = Store::empty(entry);
         let reply = store.execute(request);
         let mut owners = store.owners();
@@ -125,8 +128,8 @@ impl Hold {
         Hold::new(store, token, request, reply)
     }
 
-    /// Returns the hold from before the log that `request` renews: it prolongs a lease that its sender is given.
-    pub fn inherit(entry: &Entry, request: &Arc<Request>) -> Option<Hold> {
+    /// Returns a hold that began before the log, if `request` would renew a lease that its sender already had.
+    pub fn from_renewal(entry: &Entry, request: &Arc<Request>) -> Option<Hold> {
         let token = if request.is(Verb::Expire) { Bytes::from("") } else { compared_token(entry, request)? };
         let mut store = Store::held_by(entry, &token, request)?;
         let reply = store.execute(request);
@@ -139,11 +142,11 @@ impl Hold {
     }
 
     /// Returns the hold of a script that writes a lease without testing its key, as a queue does for the job it pops.
-    pub fn assigned(entry: &Entry, request: &Arc<Request>) -> Option<Hold> {
+    pub fn from_blind_write(entry: &Entry, request: &Arc<Request>) -> Option<Hold> {
         if !request.is_script || request.calls_on(entry).any(|call| !call.syntax.members.is_empty()) {
             return None;
         }
-        Hold::begin(entry, request).filter(|hold| hold.has_unique_token() && hold.ttl.is_some())
+        Hold::from_acquire(entry, request).filter(|hold| hold.has_unique_token() && hold.ttl.is_some())
     }
 
     fn new(store: Store, token: Bytes, request: &Arc<Request>, reply: Option<Reply>) -> Option<Hold> {
@@ -163,7 +166,7 @@ impl Hold {
             steps: vec![Step { request: request.clone(), phase: Phase::Acquire, change, reply }],
             expires_at,
             ttl: expires_at.map(|end| time_to_live(end, request)),
-            asked: request.at,
+            waiting_since: request.at,
             is_doubtful: false,
             is_unobserved: false,
             shortening: None,
@@ -195,7 +198,7 @@ impl Hold {
         &self.steps[1..]
     }
 
-    /// Returns whether a separate owner check came before the last request.
+    /// Returns whether a separate read of the owner came before the last request, as in `GET` followed by `DEL`.
     pub fn ends_with_checked_step(&self) -> bool {
         matches!(self.later_steps(), [.., check, _] if check.change == Change::None)
     }
@@ -210,18 +213,19 @@ impl Hold {
         self.acquire().shares_connection(request)
     }
 
+    /// Returns whether the acquire used the script or command that `shape` identifies. See [`Request::shape`].
     pub fn may_be_acquired_with(&self, shape: &str) -> bool {
         self.start != Start::Unseen && self.acquire().shape() == shape
     }
 
-    /// Returns whether a script that has passed its test with this token takes a new lease, and renews none.
+    /// Returns whether a successful script with this hold's token is a new acquire, and not a renewal or a release.
     pub fn is_acquired_again_by(&self, request: &Arc<Request>) -> bool {
-        let first = self.acquire();
+        let (first, entry) = (self.acquire(), self.entry());
         if self.start != Start::Unseen {
             return first.shape() == request.shape();
         }
         // Only the renewal is known, so any other way of storing the token is taken for the acquire.
-        first.names_on(self.entry()) != request.names_on(self.entry()) && Hold::begin(self.entry(), request).is_some()
+        first.names_on(entry) != request.names_on(entry) && Hold::from_acquire(entry, request).is_some()
     }
 
     /// Returns whether `request` presents the token and makes its write depend on it.
@@ -229,25 +233,26 @@ impl Hold {
         let entry = self.entry();
         let mut reads = request.calls_on(entry).filter(|call| call.syntax.verb == Verb::Read);
         let reads_owner = reads.any(|read| entry.member.is_none() || !read.syntax.members.is_empty());
-        if request.lacks_call() {
+        if request.lacks_eval_line() {
             return reads_owner && self.has_unique_token();
         }
-        // `DELEX` and `ZREM` compare by themselves. The refresh of a cache only stores the same value again.
-        let compares_itself = (!request.is_script || self.is_in_collection) && !request.is(Verb::Update);
-        request.presents(&self.token) && (reads_owner || (compares_itself && Hold::begin(entry, request).is_none()))
+        // `DELEX key IFEQ token` and `ZREM key token` need no read. A `SET` with the token only stores it again.
+        let may_compare_itself = (!request.is_script || self.is_in_collection) && !request.is(Verb::Update);
+        let compares_itself = || may_compare_itself && Hold::from_acquire(entry, request).is_none();
+        request.presents(&self.token) && (reads_owner || compares_itself())
     }
 
     /// Returns whether nothing but a release could have ended the lease.
-    pub fn is_endless(&self) -> bool {
+    pub fn never_expires(&self) -> bool {
         self.ttl.is_none() && !self.has_time && !self.is_unobserved
     }
 
     /// Returns how the first step used the entry.
     pub fn access(&self) -> Option<Access> {
-        Access::of(self.acquire(), self.entry())
+        Access::classify(self.acquire(), self.entry())
     }
 
-    /// Returns whether the holder has released the lease by cutting it short, to keep others out for a minimum time.
+    /// Returns whether the release was a `SET XX` with a shorter TTL, which keeps others out for a minimum time.
     pub fn is_left_to_expire(&self) -> bool {
         self.steps.last().is_some_and(|step| step.phase == Phase::Release && step.request.is(Verb::Update))
     }
@@ -268,7 +273,7 @@ impl Hold {
             None if self.expires_at == old_expiry => Change::None,
             None => Change::Expiry(self.expires_at),
         };
-        let is_shortened = self.expires_at.zip(old_expiry).is_some_and(|(new, old)| new + MARGIN < old);
+        let is_shortened = self.expires_at.zip(old_expiry).is_some_and(|(new, old)| new + EXPIRY_ERROR < old);
         let phase = match change {
             Change::Deleted => Phase::Release,
             Change::None => Phase::Check,
@@ -291,16 +296,16 @@ impl Hold {
     }
 
     /// Returns what a request would do to the lease.
-    pub fn try_out(&self, request: &Arc<Request>) -> Step {
+    pub fn dry_run(&self, request: &Arc<Request>) -> Step {
         self.clone().apply(request)
     }
 
     fn stored_expiry(&self) -> Option<Time> {
-        let by_score = self.store.score_expiry(&self.token, self.acquire().at).filter(|_| self.has_deadline);
+        let by_score = if self.has_deadline { self.store.score_expiry(&self.token, self.acquire().at) } else { None };
         by_score.or(self.store.key_expiry())
     }
 
-    /// Returns how `request`, which has just run, has taken the entry from its owner.
+    /// Returns how the holder lost the entry to `request`, which has just run. `None` if it still owns the entry.
     fn lost_ownership(&self, request: &Request) -> Option<Change> {
         let owners = self.store.owners();
         if owners.contains(&self.token) {
@@ -309,9 +314,9 @@ impl Hold {
         if self.is_in_collection || owners.iter().all(|value| VACANT_VALUES.contains(&value.as_slice())) {
             return Some(Change::Deleted);
         }
-        // An update cannot acquire a free entry, so it is no takeover. Nor is a command that leaves the value alone.
+        // `SET XX` cannot acquire, so it is the holder replacing its own token. `SET NX` leaves a held entry alone.
         let keeps_owner = (request.is(Verb::Update) && self.has_unique_token()) || request.is(Verb::Create);
-        (!keeps_owner).then_some(Change::Replaced)
+        if keeps_owner { None } else { Some(Change::Replaced) }
     }
 
     /// Returns the step of a request that changes nothing, given the current lease if there is one.
@@ -320,7 +325,7 @@ impl Hold {
         Step { request: request.clone(), phase, change: Change::None, reply: store.execute(request) }
     }
 
-    /// Adds a request of the holder. The step before a forgotten one inherits its effect, so the lease has no gap.
+    /// Adds a step. If an old one has to be dropped, the one before it gets its change, so the lease has no gap.
     pub fn add(&mut self, step: Step) {
         if self.steps.len() == MAX_STEPS {
             let forgotten = self.steps.remove(FORGOTTEN_STEP);
@@ -333,8 +338,8 @@ impl Hold {
     }
 }
 
-/// Returns the argument that a script may have compared with the owner: a member that it looked up, or else its
-/// longest value, if it read a string.
+/// Returns the argument that a script may have compared with the owner before it wrote: a member that it looked up, as
+/// with `HEXISTS`, or else its longest argument, if it ran `GET`.
 fn compared_token(entry: &Entry, request: &Request) -> Option<Bytes> {
     let tests: Vec<_> = request.calls_on(entry).take_while(|call| !call.syntax.writes()).collect();
     // A script that wants the value of a field is reading data.
@@ -342,8 +347,9 @@ fn compared_token(entry: &Entry, request: &Request) -> Option<Bytes> {
     let mut members = lookups.flat_map(|test| &test.syntax.members);
     let member = members.find(|member| request.may_be_token(member) && request.presents(member));
     let reads_string = tests.iter().any(|test| test.command.name() == "GET");
-    let token = member.or_else(|| request.token().filter(|_| reads_string))?;
-    // A part of the key is the id of the thing that is stored.
+    let longest_argument = if reads_string { request.token() } else { None };
+    let token = member.or(longest_argument)?;
+    // A value that also occurs in the key, such as an order number, is an id of the data and not a token.
     let is_id = entry.key.windows(token.len()).any(|part| part == token.as_slice());
     (!is_id).then(|| token.clone())
 }
@@ -353,10 +359,10 @@ fn time_to_live(end: Time, request: &Request) -> Span {
     // `end` is a millisecond after the stored expiry, so the count starts a millisecond later too.
     let next_millisecond = Time((request.at.0 / MICROS_PER_MILLI + 1) * MICROS_PER_MILLI);
     let measured = end.since(next_millisecond);
-    // A script that adds its argument to the time has read the clock a little after the log did.
-    let values = request.values().into_iter().filter(|_| request.is_script);
-    let numbers = values.filter_map(|value| str::from_utf8(value).ok()?.parse::<u32>().ok());
+    // A script that computes `TIME` + TTL is off by a few milliseconds, so prefer an argument that is that close.
+    let values = if request.is_script { request.values() } else { Vec::new() };
+    let numbers = values.into_iter().filter_map(|value| str::from_utf8(value).ok()?.parse::<u32>().ok());
     let spans = numbers.map(|millis| Span::from_millis(millis.into()));
     let nearest = spans.min_by_key(|span| span.0.abs_diff(measured.0));
-    nearest.filter(|span| span.0.abs_diff(measured.0) < MARGIN.0).unwrap_or(measured)
+    nearest.filter(|span| span.0.abs_diff(measured.0) < EXPIRY_ERROR.0).unwrap_or(measured)
 }

@@ -1,6 +1,8 @@
-//! Turns a late holder and its rivals into an ordinary history, for the checker and the contract.
+//! Turns a [`Lapse`] into an ordinary history, for the checker and the contract.
 //!
-//! A client is taken to be in its critical section from its acquire to its release. Tokens become the clients' names.
+//! A lapse is a [`Hold`] (one client's use of a lock) whose lease ended before its release. Its client, the *late
+//! holder*, becomes A. Its *rivals*, which got the lock meanwhile, become B and C, and tokens become names like `A-1`.
+//! A client is taken to be in its critical section from its acquire to its release.
 
 use std::sync::Arc;
 
@@ -16,7 +18,7 @@ use locklab_i18n::tr;
 use super::argument::redacted;
 use super::durations::MICROS_PER_MILLI;
 use super::excerpt::{LogLine, NAMES, token_name};
-use super::hold::{Change, Hold, MARGIN, Step};
+use super::hold::{Change, EXPIRY_ERROR, Hold, Step};
 use super::lapse::{Ending, Lapse};
 
 /// The client that came back after its lease had ended.
@@ -101,7 +103,7 @@ fn header(holds: &[&Hold], ending: Ending) -> Header {
         resource: ResourceInfo { kind: ResourceKind::Register, guard: Guard::None, initial: 0, cells },
         environment: Environment::Log,
         scripts: Vec::new(),
-        timing_margin: MARGIN,
+        timing_margin: EXPIRY_ERROR,
         epoch: None,
     }
 }
@@ -133,9 +135,12 @@ impl<'a> Builder<'a> {
         let hold = self.hold(client);
         let request = &step.request;
         let is_acquire = request.line == hold.acquire().line;
-        self.expire(request.at, is_acquire && hold.test.is_none());
+        // `test` is the read of an acquire that is not atomic: `GET`, then `SET`.
+        let is_atomic_acquire = is_acquire && hold.test.is_none();
+        let begins_acquire = hold.test.as_ref().map_or(is_acquire, |test| test.request.line == request.line);
+        self.expire(request.at, is_atomic_acquire);
         self.now = request.at;
-        if hold.test.as_ref().map_or(is_acquire, |test| test.request.line == request.line) {
+        if begins_acquire {
             self.add_lock_event(client, LockEvent::Acquiring);
         } else if first_line_of_release(hold) == Some(request.line) {
             self.add_client_event(
@@ -146,7 +151,7 @@ impl<'a> Builder<'a> {
         }
         let was_holder = self.lease.is_some_and(|lease| lease.holder == client);
         if was_holder && client == LATE_HOLDER {
-            self.state_new_ttl(step);
+            self.note_new_ttl(step);
         }
         self.command(client, step, is_acquire);
         let ends_release = request.line == hold.last().line && step.phase == Phase::Release;
@@ -161,8 +166,8 @@ impl<'a> Builder<'a> {
         }
     }
 
-    /// Adds an `extend` step if a renewal asks for another TTL. A shorter term would otherwise look like a slow reply.
-    fn state_new_ttl(&mut self, step: &Step) {
+    /// Adds an `extend` step if a renewal asks for another TTL. Otherwise a shorter lease looks like a slow reply.
+    fn note_new_ttl(&mut self, step: &Step) {
         let (Phase::Renew, Change::Expiry(Some(end))) = (step.phase, step.change) else { return };
         let ttl = Span::from_millis(end.since(step.request.at).as_millis());
         if self.ttl.is_some_and(|stated| stated.0.abs_diff(ttl.0) > MICROS_PER_MILLI) {
@@ -173,16 +178,16 @@ impl<'a> Builder<'a> {
     }
 
     /// Ends the lease if it has expired by `now`, as it must have if an atomic acquire has succeeded.
-    fn expire(&mut self, now: Time, is_replaced: bool) {
+    fn expire(&mut self, now: Time, is_atomic_acquire: bool) {
         let Some(Lease { holder, end }) = self.lease else { return };
-        let has_expired = is_replaced || end.is_some_and(|end| end <= now);
+        let has_expired = is_atomic_acquire || end.is_some_and(|end| end <= now);
         if !has_expired {
             return;
         }
         self.lease = None;
         // The expiry must lie between the previous event and this request, to keep the events in order.
         self.now = end.unwrap_or(now).clamp(self.now, now);
-        // The log does not show when a rival that never released stopped working.
+        // The log does not show when a rival that never released stopped working, so assume that it was at the expiry.
         if holder != LATE_HOLDER {
             self.add_client_event(
                 holder,
@@ -219,7 +224,8 @@ impl<'a> Builder<'a> {
 
     /// Returns the model's reply with the short name of a token, or `?` if it is unknown or may contain data.
     fn redacted_reply(&self, step: &Step) -> Reply {
-        match step.reply.as_ref().filter(|_| !step.request.is_script) {
+        let reply = if step.request.is_script { None } else { step.reply.as_ref() };
+        match reply {
             Some(Reply::Bulk(_)) => self.lease.map_or(Reply::Nil, |lease| Reply::bulk(self.token(lease.holder))),
             Some(reply @ (Reply::Status(_) | Reply::Integer(0 | 1) | Reply::Nil)) => reply.clone(),
             _ => Reply::Status("?".to_owned()),
@@ -232,6 +238,7 @@ impl<'a> Builder<'a> {
         match change {
             Change::None => {}
             Change::Expiry(end) if is_acquire => {
+                // End the previous lease, if this acquire has overwritten one.
                 self.change(client, Change::Replaced, false);
                 self.lease = Some(Lease { holder: client, end });
                 self.add_key_event(KeyChange::Created, by);

@@ -1,4 +1,7 @@
-//! Holds whose lease ended before their release, and the statistics of the holders that came back afterwards.
+//! A *lapse* is a [`Hold`] (one client's use of a lock) whose lease ended before its release.
+//!
+//! Its client is then a *former holder*. One that sends another request has *come back*, and is a *late holder*. A
+//! *rival* is a client that got the lock meanwhile, and the first rival is the *successor*.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -20,7 +23,7 @@ pub(super) struct Lapse {
     pub ending: Ending,
     /// The request that has cleared the lease, or cut it short.
     pub cleared_by: Option<Arc<Request>>,
-    /// The second of two releases, if either can be this holder's and the other its successor's. `hold` has the first.
+    /// Set if it is unknown which of two releases is this holder's and which its successor's. `hold` has the first.
     pub later_release: Option<Arc<Request>>,
     /// Why the holder is thought to have come back, if it is.
     pub basis: Option<Basis>,
@@ -34,7 +37,7 @@ pub(super) struct Lapse {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Ending {
     Expired,
-    /// Another client deleted or overwrote the key.
+    /// The late request of a former holder deleted or overwrote the key.
     Removed,
     /// The database was flushed, or a client that never held the lock deleted it.
     Cleared,
@@ -47,17 +50,17 @@ pub(super) enum Ending {
 pub(super) enum Basis {
     /// It has that holder's token.
     Token,
-    /// None is needed, because the lease was overtaken while it was valid.
+    /// No late request is needed: two clients found the entry free, and both wrote it.
     Race,
     /// Both `Connection` and `Elimination` apply.
     ConnectionAndElimination,
     /// It came on that holder's connection.
     Connection,
-    /// It changes a key that nobody else holds.
+    /// It changes a key that nobody holds, so only a former holder has a reason to send it.
     Elimination,
     /// It is a read of the value on that holder's connection.
     ReadOnConnection,
-    /// It is an owner check that no change followed.
+    /// It is a read that no write followed, as when a client checks the owner and finds its lock gone.
     Read,
     /// It has that holder's token, but may be a new attempt, as that of a restarted client with a fixed id is.
     TokenInAttempt,
@@ -65,7 +68,7 @@ pub(super) enum Basis {
     TokenAfterRemoval,
 }
 
-/// All that speaks for and against taking late requests for a former holder's.
+/// Why late requests are attributed to a former holder, and what casts doubt on that.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Attribution {
     pub basis: Basis,
@@ -75,7 +78,7 @@ pub(super) struct Attribution {
 
 /// The holders that came back after their lease had ended.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Returns {
+pub(super) struct LateHolders {
     pub hold_times: Durations,
     /// The time from each expiry to the holder's last request.
     pub overruns: Durations,
@@ -131,7 +134,7 @@ impl Lapse {
 
     /// Returns the last line of the incident: the holder's last request, or the acquire that overtook it.
     pub fn last_line(&self) -> u64 {
-        let overtaker = self.rivals.first().filter(|_| self.ending == Ending::Overtaken);
+        let overtaker = if self.ending == Ending::Overtaken { self.rivals.first() } else { None };
         self.hold.last().line.max(overtaker.map_or(0, |rival| rival.acquire().line))
     }
 
@@ -160,27 +163,30 @@ impl Lapse {
         self.rivals.push(victim);
     }
 
-    /// Takes the successor's release for this holder's, unless the log suggests that this holder sent `second`.
+    /// Handles two releases of which either can be this holder's: the successor's last request, and then `second`.
     ///
-    /// The holder has then overrun its lease by at least that much, whichever of the two it sent.
+    /// Removes the first from the successor and returns it, because it gives a lower bound on this holder's overrun.
+    /// Returns `None` if the connections, a read of the owner or a token show that the successor did send the first.
     pub fn take_first_release(&mut self, second: &Arc<Request>, is_pooled: bool) -> Option<Step> {
         let successor = self.rivals.first_mut()?;
         let first = successor.last();
-        let as_logged = u8::from(successor.shares_connection(first)) + u8::from(self.hold.shares_connection(second));
+        // For each assignment, count the releases that came on the connection of their supposed sender.
+        let as_assumed = u8::from(successor.shares_connection(first)) + u8::from(self.hold.shares_connection(second));
         let swapped = u8::from(self.hold.shares_connection(first)) + u8::from(successor.shares_connection(second));
         let has_owner_check = successor.steps.iter().any(|step| step.change == Change::None);
-        if (as_logged > swapped && !is_pooled) || has_owner_check || first.presents(&successor.token) {
+        if (as_assumed > swapped && !is_pooled) || has_owner_check || first.presents(&successor.token) {
             return None;
         }
         self.later_release = Some(second.clone());
         successor.steps.pop()
     }
 
-    /// Blames the client that shortened the lease, if it would otherwise have lasted until its loss mattered.
+    /// Blames a request that shortened the lease, if the full lease would have lasted until the next acquire. Without
+    /// a rival, it only had to last until the holder's last request.
     fn blame_shortening(&mut self) {
-        let Some(shortening) = self.hold.shortening.as_ref().filter(|_| self.ending == Ending::Expired) else { return };
+        let Some(shortening) = &self.hold.shortening else { return };
         let needed_until = self.rivals.first().map_or(self.hold.last(), Hold::acquire).at;
-        if needed_until < shortening.former_end {
+        if self.ending == Ending::Expired && needed_until < shortening.former_end {
             self.cleared_by = Some(shortening.request.clone());
         }
     }
@@ -191,7 +197,7 @@ impl Lapse {
     }
 }
 
-impl Returns {
+impl LateHolders {
     /// Records a holder that came back. A client that got the lock after its last request is no rival.
     pub fn add(&mut self, mut lapse: Lapse) {
         let last_line = lapse.last_line();
@@ -199,8 +205,9 @@ impl Returns {
         lapse.blame_shortening();
         let last = lapse.hold.last();
         let change = lapse.late_steps().find(|step| step.change != Change::None);
-        let foreign_change = change.filter(|_| lapse.later_release.is_none()).map(|step| step.phase);
-        self.unordered_releases += u64::from(lapse.later_release.is_some());
+        let is_unordered = lapse.later_release.is_some();
+        let foreign_change = if is_unordered { None } else { change.map(|step| step.phase) };
+        self.unordered_releases += u64::from(is_unordered);
         if lapse.has_come_back() {
             self.hold_times.add(last.at.since(lapse.hold.acquire().at));
         }
@@ -209,8 +216,8 @@ impl Returns {
         if lapse.ending == Ending::Expired {
             self.overruns.add(last.at.since(lapse.ended));
         }
-        // The history of a removed lease would also need the client that removed it, which has its own example.
-        // After a flush, only its token shows that the holder has gone on.
+        // Two kinds of lapse are no example. A removed lease is part of the example of the late holder that removed it.
+        // A cleared lease counts only if a request with its token proves that the holder kept working.
         let is_certain = lapse.ending != Ending::Cleared || lapse.basis == Some(Basis::Token);
         if lapse.ending != Ending::Removed && is_certain {
             let has_rival = lapse.has_rival();
@@ -221,7 +228,7 @@ impl Returns {
         }
     }
 
-    pub fn merge(&mut self, other: &Returns) {
+    pub fn merge(&mut self, other: &LateHolders) {
         self.hold_times.merge(&other.hold_times);
         self.overruns.merge(&other.overruns);
         self.overlaps += other.overlaps;

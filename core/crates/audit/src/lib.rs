@@ -6,8 +6,9 @@
 //!                                                          +--> one cycle ----> draft ------> review
 //! ```
 //!
-//! An audit is mainly a source of histories and definitions. It reads its input once, and keeps
-//! only the keys that may be locks.
+//! An *entry* is a key, or one member of it, that may be a lock. A *family* is the entries whose names fit one pattern,
+//! such as `order:*`. A *late holder* sent a command after its lease had ended. A *cycle* is one acquire, renewal and
+//! release, and a *draft* is the lock definition that is written from it. The input is read once, in bounded memory.
 //!
 //! ```
 //! use locklab_audit::Audit;

@@ -15,7 +15,7 @@ const MAX_LINE_BYTES: usize = 4 << 20;
 /// No address is longer. The limit on the path of a Unix socket is 108 bytes.
 const MAX_ADDRESS_BYTES: usize = 128;
 
-/// What a line of remarks in a pasted log starts with.
+/// The prefixes of comment lines that people add to a pasted log.
 const REMARK_MARKS: [&[u8]; 5] = [b"#", b"//", b"<-", b"^", b"```"];
 
 /// The last second of the year 9999. A later timestamp is a damaged one.
@@ -37,7 +37,7 @@ pub(super) struct Line {
     pub at: Time,
     pub database: u32,
     /// The client's address, or `None` if a script ran the command.
-    pub source: Option<Arc<str>>,
+    pub connection: Option<Arc<str>>,
     pub command: Command,
 }
 
@@ -89,6 +89,7 @@ impl Reader {
         let is_remark = REMARK_MARKS.iter().any(|mark| text.starts_with(mark)) && parse(self.number, text).is_none();
         if !is_ignored && !is_remark {
             let previous = self.last.take();
+            // A line that starts with an argument continues the previous command.
             if text.starts_with(b"\"") {
                 self.last = previous.and_then(|line| line.continued(text));
             } else {
@@ -128,7 +129,7 @@ impl Wrapped {
     }
 }
 
-/// Parses a line. Text before the timestamp, such as a quotation mark or `grep`'s line number, is ignored.
+/// Parses a line. Text before the timestamp, such as `> ` or `grep`'s line number, is ignored.
 fn parse(number: u64, text: &[u8]) -> Option<Line> {
     if text.len() > MAX_LINE_BYTES {
         return None;
@@ -137,12 +138,12 @@ fn parse(number: u64, text: &[u8]) -> Option<Line> {
     let (head, arguments) = text.split_at(first_quote);
     let head = str::from_utf8(head).ok()?.trim_end();
     let (timestamp, origin) = head.strip_suffix(']')?.split_once(" [")?;
-    let (database, source) = origin.split_once(' ').filter(|(_, source)| source.len() <= MAX_ADDRESS_BYTES)?;
+    let (database, address) = origin.split_once(' ').filter(|(_, address)| address.len() <= MAX_ADDRESS_BYTES)?;
     Some(Line {
         number,
         at: parse_timestamp(timestamp)?,
         database: database.parse().ok()?,
-        source: if source == "lua" { None } else { Some(source.into()) },
+        connection: if address == "lua" { None } else { Some(address.into()) },
         command: parse_arguments(arguments)?.into_iter().collect(),
     })
 }
@@ -159,7 +160,7 @@ fn parse_timestamp(text: &str) -> Option<Time> {
     Some(Time(seconds * MICROS_PER_SECOND + micros))
 }
 
-/// Parses quoted arguments up to the end of `text`, or up to a remark.
+/// Parses quoted arguments up to the end of `text`, or up to a comment. `None` if the command is cut short or damaged.
 fn parse_arguments(mut text: &[u8]) -> Option<Vec<Bytes>> {
     let mut arguments = Vec::new();
     let mut buffer = Vec::new();
@@ -168,7 +169,7 @@ fn parse_arguments(mut text: &[u8]) -> Option<Vec<Bytes>> {
         arguments.push(Bytes::from(&buffer[..]));
         buffer.clear();
     }
-    // An ellipsis stands for more arguments, and a quote in the middle of a word has lost its backslash.
+    // `"a" ...` omits arguments. In `"a"b"`, the second quote has lost its backslash and does not end the value.
     let is_shortened = ["...", "…"].iter().any(|ellipsis| text.trim_ascii_start().starts_with(ellipsis.as_bytes()));
     let is_inside_value = text.first().is_some_and(|byte| !byte.is_ascii_whitespace()) && text.contains(&b'"');
     (!is_shortened && !is_inside_value).then_some(arguments)
@@ -227,7 +228,7 @@ mod tests {
     fn prefixes_addresses_and_escapes_are_understood() {
         let line = parse(1, br#"> 12:+1700000000.000002 [3 [::1]:5000] "set" "a\x00\"\\\n" """#).unwrap();
         assert_eq!((line.at, line.database), (Time(1_700_000_000_000_002), 3));
-        assert_eq!(line.source.as_deref(), Some("[::1]:5000"));
+        assert_eq!(line.connection.as_deref(), Some("[::1]:5000"));
         assert_eq!(line.command, Command::new(["set", "a\0\"\\\n", ""]));
     }
 

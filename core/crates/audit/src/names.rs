@@ -20,7 +20,7 @@ const MIN_ID_BYTES: usize = 8;
 /// After an id and a hyphen, a hexadecimal word of this length continues the id, as the groups of a UUID do.
 const MIN_UUID_GROUP_BYTES: usize = 4;
 
-/// The digits after this many letters are an id, as in `user7`. After fewer they are a part of a name such as `ec2`.
+/// Digits after at least this many letters are an id, as in `user7`. After fewer, they belong to a name such as `ec2`.
 const MIN_STEM_LETTERS: usize = 3;
 
 /// The parts of the keys seen so far.
@@ -31,7 +31,7 @@ pub(super) struct Names {
 }
 
 impl Names {
-    /// Returns the family of a key. Given an earlier result, it returns the family that has since absorbed it.
+    /// Returns the family of a key. An earlier result can be passed again: `user:ann` may have become `user:*` since.
     pub fn family(&mut self, key: &str) -> String {
         let mut name = String::new();
         for piece in key.split_inclusive(SEPARATORS) {

@@ -1,4 +1,5 @@
-//! The last requests for keys that have no tracker. A tracker that is created later starts with them.
+//! The last requests for keys that are not yet taken for locks. If a later request suggests a lock, the key's new
+//! [`Tracker`](crate::tracker::Tracker) starts with them, so that it sees the `GET` before a `SET`.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -34,7 +35,7 @@ impl Recent {
         self.newer.remove(id).or_else(|| self.older.remove(id)).unwrap_or_default()
     }
 
-    /// Remembers a request, and the latest of those that came before it.
+    /// Stores the `earlier` requests of a key again, followed by `request`. A script or a large request drops them all.
     pub fn put(&mut self, id: KeyId, mut earlier: Vec<Arc<Request>>, request: &Arc<Request>) {
         let size: usize = request.command.args().iter().map(|argument| argument.len() + 1).sum();
         if request.is_script || size > MAX_REQUEST_BYTES {

@@ -1,4 +1,7 @@
 //! Passes the requests of one server to the trackers of their keys, and bounds the memory that these take.
+//!
+//! A [`Tracker`] follows the holders of one [`Entry`]: a key or member that may be a lock. It adds its results to the
+//! entry's *family*, a group of similar keys such as `order:*`. The [`Tally`] has all families.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -6,7 +9,7 @@ use std::sync::Arc;
 use locklab_history::time::{Span, Time};
 
 use super::assembler::{Assembler, StrayScriptCommand};
-use super::candidate::{Candidate, Sighting};
+use super::candidate::{Candidate, KeyUse};
 use super::count::Count;
 use super::durations::rounded;
 use super::entry::Entry;
@@ -91,7 +94,7 @@ impl Replay {
         if request.is_script && request.calls.is_empty() {
             tally.log.scripts_without_lines += 1;
         }
-        if request.lacks_call() {
+        if request.lacks_eval_line() {
             tally.log.scripts_without_calls += 1;
         }
         request.at = self.advance_clock(request.at, tally);
@@ -146,15 +149,19 @@ impl Replay {
     }
 
     /// Starts to follow the entry of a request, or remembers the request in case a later one shows a lock.
+    /// `named` is the key's family, if the user has selected it with `--key`.
     fn admit(&mut self, id: &KeyId, request: &Arc<Request>, named: Option<FamilyId>, tally: &mut Tally) {
         let earlier = self.recent.take(id);
+        // A `SET NX` that was skipped earlier (see below) is reconsidered now that its key is used again.
         let deferred = earlier.last().filter(|last| last.is(Verb::Create));
         let is_named = named.is_some();
-        let sighting = Sighting { key: &id.key, request: deferred.unwrap_or(request), earlier: &earlier, is_named };
-        let Some(candidate) = sighting.candidate() else {
+        let key_use = KeyUse { key: &id.key, request: deferred.unwrap_or(request), earlier: &earlier, is_named };
+        let Some(candidate) = key_use.candidate() else {
             if request.is(Verb::Read) || request.is(Verb::Expire) {
                 self.recent.put(id.clone(), earlier, request);
-            } else if let Some(family) = named.filter(|_| stores_something(request, id)) {
+            } else if let Some(family) = named
+                && stores_something(request, id)
+            {
                 tally.family(&family).count(Count::OtherWrites);
             }
             return;
@@ -162,13 +169,13 @@ impl Replay {
         let family_id = named.unwrap_or_else(|| tally.family_of(id.database, &candidate));
         let family = tally.family(&family_id);
         let Candidate { entry, is_read_then_set } = candidate;
+        let is_cache = (family.looks_like_cache() && !request.is_in_transaction) || family.is_write_only();
         if deferred.is_some() {
             family.count(Count::ResumedEntries);
-        } else if is_read_then_set
-            && ((family.is_common_property() && !request.is_in_transaction) || family.is_write_only())
-        {
+        } else if is_read_then_set && is_cache {
             return;
         } else if !is_named && entry.member.is_none() && request.is(Verb::Create) && family.is_write_only() {
+            // This is probably a deduplication key, so it gets a tracker only if it is used again.
             family.count(Count::SkippedEntries);
             return self.recent.put(id.clone(), earlier, request);
         }
@@ -235,14 +242,14 @@ impl Replay {
 }
 
 impl Tracked {
-    /// Returns whether this is the whole key of a request, or a member that it names.
+    /// Returns whether this entry covers a request for its key: it is the whole key, or a member that is named.
     fn is_named_by(&self, request: &Request) -> bool {
         let entry = &self.tracker.entry;
         entry.member.is_none() || request.calls_on(entry).any(|call| !call.syntax.members.is_empty())
     }
 
     fn forget(self, now: Time, tally: &mut Tally) {
-        // The summary counts only lock keys, and so far a release is the sign of a lock.
+        // The summary counts only lock keys. Families are not classified yet, so any with a release counts as a lock.
         if tally.family(&self.family).has(Count::Released) && !self.tracker.is_idle() {
             tally.log.forgotten_keys += 1;
         }

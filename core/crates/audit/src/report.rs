@@ -1,4 +1,7 @@
 //! The result of an audit. Its serialized form is the CLI's JSON report.
+//!
+//! A *family* is the keys that fit one pattern, such as `order:*`. A *hold* is one client's use of a lock, from acquire
+//! to release. A *draft* is a lock definition that the audit writes from the logged commands.
 
 use std::collections::BTreeMap;
 
@@ -23,7 +26,7 @@ use super::statistics::Statistics;
 /// The version of the JSON format that this build writes.
 pub(super) const VERSION: u32 = 2;
 
-/// A lock is not understood if its value is overwritten more than once in this many holds.
+/// A lock is not understood if it has more than one unconditional overwrite per this many holds.
 const HOLDS_PER_OVERWRITE: u64 = 10;
 
 /// The locks that a log shows. No part of it contains a stored value or an owner token.
@@ -35,11 +38,11 @@ pub struct AuditReport {
     pub log: LogSummary,
     /// The lock families: those with defects first, then by the number of holds.
     pub families: Vec<FamilyReport>,
-    /// The families that are written like locks but not used as such: for example, cache fills and deduplication keys.
+    /// The families that resemble locks but are not used as such: for example, cache fills and deduplication keys.
     pub other_families: Vec<String>,
     /// The locks whose holds could not be followed. An audit that has any does not pass.
     pub not_understood: Vec<NotUnderstood>,
-    /// Remarks on the accepted findings.
+    /// Remarks on accepted names that select no single finding.
     pub notes: Vec<Text>,
 }
 
@@ -90,12 +93,13 @@ pub struct FamilyReport {
     pub commands: BTreeMap<Phase, Vec<String>>,
     /// The measurements.
     pub statistics: Statistics,
-    /// What happened, and then what the commands make possible.
+    /// The findings that the log shows, followed by those from the review of the draft.
     pub findings: Vec<AuditFinding>,
-    /// Why the audit cannot tell what the commands make possible. Empty if it can.
+    /// The reasons why the findings may be incomplete, such as a draft that could not be reviewed.
     pub unexamined: Vec<Remark>,
     /// A definition of the lock.
     pub draft: DraftDefinition,
+    /// The hold from which the draft was written.
     #[serde(skip)]
     sample: Hold,
 }
@@ -119,7 +123,8 @@ impl AuditReport {
 
 impl NotUnderstood {
     /// Returns why the holds of a family cannot be followed, if they cannot.
-    pub(super) fn of(name: &str, family: &Family) -> Option<NotUnderstood> {
+    pub(super) fn diagnose(name: &str, family: &Family) -> Option<NotUnderstood> {
+        let all_began_before_log = family.holds() == family.total(Count::UnseenStarts);
         let reason = if family.command_names.is_empty() {
             tr!("The log has no command for these keys.")
         } else if family.has(Count::UnknownCommands) {
@@ -128,9 +133,7 @@ impl NotUnderstood {
             tr!("A key has several owners at once, as in a semaphore or a read-write lock.")
         } else if family.total(Count::Overwritten) * HOLDS_PER_OVERWRITE > family.holds() {
             tr!("Clients overwrite the value, as with a counter or a takeover, so the log does not show who holds it.")
-        } else if family.holds() == 0
-            || (family.has(Count::OtherWrites) && family.holds() == family.total(Count::UnseenStarts))
-        {
+        } else if family.holds() == 0 || (all_began_before_log && family.has(Count::OtherWrites)) {
             tr!("No request was recognized as an acquire: a write that depends on the lock being free.")
         } else {
             return None;
@@ -141,23 +144,23 @@ impl NotUnderstood {
 }
 
 impl FamilyReport {
-    /// Reports what happened in a family, of which `hold` is the sample.
+    /// Reports what happened in a family that has at least one hold. `sources` has the scripts of the log, by digest.
     pub(super) fn new(
         id: FamilyId,
         family: &Family,
-        hold: &Hold,
         evidence: LockEvidence,
         sources: &BTreeMap<String, String>,
     ) -> FamilyReport {
-        let returns = family.returns();
-        let statistics = Statistics::new(family, &returns);
+        let hold = family.sample.as_ref().expect("a family with a hold has a sample");
+        let late_holders = family.late_holders();
+        let statistics = Statistics::new(family, &late_holders);
         let draft = DraftDefinition::new(family, hold, statistics.hold_time.maximum, sources);
         FamilyReport {
             name: id.name,
             database: id.database,
             evidence,
             commands: commands(hold),
-            findings: observed_findings(family, &returns, &statistics, evidence.is_doubtful()),
+            findings: observed_findings(family, &late_holders, &statistics, evidence.is_doubtful()),
             statistics,
             sample: hold.clone(),
             unexamined: draft.gaps.iter().cloned().chain(ambiguities(family)).collect(),
@@ -165,7 +168,7 @@ impl FamilyReport {
         }
     }
 
-    /// Reviews the draft, and adds the defects that follow from its commands.
+    /// Reviews the draft, and adds the defects that do not depend on what it assumes about the client.
     pub(super) fn add_possible_findings(&mut self) {
         let text = self.draft.definition.english().to_owned();
         let request = ReviewRequest::new(ReviewedLock::Definition { name: "draft.lock".to_owned(), text });

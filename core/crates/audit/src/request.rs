@@ -1,4 +1,6 @@
 //! A client's command, together with the commands that its script ran.
+//!
+//! `MONITOR` prints a script as its `EVAL` line, followed by a `[0 lua]` line for each command that it ran.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -32,8 +34,8 @@ pub(super) struct Request {
     pub line: u64,
     pub at: Time,
     pub database: u32,
-    /// The client's address, which identifies its connection. `None` for a script whose call is not in the log.
-    pub source: Option<Arc<str>>,
+    /// The client's address. `None` for a script whose `EVAL` line is not in the log.
+    pub connection: Option<Arc<str>>,
     pub command: Command,
     /// What ran: the commands of the script, or else the client's own. It is empty if the server did not have the
     /// script, or if the log lacks these lines.
@@ -41,7 +43,7 @@ pub(super) struct Request {
     pub is_script: bool,
     /// Whether it came after `WATCH` or `MULTI`.
     pub is_in_transaction: bool,
-    /// The indices of the calls on each key. A script's own keys are present even if it has none.
+    /// The indices of the calls on each key. A script's declared keys are present even if it ran nothing on them.
     accesses: BTreeMap<Bytes, Vec<usize>>,
 }
 
@@ -67,17 +69,18 @@ impl Call {
 impl Request {
     /// Begins a request with its first line.
     pub fn new(line: Line, is_in_transaction: bool) -> Request {
-        let Line { number, at, database, source, command } = line;
+        let Line { number, at, database, connection, command } = line;
         let name = command.name();
         let calls_script = name.starts_with("EVAL") || name.starts_with("FCALL");
         let mut request = Request {
             line: number,
             at,
             database,
-            command: if source.is_some() { command.clone() } else { Command::new(["EVALSHA", "?"]) },
+            // A placeholder stands for a missing `EVAL` line.
+            command: if connection.is_some() { command.clone() } else { Command::new(["EVALSHA", "?"]) },
             calls: Vec::with_capacity(1),
-            is_script: calls_script || source.is_none(),
-            source,
+            is_script: calls_script || connection.is_none(),
+            connection,
             is_in_transaction,
             accesses: BTreeMap::new(),
         };
@@ -91,10 +94,11 @@ impl Request {
 
     pub fn add_call(&mut self, command: Command) {
         let name = command.name();
-        let syntax = Syntax::of(&name, &command);
+        let syntax = Syntax::parse(&name, &command);
         // `WATCH` and a blocking pop name a key, but neither reads nor writes a lease.
         if name != "WATCH" && !Command::is_blocking_pop(&name) {
-            let presumed_key = command.args().get(1).filter(|_| syntax.verb == Verb::Unknown);
+            // The first argument of an unknown command is assumed to be a key.
+            let presumed_key = if syntax.verb == Verb::Unknown { command.args().get(1) } else { None };
             for key in keys(&command).chain(presumed_key) {
                 self.accesses.entry(key.clone()).or_default().push(self.calls.len());
             }
@@ -110,13 +114,13 @@ impl Request {
         self
     }
 
-    /// Returns whether this is a script of which the log has only the commands, and not the call with its arguments.
-    pub fn lacks_call(&self) -> bool {
-        self.source.is_none()
+    /// Returns whether this is a script of which the log has the commands, but not the `EVAL` line with the arguments.
+    pub fn lacks_eval_line(&self) -> bool {
+        self.connection.is_none()
     }
 
     pub fn shares_connection(&self, other: &Request) -> bool {
-        self.source.is_some() && self.source == other.source
+        self.connection.is_some() && self.connection == other.connection
     }
 
     /// Returns the keys that the request names or touches.
@@ -124,7 +128,7 @@ impl Request {
         self.accesses.keys()
     }
 
-    /// Returns the commands that ran on an entry or on its whole key, in order.
+    /// Returns the commands that ran on a key, in order. If `entry` is one member, those on other members are omitted.
     pub fn calls_on(&self, entry: &Entry) -> impl Iterator<Item = &Call> {
         let calls = self.accesses.get(&entry.key).into_iter().flatten().map(|index| &self.calls[*index]);
         calls.filter(|call| {
@@ -140,7 +144,7 @@ impl Request {
 
     /// Returns the parts of the command, unless it is a script.
     pub fn syntax(&self) -> Option<&Syntax> {
-        self.calls.first().filter(|_| !self.is_script).map(|call| &call.syntax)
+        if self.is_script { None } else { self.calls.first().map(|call| &call.syntax) }
     }
 
     /// Returns whether this is a plain command with that verb.
@@ -164,15 +168,15 @@ impl Request {
         self.command.arg(KEY_COUNT_INDEX)?.parse().ok()
     }
 
-    /// Returns the values that the client sent. Without the call of a script, they are those of its commands.
+    /// Returns the values that the client sent. If a script's `EVAL` line is missing, those of its commands.
     pub fn values(&self) -> Vec<&Bytes> {
-        if self.is_script && !self.lacks_call() {
+        if self.is_script && !self.lacks_eval_line() {
             return self.command.args()[self.first_value_index()..].iter().collect();
         }
         self.calls.iter().flat_map(Call::values).collect()
     }
 
-    /// Returns whether `token` is an argument, or is packed into an argument of a script.
+    /// Returns whether `token` is an argument, or a part of a script's argument, such as a field in JSON.
     pub fn presents(&self, token: &Bytes) -> bool {
         let may_be_packed = self.is_script && token.len() >= MIN_PACKED_TOKEN_BYTES;
         !token.is_empty()
@@ -193,9 +197,10 @@ impl Request {
             && as_time(value, self.at).is_none()
     }
 
-    /// Returns what two uses of the same code have in common: the script or function, or else the command's name.
+    /// Returns the request's *shape*, which is the same for each use of the same code: a script's digest, a function's
+    /// name or a command's name. For a script without its `EVAL` line, it lists the commands, as in `GET,DEL`.
     pub fn shape(&self) -> String {
-        if self.lacks_call() {
+        if self.lacks_eval_line() {
             return self.calls.iter().map(|call| call.command.name()).collect::<Vec<_>>().join(",");
         }
         if let Some(digest) = self.command.script_digest() {

@@ -1,4 +1,7 @@
 //! An audit from start to finish: it takes the bytes of the logs, and returns the report.
+//!
+//! Keys are grouped into *families* by a pattern such as `order:*`. For each family of locks, the audit writes a lock
+//! definition from the logged commands. It then reviews this *draft*, to find defects that the log does not show.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -17,7 +20,7 @@ use super::replay::Replay;
 use super::report::{AuditReport, FamilyReport, LogSummary, NotUnderstood, VERSION};
 use super::tally::Tally;
 
-/// The number of families whose drafts are reviewed.
+/// The maximum number of drafts that are reviewed.
 const MAX_REVIEWED: usize = 16;
 
 /// An audit in progress.
@@ -37,13 +40,13 @@ struct ServerLog {
 }
 
 impl Audit {
-    /// Starts an audit. If there are `keys`, which are patterns as for `KEYS`, each is one lock family and no other key
-    /// is followed.
+    /// Starts an audit. Each of `keys` is a glob pattern such as `order:*` that selects one family of locks. Without
+    /// any pattern, the audit finds the locks by itself.
     pub fn new(keys: &[String]) -> Audit {
         Audit { servers: BTreeMap::new(), tally: Tally::new(keys), max_reviewed: MAX_REVIEWED, accepted: Vec::new() }
     }
 
-    /// Accepts findings by their names, as a review does.
+    /// Marks findings such as `no-owner-check:release` as accepted, so that they do not fail the audit.
     ///
     /// # Errors
     /// Fails if a name is not that of any finding.
@@ -80,6 +83,7 @@ impl Audit {
         if has_no_keys || (report.families.is_empty() && report.not_understood.is_empty()) {
             return Err(no_lock_error(&report.log, &report.other_families, has_key_patterns));
         }
+        // Only the first drafts are reviewed, so likely locks come before doubtful ones, and busy ones before others.
         report.families.sort_by_key(|family| (family.evidence.is_doubtful(), Reverse(family.statistics.holds)));
         review_drafts(&mut report.families, self.max_reviewed);
         for name in &self.accepted {
@@ -90,33 +94,36 @@ impl Audit {
     }
 }
 
-/// Sorts the families into locks, locks that are not understood, and ordinary data.
+/// Divides the families into locks, locks whose holders cannot be followed, and ordinary data that resembles a lock.
 fn classify(tally: Tally) -> AuditReport {
     let is_named = tally.has_patterns();
+    // A pattern of the user's that matches no key is reported as not understood.
     let unmatched = tally.patterns.iter().filter(|pattern| tally.families.keys().all(|id| id.name != **pattern));
-    let mut not_understood: Vec<_> = unmatched.filter_map(|name| NotUnderstood::of(name, &Family::default())).collect();
+    let mut not_understood: Vec<_> =
+        unmatched.filter_map(|name| NotUnderstood::diagnose(name, &Family::default())).collect();
     let mut families = Vec::new();
     let mut other_families = Vec::new();
     for (id, family) in tally.families {
-        let sample = family.sample.as_ref();
-        let evidence =
-            if is_named { Some(LockEvidence::Named) } else { sample.and_then(|hold| LockEvidence::of(&family, hold)) };
-        match (evidence, NotUnderstood::of(&id.name, &family), sample) {
-            (Some(evidence), None, Some(sample)) => {
-                families.push(FamilyReport::new(id, &family, sample, evidence, &tally.sources));
-            }
-            (Some(evidence), Some(lock), _) if !evidence.is_doubtful() => not_understood.push(lock),
-            _ if evidence.is_some() || family.has(Count::ConditionalWrites) || family.has(Count::Retaken) => {
+        let evidence = if is_named { Some(LockEvidence::Named) } else { LockEvidence::strongest(&family) };
+        let Some(evidence) = evidence else {
+            // It is no lock. List it if it resembles one: it has a `SET NX`, or a key was deleted and then set again.
+            if family.has(Count::ConditionalWrites) || family.has(Count::Reacquired) {
                 other_families.push(id.name);
             }
-            _ => {}
+            continue;
+        };
+        match NotUnderstood::diagnose(&id.name, &family) {
+            None => families.push(FamilyReport::new(id, &family, evidence, &tally.sources)),
+            // Keys that may be ordinary data must not fail the audit.
+            Some(_) if evidence.is_doubtful() => other_families.push(id.name),
+            Some(diagnosis) => not_understood.push(diagnosis),
         }
     }
     other_families.dedup();
     AuditReport { version: VERSION, log: tally.log, families, other_families, not_understood, notes: Vec::new() }
 }
 
-/// Reviews the first `limit` drafts that have no gaps.
+/// Reviews the first `limit` complete drafts. A draft has gaps if the log lacks a part of the lock, such as a script.
 fn review_drafts(families: &mut [FamilyReport], limit: usize) {
     let reviewable = families.iter_mut().filter(|family| family.draft.gaps.is_empty());
     for (index, family) in reviewable.enumerate() {
@@ -134,7 +141,7 @@ fn review_drafts(families: &mut [FamilyReport], limit: usize) {
 fn sort_by_severity(families: &mut [FamilyReport]) {
     families.sort_by_key(|family| {
         let most_severe = family.findings.iter().map(|finding| (finding.accepted, finding.class)).min();
-        // The most severe class is the least. `None` alone would sort first, so the flag moves it to the end.
+        // `min` picks the worst finding, because unaccepted ones and defects sort first. `None` has to sort last.
         let has_no_findings = most_severe.is_none();
         (has_no_findings, most_severe)
     });

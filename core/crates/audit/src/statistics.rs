@@ -1,4 +1,5 @@
-//! The measurements of a family, as a report has them.
+//! The reported measurements of a *family*: the keys that fit one pattern, such as `order:*`. A *hold* is one client's
+//! use of a lock, and a *late holder* is a client that sent a request after its lease had ended.
 
 use locklab_history::time::Span;
 use serde::Serialize;
@@ -6,7 +7,7 @@ use serde::Serialize;
 use super::count::Count;
 use super::durations::{Durations, Quantiles};
 use super::family::Family;
-use super::lapse::Returns;
+use super::lapse::LateHolders;
 
 /// The number of histogram buckets up to the TTL. One more bucket has all longer hold times.
 pub(super) const BUCKETS_PER_TTL: usize = 10;
@@ -30,7 +31,7 @@ pub struct Statistics {
     pub overlaps: u64,
     /// The releases and renewals that changed another client's lease.
     pub foreign_changes: u64,
-    /// The late releases that cannot be told from the next holder's. The earlier of the two is taken for the late one.
+    /// How often it is unknown which of two releases was the late holder's. The earlier one is then assumed.
     pub unordered_releases: u64,
     /// The locks that were still held at the end.
     pub still_held: u64,
@@ -93,33 +94,33 @@ pub enum Margin {
 
 impl HoldTime {
     /// Summarizes a family, given the times of the holds whose end was seen.
-    fn new(family: &Family, returns: &Returns, ended: &Durations) -> HoldTime {
+    fn new(family: &Family, late_holders: &LateHolders, ended: &Durations) -> HoldTime {
         let holds = family.holds();
         // A hold is complete if the log shows both its acquire and its end.
         let complete = ended.count().saturating_sub(family.total(Count::UnseenStarts));
         // A hold that has neither ended nor is still open has lost its lease, and may have gone on for any time.
         let has_unknown_end = ended.count() + family.open_times.count() < holds || has_lost_track(family);
-        let may_be_longer = complete < holds || family.has(Count::AmbiguousStarts) || returns.unordered_releases > 0;
-        let maximum = match ended.maximum().max(family.open_times.maximum()).filter(|_| !has_unknown_end) {
+        let may_be_longer =
+            complete < holds || family.has(Count::AmbiguousStarts) || late_holders.unordered_releases > 0;
+        let maximum = match ended.maximum().max(family.open_times.maximum()) {
             None => Longest::Unknown,
+            Some(_) if has_unknown_end => Longest::Unknown,
             Some(time) if may_be_longer => Longest::AtLeast(time),
             Some(time) => Longest::Exactly(time),
         };
         // A percentile needs at least that share of the holds to be complete, because the others may be the longest.
-        HoldTime {
-            median: ended.median().filter(|_| 2 * complete > holds),
-            p99: ended.percentile(99).filter(|_| 100 * complete >= 99 * holds && !has_unknown_end),
-            maximum,
-        }
+        let median = if 2 * complete > holds { ended.median() } else { None };
+        let p99 = if 100 * complete >= 99 * holds && !has_unknown_end { ended.percentile(99) } else { None };
+        HoldTime { median, p99, maximum }
     }
 }
 
 impl Margin {
-    fn new(family: &Family, returns: &Returns) -> Margin {
-        if let Some(overrun) = returns.overruns.maximum() {
+    fn new(family: &Family, late_holders: &LateHolders) -> Margin {
+        if let Some(overrun) = late_holders.overruns.maximum() {
             return Margin::Exceeded(overrun);
         }
-        // One lease that ended in another way may have been overrun, however much the others had left.
+        // The margin is known only if every lease was released in time or is still held. Any other may have overrun.
         let kept_leases = family.total(Count::Released) + family.open_times.count();
         match family.margins.minimum() {
             Some(left) if kept_leases == family.holds() && !has_lost_track(family) => {
@@ -134,7 +135,7 @@ impl Margin {
 fn has_lost_track(family: &Family) -> bool {
     let has_unknown_senders = family.has(Count::ChangesWithoutHolder) && !family.has_tokens();
     let has_unseen_holders = family.has(Count::UnknownTokens) || family.has(Count::Overwritten);
-    let has_omitted_holds = family.has(Count::Resynchronized) || family.unfollowed() > 0;
+    let has_omitted_holds = family.has(Count::Contradicted) || family.unfollowed() > 0;
     has_unknown_senders || has_unseen_holders || has_omitted_holds
 }
 
@@ -142,36 +143,36 @@ fn has_lost_track(family: &Family) -> bool {
 ///
 /// Attempts are linked by a token that the client keeps, or else by a connection that it has to itself.
 fn are_attempts_linked(family: &Family) -> bool {
-    let is_pooled = family.has(Count::OtherConnection) || family.has(Count::RefusedOnHolderConnection);
+    let is_pooled = family.has(Count::ChangesOnOtherConnection) || family.has(Count::RefusedOnHolderConnection);
     let are_linked_by_connection = !is_pooled && !family.has(Count::SlowRetries);
     let are_linked = family.has(Count::RetriesWithSameToken) || are_linked_by_connection;
     !family.has(Count::Refused) || (are_linked && !family.has(Count::ForgottenWaiters))
 }
 
 impl Statistics {
-    /// Summarizes a family, whose credible late holders are `returns`.
-    pub(super) fn new(family: &Family, returns: &Returns) -> Statistics {
+    /// Summarizes a family, with the late holders that the log identifies credibly.
+    pub(super) fn new(family: &Family, late_holders: &LateHolders) -> Statistics {
         let mut hold_times = family.hold_times.clone();
-        hold_times.merge(&returns.hold_times);
+        hold_times.merge(&late_holders.hold_times);
         Statistics {
             holds: family.holds(),
             refused: family.total(Count::Refused),
             begun_earlier: family.total(Count::UnseenStarts),
             released: family.total(Count::Released),
-            expired_unreleased: family.abandoned(returns),
-            came_back: returns.overruns.count(),
-            overlaps: returns.overlaps,
-            foreign_changes: returns.foreign_changes,
-            unordered_releases: returns.unordered_releases,
+            expired_unreleased: family.abandoned(late_holders),
+            came_back: late_holders.overruns.count(),
+            overlaps: late_holders.overlaps,
+            foreign_changes: late_holders.foreign_changes,
+            unordered_releases: late_holders.unordered_releases,
             still_held: family.open_times.count(),
             renewals: family.total(Count::Renewals),
             late_renewals: family.total(Count::LateRenewals),
-            failed_renewals: returns.failed_renewals,
-            resynchronized: family.total(Count::Resynchronized),
+            failed_renewals: late_holders.failed_renewals,
+            resynchronized: family.total(Count::Contradicted),
             ttl: family.ttls.quantiles(),
-            hold_time: HoldTime::new(family, returns, &hold_times),
-            wait_time: family.wait_times.quantiles().filter(|_| are_attempts_linked(family)),
-            margin: Margin::new(family, returns),
+            hold_time: HoldTime::new(family, late_holders, &hold_times),
+            wait_time: if are_attempts_linked(family) { family.wait_times.quantiles() } else { None },
+            margin: Margin::new(family, late_holders),
             longest_open: family.open_times.maximum(),
             histogram: histogram(&hold_times, family.ttls.median()),
         }

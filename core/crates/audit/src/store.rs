@@ -1,4 +1,5 @@
-//! A model of the server with one entry. It supplies the replies, effects and expiries that a log lacks.
+//! A model of Redis that has only one [`Entry`]: the key or member that stores a lock. It supplies the replies, effects
+//! and expiries that a log lacks.
 
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::{Bytes, Command, Reply};
@@ -9,7 +10,7 @@ use super::durations::MICROS_PER_MILLI;
 use super::entry::Entry;
 use super::request::Request;
 
-/// A stored time that is less far ahead may be the current time on a client's clock, and not the end of its lease.
+/// A stored time is the end of a lease only if it is this far ahead. A nearer one may be a client's current time.
 const MIN_DEADLINE: Span = Span::from_millis(400);
 
 /// What the server has in one entry.
@@ -29,6 +30,7 @@ impl Store {
         let key = entry.key.as_slice();
         let acquires: [&[&[u8]]; 3] =
             [&[b"SET", key, token], &[b"HSET", key, token, b"1"], &[b"ZADD", key, b"inf", token]];
+        // Try a string, a hash and a sorted set, and keep the first on which no command fails with an error.
         acquires.into_iter().find_map(|acquire| {
             let mut store = Store::empty(entry);
             store.run(request.at, &Command::new(acquire));
@@ -49,7 +51,7 @@ impl Store {
         reply
     }
 
-    /// Keeps the key alive at `time`, with a command that runs at `before_expiry`.
+    /// Postpones the key's expiry so that it still exists at `time`. `before_expiry` is any time at which it was valid.
     pub fn keep_until(&mut self, time: Time, before_expiry: Time) {
         if self.key_expiry().is_some_and(|end| end <= time) {
             let millis = (time.0 / MICROS_PER_MILLI).to_string();
@@ -70,7 +72,8 @@ impl Store {
         self.entry.member.is_none() && !matches!(self.value(), None | Some(RedisValue::Text(_)))
     }
 
-    /// Returns what may name an owner: the entry's value, or its members. A member of a set has the empty value.
+    /// Returns what may identify an owner: the value of a string or a hash field, or the members of a whole collection.
+    /// If the entry is one member of a set or a sorted set, it has no value, and its owner is the empty string.
     pub fn owners(&self) -> Vec<Bytes> {
         let members: Vec<Bytes> = match (self.value(), &self.entry.member) {
             (Some(RedisValue::Text(value)), None) => return vec![value.clone()],
@@ -96,7 +99,7 @@ impl Store {
         Some(Time(micros.max(0).cast_unsigned()))
     }
 
-    /// Returns the first time after the score of the lease, if that is a time well after `now`.
+    /// Returns when a lease in a sorted set is gone, if its score is a Unix time well after `now`.
     pub fn score_expiry(&self, token: &Bytes, now: Time) -> Option<Time> {
         let deadline = self.score(token, now).filter(|time| *time >= now + MIN_DEADLINE)?;
         Some(deadline + Span::from_millis(1))

@@ -32,9 +32,9 @@ pub(super) struct Syntax {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Verb {
     Read,
-    /// Write only what does not exist.
+    /// Write only what does not exist, as `SET NX` does.
     Create,
-    /// Store a value only if the key exists.
+    /// Store a value only if the key exists: `SET XX`.
     Update,
     /// Set only the expiry.
     Expire,
@@ -48,7 +48,7 @@ pub(super) enum Verb {
 
 impl Syntax {
     /// Parses a command, given its name in upper case.
-    pub fn of(name: &str, command: &Command) -> Syntax {
+    pub fn parse(name: &str, command: &Command) -> Syntax {
         let rest = command.args().get(AFTER_KEY..).unwrap_or_default();
         let options = match name {
             "SET" => rest.get(1..).unwrap_or_default(),
@@ -71,6 +71,7 @@ impl Syntax {
                 rest.to_vec()
             }
             "HINCRBY" | "HINCRBYFLOAT" | "HMSET" | "HSET" | "HSETNX" => rest.iter().step_by(2).cloned().collect(),
+            // After the options, scores and members alternate.
             "ZADD" | "ZINCRBY" => rest.iter().skip(options.len() + 1).step_by(2).cloned().collect(),
             _ => Vec::new(),
         };

@@ -1,4 +1,5 @@
-//! What the logs of all servers have shown: the families, the scripts and the summary.
+//! What the logs of all servers have shown: the scripts, a summary, and the statistics of each *family*. A family is
+//! the keys that fit one pattern, such as `order:*`. The user gives the patterns, or [`Names`] derives them.
 
 use std::collections::BTreeMap;
 
@@ -25,7 +26,7 @@ const MAX_SCRIPT_BYTES: usize = 64 << 10;
 pub(super) struct Tally {
     /// The key patterns that the user has named as locks.
     pub patterns: Vec<String>,
-    /// The names of the families, by whether their entries are read and then set.
+    /// The derived patterns. Keys taken with `GET` and then `SET`, mostly caches, have their own under `true`.
     names: BTreeMap<bool, Names>,
     pub families: BTreeMap<FamilyId, Family>,
     /// The source of each script, by digest.
@@ -49,10 +50,8 @@ impl Tally {
         if !is_known(&line.command.name()) {
             self.log.unknown_commands += 1;
         }
-        let is_from_script = line.source.is_none();
-        if is_from_script {
-            self.has_script_lines = true;
-        }
+        let is_from_script = line.connection.is_none();
+        self.has_script_lines |= is_from_script;
     }
 
     /// Remembers the source of a script, if `request` has one.
@@ -69,7 +68,7 @@ impl Tally {
         Some(FamilyId { database, name: pattern.clone(), is_read_then_set: false })
     }
 
-    /// Returns the family of an entry that the user has not named.
+    /// Returns the family of a possible lock, if the user has given no patterns.
     pub fn family_of(&mut self, database: u32, candidate: &Candidate) -> FamilyId {
         let is_read_then_set = candidate.is_read_then_set;
         let name = self.names.entry(is_read_then_set).or_default().family(&candidate.entry.name());
@@ -83,7 +82,7 @@ impl Tally {
         self.families.get_mut(id).expect("the family has been added")
     }
 
-    /// Merges the families that have turned out to be one, and completes the summary.
+    /// Merges families whose pattern has since widened, such as `user:ann` into `user:*`, and completes the summary.
     pub fn finish(&mut self) {
         for (mut id, family) in std::mem::take(&mut self.families) {
             if !self.has_patterns() {
@@ -91,7 +90,7 @@ impl Tally {
             }
             self.families.entry(id).or_default().merge(family);
         }
-        // A log with some `[0 lua]` lines is not filtered: a script without any was unknown to the server.
+        // If the log has any `[0 lua]` line, no filter removed them. A script without any has failed with `NOSCRIPT`.
         if self.has_script_lines {
             self.log.scripts_without_lines = 0;
         }

@@ -1,4 +1,6 @@
-//! The clients whose attempts on one key were refused.
+//! The clients whose attempts on one key were refused. Linking each client's attempts gives its wait time.
+//!
+//! A success begins a [`Hold`]. Doubts about the links are counted in the [`Family`] of similar keys.
 
 use std::sync::Arc;
 
@@ -43,7 +45,8 @@ enum Link {
     Connection,
     /// Only by its token, which the client has sent twice.
     Token,
-    /// Another token has followed on its connection. If this one returns, they belong to two clients.
+    /// Only by its token. A later attempt on its connection had another token, and counts as the same client's retry
+    /// unless this token appears again.
     Superseded,
 }
 
@@ -100,11 +103,11 @@ impl Waiters {
     pub fn promote(&mut self, entry: &Entry, request: &Request) -> Option<Hold> {
         let index = self.queue.iter().rposition(|waiter| waiter.has_token_of(request))?;
         let waiter = self.queue.remove(index);
-        let hold = Hold::begin(entry, &waiter.last)?;
-        Some(Hold { asked: waiter.token_since, ..hold })
+        let hold = Hold::from_acquire(entry, &waiter.last)?;
+        Some(Hold { waiting_since: waiter.token_since, ..hold })
     }
 
-    /// Takes the waiter that sent `request`, which is recognized by its token or else by its connection.
+    /// Returns the waiter that sent `request`, by its token or else its connection, and removes or supersedes it.
     fn take(&mut self, request: &Request, family: &mut Family) -> Option<Waiter> {
         if let Some(index) = self.queue.iter().rposition(|waiter| waiter.has_token_of(request)) {
             family.count(Count::RetriesWithSameToken);
@@ -119,6 +122,7 @@ impl Waiters {
         if waiter.token.is_none() {
             return Some(self.queue.remove(index));
         }
+        // Keep the old token in the queue, in case two clients share this connection.
         waiter.link = Link::Superseded;
         Some(waiter.clone())
     }

@@ -1,4 +1,7 @@
-//! Attempts to get the key, and scripts whose test failed. The log has no replies, so their outcome is inferred.
+//! Attempts to get the lock, and scripts whose condition was false. The log has no replies, so the outcome is inferred.
+//!
+//! A successful attempt begins a [`Hold`]. A *former holder*, listed in `lapses`, lost its lease before it released.
+//! The [`Family`] counts events for all similar keys, and knows each script by its [*shape*](Request::shape).
 
 use std::sync::Arc;
 
@@ -7,21 +10,22 @@ use locklab_history::Phase;
 use super::{Gaps, Tracker};
 use crate::count::Count;
 use crate::family::Family;
-use crate::hold::{Change, Hold, MARGIN, Start, Step};
+use crate::hold::{Change, EXPIRY_ERROR, Hold, Start, Step};
 use crate::lapse::Ending;
 use crate::request::Request;
 use crate::syntax::Verb;
 
 impl Tracker {
-    /// Handles a write that succeeds only if the key is free.
+    /// Handles a write that succeeds only if the key is free, such as `SET NX`.
     pub(super) fn attempt(&mut self, request: &Arc<Request>, gaps: Gaps, family: &mut Family) {
-        let Some(mut candidate) = Hold::begin(&self.entry, request) else { return };
+        let Some(mut candidate) = Hold::from_acquire(&self.entry, request) else { return };
         if self.renews_after_attempt(request) {
             return self.attribute_write(request, family);
         }
         family.count(Count::ConditionalWrites);
-        self.settle_reads_before(request, family);
+        self.classify_reads_before(request, family);
         let Some(holder) = &mut self.holder else {
+            // A release that stored a value such as `0` has left the key in place, so the write fails.
             if self.last_release.as_ref().and_then(|release| release.vacant_until).is_some_and(|end| request.at < end) {
                 return;
             }
@@ -42,36 +46,39 @@ impl Tracker {
         let is_same_client = has_same_value && (candidate.has_unique_token() || holder.shares_connection(request));
         let is_holder_unproven = holder.is_doubtful && holder.later_steps().is_empty();
         if is_same_client && is_holder_unproven {
-            // A client that tries again has not got the lock.
-            self.holder = Some(Hold { asked: holder.asked, is_doubtful: true, ..candidate });
+            // The supposed holder tries again, so its last attempt failed. This attempt takes the place of that one.
+            self.holder = Some(Hold { waiting_since: holder.waiting_since, is_doubtful: true, ..candidate });
             return;
         }
         if has_same_value && !candidate.has_unique_token() {
             family.count(Count::RefusedWithSameValue);
         }
-        self.waiters.add(request, request.token().filter(|_| !has_same_value), family);
-        self.settle_on_attempt(request, family);
+        let distinct_token = if has_same_value { None } else { request.token() };
+        self.waiters.add(request, distinct_token, family);
+        self.close_lapse_on_attempt(request, family);
     }
 
-    /// Returns whether a script has found its own token in the way of its conditional write, and renewed the lease.
+    /// Returns whether the holder's script renews its lease after a failed attempt: `SET NX`, `GET`, then `PEXPIRE`.
     fn renews_after_attempt(&self, request: &Arc<Request>) -> bool {
-        self.names_holder(request)
+        self.has_holder_token(request)
             && request.calls_on(&self.entry).any(|call| call.syntax.verb == Verb::Read)
-            && self.holder.as_ref().is_some_and(|hold| hold.try_out(request).phase == Phase::Renew)
+            && self.holder.as_ref().is_some_and(|hold| hold.dry_run(request).phase == Phase::Renew)
     }
 
-    /// Handles a write without a test of its own. It is an acquire if its sender has found the entry free.
+    /// Handles an unconditional write. It is an acquire if its sender has found the key free: `GET`, then `SET`.
     pub(super) fn blind_write(&mut self, request: &Arc<Request>, family: &mut Family) {
-        // A watched write succeeds only if nobody came in between. An update such as `INCR` stores no token.
+        // Two clients can both find the key free and both write it, unless `WATCH` aborts the second write.
+        let may_overtake = family.acquires_by_reading() && !request.is_in_transaction;
         if !request.is_script
-            && (self.holder.is_none() || (family.acquires_by_reading() && !request.is_in_transaction))
-            && let Some(hold) = Hold::begin(&self.entry, request)
+            && (self.holder.is_none() || may_overtake)
+            && let Some(hold) = Hold::from_acquire(&self.entry, request)
+            // The client must have sent the stored value. With `INCR`, for example, it has not.
             && (hold.token.is_empty() || request.presents(&hold.token))
             && let Some(test) = self.take_test(request)
         {
             family.count(Count::ReadThenWriteAcquires);
-            self.reuse_connection(request);
-            self.lapse(request.at, Ending::Overtaken, family);
+            self.mark_connection_reused(request);
+            self.end_as_lapse(request.at, Ending::Overtaken, family);
             return self.grant(Hold { test: Some(Step { phase: Phase::Acquire, ..test }), ..hold }, family);
         }
         self.attribute_write(request, family);
@@ -80,51 +87,55 @@ impl Tracker {
     /// Returns whether the server may have refused the attempt of `hold`, although the key is free in the model.
     fn may_have_failed(&self, hold: &Hold, gaps: Gaps) -> bool {
         let at = hold.acquire().at;
-        let is_near_expiry = self.lapses.last().is_some_and(|lapse| at <= lapse.ended + MARGIN);
+        let is_near_expiry = self.lapses.last().is_some_and(|lapse| at <= lapse.ended + EXPIRY_ERROR);
         // A lease from before the log has expired after one TTL, unless its holder renews it with a token.
         let may_have_old_lease = hold.has_unique_token() || hold.ttl.is_none_or(|ttl| at < gaps.start + ttl);
         (!self.is_state_known && may_have_old_lease) || is_near_expiry
     }
 
-    /// Handles a request that tested the entry and left it alone: a refused attempt, or a failed owner check.
-    pub(super) fn failed_test(&mut self, request: &Arc<Request>, family: &mut Family) {
+    /// Handles a request that read the key and did not write it: a refused attempt, or a failed renewal or release.
+    pub(super) fn failed_condition(&mut self, request: &Arc<Request>, family: &mut Family) {
         let shape = request.shape();
         let phase = family.phase(&shape);
         let is_renewal_or_release = phase.is_some();
-        let names_former_holder = self.names_former_holder(request);
-        // One script can both acquire and renew.
-        let is_late_operation = names_former_holder && !family.acquires_with(&shape);
-        let is_own_operation = is_renewal_or_release && (is_late_operation || self.names_holder(request));
+        let has_former_token = self.has_former_token(request);
+        // If one script both acquires and renews, a former holder's call of it may be a new attempt.
+        let is_late_operation = has_former_token && !family.acquires_with(&shape);
+        let is_own_operation = is_renewal_or_release && (is_late_operation || self.has_holder_token(request));
         if !is_own_operation && self.is_attempt(request, &shape, family) {
             family.count(Count::Refused);
             if let Some(holder) = &self.holder {
                 family.count(refusal_count(holder, request));
             }
-            self.settle_on_attempt(request, family);
+            self.close_lapse_on_attempt(request, family);
             return self.waiters.add(request, request.token(), family);
         }
         // The holder's own renewal or release has failed, so the server no longer had its lease.
-        if self.names_holder(request) && is_renewal_or_release && !names_former_holder {
+        if self.has_holder_token(request) && is_renewal_or_release && !has_former_token {
             self.end_early(request.at, family);
         }
         if let Some(sender) = self.former_holder(request, family)
             && request.presents(&self.lapses[sender.index].hold.token)
         {
             let step = Hold::observe(None, &self.entry, request, phase.unwrap_or(Phase::Check));
-            self.come_back(sender, step, family);
-        } else if !self.names_holder(request) && self.is_stranger(request) {
+            self.add_late_step(sender, step, family);
+        } else if !self.has_holder_token(request) && self.has_unknown_token(request) {
             family.count(Count::UnknownTokens);
-        } else if !self.names_holder(request) && self.holder.as_ref().is_some_and(|hold| hold.start == Start::Unseen) {
-            // If this token gets the lock later, the request was an attempt.
+        } else if !self.has_holder_token(request) && self.holder_start() == Some(Start::Unseen) {
+            // No acquire has been seen, so this may be an attempt. It was one if its token gets the lock later.
             self.waiters.add(request, request.token(), family);
         }
     }
 
-    /// Returns whether a request has a token that is neither a waiter's nor that of a release which is repeated.
-    fn is_stranger(&self, request: &Request) -> bool {
+    fn holder_start(&self) -> Option<Start> {
+        self.holder.as_ref().map(|hold| hold.start)
+    }
+
+    /// Returns whether a request has a token that belongs neither to a waiter nor to the client that released last.
+    fn has_unknown_token(&self, request: &Request) -> bool {
         let is_repeated = self.last_token.as_ref().is_some_and(|token| request.presents(token));
         // Until the log has shown an acquire, a refused attempt can look the same.
-        let knows_acquire = self.holder.as_ref().is_some_and(|hold| hold.start == Start::Seen);
+        let knows_acquire = self.holder_start() == Some(Start::Seen);
         knows_acquire && request.token().is_some() && !is_repeated && !self.waiters.has_token_of(request)
     }
 
@@ -134,11 +145,12 @@ impl Tracker {
         if family.acquires_with(shape) || holds.any(|hold| hold.may_be_acquired_with(shape)) {
             return true;
         }
-        // While a leader from before the log has the lock, no attempt succeeds and shows what an acquire looks like.
-        let has_old_holder = self.holder.as_ref().is_some_and(|hold| hold.start == Start::Unseen);
-        let is_stranger =
-            request.token().is_some() && !self.names_holder(request) && !self.names_former_holder(request);
-        has_old_holder && is_stranger && family.phase(shape).is_none()
+        // If the holder's acquire came before the log, the acquire script is unknown. Assume that any unknown script
+        // with a new token is an attempt.
+        let has_old_holder = self.holder_start() == Some(Start::Unseen);
+        let has_new_token =
+            request.token().is_some() && !self.has_holder_token(request) && !self.has_former_token(request);
+        has_old_holder && has_new_token && family.phase(shape).is_none()
     }
 }
 

@@ -1,4 +1,8 @@
-//! Scripts that write after a test. They show what the server really had, and so overrule the model.
+//! Scripts that read the key and then write it. The write proves that the script's condition was true on the real
+//! server, so it corrects the model where the two disagree.
+//!
+//! A [`Hold`] is one client's use of the lock. A *former holder*, listed in `lapses`, is a client whose lease has
+//! ended in the model. The [`Family`] counts events for all similar keys.
 
 use std::sync::Arc;
 
@@ -7,59 +11,63 @@ use locklab_history::Phase;
 use super::{Gaps, Tracker};
 use crate::count::Count;
 use crate::family::Family;
-use crate::hold::{Hold, MARGIN, Start};
+use crate::hold::{EXPIRY_ERROR, Hold, Start};
 use crate::request::Request;
 
 impl Tracker {
-    /// Handles a script whose test passed. Its sender held the lock, or has now got it.
+    /// Handles a script whose condition was true. Its sender held the lock, or has now got it.
     pub(super) fn checked_write(&mut self, request: &Arc<Request>, gaps: Gaps, family: &mut Family) {
-        if self.names_holder(request) {
+        if self.has_holder_token(request) {
             // A former holder may have used the same value, so the sender still has to be identified.
             self.attribute_write(request, family);
         } else if let Some(hold) = self.take_continued_hold(request) {
+            // A lease that has ended in the model was still valid.
             self.reinstate(hold, request, family);
-        } else if let Some(hold) = Hold::begin(&self.entry, request) {
+        } else if let Some(hold) = Hold::from_acquire(&self.entry, request) {
             self.checked_acquire(hold, gaps, family);
         } else if let Some(hold) = self.waiters.promote(&self.entry, request) {
+            // An attempt that the model refused had succeeded.
             self.reinstate(hold, request, family);
         } else if request.token().is_some() {
             self.unseen_holder(request, family);
-        } else if request.lacks_call() {
-            self.own_write(request, family);
+        } else if request.lacks_eval_line() {
+            // The log lacks the script's arguments, but only the holder can have passed its check.
+            self.holder_write(request, family);
         } else {
             self.attribute_write(request, family);
         }
     }
 
-    /// Handles a script that has stored a new token after its test.
+    /// Handles a script that has stored a new token, and so has acquired the lock.
     fn checked_acquire(&mut self, mut hold: Hold, gaps: Gaps, family: &mut Family) {
         let now = hold.acquire().at;
         if let Some(holder) = &self.holder
             && holder.is_in_collection
             && !holder.is_unobserved
-            && holder.expires_at.is_none_or(|end| end > now + MARGIN)
+            && holder.expires_at.is_none_or(|end| end > now + EXPIRY_ERROR)
         {
             family.count(Count::SecondOwners);
         }
-        self.settle_reads_before(hold.acquire(), family);
+        self.classify_reads_before(hold.acquire(), family);
         let follows_release = self.holder.is_none() && self.last_release.is_some();
         if !follows_release {
             self.end_early(now, family);
         }
+        // If an unseen client may have held the key, the same commands can be its renewal.
         if !self.is_state_known && (self.has_had_holder || gaps.may_hide_start_of(&hold)) {
             hold.start = Start::Ambiguous;
         }
         self.grant(hold, family);
     }
 
-    /// Handles the renewal or release of a holder from before the log, who must have refused the doubtful attempts.
+    /// Handles a renewal or release by a holder whose acquire is not in the log. Attempts in doubt must have failed.
     fn unseen_holder(&mut self, request: &Arc<Request>, family: &mut Family) {
         if self.holder.as_ref().is_some_and(|hold| hold.is_doubtful) {
             family.count(Count::Refused);
         }
         self.discard_doubtful(family);
-        self.overrule(family);
-        if let Some(hold) = Hold::inherit(&self.entry, request) {
+        self.discard_holder(family);
+        if let Some(hold) = Hold::from_renewal(&self.entry, request) {
             family.add_purpose(request.shape(), Phase::Renew);
             self.set_holder(hold);
         }
@@ -76,13 +84,14 @@ impl Tracker {
 
     /// Makes `hold` the holder in place of the model's, because its `request` has succeeded.
     fn reinstate(&mut self, hold: Hold, request: &Arc<Request>, family: &mut Family) {
+        // If the model's holder has only sent an attempt, and later than `hold` did, that attempt was refused.
         let is_later_attempt =
             |rival: &mut Hold| rival.later_steps().is_empty() && rival.acquire().line > hold.last().line;
         if self.holder.take_if(is_later_attempt).is_some() {
             family.count(Count::Refused);
         }
-        self.overrule(family);
+        self.discard_holder(family);
         self.set_holder(hold);
-        self.own_write(request, family);
+        self.holder_write(request, family);
     }
 }

@@ -1,4 +1,7 @@
 //! The former holders of a key: which of them sent a request, and when they are added to the statistics.
+//!
+//! A *former holder* is a client whose lease ended before its release. It stays in [`Tracker::lapses`] while it may
+//! *come back* with a late request, and is then added to the [`Family`], which has the statistics of all similar keys.
 
 use std::sync::Arc;
 
@@ -17,21 +20,23 @@ use crate::syntax::Verb;
 pub(super) struct FormerHolder {
     /// Its index in [`Tracker::lapses`].
     pub index: usize,
+    /// What suggests that it is the sender.
     basis: Basis,
 }
 
 impl Tracker {
     /// Returns the former holder that sent `request`, if the log suggests that one did.
     pub(super) fn former_holder(&self, request: &Request, family: &Family) -> Option<FormerHolder> {
-        let named = self.lapses.iter().rposition(|lapse| request.presents(&lapse.hold.token));
-        if self.names_holder(request) {
+        let by_token = self.lapses.iter().rposition(|lapse| request.presents(&lapse.hold.token));
+        if self.has_holder_token(request) {
             // A value that the holder shares with a former one identifies neither.
-            let is_value_shared = named.is_some();
+            let is_value_shared = by_token.is_some();
             return if is_value_shared { self.former_holder_without_token(request, family) } else { None };
         }
-        if let Some(index) = named {
+        if let Some(index) = by_token {
             return Some(FormerHolder { index, basis: Basis::Token });
         }
+        // An unknown token is another client's, except in `SET XX`, with which a holder may store a new value.
         let has_foreign_token = request.token().is_some() && !request.is(Verb::Update);
         if has_foreign_token { None } else { self.former_holder_without_token(request, family) }
     }
@@ -57,34 +62,36 @@ impl Tracker {
     }
 
     /// Adds a late step to a former holder. After a release or an overwrite, no further step is expected.
-    pub(super) fn come_back(&mut self, sender: FormerHolder, step: Step, family: &mut Family) {
+    pub(super) fn add_late_step(&mut self, sender: FormerHolder, step: Step, family: &mut Family) {
         let is_last = step.phase == Phase::Release || matches!(step.change, Change::Deleted | Change::Replaced);
         let lapse = &mut self.lapses[sender.index];
         let strongest = lapse.basis.map_or(sender.basis, |earlier| earlier.min(sender.basis));
         lapse.basis = Some(strongest);
         lapse.hold.add(step);
         if is_last {
-            self.settle(sender.index, family);
+            self.close_lapse(sender.index, family);
         }
     }
 
-    /// Stops following the former holder whose token a refused attempt has. What it sends next may be a cleanup.
-    pub(super) fn settle_on_attempt(&mut self, attempt: &Arc<Request>, family: &mut Family) {
-        let named = self.lapses.iter().rposition(|lapse| attempt.presents(&lapse.hold.token));
-        let Some(index) = named.filter(|_| !self.names_holder(attempt)) else { return };
+    /// Stops following a former holder whose token is in a refused attempt. A later release may be just a cleanup.
+    pub(super) fn close_lapse_on_attempt(&mut self, attempt: &Arc<Request>, family: &mut Family) {
+        if self.has_holder_token(attempt) {
+            return;
+        }
+        let Some(index) = self.lapses.iter().rposition(|lapse| attempt.presents(&lapse.hold.token)) else { return };
         let lapse = &mut self.lapses[index];
         if !lapse.has_come_back() {
             lapse.basis = Some(Basis::TokenInAttempt);
             lapse.hold.add(Hold::observe(None, &self.entry, attempt, Phase::Check));
         }
-        self.settle(index, family);
+        self.close_lapse(index, family);
     }
 
     /// Adds a former holder to the statistics. It can no longer come back.
     ///
-    /// If its acquire may have failed (`is_doubtful`), it waits in `unconfirmed` instead. That has room for one, so the
-    /// former holder that waited there is added.
-    pub(super) fn settle(&mut self, index: usize, family: &mut Family) {
+    /// If its acquire may have failed, it is kept in `unconfirmed` instead. That has room for only one former holder,
+    /// so the previous one is added now.
+    pub(super) fn close_lapse(&mut self, index: usize, family: &mut Family) {
         let mut lapse = self.lapses.remove(index);
         if let Some(holder) = &self.holder {
             lapse.offer_successor(holder);
@@ -99,7 +106,7 @@ impl Tracker {
 
     /// Assumes from now on that the acquires of all former holders succeeded, and adds `unconfirmed` to the statistics.
     ///
-    /// Called when the current holder has used its lease, which speaks against an unseen holder, and on `close`.
+    /// Called on `close`, and when the holder renews or releases, which suggests that no unseen client has the key.
     pub(super) fn confirm_doubtful(&mut self, family: &mut Family) {
         for lapse in &mut self.lapses {
             lapse.hold.is_doubtful = false;
@@ -112,10 +119,10 @@ impl Tracker {
     /// Forgets the former holders whose attempts may have failed.
     pub(super) fn discard_doubtful(&mut self, family: &mut Family) {
         for _ in self.lapses.extract_if(.., |lapse| lapse.hold.is_doubtful) {
-            family.count(Count::Resynchronized);
+            family.count(Count::Contradicted);
         }
         if self.unconfirmed.take().is_some() {
-            family.count(Count::Resynchronized);
+            family.count(Count::Contradicted);
         }
     }
 }

@@ -1,4 +1,7 @@
-//! How the current lease begins and ends.
+//! How the current [`Hold`], which is one client's use of the lock, begins and ends.
+//!
+//! If the lease ends before the release, the hold becomes a [`Lapse`]. Its client is then a *former holder*, which may
+//! still *come back* with a late request. Finished holds are added to the [`Family`] of similar keys.
 
 use std::sync::Arc;
 
@@ -7,7 +10,7 @@ use locklab_history::time::Time;
 use super::{Release, Tracker};
 use crate::count::Count;
 use crate::family::Family;
-use crate::hold::{Hold, MARGIN, Start};
+use crate::hold::{EXPIRY_ERROR, Hold, Start};
 use crate::lapse::{Ending, Lapse};
 use crate::request::Request;
 
@@ -21,24 +24,24 @@ impl Tracker {
         if hold.has_unique_token()
             && let Some(index) = self.lapses.iter().position(|lapse| lapse.hold.token == hold.token)
         {
-            self.settle(index, family);
+            self.close_lapse(index, family);
         }
         if let Some(release) = self.last_release.take() {
-            family.count(Count::Retaken);
-            if release.source != hold.acquire().source {
-                family.count(Count::RetakenOnOtherConnection);
+            family.count(Count::Reacquired);
+            if release.connection != hold.acquire().connection {
+                family.count(Count::ReacquiredOnOtherConnection);
             }
             if release.token != hold.token {
-                family.count(Count::RetakenWithOtherValue);
+                family.count(Count::ReacquiredWithOtherValue);
             }
         }
         family.add_connection(&hold);
         if hold.start == Start::Seen && hold.acquire().is_script {
             family.add_acquire(hold.acquire().shape());
         }
-        if let Some(asked) = self.waiters.remove(&hold, family) {
-            hold.asked = asked;
-            // A handover needs a release. If the last lapse has no successor yet, that lapse has freed the key.
+        if let Some(waiting_since) = self.waiters.remove(&hold, family) {
+            hold.waiting_since = waiting_since;
+            // A handover needs a release. If nobody has held the key since the last lapse, there was none.
             let follows_lapse = self.lapses.last().is_some_and(|lapse| !lapse.has_rival());
             if !follows_lapse {
                 family.count(Count::Handovers);
@@ -61,9 +64,9 @@ impl Tracker {
             self.release(family);
         } else if hold.is_unobserved {
             // The lease may have been renewed or released unseen, so the expiry is no evidence.
-            self.overrule(family);
+            self.discard_holder(family);
         } else {
-            self.lapse(end, Ending::Expired, family);
+            self.end_as_lapse(end, Ending::Expired, family);
         }
     }
 
@@ -74,29 +77,30 @@ impl Tracker {
         }
     }
 
-    /// Takes the holder, and remembers its release.
+    /// Removes and returns the current hold, and remembers its release.
     pub(super) fn take_released(&mut self) -> Option<Hold> {
         let hold = self.take_holder()?;
+        // A release can store a value such as `0` instead of deleting the key.
         let has_value = !hold.is_in_collection && !hold.store.owners().is_empty();
         let vacant_until = has_value.then(|| hold.store.key_expiry().unwrap_or(Time::NEVER));
-        let source = hold.acquire().source.clone();
-        self.last_release = Some(Release { line: hold.last().line, token: hold.token.clone(), source, vacant_until });
+        let (line, connection) = (hold.last().line, hold.acquire().connection.clone());
+        self.last_release = Some(Release { line, token: hold.token.clone(), connection, vacant_until });
         Some(hold)
     }
 
     /// Ends a lease that the log has shown to be gone at `now`. It counts as expired if it was about to expire.
     pub(super) fn end_early(&mut self, now: Time, family: &mut Family) {
         let was_about_to_expire =
-            |hold: &Hold| !hold.is_unobserved && hold.expires_at.is_some_and(|end| end <= now + MARGIN);
+            |hold: &Hold| !hold.is_unobserved && hold.expires_at.is_some_and(|end| end <= now + EXPIRY_ERROR);
         if self.holder.as_ref().is_some_and(was_about_to_expire) {
-            self.lapse(now, Ending::Expired, family);
+            self.end_as_lapse(now, Ending::Expired, family);
         } else {
-            self.overrule(family);
+            self.discard_holder(family);
         }
     }
 
     /// Ends the current lease, although its holder has not released it.
-    pub(super) fn lapse(&mut self, ended: Time, ending: Ending, family: &mut Family) {
+    pub(super) fn end_as_lapse(&mut self, ended: Time, ending: Ending, family: &mut Family) {
         let Some(hold) = self.take_holder() else { return };
         self.add_lapse(Lapse::new(hold, ended, ending), family);
     }
@@ -104,7 +108,7 @@ impl Tracker {
     /// Adds a former holder that may still come back.
     pub(super) fn add_lapse(&mut self, lapse: Lapse, family: &mut Family) {
         if self.lapses.len() == MAX_LAPSES {
-            self.settle(0, family);
+            self.close_lapse(0, family);
         }
         let index = self.lapses.partition_point(|other| other.ended <= lapse.ended);
         self.lapses.insert(index, lapse);
@@ -115,7 +119,7 @@ impl Tracker {
         self.holder.as_ref().is_some_and(Hold::has_unique_token)
     }
 
-    /// Ends the current lease because of a flush.
+    /// Ends the current lease because of `FLUSHDB` or `FLUSHALL`.
     pub fn clear(&mut self, request: &Arc<Request>, family: &mut Family) {
         self.expire(request.at, family);
         if let Some(hold) = self.take_holder() {
@@ -123,22 +127,22 @@ impl Tracker {
         }
     }
 
-    /// Takes the holder, and notes it as the successor of the former holders that have none yet.
+    /// Removes and returns the current hold. It becomes the successor of each lapse that has none yet.
     pub(super) fn take_holder(&mut self) -> Option<Hold> {
         let hold = self.holder.take()?;
-        let presumed = self.presumed_releases.iter_mut().map(|release| &mut release.otherwise);
+        let presumed = self.presumed_releases.iter_mut().map(|release| &mut release.as_lapse);
         for lapse in self.lapses.iter_mut().chain(presumed) {
             lapse.offer_successor(&hold);
         }
         Some(hold)
     }
 
-    /// Forgets the holder, because the log contradicts the model. A doubtful hold is not counted.
-    pub(super) fn overrule(&mut self, family: &mut Family) {
+    /// Forgets the holder because the log contradicts the model. This is counted, unless its acquire was in doubt.
+    pub(super) fn discard_holder(&mut self, family: &mut Family) {
         if let Some(hold) = self.holder.take()
             && !hold.is_doubtful
         {
-            family.count(Count::Resynchronized);
+            family.count(Count::Contradicted);
         }
         self.is_state_known = false;
     }

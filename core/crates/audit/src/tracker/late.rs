@@ -1,4 +1,5 @@
-//! Writes of a former holder, which come after its lease has ended.
+//! Writes of a *former holder*: a client whose lease ended before its release. Its record in `lapses` also has its
+//! *successor*, the next client that got the lock, as the first of its `rivals`.
 
 use std::sync::Arc;
 
@@ -14,14 +15,15 @@ use crate::request::Request;
 impl Tracker {
     /// Applies a former holder's write, which hits the current holder's lease if there is one.
     pub(super) fn late_write(&mut self, sender: FormerHolder, request: &Arc<Request>, family: &mut Family) {
-        // What the request would have done to its own lease tells its purpose.
-        let phase = self.lapses[sender.index].hold.try_out(request).phase;
-        if let Some(check) = self.take_check(request) {
+        // Run the request on the sender's old lease, to learn whether it is a renewal or a release.
+        let phase = self.lapses[sender.index].hold.dry_run(request).phase;
+        if let Some(check) = self.take_owner_check(request) {
+            // The sender read the owner first, as in `GET` and then `DEL`.
             self.lapses[sender.index].hold.add(Step { phase, ..check });
         } else if phase == Phase::Release
             && let Some(release) = self.take_unordered_release(sender, request, family)
         {
-            return self.come_back(sender, release, family);
+            return self.add_late_step(sender, release, family);
         }
         let step = match &mut self.holder {
             Some(victim) => Step { phase, ..victim.apply(request) },
@@ -33,9 +35,9 @@ impl Tracker {
         {
             self.lapses[sender.index].set_victim(victim.clone());
         }
-        self.come_back(sender, step, family);
+        self.add_late_step(sender, step, family);
         if matches!(change, Change::Deleted | Change::Replaced) {
-            self.lapse(request.at, Ending::Removed, family);
+            self.end_as_lapse(request.at, Ending::Removed, family);
         }
         if phase != Phase::Release {
             // Unlike a release, this write may have left a value that the model does not have.
@@ -43,7 +45,9 @@ impl Tracker {
         }
     }
 
-    /// Takes the last release, if it was the successor's in the model but may as well have been that of `sender`.
+    /// Returns the previous release if it may have been `sender`'s, although it was attributed to the successor.
+    ///
+    /// If A's lease expires, B acquires, and two plain `DEL`s follow, the log may not show which of them is A's.
     fn take_unordered_release(
         &mut self,
         sender: FormerHolder,
@@ -51,7 +55,8 @@ impl Tracker {
         family: &Family,
     ) -> Option<Step> {
         let lapse = &mut self.lapses[sender.index];
-        let follows_successor = lapse.rivals.first()?.last().line == self.last_release.as_ref()?.line;
+        let successor = lapse.rivals.first()?;
+        let follows_successor = successor.last().line == self.last_release.as_ref()?.line;
         let is_anonymous = !lapse.has_come_back() && !request.presents(&lapse.hold.token);
         let is_pooled = !family.may_trust(Basis::Connection);
         if follows_successor && is_anonymous { lapse.take_first_release(request, is_pooled) } else { None }

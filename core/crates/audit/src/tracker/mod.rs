@@ -1,8 +1,11 @@
-//! Follows one entry through the log: who holds it, who waits, and who comes back after its lease has ended.
+//! Follows one [`Entry`], the key or member that stores a lock: who holds it, who waits, and who outlives its lease.
+//!
+//! A [`Hold`] is one client's use of the lock. If its lease ends before its release, it becomes a [`Lapse`] and its
+//! client a *former holder*. Results go to the [`Family`], which has the statistics of all similar keys.
 //!
 //! The log has no replies and no expiries, so a model of the server supplies them. The model can be wrong, because a
 //! timestamp is a few milliseconds late and the log can lack lines. A script that writes after a read shows what the
-//! server really had, and so overrules it. A hold that is overruled is forgotten, and never reported as a violation.
+//! server really had. A hold that this contradicts is discarded, and never reported as a violation.
 
 mod attempts;
 mod checked;
@@ -39,7 +42,7 @@ pub(super) struct Gaps {
 }
 
 impl Gaps {
-    /// Returns whether a lease as long as that of `hold`, taken in a gap, could have lasted until its first request.
+    /// Returns whether the first request of `hold` is within one TTL of a gap, so that its acquire may be missing.
     fn may_hide_start_of(self, hold: &Hold) -> bool {
         hold.ttl.is_none_or(|ttl| hold.acquire().at < self.unreadable.unwrap_or(self.start) + ttl)
     }
@@ -54,7 +57,7 @@ impl Gaps {
 pub(super) struct Tracker {
     pub entry: Entry,
     holder: Option<Hold>,
-    /// Whether `holder` can be trusted when it is `None`. If not, a client that the log has not shown may hold the key.
+    /// Whether the key is really free when `holder` is `None`. If not, a client that the log has not shown may hold it.
     is_state_known: bool,
     has_had_holder: bool,
     /// The holds that ended without a release, oldest first.
@@ -62,7 +65,7 @@ pub(super) struct Tracker {
     /// A former holder that can no longer come back, but whose acquire may have failed (`Hold::is_doubtful`). It is
     /// kept out of the statistics for now, because the log may still show that an unseen client held the key.
     unconfirmed: Option<Lapse>,
-    /// The releases that the log may still refute, oldest first.
+    /// The deletions without a token that count as releases, unless the log later shows otherwise. Oldest first.
     presumed_releases: Vec<PresumedRelease>,
     waiters: Waiters,
     /// The reads whose purpose is not known yet, oldest first.
@@ -79,8 +82,8 @@ pub(super) struct Tracker {
 struct Release {
     line: u64,
     token: Bytes,
-    source: Option<Arc<str>>,
-    /// Until when the key still exists with a vacant value, which makes a conditional write fail.
+    connection: Option<Arc<str>>,
+    /// If the release stored a value such as `0`: when that expires. Until then `SET NX` fails.
     vacant_until: Option<Time>,
 }
 
@@ -109,7 +112,7 @@ impl Tracker {
 
     /// Handles the next request that names the key.
     pub fn step(&mut self, request: &Arc<Request>, gaps: Gaps, family: &mut Family) {
-        let access = Access::of(request, &self.entry);
+        let access = Access::classify(request, &self.entry);
         if access.is_none() && !request.is_script {
             return;
         }
@@ -127,15 +130,16 @@ impl Tracker {
             return;
         }
         match access {
-            Access::Read if request.is_script && !request.lacks_call() => self.failed_test(request, family),
-            Access::Read if self.names_former_holder(request) => self.failed_test(request, family),
+            // A script that only reads has found its condition false. A read with an old token counts as the same.
+            Access::Read if request.is_script && !request.lacks_eval_line() => self.failed_condition(request, family),
+            Access::Read if self.has_former_token(request) => self.failed_condition(request, family),
             Access::Read => self.plain_read(request, family),
             Access::Conditional => self.attempt(request, gaps, family),
             Access::Checked => self.checked_write(request, gaps, family),
             Access::Blind => self.blind_write(request, family),
             Access::Unknown if self.holder.is_some() => family.count(Count::UnknownCommands),
             Access::Unknown => self.is_state_known = false,
-            Access::BulkWrite => self.overrule(family),
+            Access::BulkWrite => self.discard_holder(family),
             Access::BulkRead => family.count(Count::Reads),
         }
     }
@@ -143,11 +147,11 @@ impl Tracker {
     /// Adds what is left to the statistics, because the log ends at `now` or the key has to be forgotten.
     pub fn close(mut self, now: Time, family: &mut Family) {
         self.expire(now, family);
-        self.settle_reads(family, |_| true);
-        self.presumed_releases.drain(..).for_each(|release| release.settle(family));
+        self.classify_reads(family, |_| true);
+        self.presumed_releases.drain(..).for_each(|release| release.record(family));
         self.confirm_doubtful(family);
         while !self.lapses.is_empty() {
-            self.settle(0, family);
+            self.close_lapse(0, family);
         }
         match self.holder {
             Some(hold) if hold.is_left_to_expire() => family.add_released(hold),
@@ -167,12 +171,12 @@ impl Tracker {
         }
     }
 
-    fn names_former_holder(&self, request: &Request) -> bool {
+    fn has_former_token(&self, request: &Request) -> bool {
         self.lapses.iter().any(|lapse| request.presents(&lapse.hold.token))
     }
 
     /// Returns whether `request` presents the holder's token.
-    fn names_holder(&self, request: &Request) -> bool {
+    fn has_holder_token(&self, request: &Request) -> bool {
         self.holder.as_ref().is_some_and(|hold| request.presents(&hold.token))
     }
 }

@@ -1,4 +1,10 @@
-//! Reads outside a script. Only later requests tell a test or an owner check from a use of the value.
+//! Reads outside a script. Their purpose is unknown until later requests show it:
+//!
+//! - a *test* finds the lock free, before an acquire: `GET`, then `SET`;
+//! - an *owner check* comes before a renewal or a release: `GET`, then `DEL`;
+//! - any other read uses the value, which suggests that the [`Family`] of similar keys is a cache.
+//!
+//! A *former holder*, listed in `lapses`, lost its lease before it released. No write follows its owner check.
 
 use std::sync::Arc;
 
@@ -15,7 +21,7 @@ use crate::request::Request;
 /// The longest time between two commands of one operation, unless they are linked in another way.
 const MAX_COMMAND_GAP: Span = Span::from_millis(100);
 
-/// The number of reads of one entry whose purpose can be open.
+/// The maximum number of unclassified reads for one lock.
 const MAX_READS: usize = 16;
 
 /// A read whose purpose is not known yet.
@@ -23,11 +29,11 @@ const MAX_READS: usize = 16;
 pub(super) struct Read {
     step: Step,
     found: Found,
-    /// Whether its connection had just been refused, so that it may only ask who has the lock.
+    /// Whether an attempt on its connection had just been refused. The read then probably asks who has the lock.
     follows_refusal: bool,
 }
 
-/// What the entry had at a read.
+/// What a read found in the key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Found {
     Nothing,
@@ -52,52 +58,52 @@ impl Tracker {
         };
         // It is labelled as the owner check of a release until a change follows it.
         let step = Hold::observe(self.holder.as_ref(), &self.entry, request, Phase::Release);
-        self.settle_reads(family, |read| {
-            // Two clients that share a connection can both find the entry free.
+        self.classify_reads(family, |read| {
+            // A repeated read replaces the earlier one, unless two clients on one connection may be racing to acquire.
             let may_race = found == Found::Nothing && read.found == Found::Nothing && read.is_just_before(request);
-            let is_same_question = read.step.returns_value() == step.returns_value();
-            read.step.request.shares_connection(request) && is_same_question && !may_race
+            let is_same_kind = read.step.returns_value() == step.returns_value();
+            read.step.request.shares_connection(request) && is_same_kind && !may_race
         });
         if self.reads.len() == MAX_READS {
             let oldest = self.reads.remove(0);
-            self.settle_read(oldest, family);
+            self.classify_read(oldest, family);
         }
         let follows_refusal =
             self.waiters.last_attempt_on(request).is_some_and(|at| request.at <= at + MAX_COMMAND_GAP);
         self.reads.push(Read { step, found, follows_refusal });
     }
 
-    /// Accounts for the reads that came on the connection of an attempt. Its client has given up any earlier lease.
-    pub(super) fn settle_reads_before(&mut self, attempt: &Request, family: &mut Family) {
-        // If holders check before they release, a read can also be a failed release that a new attempt follows.
-        let may_be_check = family.has(Count::WithCheck) && !family.has(Count::CacheMisses) && !self.lapses.is_empty();
+    /// Classifies the reads that came before an attempt on its connection. Its client has given up any earlier lease.
+    pub(super) fn classify_reads_before(&mut self, attempt: &Request, family: &mut Family) {
+        // A read that finds nothing before an attempt is a cache miss, unless it is a former holder's owner check.
+        let may_be_check = family.has(Count::OwnerChecks) && !family.has(Count::CacheMisses) && !self.lapses.is_empty();
         if !may_be_check && self.take_test(attempt).is_some_and(|read| read.returns_value()) {
             family.count(Count::CacheMisses);
             family.count(Count::Reads);
         }
-        self.settle_reads(family, |read| read.step.request.shares_connection(attempt));
-        self.reuse_connection(attempt);
+        self.classify_reads(family, |read| read.step.request.shares_connection(attempt));
+        self.mark_connection_reused(attempt);
     }
 
-    pub(super) fn reuse_connection(&mut self, attempt: &Request) {
+    pub(super) fn mark_connection_reused(&mut self, attempt: &Request) {
         for lapse in self.lapses.iter_mut().filter(|lapse| lapse.hold.shares_connection(attempt)) {
             lapse.is_connection_reused = true;
         }
     }
 
-    pub(super) fn settle_reads(&mut self, family: &mut Family, is_over: impl Fn(&Read) -> bool) {
-        let over: Vec<Read> = self.reads.extract_if(.., |read| is_over(read)).collect();
-        for read in over {
-            self.settle_read(read, family);
+    pub(super) fn classify_reads(&mut self, family: &mut Family, is_selected: impl Fn(&Read) -> bool) {
+        let selected: Vec<Read> = self.reads.extract_if(.., |read| is_selected(read)).collect();
+        for read in selected {
+            self.classify_read(read, family);
         }
     }
 
-    /// Accounts for a read that guarded no change: a refusal, a former holder's owner check, or a use of the value.
-    fn settle_read(&mut self, read: Read, family: &mut Family) {
+    /// Counts a read that no write followed: a failed test, a former holder's owner check, or a use of the value.
+    fn classify_read(&mut self, read: Read, family: &mut Family) {
         let Read { step, found, follows_refusal } = read;
         if family.acquires_by_reading() {
-            // Where a release also begins with a read, a former holder's first read is that of its release.
-            if family.has(Count::WithCheck) && self.attribute_read(&step, found, family) {
+            // If releases also begin with a read, a former holder's first read is its owner check and not a new test.
+            if family.has(Count::OwnerChecks) && self.attribute_read(&step, found, family) {
                 return;
             }
             match found {
@@ -131,14 +137,17 @@ impl Tracker {
         });
         let basis = if on_connection.is_some() { Basis::ReadOnConnection } else { Basis::Read };
         let index = on_connection.or_else(|| self.lapses.iter().rposition(|lapse| lapse.is_absent_at(request.at)));
-        let Some(index) = index.filter(|_| family.may_trust(basis)) else { return false };
+        let Some(index) = index else { return false };
+        if !family.may_trust(basis) {
+            return false;
+        }
         self.lapses[index].basis = Some(basis);
         self.lapses[index].hold.add(step.clone());
         true
     }
 
-    /// Returns whether the connection of `request` has asked for the entry, and found the current lease in its way.
-    pub(super) fn is_from_visitor(&self, request: &Request) -> bool {
+    /// Returns whether `request` came on another connection than the holder's, which has read the current lease.
+    pub(super) fn is_from_rival(&self, request: &Request) -> bool {
         let Some(hold) = &self.holder else { return false };
         self.reads.iter().any(|Read { step, found, .. }| {
             let found_this_lease = *found == Found::OtherLease && step.request.line > hold.acquire().line;
@@ -146,8 +155,8 @@ impl Tracker {
         })
     }
 
-    /// Takes the read of the value that is the owner check of `request`.
-    pub(super) fn take_check(&mut self, request: &Request) -> Option<Step> {
+    /// Removes and returns the read that is the owner check of `request`.
+    pub(super) fn take_owner_check(&mut self, request: &Request) -> Option<Step> {
         let is_free = self.holder.is_none();
         self.take_read(request, |read| {
             let is_waiter = read.follows_refusal && !read.step.request.shares_connection(request);
@@ -155,14 +164,14 @@ impl Tracker {
         })
     }
 
-    /// Takes the read with which the sender of `request` found the entry free.
+    /// Removes and returns the read with which the sender of `request` found the lock free.
     pub(super) fn take_test(&mut self, request: &Request) -> Option<Step> {
-        // A holder that has read twice must not overtake itself with a later write.
+        // If the holder read twice before it acquired, the leftover read must not make its next write an acquire.
         let is_holder = self.holder.as_ref().is_some_and(|hold| hold.shares_connection(request));
         self.take_read(request, |read| read.found == Found::Nothing && (!is_holder || read.is_just_before(request)))
     }
 
-    /// Takes the last fitting read on the connection of `request`, or else one that came just before it.
+    /// Removes the last read that `fits` on the connection of `request`, or else a very recent one on any connection.
     fn take_read(&mut self, request: &Request, fits: impl Fn(&Read) -> bool) -> Option<Step> {
         let own = self.reads.iter().rposition(|read| fits(read) && read.step.request.shares_connection(request));
         let index = own.or_else(|| self.reads.iter().rposition(|read| fits(read) && read.is_just_before(request)))?;

@@ -1,6 +1,7 @@
-//! Writes to the key: who sent them, and what the holder's do to its lease.
+//! Writes to the key: who sent them, and what they do to the current [`Hold`], which is one client's use of the lock.
 //!
-//! A former holder's write is handled in `late`, and one that lacks the holder's token in `presumed`.
+//! A *former holder* is a client whose lease ended before its release, and a [`Lapse`] records it. Its writes are
+//! handled in `late`, and writes without the holder's token in `presumed`. The [`Family`] of similar keys counts them.
 
 use std::sync::Arc;
 
@@ -11,7 +12,7 @@ use locklab_servers::redis::RedisValue;
 use super::Tracker;
 use crate::count::Count;
 use crate::family::Family;
-use crate::hold::{Change, Hold, MARGIN, Step};
+use crate::hold::{Change, EXPIRY_ERROR, Hold, Step};
 use crate::lapse::{Ending, Lapse};
 use crate::request::Request;
 
@@ -19,12 +20,12 @@ impl Tracker {
     /// Decides whether the holder or a former holder sent a write, and applies it.
     pub(super) fn attribute_write(&mut self, request: &Arc<Request>, family: &mut Family) {
         match self.former_holder(request, family) {
-            None => self.own_write(request, family),
-            // A write that would have left its lease alone, such as that of another member, is not the former holder's.
-            Some(sender) if self.lapses[sender.index].hold.try_out(request).change == Change::None => {}
+            None => self.holder_write(request, family),
+            // Ignore a write that would not have changed the former holder's lease, such as one to another hash field.
+            Some(sender) if self.lapses[sender.index].hold.dry_run(request).change == Change::None => {}
             Some(sender) if self.may_still_be_valid(&self.lapses[sender.index], request.at) => {
                 self.holder = Some(self.lapses.remove(sender.index).hold);
-                self.own_write(request, family);
+                self.holder_write(request, family);
             }
             Some(sender) => self.late_write(sender, request, family),
         }
@@ -33,12 +34,12 @@ impl Tracker {
     /// Returns whether a lease has only just expired in the model, and nobody has taken the key since.
     fn may_still_be_valid(&self, lapse: &Lapse, now: Time) -> bool {
         let has_successor = self.holder.is_some() || lapse.has_rival();
-        !has_successor && lapse.ending == Ending::Expired && now <= lapse.ended + MARGIN
+        !has_successor && lapse.ending == Ending::Expired && now <= lapse.ended + EXPIRY_ERROR
     }
 
     /// Applies a write that no former holder sent.
-    pub(super) fn own_write(&mut self, request: &Arc<Request>, family: &mut Family) {
-        let check = self.take_check(request);
+    pub(super) fn holder_write(&mut self, request: &Arc<Request>, family: &mut Family) {
+        let check = self.take_owner_check(request);
         let Some(hold) = &self.holder else { return self.write_to_free_key(request, family) };
         if omits_token(request, hold, family) {
             return self.write_without_token(request, check, family);
@@ -48,7 +49,7 @@ impl Tracker {
         }
     }
 
-    /// Applies a write as the holder's, with the owner `check` that came before it. The caller ends a deleted lease.
+    /// Applies a write as the holder's. `check` is the read of the owner before it. The caller ends a deleted lease.
     pub(super) fn apply_as_holder(
         &mut self,
         request: &Arc<Request>,
@@ -77,33 +78,33 @@ impl Tracker {
         change
     }
 
-    /// Remembers the token with which `request` removes the lease, and counts a removal on a rival's connection.
+    /// Remembers the token with which `request` removes the lease. Counts it if its sender had found the key taken.
     fn note_remover(&mut self, request: &Request, family: &mut Family) {
-        if self.names_holder(request) {
+        if self.has_holder_token(request) {
             self.last_token = self.holder.as_ref().map(|hold| hold.token.clone());
         }
-        if self.is_from_visitor(request) {
+        if self.is_from_rival(request) {
             family.count(Count::RemovedByRival);
         }
     }
 
     /// Handles an unconditional write to a key that nobody holds.
     fn write_to_free_key(&mut self, request: &Arc<Request>, family: &mut Family) {
-        if let Some(hold) = Hold::assigned(&self.entry, request) {
+        if let Some(hold) = Hold::from_blind_write(&self.entry, request) {
             return self.grant(hold, family);
         }
         if !self.is_state_known
             && self.lapses.is_empty()
-            && let Some(hold) = Hold::inherit(&self.entry, request)
+            && let Some(hold) = Hold::from_renewal(&self.entry, request)
         {
             return self.set_holder(hold);
         }
-        // A command for the whole key has reached a member that it does not concern.
+        // The lock is one member of the key, so a command for the whole key, such as `EXPIRE`, says nothing about it.
         if self.entry.member.is_some() && request.calls_on(&self.entry).all(|call| call.syntax.members.is_empty()) {
             return;
         }
         self.last_release = None;
-        let stores_value = Hold::begin(&self.entry, request).is_some();
+        let stores_value = Hold::from_acquire(&self.entry, request).is_some();
         self.is_state_known = !stores_value;
         family.count(if stores_value { Count::Overwritten } else { Count::ChangesWithoutHolder });
     }
@@ -112,25 +113,27 @@ impl Tracker {
 /// Returns whether the holder has a token, and the log shows that `request` lacks it.
 fn omits_token(request: &Request, hold: &Hold, family: &Family) -> bool {
     let has_token = hold.has_unique_token() || family.has_tokens();
-    has_token && !request.lacks_call() && !request.presents(&hold.token)
+    has_token && !request.lacks_eval_line() && !request.presents(&hold.token)
 }
 
-/// Adds a change to the hold and to the statistics. The holder has made it when `left` remained of its lease.
+/// Adds a step to the hold and to the statistics. `left` is what remained of the lease before it.
 fn record_step(hold: &mut Hold, mut step: Step, check: Option<Step>, left: Option<Span>, family: &mut Family) {
     let shape = step.request.shape();
     step.phase = purpose(&step, &shape, hold, family);
     family.add_step(hold, &step, shape, left, check.as_ref());
     // A request that compares the token needs no separate owner check.
-    if let Some(check) = check.filter(|_| !hold.is_compared_by(&step.request)) {
+    if let Some(check) = check
+        && !hold.is_compared_by(&step.request)
+    {
         hold.add(Step { phase: step.phase, ..check });
     }
     hold.add(step);
     hold.shortening = None;
 }
 
-/// Returns the operation that a holder's step belongs to. With a reentrant lock, the step's effect does not tell.
+/// Returns the operation that a holder's step belongs to. With a reentrant lock, its effect can mislead.
 fn purpose(step: &Step, shape: &str, hold: &Hold, family: &Family) -> Phase {
-    // The release of a nested acquire can renew the lease.
+    // An inner release only extends the lease, so recognize its script by the digest, which is its `shape`.
     if step.request.is_script && family.phase(shape) == Some(Phase::Release) {
         return Phase::Release;
     }
