@@ -6,17 +6,21 @@ use locklab_i18n::{Text, tr};
 use super::CauseKind;
 use super::trace::Call;
 
-/// Returns the remedy for a cause that cites `calls`.
+/// Returns the most specific remedy for a cause that cites `calls`: for the error that the last of them got, for the
+/// lock's service, or for any service.
 pub fn fix(kind: CauseKind, header: &Header, calls: &[Call]) -> Text {
-    let specific = match header.service() {
+    let can_stem_from_error_reply =
+        matches!(kind, CauseKind::AcquireError | CauseKind::IneffectiveRelease | CauseKind::IneffectiveRenewal);
+    if can_stem_from_error_reply && let Some(code) = calls.last().and_then(|call| call.reply?.error_code()) {
+        return for_error(code);
+    }
+    let for_service = match header.service() {
         ServiceKind::Redis if header.uses_quorum() => for_quorum(kind).or_else(|| for_redis(kind)),
         ServiceKind::Redis => for_redis(kind),
         ServiceKind::Database => for_database(kind),
         ServiceKind::Coordinator => None,
     };
-    let is_failure = [CauseKind::AcquireError, CauseKind::IneffectiveRelease, CauseKind::IneffectiveRenewal];
-    let error = calls.last().and_then(|call| call.reply?.error_code()).filter(|_| is_failure.contains(&kind));
-    error.map(for_error).or(specific).unwrap_or_else(|| for_any_service(kind))
+    for_service.unwrap_or_else(|| for_any_service(kind))
 }
 
 impl CauseKind {

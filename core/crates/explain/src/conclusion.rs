@@ -91,6 +91,7 @@ fn summarize_violations(header: &Header, all: &[Violation], metrics: &Metrics, s
             from = violation.from,
             until = violation.until
         ),
+        // A deadlock with a grant is an abandoned lease. Any other involves one client, or a cycle of several.
         Property::NoDeadlock if violation.grant.is_some() && forever => {
             tr!("The lock is held forever: {first} will never release it, and it has no TTL.", first)
         }
@@ -224,6 +225,7 @@ fn overlaps(header: &Header, all: &[Violation], metrics: &Metrics) -> Option<Tex
     });
     let more = (all.len() > MAX_LISTED).then(|| tr!("and more"));
     let list = listed.chain(more).reduce(|left, right| tr!("{left}; {right}", left, right))?;
+    // How many clients were inside at the start of each overlap. Reversed, so that the earliest wins a tie.
     let groups = all.iter().take(MAX_SEARCHED).rev().map(|start| {
         let ongoing =
             all.iter().filter(|other| other.lock == start.lock && (other.from..other.until).contains(&start.from));

@@ -45,11 +45,12 @@ fn opening(explainer: &Explainer, at: Time, effect: &Effect, resumed_at: Option<
         _ => action,
     };
     let held = explainer.state.hold(effect.client, effect.hold).map(|(lock, _)| lock);
-    let lapsed = held.is_some_and(|lock| explainer.state.valid_lease(effect.client, lock).is_none())
+    // The request comes from a critical section, but its client is known to have no valid lease now.
+    let lacks_lease = held.is_some_and(|lock| explainer.state.valid_lease(effect.client, lock).is_none())
         && explainer.header.guarantees.exclusion
         && explainer.scope.knows_holders;
     let in_section = held.is_some_and(|lock| explainer.state.section(effect.client, lock).is_some());
-    match (lapsed, in_section, resumed_at) {
+    match (lacks_lease, in_section, resumed_at) {
         (true, true, _) if explainer.context(effect.client).belief == HolderBelief::HasLost => {
             tr!("At {at}, {name} {action} despite knowing that it had lost the lock", at, name, action)
         }

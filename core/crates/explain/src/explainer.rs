@@ -17,7 +17,7 @@ use super::trace::{Call, Trace};
 /// Per-client context for later sentences.
 #[derive(Clone, Debug, Default)]
 pub struct ClientContext {
-    /// When and how the client last learned each version of its cell.
+    /// When and how the client last learned each version of the resource's value.
     pub known: BTreeMap<u32, (Time, ValueSource)>,
     /// The time at which the client resumed, until a sentence mentions it.
     pub resumed_at: Option<Time>,

@@ -1,4 +1,6 @@
 //! A broken rule or a circumstance, with its evidence, and its public form, the root cause.
+//!
+//! A *circumstance* is a fault or a workload that does harm although the lock broke no rule, such as a long pause.
 
 use std::collections::BTreeSet;
 
@@ -19,7 +21,7 @@ pub struct RootCause {
     pub kind: CauseKind,
     /// The broken rule, or `None` if the lock did nothing wrong.
     pub rule: Option<Rule>,
-    /// The operation at fault. A circumstance has the acquire, unless a renewal would have helped.
+    /// The operation at fault. For a circumstance, it is the renewal if one would have helped, and else the acquire.
     pub operation: Phase,
     /// What has to change.
     pub class: CauseClass,
@@ -40,7 +42,7 @@ pub struct RootCause {
     pub at: Time,
     /// The index of the history event at which the cause took effect.
     pub event: usize,
-    /// The same for its earliest occurrence in the run, which need not be the one that is described.
+    /// The index of the event at which this cause first occurred in the run, which can be before `event`.
     #[serde(default)]
     pub first_event: usize,
     /// The indices of the history events of the cited commands.
@@ -75,7 +77,7 @@ impl RootCause {
     }
 }
 
-/// A [`RootCause`] that is still linked to the trace.
+/// A finding: a [`RootCause`] that is still linked to the trace. The rules build one with [`CauseKind::at`].
 #[derive(Clone)]
 pub struct TracedCause<'a> {
     pub kind: CauseKind,
@@ -169,10 +171,11 @@ impl<'a> TracedCause<'a> {
         self.client == Some(operation.client) && (operation.start..=operation.end).contains(&self.event)
     }
 
-    /// Returns whether this let a client in beside a valid lease, or without one. A wrong expiry can leave it none.
+    /// Returns whether this let a client in while another lease was valid, or without a lease of its own.
     pub fn is_wrong_admission(&self) -> bool {
         match self.rule {
             Some(Rule::ExclusiveAcquire | Rule::SuccessNeedsLease) => true,
+            // The expiry was so early that the client never had a lease.
             Some(Rule::BoundedLease) => self.lease.is_none(),
             _ => false,
         }

@@ -34,7 +34,7 @@ macro_rules! kinds {
                 match self { $(CauseKind::$kind => $id,)* }
             }
 
-            /// Returns the class, unless the harm in a run calls for another.
+            /// Returns the default class. A finding can override it, depending on the harm in its run.
             pub(super) const fn class(self) -> CauseClass {
                 match self { $(CauseKind::$kind => CauseClass::$class,)* }
             }
@@ -95,7 +95,9 @@ kinds! {
 }
 
 impl CauseKind {
-    /// Returns whether this variant says that a safeguard is missing. The others of its rule say when one fails.
+    /// Returns whether this kind means that a safeguard is missing altogether, as `no-owner-check` does.
+    ///
+    /// Other kinds, such as `check-then-act`, mean that a safeguard exists but fails under some condition.
     pub fn is_unconditional(self) -> bool {
         matches!(
             self,

@@ -1,4 +1,6 @@
 //! Sentences about the start, the changes and the end of a lease, each with the command behind it.
+//!
+//! A [`Term`] is one expiry that a lease was given, and a [`Hold`] is a critical section.
 
 use locklab_history::wire::{ClientId, LockId};
 use locklab_history::{GrantEnd, GrantEvent, Lease, Mode, Phase, Term, Token};
@@ -28,6 +30,7 @@ fn start(explainer: &mut Explainer, lease: &Lease, mode: Mode) -> Option<Text> {
     let later = &trace.holds[trace.holds.partition_point(|hold| hold.entered < lease.start)..];
     let mut during = later.iter().take_while(|hold| hold.entered < lease.end);
     let hold = during.find(|hold| hold.client == lease.holder && hold.lock == lease.lock && hold.acquired);
+    // A grant that leads to no critical section can recur with every retry, so only the first is described.
     if hold.is_none() && !explainer.is_new(lease.holder, RepeatedTopic::UnusedGrant) {
         return None;
     }
@@ -65,7 +68,7 @@ fn is_in_conflict(explainer: &Explainer, client: ClientId, lease: &Lease, mode: 
 
 /// Returns whether `client` leaves its critical section at the instant at which `lease` is granted.
 ///
-/// As for the checker, such a section is adjacent to the `new` one, unless it outlasts it.
+/// The checker sees no overlap in that case, unless the `new` critical section ends before the old one does.
 fn is_leaving(explainer: &Explainer, client: ClientId, lease: &Lease, new: Option<&Hold>) -> bool {
     let trace = explainer.trace;
     let Some(old) = trace.hold_at(client, Some(lease.lock), lease.start) else { return false };
@@ -78,11 +81,11 @@ fn phase_of(trace: &Trace, term: &Term) -> Option<Phase> {
     trace.origin(term.position).map(|call| call.phase)
 }
 
-/// Describes the first change that each client makes to a lease, and counts the others.
+/// Describes the first change that each client makes to a lease, and says when it made the last.
 fn change(explainer: &mut Explainer, lease: &Lease, term: Term) -> Option<Text> {
     let trace = explainer.trace;
     let phase = phase_of(trace, &term);
-    // The expiry of a quorum moves with each vote of the acquire and the release.
+    // On a quorum, the expiry moves with each node that an acquire or a release reaches. That is not worth a sentence.
     let is_vote = trace.header.uses_quorum() && term.by == Some(lease.holder) && phase != Some(Phase::Renew);
     // A stopped server has no expiry times until it restarts.
     let is_suspended = term.by.is_none() && term.expires_at.is_none();

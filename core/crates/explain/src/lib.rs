@@ -1,9 +1,9 @@
 //! Explains a run: the root causes of its violations, then the steps that led to them.
 //!
 //! `trace` links each lease to the commands that created, changed and ended it, and `contract` checks the rules on it.
-//! `cause` follows the links backwards from each violation to a broken rule or a fault, and `narrative` tells them
-//! forwards. All read only the history, so they also work for real programs. Every sentence must follow from the
-//! history and make sense without the timeline.
+//! `cause` follows the links backwards from each violation to a broken rule or a fault, and `narrative` describes
+//! the events in order. All read only the history, so they also work for real programs. Every sentence must follow from
+//! the history and make sense without the timeline.
 
 mod advice;
 mod cause;

@@ -32,6 +32,7 @@ pub fn describe_command(explainer: &mut Explainer, call: Call) -> Option<Text> {
     Some(explainer.sentence(call.executed, &clause, Some(call)))
 }
 
+/// Describes a client's first attempt on a lock that is held, either by others or by its `own` earlier lease.
 fn contention(explainer: &mut Explainer, call: Call) -> Option<Text> {
     if call.phase != Phase::Acquire {
         return None;
@@ -44,6 +45,7 @@ fn contention(explainer: &mut Explainer, call: Call) -> Option<Text> {
     let mut holders: Vec<ClientId> = leases.iter().map(|lease| lease.holder).collect();
     holders.dedup();
     let key = trace.header.locks.get(usize::from(lock.0))?.key.as_str();
+    // An attempt repeats the command that created the client's own lease, or else names the lock's key.
     let is_attempt = match own {
         Some(own) => {
             trace.creator(own).is_some_and(|first| first.node == call.node && first.command.is_like(call.command))
@@ -74,7 +76,7 @@ pub fn describe(explainer: &mut Explainer, position: usize, client: ClientId, ev
     let trace = explainer.trace;
     let name = trace.name(client);
     let Action { clause, phase } = match event {
-        ClientEvent::Lock { lock, event } => result(explainer, client, *lock, event)?,
+        ClientEvent::Lock { lock, event } => describe_lock_event(explainer, client, *lock, event)?,
         ClientEvent::Entered { .. } if explainer.context(client).belief == HolderBelief::NeverAcquired => {
             Action { clause: tr!("{name} entered the critical section anyway", name), phase: None }
         }
@@ -91,8 +93,8 @@ pub fn describe(explainer: &mut Explainer, position: usize, client: ClientId, ev
     };
     let since = explainer.context(client).requested;
     let call = phase.and_then(|phase| trace.last_attempt(client, phase, since..position).pop());
-    // One node's reply does not account for a quorum's result, nor does a final clean-up for a failed release.
-    let quoted = call.filter(|call| !trace.header.uses_quorum() && !is_clean_up(call));
+    // One node's reply does not explain a quorum's result, and a final `OK` does not explain a failed release.
+    let quoted = if trace.header.uses_quorum() { None } else { call.filter(|call| !is_clean_up(call)) };
     Some(explainer.sentence(position, &clause, quoted))
 }
 
@@ -100,14 +102,13 @@ fn is_clean_up(call: &Call) -> bool {
     call.phase == Phase::Release && call.reply == Some(&Reply::ok())
 }
 
-/// Describes a lock event.
-fn result(explainer: &mut Explainer, client: ClientId, lock: LockId, event: &LockEvent) -> Option<Action> {
+fn describe_lock_event(explainer: &mut Explainer, client: ClientId, lock: LockId, event: &LockEvent) -> Option<Action> {
     let name = explainer.trace.name(client);
     let has_lease = explainer.state.valid_lease(client, lock).is_some();
     let lacks_lease = !has_lease && explainer.scope.knows_holders;
     let is_inside = explainer.state.section(client, lock).is_some();
     let (clause, phase) = match event {
-        LockEvent::Acquired { .. } => (entry(explainer, client, lock)?, Phase::Acquire),
+        LockEvent::Acquired { .. } => (describe_success(explainer, client, lock)?, Phase::Acquire),
         LockEvent::Acquiring if is_inside => {
             let clause = tr!("{name} tried to acquire the lock again while already in the critical section", name);
             return Some(Action { clause, phase: None });
@@ -149,7 +150,7 @@ fn result(explainer: &mut Explainer, client: ClientId, lock: LockId, event: &Loc
 }
 
 /// Describes a successful acquire, unless the sentence about its grant has done so.
-fn entry(explainer: &mut Explainer, client: ClientId, lock: LockId) -> Option<Text> {
+fn describe_success(explainer: &mut Explainer, client: ClientId, lock: LockId) -> Option<Text> {
     let name = explainer.trace.name(client);
     explainer.clients[usize::from(client.0)].resumed_at = None;
     Some(match explainer.state.valid_lease(client, lock).map(|lease| explainer.state.now.since(lease.since)) {

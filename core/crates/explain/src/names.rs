@@ -10,6 +10,9 @@ use unicode_width::UnicodeWidthStr;
 /// The maximum display width of a command argument, in columns.
 const MAX_ARG_WIDTH: usize = 28;
 
+/// The maximum number of characters that are quoted from a reply.
+const MAX_REPLY_CHARS: usize = 60;
+
 /// Returns the name of a client, such as `A`.
 pub fn client(header: &Header, id: ClientId) -> String {
     header.clients.get(usize::from(id.0)).map_or_else(|| format!("#{}", id.0), |client| client.name.clone())
@@ -36,8 +39,10 @@ pub fn machine(header: &Header, machine: Machine) -> Text {
 
 /// Returns the quoted key with a leading space, or an empty string if the run has only one lock.
 pub fn key_suffix(header: &Header, lock: LockId) -> String {
-    let lock = header.locks.get(usize::from(lock.0)).filter(|_| header.locks.len() > 1);
-    lock.map_or_else(String::new, |lock| format!(" \"{}\"", lock.key))
+    match header.locks.get(usize::from(lock.0)) {
+        Some(lock) if header.locks.len() > 1 => format!(" \"{}\"", lock.key),
+        _ => String::new(),
+    }
 }
 
 /// Formats a signed clock offset, such as `+3s` or `-250ms`.
@@ -127,7 +132,7 @@ fn script_by_digest(header: &Header, command: &Command) -> Option<String> {
 pub fn script(header: &Header, command: &Command, location: Option<CodeLocation>) -> Option<String> {
     let line = header.definition.lines().nth(usize::from(location?.line).checked_sub(1)?)?;
     let names: Vec<&str> = line.split_whitespace().filter(|arg| arg.starts_with('@')).collect();
-    // A line of pseudocode can name alternatives.
+    // A line of pseudocode can name several scripts. Prefer the one whose source the command sent.
     let source = command.arg(1).unwrap_or_default();
     if names.len() > 1
         && let Some(sent) =
@@ -188,7 +193,7 @@ fn confirms_subscription(item: &Reply) -> bool {
 }
 
 fn shorten_reply(text: &str) -> String {
-    match text.char_indices().nth(60) {
+    match text.char_indices().nth(MAX_REPLY_CHARS) {
         Some((cut, _)) => format!("{}…", &text[..cut]),
         None => text.to_owned(),
     }

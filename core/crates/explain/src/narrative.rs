@@ -36,7 +36,7 @@ fn describe(explainer: &mut Explainer, position: usize, event: &Event) -> Option
         _ if !explainer.scope.events.contains(&position) => None,
         EventKind::Executed { client: Some(client), .. } if explainer.is_in_scope(*client) => {
             let call = explainer.trace.origin(position)?;
-            // The sentence about the grant event quotes such a command.
+            // A command that changed a lease is quoted in the sentence about that change.
             if call.wrote && is_followed_by_grant(explainer.trace, position) {
                 return None;
             }

@@ -25,7 +25,7 @@ pub struct Scope {
     pub faults_from: usize,
     /// The positions of the commands that the root causes cite.
     pub commands: Vec<usize>,
-    /// Whether the absence of a grant means that a client has no lease.
+    /// Whether the history tracks who holds the lock, so that a client without a grant is known to have no lease.
     pub knows_holders: bool,
     /// Whether the run ends with corrupted data.
     pub is_data_corrupted: bool,
@@ -123,8 +123,11 @@ fn first_relevant_acquire(history: &History, primary: &[Violation]) -> usize {
         if let EventKind::Client { client, event: ClientEvent::Lock { event: LockEvent::Acquiring, .. } } = &event.kind
         {
             let outside = state.client(*client).is_some_and(|client| client.sections.is_empty());
-            let starts = &mut starts[usize::from(client.0)];
-            *starts = if outside { Some(position) } else { starts.or(Some(position)) };
+            // A nested acquire does not replace the outer one.
+            let start = &mut starts[usize::from(client.0)];
+            if outside || start.is_none() {
+                *start = Some(position);
+            }
         }
         state.step(event);
     }

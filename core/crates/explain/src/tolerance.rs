@@ -25,31 +25,32 @@ pub const JITTER_PERCENT: u64 = 10;
 /// The time to give up on a renewal and send another: two of the read timeouts that a review assumes, and a margin.
 pub const RETRY_PERCENT: u64 = 25;
 
-/// A stall that can make a correct client miss a deadline. The latest common watchdog, at two thirds of the TTL, has a
-/// third left.
+/// A stall that can make a correct client miss a deadline. The slowest common watchdogs renew after two thirds of the
+/// TTL, which leaves them one third.
 pub const LONG_STALL_PERCENT: u64 = 30;
 
-/// Most watchdogs renew after a third or half of the TTL. A shorter term can end before a renewal is due, a longer
-/// outage includes one, and a client has no reason to give up more of its lease than this.
+/// The longest usual time between renewals: most watchdogs renew after a third or half of the TTL.
+///
+/// It is also the most of its lease that a client may give up as a safety margin.
 pub const RENEWAL_INTERVAL_PERCENT: u64 = 50;
 
 /// How long a waiter may leave a free lock untried. It allows for polling twice per TTL, with jitter.
 pub const MAX_SLEEP_PERCENT: u64 = 60;
 
-/// The shortest acceptable lease. It allows for a safety margin and for jitter, but not for another unit.
+/// The shortest acceptable lease. It allows for a safety margin and for jitter, but not for a TTL in the wrong unit.
 pub const MIN_LEASE_PERCENT: u64 = 80;
 
-/// A watchdog is overdue after this time whatever its interval, because only the jitter is left.
+/// The time after which any watchdog is overdue, because the rest of the TTL only covers the jitter.
 pub const WATCHDOG_DUE_PERCENT: u64 = 100 - JITTER_PERCENT;
 
-/// Keeping others out for longer is a defect. A crashed holder costs them one TTL anyway, and an extension by the
-/// application can add one more.
+/// How long a mistake may keep other clients out before it is a defect. A crashed holder costs them one TTL anyway, and
+/// an extension by the application can add one more.
 pub const LONG_BLOCK_PERCENT: u64 = 200;
 
-/// How many TTLs a timestamp can be from its sender's clock. A deadline in the wrong unit is a thousand away.
+/// How many TTLs a timestamp can be from its sender's clock. A deadline in the wrong unit is 1,000 TTLs away.
 pub const TIMESTAMP_TTLS: u64 = 2_000;
 
-/// How much further it can be, by a hard-coded duration or because only its date is read.
+/// Added to [`TIMESTAMP_TTLS`], to allow for a hard-coded duration, or for a date whose time of day is ignored.
 pub const TIMESTAMP_SLACK: Span = Span::from_secs(7 * 86_400);
 
 /// Returns whether `part` is the main cause of `whole`: it accounts for more than everything else together.

@@ -1,4 +1,6 @@
 //! Explains a lease that stayed in place after its holder had stopped using it.
+//!
+//! A *breach* is a broken rule of the contract. The *last term* of a lease is the last expiry that it was given.
 
 use locklab_history::{ClientEvent, EventKind, FaultEvent, Lease, LeaveReason, LockEvent, NEVER};
 use locklab_i18n::{Text, tr};

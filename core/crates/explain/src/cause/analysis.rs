@@ -1,4 +1,6 @@
 //! A checked run, and the lookups of its breaches.
+//!
+//! A *breach* is one case of a broken rule of the contract.
 
 use locklab_checker::Report;
 use locklab_history::Lease;

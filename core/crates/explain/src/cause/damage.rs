@@ -1,4 +1,6 @@
 //! Traces damaged data back to a request that no lease covered.
+//!
+//! The `write` is the request that damaged the data, and its `rival` is the earlier request that it conflicts with.
 
 use locklab_checker::{Property, Violation};
 use locklab_history::{Effect, EventKind, FaultEvent, Guard, Mode, NEVER, Operation, Outcome};
@@ -20,6 +22,7 @@ impl<'a> Analysis<'_, 'a> {
     /// Explains a write that damaged the data, from how it and the request that it conflicts with were protected.
     pub fn damage(&self, violation: &Violation) -> Option<TracedCause<'a>> {
         let trace = self.trace;
+        // If an update was lost, that is also why the stock was oversold.
         if violation.property == Property::NoOversell
             && let Some(lost) = self.report.verdict(Property::NoLostUpdate).violations().first()
         {
@@ -61,6 +64,7 @@ impl<'a> Analysis<'_, 'a> {
         };
         let mut own =
             trace.leases.during(hold.lock, hold.entered..position).filter(|lease| lease.holder == hold.client);
+        // Also look at the end of the first lease, which a later one may have replaced by the time of the request.
         let first_end = own.next().map_or(NEVER, |lease| lease.end);
         let gap = self.unprotected(hold, position).or_else(|| self.unprotected(hold, position.min(first_end)));
         if gap.is_some() {
@@ -74,6 +78,7 @@ impl<'a> Analysis<'_, 'a> {
             );
             return Some(CauseKind::Delay.at(position, claim));
         }
+        // The client's previous request gave it the value that this one is based on.
         let base = accepted(trace, position)
             .find(|base| base.effect.client == effect.client && base.effect.operation != Operation::Call)?;
         if effect.operation != Operation::Write || base.position >= hold.entered {
@@ -122,7 +127,7 @@ fn unserialized<'a>(
             other,
             at
         );
-        // After a fault, a call may have happened without ever being recorded.
+        // After a fault, a call to a third party may have happened without the job being recorded as done.
         let is_recorded = rival.effect.operation != Operation::Call || trace.faults(0..NEVER).next().is_none();
         let fix = if is_recorded && write.effect.client != rival.effect.client {
             tr!("Record the finished job, read that record under the lock, and skip a job that is done \
@@ -137,7 +142,7 @@ fn unserialized<'a>(
     Some(CauseKind::Unprotected.at(violation.event, claim))
 }
 
-/// Explains an atomic update that oversold. It checked the stored stock, so that must have lost earlier sales.
+/// Explains an atomic update that oversold. It checked the stock, so the store must have lost earlier sales.
 fn sales_lost_in_failover<'a>(trace: &Trace<'a>, violation: &Violation, write: Request) -> Option<TracedCause<'a>> {
     if violation.property != Property::NoOversell || write.effect.operation != Operation::Atomic {
         return None;

@@ -53,11 +53,11 @@ fn unexplained<'a>(trace: &Trace<'a>, violation: &Violation) -> TracedCause<'a> 
         let Some(hold) = trace.hold_at(client, violation.lock, violation.event) else { continue };
         let acquire = hold.requested..hold.entered;
         let mut writes = trace.calls(client, Phase::Acquire, acquire.clone()).filter(|call| call.wrote).rev();
-        let earlier = writes
-            .nth(1)
-            .into_iter()
-            .flat_map(|write| trace.last_attempt(client, Phase::Acquire, acquire.start..write.sent + 1));
-        finding = finding.citing(earlier).citing(trace.last_attempt(client, Phase::Acquire, acquire));
+        if let Some(second_to_last) = writes.nth(1) {
+            let up_to_that_write = acquire.start..second_to_last.sent + 1;
+            finding = finding.citing(trace.last_attempt(client, Phase::Acquire, up_to_that_write));
+        }
+        finding = finding.citing(trace.last_attempt(client, Phase::Acquire, acquire));
     }
     finding
 }

@@ -1,4 +1,6 @@
 //! Traces a blocked client back to the lease, server or other client in its way.
+//!
+//! A *breach* is a broken rule of the contract. A *leftover* is a lease that its holder did not end during the wait.
 
 use std::ops::Range;
 
@@ -61,7 +63,7 @@ impl<'a> Analysis<'_, 'a> {
         let last = trace.calls(client, Phase::Acquire, 0..range.end).rfind(|call| call.end() < range.end);
         let is_refused = last.is_some_and(|call| trace.is_refused(&call)) && !trace.header.uses_quorum();
         let wait = trace.span(range.clone());
-        // A lease that covers at least half of the wait comes first, unless the server refused the client anyway.
+        // A lease that covers at least half of the wait takes precedence, unless the server refused the client anyway.
         if let Some(lease) = leftover
             && !is_most_of(wait - time_within(trace, lease, &range), wait)
             && !is_refused
@@ -100,6 +102,7 @@ impl<'a> Analysis<'_, 'a> {
     /// Explains a job that never took effect, from the last client that failed to run it.
     pub fn missed_job(&self) -> Option<TracedCause<'a>> {
         let trace = self.trace;
+        // Blame what blocked an acquire, if that was an outage or nobody was in the critical section.
         if let Some(acquire) = unsuccessful_acquire(trace)
             && let end = acquire.end.min(trace.history.events.len())
             && let Some(finding) = self.obstacle(acquire.client, acquire.lock, end..end)

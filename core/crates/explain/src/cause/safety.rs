@@ -1,4 +1,7 @@
 //! Traces overlapping critical sections and false results back to a missing lease.
+//!
+//! A [`Hold`] is a critical section. A *breach* is a broken rule of the contract, and a *circumstance* is a fault or a
+//! workload that does harm although no rule is broken.
 
 use std::ops::Range;
 
@@ -55,7 +58,7 @@ impl<'a> Analysis<'_, 'a> {
         if lease.end > position {
             return None;
         }
-        // A nested acquire succeeded only because the outer lease had ended, and then released its own.
+        // If a nested acquire took and released this lease, the real loss is the earlier end of the outer lease.
         let is_nested = lease.start > hold.entered && lease.ended_by == Some((GrantEnd::Removed, Some(client)));
         let outer = if is_nested { trace.last_lease(client, hold.lock, acquire.clone()) } else { None };
         let cause = self.lease_end(outer.unwrap_or(lease));
@@ -92,6 +95,7 @@ impl<'a> Analysis<'_, 'a> {
     pub fn lease_end(&self, lease: &Lease) -> Option<TracedCause<'a>> {
         let trace = self.trace;
         match lease.ended_by {
+            // No client removed it.
             Some((GrantEnd::Removed, None)) => {
                 circumstance::operator(trace, lease.end).or_else(|| Some(circumstance::lost(trace, lease)))
             }
@@ -188,7 +192,7 @@ fn has_shortened(trace: &Trace, breach: &TracedCause, lease: &Lease) -> bool {
     if breach.rule == Some(Rule::BoundedLease) {
         let term = lease.last_term();
         let is_short = trace.length(term) < trace.requested_ttl(lease.holder, term.position);
-        // A short lease is only a warning if a whole one would not have been enough either.
+        // A wrong TTL is rated a warning if the full TTL would have run out too. It is then not the cause.
         return is_short && (breach.kind != CauseKind::WrongTtl || breach.class == CauseClass::Defect);
     }
     matches!(&lease.terms[..], [.., before, last] if before.expires_at > last.expires_at)

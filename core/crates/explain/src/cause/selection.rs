@@ -22,7 +22,7 @@ struct Candidate<'a> {
     property: Option<Property>,
 }
 
-/// Orders the candidates of one kind and operation, field by field. The lowest stands for them all.
+/// Orders the candidates of one kind and operation, field by field. Only the lowest is reported.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct Preference {
     class: CauseClass,
@@ -91,7 +91,7 @@ fn candidates<'a>(analysis: &Analysis<'_, 'a>) -> Vec<Candidate<'a>> {
     candidates
 }
 
-/// Makes the preferred candidate of a group the cause of the violations of all of them.
+/// Merges a group into one root cause: its preferred candidate, with the violated properties of the whole group.
 fn merge(analysis: &Analysis, group: Vec<Candidate>) -> Option<RootCause> {
     let Analysis { trace, report, breaches } = analysis;
     let mut traced = group.iter().take(MAX_TRACED);

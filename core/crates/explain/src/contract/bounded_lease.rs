@@ -1,4 +1,7 @@
 //! Rule 3: after every command, a lease has an end, close to the one requested.
+//!
+//! A [`Term`] is one expiry that a lease was given, by its grant or by a later change. A *deadline* is an absolute time
+//! that a client computes and sends, as with `PEXPIREAT`. A [`Hold`] is a client's critical section.
 
 use std::collections::BTreeSet;
 
@@ -26,20 +29,26 @@ pub fn check<'a>(trace: &Trace<'a>, report: &Report) -> Vec<TracedCause<'a>> {
         .collect();
     for lease in trace.leases.iter() {
         let is_abandoned = abandoned.iter().any(|other| other.start == lease.start);
-        // A database lock that asks for no TTL may end with its session, so only a crash shows that it has no end.
-        let is_released_by_other =
-            || trace.origin(lease.end).is_some_and(|call| call.phase == Phase::Release && call.client != lease.holder);
-        let has_no_end = match trace.has_crashed(lease.holder, lease.start..lease.end) {
-            true => is_abandoned || lease.end == NEVER || is_released_by_other(),
-            false => is_abandoned && trace.creator(lease).is_none_or(|creator| !creator.command.is_sql()),
-        };
-        let needs_end = trace.header.ttl.is_some() || has_no_end;
+        let needs_end = trace.header.ttl.is_some() || is_stuck_without_ttl(trace, lease, is_abandoned);
         let mut seen = BTreeSet::new();
         let all = wrong_terms(trace, lease, needs_end).chain(expired_at_once(trace, lease));
         let first = all.filter(|breach| seen.insert((breach.kind, breach.operation)));
         breaches.extend(first.map(|breach| breach.affecting(lease)));
     }
     breaches
+}
+
+/// Returns whether the run shows that nothing ends `lease` once its holder is gone, for a lock that asks for no TTL.
+///
+/// `is_abandoned` says that the lease violated `no-deadlock`.
+fn is_stuck_without_ttl(trace: &Trace, lease: &Lease, is_abandoned: bool) -> bool {
+    if trace.has_crashed(lease.holder, lease.start..lease.end) {
+        let is_released_by_other =
+            trace.origin(lease.end).is_some_and(|call| call.phase == Phase::Release && call.client != lease.holder);
+        return is_abandoned || lease.end == NEVER || is_released_by_other;
+    }
+    // A database lock may end with its session, so only a crash shows that it has no end.
+    is_abandoned && trace.creator(lease).is_none_or(|creator| !creator.command.is_sql())
 }
 
 /// Finds that an acquire took over a lease that its client had left behind, and kept the old expiry.
@@ -54,15 +63,18 @@ fn inherited_expiry<'a>(trace: &Trace<'a>, acquire: &LockOperation) -> Option<Tr
     let term = lease.terms.iter().rfind(|term| term.position < end).filter(|term| term.position < start)?;
     let left = term.expires_at?.since(trace.time(start));
     let ttl = trace.requested_ttl(client, end)?;
-    if left >= trace.at_least(percent_of(ttl, MIN_LEASE_PERCENT)) {
+    if left >= trace.minus_margin(percent_of(ttl, MIN_LEASE_PERCENT)) {
         return None;
     }
-    // An acquire that reports success after a fault, without looking at the owner, breaks rule 4 instead.
-    let call = trace.calls(client, Phase::Acquire, start..end).filter(Call::is_answered).rfind(|call| {
+    let mut calls = trace.calls(client, Phase::Acquire, start..end);
+    let owner_check = calls.clone().filter(Call::is_answered).rfind(|call| {
         flow::reads_own_token(trace, call) || (call.is_script() && flow::sends_token_of(trace, lease, *call))
     });
-    let last = trace.calls(client, Phase::Acquire, start..end).next_back();
-    let call = call.or(last.filter(|_| !trace.is_influenced(client, term.position..end)))?;
+    // An acquire that reports success after a fault, without looking at the owner, breaks rule 4 instead.
+    if owner_check.is_none() && trace.is_influenced(client, term.position..end) {
+        return None;
+    }
+    let call = owner_check.or(calls.next_back())?;
     let claim = tr!(
         "{name} asked for a TTL of {ttl}, but its acquire accepted the lease of an earlier one, which had only {left} left.",
         name = trace.name(client),
@@ -78,21 +90,23 @@ fn inherited_expiry<'a>(trace: &Trace<'a>, acquire: &LockOperation) -> Option<Tr
 fn stale_deadline<'a>(trace: &Trace<'a>, acquire: &LockOperation) -> Option<TracedCause<'a>> {
     let LockOperation { client, lock, start, end, .. } = *acquire;
     let ttl = trace.requested_ttl(client, end)?;
-    let min = trace.at_least(percent_of(ttl, MIN_LEASE_PERCENT));
+    let min = trace.minus_margin(percent_of(ttl, MIN_LEASE_PERCENT));
     let lease = trace.last_lease(client, lock, start..end);
     let term = lease.and_then(|lease| lease.terms.iter().rfind(|term| term.position < end));
-    if term.is_some_and(|term| trace.length(term).is_none_or(|length| length >= min)) || trace.header.uses_quorum() {
+    let is_long_enough = term.is_some_and(|term| trace.length(term).is_none_or(|length| length >= min));
+    if is_long_enough || trace.header.uses_quorum() {
         return None;
     }
     let mut calls = trace.calls(client, Phase::Acquire, start..end);
-    // To store the value that is already there changes nothing.
+    // Storing the value that is already there does not count as a write, so fall back on the last command.
     let write = calls.clone().rfind(|call| call.wrote).or(calls.clone().next_back())?;
     let arguments = write.command.str_args()?;
     let deadline = arguments.iter().filter(|argument| flow::has_timestamp(trace, &write, argument)).max()?;
     let first = calls
         .find(|call| call.is_answered() && call.command.args().iter().any(|sent| **sent == *deadline.as_bytes()))?;
     let age = trace.span(first.sent..write.sent);
-    if age - trace.lost_time(client, first.sent..write.sent) <= (ttl - min).max(CLIENT_ROUNDING) {
+    let age_without_faults = age - trace.lost_time(client, first.sent..write.sent);
+    if age_without_faults <= (ttl - min).max(CLIENT_ROUNDING) {
         return None;
     }
     let claim = tr!(
@@ -113,7 +127,8 @@ fn stale_deadline<'a>(trace: &Trace<'a>, acquire: &LockOperation) -> Option<Trac
 /// Finds that the holder deleted `lease` with a command that was to set its expiry.
 fn expired_at_once<'a>(trace: &Trace<'a>, lease: &Lease) -> Option<TracedCause<'a>> {
     let call = holders_call(trace, lease, lease.end).filter(Call::only_sets_expiry)?;
-    if let Some(finding) = flow::expiry_by_client_clock(trace, call, -trace.ttl().0.cast_signed()) {
+    let too_short_by_whole_ttl = -trace.ttl().0.cast_signed();
+    if let Some(finding) = flow::expiry_by_client_clock(trace, call, too_short_by_whole_ttl) {
         return Some(finding);
     }
     // A deadline can pass while the command is on its way.
@@ -151,7 +166,7 @@ fn wrong_terms<'a>(trace: &Trace<'a>, lease: &Lease, needs_end: bool) -> impl It
         match term.expires_at {
             None if needs_end => endless(trace, lease, later_terms, call),
             None => None,
-            // A renewal that creates a lease breaks another rule, and may have found an entry with any end.
+            // A renewal that creates a lease breaks rule 8 instead. It may have reused a key with any expiry.
             Some(_) if call.phase == Phase::Renew && is_initial => None,
             Some(_) => wrong_length(trace, lease, term, call),
         }
@@ -163,7 +178,8 @@ fn creates_another_lease(trace: &Trace, lease: &Lease, call: Call) -> bool {
     trace.leases_of_sender(lease.lock, call).any(|other| other.start > call.executed)
 }
 
-/// Describes a `call` that left `lease` without an end.
+/// Judges a `call` that left `lease` without a TTL. Either a later command set one, or the operation finished without
+/// setting one, or it was interrupted first.
 fn endless<'a>(trace: &Trace<'a>, lease: &Lease, later_terms: &[Term], call: Call<'a>) -> Option<TracedCause<'a>> {
     let name = trace.name(call.client);
     let operation = names::phase(call.phase);
@@ -176,8 +192,8 @@ fn endless<'a>(trace: &Trace<'a>, lease: &Lease, later_terms: &[Term], call: Cal
     let endless_until = repair.map_or(lease.end, |term| term.position);
     let acquire = if call.phase == Phase::Acquire { trace.operation_at(call.client, call.sent) } else { None };
     let has_returned = acquire.is_none_or(|acquire| acquire.has_succeeded() && acquire.end < endless_until);
-    let mut rest = trace.calls(call.client, call.phase, call.sent..acquire.map_or(lease.end, |acquire| acquire.end));
-    let is_answered = rest.all(|later| later.is_answered());
+    let end = acquire.map_or(lease.end, |acquire| acquire.end);
+    let is_answered = trace.calls(call.client, call.phase, call.sent..end).all(|later| later.is_answered());
     if (has_returned && is_answered) || trace.header.ttl.is_none() {
         let claim = tr!(
             "{name}'s {operation} left the lock without a TTL, so nothing frees it if {name} fails.",
@@ -210,11 +226,12 @@ fn follow_up<'a>(trace: &Trace<'a>, lease: &Lease, later_terms: &[Term], call: C
         .take(MAX_FOLLOW_UPS)
         .filter_map(|term| trace.origin(term.position))
         .chain(trace.origin(lease.end).filter(Call::only_sets_expiry))
-        .find(|later| flow::attempt(trace, *later).iter().any(|earlier| earlier.sent == call.sent))
+        .find(|later| flow::preceding_calls(trace, *later).iter().any(|earlier| earlier.sent == call.sent))
 }
 
-/// Returns whether an acquire other than `own`, by a client that did not crash, waited for long on a lease that had
-/// no end from `call` to `until`.
+/// Returns whether another acquire had to wait for long on a lease that had no TTL from `call` to `until`.
+///
+/// `own` is the acquire that sent `call`. A waiter that crashed does not count.
 fn blocks_waiter(trace: &Trace, call: Call, own: Option<&LockOperation>, until: usize) -> bool {
     let own_start = own.map_or(NEVER, |own| own.start);
     let mut others = trace.operations.iter().filter(|other| other.phase == Phase::Acquire && other.start != own_start);
@@ -229,7 +246,7 @@ fn blocks_waiter(trace: &Trace, call: Call, own: Option<&LockOperation>, until: 
 fn wrong_length<'a>(trace: &Trace<'a>, lease: &Lease, term: &Term, call: Call<'a>) -> Option<TracedCause<'a>> {
     let ttl = trace.requested_ttl(call.client, term.position)?;
     let length = trace.length(term)?;
-    let min = trace.at_least(percent_of(ttl, MIN_LEASE_PERCENT));
+    let min = trace.minus_margin(percent_of(ttl, MIN_LEASE_PERCENT));
     let is_too_short = length < min && requested_length(trace, lease, term, call).is_some_and(|length| length < min);
     let is_too_long =
         length > ttl + percent_of(ttl, JITTER_PERCENT) + CLIENT_ROUNDING && !is_manual_extension(trace, &call);
@@ -261,8 +278,8 @@ fn wrong_length<'a>(trace: &Trace<'a>, lease: &Lease, term: &Term, call: Call<'a
     Some(finding)
 }
 
-/// Returns whether `lease` ended while its holder relied on it, although a whole `ttl` from its last term, or from the
-/// position `since`, would have lasted until the release or the next renewal. Otherwise a short lease does no harm.
+/// Returns whether a short lease did harm: it ran out while its holder relied on it, and a whole `ttl` would have
+/// lasted until the release or the next renewal. That `ttl` counts from `since` or the last term, whichever is later.
 fn ends_too_soon(trace: &Trace, lease: &Lease, since: usize, ttl: Span) -> bool {
     let holds = trace.holds.iter().filter(|hold| hold.client == lease.holder && hold.lock == lease.lock);
     // A leftover that expires while its client waits for a new lease is not the one that the client enters with.
@@ -309,7 +326,7 @@ fn requested_length(trace: &Trace, lease: &Lease, term: &Term, call: Call) -> Op
     } else if may_stem_from_earlier_renewal(trace, lease, term, call) {
         return None;
     } else {
-        let latest_first = flow::attempt(trace, call);
+        let latest_first = flow::preceding_calls(trace, call);
         latest_first.last().unwrap_or(&call).sent
     };
     Some(term.expires_at?.since(trace.time(start)))

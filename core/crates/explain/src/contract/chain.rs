@@ -9,20 +9,20 @@ use crate::trace::Trace;
 
 /// Returns whether `effect` depends on something that `cause` had already broken.
 pub fn follows_from(trace: &Trace, effect: &TracedCause, cause: &TracedCause) -> bool {
-    // Classes are ordered most severe first. A mistake never hides a more severe one.
+    // Classes sort from most to least severe. A breach never counts as the consequence of a less severe one.
     if cause.is_negligible || effect.class < cause.class {
         return false;
     }
     let is_earlier = cause.event <= effect.event;
     match effect.rule {
-        // The owner: once an acquire has written its token into another's lease, no check can tell them apart.
+        // Once an acquire has written its token into another client's lease, no owner check can tell the two apart.
         Some(Rule::OwnerOnly) if is_earlier && has_replaced_owner(trace, effect, cause) => true,
         _ if cause.kind == effect.kind => false,
-        // Control flow: an acquire that takes itself for the holder sends the commands of one.
+        // An acquire that wrongly believes that it has won goes on to change the real holder's lease.
         Some(Rule::OwnerOnly) => {
             cause.rule == Some(Rule::SuccessNeedsLease) && is_in_same_operation(trace, effect, cause)
         }
-        // The server's data: what an operation has left behind is in the way of later attempts.
+        // What an operation has left on the server blocks later attempts to acquire.
         Some(Rule::PromptAcquire) => {
             let was_refused = effect.kind == CauseKind::Stalled;
             was_refused
@@ -38,7 +38,8 @@ fn is_in_same_operation(trace: &Trace, effect: &TracedCause, cause: &TracedCause
     operation.is_some_and(|operation| effect.is_during(operation))
 }
 
-/// Returns whether `cause` is an acquire that changed the value of the lease which its client then met in `effect`.
+/// Returns whether `cause` is an acquire that overwrote the value of another client's lease, and `effect` is a later
+/// release or renewal of that lease by the same client.
 fn has_replaced_owner(trace: &Trace, effect: &TracedCause, cause: &TracedCause) -> bool {
     let is_same_lease = effect.lease.is_some() && effect.lease == cause.lease && effect.client == cause.client;
     let is_after_acquire = cause.operation == Phase::Acquire && effect.operation != Phase::Acquire;

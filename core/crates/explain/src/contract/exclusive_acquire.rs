@@ -1,4 +1,6 @@
 //! Rule 1: an acquire creates a lease only if no conflicting lease is valid.
+//!
+//! A *takeover* is an acquire that removes or overwrites another client's lease. A [`Hold`] is a critical section.
 
 use locklab_checker::{Property, Report, Violation};
 use locklab_history::time::{Span, Time};
@@ -39,7 +41,7 @@ pub fn check<'a>(trace: &Trace<'a>, report: &Report) -> Vec<TracedCause<'a>> {
     breaches
 }
 
-/// Finds that `acquire` took what a release had stored although its client had no lease to give back.
+/// Finds that `acquire` took a permit which another release had returned after its own lease had ended.
 ///
 /// The acquire then did nothing wrong: the release has broken [`Rule::OwnerOnly`].
 fn extra_permit<'a>(trace: &Trace<'a>, acquire: Call<'a>) -> Option<TracedCause<'a>> {
@@ -59,7 +61,7 @@ fn extra_permit<'a>(trace: &Trace<'a>, acquire: Call<'a>) -> Option<TracedCause<
     );
     let finding = TracedCause { rule: Some(Rule::OwnerOnly), ..CauseKind::NoOwnerCheck.at_call(release, claim) };
     let fix = tr!("Return the permit only if this client's lease still existed, in the same script that removes it.");
-    Some(finding.citing(flow::attempt(trace, release)).with_fix(fix))
+    Some(finding.citing(flow::preceding_calls(trace, release)).with_fix(fix))
 }
 
 /// Returns whether `change` deletes the record `before`, replaces its string or removes one of its entries.
@@ -121,22 +123,21 @@ fn conflict<'l>(trace: &Trace, lease: &Lease, open: &[&'l Lease]) -> Option<&'l 
 fn breach<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>) -> Option<TracedCause<'a>> {
     let term = lease.terms.iter().rfind(|term| term.position < call.executed)?;
     let remaining = term.expires_at.unwrap_or(Time::NEVER).since(trace.time(call.executed));
-    // `at_least` subtracts the timing margin of a real program's run.
-    if trace.at_least(remaining) <= SERVER_ROUNDING {
+    if trace.minus_margin(remaining) <= SERVER_ROUNDING {
         return None;
     }
-    // An acquire that finds only the remains of a lease is right to clear them.
-    let has_looked = call.is_script() || !flow::attempt(trace, call).is_empty();
-    if has_looked && has_lost_expiry(trace, lease) {
+    // An acquire that checks the lock, and sees that a fault has left it without an expiry, is right to clear it.
+    let may_have_checked = call.is_script() || !flow::preceding_calls(trace, call).is_empty();
+    if may_have_checked && has_lost_expiry(trace, lease) {
         return None;
     }
     // To clear the lease of a client that has crashed harms nobody.
     let has_holder_crashed = trace.has_crashed(lease.holder, lease.start..call.executed);
-    Some(variant(trace, lease, call, remaining).affecting(lease).negligible_if(has_holder_crashed))
+    Some(diagnose(trace, lease, call, remaining).affecting(lease).negligible_if(has_holder_crashed))
 }
 
 /// Says why `call` disregarded `lease`, which was valid for another `remaining`.
-fn variant<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>, remaining: Span) -> TracedCause<'a> {
+fn diagnose<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>, remaining: Span) -> TracedCause<'a> {
     let name = trace.name(call.client);
     let holder = trace.name(lease.holder);
     // How far the sender's clock was ahead of the holder's. Zero if it was behind, or the attempt used no timestamp.
@@ -163,8 +164,9 @@ fn variant<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>, remaining: Span
     } else {
         tr!("{name}'s `{command}` removed the lock although {holder}'s lease was still valid.", name, command, holder)
     };
-    let last_second = CLIENT_ROUNDING.min(trace.percent_of_ttl(JITTER_PERCENT));
-    let finding = CauseKind::Overwrite.at_call(call, claim).defect_if(remaining > last_second);
+    // A client that counts in whole seconds may take a lease slightly early, which is only a warning.
+    let rounding = CLIENT_ROUNDING.min(trace.percent_of_ttl(JITTER_PERCENT));
+    let finding = CauseKind::Overwrite.at_call(call, claim).defect_if(remaining > rounding);
     if trace.has_stored(call) {
         finding
     } else {
@@ -172,8 +174,9 @@ fn variant<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>, remaining: Span
     }
 }
 
-/// Judges the last client to enter an overlap if the leases are unknown. A hold that is younger than the TTL stands in
-/// for a valid lease, if nothing but this acquire has changed its keys.
+/// Judges the acquire of the last client to enter an `overlap` of critical sections, when the leases are unknown.
+///
+/// An earlier client is assumed to have a valid lease if it asked for the lock less than one TTL ago.
 fn without_leases<'a>(trace: &Trace<'a>, overlap: &Violation) -> Option<TracedCause<'a>> {
     let mut holds: Vec<&Hold> = trace.open_holds(overlap).collect();
     let newest = holds.pop()?;

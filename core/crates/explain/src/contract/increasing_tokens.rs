@@ -26,10 +26,10 @@ fn breach<'a>(trace: &Trace<'a>, violation: &Violation) -> Option<TracedCause<'a
         new = later.fencing_token()?,
         old = earlier.fencing_token()?
     );
-    // The counter is a side key, which `Trace::last_attempt` would leave out.
+    // Cite the command that took the token. `Trace::last_attempt` would omit it, as the counter is not a lease key.
     let mut calls = trace.calls(later.client, Phase::Acquire, later.start..later.end);
     let last = calls.rfind(|call| call.is_answered() && !call.is_housekeeping());
-    let before = last.map(|last| flow::attempt(trace, last)).unwrap_or_default();
+    let before = last.map(|last| flow::preceding_calls(trace, last)).unwrap_or_default();
     let finding =
         CauseKind::TokenOrder.at(violation.event, claim).by(later.client, Phase::Acquire).citing(before).citing(last);
     if outlived_its_lease(trace, &earlier) || outlived_its_lease(trace, &later) {

@@ -14,8 +14,9 @@ pub fn was_removed_by_holder(lease: &Lease) -> bool {
     lease.ended_by == Some((GrantEnd::Removed, Some(lease.holder)))
 }
 
-/// Returns whether a server lost the data that gave `lease` its end, and kept the rest.
+/// Returns whether a failover, a crash or an eviction left `lease` in place but without its expiry.
 pub fn has_lost_expiry(trace: &Trace, lease: &Lease) -> bool {
     let term = lease.last_term();
-    term.by.is_none() && term.expires_at.is_none() && trace.data_loss(lease.start..lease.end).is_some()
+    let was_set_by_client = term.by.is_some();
+    !was_set_by_client && term.expires_at.is_none() && trace.data_loss(lease.start..lease.end).is_some()
 }

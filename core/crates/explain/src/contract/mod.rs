@@ -1,8 +1,8 @@
 //! The lock contract: nine rules, each checked on the effects of commands and the results of operations.
 //!
-//! A *lease* is the service's record, and a *hold* is the client's belief. A rule is broken at one command or result of
-//! one operation, whether or not harm follows. The variant of a breach comes from data flow (`flow`), so it does not
-//! depend on how a command is spelled. See `docs/contract.md`.
+//! A *lease* is the service's record, and a *hold* is a client's critical section. A *breach* is one command or result
+//! that breaks a rule, whether or not harm follows. Its kind, such as `check-then-act`, comes from the data flow
+//! between commands (`flow`), so it does not depend on how a command is spelled. See `docs/contract.md`.
 //!
 //! The rules run in order, and each sees the earlier breaches, so that it can leave out their consequences.
 

@@ -1,10 +1,12 @@
 //! Rule 6: a lease does not outlive its use.
+//!
+//! A *leak* is a lease that a running client leaves behind. A *rollback* removes what a failed acquire has stored. On a
+//! quorum, a *vote* is the lock's key on one node, and a majority of the votes is a lease.
 
 use locklab_checker::{Manner, Property, Report, Violation};
 use locklab_history::time::Span;
-use locklab_history::wire::ClientId;
 use locklab_history::{FaultEvent, Lease, LockEvent, LockFailure, NEVER, Phase, ServiceKind};
-use locklab_i18n::tr;
+use locklab_i18n::{Text, tr};
 
 use super::flow;
 use crate::finding::TracedCause;
@@ -15,10 +17,10 @@ use crate::{CauseKind, names};
 /// Finds the violations of `no-leak`, the failed acquires that did not try to clean up, and late renewals.
 pub fn check<'a>(trace: &Trace<'a>, report: &Report) -> Vec<TracedCause<'a>> {
     let leaks = report.verdict(Property::NoLeak).violations();
-    let mut breaches: Vec<TracedCause> = leaks.iter().filter_map(|violation| leak(trace, violation)).collect();
+    let mut breaches: Vec<TracedCause> = leaks.iter().filter_map(|leak| diagnose_leak(trace, leak)).collect();
     for operation in trace.operations.iter().filter(|operation| operation.result.is_some()) {
         if operation.phase == Phase::Release {
-            breaches.extend(renewal_after(trace, operation));
+            breaches.extend(late_renewal(trace, operation));
         } else if !operation.has_succeeded() && !breaches.iter().any(|known| known.is_during(operation)) {
             breaches.extend(no_rollback(trace, operation));
         }
@@ -26,145 +28,159 @@ pub fn check<'a>(trace: &Trace<'a>, report: &Report) -> Vec<TracedCause<'a>> {
     breaches
 }
 
-/// Judges a violation of `no-leak`.
-fn leak<'a>(trace: &Trace<'a>, violation: &Violation) -> Option<TracedCause<'a>> {
+/// Finds the mistake behind a violation of `no-leak`.
+fn diagnose_leak<'a>(trace: &Trace<'a>, violation: &Violation) -> Option<TracedCause<'a>> {
     let lease = trace.lease_of(violation)?;
     let operation = trace.operation_at(lease.holder, violation.event)?;
-    // The lease is then nobody's, and its creator could not have used it.
-    if let Some(revival) = trace.creator(lease).and_then(|creator| flow::revival(trace, creator)) {
-        return Some(revival.affecting(lease));
+    // A lease that was written back with another client's token belongs to nobody, so nobody releases it.
+    if let Some(finding) = trace.creator(lease).and_then(|creator| flow::stale_write_back(trace, creator)) {
+        return Some(finding.affecting(lease));
     }
-    let mut finding = describe_leak(trace, violation, lease.holder, operation)?;
-    let after_violation = violation.event + 1;
-    let attempt = trace.last_attempt(lease.holder, finding.operation, lease.start..after_violation);
-    let creator = if finding.operation == Phase::Renew { None } else { trace.creator(lease) };
-    if finding.operation == Phase::Release {
-        finding = flow::with_reason(trace, finding, lease, &attempt);
-        let created = creator.map_or(lease.start, |call| call.executed);
-        finding = flow::with_repetition(trace, finding, created..violation.event);
+    let leak = Leak { trace, violation, lease, operation };
+    match violation.manner? {
+        Manner::IneffectiveRelease => Some(leak.ineffective_release()),
+        Manner::OwnKey => Some(leak.leftover_votes().unwrap_or_else(|| leak.own_key())),
+        Manner::FailedAcquire => Some(leak.failed_acquire()),
+        Manner::RenewedAfterWork => leak.renewed_after_release(),
+        Manner::Removed | Manner::Extended | Manner::Shortened => None,
     }
-    finding = match finding.kind {
-        CauseKind::OwnKey => match stale_vote(trace, lease, operation) {
-            Some(vote) => as_missing_rollback(trace, finding, vote, violation),
-            None => with_misread_reply(trace, finding, lease),
-        },
-        CauseKind::NoRollback => with_failed_rollback(trace, finding, lease, operation),
-        _ => finding,
-    };
-    let unused_since = match violation.manner {
-        Some(Manner::OwnKey) => violation.from,
-        _ => trace.time(violation.event).min(trace.time(operation.end)),
-    };
-    let is_unavoidable = match finding.kind {
-        // No lock can recall the request of an earlier acquire that arrives after its timeout.
-        CauseKind::OwnKey => creator.is_some_and(|call| call.failed < call.executed && call.sent < operation.start),
-        // Nor can a release know that such a request has replaced its lease.
-        CauseKind::IneffectiveRelease if was_overwritten_late(trace, lease, operation) => true,
-        // Nor can it recognize a lease whose owner has been evicted.
-        CauseKind::IneffectiveRelease if was_partly_evicted(trace, lease, operation) => true,
+}
+
+/// A lease that a running client left behind, with one method for each way to do so.
+struct Leak<'t, 'a> {
+    trace: &'t Trace<'a>,
+    violation: &'t Violation,
+    lease: &'t Lease,
+    /// The holder's last acquire or release before the violation.
+    operation: &'t LockOperation<'a>,
+}
+
+impl<'a> Leak<'_, 'a> {
+    /// Describes a release that left the lease in place.
+    fn ineffective_release(&self) -> TracedCause<'a> {
+        let Leak { trace, violation, lease, operation: release } = *self;
+        let (name, until) = (trace.name(lease.holder), names::until(violation));
+        let claim = tr!("{name} held the lock, but its release left the lease in place {until}.", name, until);
+        let attempt = self.last_attempt(Phase::Release);
         // A program that cannot connect sends nothing, and may not say so.
-        CauseKind::IneffectiveRelease => attempt.is_empty() && was_cut_off(trace, operation),
-        _ => false,
-    };
-    let finding = finding.citing(attempt).citing(creator);
-    Some(classify(trace, finding, lease, violation.until.since(unused_since)).negligible_if(is_unavoidable))
+        let could_not_connect = attempt.is_empty() && was_cut_off(trace, release);
+        let is_unavoidable = could_not_connect || has_lost_token(trace, lease, release);
+        let created = trace.creator(lease).map_or(lease.start, |call| call.executed);
+
+        let finding = self.finding(CauseKind::IneffectiveRelease, Phase::Release, claim).negligible_if(is_unavoidable);
+        let finding = flow::with_no_effect_reason(trace, finding, lease, &attempt);
+        flow::with_repetition(trace, finding, created..violation.event)
+    }
+
+    /// Finds that the lease includes a vote from an earlier attempt, which failed and was not rolled back.
+    fn leftover_votes(&self) -> Option<TracedCause<'a>> {
+        let Leak { trace, violation, lease, operation: acquire } = *self;
+        let vote = stale_vote(trace, lease, acquire)?;
+        let claim = tr!(
+            "{name}'s failed attempts left their votes in place. Together these made a majority, which stayed unused {until}.",
+            name = trace.name(vote.client),
+            until = names::until(violation)
+        );
+        Some(self.finding(CauseKind::NoRollback, Phase::Acquire, claim).citing([vote]))
+    }
+
+    /// Describes an acquire that was refused because its own earlier attempt had taken the lock.
+    fn own_key(&self) -> TracedCause<'a> {
+        let Leak { trace, violation, lease, operation: acquire } = *self;
+        let claim = tr!(
+            "{name} was refused by its own key: its earlier attempt had taken the lock, \
+             which then stayed unused {until}.",
+            name = trace.name(lease.holder),
+            until = names::until(violation)
+        );
+        let finding = self.finding(CauseKind::OwnKey, Phase::Acquire, claim);
+        let Some(creator) = trace.creator(lease) else { return finding };
+
+        let mut influences = trace.influences(lease.holder, flow::requested_at(trace, lease)..finding.event);
+        let got_every_reply =
+            creator.failed == NEVER && influences.all(|influence| influence == Influence::Interleaving);
+        if got_every_reply {
+            let fix = tr!("Check how the acquire reads its replies: after this command, it has the lock.");
+            return finding.adding(flow::describe_outcome(&creator)).with_fix(fix);
+        }
+        // No lock can recall a request of an earlier acquire that reaches the server after its timeout.
+        let arrived_after_timeout = creator.failed < creator.executed;
+        finding.negligible_if(arrived_after_timeout && creator.sent < acquire.start)
+    }
+
+    /// Describes an acquire that took the lock but reported failure, and what its rollback did, if it had one.
+    fn failed_acquire(&self) -> TracedCause<'a> {
+        let Leak { trace, violation, lease, operation: acquire } = *self;
+        let (name, until) = (trace.name(lease.holder), names::until(violation));
+        let claim = if lease.start > acquire.end {
+            tr!("{name}'s acquire reported failure, but its late request took the lock {until}.", name, until)
+        } else {
+            tr!(
+                "{name}'s acquire reported failure after it had taken the lock, \
+                 and left the lease in place {until}.",
+                name,
+                until
+            )
+        };
+        let finding = self.finding(CauseKind::NoRollback, Phase::Acquire, claim);
+        let Some(rollback) = trace.last_attempt(lease.holder, Phase::Release, lease.start..acquire.end).pop() else {
+            return finding;
+        };
+        let fix = CauseKind::IneffectiveRelease.remedy();
+        finding.adding(flow::describe_outcome(&rollback)).citing([rollback]).with_fix(fix)
+    }
+
+    /// Finds that renewals kept the lease alive after a release or a failed acquire.
+    fn renewed_after_release(&self) -> Option<TracedCause<'a>> {
+        // If the application never unlocked, the lock is not at fault.
+        if self.operation.phase != Phase::Release && self.operation.has_succeeded() {
+            return None;
+        }
+        let claim = tr!(
+            "{name} gave up the lock at {at}, but its renewals kept the lease alive {until}.",
+            name = self.trace.name(self.lease.holder),
+            at = self.violation.from,
+            until = names::until(self.violation)
+        );
+        Some(self.finding(CauseKind::RenewedAfterRelease, Phase::Renew, claim))
+    }
+
+    /// Builds a finding that blames the holder's commands of `phase`, rated by how long the lease stayed unused.
+    fn finding(&self, kind: CauseKind, phase: Phase, claim: Text) -> TracedCause<'a> {
+        let Leak { trace, violation, lease, operation } = *self;
+        let unused_since = match violation.manner {
+            Some(Manner::OwnKey) => violation.from,
+            _ => trace.time(violation.event).min(trace.time(operation.end)),
+        };
+        let creator = if phase == Phase::Renew { None } else { trace.creator(lease) };
+        let finding = kind
+            .at(violation.event.min(operation.end), claim)
+            .by(lease.holder, phase)
+            .citing(self.last_attempt(phase))
+            .citing(creator);
+        classify(trace, finding, lease, violation.until.since(unused_since))
+    }
+
+    fn last_attempt(&self, phase: Phase) -> Vec<Call<'a>> {
+        self.trace.last_attempt(self.lease.holder, phase, self.lease.start..self.violation.event + 1)
+    }
 }
 
 /// Returns a vote for `lease` that an earlier attempt of `acquire` had got, and did not try to undo when it failed.
 fn stale_vote<'a>(trace: &Trace<'a>, lease: &Lease, acquire: &LockOperation) -> Option<Call<'a>> {
-    let creator = trace.creator(lease).filter(|_| trace.header.uses_quorum())?;
+    if !trace.header.uses_quorum() {
+        return None;
+    }
+    let creator = trace.creator(lease)?;
     let calls: Vec<Call> = trace.calls_of(lease.holder, acquire.start..creator.sent).collect();
     let previous_try = calls.iter().rfind(|call| call.node == creator.node && call.is_repeat_of(&creator))?;
     let mut votes = calls.iter().filter(|call| trace.time(call.sent) <= trace.time(previous_try.end()));
     votes.rfind(|call| call.is_answered() && trace.has_stored(**call) && !may_be_undone(trace, call, &calls)).copied()
 }
 
-/// Blames the missing rollback of `vote` for a lease that its holder never knew of.
-fn as_missing_rollback<'a>(
-    trace: &Trace<'a>,
-    finding: TracedCause<'a>,
-    vote: Call<'a>,
-    violation: &Violation,
-) -> TracedCause<'a> {
-    let claim = tr!(
-        "{name}'s failed attempts left their votes in place. Together these made a majority, which stayed unused {until}.",
-        name = trace.name(vote.client),
-        until = names::until(violation)
-    );
-    TracedCause { kind: CauseKind::NoRollback, claim, ..finding }.citing([vote])
-}
-
-/// Adds that the client got every reply, and still did not see that it had taken `lease`.
-fn with_misread_reply<'a>(trace: &Trace<'a>, finding: TracedCause<'a>, lease: &Lease) -> TracedCause<'a> {
-    let mut influences = trace.influences(lease.holder, flow::requested_at(trace, lease)..finding.event);
-    let got_replies = influences.all(|influence| influence == Influence::Interleaving);
-    let Some(creator) = trace.creator(lease).filter(|call| got_replies && call.failed == NEVER) else { return finding };
-    let fix = tr!("Check how the acquire reads its replies: after this command, it has the lock.");
-    finding.adding(flow::outcome(&creator)).with_fix(fix)
-}
-
-/// Adds what the rollback of `acquire` did, if it had one.
-fn with_failed_rollback<'a>(
-    trace: &Trace<'a>,
-    finding: TracedCause<'a>,
-    lease: &Lease,
-    acquire: &LockOperation,
-) -> TracedCause<'a> {
-    let Some(last) = trace.last_attempt(lease.holder, Phase::Release, lease.start..acquire.end).pop() else {
-        return finding;
-    };
-    finding.adding(flow::outcome(&last)).citing([last]).with_fix(CauseKind::IneffectiveRelease.remedy())
-}
-
-/// Names the variant of a leak and the operation at fault. `operation` is the holder's last one before the violation.
-fn describe_leak<'a>(
-    trace: &Trace,
-    violation: &Violation,
-    holder: ClientId,
-    operation: &LockOperation,
-) -> Option<TracedCause<'a>> {
-    let name = trace.name(holder);
-    let until = names::until(violation);
-    let position = violation.event.min(operation.end);
-    match violation.manner? {
-        Manner::IneffectiveRelease => {
-            let claim = tr!("{name} held the lock, but its release left the lease in place {until}.", name, until);
-            Some(CauseKind::IneffectiveRelease.at(position, claim).by(holder, Phase::Release))
-        }
-        Manner::OwnKey => {
-            let claim = tr!(
-                "{name} was refused by its own key: its earlier attempt had taken the lock, \
-                 which then stayed unused {until}.",
-                name,
-                until
-            );
-            Some(CauseKind::OwnKey.at(position, claim).by(holder, Phase::Acquire))
-        }
-        Manner::FailedAcquire => {
-            let claim = if trace.lease_of(violation).is_some_and(|lease| lease.start > operation.end) {
-                tr!("{name}'s acquire reported failure, but its late request took the lock {until}.", name, until)
-            } else {
-                tr!(
-                    "{name}'s acquire reported failure after it had taken the lock, \
-                     and left the lease in place {until}.",
-                    name,
-                    until
-                )
-            };
-            Some(CauseKind::NoRollback.at(position, claim).by(holder, Phase::Acquire))
-        }
-        // If the application never unlocked, the lock is not at fault.
-        Manner::RenewedAfterWork if operation.phase == Phase::Release || !operation.has_succeeded() => {
-            let claim = tr!(
-                "{name} gave up the lock at {at}, but its renewals kept the lease alive {until}.",
-                name,
-                at = violation.from,
-                until
-            );
-            Some(CauseKind::RenewedAfterRelease.at(position, claim).by(holder, Phase::Renew))
-        }
-        Manner::RenewedAfterWork | Manner::Removed | Manner::Extended | Manner::Shortened => None,
-    }
+/// Returns whether a fault replaced or removed the stored owner token, so that `release` cannot recognize `lease`.
+fn has_lost_token(trace: &Trace, lease: &Lease, release: &LockOperation) -> bool {
+    was_overwritten_late(trace, lease, release) || was_partly_evicted(trace, lease, release)
 }
 
 /// Returns whether a timed-out command of an earlier acquire has replaced the token that `release` presents.
@@ -180,7 +196,10 @@ fn was_overwritten_late(trace: &Trace, lease: &Lease, release: &LockOperation) -
 
 /// Returns whether the server evicted one of the keys of `lease`, which lasted nevertheless, before `release`.
 fn was_partly_evicted(trace: &Trace, lease: &Lease, release: &LockOperation) -> bool {
-    let Some(creator) = trace.creator(lease).filter(|_| !trace.header.uses_quorum()) else { return false };
+    if trace.header.uses_quorum() {
+        return false;
+    }
+    let Some(creator) = trace.creator(lease) else { return false };
     trace.faults(lease.start..release.end).any(|fault| match fault.event {
         FaultEvent::Evicted { key, .. } => trace.changes(creator).any(|change| *change.key == **key),
         _ => false,
@@ -191,14 +210,13 @@ fn was_cut_off(trace: &Trace, operation: &LockOperation) -> bool {
     trace.time_with(operation.start..operation.end, |faults| trace.is_cut_off(faults, operation.client)) > Span::ZERO
 }
 
-/// Rates a breach that left `lease` unused for some time as a defect, a warning or negligible.
-///
-/// If the lease has no end or too late an end, that is a breach of its own, and does not count here.
+/// Rates a leftover `lease` as negligible if it was `unused` only briefly. Otherwise it is a defect if it needed no
+/// fault or if renewals kept it for long, and else a warning. A missing or overlong TTL breaks rule 3 instead.
 fn classify<'a>(trace: &Trace, finding: TracedCause<'a>, lease: &Lease, unused: Span) -> TracedCause<'a> {
     let is_blocking = finding.operation == Phase::Renew && trace.is_long_block(unused);
-    let is_serious = is_blocking || !trace.is_influenced(lease.holder, flow::requested_at(trace, lease)..finding.event);
-    let is_brief = trace.at_least(unused) < trace.percent_of_ttl(BRIEF_PERCENT);
-    finding.affecting(lease).defect_if(is_serious).negligible_if(is_brief)
+    let needed_fault = trace.is_influenced(lease.holder, flow::requested_at(trace, lease)..finding.event);
+    let is_brief = trace.minus_margin(unused) < trace.percent_of_ttl(BRIEF_PERCENT);
+    finding.affecting(lease).defect_if(is_blocking || !needed_fault).negligible_if(is_brief)
 }
 
 /// Finds that a failed acquire made no attempt to remove a lease, a vote or a place in a queue.
@@ -240,7 +258,7 @@ fn may_be_undone(trace: &Trace, write: &Call, calls: &[Call]) -> bool {
 }
 
 /// Finds that a Redis lock's watchdog went on after the release. Other services keep a session alive between holds.
-fn renewal_after<'a>(trace: &Trace<'a>, release: &LockOperation) -> Option<TracedCause<'a>> {
+fn late_renewal<'a>(trace: &Trace<'a>, release: &LockOperation) -> Option<TracedCause<'a>> {
     let LockOperation { client, end, .. } = *release;
     // One renewal can race with the release.
     let mut renewals = trace.calls(client, Phase::Renew, end..next_operation_start(trace, release));

@@ -1,4 +1,6 @@
 //! Rule 2: an operation changes or ends only its caller's lease.
+//!
+//! A [`Term`] is one expiry that a lease was given. On a quorum, a *vote* is the lock's key on one node.
 
 use std::collections::BTreeSet;
 
@@ -19,15 +21,17 @@ struct ForeignChange<'t> {
     position: usize,
 }
 
-/// Finds the commands that violate `no-foreign-release`, and those that weaken a lease in a way that it allows.
+/// Finds the commands that violate `no-foreign-release`, and two cases that this property allows: shortening another
+/// client's lease without a right to, and deleting one of its votes.
 pub fn check<'a>(trace: &Trace<'a>, report: &Report, earlier: &[TracedCause]) -> Vec<TracedCause<'a>> {
+    // These commands have already been reported under rule 1.
     let takeovers: BTreeSet<usize> = earlier.iter().map(|breach| breach.event).collect();
     let mut breaches = Vec::new();
     for ForeignChange { lease, position } in foreign_changes(trace, report) {
         if let Some(call) = trace.origin(position)
             && !takeovers.contains(&call.executed)
         {
-            let breach = variant(trace, lease, call, position).affecting(lease);
+            let breach = diagnose(trace, lease, call, position).affecting(lease);
             let breach = if is_mild_extension(trace, lease, call, position) { breach.warning() } else { breach };
             breaches.push(breach.negligible_if(is_restoration(lease, position)));
         }
@@ -97,7 +101,9 @@ fn is_unauthorized(trace: &Trace, lease: &Lease, term: &Term) -> bool {
     }
 }
 
-/// Returns whether an acquire extended `lease` without taking it for its own, and only a little or after a fault.
+/// Returns whether a rival's acquire extended `lease` only briefly, or after a fault and not for long.
+///
+/// An acquire that then reported success without a lease of its own is never mild.
 fn is_mild_extension(trace: &Trace, lease: &Lease, call: Call, position: usize) -> bool {
     let Some(term) = lease.terms.iter().find(|term| term.position == position) else { return false };
     let own = own_expiry(lease, position);
@@ -138,19 +144,20 @@ fn expiry(term: &Term) -> Time {
 }
 
 /// Says why nothing stopped `call`, which caused the event at `position`.
-fn variant<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>, position: usize) -> TracedCause<'a> {
+fn diagnose<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>, position: usize) -> TracedCause<'a> {
     late_expiry(trace, lease, call, position)
         .or_else(|| flow::race(trace, lease, call))
         .or_else(|| flow::shared_token(trace, lease, call))
         .unwrap_or_else(|| no_owner_check(trace, lease, call, position))
 }
 
-/// Finds that `call` was meant to give an end to the lease that its own attempt had created without one.
+/// Finds that `call` was meant to set the TTL of its sender's lease, as `EXPIRE` after `SETNX`, but came too late.
 fn late_expiry<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>, position: usize) -> Option<TracedCause<'a>> {
     if is_removal(lease, position) {
         return None;
     }
-    let creator = flow::attempt(trace, call).into_iter().find(|earlier| has_created_endless_lease(trace, earlier))?;
+    let preceding = flow::preceding_calls(trace, call);
+    let creator = preceding.into_iter().find(|earlier| has_created_endless_lease(trace, earlier))?;
     let claim = tr!(
         "{name} set the TTL with a separate command, which arrived when the lock belonged to {holder}.",
         name = trace.name(call.client),
@@ -178,11 +185,13 @@ fn no_owner_check<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>, position
         holder = trace.name(lease.holder)
     );
     let mut finding = CauseKind::NoOwnerCheck.at_call(call, claim);
+    // The loss of one vote causes no grant event, so its position is that of the command.
     if position == call.executed {
         let node = names::node(trace.header, call.node);
         finding = finding.adding(tr!("This happened on {node}, and the other nodes still made a majority.", node));
     }
     let is_removal = is_removal(lease, position);
+    // Both clients held the lock, as readers or as holders of a semaphore.
     let is_co_holder = can_be_shared(trace, lease) && trace.leases_of_sender(lease.lock, call).next().is_some();
     if is_co_holder && !is_removal && trace.has_crashed(lease.holder, lease.start..position) {
         finding = finding.adding(tr!("{holder} had already crashed.", holder = trace.name(lease.holder)));

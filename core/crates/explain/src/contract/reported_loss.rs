@@ -11,7 +11,7 @@ use crate::finding::TracedCause;
 use crate::tolerance::{BRIEF_PERCENT, JITTER_PERCENT, WATCHDOG_DUE_PERCENT};
 use crate::trace::{Call, Hold, Trace};
 
-/// Finds the renewals and releases that met a lapsed lease and did not say so.
+/// Finds the renewals and releases that found that their lease had ended, and did not tell the application.
 ///
 /// A command that changed another client's lease instead has broken an earlier rule.
 pub fn check<'a>(trace: &Trace<'a>, report: &Report, earlier: &[TracedCause]) -> Vec<TracedCause<'a>> {
@@ -40,7 +40,7 @@ fn breaks_owner_only(call: &Call, earlier: &[TracedCause]) -> bool {
     earlier.iter().any(|breach| breach.event == call.executed && breach.rule == Some(Rule::OwnerOnly))
 }
 
-/// Finds that the holder's renewal ended a `gap` in its lease, which is a violation of `continuity`.
+/// Finds that a renewal re-created a lease that had ended. `gap` is the violation of `continuity` in between.
 fn recreation<'a>(trace: &Trace<'a>, gap: &Violation, earlier: &[TracedCause]) -> Option<TracedCause<'a>> {
     let call = trace.origin(gap.event)?;
     let is_own_renewal = call.phase == Phase::Renew && gap.clients == [call.client];
@@ -52,10 +52,11 @@ fn recreation<'a>(trace: &Trace<'a>, gap: &Violation, earlier: &[TracedCause]) -
         name = trace.name(call.client),
         at = gap.from
     );
-    // A renewal that succeeds only if nobody has had the lock meanwhile hides no other holder.
+    // This is a defect only if another client held the lock during the gap.
     let mut between = trace.leases.during(gap.lock?, trace.position(gap.from)..gap.event);
     let hides_other_holder = between.any(|other| other.holder != call.client);
-    Some(CauseKind::Resurrection.at_call(call, claim).citing(flow::attempt(trace, call)).defect_if(hides_other_holder))
+    let finding = CauseKind::Resurrection.at_call(call, claim).citing(flow::preceding_calls(trace, call));
+    Some(finding.defect_if(hides_other_holder))
 }
 
 /// Finds that a renewal was answered after the end of the lease, and the application was not told.
@@ -63,7 +64,7 @@ fn silent_renewal<'a>(trace: &Trace<'a>, hold: &Hold, lease: &Lease) -> Option<T
     let Hold { client, left, .. } = *hold;
     let renewal = trace.calls(client, Phase::Renew, lease.end..left).find(|call| can_reveal_loss(trace, call))?;
     let healthy_time = trace.healthy_time(client, renewal.received..left);
-    let had_time = trace.at_least(healthy_time) >= trace.percent_of_ttl(BRIEF_PERCENT);
+    let had_time = trace.minus_margin(healthy_time) >= trace.percent_of_ttl(BRIEF_PERCENT);
     let was_interrupted = trace.calls(client, Phase::Renew, renewal.sent..left).any(|call| !call.is_answered());
     // The application gets the result of a renewal that it asked for.
     let mut results = trace.lock_events(client, renewal.received..left);
@@ -92,7 +93,7 @@ fn silent_stop<'a>(trace: &Trace<'a>, hold: &Hold, lease: &Lease) -> Option<Trac
     let timer_start = trace.time(hold.entered.max(lease.last_term().position));
     let due = trace.position(timer_start + trace.percent_of_ttl(WATCHDOG_DUE_PERCENT));
     let healthy_time = trace.healthy_time(hold.client, due.max(lease.end)..hold.left);
-    if due >= hold.left || trace.at_least(healthy_time) < trace.percent_of_ttl(JITTER_PERCENT) {
+    if due >= hold.left || trace.minus_margin(healthy_time) < trace.percent_of_ttl(JITTER_PERCENT) {
         return None;
     }
     let claim = tr!(
@@ -122,7 +123,7 @@ fn silent_release<'a>(trace: &Trace<'a>, hold: &Hold, lease: &Lease) -> Option<T
     Some(CauseKind::UnreportedLoss.at(release.end, claim).by(hold.client, Phase::Release).citing(attempt))
 }
 
-/// Returns whether a command's reply can reveal the loss. A master that has been replaced still has the lease.
+/// Returns whether a command's reply can reveal the loss. After a failover, the old master still shows the lease.
 fn can_reveal_loss(trace: &Trace, call: &Call) -> bool {
     call.is_answered() && !trace.was_replaced(call.node, call.executed)
 }

@@ -1,4 +1,6 @@
 //! Rule 4: an acquire reports success only with a valid lease.
+//!
+//! An *attempt* is one round of an acquire's retry loop. On a quorum, a *vote* is a successful write on one node.
 
 use std::collections::BTreeMap;
 
@@ -22,7 +24,7 @@ pub fn check<'a>(trace: &Trace<'a>, report: &Report, earlier: &[TracedCause]) ->
             && let Some(acquire) = trace.operation_at(client, violation.event)
             && acquire.end == violation.event
             && !is_explained(acquire, earlier)
-            && let Some(finding) = FalseSuccess::new(trace, acquire).variant()
+            && let Some(finding) = FalseSuccess::new(trace, acquire).diagnose()
         {
             breaches.push(finding.by(client, Phase::Acquire));
         }
@@ -54,7 +56,7 @@ impl<'t, 'a> FalseSuccess<'t, 'a> {
     }
 
     /// Says what the client did wrong, or returns `None` if it could not have known.
-    fn variant(&self) -> Option<TracedCause<'a>> {
+    fn diagnose(&self) -> Option<TracedCause<'a>> {
         let trace = self.trace;
         let LockOperation { client, lock, start, end, .. } = *self.acquire;
         if let Some(own) = trace.last_lease(client, lock, start..end) {
@@ -62,6 +64,7 @@ impl<'t, 'a> FalseSuccess<'t, 'a> {
         }
         let rival = self.rival();
         let is_quorum = trace.header.uses_quorum();
+        // The acquire never had a lease. The servers may still have accepted it, and then expired or lost its writes.
         let was_granted = if is_quorum { self.last_writes.len() >= majority(trace) } else { rival.is_none() };
         if was_granted && let Some(finding) = self.grant_expired() {
             return Some(finding);
@@ -150,6 +153,7 @@ impl<'t, 'a> FalseSuccess<'t, 'a> {
         let LockOperation { client, start, end, .. } = *self.acquire;
         let has_lost_data = self.trace.data_loss(start..end).is_some();
         let has_failed_over = self.last_writes.keys().any(|node| self.trace.was_replaced(*node, end));
+        // A write that changed the rival's lease was not lost: it met a lock that was held.
         let has_changed_rival =
             rival.is_some_and(|rival| rival.terms.iter().any(|term| term.by == Some(client) && term.position > start));
         (has_lost_data || has_failed_over) && !has_changed_rival
@@ -180,9 +184,10 @@ impl<'t, 'a> FalseSuccess<'t, 'a> {
             tr!("{name}'s acquire reported success although it left no lease on the server.", name)
         };
         let finding = CauseKind::FalseSuccess.at(end, claim).citing(self.attempt.iter().copied());
+        // If the first command on a key changed nothing, quote its reply: the client probably took it for a grant.
         let first = self.attempt.iter().find(|call| call.first_key().is_some());
         Some(match first.filter(|call| !call.wrote && !call.is_queued() && !trace.header.uses_quorum()) {
-            Some(first) => finding.adding(flow::outcome(first)),
+            Some(first) => finding.adding(flow::describe_outcome(first)),
             None => finding,
         })
     }

@@ -1,4 +1,7 @@
 //! The commands of a history, each from its sending to its reply.
+//!
+//! A *position* is an index into the history's events. A *side key*, such as a fencing counter, has no part in who
+//! holds the lock.
 
 use std::collections::BTreeMap;
 
@@ -36,7 +39,9 @@ impl Call<'_> {
     /// Returns the first key of a Redis command or script.
     pub fn first_key(&self) -> Option<&str> {
         if self.is_script() {
-            self.command.arg(3).filter(|_| self.command.arg(2) != Some("0"))
+            // EVAL script numkeys key...
+            let has_keys = self.command.arg(2) != Some("0");
+            if has_keys { self.command.arg(3) } else { None }
         } else {
             self.command.arg(1)
         }
@@ -103,7 +108,7 @@ impl<'a> CallIndex<'a> {
         let mut calls: Vec<Call> = Vec::new();
         let mut origins = BTreeMap::new();
         let mut requests: BTreeMap<(ClientId, RequestId), usize> = BTreeMap::new();
-        // The call whose effects can come next.
+        // A command's effects directly follow its execution. This is the call that the next such event belongs to.
         let mut executing: Option<usize> = None;
         for (position, event) in history.events.iter().enumerate() {
             let previous = executing.take();
@@ -137,7 +142,7 @@ impl<'a> CallIndex<'a> {
                 }
                 EventKind::Key { by: None, .. }
                 | EventKind::Grant { event: GrantEvent::Ended { by: None, .. }, .. } => {
-                    // A lazy expiry can come between a command and its effects.
+                    // A key that expires on access can come between a command and its effects, at the same instant.
                     executing = previous.filter(|index| history.events[calls[*index].executed].at == event.at);
                     continue;
                 }
@@ -146,7 +151,10 @@ impl<'a> CallIndex<'a> {
                 EventKind::Effect(ref effect) if previous.is_some_and(|index| calls[index].client != effect.client) => {
                 }
                 EventKind::Key { .. } | EventKind::Grant { .. } | EventKind::Effect(_) => {
-                    executing = previous.inspect(|index| calls[*index].wrote = true);
+                    executing = previous;
+                    if let Some(index) = executing {
+                        calls[index].wrote = true;
+                    }
                 }
                 _ => {}
             }

@@ -1,4 +1,6 @@
 //! Lookups of commands: which ones a client sent, what they changed, and what became of their replies.
+//!
+//! Ranges are of positions in the history. A *side key*, such as a fencing counter, has no part in who holds the lock.
 
 use std::ops::Range;
 
@@ -39,7 +41,9 @@ impl<'a> Trace<'a> {
         self.calls_of(client, range).filter(move |call| call.phase == phase)
     }
 
-    /// Returns the last use of each different command within `range`, in order: the last attempt of an operation.
+    /// Returns the last attempt of an operation: the last use of each different command within `range`, in order.
+    ///
+    /// Commands on side keys are left out, unless they got an error or there are no others.
     pub fn last_attempt(&self, client: ClientId, phase: Phase, range: Range<usize>) -> Vec<Call<'a>> {
         let calls = self.calls(client, phase, range).rev().take(MAX_SEARCHED);
         let uses_lease = calls.clone().any(|call| !self.is_on_side_key(&call));
@@ -55,7 +59,7 @@ impl<'a> Trace<'a> {
         attempt
     }
 
-    /// Returns whether a command is about side data. A script can use any key, so it never counts.
+    /// Returns whether a command is about a side key. A script can use any key, so it never counts.
     pub fn is_on_side_key(&self, call: &Call) -> bool {
         !call.wrote && !call.is_script() && call.first_key().is_some_and(|key| self.header.is_side_key(key))
     }
@@ -106,7 +110,7 @@ impl<'a> Trace<'a> {
         })?
     }
 
-    /// Returns whether a command changed more of the lock's keys than their expiry.
+    /// Returns whether a command changed the value of one of the lock's keys, and not only its expiry.
     pub fn has_changed_value(&self, call: Call) -> bool {
         self.changes(call).any(|change| {
             let before = self.record_before(&call, change.key);

@@ -1,4 +1,4 @@
-//! When each client was running and connected. The rules excuse a client for the rest of the time.
+//! When each client was running and connected. The contract's rules judge a client only while it was both.
 
 use std::ops::Range;
 
@@ -50,12 +50,12 @@ impl Trace<'_> {
     }
 
     /// Returns for how long between two positions a client's messages to the servers were held up.
-    pub fn delayed_time(&self, of: ClientId, range: Range<usize>) -> Span {
+    pub fn delayed_time(&self, delayed: ClientId, range: Range<usize>) -> Span {
         let mut total = Span::ZERO;
         for TracedFault { position, event } in self.faults(0..range.end) {
             if let FaultEvent::Request { client, to: Machine::Node(_), fault: MessageFault::Delayed(by), .. }
             | FaultEvent::Reply { client, to: Machine::Node(_), fault: MessageFault::Delayed(by), .. } = *event
-                && client == of
+                && client == delayed
             {
                 let until = (self.time(position) + by).min(self.time(range.end));
                 total += until.since(self.time(position.max(range.start)));
@@ -68,7 +68,8 @@ impl Trace<'_> {
     pub fn is_cut_off(&self, faults: &ActiveFaults, client: ClientId) -> bool {
         let nodes = (0..self.header.nodes.len() as u8).map(NodeId);
         let faulty = nodes.filter(|node| is_unusable(faults, client, *node)).count();
-        faulty > self.header.independent_nodes().saturating_sub(1) / 2
+        let tolerated = self.header.independent_nodes().saturating_sub(1) / 2;
+        faulty > tolerated
     }
 
     /// Returns whether a client is running and can use the lock service.
@@ -82,10 +83,10 @@ impl Trace<'_> {
     }
 
     /// Returns how far a machine's wall clock was ahead before `position`, in microseconds.
-    pub fn clock_offset(&self, of: Machine, position: usize) -> i64 {
+    pub fn clock_offset(&self, owner: Machine, position: usize) -> i64 {
         self.events(0..position).fold(0, |current, (_, kind)| match *kind {
-            EventKind::Clock { machine, offset } if machine == of => offset,
-            EventKind::Fault(FaultEvent::ClockJumped { machine, by }) if machine == of => current.saturating_add(by),
+            EventKind::Clock { machine, offset } if machine == owner => offset,
+            EventKind::Fault(FaultEvent::ClockJumped { machine, by }) if machine == owner => current.saturating_add(by),
             _ => current,
         })
     }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use locklab_history::wire::{ClientId, LockId};
 use locklab_history::{ClientEvent, EventKind, FaultEvent, History, LockEvent, Mode, NEVER, Token};
 
-/// A critical section and the acquire that preceded it.
+/// A critical section and the acquire that preceded it. Each `usize` is an index into the history's events.
 #[derive(Clone, Copy, Debug)]
 pub struct Hold<'a> {
     pub client: ClientId,
@@ -15,6 +15,7 @@ pub struct Hold<'a> {
     pub token: Option<&'a Token>,
     /// Whether the acquire reported success.
     pub acquired: bool,
+    /// Where the acquire began.
     pub requested: usize,
     pub entered: usize,
     pub left: usize,

@@ -17,7 +17,7 @@ use super::operation::{LockOperation, index_operations};
 use crate::names;
 use crate::tolerance::LONG_BLOCK_PERCENT;
 
-/// The number of TTLs that the liveness timeout is taken to be, for a lock without a TTL.
+/// A lock without a TTL is judged as if its TTL were the liveness timeout divided by this.
 const TTLS_PER_LIVENESS_TIMEOUT: u64 = 3;
 
 /// A requested length of a lease is assumed to be the TTL, or a multiple of this many milliseconds.
@@ -26,7 +26,9 @@ const LENGTH_STEP_MILLIS: u64 = 10;
 /// How far a server's rounding can move the length of a lease from the requested one.
 const MAX_LENGTH_ROUNDING: Span = Span::from_millis(2);
 
-/// The index. Calls and holds are in order of their start.
+/// An index of a history. Calls (commands) and holds (critical sections) are in order of their start.
+///
+/// A *position* is an index into the history's events, or [`NEVER`].
 pub struct Trace<'a> {
     pub history: &'a History,
     pub header: &'a Header,
@@ -106,7 +108,7 @@ impl<'a> Trace<'a> {
         }
     }
 
-    /// Returns the TTL or, for a lock without one, the time that the liveness timeout assumes in its place.
+    /// Returns the TTL or, for a lock without one, a substitute derived from the liveness timeout.
     pub fn ttl(&self) -> Span {
         self.header.ttl.unwrap_or(Span(self.header.liveness_timeout.0 / TTLS_PER_LIVENESS_TIMEOUT))
     }
@@ -121,8 +123,8 @@ impl<'a> Trace<'a> {
         blocked > self.percent_of_ttl(LONG_BLOCK_PERCENT)
     }
 
-    /// Returns a duration less the part that scheduling can account for in a real program's run.
-    pub fn at_least(&self, span: Span) -> Span {
+    /// Subtracts the timing margin: the part of a duration that can be due to scheduling in a real program's run.
+    pub fn minus_margin(&self, span: Span) -> Span {
         span - self.header.timing_margin
     }
 
@@ -191,11 +193,11 @@ impl<'a> Trace<'a> {
     /// Enumerates a client's lock events within `range`.
     pub fn lock_events(
         &self,
-        of: ClientId,
+        subject: ClientId,
         range: Range<usize>,
     ) -> impl DoubleEndedIterator<Item = (usize, &'a LockEvent)> + use<'a> {
         self.events(range).filter_map(move |(position, kind)| match kind {
-            EventKind::Client { client, event: ClientEvent::Lock { event, .. } } if *client == of => {
+            EventKind::Client { client, event: ClientEvent::Lock { event, .. } } if *client == subject => {
                 Some((position, event))
             }
             _ => None,
@@ -212,7 +214,7 @@ impl<'a> Trace<'a> {
         self.leases.find(violation.lock?, violation.grant?)
     }
 
-    /// Returns how long a term was to last, without the millisecond that servers add by rounding.
+    /// Returns the time from the setting of an expiry to that expiry, without the server's rounding: 10 s for 10.001 s.
     pub fn length(&self, term: &Term) -> Option<Span> {
         let length = term.expires_at?.since(term.since);
         let rounded = Span::from_millis(length.as_millis() / LENGTH_STEP_MILLIS * LENGTH_STEP_MILLIS);

@@ -1,4 +1,4 @@
-//! The ways in which faults reached a client. A fault that did not reach it excuses nothing that it did.
+//! The ways in which faults reached a client. Only a fault that reached a client can excuse its mistake.
 
 use std::ops::Range;
 
@@ -21,7 +21,7 @@ pub enum Influence {
     Time,
     /// One of its scripts was missing after the cache had been flushed.
     ScriptCache,
-    /// Another client changed the lock's data, at a moment that a fault of either had shifted.
+    /// A fault of this or another client may have changed the order of their commands on the lock's data.
     Interleaving,
 }
 
@@ -43,12 +43,15 @@ impl Trace<'_> {
         let (first, second) = fault.event.machines();
         let target = first.client().or(second.and_then(Machine::client));
         let since = range.start.max(fault.position)..range.end;
-        if target.is_some_and(|target| target != client) {
-            // A fault in the middle of an operation also leaves its earlier writes incomplete.
-            let operation =
-                self.operation_at(target?, fault.position).filter(|operation| operation.end >= fault.position);
-            let since = operation.map_or(since.start, |operation| operation.start.max(range.start))..range.end;
-            return self.has_write_by(|writer| Some(writer) == target, since).then_some(Influence::Interleaving);
+        if let Some(other) = target
+            && other != client
+        {
+            // Another client's fault matters only through that client's writes, from the start of the operation that
+            // it interrupted.
+            let interrupted =
+                self.operation_at(other, fault.position).filter(|operation| operation.end >= fault.position);
+            let start = interrupted.map_or(since.start, |operation| operation.start.max(range.start));
+            return self.has_write_by(|writer| writer == other, start..range.end).then_some(Influence::Interleaving);
         }
         // A command that the client gave up long ago can still arrive within the range.
         let in_flight =
@@ -83,15 +86,17 @@ impl Trace<'_> {
 
     /// Returns whether an operator's command changed a key of a lease.
     pub fn is_tampering(&self, fault: TracedFault) -> bool {
-        let effects = self.events(fault.position + 1..NEVER).map_while(|(_, kind)| match kind {
-            EventKind::Executed { client: None, .. } => Some(None),
-            EventKind::Key { key, .. } => Some(Some(key)),
-            _ => None,
-        });
-        matches!(fault.event, FaultEvent::Operator { .. }) && effects.flatten().any(|key| self.is_lock_key(key))
+        if !matches!(fault.event, FaultEvent::Operator { .. }) {
+            return false;
+        }
+        // The command's execution and its changes directly follow the fault.
+        let later = self.events(fault.position + 1..NEVER).map(|(_, kind)| kind);
+        let mut effects =
+            later.take_while(|kind| matches!(kind, EventKind::Executed { client: None, .. } | EventKind::Key { .. }));
+        effects.any(|kind| matches!(kind, EventKind::Key { key, .. } if self.is_lock_key(key)))
     }
 
-    /// Returns whether a key is not side data, and a client named or changed it.
+    /// Returns whether a key can have a part in who holds the lock, and a client named or changed it.
     fn is_lock_key(&self, key: &str) -> bool {
         !self.header.is_side_key(key)
             && self.calls.iter().any(|call| {
@@ -118,9 +123,10 @@ impl Trace<'_> {
         (!call.is_answered() || call.failed != NEVER) && !self.is_blocked(call) && !call.is_redirected()
     }
 
-    /// Returns whether a client lost a connection that it needed: one with a session or a transaction, or any by which
-    /// it could have sent a command at the end of `range`.
+    /// Returns whether `fault` broke a connection that the client was using, or the client was cut off at the end of
+    /// `range`.
     fn has_disconnected(&self, fault: TracedFault, client: ClientId, range: &Range<usize>) -> bool {
+        // A modelled Redis client needs its connection only during an operation. Others may keep a session on it.
         let is_in_use = self.header.service() != ServiceKind::Redis
             || self.header.is_program()
             || self.operation_at(client, fault.position).is_some_and(|operation| operation.end > fault.position);

@@ -1,4 +1,6 @@
 //! Why a lease expired while its holder still relied on it.
+//!
+//! A [`Term`] is one expiry that a lease was given. `own` is the last one that the holder itself set.
 
 use locklab_history::time::{Span, Time};
 use locklab_history::{FaultEvent, Lease, LockEvent, Machine, NEVER, Phase, Term};

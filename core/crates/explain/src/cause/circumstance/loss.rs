@@ -24,7 +24,7 @@ pub fn operator<'a>(trace: &Trace<'a>, position: usize) -> Option<TracedCause<'a
 /// Explains a lease that ended without a command and before its expiry.
 pub fn lost<'a>(trace: &Trace<'a>, lease: &Lease) -> TracedCause<'a> {
     let creator = trace.creator(lease);
-    // The fault can be recorded after its effect, at the same instant.
+    // The fault can be recorded after its effect, so include all events of that instant (one microsecond).
     let end = trace.position(trace.time(lease.end) + Span(1));
     let start = creator.map_or(lease.start, |call| call.executed);
     let finding = data_loss(trace, lease.holder, start..end).unwrap_or_else(|| {

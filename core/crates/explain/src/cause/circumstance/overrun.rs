@@ -73,6 +73,8 @@ fn consumer(trace: &Trace, lease: &Lease, since: usize, section: &Range<usize>) 
     let lost = paused + delayed;
     let renews = trace.header.has_watchdog
         || trace.calls(holder, Phase::Renew, lease.end..section.end).any(|call| !trace.is_manual(&call));
+    // The work is to blame if the lock does not renew, and the lost time explains neither the overrun (the time
+    // in the critical section after the expiry) nor most of the lease.
     let covers_overrun = lost + SERVER_ROUNDING >= trace.span(lease.end..section.end);
     let took_most_of_lease = is_most_of(lost, last_length(trace, lease));
     if !renews && !covers_overrun && !took_most_of_lease {
@@ -97,7 +99,7 @@ fn waiting_time(trace: &Trace, lease: &Lease, since: usize, section: &Range<usiz
     let holder = lease.holder;
     // The lease of a session or a quorum starts before the grant, and so does one with an absolute expiry.
     let missing = trace.requested_ttl(holder, since).map_or(Span::ZERO, |ttl| ttl - last_length(trace, lease));
-    // No more of that can have been a wait than the operation has lasted.
+    // That missing time counts as waiting, up to how long the operation had been running.
     let start = trace.operation_at(holder, since).map_or(0, |operation| operation.start);
     let head_start = missing.min(trace.span(start..since));
     let acquiring = trace.span(since..section.start) - trace.stopped_time(holder, since..section.start);
@@ -106,12 +108,12 @@ fn waiting_time(trace: &Trace, lease: &Lease, since: usize, section: &Range<usiz
 }
 
 /// Returns how long a running client waited for the resource within `range`.
-fn resource_time(trace: &Trace, of: ClientId, range: Range<usize>) -> Span {
+fn resource_time(trace: &Trace, holder: ClientId, range: Range<usize>) -> Span {
     let mut total = Span::ZERO;
     let mut asked = None;
     for (position, kind) in trace.events(range.clone()) {
         match *kind {
-            EventKind::Client { client, event: ClientEvent::ResourceRequest { .. } } if client == of => {
+            EventKind::Client { client, event: ClientEvent::ResourceRequest { .. } } if client == holder => {
                 asked = Some(position)
             }
             EventKind::Client {
@@ -120,7 +122,7 @@ fn resource_time(trace: &Trace, of: ClientId, range: Range<usize>) -> Span {
             }
             | EventKind::Received { client, phase: Phase::Resource, .. }
             | EventKind::Fault(FaultEvent::Paused { client, .. })
-                if client == of =>
+                if client == holder =>
             {
                 total += asked.take().map_or(Span::ZERO, |asked| trace.span(asked..position));
             }
@@ -131,22 +133,22 @@ fn resource_time(trace: &Trace, of: ClientId, range: Range<usize>) -> Span {
 }
 
 /// Describes the last pause of a client or its watchdog that began before `end`.
-fn describe_pause(trace: &Trace, of: ClientId, end: usize) -> Text {
-    let name = trace.name(of);
+fn describe_pause(trace: &Trace, holder: ClientId, end: usize) -> Text {
+    let name = trace.name(holder);
     for TracedFault { position, event } in trace.faults(0..end).rev() {
         match *event {
-            FaultEvent::Paused { client, worker_only, .. } if client == of => {
+            FaultEvent::Paused { client, worker_only, .. } if client == holder => {
                 let subject = if worker_only { tr!("{name}'s work", name) } else { Text::same(&name) };
-                return pause_clause(trace, &subject, ActiveFault::Paused(of), position);
+                return pause_clause(trace, &subject, ActiveFault::Paused(holder), position);
             }
-            FaultEvent::RenewalStarved { client, active: true } if client == of => {
+            FaultEvent::RenewalStarved { client, active: true } if client == holder => {
                 let subject = tr!("{name}'s renewal timer", name);
-                return pause_clause(trace, &subject, ActiveFault::RenewalStarved(of), position);
+                return pause_clause(trace, &subject, ActiveFault::RenewalStarved(holder), position);
             }
             _ => {}
         }
     }
-    pause_clause(trace, &Text::same(&name), ActiveFault::Paused(of), 0)
+    pause_clause(trace, &Text::same(&name), ActiveFault::Paused(holder), 0)
 }
 
 /// Says for how long `pause`, which began at `position`, stopped `subject`.

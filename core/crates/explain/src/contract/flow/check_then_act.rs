@@ -1,9 +1,12 @@
 //! Races between the command that checks a lock and the command that changes it.
+//!
+//! For example, A's release reads its own token with `GET`, the lease expires, B acquires, and A's `DEL` removes B's
+//! lock. Here `GET` is the *check*, B's acquire is the holder's *write*, and `DEL` is the `call` that is judged.
 
 use locklab_history::{FaultEvent, Lease, Phase};
 use locklab_i18n::tr;
 
-use super::preceding::attempt;
+use super::preceding::preceding_calls;
 use super::token::reads_own_token;
 use crate::finding::TracedCause;
 use crate::trace::{Call, Trace};
@@ -15,19 +18,21 @@ const FIRST_ARGUMENT: usize = 1;
 /// The index of the first key in `EVAL script numkeys key...`.
 const FIRST_SCRIPT_KEY: usize = 3;
 
-/// Finds that the attempt of `call` read an entry, and the holder of `lease` wrote that entry before `call`.
+/// Finds that the holder of `lease` wrote a key between another client's check of that key and its `call`.
 pub fn race<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>) -> Option<TracedCause<'a>> {
     let terms = lease.terms.iter().filter(|term| term.by == Some(lease.holder) && term.position < call.executed);
     let mut writes: Vec<Call> = terms.filter_map(|term| trace.origin(term.position)).collect();
     // The acquire may go on to store its owner in another key, which a release or a renewal checks.
-    let rest = trace.calls(lease.holder, Phase::Acquire, lease.start..call.executed);
-    writes.extend(rest.filter(|write| write.executed < call.executed && write.wrote && call.phase != Phase::Acquire));
+    if call.phase != Phase::Acquire {
+        let rest = trace.calls(lease.holder, Phase::Acquire, lease.start..call.executed);
+        writes.extend(rest.filter(|write| write.executed < call.executed && write.wrote));
+    }
     race_with(trace, &writes, call)
 }
 
 /// Like [`race`], given the holder's `writes` before `call`.
 pub fn race_with<'a>(trace: &Trace<'a>, writes: &[Call<'a>], call: Call<'a>) -> Option<TracedCause<'a>> {
-    let latest_first = attempt(trace, call);
+    let latest_first = preceding_calls(trace, call);
     let attempt_start = latest_first.last()?.sent;
     for check in latest_first.into_iter().filter(|check| !check.is_queued()) {
         // A release or a renewal that goes on after reading a free lock does not check the owner at all.
@@ -83,7 +88,7 @@ fn describe<'a>(trace: &Trace<'a>, call: Call<'a>, write: &Call, attempt_start: 
     if !was_reset {
         return finding;
     }
-    // Only some clients reconnect silently, and so lose the guard of a transaction.
+    // A reset cancels a WATCH. This is only a warning, because not every client library reconnects silently.
     let fix = tr!(
         "Start again if the connection is reset: that also ends a WATCH. Or use one atomic step, such as a Lua script."
     );

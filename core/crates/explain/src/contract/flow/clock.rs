@@ -4,13 +4,13 @@ use locklab_history::Machine;
 use locklab_history::time::{EPOCH, Span};
 use locklab_i18n::tr;
 
-use super::preceding::attempt;
+use super::preceding::preceding_calls;
 use crate::CauseKind;
 use crate::finding::TracedCause;
 use crate::tolerance::{TIMESTAMP_SLACK, TIMESTAMP_TTLS, is_most_of};
 use crate::trace::{Call, Trace};
 
-/// The units of a Unix time, in nanoseconds.
+/// The units that a Unix time can have, in nanoseconds: seconds, milliseconds, microseconds, 100 ns ticks, nanoseconds.
 const UNITS: [i128; 5] = [1_000_000_000, 1_000_000, 1_000, 100, 1];
 
 /// The average length of a month, in seconds.
@@ -21,7 +21,7 @@ const MONTH: i128 = 2_629_746;
 pub fn clock_skew(trace: &Trace, call: Call, other: Machine) -> i64 {
     let own_offset = trace.clock_offset(Machine::Client(call.client), call.sent);
     let skew = own_offset.saturating_sub(trace.clock_offset(other, call.sent));
-    let uses_clock = || attempt(trace, call).iter().chain([&call]).any(|call| carries_timestamp(trace, call));
+    let uses_clock = || preceding_calls(trace, call).iter().chain([&call]).any(|call| carries_timestamp(trace, call));
     if skew != 0 && uses_clock() { skew } else { 0 }
 }
 
@@ -64,7 +64,8 @@ fn carries_timestamp(trace: &Trace, call: &Call) -> bool {
 pub fn has_timestamp(trace: &Trace, call: &Call, text: &str) -> bool {
     let offset = trace.clock_offset(Machine::Client(call.client), call.sent).unsigned_abs();
     let elapsed = trace.time(call.sent).0;
-    let reach =
+    // How far from the start of the run a timestamp can be, in microseconds.
+    let max_distance =
         [elapsed, offset, trace.ttl().0.saturating_mul(TIMESTAMP_TTLS), TIMESTAMP_SLACK.0].map(u128::from).iter().sum();
     let numbers: Vec<i128> = text
         .split(|char: char| !char.is_ascii_digit())
@@ -73,13 +74,16 @@ pub fn has_timestamp(trace: &Trace, call: &Call, text: &str) -> bool {
         .collect();
     let as_unix_times = numbers.iter().flat_map(|number| UNITS.map(|unit| number * unit / 1_000));
     let as_dates = numbers.windows(3).filter_map(date);
-    // A modelled client can keep its simulated clock in a run on the wall clock.
+    // Even in a run on the wall clock, a modelled client can count from the simulator's `EPOCH`.
     let epochs = [EPOCH, trace.header.epoch.unwrap_or(EPOCH)];
-    as_unix_times.chain(as_dates).any(|time| epochs.iter().any(|epoch| time.abs_diff(i128::from(*epoch)) <= reach))
+    let mut times = as_unix_times.chain(as_dates);
+    times.any(|time| epochs.iter().any(|epoch| time.abs_diff(i128::from(*epoch)) <= max_distance))
 }
 
 /// Converts a year, a month and a day to a Unix time in microseconds, to within three days.
 fn date(numbers: &[i128]) -> Option<i128> {
     let [year, month @ 1..=12, day @ 1..=31] = *numbers else { return None };
-    Some((((year - 1970) * 12 + month - 1) * MONTH + (day - 1) * 86_400) * 1_000_000)
+    let months = (year - 1970) * 12 + month - 1;
+    let seconds = months * MONTH + (day - 1) * 86_400;
+    Some(seconds * 1_000_000)
 }

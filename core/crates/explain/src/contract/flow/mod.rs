@@ -9,13 +9,15 @@ mod clock;
 pub use clock::{clock_skew, expiry_by_client_clock, has_timestamp};
 
 mod no_effect;
-pub use no_effect::{misses_lease, outcome, with_reason};
+pub use no_effect::{describe_outcome, misses_lease, with_no_effect_reason};
 
 mod preceding;
-pub use preceding::{attempt, requested_at};
+pub use preceding::{preceding_calls, requested_at};
 
 mod repetition;
 pub use repetition::with_repetition;
 
 mod token;
-pub use token::{has_distinct_tokens, reads_own_token, revival, sends_token_of, shared_token, shared_token_with};
+pub use token::{
+    has_distinct_tokens, reads_own_token, sends_token_of, shared_token, shared_token_with, stale_write_back,
+};

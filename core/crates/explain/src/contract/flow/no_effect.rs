@@ -9,7 +9,7 @@ use crate::names;
 use crate::trace::{Call, Trace};
 
 /// Adds to `finding` what the commands of `attempt` did instead of changing `lease`, and the remedy for that.
-pub fn with_reason<'a>(
+pub fn with_no_effect_reason<'a>(
     trace: &Trace<'a>,
     finding: TracedCause<'a>,
     lease: &Lease,
@@ -21,13 +21,16 @@ pub fn with_reason<'a>(
         return finding.adding(tr!("The {operation} sent no command.", operation)).with_fix(fix);
     };
     let on_lease = attempt.iter().rfind(|call| !misses_lease(trace, lease, call));
-    if let (None, Some(key), Some(other)) = (on_lease, keys(trace, lease).first(), last.first_key()) {
+    if on_lease.is_none()
+        && let Some(key) = keys(trace, lease).first()
+        && let Some(other) = last.first_key()
+    {
         let command = trace.command(last);
         let reason = tr!("`{command}` addresses the key \"{other}\", but the lock is \"{key}\".", command, other, key);
         return finding.adding(reason).with_fix(tr!("Use the key of the acquire in the {operation}.", operation));
     }
     let decisive = on_lease.unwrap_or(last);
-    let finding = finding.adding(outcome(decisive));
+    let finding = finding.adding(describe_outcome(decisive));
     let Some(write) = foreign_write(trace, lease, decisive) else { return finding };
     let reason = tr!(
         "{other}'s `{command}` had changed that key at {at}.",
@@ -41,14 +44,18 @@ pub fn with_reason<'a>(
 
 /// Returns the last write to the key of `read` during `lease`, if another client sent it and `lease` was unchanged.
 fn foreign_write<'a>(trace: &Trace<'a>, lease: &Lease, read: &Call) -> Option<Call<'a>> {
-    let key = read.first_key().filter(|_| !read.wrote && !read.has_error_reply() && !trace.header.uses_quorum())?;
+    if read.wrote || read.has_error_reply() || trace.header.uses_quorum() {
+        return None;
+    }
+    let key = read.first_key()?;
     let calls = trace.events(lease.start..read.position()).filter_map(|(position, _)| trace.origin(position));
     let write = calls.rev().find(|call| trace.changes(*call).any(|change| change.key == key))?;
-    (write.client != lease.holder && lease.terms.iter().all(|term| term.by != Some(write.client))).then_some(write)
+    let has_changed_expiry = lease.terms.iter().any(|term| term.by == Some(write.client));
+    (write.client != lease.holder && !has_changed_expiry).then_some(write)
 }
 
 /// Says in a sentence what a command did.
-pub fn outcome(call: &Call) -> Text {
+pub fn describe_outcome(call: &Call) -> Text {
     let command = call.command.name();
     match call.reply.map(names::reply) {
         Some(reply) if call.wrote => tr!("Its {command} changed the lock, and answered {reply}.", command, reply),
@@ -57,17 +64,15 @@ pub fn outcome(call: &Call) -> Text {
     }
 }
 
-/// Returns whether a Redis command had no error of its own, and was about other keys than those of `lease`.
+/// Returns whether a Redis command addressed none of the keys of `lease`. One with a permanent error does not count.
 pub fn misses_lease(trace: &Trace, lease: &Lease, call: &Call) -> bool {
     let keys = keys(trace, lease);
     let is_known = trace.header.service() == ServiceKind::Redis && !keys.is_empty() && call.first_key().is_some();
-    is_known
-        && !call.wrote
-        && (call.is_rejected() || !call.has_error_reply())
-        && !keys.iter().any(|key| may_read(call, key))
+    let has_permanent_error = call.has_error_reply() && !call.is_rejected();
+    is_known && !call.wrote && !has_permanent_error && !keys.iter().any(|key| may_read(call, key))
 }
 
-/// Returns the keys that the acquire of `lease` wrote, apart from side keys.
+/// Returns the keys that the acquire of `lease` wrote, apart from side keys such as a fencing counter.
 fn keys<'a>(trace: &Trace<'a>, lease: &Lease) -> Vec<&'a str> {
     let Some(creator) = trace.creator(lease) else { return Vec::new() };
     let end = trace.operation_at(lease.holder, creator.sent).map_or(lease.start, |acquire| acquire.end);

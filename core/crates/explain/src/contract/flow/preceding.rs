@@ -1,4 +1,6 @@
 //! The commands whose replies a later command can depend on.
+//!
+//! An *attempt* is one round of an operation's retry loop, such as a `GET` followed by a `SET`.
 
 use locklab_history::{Lease, NEVER, ServiceKind};
 
@@ -8,7 +10,7 @@ use crate::trace::{Call, Trace};
 ///
 /// An attempt reaches back to the start of its operation, or to a command that the client has since repeated. On a
 /// quorum, it includes only the commands to the same node.
-pub fn attempt<'a>(trace: &Trace<'a>, call: Call<'a>) -> Vec<Call<'a>> {
+pub fn preceding_calls<'a>(trace: &Trace<'a>, call: Call<'a>) -> Vec<Call<'a>> {
     let start = trace.operation_at(call.client, call.sent).map_or(0, |operation| operation.start);
     let mut attempt: Vec<Call> = Vec::new();
     for earlier in trace.calls(call.client, call.phase, start..call.sent).rev() {
@@ -23,12 +25,14 @@ pub fn attempt<'a>(trace: &Trace<'a>, call: Call<'a>) -> Vec<Call<'a>> {
     attempt
 }
 
-/// Returns the position from which events can bear on `lease`: the start of the attempt that got it or, where earlier
-/// attempts leave votes or a session behind, of the whole acquire.
+/// Returns the position at which the holder began to ask for `lease`.
+///
+/// On one Redis server, that is the start of the successful attempt. Elsewhere it is the start of the whole acquire,
+/// because earlier attempts can leave keys on some nodes, or a session, behind.
 pub fn requested_at(trace: &Trace, lease: &Lease) -> usize {
     match trace.creator(lease) {
         Some(creator) if trace.header.service() == ServiceKind::Redis && !trace.header.uses_quorum() => {
-            attempt(trace, creator).last().unwrap_or(&creator).sent
+            preceding_calls(trace, creator).last().unwrap_or(&creator).sent
         }
         creator => {
             let sent = creator.map_or(lease.start, |creator| creator.sent);

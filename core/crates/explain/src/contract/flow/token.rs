@@ -1,4 +1,7 @@
 //! Owner tokens: what a lease is stored with, and which commands present or read it.
+//!
+//! A command *presents* a token by sending it for the server to compare, as a release script does. The *creator* of a
+//! lease is the command that stored it. An *attempt* is one round of an operation's retry loop.
 
 use std::collections::BTreeMap;
 
@@ -7,7 +10,7 @@ use locklab_history::{Lease, Machine, Phase};
 use locklab_i18n::tr;
 
 use super::clock::has_timestamp;
-use super::preceding::attempt;
+use super::preceding::preceding_calls;
 use crate::finding::TracedCause;
 use crate::tolerance::CLIENT_ROUNDING;
 use crate::trace::{Call, Trace};
@@ -30,19 +33,20 @@ pub fn shared_token<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>) -> Opt
 /// Like [`shared_token`], given the command that created the lease.
 pub fn shared_token_with<'a>(trace: &Trace<'a>, creator: Call<'a>, call: Call<'a>) -> Option<TracedCause<'a>> {
     let mut stored = stored_tokens(trace, creator);
-    // A time is a token only where it is compared, and an acquire or a renewal may merely store the same one.
+    // A timestamp counts as a token only in a release, which compares it. Others may store the same one by chance.
     if call.phase != Phase::Release {
         stored.retain(|token| !is_time(trace, &creator, token));
     }
-    let preceding = attempt(trace, call);
+    let preceding = preceding_calls(trace, call);
     let token = *stored.iter().find(|token| compares(&call, token) || find_read(&preceding, token).is_some())?;
     let read = find_read(&preceding, token);
-    if let Some(revival) = revival(trace, creator) {
-        return Some(TracedCause { event: call.position(), ..revival.citing([call]) });
+    if let Some(finding) = stale_write_back(trace, creator) {
+        return Some(TracedCause { event: call.position(), ..finding.citing([call]) });
     }
 
     // Threads that share a lock object present a token that they have neither stored nor read.
     let is_borrowed = call.phase != Phase::Acquire && read.is_none();
+    // An owner can consist of several values, such as a host and a thread. The sender must share all of them.
     let mut identity = stored.iter().filter(|other| **other == token || !is_time(trace, &creator, other));
     if !is_borrowed && !identity.all(|part| is_own_token(trace, &call, part)) {
         return None;
@@ -61,8 +65,8 @@ pub fn shared_token_with<'a>(trace: &Trace<'a>, creator: Call<'a>, call: Call<'a
 }
 
 /// Finds that `creator` wrote back another client's token, which it had read before that client's lease ended.
-pub fn revival<'a>(trace: &Trace<'a>, creator: Call<'a>) -> Option<TracedCause<'a>> {
-    let preceding = attempt(trace, creator);
+pub fn stale_write_back<'a>(trace: &Trace<'a>, creator: Call<'a>) -> Option<TracedCause<'a>> {
+    let preceding = preceding_calls(trace, creator);
     let read = stored_tokens(trace, creator).into_iter().find_map(|token| {
         find_read(&preceding, token)
             .filter(|read| !is_own_token(trace, read, token) && !is_time(trace, &creator, token))
@@ -97,12 +101,14 @@ pub fn has_distinct_tokens(trace: &Trace, lease: &Lease, call: Call) -> bool {
     let Some(creator) = trace.creator(lease).filter(|creator| !creator.command.is_sql()) else { return false };
     let tokens = stored_tokens(trace, creator);
     // In a transaction, an earlier command has the token.
-    let attempt = super::attempt(trace, creator);
+    let attempt = preceding_calls(trace, creator);
     let mut sent = tokens.iter().filter(|token| attempt.iter().chain([&creator]).any(|call| sends(call, token)));
     sent.any(|token| !is_time(trace, &creator, token) && !is_own_token(trace, &call, token))
 }
 
-/// Returns whether a value that `creator` stored comes from a clock: it is close to one, and moves with it.
+/// Returns whether a `value` that `creator` stored is a timestamp, rather than a constant that looks like one.
+///
+/// It is a constant if another lease was created with the same value at a different time.
 fn is_time(trace: &Trace, creator: &Call, value: &str) -> bool {
     let clock = |call: &Call| {
         trace.time(call.sent).0.saturating_add_signed(trace.clock_offset(Machine::Client(call.client), call.sent))
@@ -179,9 +185,9 @@ fn stored_tokens<'a>(trace: &Trace<'a>, call: Call<'a>) -> Vec<&'a str> {
     unquoted.filter(|text| trace.header.locks.iter().all(|lock| lock.key != *text)).collect()
 }
 
-/// Returns what the client supplied for each field: the value or, for a holder with its hold count, the name.
+/// Returns the value or else the name of each hash field, if the client sent it: `A-1` in `owner: A-1` or `A-1: 2`.
 ///
-/// What a script adds to these, such as a mode, identifies nobody. If it computed everything, any value can.
+/// What a script adds itself, such as a mode, identifies nobody. If the client sent none, returns all values.
 fn hash_tokens<'a>(call: &Call, fields: &'a BTreeMap<String, String>) -> Vec<&'a String> {
     let supplied =
         fields.iter().filter_map(|(name, value)| [value, name].into_iter().find(|text| is_argument(call, text)));

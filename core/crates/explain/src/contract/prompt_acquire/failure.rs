@@ -73,8 +73,9 @@ fn was_free_during(trace: &Trace, acquire: &LockOperation) -> bool {
         && leases.all(|lease| lease.holder == acquire.client && lease.start > acquire.start)
 }
 
-/// Returns whether the error `code` can be how this lock learns that it is held: from a reply that its definition has
-/// no case for, or from an error after which the client tries again.
+/// Returns whether the error `code` may only mean that the lock was held.
+///
+/// That is possible if the lock definition has no case for the reply, or if the client retried after an error.
 fn can_be_refusal(trace: &Trace, acquire: &LockOperation, code: &str) -> bool {
     let calls = trace.calls(acquire.client, Phase::Acquire, acquire.start..acquire.end);
     let has_retried_after_error = calls.filter(Call::has_error_reply).count() > 1;
@@ -84,7 +85,7 @@ fn can_be_refusal(trace: &Trace, acquire: &LockOperation, code: &str) -> bool {
 /// Returns whether a fault can account for the error that ended `acquire`, whose last commands are `attempt`.
 fn is_due_to_fault(trace: &Trace, acquire: &LockOperation, attempt: &[Call]) -> bool {
     let was_rejected = attempt.iter().any(|call| call.is_rejected() && !call.is_redirected());
-    // A flushed script can be sent again, and another client's commands can come at any moment.
+    // A lock must cope with a flushed script cache and with any order of commands, so neither is an excuse.
     let mut influences = trace.influences(acquire.client, 0..acquire.end);
     was_rejected || influences.any(|influence| !matches!(influence, Influence::ScriptCache | Influence::Interleaving))
 }

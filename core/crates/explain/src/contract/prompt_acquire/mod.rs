@@ -35,7 +35,7 @@ pub fn check<'a>(trace: &Trace<'a>) -> Vec<TracedCause<'a>> {
     breaches
 }
 
-/// Judges one acquire. Unless the keys are intact, the lock may be right to refuse it.
+/// Judges one acquire. If an operator has changed the lock's keys, a refusal is not the lock's fault.
 fn breach<'a>(
     trace: &Trace<'a>,
     acquire: &LockOperation,

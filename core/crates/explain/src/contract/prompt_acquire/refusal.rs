@@ -1,4 +1,7 @@
 //! Why the attempts on a free lock did not succeed: an error, a faulty node, or the lock's own logic.
+//!
+//! Throughout, `range` is the part of the history in which the lock was free, and `claim` is the sentence that says so.
+//! On a quorum, a *vote* is the lock's key on one node.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -28,14 +31,11 @@ pub fn explain<'a>(
     if trace.header.uses_quorum() {
         // The rollback of an attempt can also wait for a node.
         let rollbacks = trace.calls(acquire.client, Phase::Release, acquire.start..range.end);
-        let lost = rollbacks.filter(|call| {
-            call.received == NEVER
-                && is_most_of(
-                    trace.span(call.sent.max(range.start)..call.end().min(range.end)),
-                    trace.span(range.clone()),
-                )
+        let stuck = rollbacks.filter(|call| {
+            let waited = trace.span(call.sent.max(range.start)..call.end().min(range.end));
+            call.received == NEVER && is_most_of(waited, trace.span(range.clone()))
         });
-        let calls: Vec<Call> = lost.chain(calls).collect();
+        let calls: Vec<Call> = stuck.chain(calls).collect();
         Some(on_quorum(trace, &calls, range, claim))
     } else {
         on_single_node(trace, acquire, &calls, range, claim)
@@ -65,7 +65,7 @@ fn on_single_node<'a>(
     Some(finding)
 }
 
-/// Returns whether `call` read a side key that a release has created, as one does to mark a job as done.
+/// Returns whether `call` read a marker, such as "job done": a key outside the lock that a release has created.
 fn meets_marker(trace: &Trace, call: &Call) -> bool {
     let last_change = trace.events(0..call.end()).rev().find_map(|(position, kind)| match kind {
         EventKind::Key { key, change, .. }
@@ -95,7 +95,7 @@ fn on_quorum<'a>(trace: &Trace<'a>, calls: &[Call<'a>], range: Range<usize>, cla
     }
 }
 
-/// Returns the first answer of a node within `range`, if it was a refusal because of an existing vote.
+/// Finds a node whose first answer within `range` was a refusal because the lock's key already existed there.
 ///
 /// The acquire then lacked the vote of a node that worked, so the failure of another one proves nothing.
 fn first_refusal<'a>(trace: &Trace<'a>, calls: &[Call<'a>], range: &Range<usize>) -> Option<Call<'a>> {

@@ -47,11 +47,11 @@ pub fn overlapping(vacancies: &[Vacancy], period: Range<Time>) -> impl Iterator<
 
 /// Returns whether a server lost `lease`, or lost the expiry that its holder had set.
 ///
-/// A last term without an author counts, because no client's command set it: a failover, for example, can bring back an
-/// older expiry. The lease then ends at a time that no waiter could have known.
+/// An expiry that no client set comes from a fault: a failover, for example, can bring back an older one. The lease
+/// then ends at a time that no waiter could have known.
 fn ended_by_data_loss(lease: &Lease) -> bool {
-    let has_author = lease.last_term().by.is_some();
-    end_reason(lease) == Some(GrantEnd::Lost) || !has_author
+    let was_set_by_client = lease.last_term().by.is_some();
+    end_reason(lease) == Some(GrantEnd::Lost) || !was_set_by_client
 }
 
 /// Returns whether `lease` ended almost at once, and its holder never entered the critical section with it.

@@ -1,4 +1,6 @@
 //! A healthy client that waits for a free lock, either asleep or trying in vain.
+//!
+//! A client is *healthy* while it runs and can reach the lock service. A [`Vacancy`] is a period without a lease.
 
 use std::ops::Range;
 
@@ -43,7 +45,8 @@ fn sleep_limit(trace: &Trace) -> Span {
     trace.percent_of_ttl(MAX_SLEEP_PERCENT).min(wait_limit(trace))
 }
 
-/// Returns when `acquire` sent the command that ended `vacancy`, unless that command itself waited for the lock.
+/// Returns when `acquire` sent the command that ended `vacancy`. [`Time::NEVER`] if it sent none, or if that command
+/// was not answered at once.
 fn successful_try(trace: &Trace, acquire: &LockOperation, vacancy: &Vacancy) -> Time {
     let lease = trace.last_lease(acquire.client, acquire.lock, acquire.start..acquire.end);
     let creator =
@@ -81,7 +84,7 @@ impl<'t, 'a> Wait<'t, 'a> {
         let range = trace.position(period.start).max(acquire.start)..trace.position(period.end);
         let delayed =
             if trace.header.uses_quorum() { Span::ZERO } else { trace.delayed_time(acquire.client, range.clone()) };
-        let length = trace.at_least(period.end.since(period.start) - delayed);
+        let length = trace.minus_margin(period.end.since(period.start) - delayed);
         Some(Wait { trace, acquire, vacancy, period, range, delayed, length })
     }
 
@@ -103,7 +106,8 @@ impl<'t, 'a> Wait<'t, 'a> {
         let idle_since = self.idle_since(last);
         let has_never_tried = idle_since == self.period.start;
         // A client can also fall asleep after an attempt that failed although the lock was free.
-        let has_stopped_trying = trace.at_least(self.period.end.since(idle_since)) - self.delayed > wait_limit(trace);
+        let idle_time = trace.minus_margin(self.period.end.since(idle_since)) - self.delayed;
+        let has_stopped_trying = idle_time > wait_limit(trace);
         let mut calls = trace.calls_of(self.acquire.client, self.acquire.start..self.range.end);
         (has_never_tried || has_stopped_trying) && !calls.any(|call| self.is_pending(&call))
     }
@@ -138,17 +142,19 @@ impl<'t, 'a> Wait<'t, 'a> {
         Some(CauseKind::MissedWakeup.at(self.range.start, claim).citing([last]).defect_if(is_serious))
     }
 
-    /// Returns whether `last` began to wait for a lock that was already free, after nothing but network jitter.
+    /// Returns whether the client missed a release's wake-up signal through its own fault: its `last` command ran when
+    /// the lock was already free, and nothing worse than network jitter had held it up.
     fn has_missed_signal(&self, last: &Call) -> bool {
         let trace = self.trace;
         let was_free = trace.time(last.position()) >= self.vacancy.period.start;
         let range = self.acquire.start..last.position();
         let is_jitter = trace.lost_time(last.client, range.clone()) <= trace.percent_of_ttl(JITTER_PERCENT);
         // Only a release sends a signal, and only one that no fault has cut short.
-        let ended = trace.leases.during(self.acquire.lock, 0..range.end).next_back();
-        let is_signalled = match ended.filter(|lease| lease.end > range.start || !was_removed_by_holder(lease)) {
-            Some(lease) => was_removed_by_holder(lease) && is_connected(trace, lease.holder, 0..range.end),
-            None => !trace.is_influenced(last.client, 0..range.end),
+        let is_signalled = match trace.leases.during(self.acquire.lock, 0..range.end).next_back() {
+            Some(lease) if !was_removed_by_holder(lease) => false,
+            Some(lease) if lease.end > range.start => is_connected(trace, lease.holder, 0..range.end),
+            // The lock was never held, or was released before this acquire began.
+            _ => !trace.is_influenced(last.client, 0..range.end),
         };
         was_free && is_jitter && is_signalled && is_connected(trace, last.client, range)
     }

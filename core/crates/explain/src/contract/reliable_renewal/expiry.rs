@@ -1,4 +1,7 @@
 //! A lease that expires during the critical section, although its holder could have renewed it.
+//!
+//! The *last term* is the period from the grant or the last change of the expiry until the lease expired. A [`Hold`] is
+//! the critical section that relied on the lease.
 
 use locklab_history::{Lease, NEVER, Phase};
 use locklab_i18n::tr;
@@ -38,14 +41,14 @@ pub fn check<'a>(trace: &Trace<'a>, lease: &Lease, hold: &Hold) -> Option<Traced
         let needed_fault = trace.is_influenced(lease.holder, since..lease.end);
         return Some(ineffective(trace, lease, since).defect_if(!was_told || !needed_fault));
     }
-    if let Some(pending) = pending_vote(trace, lease, hold) {
+    if let Some(pending) = pending_on_other_node(trace, lease, hold) {
         return unanswered(trace, lease, pending);
     }
     too_late(trace, lease, hold)
 }
 
 /// Returns a request that the last successful renewal sent to another node, and for which the holder was still waiting.
-fn pending_vote<'a>(trace: &Trace<'a>, lease: &Lease, hold: &Hold) -> Option<Call<'a>> {
+fn pending_on_other_node<'a>(trace: &Trace<'a>, lease: &Lease, hold: &Hold) -> Option<Call<'a>> {
     let last = trace.origin(lease.last_term().position)?;
     let earlier = trace.calls(lease.holder, Phase::Renew, hold.entered..last.sent).rev();
     let mut same_renewal = earlier.take_while(|call| call.node != last.node || !call.is_repeat_of(&last));
@@ -91,7 +94,7 @@ fn is_later_renewal(trace: &Trace, call: &Call, position: usize) -> bool {
     call.sent > position && !is_same_renewal(trace, call, position)
 }
 
-/// Returns whether `call` belongs to the renewal that set the expiry at `position`, as its vote on another node does.
+/// Returns whether `call` belongs to the renewal that set the expiry at `position`, as a request to another node does.
 fn is_same_renewal(trace: &Trace, call: &Call, position: usize) -> bool {
     trace.span(position..call.sent) < trace.percent_of_ttl(SAME_MOMENT_PERCENT)
         && trace.origin(position).is_some_and(|origin| origin.phase == Phase::Renew)
@@ -111,6 +114,7 @@ fn not_retried<'a>(
         .calls(holder, Phase::Renew, learned..hold.left)
         .any(|call| call.node == failed.node || !trace.header.uses_quorum());
     let had_time = trace.healthy_time(holder, learned..lease.end) >= trace.percent_of_ttl(RETRY_PERCENT);
+    // A lock must survive one failed renewal. After more faults, it is to blame only if it had time and did not retry.
     let had_a_chance = was_only_fault(trace, lease, hold, renewals, &failed) || (!has_retried && had_time);
     if !had_a_chance || trace.is_manual(&failed) {
         return None;
@@ -165,7 +169,7 @@ fn ineffective<'a>(trace: &Trace<'a>, lease: &Lease, since: usize) -> TracedCaus
         attempt.retain(|call| !flow::misses_lease(trace, lease, call));
     }
     let finding = CauseKind::IneffectiveRenewal.at(lease.end, claim).by(lease.holder, Phase::Renew);
-    flow::with_reason(trace, finding, lease, &attempt).citing(attempt)
+    flow::with_no_effect_reason(trace, finding, lease, &attempt).citing(attempt)
 }
 
 /// Finds that a lock with automatic renewal sent none during the last term.

@@ -9,7 +9,7 @@ use crate::finding::TracedCause;
 use crate::tolerance::RENEWAL_INTERVAL_PERCENT;
 use crate::trace::{Call, Hold, Trace};
 
-/// Finds that a loss was reported that neither a fault nor a safety margin accounts for.
+/// Finds that the holder was told of a loss although much of its lease was left, and no fault had reached it.
 pub fn check<'a>(trace: &Trace<'a>, lease: &Lease, hold: &Hold) -> Option<TracedCause<'a>> {
     let during = hold.entered.max(lease.start)..hold.left.min(lease.end);
     let report = trace.loss_report(hold.client, during)?;
@@ -17,7 +17,7 @@ pub fn check<'a>(trace: &Trace<'a>, lease: &Lease, hold: &Hold) -> Option<Traced
         return None;
     }
     let remaining = trace.leases.term_before(hold.client, report)?.expires_at?.since(trace.time(report));
-    if trace.at_least(remaining) <= trace.percent_of_ttl(RENEWAL_INTERVAL_PERCENT) {
+    if trace.minus_margin(remaining) <= trace.percent_of_ttl(RENEWAL_INTERVAL_PERCENT) {
         return None;
     }
     let claim = tr!(
@@ -33,14 +33,23 @@ pub fn check<'a>(trace: &Trace<'a>, lease: &Lease, hold: &Hold) -> Option<Traced
         return Some(TracedCause { rule: Some(Rule::NoLeftovers), ..finding });
     }
     let finding = CauseKind::FalseLoss.at(report, claim).by(hold.client, Phase::Renew).citing(renewal.iter().copied());
-    Some(match renewal.iter().rfind(|call| call.wrote && trace.time(call.received) == trace.time(report)) {
-        Some(write) => finding.adding(flow::outcome(write)).with_fix(tr!("Treat this reply as a successful renewal.")),
+    // A renewal that worked, and whose reply came at the moment of the report, was misread as a failure.
+    let misread = renewal.iter().rfind(|call| call.wrote && trace.time(call.received) == trace.time(report));
+    Some(match misread {
+        Some(write) => {
+            finding.adding(flow::describe_outcome(write)).with_fix(tr!("Treat this reply as a successful renewal."))
+        }
         None if renewal.is_empty() || renewal.iter().any(|call| call.wrote) => finding,
-        None => flow::with_reason(trace, finding.with_fix(CauseKind::IneffectiveRenewal.remedy()), lease, &renewal),
+        None => {
+            let finding = finding.with_fix(CauseKind::IneffectiveRenewal.remedy());
+            flow::with_no_effect_reason(trace, finding, lease, &renewal)
+        }
     })
 }
 
-/// Returns whether a renewal lacks the token of `lease`, which the same command has at other times: two watchdogs run.
+/// Returns whether `renewal` comes from the watchdog of an earlier critical section, which was never stopped.
+///
+/// Such a renewal lacks the token of `lease`, although other calls of the same command have it.
 fn is_from_earlier_hold(trace: &Trace, lease: &Lease, renewal: &Call) -> bool {
     let renewals = trace.calls(lease.holder, Phase::Renew, lease.start..lease.end);
     let mut alike = renewals.filter(|call| {

@@ -13,7 +13,8 @@ use crate::CauseKind;
 use crate::finding::TracedCause;
 use crate::trace::{Hold, Trace};
 
-/// Finds the holds whose lease expired, was removed by the holder itself, or was given up for no reason.
+/// Finds the critical sections (*holds*) whose lease expired, was removed by the holder itself, or was wrongly reported
+/// as lost.
 pub fn check<'a>(trace: &Trace<'a>, earlier: &[TracedCause]) -> Vec<TracedCause<'a>> {
     trace.leases.iter().filter_map(|lease| Some(breach(trace, lease, earlier)?.affecting(lease))).collect()
 }
@@ -21,7 +22,7 @@ pub fn check<'a>(trace: &Trace<'a>, earlier: &[TracedCause]) -> Vec<TracedCause<
 /// Judges the hold that relied on `lease`, if there was one.
 fn breach<'a>(trace: &Trace<'a>, lease: &Lease, earlier: &[TracedCause]) -> Option<TracedCause<'a>> {
     let hold = trace.hold_at(lease.holder, Some(lease.lock), lease.end).filter(|hold| hold.requested < lease.end)?;
-    // A client can also have an old entry, which it has given up and so does not renew.
+    // If the client entered with another lease that outlasts this one, this is a leftover that it need not renew.
     let mut others = trace.leases.during(lease.lock, lease.end..lease.end);
     if others.any(|other| other.holder == lease.holder && other.start < hold.entered) {
         return None;
@@ -32,9 +33,9 @@ fn breach<'a>(trace: &Trace<'a>, lease: &Lease, earlier: &[TracedCause]) -> Opti
     if hold.left <= lease.end {
         return wrong_key(trace, lease, hold);
     }
-    if was_removed_by_holder(lease)
-        && !earlier.iter().any(|breach| breach.affects(lease) && breach.event > lease.last_term().position)
-    {
+    let is_removal_explained =
+        earlier.iter().any(|breach| breach.affects(lease) && breach.event > lease.last_term().position);
+    if was_removed_by_holder(lease) && !is_removal_explained {
         return self_removal::check(trace, lease, hold);
     }
     let has_expired = end_reason(lease) == Some(GrantEnd::Expired);
@@ -53,5 +54,6 @@ fn wrong_key<'a>(trace: &Trace<'a>, lease: &Lease, hold: &Hold) -> Option<Traced
     }
     let attempt = trace.last_attempt(hold.client, Phase::Renew, during);
     let claim = tr!("{name}'s renewal did not extend its valid lease.", name = trace.name(hold.client));
-    Some(flow::with_reason(trace, CauseKind::IneffectiveRenewal.at_call(*attempt.last()?, claim), lease, &attempt))
+    let finding = CauseKind::IneffectiveRenewal.at_call(*attempt.last()?, claim);
+    Some(flow::with_no_effect_reason(trace, finding, lease, &attempt))
 }

@@ -28,7 +28,7 @@ pub fn check<'a>(trace: &Trace<'a>, lease: &Lease, hold: &Hold) -> Option<Traced
     );
     let finding = CauseKind::SelfRemoval
         .at_call(removal, claim)
-        .citing(flow::attempt(trace, removal))
+        .citing(flow::preceding_calls(trace, removal))
         .citing(trace.creator(lease));
     let arrived_after_timeout = removal.failed <= removal.executed;
     if arrived_after_timeout {
@@ -50,7 +50,7 @@ pub fn check<'a>(trace: &Trace<'a>, lease: &Lease, hold: &Hold) -> Option<Traced
 /// Finds that the holder answered a failed renewal with `removal`, and reported the loss at once.
 fn gave_up<'a>(trace: &Trace<'a>, lease: &Lease, hold: &Hold, removal: Call<'a>) -> Option<TracedCause<'a>> {
     let report = trace.loss_report(hold.client, lease.end..hold.left)?;
-    if trace.at_least(trace.span(lease.end..report)) >= trace.percent_of_ttl(SAME_MOMENT_PERCENT) {
+    if trace.minus_margin(trace.span(lease.end..report)) >= trace.percent_of_ttl(SAME_MOMENT_PERCENT) {
         return None;
     }
     let since = trace.origin(lease.last_term().position).map_or(lease.start, |last| last.sent);
