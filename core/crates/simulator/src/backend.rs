@@ -3,6 +3,8 @@
 //! The world owns time, the network, faults and event order. The backend implements client and server behavior, with
 //! models in a simulation and with real processes in a live run. Both use the same world, so a live run on the virtual
 //! clock can be compared with its simulation to the microsecond.
+//!
+//! The world sees a server's data as [`Record`]s, whatever the service: a snapshot of each key's value and expiry.
 
 use std::sync::Arc;
 

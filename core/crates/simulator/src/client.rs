@@ -42,6 +42,7 @@ impl<B: Backend, S: Sink> World<B, S> {
                 WorkerInput::Timer
             }
             ClientItem::Timer { .. } => return Ok(()),
+            // The guard completes the request. If it is no longer outstanding, the item is late or a duplicate.
             ClientItem::Reply { request, .. }
             | ClientItem::ResourceReply { request, .. }
             | ClientItem::Disconnected { request }
@@ -88,6 +89,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         self.drain(client, Some(input))
     }
 
+    /// Processes a client's outputs until it waits, or until a fault pauses or crashes it.
     pub(super) fn drain(&mut self, client: ClientId, mut input: Option<WorkerInput>) -> Result<(), B::Error> {
         loop {
             if !self.is_running(client) {
@@ -108,6 +110,7 @@ impl<B: Backend, S: Sink> World<B, S> {
                     self.inject_at(InjectionPoint::Sent(client))?;
                     self.client(client).sending_to = None;
                     self.send(client, node, Message { request, phase, command });
+                    // A crash at that point leaves this connection open until the command has been sent.
                     if !self.client(client).up {
                         self.close_connection(client, node)?;
                     }
@@ -151,9 +154,9 @@ impl<B: Backend, S: Sink> World<B, S> {
         // Closing the connection ends a session, and keeps an abandoned BLPOP from taking an element.
         // A real program has already closed that connection, and keeps its others.
         let mut pops = self.nodes[usize::from(node.0)].blocked.iter().filter(|blocked| blocked.replicas.is_none());
-        let is_popping =
+        let is_blocked_pop =
             self.plan.topology.is_redis() && pops.any(|pop| (pop.client, pop.request) == (client, request));
-        if self.plan.has_sessions || (is_popping && !self.backend.runs_programs()) {
+        if self.plan.has_sessions || (is_blocked_pop && !self.backend.runs_programs()) {
             self.client(client).connected.retain(|connected| *connected != node);
             self.close_connection(client, node)?;
         }
@@ -256,7 +259,7 @@ fn is_timer_of(item: &Pending, client: ClientId) -> bool {
     matches!(item, Pending::Client { client: owner, item: ClientItem::Timer { .. }, .. } if *owner == client)
 }
 
-/// Classifies a command for a colocated resource.
+/// Classifies a command for a resource that is stored in the lock's Redis or database.
 fn operation_of(command: &Command) -> Operation {
     operation_of_statement(command).unwrap_or_else(|| operation_of_redis_command(command))
 }

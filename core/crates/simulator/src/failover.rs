@@ -1,7 +1,8 @@
 //! Automatic failover by Sentinel and Cluster.
 //!
 //! The model has no gossip or voting. Each [`FailoverStep`] has a condition and a delay, and happens once its condition
-//! has held for that long. In a live run, real servers take these steps, and the world polls them instead.
+//! has held for that long. A step is *due* while its condition holds, and the `due_*` methods return such steps with
+//! their delays. In a live run, real servers take these steps, and the world polls them instead.
 //!
 //! Sources: "High availability with Redis Sentinel"; "Fault tolerance" in the Redis cluster specification.
 
@@ -138,16 +139,19 @@ impl<B: Backend, S: Sink> World<B, S> {
         failovers.chain(self.node_ids().filter_map(|node| self.due_reconfiguration(node)))
     }
 
+    /// Promotes a replica of a failed master if there is one. Otherwise marks the master as failed, or as back.
     fn due_failover(&self, master: NodeId, has_failed: bool) -> Option<(FailoverStep, Span)> {
         let replication = self.plan.replication;
         // The replica with the most data wins.
         let replicas = self.node_ids().filter(|node| self.master_of(*node) == Some(master));
         let candidates = replicas.filter(|replica| self.quorum_agrees(|voter| self.are_connected(voter, *replica)));
         let best = candidates.min_by_key(|replica| Reverse(self.nodes[usize::from(replica.0)].applied_offset));
-        if let Some(replica) = best.filter(|_| has_failed) {
+        if has_failed && let Some(replica) = best {
             return Some((FailoverStep::Promote(replica), ELECTION));
         }
-        if !self.quorum_agrees(|voter| self.are_connected(voter, master) == has_failed) {
+        // A voter wants a change if it can reach a master that is marked as failed, or cannot reach one that is not.
+        let wants_change = |voter| self.are_connected(voter, master) == has_failed;
+        if !self.quorum_agrees(wants_change) {
             return None;
         }
         // Sentinel trusts a master again as soon as it answers.
@@ -155,6 +159,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         Some((FailoverStep::SetFailed { master, has_failed: !has_failed }, delay))
     }
 
+    /// Makes a former master, or a replica of one, follow the current master once some server can tell it to.
     fn due_reconfiguration(&self, node: NodeId) -> Option<(FailoverStep, Span)> {
         let master = self.shard(node).master;
         let is_outdated = self.master_of(node).unwrap_or(node) != master && Some(node) != self.plan.sentinels();

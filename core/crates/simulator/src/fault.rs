@@ -16,7 +16,7 @@ use super::state::{DisconnectKind, Pending, Recovery};
 use super::world::World;
 
 impl<B: Backend, S: Sink> World<B, S> {
-    /// Injects the fault with this index: the adversary's if there is one, otherwise the scenario's.
+    /// Injects the fault with this index. In a search it indexes the adversary's faults, otherwise the scenario's.
     pub(super) fn inject(&mut self, fault: usize) -> Result<(), B::Error> {
         if let Some(kind) = self.injected_kind(fault) {
             return self.apply_fault(&kind).map(drop);
@@ -53,7 +53,7 @@ impl<B: Backend, S: Sink> World<B, S> {
                     return Ok(false);
                 }
                 self.schedule_recovery(*restart, Recovery::Up { node: *node, data_kept });
-                // Whether the locks of a monitored master survive is only known at its failover or restart.
+                // The server's locks are lost at once only if neither a failover nor a restart can preserve them.
                 let may_fail_over = self.plan.is_replicated
                     && self.plan.replication.is_automatic()
                     && self.shard(*node).master == *node;
@@ -163,7 +163,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         }
     }
 
-    /// Schedules the end of a fault that overrides an earlier one, whose own end must no longer apply.
+    /// Schedules the end of a fault, and cancels the end of an earlier fault that this one overrides.
     fn replace_recovery(&mut self, duration: Option<Span>, recovery: Recovery) {
         // An adversary's faults do not overlap, and it may have scheduled the end of this one already.
         if self.adversary.is_none() {
@@ -209,7 +209,9 @@ impl<B: Backend, S: Sink> World<B, S> {
         state.write_error = error;
         self.emit(|| EventKind::Fault(FaultEvent::WritesRefused { node, error }));
         let settings = &self.plan.redis_settings;
-        let max_bytes = u8::from(error == Some(WriteError::OutOfMemory) || settings.memory == MemoryUsage::Full);
+        // A `maxmemory` of 1 byte is always exceeded, and 0 is no limit. No master has `u8::MAX` replicas.
+        let is_full = error == Some(WriteError::OutOfMemory) || settings.memory == MemoryUsage::Full;
+        let max_bytes = if is_full { 1 } else { 0 };
         let min_replicas = if error == Some(WriteError::NoReplicas) { u8::MAX } else { settings.min_replicas_to_write };
         for (name, value) in [("maxmemory", max_bytes), ("min-replicas-to-write", min_replicas)] {
             let command = Arc::new(Command::new(["CONFIG", "SET", name, &value.to_string()]));

@@ -19,7 +19,9 @@ pub struct Fingerprint {
 const BLOCK_BYTES: usize = 64;
 const WORD_BYTES: usize = size_of::<u64>();
 
+/// Arbitrary starting values for the lanes: the first hexadecimal digits of the fraction of pi.
 const SEEDS: [u64; 2] = [0x243f_6a88_85a3_08d3, 0x1319_8a2e_0370_7344];
+/// Arbitrary odd multipliers with well-mixed bits, one for each lane.
 const FACTORS: [u64; 2] = [0x9e37_79b9_7f4a_7c15, 0xd6e8_feb8_6659_fd93];
 
 /// A `usize` below this value takes one byte. Any other is written as this marker and a `u64`.

@@ -1,4 +1,6 @@
 //! Gives each lock of a plan its holder rule, inferring it from trial runs if the lock is a user's own.
+//!
+//! A [`HolderRule`] derives the holders from a server's data, such as "the client whose token is in the key `lock`".
 
 use std::sync::Arc;
 
@@ -47,6 +49,7 @@ impl Plan {
     fn infer_rule(&mut self, scenario: &Scenario, definition: &Definition, index: usize) -> Result<HolderRule, Text> {
         let params = &self.params[index];
         let uses = |client: &ClientPlan, mode| client.worker.locks.contains(&(LockId(index as u8), mode));
+        // `None` for a client that uses both modes.
         let only_mode = |client: &ClientPlan| match (uses(client, Mode::Exclusive), uses(client, Mode::Shared)) {
             (true, true) => None,
             (false, true) => Some(Mode::Shared),
@@ -94,17 +97,23 @@ impl Plan {
         Ok(HolderRule::Entries(EntryRule { modes, clock, ..rule }))
     }
 
+    /// Returns the clock error that all clients share: 2 s for offsets of 2 s and 5 s, but none for -2 s and 5 s.
     fn client_clock(&self) -> ExpiryClock {
-        let errors = self.clients.iter().map(|client| client.clock.offset_at(Time::START));
-        ExpiryClock::Clients { offset: 0.clamp(errors.clone().min().unwrap_or(0), errors.max().unwrap_or(0)) }
+        let offsets = self.clients.iter().map(|client| client.clock.offset_at(Time::START));
+        let (min, max) = (offsets.clone().min().unwrap_or(0), offsets.max().unwrap_or(0));
+        ExpiryClock::Clients { offset: 0.clamp(min, max) }
     }
 
-    /// Makes a fault that names the lock's key, such as `evict = "lock"`, strike the key that the lock uses instead.
+    /// If the lock stores its lease under another key than the configured one, such as `lock:owner` for `lock`, makes
+    /// faults such as `evict = "lock"` target that key.
     fn redirect_faults(&mut self, index: usize, rule: &EntryRule, runs: &[InferenceTrial]) {
         let name = &self.params[index].key;
         let mut events = runs.iter().flat_map(|run| &run.history.events);
         let is_stored = events.any(|event| matches!(&event.kind, EventKind::Key { key, .. } if key == name));
-        let Some(actual) = rule.layouts[0].lease.key.as_literal().filter(|_| !is_stored) else { return };
+        if is_stored {
+            return;
+        }
+        let Some(actual) = rule.layouts[0].lease.key.as_literal() else { return };
         for fault in &mut self.faults {
             match &mut fault.kind {
                 FaultKind::Evict { key, .. } if **key == **name => *key = actual.into(),

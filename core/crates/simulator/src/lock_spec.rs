@@ -54,8 +54,8 @@ fn find_broken_script(scenario: &Scenario, lock: &LockSpec) -> Option<Text> {
             break;
         }
     }
-    world.backend.unsupported.as_ref()?.script_failure.as_ref()?;
-    world.check_supported().err().map(|error| error.reason)
+    let has_script_failed = world.backend.unsupported.as_ref().is_some_and(|first| first.script_failure.is_some());
+    if has_script_failed { world.check_supported().err().map(|error| error.reason) } else { None }
 }
 
 #[cfg(test)]

@@ -34,7 +34,7 @@ pub struct Model {
     pub(super) unsupported: Option<Arc<Unsupported>>,
     /// The first value that the lock definition could not use.
     pub(super) invalid_value: Option<InvalidValue>,
-    /// The total cost of the Redis commands so far.
+    /// The total cost of the Redis commands so far, in Lua instructions or their equivalent in data.
     cost: u64,
 }
 
@@ -190,7 +190,8 @@ impl Backend for Model {
 
     fn execute(&mut self, call: ServerCall<'_>) -> Result<Executed, Infallible> {
         let ServerCall { at, client, command } = call;
-        // The run has no verdict any more, and every retry of a script that hits a limit would take as long again.
+        // After a script has failed, the run gets no verdict. Fail every later command at once, because each retry
+        // of a script that hits a limit would be as slow as the first.
         if let Some(broken) = self.unsupported.as_ref().filter(|first| first.script_failure.is_some()) {
             return Ok(Executed {
                 response: ServerResponse::Reply(Reply::Error(broken.error.clone())),
@@ -209,11 +210,16 @@ impl Backend for Model {
         let changes = if execution.effects.is_empty() { Vec::new() } else { changes(redis, at, &execution) };
         let offset = redis.offset();
         let redis::RedisExecution { outcome, effects, deliveries, unsupported, cost } = execution;
+        // Keep the first problem. A script error in a reply counts only if a client, not an operator, ran the script.
         self.unsupported = self.unsupported.take().or(unsupported);
-        if let (None, Some(_), redis::RedisOutcome::Reply(reply)) = (&self.unsupported, client, &outcome) {
+        if self.unsupported.is_none()
+            && client.is_some()
+            && let redis::RedisOutcome::Reply(reply) = &outcome
+        {
             self.unsupported = Unsupported::from_script_reply(command, reply).map(Arc::new);
         }
         self.cost += cost;
+        // Exceeding the cost limit is recorded as a script failure, so that later commands fail at once.
         if self.cost > redis::MAX_RUN_COST
             && self.unsupported.as_ref().is_none_or(|first| first.script_failure.is_none())
         {

@@ -1,4 +1,7 @@
 //! The simulated network: latency, message faults and partitions.
+//!
+//! A *session* is a connection that carries state, as with a database or a Redis transaction. Its messages stay in
+//! order. See [`Plan::has_sessions`](super::Plan::has_sessions).
 
 use locklab_history::choices::ChoiceKind;
 use locklab_history::time::{Span, Time};
@@ -87,7 +90,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         self.close_after(client, node, last, true)
     }
 
-    /// Ends a session after its command that is due at `last`, or now if there is none.
+    /// Closes the connection now if `last` is `None`. Otherwise schedules the close behind the command due at `last`.
     fn close_after(
         &mut self,
         client: ClientId,
@@ -103,7 +106,9 @@ impl<B: Backend, S: Sink> World<B, S> {
     /// Returns `true` once if a connection that the client depends on broke while it was idle.
     fn detect_broken_connection(&mut self, client: ClientId, node: NodeId) -> bool {
         let broken = &mut self.client(client).broken;
-        broken.iter().position(|other| *other == node).map(|position| broken.remove(position)).is_some()
+        let Some(position) = broken.iter().position(|other| *other == node) else { return false };
+        broken.remove(position);
+        true
     }
 
     /// Records whether the client depends on its connection after `command`. A database session does, and so does the

@@ -1,8 +1,8 @@
 //! Connection resets, and the effect of partitions on a client's connections.
 //!
 //! An ordinary partition resets the connections and refuses new ones. A silent partition only drops packets. TCP
-//! retransmits them, so its messages are parked at `Time::NEVER` and arrive when it heals,
-//! unless the client has closed their connection by then.
+//! retransmits them, so its messages wait in the queue at `Time::NEVER` and arrive when it heals, unless the client has
+//! closed their connection by then.
 
 use locklab_history::time::Span;
 use locklab_history::wire::{ClientId, NodeId, RequestId};
@@ -64,6 +64,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         if is_broken {
             return self.break_connection(client, peer, DisconnectKind::Reset);
         }
+        // A message that a search is delaying stays parked until the search chooses its arrival time.
         let delayed = self.delayed_requests(client);
         self.queue.unpark(self.now, |item| {
             in_flight(item).is_some_and(|(from, to, request)| {
@@ -131,12 +132,10 @@ impl<B: Backend, S: Sink> World<B, S> {
         if let Some(node) = target {
             let state = self.client(client);
             state.just_reset |= 1 << node.0;
-            let connection = state.connected.iter().position(|connected| *connected == node);
+            let was_connected = state.connected.contains(&node);
+            state.connected.retain(|connected| *connected != node);
             // Without an outstanding request, the client only detects the failure on its next command.
-            if connection.map(|position| state.connected.remove(position)).is_some()
-                && failed.is_empty()
-                && !state.broken.contains(&node)
-            {
+            if was_connected && failed.is_empty() && !state.broken.contains(&node) {
                 state.broken.push(node);
             }
         }

@@ -97,7 +97,8 @@ pub(super) type Threads = smallvec::SmallVec<[ClientId; 4]>;
 pub struct ClientPlan {
     /// The global start time of the client's process.
     pub starts: Time,
-    /// An event that the start follows instead. It keeps the order of a run whose timing varies.
+    /// If set, the process starts after this event instead of at `starts`, so that the order of events stays the same
+    /// when a run's timing varies.
     pub start_trigger: Option<FaultTime>,
     /// The clients in that process, including this one.
     pub threads: Threads,
@@ -182,6 +183,7 @@ impl Plan {
         };
         let nodes = (0..names.len())
             .map(|index| {
+                // In each shard, the master comes first and its replicas follow.
                 let lag = (index % topology.shard_size()).checked_sub(1).map(|replica| replica_lags[replica]);
                 let clock = clock(scenario, Machine::Node(NodeId(index as u8)));
                 NodePlan { clock, is_replica: lag.is_some(), lag: lag.unwrap_or(Span::ZERO) }
@@ -391,7 +393,10 @@ fn threads(scenario: &Scenario, client: ClientId) -> Threads {
 fn clock(scenario: &Scenario, machine: Machine) -> LocalClock {
     let mut clock = LocalClock::default();
     for (owner, offset, ppm) in &scenario.servers.clocks {
-        let is_same_process = matches!((*owner, machine), (Machine::Client(one), Machine::Client(other)) if threads(scenario, one).contains(&other));
+        let is_same_process = match (*owner, machine) {
+            (Machine::Client(owner), Machine::Client(client)) => threads(scenario, owner).contains(&client),
+            _ => false,
+        };
         if *owner == machine || is_same_process {
             clock.step(*offset);
             clock.set_drift(Time::START, *ppm);
@@ -459,6 +464,7 @@ fn client_plan(
     let cell_name = scenario.resource.cells[usize::from(client.cell.0)].clone();
     let threads = threads(scenario, ClientId(id as u16));
     let clock = clock(scenario, Machine::Client(ClientId(id as u16)));
+    // A periodic client starts by its own wall clock. Its process starts with the earliest of its threads.
     let global_start = |client: &ClientSettings| match client.every {
         Span::ZERO => client.starts,
         _ => clock.time_at_wall(Time::START, EPOCH + client.starts.0 as i64),
@@ -508,6 +514,7 @@ fn client_plan(
     }
 }
 
+/// Computes [`ClientPlan::previous_twin`]. A thread, or a client with its own clock or link, has no twin.
 fn previous_twin(scenario: &Scenario, id: usize) -> Option<ClientId> {
     let anonymous = |id: usize| {
         let is_named = scenario.has_own_clock_or_link(ClientId(id as u16));
@@ -533,7 +540,10 @@ fn worker(
         let client = build(&plan.name);
         // A per-client token stands for a host name or process id, which threads have in common.
         let names_process = params.token == TokenFormat::PerClient && client.supports(Capability::SharedToken);
-        plan.process.as_ref().filter(|_| names_process).map_or(client, build)
+        match &plan.process {
+            Some(process) if names_process => build(process),
+            _ => client,
+        }
     });
     let locks = locks.collect();
     Worker::new(plan, locks, holds)

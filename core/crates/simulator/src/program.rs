@@ -37,11 +37,12 @@ pub enum Route {
 impl<B: Backend, S: Sink> World<B, S> {
     /// Waits for a program to act before the next event. Returns `None` if that event is due first.
     pub(super) fn step_programs(&mut self) -> Result<Option<StepStatus>, B::Error> {
-        let until = self.plan.time_limit.unwrap_or(Time::NEVER);
+        let time_limit = self.plan.time_limit.unwrap_or(Time::NEVER);
         let queued = self.queue.next_time();
         let is_over = queued.is_none() && self.clients.iter().all(|client| client.is_inactive());
-        let next = queued.unwrap_or(if is_over { self.now + LINGER } else { Time::NEVER });
-        let horizon = next.min(self.next_expiry).min(until);
+        let idle_end = if is_over { self.now + LINGER } else { Time::NEVER };
+        let next = queued.unwrap_or(idle_end);
+        let horizon = next.min(self.next_expiry).min(time_limit);
         let views: Vec<_> = (0..self.clients.len() as u16).map(|client| self.view(ClientId(client))).collect();
         let active = self.backend.wait_for_programs(horizon, &views)?;
         self.advance_to(active.map_or(horizon, |(_, at)| at.min(horizon)))?;
@@ -50,10 +51,11 @@ impl<B: Backend, S: Sink> World<B, S> {
             self.inject_triggered()?;
             return Ok(Some(StepStatus::Running));
         }
+        // No program acted, so the wait ended at a queued event, the idle end, the time limit or else an expiry.
         Ok(match horizon {
             _ if queued == Some(horizon) => None,
             _ if horizon == next => Some(StepStatus::Finished(EndReason::Idle)),
-            _ if horizon == until => Some(StepStatus::Finished(EndReason::TimeLimit)),
+            _ if horizon == time_limit => Some(StepStatus::Finished(EndReason::TimeLimit)),
             _ => Some(StepStatus::Running),
         })
     }

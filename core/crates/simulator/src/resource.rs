@@ -1,4 +1,7 @@
 //! Decides which server holds the resource of a run, and how the clients reach it.
+//!
+//! A *standalone* resource is a server of its own. A *colocated* one is stored in the lock's Redis or database, and an
+//! observer derives what happened to it from the commands that this server executes.
 
 use locklab_history::Guard;
 use locklab_history::time::Span;

@@ -22,6 +22,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         if !has_choice || self.plan.nodes[usize::from(to.0)].is_replica || self.clients_choose_servers() {
             return to;
         }
+        // The command itself selects a shard or a replica, except in a transaction, which stays on one server.
         let routes_by_command = replication.is_cluster() || replication.reads_from_replica;
         if !routes_by_command || self.track_transaction(client, command) {
             return self.find_master(client, self.plan.shard_of(to));
@@ -42,11 +43,12 @@ impl<B: Backend, S: Sink> World<B, S> {
     /// Returns the shard of a command's first key. A channel with a hash tag counts as a key, so that a subscriber is
     /// on the server where a script publishes to it.
     pub(super) fn key_shard(&self, command: &Command) -> Option<usize> {
-        let tag = || hash_tag(command.args().get(1).filter(|_| command.name().ends_with("SUBSCRIBE"))?);
-        key_slots(command.args())
-            .next()
-            .or_else(|| tag().map(hash_slot))
-            .map(|slot| slot_shard(slot, self.shards.len()))
+        let channel_slot = || match command.args().get(1) {
+            Some(channel) if command.name().ends_with("SUBSCRIBE") => hash_tag(channel).map(hash_slot),
+            _ => None,
+        };
+        let slot = key_slots(command.args()).next().or_else(channel_slot)?;
+        Some(slot_shard(slot, self.shards.len()))
     }
 
     /// Looks up all masters for a client process that has just started.
@@ -74,7 +76,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         true
     }
 
-    /// Returns whether `command` continues a transaction.
+    /// Records whether the client is in a transaction after `command`, and returns whether it was in one before.
     fn track_transaction(&mut self, client: ClientId, command: &Command) -> bool {
         let in_transaction = &mut self.client(client).routes.in_transaction;
         match command.name().as_str() {
@@ -84,6 +86,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         }
     }
 
+    /// Returns the server that the client takes for the master of `shard`, after looking it up again if necessary.
     fn find_master(&mut self, client: ClientId, shard: usize) -> NodeId {
         let (known, current) = (self.known_master(client, shard), self.shards[shard].master);
         let is_usable = self.reaches(client, known) && self.master_of(known).is_none();

@@ -47,12 +47,13 @@ pub fn run(scenario: &Scenario, lock: &LockSpec, choices: Choices) -> Result<Run
 ///
 /// Returns [`NotApplicable`] if a client sends a command that the server model does not support.
 pub fn simulate(plan: Arc<Plan>, choices: Choices, max_steps: u64) -> Result<Run, NotApplicable> {
+    // Try the default limit first, so that an endless wait does not use up all of `max_steps`.
     let mut steps = max_steps.min(MAX_STEPS);
     loop {
-        let (run, has_plans) = simulate_once(plan.clone(), choices.clone(), steps)?;
+        let (run, has_more_to_come) = simulate_once(plan.clone(), choices.clone(), steps)?;
         let is_cut_off = run.end == EndReason::EventLimit;
-        let is_endless = is_cut_off && plan.time_limit.is_none() && !has_plans;
-        if let Some(until) = is_endless.then(|| idle_cutoff(&run.history)).flatten() {
+        let is_endless = is_cut_off && plan.time_limit.is_none() && !has_more_to_come;
+        if is_endless && let Some(until) = idle_cutoff(&run.history) {
             let plan = Arc::new(Plan { time_limit: Some(until), ..Plan::clone(&plan) });
             return Ok(simulate_once(plan, choices, steps)?.0);
         }
@@ -74,13 +75,14 @@ pub fn run_with<B: Backend>(plan: Arc<Plan>, backend: B, choices: Choices) -> Re
     Ok((take_run(&mut world, end), world.backend))
 }
 
-/// Returns the run, and whether at its end a client was still working or an event of the scenario was still to come.
+/// Like [`simulate`], but never repeats the run. Also returns whether, at its end, a client was still working or an
+/// event of the scenario was still to come.
 pub fn simulate_once(plan: Arc<Plan>, choices: Choices, max_steps: u64) -> Result<(Run, bool), NotApplicable> {
     let Ok(mut world) = World::new(plan.clone(), Model::new(plan), Recorder::default(), choices);
     let end = world.run_to_end(max_steps)?;
-    let has_plans =
+    let has_more_to_come =
         world.busy_until().next().is_some() || world.queue.iter().any(|(at, _, item)| is_scripted(at, item));
-    Ok((take_run(&mut world, end), has_plans))
+    Ok((take_run(&mut world, end), has_more_to_come))
 }
 
 /// Returns whether a queued item is the start or the end of a fault, or the start of a client.
@@ -100,7 +102,7 @@ fn idle_cutoff(history: &History) -> Option<Time> {
     let last = history.events.iter().rev().find(|event| is_significant(&event.kind))?.at;
     let until = last + idle_limit(history.header.liveness_timeout);
     let until = Time(until.0.div_ceil(SECOND) * SECOND);
-    history.events.last().filter(|end| end.at > until).map(|_| until)
+    (history.events.last()?.at > until).then_some(until)
 }
 
 /// Returns the time without a significant event after which a run is assumed to repeat forever. This is twice the

@@ -1,4 +1,7 @@
 //! Drives the servers: command execution, record tracking, expiry and blocking commands.
+//!
+//! A *record* is a snapshot of one key. The world keeps a copy of each server's records, and derives the *grants* from
+//! them: which client holds which lock according to the servers.
 
 use std::sync::Arc;
 
@@ -15,6 +18,13 @@ use super::sink::Sink;
 use super::state::{Blocked, ClientItem, DisconnectKind, Message, Pending};
 use super::world::World;
 use super::{Backend, NodeContext};
+
+/// What a command that got no immediate reply is waiting for.
+struct Blocking {
+    /// See [`Blocked::replicas`].
+    replicas: Option<(u64, u64)>,
+    timeout: Option<Span>,
+}
 
 impl<B: Backend, S: Sink> World<B, S> {
     /// Handles a command that arrives at a server.
@@ -46,10 +56,12 @@ impl<B: Backend, S: Sink> World<B, S> {
         if self.backend.has_running_clocks() {
             self.catch_up_with_expiries(node, &changes);
         }
-        let (reply, blocks) = match response {
+        let (reply, blocking) = match response {
             ServerResponse::Reply(reply) => (Some(self.node(node).intern_reply(reply)), None),
-            ServerResponse::Replicas { count, offset, timeout } => (None, Some((Some((count, offset)), timeout))),
-            ServerResponse::Blocked { timeout } => (None, Some((None, timeout))),
+            ServerResponse::Replicas { count, offset, timeout } => {
+                (None, Some(Blocking { replicas: Some((count, offset)), timeout }))
+            }
+            ServerResponse::Blocked { timeout } => (None, Some(Blocking { replicas: None, timeout })),
         };
         self.emit(|| EventKind::Executed {
             client: Some(client),
@@ -60,7 +72,7 @@ impl<B: Backend, S: Sink> World<B, S> {
             reply: reply.clone(),
         });
         let is_moved = reply.as_ref().is_some_and(|reply| reply.error_code() == Some("MOVED"));
-        if let Some(reply) = reply.as_ref().filter(|_| !is_moved) {
+        if !is_moved && let Some(reply) = &reply {
             self.observe_resource(client, request, phase, &command, reply);
         }
         self.apply_changes(node, changes, ChangeCause::Command(Some(client)));
@@ -69,19 +81,20 @@ impl<B: Backend, S: Sink> World<B, S> {
         let is_connected = |world: &Self| {
             world.clients[usize::from(client.0)].up && !world.refuses_connections(client, Machine::Node(node))
         };
-        // The close of a crashed client follows its last command, which must not stay blocked or subscribed.
+        // If the sender has crashed, close its connection afterwards, so that it does not stay blocked or subscribed.
         let outlives_sender = !self.client(client).up && self.plan.topology.is_redis() && !self.plan.has_sessions;
-        let was_connected = blocks.is_some() && self.plan.topology.is_redis() && is_connected(self);
+        let blocks_in_redis = blocking.is_some() && self.plan.topology.is_redis() && is_connected(self);
         self.inject_at(InjectionPoint::Executed(client, node))?;
         // Redis forgets a blocked command if the fault has just closed its connection.
-        let blocks = blocks.filter(|_| !was_connected || is_connected(self));
+        let is_forgotten = blocks_in_redis && !is_connected(self);
         if let Some(reply) = reply {
             if is_moved && self.plan.replication.is_cluster() && !self.clients_choose_servers() {
                 self.client(client).redirected.push((request, command.clone()));
             }
             self.send_reply(client, incarnation, node, request, phase, reply);
         }
-        if let Some((replicas, timeout)) = blocks
+        if let Some(Blocking { replicas, timeout }) = blocking
+            && !is_forgotten
             && !self.client(client).was_just_reset(node)
         {
             self.block(node, Blocked { client, incarnation, request, phase, command, replicas }, timeout);
@@ -94,7 +107,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         self.schedule_deadline(node)
     }
 
-    /// A real server runs a command a moment late. If a key had expired by then, that much time has passed.
+    /// A real server executes a command slightly after `now`. If it found keys expired, moves `now` to their expiry.
     fn catch_up_with_expiries(&mut self, node: NodeId, changes: &[RecordChange]) {
         let records = &self.nodes[usize::from(node.0)].records;
         let expired = changes.iter().filter(|change| change.change == KeyChange::Expired);
@@ -326,8 +339,8 @@ impl<B: Backend, S: Sink> World<B, S> {
         // A server that is down cannot delete anything. Its expired records are dropped below.
         if self.node(node).up {
             let executed = self.with_backend(node, |backend, at| backend.expire(at))?;
-            // A record without an expiry was ended by the server, with its session or transaction. For real servers,
-            // the expiry is an upper bound.
+            // A record without an expiry was lost with its session or transaction. Any other counts as expired, even
+            // before its time, because the expiry that a real server reports is an upper bound.
             let records = &self.node(node).records;
             let has_expiry = |change: &RecordChange| {
                 let record = records.get(change.key.as_ref());
@@ -357,9 +370,8 @@ impl<B: Backend, S: Sink> World<B, S> {
 
     /// Schedules the server's [next deadline](Backend::next_deadline), replacing the previous one.
     pub(super) fn schedule_deadline(&mut self, node: NodeId) -> Result<(), B::Error> {
-        let deadline = self
-            .with_backend(node, |backend, at| backend.next_deadline(at))?
-            .filter(|_| self.nodes[usize::from(node.0)].up);
+        let deadline = self.with_backend(node, |backend, at| backend.next_deadline(at))?;
+        let deadline = if self.node(node).up { deadline } else { None };
         if deadline == self.node(node).deadline {
             return Ok(());
         }

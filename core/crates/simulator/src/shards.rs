@@ -69,6 +69,8 @@ pub(super) fn assign_shard(spec: &LockSpec, params: &mut Params, topology: &Topo
     }
 }
 
+/// Starts an acquire on a throwaway lock client, and returns the hash slot of the first key that it sends. Commands
+/// without a key are answered with `OK`.
 fn first_slot(spec: &LockSpec, params: &Params) -> Option<u16> {
     let now = LocalTime::default();
     let mut client = spec.build(params, Identity { name: "A".into(), acquisitions: 0, mode: Mode::Exclusive });

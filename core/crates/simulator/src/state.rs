@@ -1,4 +1,7 @@
 //! Pending events, and the world's bookkeeping for each client and server.
+//!
+//! A client's `incarnation` and a server's `boot` increase with each restart. Messages carry them, so that a restarted
+//! process does not receive what was sent to its predecessor.
 
 use std::sync::Arc;
 
@@ -178,10 +181,10 @@ pub(super) struct ClientState {
     pub sending_to: Option<NodeId>,
     /// The connections that cannot be replaced unnoticed: those to a database, and those inside `MULTI`.
     pub connected: Vec<NodeId>,
-    /// Those of them that broke while idle. The next command on each fails.
+    /// The connections from `connected` that broke while idle. The next command on each fails.
     pub broken: Vec<NodeId>,
     pub silent_links: Vec<SilentLink>,
-    /// One bit for each node whose connection broke at the current injection point.
+    /// One bit for each node whose connection a fault broke while the current command was being sent or executed.
     pub just_reset: u64,
     /// Whether the client has finished its current run.
     pub finished: bool,
@@ -233,15 +236,16 @@ impl ClientState {
         self.paused == Paused::Process || self.is_done() || (!self.up && self.incarnation > 0)
     }
 
-    /// Returns whether the connection to `node` broke at the current injection point.
+    /// Returns whether a fault broke the connection to `node` while the current command was being sent or executed.
     pub fn was_just_reset(&self, node: NodeId) -> bool {
         self.just_reset & (1 << node.0) != 0
     }
 
     /// Removes an outstanding request. Returns `false` if it was not outstanding.
     pub fn complete_request(&mut self, request: RequestId) -> bool {
-        let position = self.outstanding.iter().position(|(id, _)| *id == request);
-        position.map(|position| self.outstanding.swap_remove(position)).is_some()
+        let Some(position) = self.outstanding.iter().position(|(id, _)| *id == request) else { return false };
+        self.outstanding.swap_remove(position);
+        true
     }
 }
 

@@ -25,6 +25,12 @@ use super::state::{Blocked, ClientItem, ClientState, Message, NodeState, Pending
 use super::world::World;
 use super::{Model, NodeContext};
 
+// Arbitrary bytes that end the lists of variable length, so that a list cannot run into the field after it.
+const END_OF_GRANTS: u8 = 0xfe;
+const END_OF_REQUESTS: u8 = 0xfd;
+const END_OF_RECORDS: u8 = 0xfc;
+const END_OF_BATCHES: u8 = 0xfb;
+
 impl<S: Sink> World<Model, S> {
     /// Hashes all state that determines the world's future behavior.
     pub fn hash_state<H: Hasher>(&self, hasher: &mut H) {
@@ -59,7 +65,7 @@ impl<S: Sink> World<Model, S> {
             reordered_at,
             adversary,
         } = self;
-        // Further changes to the order of this instant cost nothing.
+        // Once the events of an instant have been reordered, a search can reorder the rest at no further cost.
         (*reordered_at == Some(*now) && self.is_mid_instant()).hash(hasher);
         // Servers truncate time to milliseconds, so the offset within a millisecond affects when a new lease expires.
         ((now.0 % 1_000) as u16).hash(hasher);
@@ -82,7 +88,7 @@ impl<S: Sink> World<Model, S> {
                 (holder, mode, self.micros_until(*expires_at), is_replicated.then_some(node)).hash(hasher);
             }
             tracker.writers.hash(hasher);
-            hasher.write_u8(0xfe);
+            hasher.write_u8(END_OF_GRANTS);
         }
         (is_replicated.then_some(shards), partitions, observer).hash(hasher);
         if let Some(adversary) = adversary {
@@ -104,8 +110,8 @@ impl<S: Sink> World<Model, S> {
     pub fn hash_budget<H: Hasher>(&self, budget: FaultBudget, hasher: &mut H) {
         budget.hash(hasher);
         let Some(adversary) = &self.adversary else { return };
-        let pauses = adversary.durations.bounds(FaultClass::Pause).filter(|_| budget.count(FaultClass::Pause) > 0);
-        if pauses.is_some() {
+        // A client's last event limits how early a bounded pause can start, so it matters only while one may follow.
+        if adversary.durations.bounds(FaultClass::Pause).is_some() && budget.count(FaultClass::Pause) > 0 {
             adversary.last_event_at.iter().for_each(|last_event_at| self.now.since(*last_event_at).hash(hasher));
         }
     }
@@ -196,7 +202,7 @@ impl<S: Sink> World<Model, S> {
                 None => request.hash(hasher),
             }
         }
-        hasher.write_u8(0xfd);
+        hasher.write_u8(END_OF_REQUESTS);
         let backlog = backlog.iter().map(|item| ((), item.route(), item));
         hash_in_batches(backlog, hasher, |item, hasher| self.hash_client_item(id, item, hasher));
         if *up {
@@ -245,7 +251,7 @@ impl<S: Sink> World<Model, S> {
             let Record { value: _, expires_at, created_by: _, generation: _ } = &**record;
             (key, self.micros_until(*expires_at)).hash(hasher);
         }
-        hasher.write_u8(0xfc);
+        hasher.write_u8(END_OF_RECORDS);
         self.backend.hash_server(NodeContext { node: id, now: self.now, clock }, hasher);
     }
 
@@ -328,7 +334,8 @@ impl<S: Sink> World<Model, S> {
 }
 
 /// Hashes a sequence of `(key, route, item)`. Consecutive messages with the same key and phase form a batch, in which
-/// each message is a [part](NodeId::hash_part) of its node.
+/// each message is a [part](NodeId::hash_part) of its node. A [`SymmetricHasher`](super::SymmetricHasher) then ignores
+/// the order of the nodes within a batch.
 fn hash_in_batches<K: Hash + PartialEq, T, H: Hasher>(
     items: impl Iterator<Item = (K, Option<(NodeId, Phase)>, T)>,
     hasher: &mut H,
@@ -346,5 +353,5 @@ fn hash_in_batches<K: Hash + PartialEq, T, H: Hasher>(
             None => hash_item(item, hasher),
         }
     }
-    hasher.write_u8(0xfb);
+    hasher.write_u8(END_OF_BATCHES);
 }

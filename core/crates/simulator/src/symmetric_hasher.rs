@@ -19,7 +19,8 @@ pub struct SymmetricHasher {
     nodes: SmallVec<[NodeHash; 7]>,
     /// The node whose part is being written.
     current: Option<NodeId>,
-    /// Set by a reference that only makes sense with the nodes and requests numbered as they are.
+    /// Set if one node's part refers to another node, or if a request occurs outside any node's part. Renumbering
+    /// would change the meaning of such a state, so the nodes are not sorted.
     keeps_numbering: bool,
 }
 
@@ -77,6 +78,7 @@ macro_rules! forward {
 }
 
 impl Hasher for SymmetricHasher {
+    /// Interprets a [`HashMark`], the only value that is written as an `i128`.
     fn write_i128(&mut self, word: i128) {
         match (HashMark::decode(word), self.current) {
             (HashMark::Enter(node), current) => {
@@ -86,6 +88,7 @@ impl Hasher for SymmetricHasher {
             }
             (HashMark::Leave, _) => self.current = None,
             (HashMark::Node(node), Some(current)) if node == current => {}
+            // Record the reference in the node's hasher. The two writes give it a position of its own.
             (HashMark::Node(node), None) => {
                 self.write_u8(0);
                 self.locate(node);

@@ -1,7 +1,9 @@
-//! The short runs from which the holder rule of a lock definition is inferred, and on which it checks itself.
+//! Short trial runs of a lock definition. Its holder rule, which tells from a server's data who holds the lock, is
+//! inferred from them and then checked against them.
 //!
-//! They use the scenario's lock and topology, with their own clients, correct clocks and an instant network. In each,
-//! some holders take all the permits and one more client, the contender, tries to get in.
+//! They use the scenario's lock and topology, with their own clients, correct clocks and an instant network. A lock has
+//! one *permit* for each client that may hold it at once. In most trials, some holders take all the permits and one
+//! more client, the *contender*, tries to get in.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -68,17 +70,18 @@ impl<'a> Trials<'a> {
     pub fn run_all(&mut self, mode: Mode) -> Result<Evidence, Text> {
         let alone = self.alone(mode)?;
         let Some(latency) = waits(&alone).pop() else {
+            // Even a lone client never gets the lock, so the other trials would show nothing.
             return Ok(Evidence { acquisition: self.examine(mode, 1, &alone)?, trials: vec![alone] });
         };
         self.latency = latency;
         let (crowd, capacity) = self.crowd(mode)?;
         // One reader is enough to keep a writer out.
-        let excluding = capacity.filter(|_| mode == Mode::Exclusive).unwrap_or(1).max(1);
-        let acquisition = self.examine(mode, excluding, &alone)?;
+        let holders_to_exclude = if mode == Mode::Exclusive { capacity.unwrap_or(1).max(1) } else { 1 };
+        let acquisition = self.examine(mode, holders_to_exclude, &alone)?;
         let mut trials = vec![alone, crowd, self.nested(mode)?];
         let Some(holders) = capacity else { return Ok(Evidence { acquisition, trials }) };
         trials.push(self.handover(mode, holders)?);
-        // Only this trial renews. A scenario that never does is not affected by an unsupported command there.
+        // Ignore a failure here: an unsupported renewal command does not affect a scenario that never renews.
         trials.extend(self.long_work(mode, holders));
         let abandoned = self.abandoned(mode, holders, &[], self.horizon())?;
         trials.push(self.earliest_takeover(mode, holders, &abandoned)?);
@@ -86,7 +89,8 @@ impl<'a> Trials<'a> {
         Ok(Evidence { acquisition, trials })
     }
 
-    /// Finds out which changes of the last holder's acquire are its lease.
+    /// Finds out which of the changes made by the last holder's acquire are its lease. Each experiment undoes some of
+    /// them, and is compared with a control run that undoes none.
     fn examine(&self, mode: Mode, holders: usize, alone: &InferenceTrial) -> Result<Acquisition, Text> {
         if let Some(obvious) = Acquisition::if_obvious(alone) {
             return Ok(obvious);
@@ -94,12 +98,12 @@ impl<'a> Trials<'a> {
         // The first use of a lock may set it up, for example by filling a pool of permits. Another client therefore
         // goes first, unless its release does not make room.
         let mut scenario = self.scenario(mode, holders, self.latency + gaps(holders + 2));
-        let mut used = scenario.clone();
-        used.clients.iter_mut().for_each(|client| client.starts = client.starts + self.latency + AFTER_FIRST_USE);
-        used.clients.push(self.client(holders, mode, Span::ZERO, GAP));
-        let mut control = self.run(used.clone())?;
+        let mut warmed_up = scenario.clone();
+        warmed_up.clients.iter_mut().for_each(|client| client.starts = client.starts + self.latency + AFTER_FIRST_USE);
+        warmed_up.clients.push(self.client(holders, mode, Span::ZERO, GAP));
+        let mut control = self.run(warmed_up.clone())?;
         if self.admitted(&control) > holders {
-            scenario = used;
+            scenario = warmed_up;
         } else {
             control = self.run(scenario.clone())?;
         }
@@ -127,17 +131,19 @@ impl<'a> Trials<'a> {
         self.run(self.scenario(mode, 1, GAP))
     }
 
-    /// More clients than permits. Also returns how many it takes to keep the contender out, if any number does.
+    /// More clients than permits. Also returns the capacity: the number of holders that keeps the contender out, or
+    /// `None` if every client got in.
     fn crowd(&self, mode: Mode) -> Result<(InferenceTrial, Option<usize>), Text> {
         let run = |holders: usize| {
             let trial = self.run(self.contended(mode, holders, gaps(holders + 2), self.latency + gaps(holders)))?;
             let capacity = Some(self.admitted(&trial)).filter(|admitted| *admitted <= holders);
             Ok::<_, Text>((trial, capacity))
         };
-        match (run(if mode == Mode::Shared { 2 } else { self.permits })?, mode) {
-            ((_, None), Mode::Exclusive) => run(self.permits + MAX_UNDECLARED_PERMITS),
-            (result, _) => Ok(result),
+        let (trial, capacity) = run(if mode == Mode::Shared { 2 } else { self.permits })?;
+        if capacity.is_none() && mode == Mode::Exclusive {
+            return run(self.permits + MAX_UNDECLARED_PERMITS);
         }
+        Ok((trial, capacity))
     }
 
     /// A holder acquires again.
@@ -150,14 +156,15 @@ impl<'a> Trials<'a> {
     /// The contender waits until the holders release.
     fn handover(&self, mode: Mode, holders: usize) -> Result<InferenceTrial, Text> {
         let ttl = self.base.lock.ttl;
+        // The holders work for 4 ticks. The contender arrives after 1, and retries every 2.
         let tick = Span(ttl.0 / 16).max(gaps(holders + 1));
         let mut scenario = self.contended(mode, holders, Span(tick.0 * 4), tick);
-        (scenario.lock.retry, scenario.clients[holders].wait) =
-            ((tick + tick).min(Span::from_secs(3_600)), Some(ttl + ttl));
+        scenario.lock.retry = (tick + tick).min(Span::from_secs(3_600));
+        scenario.clients[holders].wait = Some(ttl + ttl);
         self.run(scenario)
     }
 
-    /// The contender arrives when the leases have either expired or been renewed.
+    /// The holders work for 2 TTLs. The contender arrives after 1.75, when the leases have expired or been renewed.
     fn long_work(&self, mode: Mode, holders: usize) -> Result<InferenceTrial, Text> {
         let ttl = self.base.lock.ttl.0;
         self.run(self.contended(mode, holders, Span(ttl * 2), Span(ttl / 4 * 7)))
@@ -204,6 +211,7 @@ impl<'a> Trials<'a> {
         let (mut refused_at, mut admitted_at) = (self.latency.as_millis(), self.horizon());
         let mut earliest = self.abandoned(mode, holders, &commands, admitted_at)?;
         let ttl = self.base.lock.ttl.as_millis();
+        // A binary search that first tries the times around the TTL.
         while self.admitted(&earliest) > holders && admitted_at - refused_at > 1 {
             let likely =
                 [ttl, ttl + 1, ttl - 1].into_iter().find(|millis| (refused_at + 1..admitted_at).contains(millis));
@@ -218,6 +226,7 @@ impl<'a> Trials<'a> {
 
     /// Returns the milliseconds after which any lease has ended, even one with a hard-coded length or a wrong unit.
     fn horizon(&self) -> u64 {
+        // Twice the TTL with its milliseconds taken for seconds, plus one day.
         self.base.lock.ttl.as_millis() * 2_000 + 86_400_000
     }
 

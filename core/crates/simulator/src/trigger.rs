@@ -1,4 +1,7 @@
 //! Matches events against fault triggers, and derives a trigger from an event.
+//!
+//! A [`Trigger`] names an event, such as `A.received SETNX`. A [`Milestone`] is a named point in a client's progress
+//! that a trigger can refer to, such as `acquired` in `A.acquired`.
 
 use std::collections::VecDeque;
 use std::hash::{Hash, Hasher};
@@ -40,6 +43,7 @@ pub(super) struct Armed {
 /// Matches events against triggers. Tracks in-flight requests, because a reply event does not name its command.
 #[derive(Clone, Debug, Default)]
 pub(super) struct TriggerMatcher {
+    /// The sender, the request id and the name of each command.
     sent: VecDeque<(ClientId, u32, Box<str>)>,
     resource_requests: Vec<(ClientId, u32, Operation)>,
 }
@@ -160,8 +164,8 @@ impl TriggerMatcher {
     }
 }
 
-/// Returns whether a scenario trigger can refer to `event`. The steps that access the resource are handled by the
-/// caller.
+/// Returns whether a scenario trigger can refer to `event`. Of the `Step` events, only `unlock` counts here: the caller
+/// handles the steps that access the resource.
 pub(super) fn is_milestone(event: &ClientEvent) -> bool {
     match event {
         ClientEvent::Lock { event, .. } => lock_milestone(event).is_some(),

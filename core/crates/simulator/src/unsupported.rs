@@ -54,11 +54,10 @@ impl<S: Sink> World<Model, S> {
     /// Returns [`NotApplicable`] for the first unsupported command, or else the first invalid value.
     pub fn check_supported(&self) -> Result<(), NotApplicable> {
         let Some(unsupported) = self.backend.unsupported.as_deref() else {
-            return self
-                .backend
-                .invalid_value
-                .as_ref()
-                .map_or(Ok(()), |invalid| Err(NotApplicable { reason: invalid.message() }));
+            return match &self.backend.invalid_value {
+                Some(invalid) => Err(NotApplicable { reason: invalid.message() }),
+                None => Ok(()),
+            };
         };
         if let Some(failure) = &unsupported.script_failure {
             return Err(NotApplicable {
@@ -108,6 +107,7 @@ fn describe_script_failure(lock: &LockSpec, command: &Command, failure: &ScriptF
             );
         }
     };
+    // Find the script by its source (EVAL) or digest (EVALSHA), and map its line to a line of the definition.
     let sent = command.arg(1).unwrap_or_default();
     let location = Definition::parse(&lock.source).ok().and_then(|definition| {
         let mut scripts = definition.scripts.into_iter().zip(definition.script_lines);

@@ -1,4 +1,7 @@
 //! The simulation state and its event loop.
+//!
+//! An *instant* is one value of the virtual clock. Its events are dispatched in the order of their [`Rank`], unless a
+//! choice reorders them. The other modules of this crate add methods to [`World`], one topic each.
 
 use std::sync::Arc;
 
@@ -37,10 +40,12 @@ pub struct World<B, S> {
     pub(super) grants: SmallVec<[GrantTracker; 1]>,
     /// The earliest expiry of any lease or record.
     pub(super) next_expiry: Time,
+    /// Derives the effects on the resource from commands, if the lock's own server stores the resource.
     pub(super) observer: Option<ResourceObserver>,
+    /// The faults and client starts that are waiting for their trigger.
     pub(super) armed: Vec<Armed>,
     pub(super) matcher: TriggerMatcher,
-    /// What the latest events have triggered, and the delay. It takes effect at the next safe point in the step.
+    /// The actions whose trigger has fired, each with its delay. [`World::inject_triggered`] carries them out.
     pub(super) triggered: Vec<(Action, Span)>,
     pub(super) command_count: u64,
     /// The number of events emitted so far.
@@ -71,6 +76,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         let nodes = (0..plan.nodes.len() as u8).map(|node| NodeState::new(&plan, NodeId(node))).collect();
         let grants = plan.holder_rules.iter().map(|_| GrantTracker::default()).collect();
         let actions = (0..plan.faults.len()).map(Action::Inject).chain(plan.processes().map(Action::Start));
+        // An action at a fixed time needs no trigger: `set_up` schedules it.
         let arm = |action: Action| {
             let at = action.time(&plan).filter(|at| at.trigger != Trigger::Start)?;
             Some(Armed { action, remaining: at.occurrence })
@@ -138,11 +144,11 @@ impl<B: Backend, S: Sink> World<B, S> {
         let Some(next) = self.queue.next_time().or_else(|| self.next_expiry_if_active()) else {
             return Ok(StepStatus::Finished(EndReason::Idle));
         };
-        let until = self.plan.time_limit.filter(|until| next > *until);
-        self.advance_to(until.unwrap_or(next))?;
+        let reached_limit = self.plan.time_limit.filter(|limit| next > *limit);
+        self.advance_to(reached_limit.unwrap_or(next))?;
         // An expiry may have scheduled a new event before the time limit.
-        if let Some(until) = until
-            && self.queue.next_time().is_none_or(|next| next > until)
+        if let Some(limit) = reached_limit
+            && self.queue.next_time().is_none_or(|next| next > limit)
         {
             return Ok(StepStatus::Finished(EndReason::TimeLimit));
         }
@@ -213,14 +219,14 @@ impl<B: Backend, S: Sink> World<B, S> {
 
     /// Removes the next event from the queue. The order of simultaneous events may be a choice point.
     ///
-    /// Its index is that of a rank. A replay can add a multiple of the number of ranks, to select a later request of
-    /// the rank's first batch.
+    /// The choice encodes a [`Place`] as `rank_index + count * depth`, where `count` is the number of ranks at this
+    /// instant. Only a replay has a depth above 0, which selects a later request of the rank's [`World::first_batch`].
     pub(super) fn pop(&mut self) -> Pending {
         let count = if self.plan.reorders_events { self.queue.simultaneous_ranks() } else { 1 };
-        let is_pruned = count < 2 || self.next_is_local_fault();
-        let index = if is_pruned { 0 } else { self.choices.choose_unrecorded(self.order_choice_kind(), count) };
+        let is_order_fixed = count < 2 || self.next_is_local_fault();
+        let index = if is_order_fixed { 0 } else { self.choices.choose_unrecorded(self.order_choice_kind(), count) };
         if index == 0 {
-            // A replay does not prune, so the choice point still counts.
+            // A replay has no adversary and sees a choice point even before a local fault, so it must be counted.
             self.choices.record(count, 0);
             return self.queue.pop().expect("the queue is not empty");
         }
@@ -238,7 +244,8 @@ impl<B: Backend, S: Sink> World<B, S> {
         self.queue.remove(place)
     }
 
-    /// Returns the consecutive requests of one phase with which the events of `rank` at the next instant begin.
+    /// Returns the leading events of `rank` at the next instant, for as long as they are requests of the same phase.
+    /// An example is the five `SET` commands of one Redlock acquire.
     pub(super) fn first_batch(&self, rank: Rank) -> impl Iterator<Item = &Pending> {
         let mut phase = None;
         self.queue.events_of(rank).take_while(move |item| {

@@ -59,7 +59,7 @@ impl<B: Backend, S: Sink> World<B, S> {
 
     /// Chooses which absent processes start next, all at one of `times`. Returns that time, if any do.
     ///
-    /// With `must_arrive`, the last process that could start does so unless another one has.
+    /// With `must_arrive`, at least one starts: the last candidate is forced to if no earlier one was chosen.
     pub(super) fn choose_arrivals(&mut self, times: &[Time], must_arrive: bool) -> Option<Time> {
         let absent = self.adversary.as_ref()?.arrivals.absent.clone();
         let forced = absent.iter().copied().rfind(|process| must_arrive && self.may_arrive(*process));
@@ -68,10 +68,12 @@ impl<B: Backend, S: Sink> World<B, S> {
             if !self.may_arrive(process) {
                 continue;
             }
-            // An earlier or later time is offered again in the branch in which the other process stays absent.
+            // Once one process starts, the others can only start with it. The search reaches their other times in
+            // later steps, or in the branch in which that process stays absent.
             let times = if chosen.is_some() { chosen.as_slice() } else { times };
             let may_wait = chosen.is_some() || forced != Some(process);
             let index = self.choices.choose(ChoiceKind::Duration, times.len() as u32 + u32::from(may_wait));
+            // If the process may wait, index 0 keeps it absent.
             let Some(at) = index.checked_sub(may_wait.into()).map(|index| times[index as usize]) else { continue };
             let arrivals = &mut self.adversary.as_mut()?.arrivals;
             arrivals.absent.retain(|other| *other != process);
@@ -82,8 +84,10 @@ impl<B: Backend, S: Sink> World<B, S> {
         chosen
     }
 
-    /// Adds the arrival times before `until` at which a step of an absent client, after all the work before it, meets
-    /// another client's lease expiry or step. That lease need not exist yet.
+    /// Adds the arrival times before `until` that make a step of an absent client coincide with another client's step
+    /// or lease expiry. That lease need not exist yet.
+    ///
+    /// For example, if A's lease ends at 10 s and B works for 3 s before it locks, B is offered an arrival at 7 s.
     pub(super) fn add_aligned_arrivals(&self, until: Time, times: &mut EndTimes) {
         let clients = || (0..).map(ClientId).zip(&self.plan.clients);
         if !clients().any(|(id, _)| self.is_absent(id)) {
@@ -104,7 +108,8 @@ impl<B: Backend, S: Sink> World<B, S> {
         }
         for (_, client) in clients().filter(|(id, _)| self.is_absent(*id)) {
             for (offset, step) in offsets(&client.worker.steps) {
-                // A server rounds an expiry up to the next millisecond, and only an acquire can race.
+                // How many microseconds the step comes after its target. An acquire also tries a tie, and just over
+                // 1 ms, because a server rounds an expiry up to the next millisecond.
                 let slack: &[u64] = if matches!(step, ClientStep::Lock { .. }) { &[0, 1, 1_001] } else { &[1] };
                 let lead = offset + client.worker.start_delay;
                 let aligned =

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{NotApplicable, Plan};
 
-/// A case of a [`FaultType`] that a search can inject.
+/// A kind of fault that a search can inject. One [`FaultType`] can have several, such as `crash` and `crash-restart`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum FaultClass {
@@ -134,6 +134,7 @@ impl FaultBudget {
 
     /// Iterates over every other budget whose count for each class lies between this budget's and `max`'s.
     pub fn supersets(self, max: FaultBudget) -> impl Iterator<Item = FaultBudget> {
+        // Count in a mixed radix, with one digit for each class. Combination 0 is this budget itself.
         let radix = move |class: usize| usize::from(max.0[class].saturating_sub(self.0[class])) + 1;
         let count: usize = (0..self.0.len()).map(radix).product();
         (1..count).map(move |combination| {

@@ -1,4 +1,7 @@
 //! Enumerates the faults that the adversary may inject at a choice point.
+//!
+//! Each `offer_*` method passes its candidates to an [`Offer`] callback. A fault starts either right after an event, at
+//! an [`InjectionPoint`], or just before the next event that it could affect, which makes it a *timed* fault.
 
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::{ClientId, NodeId};
@@ -199,6 +202,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         self.offer_node_failures(node, offer);
     }
 
+    /// Offers every server fault other than a clock step.
     fn offer_node_failures(&self, node: NodeId, offer: &mut Offer<'_>) {
         if !self.nodes[usize::from(node.0)].up {
             return;
@@ -269,23 +273,21 @@ impl<B: Backend, S: Sink> World<B, S> {
         }
         let fixed_size = self.fixed_size(FaultClass::ClockStep);
         let max_step = fixed_size.unwrap_or(self.plan.max_delay_and_clock_step()).0 as i64;
-        // In that case, every step beyond the last expiry is equivalent to the maximum step.
-        let max =
-            last_expiry.filter(|_| !is_observable).map_or(i64::MAX, |last_expiry| last_expiry.since(self.now).0 as i64);
-        let mut steps: SmallVec<[i64; 8]> = SmallVec::new();
-        let mut add = |by: i64| {
-            // Keep the steps unique and sorted by magnitude.
-            let position = steps.iter().position(|other| (other.unsigned_abs(), *other) >= (by.unsigned_abs(), by));
-            if by != 0 && position.is_none_or(|position| steps[position] != by) {
-                steps.insert(position.unwrap_or(steps.len()), by);
-            }
+        let limit = match last_expiry {
+            // With unobservable wall clocks, every step beyond the last expiry is equivalent to the maximum step.
+            Some(last_expiry) if !is_observable => last_expiry.since(self.now).0 as i64,
+            _ => i64::MAX,
         };
-        add(max_step);
-        add(-max_step);
-        for expiry in self.lease_expiries().filter(|_| fixed_size.is_none()) {
-            let remaining = expiry.since(self.now).0 as i64;
-            [remaining - 1_000, remaining, remaining + 1_000].into_iter().filter(|by| *by < max).for_each(&mut add);
+        let mut steps: SmallVec<[i64; 8]> = SmallVec::from_slice(&[max_step, -max_step]);
+        if fixed_size.is_none() {
+            for expiry in self.lease_expiries() {
+                let remaining = expiry.since(self.now).0 as i64;
+                steps.extend([remaining - 1_000, remaining, remaining + 1_000].into_iter().filter(|by| *by < limit));
+            }
         }
+        steps.retain(|by| *by != 0);
+        steps.sort_unstable_by_key(|by| (by.unsigned_abs(), *by));
+        steps.dedup();
         steps.into_iter().for_each(|by| offer(FaultClass::ClockStep, FaultKind::ClockJump { machine, by }));
     }
 

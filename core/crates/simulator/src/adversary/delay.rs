@@ -21,7 +21,7 @@ impl<B: Backend, S: Sink> World<B, S> {
     /// Returns the arrival time of a message that is delayed `by` a span.
     ///
     /// If the adversary injected the delay and its size is not fixed, `by` is only an upper bound. The fault then
-    /// becomes active and the result is [`Time::NEVER`].
+    /// becomes an [`ActiveFault`], whose end has yet to be chosen, and the result is [`Time::NEVER`].
     pub(crate) fn delay_message(
         &mut self,
         delayed: DelayedMessage,
@@ -67,10 +67,12 @@ impl<B: Backend, S: Sink> World<B, S> {
         {
             *fault = MessageFault::Delayed(by);
         }
-        let next = self.delayed_requests(delayed.client).into_iter().filter(|request| *request > delayed.request).min();
+        let still_delayed = self.delayed_requests(delayed.client);
+        let next_delayed = still_delayed.into_iter().filter(|request| *request > delayed.request).min();
         let has_sessions = self.plan.has_sessions;
-        let is_queued_after =
-            |request: RequestId| has_sessions && request > delayed.request && next.is_none_or(|next| request < next);
+        let is_queued_after = |request: RequestId| {
+            has_sessions && request > delayed.request && next_delayed.is_none_or(|next| request < next)
+        };
         let is_released = |client: ClientId, request| {
             client == delayed.client && (request == delayed.request || is_queued_after(request))
         };
@@ -79,7 +81,7 @@ impl<B: Backend, S: Sink> World<B, S> {
             Pending::ResourceRequest { client, request, .. } => {
                 (*client, *request) == (delayed.client, delayed.request)
             }
-            Pending::CloseConnection { client, .. } => *client == delayed.client && next.is_none(),
+            Pending::CloseConnection { client, .. } => *client == delayed.client && next_delayed.is_none(),
             Pending::Client {
                 client,
                 item: ClientItem::Reply { request, .. } | ClientItem::ResourceReply { request, .. },

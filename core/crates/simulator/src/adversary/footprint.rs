@@ -38,8 +38,8 @@ impl Footprint {
             | Pending::Recovery(Recovery::Restart(client)) => (client, None),
             _ => return Footprint::default(),
         };
-        // A request changes the resource, or is dropped. Either way it is not local to its client.
-        let is_visible = !matches!(item, Pending::Client { .. } | Pending::Request { .. });
+        // A request to the resource and the start of a client are always visible. For the rest, `add_event` decides.
+        let is_visible = matches!(item, Pending::ResourceRequest { .. } | Pending::Recovery(_));
         Footprint { client: Some(client), node, writes: false, is_visible }
     }
 
@@ -59,7 +59,8 @@ impl Footprint {
         }
     }
 
-    /// Adds the step's choice points, whose other alternatives must commute as well. `budget` is what remained before.
+    /// Makes the step conflict with all others, unless its choice points can only pause or crash a client. `budget` is
+    /// the fault budget before the step.
     ///
     /// A pause or a crash only cuts its client's sequence short. Any other alternative can change what the step does.
     pub(crate) fn add_choices(&mut self, points: &[ChoicePoint], budget: FaultBudget) {

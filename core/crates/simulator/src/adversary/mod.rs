@@ -218,11 +218,12 @@ impl<B: Backend, S: Sink> World<B, S> {
             }
             Some(queued) if queued < expiry => {
                 self.advance_to(queued)?;
+                // An instant is a race if several machines have, or have had, events in it.
                 let is_race = self.has_order_choice()
                     || self.adversary.as_ref().is_some_and(|adversary| adversary.last_race == Some(queued));
-                let commands = self.command_count;
+                let commands_before = self.command_count;
                 let item = self.pop_with_symmetry()?;
-                let was_overtaken = self.command_count > commands;
+                let was_overtaken = self.command_count > commands_before;
                 self.count_polls(&item);
                 if let Some(adversary) = &mut self.adversary {
                     adversary.last_dispatch = Some(queued);
@@ -234,10 +235,11 @@ impl<B: Backend, S: Sink> World<B, S> {
                         *last_event_at = queued;
                     }
                 }
-                let start = self.begin_step(&item, is_race).filter(|_| !was_overtaken);
+                let start = self.begin_step(&item, is_race);
                 self.dispatch(item)?;
                 self.inject_triggered()?;
-                self.end_step(start);
+                // If other clients' requests ran ahead of `item`, the step conflicts with all others.
+                self.end_step(if was_overtaken { None } else { start });
             }
             _ => {
                 self.advance_to(expiry)?;
@@ -278,12 +280,14 @@ impl<B: Backend, S: Sink> World<B, S> {
         }
         let mut count = 0;
         candidates(self, &mut |_, _| count += 1);
-        let mut to_skip = self.choices.choose(ChoiceKind::Fault, count + 1).checked_sub(1)?;
-        let mut chosen = None;
-        candidates(self, &mut |class, kind| match to_skip.checked_sub(1) {
-            None if chosen.is_none() => chosen = Some((class, kind)),
-            None => {}
-            Some(fewer) => to_skip = fewer,
+        // Choice 0 is no fault.
+        let chosen_index = self.choices.choose(ChoiceKind::Fault, count + 1).checked_sub(1)?;
+        let (mut index, mut chosen) = (0, None);
+        candidates(self, &mut |class, kind| {
+            if index == chosen_index {
+                chosen = Some((class, kind));
+            }
+            index += 1;
         });
         let chosen = chosen.expect("the chosen index is below the candidate count");
         let adversary = self.adversary.as_mut().expect("an adversary is attached");
@@ -310,6 +314,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         let adversary = self.adversary.as_mut().expect("an adversary is attached");
         if let Some(recovery) = recovery {
             let earliest_start = if fault.is_timed { (start_lower_bound + Span(1)).min(fault.at) } else { fault.at };
+            // The earliest end follows from the earliest equivalent start, and the latest end from the latest start.
             let window = adversary.durations.bounds(class).map(|(min, max)| {
                 let to = fault.at + max;
                 EndWindow { from: (earliest_start + min).max(fault.at).min(to), to, earliest_start }
@@ -335,10 +340,14 @@ impl<B: Backend, S: Sink> World<B, S> {
         }
     }
 
-    /// Chooses the timed faults that start, the active faults that end and the clients that arrive, up to `next`.
+    /// Chooses the timed faults that start, the active faults that end and the clients that arrive, up to the next
+    /// event at `next`. `expiry_first` is set if that event is an expiry.
     fn choose_faults_before(&mut self, next: Time, expiry_first: bool) {
+        // The last time at which a fault still precedes the event. Within one instant, expiries come first, then
+        // faults, then other events.
         let latest = if expiry_first { next - Span(1) } else { next };
-        if latest > self.now || (!expiry_first && latest == self.now) {
+        let is_event_due_now = !expiry_first && latest == self.now;
+        if latest > self.now || is_event_due_now {
             while let Some((class, kind)) =
                 self.choose_fault(|world, offer| world.offer_timed_faults(expiry_first, offer))
             {
@@ -360,7 +369,7 @@ impl<B: Backend, S: Sink> World<B, S> {
             if earliest <= next {
                 end_times.push(earliest);
             }
-            if latest > earliest || (latest == self.now && !expiry_first) {
+            if latest > earliest || is_event_due_now {
                 end_times.push(latest);
             }
             if expiry_first && next > earliest {
@@ -375,19 +384,21 @@ impl<B: Backend, S: Sink> World<B, S> {
     fn choose_final_end_times(&mut self) {
         let mut end_times: EndTimes = smallvec![self.now + Span(1), self.now + AFTER_LAST_EVENT];
         self.add_profile_end_times(Time::NEVER, &mut end_times);
-        if self.adversary.as_ref().is_some_and(|adversary| adversary.last_dispatch.is_none()) {
+        let is_start_of_run = self.adversary.as_ref().is_some_and(|adversary| adversary.last_dispatch.is_none());
+        if is_start_of_run {
             end_times = smallvec![self.now];
         }
         self.choose_open_times(&end_times, Time::NEVER);
         // A run does not end while a client is absent.
         if self.queue.next_time().is_none() {
-            self.choose_arrivals(&end_times[end_times.len().min(2) - 1..][..1], true);
+            let at = if is_start_of_run { self.now } else { self.now + AFTER_LAST_EVENT };
+            self.choose_arrivals(&[at], true);
         }
     }
 
     /// Chooses the arrivals and the ends of faults up to `latest`, among `times`.
     ///
-    /// With an arrival, a fault can only end at the same time. Any other end follows from choosing them one by one.
+    /// If a client arrives, faults can only end at that same time. Later search steps offer the other end times.
     fn choose_open_times(&mut self, times: &[Time], latest: Time) {
         let mut arrival_times = EndTimes::from_slice(times);
         self.add_aligned_arrivals(latest, &mut arrival_times);
@@ -407,6 +418,7 @@ impl<B: Backend, S: Sink> World<B, S> {
             let (ends, must_end) =
                 bounded.as_ref().map_or((end_times, false), |(ends, must_end)| (&ends[..], *must_end));
             let ends = || ends.iter().filter(|at| bounded.is_some() || **at > started);
+            // Unless the fault must end, choice 0 keeps it active.
             let count = ends().count() as u32 + u32::from(!must_end);
             let chosen = self.choices.choose(ChoiceKind::Duration, count) as usize + usize::from(must_end);
             let Some(at) = chosen.checked_sub(1).and_then(|index| ends().nth(index).copied()) else {
@@ -420,7 +432,9 @@ impl<B: Backend, S: Sink> World<B, S> {
                     let fault = &mut Arc::make_mut(&mut adversary.injected)[usize::from(active.index)];
                     fault.ends = Some(at);
                     if let Some(EndWindow { to, earliest_start, .. }) = window {
-                        fault.at = (at - to.since(fault.at)).max(earliest_start);
+                        // Now that the end is known, move the start as far back as the maximum duration allows.
+                        let max_duration = to.since(fault.at);
+                        fault.at = (at - max_duration).max(earliest_start);
                     }
                     self.queue.push(at, Rank::FAULT, Pending::Recovery(recovery));
                 }

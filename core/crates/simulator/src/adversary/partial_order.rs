@@ -97,34 +97,41 @@ impl<B: Backend, S: Sink> World<B, S> {
 
     /// Starts tracking the step that dispatches `item`, or returns `None` if it may conflict with any other.
     ///
-    /// `is_race` is set if several sequences have or had events at this instant.
+    /// `is_race` is set if several machines have, or have had, events at this instant.
     pub(super) fn begin_step(&mut self, item: &Pending, is_race: bool) -> Option<StepStart> {
         let adversary = self.adversary.as_mut()?;
-        // A disabled sink suppresses events. Threads share their state, and a closed connection ends a transaction.
+        // The step cannot be classified without events, which a disabled sink suppresses. Nor is it independent if
+        // threads share their state, or if closing a database connection ends a transaction.
         if !S::ENABLED || self.plan.has_threads() || self.plan.topology == Topology::Database {
             return None;
         }
         adversary.footprint = Footprint::new(item);
         let (budget, node) = (adversary.budget, adversary.footprint.node);
-        let is_fault =
-            |item: &Pending| matches!(item, Pending::Inject(_) | Pending::Recovery(_) | Pending::Replicate { .. });
-        let is_start = |item: &Pending| matches!(item, Pending::Recovery(Recovery::Restart(_)));
-        let affects_delivery = is_race
-            && (budget.iter().any(|(class, _)| !NON_DELIVERY_FAULTS.contains(&class))
-                || self.is_mid_instant() && self.queue.at_next_time().any(|item| is_fault(item) && !is_start(item)));
-        let digest = node.filter(|_| is_race).and_then(|node| self.server_digest(node));
+        let affects_delivery = is_race && self.may_affect_delivery(budget);
+        let digest = if is_race { node.and_then(|node| self.server_digest(node)) } else { None };
         Some(StepStart { choice_count: self.choices.choice_points().len(), budget, digest, affects_delivery })
+    }
+
+    /// Returns whether a fault that `budget` allows, or an event due at this instant, could affect a message sent now.
+    fn may_affect_delivery(&self, budget: FaultBudget) -> bool {
+        let affects_delivery = |item: &Pending| match item {
+            Pending::Recovery(Recovery::Restart(_)) => false,
+            item => matches!(item, Pending::Inject(_) | Pending::Recovery(_) | Pending::Replicate { .. }),
+        };
+        budget.iter().any(|(class, _)| !NON_DELIVERY_FAULTS.contains(&class))
+            || (self.is_mid_instant() && self.queue.at_next_time().any(affects_delivery))
     }
 
     /// Completes the footprint of the finished step, and records whether it was local.
     pub(super) fn end_step(&mut self, start: Option<StepStart>) {
-        let mut footprint = start.map_or(Footprint::default(), |_| self.last_footprint());
+        let mut footprint = if start.is_some() { self.last_footprint() } else { Footprint::default() };
         let mut local_client = None;
         if let Some(StepStart { choice_count, budget, digest, affects_delivery }) = start {
             let points = self.choices.choice_points().get(choice_count..).unwrap_or_default();
             let is_local = footprint.node.is_none() && !footprint.is_visible && !affects_delivery;
-            local_client =
-                footprint.client.filter(|_| is_local && points.iter().all(|point| point.kind == ChoiceKind::Fault));
+            if is_local && points.iter().all(|point| point.kind == ChoiceKind::Fault) {
+                local_client = footprint.client;
+            }
             // Subscriptions, watched keys and cached scripts change without an event.
             let may_have_changed = |node| digest.is_none() || self.server_digest(node) != digest;
             footprint.writes = footprint.writes || footprint.node.is_some_and(may_have_changed);

@@ -95,7 +95,8 @@ impl<B: Backend, S: Sink> World<B, S> {
         })
     }
 
-    /// Returns whether `client` is absent, or an active fault may be delaying it. Only another's pause is ruled out.
+    /// Returns whether `client` has yet to start, or an active fault may be delaying it. That is any active fault
+    /// except the pause of another client.
     fn may_be_delayed(&self, client: ClientId) -> bool {
         let mut faults = self.adversary.iter().flat_map(|adversary| &adversary.active);
         self.is_absent(client)
@@ -106,7 +107,11 @@ impl<B: Backend, S: Sink> World<B, S> {
     /// Adds the profile-derived candidate end times between now and `until`.
     pub(crate) fn add_profile_end_times(&self, until: Time, end_times: &mut EndTimes) {
         let has_gap = until.since(self.now) > Span(3);
-        let Some(Adversary { profile, .. }) = self.adversary.as_ref().filter(|_| has_gap) else { return };
+        let Some(Adversary { profile, .. }) = &self.adversary else { return };
+        if !has_gap {
+            return;
+        }
+        // Adds the times 1 µs before and after `at`, if both lie strictly between `now + 1 µs` and `until`.
         let mut add = |at: Time| {
             if at > self.now + Span(2) && at + Span(1) < until && !end_times.contains(&(at + Span(1))) {
                 end_times.push(at - Span(1));
@@ -117,7 +122,7 @@ impl<B: Backend, S: Sink> World<B, S> {
             self.backend.hidden_expiries(NodeContext { node: NodeId(index as u8), now: self.now, clock: &state.clock })
         });
         for expiry in self.lease_expiries().chain(hidden_expiries) {
-            // A hidden expiry is not an event, so no other candidate lies next to it.
+            // The expiry of a lease or session that is in no record is not an event, so nothing else adds these times.
             add(expiry);
             let waits = profile.waits.iter().map(|(_, wait)| wait);
             waits.chain(profile.margins.iter()).for_each(|timing| add(expiry - *timing));

@@ -46,7 +46,7 @@ pub(crate) struct Adversary {
     pub polls: PollCounts,
     /// The time of the last event taken from the queue.
     pub last_dispatch: Option<Time>,
-    /// That time, if several clients had events then.
+    /// The same as `last_dispatch` if several machines had events at that time, and otherwise `None`.
     pub last_race: Option<Time>,
     /// Caches [`Plan::wall_clocks_observable`](crate::Plan::wall_clocks_observable).
     pub wall_clocks_observable: bool,
@@ -54,7 +54,7 @@ pub(crate) struct Adversary {
     pub footprint: Footprint,
     /// The machine that handled the last search step.
     pub last_machine: Option<Machine>,
-    /// The client that handled the last search step, if that step was local.
+    /// The client that handled the last search step, if that step was [local](super::partial_order).
     pub local_client: Option<ClientId>,
     /// `None` unless node symmetry is enabled.
     pub symmetry: Option<Symmetry>,
@@ -93,11 +93,13 @@ pub(crate) struct DelayedMessage {
     pub request: RequestId,
 }
 
-/// The adversary's state for arrivals. A process is identified by its first client.
+/// The state of the [`arrivals`](super::arrivals), the start times that the adversary chooses.
+/// A process is identified by its first client.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct ArrivalState {
     /// The timing profile for free arrival, until the run has made its first choice.
     pub offer: Option<TimingProfile>,
+    /// The processes that the adversary has yet to start.
     pub absent: SmallVec<[ClientId; 4]>,
     /// The processes that the adversary has started, with their times.
     pub started: Arc<Vec<(ClientId, Time)>>,
@@ -112,8 +114,8 @@ pub(crate) struct Symmetry {
     pub was_redundant: bool,
 }
 
-/// The number of timer wake-ups of each client since the last significant event. Counted only while the end of
-/// a fault or an arrival is open.
+/// The number of timer wake-ups of each client since the last [significant](crate::is_significant) event. Counted only
+/// while the end of a fault or the arrival of a client has yet to be chosen.
 #[derive(Clone, Debug, Default, Hash)]
 pub(crate) struct PollCounts(SmallVec<[u8; 4]>);
 

@@ -34,7 +34,7 @@ use crate::state::{Pending, Recovery};
 use crate::world::World;
 use crate::{Backend, NodeContext, Plan, SymmetricHasher};
 
-/// A request of the batch with which a client's events at this instant begin.
+/// A request that a node can execute now, because it is in its client's [first batch](World::first_batch).
 #[derive(Clone, Debug)]
 struct ReadyRequest {
     client: ClientId,
@@ -97,7 +97,10 @@ impl<B: Backend, S: Sink> World<B, S> {
 
     /// Returns the client whose batch must be completed before any other event, if there are others.
     pub(crate) fn completing_client(&self) -> Option<ClientId> {
-        let (client, phase) = self.symmetry()?.completing.filter(|_| self.is_mid_instant())?;
+        let (client, phase) = self.symmetry()?.completing?;
+        if !self.is_mid_instant() {
+            return None;
+        }
         let next = self.queue.events_of(Rank::client(client)).next();
         let continues = matches!(next, Some(Pending::Request { message, .. }) if message.phase == phase);
         (continues && self.has_order_choice()).then_some(client)
@@ -165,6 +168,10 @@ impl<B: Backend, S: Sink> World<B, S> {
     fn is_redundant(&self, node: NodeId, order: &[ReadyRequest]) -> bool {
         let at = NodeContext { node, now: self.now, clock: &self.nodes[usize::from(node.0)].clock };
         let last = order.len() - 1;
+        if last == 0 {
+            return false;
+        }
+        // The server's digest and the replies, in the original order, if the request at `index` executes last.
         let outcome_postponing = |index: usize| {
             let others = order[..index].iter().chain(&order[index + 1..]);
             let calls: SmallVec<[_; 4]> =
@@ -173,13 +180,13 @@ impl<B: Backend, S: Sink> World<B, S> {
             replies[index..].rotate_right(1);
             Some((digest, replies))
         };
-        let Some(outcome) = (last > 0).then(|| outcome_postponing(last)).flatten() else { return false };
+        let Some(outcome) = outcome_postponing(last) else { return false };
         // A client's requests to one node stay in order.
         let is_movable = |index: &usize| order[index + 1..].iter().all(|later| later.client != order[*index].client);
         (0..last).filter(is_movable).any(|index| outcome_postponing(index).as_ref() == Some(&outcome))
     }
 
-    /// Chooses among `count` orders. The replay gets the resulting events, from [`World::take`], instead.
+    /// Chooses among `count` orders without recording the choice. [`World::take`] records what a replay needs.
     fn choose_order(&mut self, count: u32) -> u32 {
         let index = self.choices.choose_unrecorded(self.order_choice_kind(), count);
         if index > 0 {

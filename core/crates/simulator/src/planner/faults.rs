@@ -1,4 +1,4 @@
-//! The faults of a plan, each named after its [type](locklab_scenario::FaultType) and case.
+//! Constructors for the faults that the comparison and the review inject.
 //!
 //! Where a duration is optional, `None` makes the fault permanent.
 

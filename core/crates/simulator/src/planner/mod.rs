@@ -1,8 +1,8 @@
 //! Plans runs with scripted faults, for the comparison and the review.
 //!
 //! Both run a workload without faults, and then repeat it with one fault at each point of interest. This module
-//! provides the three parts of such a plan: [where](injection_points) a fault can be injected, [which](faults) fault it
-//! is, and [how long](Fraction) it lasts in proportion to the TTL.
+//! provides what they need for that: [where](injection_points) a fault can be injected, [which](faults) fault it is,
+//! and [how long](Fraction) it lasts in proportion to the TTL.
 //!
 //! ```text
 //! workload --run--> history --injection_points--> points x faults --> one scenario each
