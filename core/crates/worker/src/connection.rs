@@ -1,7 +1,8 @@
 //! The Redis client between a lock and the network: applies a [`ConnectionPolicy`] to each command.
 //!
-//! Every transmission has its own request id, so the history shows a resend as a new command. The lock sees only the
-//! final result. Times are microseconds on the client's monotonic clock.
+//! A *call* is one command of the lock, and a *transmission* is one attempt to send it. Every transmission has its own
+//! request id, so the history shows a resend as a new command. The lock sees only the final result. Times are
+//! microseconds on the client's monotonic clock.
 
 use std::collections::VecDeque;
 use std::hash::{Hash, Hasher};
@@ -21,7 +22,7 @@ pub(super) struct Connection {
     transmissions: u32,
     /// Whether release commands belong to an unlock, rather than to the rollback of a failed attempt.
     is_unlocking: bool,
-    /// The servers on which the lock is between `MULTI` and `EXEC`.
+    /// The servers on which the lock is in a batch, that is, between `MULTI` and `EXEC`.
     batches: Vec<NodeId>,
     /// The timed-out transmissions whose connections have yet to be closed.
     timed_out: VecDeque<LockRequestId>,
@@ -36,6 +37,7 @@ struct Call {
     state: CallState,
     /// When the current state ends.
     deadline: Option<i64>,
+    /// When the retry window closes. The call times out then, even if it has retries left.
     retry_until: Option<i64>,
     reconnects: u16,
     resends: u16,
@@ -64,15 +66,14 @@ pub(super) enum Failure {
 impl Connection {
     pub fn new(policy: ConnectionPolicy, ttl: Span) -> Connection {
         let retry_window = policy.retry_percent.map(|percent| Span(ttl.0 / 100 * u64::from(percent)));
-        let (calls, timed_out) = (Vec::new(), VecDeque::new());
         Connection {
             policy,
             retry_window,
-            calls,
+            calls: Vec::new(),
             transmissions: 0,
             is_unlocking: false,
             batches: Vec::new(),
-            timed_out,
+            timed_out: VecDeque::new(),
         }
     }
 
@@ -102,9 +103,11 @@ impl Connection {
             Failure::Reset | Failure::TimedOut => (&mut call.resends, self.policy.resends),
         };
         *retries += 1;
+        let may_retry = *retries <= max;
         let (state, at) = match (failure, call.retry_until) {
-            (_, Some(until)) if *retries <= max && until <= retry_at => (CallState::TimingOut, until.max(now)),
-            _ if *retries <= max => (CallState::Queued, retry_at),
+            // The retry window closes before the next retry is due.
+            (_, Some(until)) if may_retry && until <= retry_at => (CallState::TimingOut, until.max(now)),
+            _ if may_retry => (CallState::Queued, retry_at),
             (Failure::Reset, _) if self.policy.waits_after_reset && !is_subscribe => {
                 (CallState::TimingOut, call.deadline.unwrap_or(now))
             }
@@ -152,7 +155,8 @@ impl Connection {
     }
 
     fn start_call(&mut self, now: i64, request: LockRequestId, phase: Phase, send: Output) -> Output {
-        let window = self.retry_window.filter(|_| !(self.is_unlocking && phase == Phase::Release));
+        let is_unlock = self.is_unlocking && phase == Phase::Release;
+        let window = if is_unlock { None } else { self.retry_window };
         // On a new connection, the rest of a batch would run outside its transaction. So it has no retries left.
         let is_in_batch = self.continues_batch(&send);
         self.calls.push(Call {

@@ -1,4 +1,7 @@
 //! The worker state machine.
+//!
+//! A *run* is one pass through the client's steps, such as lock, read, work, write, unlock. The worker has one [`Slot`]
+//! for each lock that it uses. A *hold* is one stay in a critical section; each client numbers its own from 1.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -190,7 +193,8 @@ impl<L: LockClient> Worker<L> {
         }
     }
 
-    /// Polls a lock client, which may yield no output. A lock event precedes the worker events it causes.
+    /// Polls a lock client once and translates its output. Returns `None` if the driver has nothing to do for it.
+    /// A lock event is returned ahead of the worker events that it causes, which are queued.
     fn drain(&mut self, slot: usize, now: LocalTime) -> Option<WorkerOutput> {
         let cancellation = self.slots[slot].cancellation;
         match self.slots[slot].poll(now) {
@@ -221,6 +225,7 @@ impl<L: LockClient> Worker<L> {
     }
 
     fn on_lock_event(&mut self, slot: usize, event: &LockEvent, now: LocalTime) {
+        // A watchdog renews in the background too. Only a renewal that an `extend` step waits for completes a step.
         let is_awaited = matches!(self.state, State::AwaitingLock { slot: awaited, .. } if awaited == slot);
         let is_extending = is_awaited && !self.aborting && matches!(self.current_step(), ClientStep::Extend { .. });
         match event {
@@ -272,7 +277,8 @@ impl<L: LockClient> Worker<L> {
         }
     }
 
-    /// A client that fails open enters the critical section without the lock.
+    /// Applies the part of the reaction that concerns the slot: `Continue` enters the critical section without the
+    /// lock, and both `Continue` and `Unlock` release the lock later.
     fn on_acquire_failed(&mut self, slot: usize) {
         if self.slots[slot].hold.is_some() {
             return;
@@ -284,6 +290,7 @@ impl<L: LockClient> Worker<L> {
     }
 
     fn enter(&mut self, slot: usize) {
+        // An earlier entry without the lock does not count towards the reentrancy depth.
         if std::mem::take(&mut self.slots[slot].without_lock) {
             self.slots[slot].depth = 0;
         }

@@ -1,4 +1,7 @@
 //! Builds a worker's resource requests and handles the replies.
+//!
+//! A *standalone* resource is a server of its own, which takes a [`ResourceRequest`]. A *colocated* resource is stored
+//! in the lock's Redis or database, so each request is translated into a command for that server.
 
 use std::sync::Arc;
 
@@ -17,8 +20,8 @@ use super::{Reaction, ResourceLocation, WorkerOutput};
 impl<L: LockClient> Worker<L> {
     /// Sends the request for a `read`, `write`, `atomic` or `call` step.
     pub(super) fn send_resource_request(&mut self, step: ClientStep, now: LocalTime) {
-        let base = self.known.as_ref().filter(|_| step == ClientStep::Write);
-        // A client whose read has failed has nothing to compute a write from.
+        let base = if step == ClientStep::Write { self.known.as_ref() } else { None };
+        // There is nothing to write if the read failed, or if it showed that the stock is sold out.
         if step == ClientStep::Write && base.is_none_or(|base| is_sold_out(self.plan.kind, &base.value)) {
             return self.abort();
         }
@@ -148,6 +151,7 @@ fn written(request: &ResourceRequest) -> Option<KnownCell> {
     Some(KnownCell { value, version: base + 1, changed_ms })
 }
 
+/// Returns the operation of a `read`, `write`, `atomic` or `call` step. The result is meaningless for other steps.
 fn operation(step: ClientStep) -> Operation {
     match step {
         ClientStep::Read => Operation::Read,

@@ -23,6 +23,7 @@ pub(super) struct Slot<L> {
     pub without_lock: bool,
     /// The reentrancy depth.
     pub depth: u32,
+    /// The fencing token of the last acquire.
     pub token: Option<Token>,
     /// Whether the lock client has returned `Wait` since its last input. `until` is the deadline of that wait.
     pub drained: bool,
@@ -51,9 +52,11 @@ impl<L: LockClient> Slot<L> {
     }
 
     pub fn on_reply(&mut self, now: LocalTime, sent: LockRequestId, reply: Reply) {
-        if let Some(request) =
-            self.connection.as_mut().map_or(Some(sent), |connection| connection.on_reply(now.monotonic, sent, &reply))
-        {
+        let completed = match &mut self.connection {
+            Some(connection) => connection.on_reply(now.monotonic, sent, &reply),
+            None => Some(sent),
+        };
+        if let Some(request) = completed {
             self.handle(now, Input::Reply { request, reply });
         }
         self.drained = false;

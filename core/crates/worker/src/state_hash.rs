@@ -1,4 +1,5 @@
-//! Canonical state hashing for workers. See `sim::state_hash` for the rules.
+//! Canonical state hashing for workers: states that differ only in absolute times and counter values get one hash.
+//! The `state_hash` module of `locklab-simulator` gives the rules.
 
 use std::hash::{Hash, Hasher};
 
