@@ -182,7 +182,9 @@ impl LockSpec {
     pub fn build(&self, params: &Params, identity: Identity) -> AnyLockClient {
         let mut params = params.clone();
         for Parameter { name, default, .. } in &self.parameters {
-            if let (Some(default), false) = (default, params.extra.contains_key(name)) {
+            if let Some(default) = default
+                && !params.extra.contains_key(name)
+            {
                 params.extra.insert(name.clone(), default.clone());
             }
         }
@@ -191,8 +193,10 @@ impl LockSpec {
                 AnyLockClient::new(Redlock::new(Some(definition.clone()), &params, identity))
             }
             Implementation::Interpreted(definition) => {
-                let definition =
-                    definition.shared.as_ref().filter(|_| identity.mode == Mode::Shared).unwrap_or(definition);
+                let definition = match &definition.shared {
+                    Some(for_readers) if identity.mode == Mode::Shared => for_readers,
+                    _ => definition,
+                };
                 AnyLockClient::new(Interpreter::new(definition.clone(), params, identity))
             }
             Implementation::Native { build, .. } => build(&params, identity),
@@ -259,7 +263,7 @@ impl LockSpec {
             })
     }
 
-    /// Returns whether the lock can tell a client that does not call it that the lease is lost.
+    /// Returns whether, with these parameters, the lock has a watchdog that tells the application about a lost lease.
     pub fn reports_loss(&self, extra: &BTreeMap<String, LockParameter>) -> bool {
         let mut params = self.default_params("lock".into(), vec![NodeId(0)]);
         params.extra = extra.clone();

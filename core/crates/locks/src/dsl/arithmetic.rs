@@ -38,6 +38,7 @@ impl Expression {
                     terms.push(Term::Operand(operand));
                 }
                 ('+' | '-' | '*' | '/' | ')', false) => {
+                    // Output the pending operators that bind at least as tightly as this one, back to the last `(`.
                     let binds_first = |earlier: &mut char| match earlier {
                         '(' => false,
                         '+' | '-' => !matches!(first, '*' | '/'),

@@ -50,8 +50,10 @@ impl LineParser {
             return Ok(Pattern::Compare(comparison, operand));
         }
         if let Some(rest) = found.strip_prefix('[') {
-            let inner = rest.strip_suffix(']').filter(|_| found.matches('[').count() <= MAX_ARRAYS);
-            let inner = inner.filter(|inner| find_unquoted(inner, "|").is_none()).ok_or_else(unknown)?;
+            let inner = rest.strip_suffix(']').ok_or_else(unknown)?;
+            if found.matches('[').count() > MAX_ARRAYS || find_unquoted(inner, "|").is_some() {
+                return Err(unknown());
+            }
             let elements = self.elements(raw, inner)?;
             let is_reply = |element: &Pattern| !matches!(element, Pattern::Timeout | Pattern::Disconnected);
             return if elements.iter().all(is_reply) { Ok(Pattern::Array(elements)) } else { Err(unknown()) };

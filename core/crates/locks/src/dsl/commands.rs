@@ -65,7 +65,7 @@ fn string_literals(mut rest: &str) -> Vec<&str> {
 /// Splits `[==[content]==]rest`.
 fn long_bracket(text: &str) -> Option<(&str, &str)> {
     let (level, body) = text.strip_prefix('[')?.split_once('[')?;
-    level.bytes().all(|byte| byte == b'=').then(|| body.split_once(&format!("]{level}]")))?
+    if level.bytes().all(|byte| byte == b'=') { body.split_once(&format!("]{level}]")) } else { None }
 }
 
 /// Splits `'content'rest` or `"content"rest`.

@@ -1,4 +1,6 @@
 //! Parses outcomes and the lines that send no command: `label:`, `if A < B: outcome` and an outcome on its own.
+//!
+//! An outcome is what the client does next, such as `retry` or `goto again`.
 
 use locklab_history::Section;
 use locklab_i18n::nearest;
@@ -47,19 +49,21 @@ impl LineParser {
             }
             ("await", _) => return Ok(None),
             ("goto", _) => (Vec::new(), text),
+            // Lowercase words are an outcome, unless they are a command in the wrong case, which has its own error.
             (first, _) if text.split_whitespace().all(is_name) && !is_command_name(&first.to_ascii_uppercase()) => {
                 (Vec::new(), text)
             }
             _ => return Ok(None),
         };
         let outcome = self.outcome(section, raw, outcome)?;
-        // Only a reply can send the client back, so every loop has a command in it.
+        // These lines may only jump forward, so that every loop contains a command or an `await`.
         match self.labels.iter().find(|label| outcome == CaseAction::Goto(label.index) && label.number < raw.number) {
             Some(Label { name, .. }) => Err(raw.error(text, ErrorKind::BackwardJump { name: name.clone() })),
             None => Ok(Some(vec![Case { patterns, outcome }])),
         }
     }
 
+    /// Parses `A < B`. Returns `None` if the text has another form.
     fn condition(&self, raw: SourceLine, text: &str) -> Result<Option<Pattern>, DefinitionError> {
         let split = |(symbol, comparison): (&str, ComparisonOperator)| {
             find_unquoted(text, symbol).map(|at| (&text[..at], comparison, &text[at + symbol.len()..]))

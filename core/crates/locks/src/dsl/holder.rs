@@ -1,4 +1,7 @@
 //! The `holder:` section, which declares the number of permits and where the leases are stored.
+//!
+//! For example, `lease = {key} member {token} score {until_ms}` says that each member of a sorted set is a lease, which
+//! ends at its score.
 
 use locklab_history::wire::tagged_key;
 
@@ -66,6 +69,7 @@ impl HolderSection {
     /// Fills in the lock's parameters.
     pub fn layout(&self, params: &Params) -> DeclaredLayout {
         let mut parts = self.lease.iter().chain(&self.expiry).flat_map(EntryTemplate::parts);
+        // A time without the TTL in it, such as `{now_ms}`, is the start of the lease. `{until_ms}` is its end.
         let stores_start = parts.any(|part| part.is_clock() && !part.is_lease());
         DeclaredLayout {
             lease: self.lease.as_ref().map(|entry| entry.bind(params)),
@@ -112,6 +116,7 @@ impl EntryTemplate {
             Part::Key | Part::KeyTag | Part::Token | Part::Client => 0,
             _ => usize::from(!part.is_clock()),
         };
+        // Matching also backtracks at each client name, so those have the same limit.
         let owners = entry.parts().filter(|part| matches!(part, Part::Token | Part::Client)).count();
         (entry.parts().map(wildcards).sum::<usize>().max(owners) <= MAX_WILDCARDS).then_some(entry)
     }
@@ -120,6 +125,7 @@ impl EntryTemplate {
         [&self.key].into_iter().chain(&self.name).chain(&self.value).flat_map(Template::parts)
     }
 
+    /// Converts the placeholders to the pieces of a pattern. Each `*` in literal text becomes a wildcard.
     fn bind(&self, params: &Params) -> EntryPattern {
         let pieces = |part: &Part| match (part, params.token) {
             (Part::Text(text), _) => text.split('*').flat_map(|text| [Piece::Any, Piece::text(text)]).skip(1).collect(),
@@ -140,6 +146,7 @@ impl EntryTemplate {
     }
 }
 
+/// Parses the value of `permits`: a number, or a parameter whose default is one, from 1 to [`MAX_PERMITS`].
 fn permits(parser: &LineParser, words: &[Template]) -> Option<Part> {
     let [word] = words else { return None };
     let [part] = word.parts() else { return None };

@@ -24,6 +24,7 @@ pub(super) struct LineParser {
     scope: Scope,
     /// The variables in scope. Those assigned in `acquire` are global; all others are local to their section.
     visible: Vec<u8>,
+    /// The number of global variables, which come first in `visible`. It is 0 until `acquire` has been parsed.
     global_count: usize,
     /// Whether commands are queued, so that their results come with `EXEC`.
     is_in_multi: bool,
@@ -88,7 +89,7 @@ impl LineParser {
         self.visible.truncate(self.global_count);
     }
 
-    /// Lets the test on `raw` see the variables that `body` sets further down. They have a value after a retry.
+    /// If `raw` is an `if` line, declares the variables it uses that `body` sets later. They have values on a retry.
     pub(super) fn declare_tested(&mut self, raw: SourceLine, body: &[SourceLine]) {
         if !raw.text.trim_start().starts_with("if ") {
             return;
@@ -128,7 +129,7 @@ impl LineParser {
             None => self.command(raw, &tokens)?,
         };
         let reply_checked = cases.is_some() || target.is_some() || section != Section::Acquire || self.is_in_multi;
-        if let (false, Some((command, replies))) = (reply_checked, conditional_write(&tokens)) {
+        if !reply_checked && let Some((command, replies)) = conditional_write(&tokens) {
             return Err(raw.error(tokens[0].text, ErrorKind::UncheckedReply { command, replies }));
         }
         if let verb @ ("MULTI" | "EXEC" | "DISCARD") = tokens[0].text {
@@ -204,7 +205,9 @@ impl LineParser {
     }
 
     pub(super) fn argument(&self, raw: SourceLine, token: &Token) -> Result<Template, DefinitionError> {
-        if let (Some(name), false) = (token.text.strip_prefix('@'), token.quoted) {
+        if !token.quoted
+            && let Some(name) = token.text.strip_prefix('@')
+        {
             return self.script(raw, name);
         }
         let mut parts = Vec::new();
@@ -277,7 +280,8 @@ impl LineParser {
         for (suffix, unit) in [("_ms", Unit::Millis), ("_s", Unit::Seconds), ("", Unit::Plain)] {
             let Some(stem) = name.strip_suffix(suffix) else { continue };
             let Some((index, is_duration)) = self.parameter(stem) else { continue };
-            if is_duration == (unit == Unit::Plain) {
+            let has_unit = unit != Unit::Plain;
+            if has_unit != is_duration {
                 return Err(raw.error(name, ErrorKind::UnitMismatch { name: stem.to_owned(), is_duration }));
             }
             return Ok(Part::Parameter(index, unit));
@@ -344,6 +348,7 @@ fn check_command(raw: SourceLine, text: &str, tokens: &[Token]) -> Result<(), De
 /// If the command is a conditional write, returns its name and the suggested cases for checking its reply.
 fn conditional_write(tokens: &[Token]) -> Option<(String, &'static str)> {
     let command = tokens.first()?.text;
+    // The options follow `SET key value`.
     let condition = tokens.iter().skip(3).find(|token| ["NX", "XX"].contains(&&*token.text.to_ascii_uppercase()));
     match (command, condition) {
         ("SET", Some(condition)) => {
@@ -372,6 +377,7 @@ fn hard_coded_ttl<'a>(tokens: &[Token<'a>]) -> Option<(&'a str, &'static str)> {
     (key.text == "{key}" && is_fixed).then_some((number, placeholder))
 }
 
+/// Splits `text` into words and double-quoted strings. After an SQL keyword, strings have single quotes instead.
 fn tokens<'a>(raw: SourceLine<'a>, text: &'a str) -> Result<Vec<Token<'a>>, DefinitionError> {
     let mut tokens = Vec::new();
     let mut rest = text.trim_start();
@@ -402,6 +408,7 @@ fn tokens<'a>(raw: SourceLine<'a>, text: &'a str) -> Result<Vec<Token<'a>>, Defi
 fn word_len(text: &str, is_sql: bool) -> Option<usize> {
     let (mut quoted, mut skip_to) = (false, 0);
     let end = text.char_indices().find(|&(index, char)| {
+        // Skip the contents of a placeholder, or the second brace of the escape `{{`.
         if char == '{' && index >= skip_to {
             let after = &text[index + 1..];
             skip_to = index + 1 + if after.starts_with('{') { 1 } else { placeholder_len(after).unwrap_or(0) };

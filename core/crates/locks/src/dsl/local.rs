@@ -6,7 +6,7 @@ use super::source::SourceLine;
 use super::{Assignment, Local, Part, Template};
 
 impl LineParser {
-    /// Parses the `tokens` after a line's target. Returns `None` if they are a command.
+    /// Parses the `tokens` after a line's optional `[once] name =`, its `target`. Returns `None` if they are a command.
     pub(super) fn local(
         &self,
         raw: SourceLine,
@@ -18,7 +18,8 @@ impl LineParser {
         if first.is("await") && !is_once {
             return self.wait_limit(raw, rest).map(|limit| Some(Local::Await(limit)));
         }
-        if target.is_none() || !(is_once || first.is("split") || is_value(first)) {
+        let is_assignment = target.is_some() && (is_once || first.is("split") || is_value(first));
+        if !is_assignment {
             return Ok(None);
         }
         let invalid = || raw.error(first.text, ErrorKind::InvalidAssignment);
@@ -48,7 +49,7 @@ fn is_in_seconds(part: &Part) -> bool {
     matches!(part, Part::TtlSeconds | Part::WaitSeconds | Part::Parameter(_, super::Unit::Seconds))
 }
 
-/// A bare word is no value, so that a misspelled command is reported.
+/// Returns whether a token is a string, a placeholder or an integer. A bare word is taken for a misspelled command.
 fn is_value(token: &Token) -> bool {
     token.quoted || token.text.contains('{') || token.text.parse::<i64>().is_ok()
 }

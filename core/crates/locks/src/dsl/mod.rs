@@ -106,8 +106,12 @@ pub enum RenewalMode {
     UntilExpiry,
 }
 
-/// A command and the cases that handle its response, or a line that the client runs by itself: a label or an
-/// assignment, which has no case, a test or an outcome, which has one, or an `await`.
+/// One line of a section. Its kind determines which fields are set:
+///
+/// - A command has `args`, and any `cases` that handle its response.
+/// - An assignment or an `await` has `local`. An `await` may also have `cases`.
+/// - An `if` test, or an outcome on its own such as `retry`, has one case.
+/// - A label has none of these.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct DefinitionLine {
     /// The enclosing section.
@@ -215,7 +219,7 @@ pub enum ComparisonOperator {
 }
 
 impl ComparisonOperator {
-    /// All operators with their symbols, each before those that are a prefix of it.
+    /// All operators with their symbols. `<=` and `>=` come first, so that they are not parsed as `<` and `>`.
     const ALL: [(&'static str, ComparisonOperator); 6] = [
         ("<=", ComparisonOperator::AtMost),
         (">=", ComparisonOperator::AtLeast),
@@ -260,7 +264,7 @@ pub enum CaseAction {
     ReleaseThenRetry,
     /// Run the `release` section, ignore its result and fail the acquire.
     ReleaseThenRefused,
-    /// Continue with a later line of the section, by its index in [`Definition::lines`].
+    /// Continue with another line of the section, by its index in [`Definition::lines`].
     Goto(u16),
 }
 

@@ -30,10 +30,12 @@ pub(super) struct Block<'a> {
 /// The declarations collected from the sections so far.
 #[derive(Default)]
 struct Declarations<'a> {
+    /// The `acquire`, `release`, `renew` and `check` sections, by [`section_index`].
     commands: [Option<Block<'a>>; 4],
     holder: Option<Block<'a>>,
     /// `None` until a `parameters` section is found.
     parameters: Option<Vec<(String, LockParameter)>>,
+    /// Each script's section, name and source.
     scripts: Vec<(Block<'a>, String, Arc<str>)>,
     renewal: Option<RenewalInterval>,
     renewal_mode: RenewalMode,
@@ -47,9 +49,13 @@ pub(super) fn definition(text: &str) -> Result<Definition, Vec<DefinitionError>>
     let parsed = parse_with_recovery(text, Mode::Exclusive, &mut errors);
     errors.sort_by_key(|error| (error.line, error.column));
     errors.dedup();
-    parsed.filter(|_| errors.is_empty()).ok_or(errors)
+    match parsed {
+        Some(definition) if errors.is_empty() => Ok(definition),
+        _ => Err(errors),
+    }
 }
 
+/// Parses the definition for writers or, in shared mode, for readers. Continues after an error to find more of them.
 fn parse_with_recovery(text: &str, mode: Mode, errors: &mut Vec<DefinitionError>) -> Option<Definition> {
     let start = SourceLine { number: 1, text: "" };
     if text.len() > MAX_BYTES {
@@ -118,24 +124,14 @@ fn parse_with_recovery(text: &str, mode: Mode, errors: &mut Vec<DefinitionError>
                     if names_are_known || !may_be_cascading {
                         errors.push(check_full_width(*raw).unwrap_or(error));
                     }
+                    // The invalid line may have been meant to declare a variable.
                     names_are_known &= !raw.text.contains('=');
                 }
             }
         }
-        // A variable may hold a key that the acquire returned.
-        let is_key = |part: &Part| {
-            matches!(part, Part::Key | Part::KeyTag)
-                || (section != Section::Acquire && matches!(part, Part::Variable(_) | Part::Element(..)))
-        };
-        let accesses_lock = |line: &DefinitionLine| line.sends(is_key) || line.is_sql();
         let all_parsed = lines.len() - from == block.body.len();
-        if let Some(first) = block.body.first().filter(|_| all_parsed)
-            && lines[from..].iter().any(DefinitionLine::is_command)
-            && !lines[from..].iter().any(accesses_lock)
-        {
-            errors.push(first.error(first.text.trim_start(), ErrorKind::MissingKey { section: section.name() }));
-        }
         if all_parsed {
+            errors.extend(missing_key(section, block, &lines[from..]));
             errors.extend(unused_labels(&block.body, &lines, from));
         }
         link_batches(&mut lines, from);
@@ -147,30 +143,22 @@ fn parse_with_recovery(text: &str, mode: Mode, errors: &mut Vec<DefinitionError>
     if let Some(block) = holder_block {
         errors.extend(block.body.iter().filter_map(|raw| holder.add_line(&parser, *raw, block.is_shared).err()));
     }
-    if let Some((header, title)) = redis_only.filter(|_| lines.iter().any(DefinitionLine::is_sql)) {
+    if let Some((header, title)) = redis_only
+        && lines.iter().any(DefinitionLine::is_sql)
+    {
         errors.push(header.error(title, ErrorKind::RequiresRedis));
     }
     let parses_readers = has_readers && mode == Mode::Exclusive && errors.is_empty();
-    let shared = parses_readers.then(|| parse_with_recovery(text, Mode::Shared, errors)).flatten().map(Arc::new);
+    let shared = if parses_readers { parse_with_recovery(text, Mode::Shared, errors).map(Arc::new) } else { None };
 
     // Report unused scripts only if every line parsed, since an invalid line may call one.
     if errors.is_empty() && mode == Mode::Exclusive {
-        let calls = |part: &Part, source: &Arc<str>| match part {
-            Part::Script(called) | Part::ScriptHash(called, _) => called == source,
-            _ => false,
-        };
-        let parts = lines
-            .iter()
-            .chain(shared.iter().flat_map(|shared| &shared.lines))
-            .flat_map(|line| &line.args)
-            .flat_map(|argument| argument.parts());
-        let is_called = |source: &Arc<str>| parts.clone().any(|part| calls(part, source));
-        let unused = scripts.iter().filter(|(.., source)| !is_called(source));
-        errors.extend(
-            unused.map(|(block, name, _)| {
-                block.header.error(block.title, ErrorKind::UnusedScript { name: name.clone() })
-            }),
-        );
+        let all_lines = lines.iter().chain(shared.iter().flat_map(|shared| &shared.lines));
+        for (block, name, source) in &scripts {
+            if !all_lines.clone().any(|line| calls_script(line, source)) {
+                errors.push(block.header.error(block.title, ErrorKind::UnusedScript { name: name.clone() }));
+            }
+        }
     }
     let Scope { parameters, scripts, variables } = parser.into_scope();
     let text = text.into();
@@ -197,15 +185,35 @@ fn parse_with_recovery(text: &str, mode: Mode, errors: &mut Vec<DefinitionError>
             errors.extend(validate::mistake(&definition, index).map(|kind| raw.error(raw.text.trim_start(), kind)));
         }
     }
-    if let Some(header) =
-        quorum_header.filter(|_| errors.is_empty() && (mode == Mode::Shared || !can_run_on_quorum(&definition)))
+    if let Some(header) = quorum_header
+        && errors.is_empty()
+        && (mode == Mode::Shared || !can_run_on_quorum(&definition))
     {
         errors.push(header.error(header.text.trim_start(), ErrorKind::InvalidQuorum));
     }
     Some(definition)
 }
 
-/// Points each `MULTI` from the index `from` on, and the lines after it, at their `EXEC`.
+/// Returns an error if a section sends commands, but none of them refers to the lock's key.
+fn missing_key(section: Section, block: &Block, lines: &[DefinitionLine]) -> Option<DefinitionError> {
+    // A variable may hold a key that the acquire returned.
+    let is_key = |part: &Part| {
+        matches!(part, Part::Key | Part::KeyTag)
+            || (section != Section::Acquire && matches!(part, Part::Variable(_) | Part::Element(..)))
+    };
+    if !lines.iter().any(DefinitionLine::is_command) || lines.iter().any(|line| line.sends(is_key) || line.is_sql()) {
+        return None;
+    }
+    let first = block.body.first()?;
+    Some(first.error(first.text.trim_start(), ErrorKind::MissingKey { section: section.name() }))
+}
+
+fn calls_script(line: &DefinitionLine, source: &Arc<str>) -> bool {
+    let mut parts = line.args.iter().flat_map(|argument| argument.parts());
+    parts.any(|part| matches!(part, Part::Script(called) | Part::ScriptHash(called, _) if called == source))
+}
+
+/// Sets [`DefinitionLine::batch_end`] for each `MULTI ... EXEC` in `lines[from..]`.
 fn link_batches(lines: &mut [DefinitionLine], from: usize) {
     let mut multi = None;
     for index in from..lines.len() {
@@ -247,7 +255,8 @@ fn can_run_on_quorum(definition: &Definition) -> bool {
         && definition.renewal_mode == RenewalMode::UntilRelease
 }
 
-/// On a quorum, each attempt starts without variables, and only those of a successful acquire are kept.
+/// Returns whether `line` sets a variable that must outlast a run of its section: with `once`, after an earlier use, or
+/// in several sections. On a quorum, each attempt starts without variables, and only a successful one keeps them.
 fn needs_lasting_variable(definition: &Definition, line: &DefinitionLine) -> bool {
     let Some(variable) = line.binding else { return false };
     let mut earlier = definition.lines.iter().take_while(|other| other.binding != line.binding);
@@ -329,24 +338,27 @@ pub(super) fn blocks<'a>(text: &'a str, errors: &mut Vec<DefinitionError>) -> Ve
         }
         let line = strip_comment(raw.text).trim_start();
         let title = line.strip_suffix([':', '：']).map(str::trim_end);
-        let is_title = SECTION_KEYWORDS.contains(&title.unwrap_or(line).split_whitespace().next().unwrap_or_default());
-        if is_indented && (in_script || !is_title || title.is_none()) {
-            match blocks.last_mut().filter(|_| !skipping) {
+        let first_word = title.unwrap_or(line).split_whitespace().next().unwrap_or_default();
+        let has_keyword = SECTION_KEYWORDS.contains(&first_word);
+        // An indented line is a body line, unless it looks like a header, such as `release:`, outside a script.
+        if is_indented && (in_script || !has_keyword || title.is_none()) {
+            match blocks.last_mut() {
+                _ if skipping => {}
                 Some(block) => {
                     block.body.push(if in_script { raw } else { SourceLine { text: strip_comment(raw.text), ..raw } })
                 }
-                None if skipping => {}
                 None => errors.push(raw.error(line, ErrorKind::OutsideSection)),
             }
             skipping |= blocks.is_empty();
             continue;
         }
-        // One error covers a run of stray lines.
-        let is_reported = skipping && title.is_none() && !is_title;
+        // A stray line has neither the colon nor the keyword of a header. One error covers a run of them.
+        let is_stray = title.is_none() && !has_keyword;
+        let is_reported = skipping && is_stray;
         if !is_reported && (is_indented || !line.ends_with(':')) {
             errors.push(check_full_width(raw).unwrap_or_else(|| raw.error(line, ErrorKind::OutsideSection)));
         }
-        skipping = title.is_none() && !is_title;
+        skipping = is_stray;
         if !skipping {
             let title = title.unwrap_or(line);
             let shared = title

@@ -5,7 +5,7 @@ use locklab_history::Section;
 use super::error::ErrorKind;
 use super::{ComparisonOperator, Definition, DefinitionLine, Local, Part, Pattern, Template};
 
-/// What the text of a definition shows about a value, apart from whether it is nil.
+/// The type of a value, as far as the definition's text reveals it. A value of any shape can also be nil.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Shape {
     Integer,
@@ -47,6 +47,7 @@ pub(super) fn mistake(definition: &Definition, index: usize) -> Option<ErrorKind
 }
 
 fn is_valid_channel_use(definition: &Definition, line: &DefinitionLine) -> bool {
+    // Keyspace notifications, on the channels `__keyspace@...` and `__keyevent@...`, are not modelled.
     let is_notification = |part: &Part| matches!(part, Part::Text(text) if text.starts_with("__key"));
     line.section == Section::Acquire
         && line.batch_end.is_none()
@@ -75,6 +76,7 @@ fn batch_size(definition: &Definition, index: usize) -> Option<usize> {
     queued.iter().all(|line| line.is_command()).then_some(queued.len())
 }
 
+/// Returns whether the comparison can be true for any values of its operands.
 fn can_hold(definition: &Definition, left: &Template, comparison: ComparisonOperator, right: &Template) -> bool {
     if let Some((left, right)) = left.literal().zip(right.literal()) {
         return comparison.holds(left, right);

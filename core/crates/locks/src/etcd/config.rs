@@ -96,6 +96,7 @@ impl EtcdConfig {
         Command::new(["lease", "revoke", &lease.to_string()])
     }
 
+    /// Builds a transaction that creates the client's key, or reads it if it exists, and also reads the oldest key.
     pub fn enqueue(&self, lease: u64, number: u32) -> Command {
         let (key, prefix) = (&*self.key(lease), &*self.prefix());
         let (condition, lease, token) =

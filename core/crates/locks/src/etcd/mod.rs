@@ -141,7 +141,7 @@ impl LockProtocol for EtcdConfig {
 
     /// Like the real library, this ignores whether the key existed, and even a nested release deletes the key.
     fn on_release_response(client: &mut EtcdLock, cx: &mut Context, operation: EtcdOperation, response: &Response) {
-        let Some(mut hold) = client.hold.filter(|_| operation == EtcdOperation::Delete) else { return };
+        let (EtcdOperation::Delete, Some(mut hold)) = (operation, client.hold) else { return };
         hold.depth -= 1;
         if hold.depth == 0 {
             client.close_session(cx);
@@ -154,6 +154,7 @@ impl LockProtocol for EtcdConfig {
                 None => LockEvent::Released,
             },
         );
+        // `finish_release` drops the hold, but a nested release must keep it.
         client.hold = Some(hold).filter(|hold| hold.depth > 0);
     }
 
@@ -206,7 +207,7 @@ fn on_queue_head(client: &mut EtcdLock, cx: &mut Context, attempt: AcquireAttemp
 
 /// Continues to replace an expired lease. If the queue is empty, the application only sees a successful renewal.
 fn on_reacquire_response(client: &mut EtcdLock, cx: &mut Context, operation: EtcdOperation, response: &Response) {
-    let held = client.hold.filter(|_| client.holds_lock());
+    let held = if client.holds_lock() { client.hold } else { None };
     let (Some(hold), Some(reply)) = (held, response.ok()) else { return client.mark_lost(cx) };
     if operation == EtcdOperation::Regrant {
         let Some(lease) = parse_lease(reply) else {

@@ -18,6 +18,7 @@ pub(super) struct QueuePosition {
 pub(super) fn parse_position(reply: &Reply) -> Option<QueuePosition> {
     let Reply::Array(items) = reply else { return None };
     let [succeeded, client_key, first] = &items[..] else { return None };
+    // `client_key` is the result of `put`, a revision, if the transaction succeeded, and of `get` otherwise.
     let revision = match succeeded.integer()? {
         0 => parse_key(client_key)?.1,
         _ => u64::try_from(client_key.integer()?).ok()?,
@@ -25,7 +26,7 @@ pub(super) fn parse_position(reply: &Reply) -> Option<QueuePosition> {
     Some(QueuePosition { revision, is_first: parse_key(first)?.1 == revision })
 }
 
-/// Parses the key and its creation revision from a `get` reply.
+/// Parses the key and its creation revision from a `get` reply, which starts with `[key, value, creation revision]`.
 pub(super) fn parse_key(reply: &Reply) -> Option<(String, u64)> {
     let Reply::Array(items) = reply else { return None };
     Some((items.first()?.text()?, u64::try_from(items.get(2)?.integer()?).ok()?))

@@ -47,10 +47,10 @@ impl EntryPattern {
         EntryPattern { key: StringPattern::literal(key), name: None, value: Some(StringPattern::any()) }
     }
 
-    /// Returns the matching entries of a record.
+    /// Returns the matching entries of a record, each with the owner and time found in it. `names` are the clients'.
     ///
-    /// An entry keeps its value only if nothing else can tell one client's entry from another's. Equal results
-    /// therefore stand for the same lease.
+    /// Equal entries in the result stand for the same lease. The value is therefore kept only where it identifies the
+    /// lease, as a string key's token does. It is cleared where the name does, as in a hash of owners to hold counts.
     pub(super) fn select<'a>(
         &self,
         key: &'a str,
@@ -67,11 +67,12 @@ impl EntryPattern {
         let keeps_value = self.value.is_some() && self.has_fixed_name();
         let select = |entry: Entry<'a>| {
             let mut captures = in_key;
-            let is_match =
-                match (&self.name, entry.name) {
-                    (Some(pattern), Some(name)) => pattern.matches(name, names, &mut captures),
-                    (pattern, name) => pattern.is_none() && name.is_none(),
-                } && self.value.as_ref().is_none_or(|pattern| pattern.matches(entry.value, names, &mut captures));
+            let name_matches = match (&self.name, entry.name) {
+                (Some(pattern), Some(name)) => pattern.matches(name, names, &mut captures),
+                (pattern, name) => pattern.is_none() && name.is_none(),
+            };
+            let is_match = name_matches
+                && self.value.as_ref().is_none_or(|pattern| pattern.matches(entry.value, names, &mut captures));
             is_match.then_some((Entry { value: if keeps_value { entry.value } else { "" }, ..entry }, captures))
         };
         Entry::all(key, record).into_iter().filter_map(select).collect()

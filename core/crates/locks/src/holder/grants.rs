@@ -110,12 +110,12 @@ impl GrantTracker {
     }
 }
 
-/// Returns the index of the entry that continues the grant of `old`, if any.
+/// Returns the index of the lease that continues `old`: the same lease, or else the holder's lease on another node.
 fn continuation(old: &Ownership, unmatched: &[Ownership]) -> Option<usize> {
     let same_lease = |new: &Ownership| new.holder == old.holder && new.mode == old.mode && new.lease_id == old.lease_id;
-    let carried_over =
+    let on_other_node =
         |new: &Ownership| new.holder == old.holder && new.mode == old.mode && new.lease_id.0 != old.lease_id.0;
-    unmatched.iter().position(same_lease).or_else(|| unmatched.iter().position(carried_over))
+    unmatched.iter().position(same_lease).or_else(|| unmatched.iter().position(on_other_node))
 }
 
 #[cfg(test)]

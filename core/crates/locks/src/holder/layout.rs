@@ -1,7 +1,8 @@
 //! The holder rule for every Redis lock: a lease is an entry that matches a layout.
 //!
-//! An entry belongs to the client that it names or, failing that, to the client whose command made it appear. Its lease
-//! ends when the entry disappears, when its key expires, or at a time that the lock has stored.
+//! An [`Entry`] is a string key, a hash field or a member. It belongs to the client that it names or, failing that, to
+//! the client that wrote it. Its lease ends when the entry disappears, when its key expires, or at a time that the lock
+//! has stored. Some leases consist of several entries: Redlock on five nodes needs three with the same token.
 
 use std::cmp::Reverse;
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -12,7 +13,7 @@ use locklab_history::wire::{ClientId, NodeId, Record};
 use smallvec::SmallVec;
 
 use super::entry::{Entry, EntryPattern};
-use super::pattern::{Captures, StringPattern};
+use super::pattern::{Captures, MAX_STORED_TIME, StringPattern};
 use super::{NodeRecords, Observation, Ownership, Writers};
 
 /// Describes where a Redis lock stores its leases.
@@ -26,9 +27,9 @@ pub struct EntryRule {
     pub nodes: Vec<NodeId>,
     /// The number of entries, on different nodes or under different keys, that together make one lease.
     pub needed: usize,
-    /// Whether a holder has another token on each node, as with one Redisson client per node.
+    /// Whether a holder has a different token on each node, as with one Redisson client per node.
     pub has_token_per_node: bool,
-    /// The clock by which a stored expiry passes.
+    /// The clock that a stored expiry time is compared with.
     pub clock: ExpiryClock,
     /// The mode of each client that uses only one, by [`ClientId`]. It tells readers from writers if their entries
     /// look alike.
@@ -40,9 +41,9 @@ pub struct EntryRule {
 pub struct LeaseLayout {
     /// The mode of the lease.
     pub mode: Mode,
-    /// The entry that stands for the lease. It may contain the time from which the expiry follows.
+    /// The entry that stands for the lease. It may contain a time, such as the start or the end of the lease.
     pub lease: EntryPattern,
-    /// Another entry that contains that time. If the pattern has no time, the lease lasts while such an entry exists.
+    /// A separate entry with such a time. If this pattern has no time, the lease lasts while a matching entry exists.
     pub expiry: Option<EntryPattern>,
     /// The microseconds from the stored time to the end of the lease.
     pub expiry_offset: i64,
@@ -64,11 +65,12 @@ pub enum ExpiryClock {
 }
 
 /// An entry that counts towards a lease.
-struct Share<'a> {
+struct LeasePart<'a> {
     holder: ClientId,
     mode: Mode,
-    /// Distinguishes the leases of one holder.
+    /// The token or name, and a scope. Entries with the same holder, mode and label make up one lease.
     label: [&'a str; 2],
+    /// When this entry expires.
     until: Time,
     node: NodeId,
     entry: Entry<'a>,
@@ -94,27 +96,29 @@ impl EntryRule {
         let stores_lock = |node: &&NodeRecords| {
             if self.nodes.is_empty() { node.serves_clients } else { self.nodes.contains(&node.node) }
         };
-        let mut shares = SmallVec::new();
+        let mut parts = SmallVec::new();
         for node in seen.nodes.iter().filter(stores_lock) {
             for layout in &self.layouts {
-                self.add_shares(layout, node, seen, writers, &mut shares);
+                self.add_parts(layout, node, seen, writers, &mut parts);
             }
         }
-        shares.sort_unstable_by_key(|share| (share.holder, share.mode, share.label, Reverse(share.until)));
-        let leases = shares.chunk_by(|a, b| (a.holder, a.mode, a.label) == (b.holder, b.mode, b.label));
-        // A lease ends when fewer than `needed` of its entries remain.
-        leases.filter_map(|shares| shares.get(self.needed - 1)).map(|last| self.ownership(last)).collect()
+        parts.sort_unstable_by_key(|part| (part.holder, part.mode, part.label, Reverse(part.until)));
+        let leases = parts.chunk_by(|a, b| (a.holder, a.mode, a.label) == (b.holder, b.mode, b.label));
+        // A lease ends when fewer than `needed` of its entries remain. They are sorted latest expiry first.
+        leases.filter_map(|parts| parts.get(self.needed - 1)).map(|last| self.ownership(last)).collect()
     }
 
-    fn add_shares<'a>(
+    /// Appends the unexpired entries on one node that match `layout`.
+    fn add_parts<'a>(
         &self,
         layout: &LeaseLayout,
         node: &NodeRecords<'a>,
         seen: Observation<'_>,
         writers: &Writers,
-        shares: &mut SmallVec<[Share<'a>; 5]>,
+        parts: &mut SmallVec<[LeasePart<'a>; 5]>,
     ) {
-        let mut rank = 0;
+        // The 1-based position of an entry among the unexpired ones.
+        let mut queue_position = 0;
         for (key, record) in node.records.iter() {
             for (entry, captures) in layout.lease.select(key, record, seen.names) {
                 let named = captures.owner.map(|(client, _)| client);
@@ -122,25 +126,26 @@ impl EntryRule {
                 let token = captures.owner.map(|(_, token)| token);
                 let until = self.end(layout, record, captures, node, seen);
                 let until = until.min(self.separate_end(layout, holder, token.unwrap_or_default(), node, seen));
-                rank += u32::from(until > seen.now);
-                let is_waiter = layout.queue.is_some_and(|holders| rank > holders);
+                queue_position += u32::from(until > seen.now);
+                let is_waiter = layout.queue.is_some_and(|holders| queue_position > holders);
                 let mode = self.modes.get(usize::from(holder.0)).copied().flatten().unwrap_or(layout.mode);
-                let is_counted = shares.iter().any(|share| share.node == node.node && share.entry == entry);
+                let is_counted = parts.iter().any(|part| part.node == node.node && part.entry == entry);
                 if until <= seen.now || is_waiter || mode != layout.mode || is_counted {
                     continue;
                 }
-                // Different tokens do not add up to a quorum, but a holder may rewrite the value of its only entry.
-                let is_token = token.is_none() && captures.time.is_none();
+                // A lease of one entry is scoped by its key, so its holder may rewrite the value. In a lease of
+                // several, the values must agree if they are opaque tokens, which contain neither a name nor a time.
+                let is_opaque_token = token.is_none() && captures.time.is_none();
                 let scope = if self.needed == 1 {
                     entry.key
-                } else if is_token {
+                } else if is_opaque_token {
                     entry.value
                 } else {
                     ""
                 };
                 let label =
                     if self.has_token_per_node { ["", ""] } else { [token.or(entry.name).unwrap_or_default(), scope] };
-                shares.push(Share { holder, mode, label, until, node: node.node, entry });
+                parts.push(LeasePart { holder, mode, label, until, node: node.node, entry });
             }
         }
     }
@@ -154,11 +159,9 @@ impl EntryRule {
         node: &NodeRecords,
         seen: Observation<'_>,
     ) -> Time {
-        /// About 73,000 years, which leaves room for clock arithmetic.
-        const MAX_MICROS: i64 = i64::MAX / 4;
         let key_expiry = record.expires_at.unwrap_or(Time::NEVER);
-        let Some(time) = captures.time.filter(|time| *time < MAX_MICROS) else { return key_expiry };
-        let since_start = time.max(-MAX_MICROS) + layout.expiry_offset - seen.epoch;
+        let Some(time) = captures.time.filter(|time| *time < MAX_STORED_TIME) else { return key_expiry };
+        let since_start = time.max(-MAX_STORED_TIME) + layout.expiry_offset - seen.epoch;
         key_expiry.min(match self.clock {
             ExpiryClock::Server => node.clock.time_at_wall(seen.now, EPOCH + since_start),
             ExpiryClock::Clients { offset } => Time(u64::try_from(since_start - offset).unwrap_or(0)),
@@ -187,16 +190,18 @@ impl EntryRule {
                 }
             }
         }
+        // A missing time sets no limit. Without a time in the pattern, the entry must exist, or the lease has ended.
         latest.unwrap_or(if pattern.has_time() { Time::NEVER } else { Time::START })
     }
 
-    fn ownership(&self, share: &Share<'_>) -> Ownership {
+    fn ownership(&self, part: &LeasePart<'_>) -> Ownership {
         // Lease ids are only compared within a run, so the hash function does not affect the history.
         let mut hasher = DefaultHasher::new();
-        share.label.hash(&mut hasher);
-        let node = if self.needed == 1 { share.node } else { NodeId::default() };
-        let expires_at = (share.until != Time::NEVER).then_some(share.until);
-        Ownership { holder: share.holder, mode: share.mode, expires_at, lease_id: (node, hasher.finish()) }
+        part.label.hash(&mut hasher);
+        // A lease of several entries belongs to no particular node.
+        let node = if self.needed == 1 { part.node } else { NodeId::default() };
+        let expires_at = (part.until != Time::NEVER).then_some(part.until);
+        Ownership { holder: part.holder, mode: part.mode, expires_at, lease_id: (node, hasher.finish()) }
     }
 }
 

@@ -22,6 +22,7 @@ pub(super) fn find_holder(
     let record = service.records.get(key)?;
     let RecordValue::Fields(fields) = &record.value else { return None };
     let (holder, number) = parse_token(fields.get("holderIdentity")?, format, names)?;
+    // Unlike `renewTime`, which the leader's clock supplies, this is the time of the write since the start of the run.
     let written: Span = fields.get("written")?.parse().ok()?;
     let seconds: u32 = fields.get("leaseDurationSeconds")?.parse().ok()?;
     let expires_at = Time::START + written + Span::from_secs(u64::from(seconds));

@@ -38,7 +38,7 @@ pub struct Ownership {
     pub mode: Mode,
     /// The first instant, in global time, at which the lease has expired. `None` if it never expires.
     pub expires_at: Option<Time>,
-    /// Distinguishes leases of the same holder. The node that stores the lease, and a label.
+    /// Distinguishes leases of the same holder: the node that stores the lease, and a number that identifies it there.
     pub lease_id: (NodeId, u64),
 }
 
@@ -100,7 +100,7 @@ impl HolderRule {
         HolderRule::Entries(EntryRule::new(vec![LeaseLayout::new(EntryPattern::string(key))], nodes))
     }
 
-    /// Returns whether the expiry of one lease can start another without any change to the records.
+    /// Returns whether waiters are queued, so that one lease's expiry starts the next without a change to the records.
     pub fn has_queue(&self) -> bool {
         matches!(self, HolderRule::Entries(rule) if rule.layouts.iter().any(|layout| layout.queue.is_some()))
     }

@@ -4,7 +4,10 @@ use std::sync::Arc;
 
 use locklab_history::wire::ClientId;
 
-/// A pattern that must match a whole string.
+/// The limit on a stored time, in microseconds: about 73,000 years, which leaves room for clock arithmetic.
+pub(super) const MAX_STORED_TIME: i64 = i64::MAX / 4;
+
+/// A pattern that must match a whole string. For example, `[Owner, Text("-"), Number]` matches the token `A-1`.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct StringPattern(pub Vec<Piece>);
 
@@ -13,7 +16,7 @@ pub struct StringPattern(pub Vec<Piece>);
 pub enum Piece {
     /// Literal text.
     Text(String),
-    /// Any text. It never splits a word to make room for a name or a number.
+    /// Any text. Before a name or a number, it must end at a word boundary: `[Any, Owner]` does not find `A` in `VIA`.
     Any,
     /// A client's name.
     Owner,
@@ -95,6 +98,7 @@ fn matches<'a>(pieces: &[Piece], text: &'a str, names: &[Arc<str>], captures: &m
             ends.any(|at| matches(rest, &text[at..], names, captures))
         }
         Piece::Owner => {
+            // Take the longest name that lets the rest match. Before `Any`, the name must be a whole word.
             let fits = |name: &str| {
                 text.strip_prefix(name).is_some_and(|after| {
                     let splits_word = rest.first() == Some(&Piece::Any) && after.starts_with(char::is_alphanumeric);
@@ -104,8 +108,9 @@ fn matches<'a>(pieces: &[Piece], text: &'a str, names: &[Arc<str>], captures: &m
             let named = (0..).map(ClientId).zip(names).filter(|(_, name)| fits(name));
             let Some((client, name)) = named.max_by_key(|(_, name)| name.len()) else { return false };
             let after = &text[name.len()..];
-            let number = after.strip_prefix('-').map_or(0, |after| 1 + digits(after));
-            captures.owner.get_or_insert((client, &text[..name.len() + number]));
+            // The owner token is the name and any `-N` after it.
+            let suffix_len = after.strip_prefix('-').map_or(0, |after| 1 + digits(after));
+            captures.owner.get_or_insert((client, &text[..name.len() + suffix_len]));
             matches(rest, after, names, captures)
         }
         Piece::Number => digits(text) > 0 && matches(rest, &text[digits(text)..], names, captures),

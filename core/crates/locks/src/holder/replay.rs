@@ -42,13 +42,14 @@ struct Replay<'a> {
     rule: &'a HolderRule,
     epoch: i64,
     names: Vec<Arc<str>>,
-    /// Whether each node serves clients, and its records.
+    /// For each node, whether it serves clients, and its records.
     nodes: Vec<(bool, SharedRecords)>,
     tracker: GrantTracker,
     events: Vec<Event>,
 }
 
 impl Replay<'_> {
+    /// Copies an event to the output and, if it is a key change, applies it to the records.
     fn apply(&mut self, event: &Event) {
         self.events.push(event.clone());
         let EventKind::Key { node, key, record, by, .. } = &event.kind else { return };
@@ -61,6 +62,7 @@ impl Replay<'_> {
         self.tracker.writers.record(self.rule, write, &self.names);
     }
 
+    /// Applies the rule to the current records, and appends the resulting grant events.
     fn update(&mut self, now: Time, cause: ChangeCause) {
         let clock = &LocalClock::default();
         let nodes: Vec<NodeRecords> = (0..)

@@ -11,13 +11,19 @@ use super::{NodeRecords, Ownership};
 /// Returns the client that holds the lock. Rows created during setup have no holder.
 pub(super) fn find_holder(now: Time, key: &str, nodes: &[NodeRecords]) -> Option<Ownership> {
     let master = nodes.iter().find(|node| node.serves_clients)?;
-    let names =
-        [format!("advisory/{key}"), format!("locks/{key} FOR UPDATE"), format!("locks/{key}"), format!("claims/{key}")];
+    // A database reports its locks and rows as records with these names. `crate::tables` creates the two tables.
+    let names = [
+        format!("advisory/{key}"),         // An advisory lock.
+        format!("locks/{key} FOR UPDATE"), // A row lock on the key's row in `locks`.
+        format!("locks/{key}"),            // That row itself, used as a lease with `locked_by` and `lock_until`.
+        format!("claims/{key}"),           // A row in `claims`, which the holder inserts and deletes.
+    ];
     let ownership = |record: &Arc<Record>| {
-        let unexpired = record.expires_at.is_none_or(|expiry| expiry > now);
+        if record.expires_at.is_some_and(|expiry| expiry <= now) {
+            return None;
+        }
         let lease_id = (master.node, record.generation);
-        let holder = record.created_by.filter(|_| unexpired)?;
-        Some(Ownership { holder, mode: Mode::Exclusive, expires_at: record.expires_at, lease_id })
+        Some(Ownership { holder: record.created_by?, mode: Mode::Exclusive, expires_at: record.expires_at, lease_id })
     };
     names.iter().filter_map(|name| master.records.get(name.as_str())).find_map(ownership)
 }

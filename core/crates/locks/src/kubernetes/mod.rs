@@ -60,7 +60,7 @@ impl LockProtocol for KubernetesConfig {
         self.expiry_basis == ExpiryBasis::RenewTime
     }
 
-    /// The last observed Lease stays.
+    /// Ends the term, but keeps the last observed Lease.
     fn clear_hold(state: &mut ElectionState) {
         state.term = None;
     }

@@ -53,10 +53,12 @@ macro_rules! forward {
 
 impl<H: Hasher> Hasher for RelativeHasher<H> {
     fn write_u128(&mut self, pair: u128) {
+        // The high half is the origin and the low half the value. Pairs of another origin are left for the next hasher.
         let distance = (pair as i64).saturating_sub(self.current);
         match self.origin {
             origin if pair >> u64::BITS != origin as u128 => self.hasher.write_u128(pair),
             HashOrigin::MonotonicClock | HashOrigin::WallClock => self.hasher.write_i64(distance),
+            // A request is hashed as its age, the number of requests since.
             HashOrigin::NextRequest => HashMark::Request((-distance) as u32).hash(&mut self.hasher),
         }
     }

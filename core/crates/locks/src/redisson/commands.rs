@@ -39,7 +39,8 @@ pub(super) struct RequestContext {
     pub release_number: u32,
 }
 
-/// The TTL of the unlock latch. It covers four attempts, each with a 3 s timeout and a 1 s retry delay.
+/// The TTL of the unlock latch, a key that caches the result of a release so that resending it is safe. It covers four
+/// attempts, each with a 3 s timeout and a 1 s retry delay.
 const LATCH_MS: &str = "16000";
 
 /// The thread that takes the lock.
@@ -187,6 +188,7 @@ impl Config {
         format!("{}:{}-{}", self.related("redisson_unlock_latch"), self.identity.name, context.release_number)
     }
 
+    /// Returns the line that sends an operation in this flavor's file in `pseudocode`.
     fn source_line(&self, operation: Operation) -> CodeLocation {
         let [acquire, subscribe, release, renew, check] = match (self.flavor, self.role) {
             (Flavor::Reentrant, _) => [4, 5, 10, 13, 15],

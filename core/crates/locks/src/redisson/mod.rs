@@ -43,9 +43,9 @@ pub struct Redisson {
     config: Unhashed<Arc<Config>>,
     /// The number of restarts, which is part of the owner ID.
     incarnation: u32,
-    /// The number of releases so far, which gives each one a unique latch key.
+    /// The number of releases so far. It names the latch, a key in which the server caches the result of a release.
     releases: Unhashed<u32>,
-    /// The same number if the latch is in use. Otherwise the key is never written, and the number has no effect.
+    /// A copy of `releases` for the state hash. `None` if the latch is off, because the number then has no effect.
     latch: Option<u32>,
     state: State,
     /// The reentrancy depth as seen by the application.
@@ -125,6 +125,7 @@ impl Redisson {
 
     fn on_acquire_response(&mut self, cx: &mut Context, attempt: Attempt, response: &Response) {
         match response {
+            // The script returns nil or `[fencing token]` if it granted the lock, and otherwise the remaining TTL.
             Response::Reply(Reply::Nil) => self.on_granted(cx, attempt, None),
             Response::Reply(Reply::Array(items)) => match items.first().and_then(Reply::integer) {
                 Some(token) => self.on_granted(cx, attempt, u64::try_from(token).ok()),
@@ -282,6 +283,7 @@ impl Redisson {
         }
         self.registered = match (self.config.stop_watchdog_on, response) {
             (WatchdogStop::Unlock, _) => self.registered.saturating_sub(1),
+            // The release script returns 1 once the lock is free.
             (WatchdogStop::Free, Response::Reply(Reply::Integer(1))) => 0,
             (WatchdogStop::Free, _) => self.registered,
         };

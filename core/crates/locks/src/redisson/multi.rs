@@ -164,6 +164,7 @@ impl MultiLock {
             None if self.policy.negative_lease_bug => -1,
             _ => (until.0 - cx.now.0) / 1_000,
         };
+        // Like Redisson, take each child for twice the wait time at first, so that it lasts until the round is over.
         let lease_ms = self.policy.lease.map(|lease| if wait_ms == 0 { millis(lease) } else { 2 * wait_ms });
         for child in &mut self.children {
             child.acquired = false;
@@ -172,6 +173,7 @@ impl MultiLock {
         self.acquire_child(cx, Round { deadline, until, started_at: cx.now, lease_ms, contended: false }, 0);
     }
 
+    /// Starts to acquire the child at index `child`, unless the results so far already decide the round.
     fn acquire_child(&mut self, cx: &mut Context, round: Round, child: usize) {
         let acquired = self.children.iter().filter(|child| child.acquired).count();
         let possible = acquired + self.children.len() - child;
@@ -180,6 +182,7 @@ impl MultiLock {
         if has_failed && acquired == self.policy.needed {
             return self.apply_lease(cx, round);
         }
+        // A round without any wait time tries each child once, however long that takes.
         if round.until > round.started_at && round.until <= cx.now {
             return self.fail_round(cx, round);
         }
@@ -246,7 +249,7 @@ impl MultiLock {
         cx.emit(LockEvent::AcquireFailed { reason });
     }
 
-    /// Releases the children that satisfy `predicate`, and returns their number.
+    /// Releases the children that satisfy `predicate`. Returns their number, from which `state` builds the next state.
     fn release_children(
         &mut self,
         cx: &mut Context,

@@ -79,7 +79,9 @@ fn read_write_rule(params: &Params) -> HolderRule {
     let plain = field(&params.key, owner("", &[]));
     let reader = LeaseLayout { mode: Mode::Shared, expiry: Some(timeout), ..plain.clone() };
     let mut layouts = vec![field(&params.key, owner("", &[Piece::text(":write")])), reader];
-    layouts.extend((params.keyword("exclusive_lock") == Some("plain")).then_some(plain));
+    if params.keyword("exclusive_lock") == Some("plain") {
+        layouts.push(plain);
+    }
     HolderRule::Entries(EntryRule::new(layouts, &[]))
 }
 

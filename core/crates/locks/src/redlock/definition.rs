@@ -30,6 +30,7 @@ impl Cursor {
     }
 }
 
+/// Returns the values of the placeholders, apart from the variables, which differ by node.
 pub(super) fn bindings<'a>(lease: &'a Lease, cx: &Context) -> Bindings<'a> {
     Bindings {
         number: lease.number,

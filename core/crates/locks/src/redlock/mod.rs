@@ -4,6 +4,8 @@
 //! the lock and the validity time, `ttl - elapsed - drift`, is still positive *after* the replies arrive. Otherwise the
 //! client releases the key on all nodes, since a node may have set it even though its reply was lost.
 //!
+//! Every operation is a round, which sends one request to each node and counts the replies as votes.
+//!
 //! Real libraries deviate from this algorithm. The parameters in `spec.rs` model those deviations, and each library's
 //! preset selects them. A lock definition with `acquire, on a quorum` replaces the commands.
 //!
@@ -82,6 +84,7 @@ impl Redlock {
     fn finish_attempt(&mut self, cx: &mut Context, mut attempt: Attempt, round: QuorumRound) {
         if !round.has_quorum(&self.config) {
             if matches!(round.outcome, Some(CaseAction::Refused | CaseAction::ReleaseThenRefused)) {
+                // The definition says to give up, so leave no time for a retry.
                 attempt.deadline = WaitDeadline(Some(cx.now));
             }
             return self.roll_back(cx, attempt, round.failure_reason(&self.config), round);
@@ -95,7 +98,9 @@ impl Redlock {
                 return self.roll_back(cx, attempt, LockFailure::Expired, round);
             }
         }
-        if let Some(reason) = round.first_error.filter(|_| self.config.error_is_fatal) {
+        if self.config.error_is_fatal
+            && let Some(reason) = round.first_error
+        {
             // Models a library that throws an exception without releasing the keys.
             return cx.emit(LockEvent::AcquireFailed { reason });
         }

@@ -1,4 +1,6 @@
-//! Background renewal of a Redlock lease. `index` selects an entry in the client's stack of holds.
+//! Background renewal of a Redlock lease.
+//!
+//! A [`Hold`] is the client's record of a lock that it acquired. `index` selects one in [`Redlock::holds`].
 
 use locklab_history::time::Span;
 use locklab_history::{LockEvent, LockFailure};
@@ -40,8 +42,9 @@ impl Redlock {
         self.config.renew_before().is_some() && hold.renewal.running().is_some()
     }
 
+    /// Returns the hold's [loss deadline](Self::loss_deadline), unless a renewal in flight postpones it.
     pub(super) fn expiry_deadline(&self, hold: &Hold) -> Option<Instant> {
-        hold.expires_at.filter(|_| !self.awaits_renewal(hold))
+        if self.awaits_renewal(hold) { None } else { hold.expires_at }
     }
 
     /// Returns when to report the lock as lost, if the renewal policy tracks expiry.
@@ -86,7 +89,7 @@ impl Redlock {
         let policy = self.config.renewal.map(|settings| settings.on_failure);
         match (policy, &reason) {
             (Some(OnFailure::RetryUntilExpiry), LockFailure::NotHolder) if self.config.release_retries > 0 => {
-                // Such a library also retries a refused renewal, and reports the loss only after the last retry.
+                // A library that retries releases also retries a refused renewal, and only then reports the loss.
                 let retrying = Span(self.config.mean_retry_delay().0 * u64::from(self.config.release_retries));
                 let hold = &mut self.holds[index];
                 hold.expires_at = hold.expires_at.max(Some(cx.now + retrying));
@@ -94,6 +97,7 @@ impl Redlock {
             (Some(OnFailure::ReportLost), _) | (Some(OnFailure::RetryUntilExpiry), LockFailure::NotHolder) => {
                 self.mark_lost(cx, index)
             }
+            // A lock definition has no policy, and decides with its outcomes `lost` and `stop`.
             (_, LockFailure::NotHolder) if round.outcome == Some(CaseAction::Lost) => self.mark_lost(cx, index),
             _ if round.outcome == Some(CaseAction::Stop) => cx.emit(LockEvent::RenewFailed { reason }),
             _ => {
@@ -103,7 +107,7 @@ impl Redlock {
         }
     }
 
-    /// Plans the renewal after the acquire or renewal at `previous`, which has no `validity` if it failed.
+    /// Schedules the renewal that follows the acquire or renewal at `previous`. `validity` is `None` if that failed.
     pub(super) fn next_renewal(
         &self,
         cx: &Context,

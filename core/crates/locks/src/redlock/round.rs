@@ -1,4 +1,6 @@
 //! Tallies the responses to a command that is sent to several nodes.
+//!
+//! With a lock definition, each node runs a whole section instead of one command, and votes at the end of it.
 
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
@@ -32,7 +34,7 @@ pub(super) struct QuorumRound {
     /// The number of nodes that returned an error or did not reply.
     unknown: usize,
     pub first_error: Option<LockFailure>,
-    /// What a lock definition asks for if the round fails.
+    /// The outcome with which a lock definition failed, such as `retry`. If the nodes differ, the last variant wins.
     pub outcome: Option<CaseAction>,
 }
 
@@ -170,6 +172,7 @@ impl QuorumRound {
         let possible = config.node_count() - self.against - self.unknown;
         match config.wait_for {
             WaitFor::All => all_responded,
+            // This never ends on a tie. A rollback on only some nodes is exempt, since it may have no majority at all.
             WaitFor::Majority if self.nodes.len() == config.node_count() => {
                 self.has_quorum(config) || self.against + self.unknown >= config.quorum()
             }

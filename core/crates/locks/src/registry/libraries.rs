@@ -4,6 +4,7 @@ use super::metadata::metadata;
 use super::preset::Preset;
 use crate::ConnectionPolicy;
 
+/// Expands to the concatenated text of these files in `definitions`.
 macro_rules! definition {
     ($($name:literal),+) => {
         Some(concat!($(include_str!(concat!("definitions/", $name, ".lock"))),+))

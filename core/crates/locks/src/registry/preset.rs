@@ -83,6 +83,7 @@ fn override_default(spec: &mut LockSpec, name: &str, value: &str) {
         "retry" => spec.defaults.retry = span(),
         "jitter" => spec.defaults.jitter = span(),
         "timeout" => spec.defaults.timeout = (value != "forever").then(span),
+        // `per-client` is the only value that presets use.
         "token" => spec.defaults.token = TokenFormat::PerClient,
         specific => {
             let found = spec.parameters.iter_mut().find(|parameter| parameter.name == specific);

@@ -81,7 +81,7 @@ impl<P: LockProtocol> ServiceClient<P> {
         }
     }
 
-    /// Waits for the initial delay. It never grows.
+    /// Waits for the retry delay plus `jitter` microseconds. These locks have no exponential backoff.
     fn back_off(&mut self, cx: &mut Context, attempt: AcquireAttempt, reason: LockFailure, jitter: u32) {
         let params = &self.config.common().params;
         let at = cx.now + Backoff(params.retry).advance(params, jitter);

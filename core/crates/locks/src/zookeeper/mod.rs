@@ -180,6 +180,7 @@ fn on_listed(client: &mut ZooKeeperLock, cx: &mut Context, attempt: AcquireAttem
     let prefix = client.config.znode_prefix(attempt.number);
     let session = client.protocol_state.as_mut()?;
     let Some(rank) = names.iter().position(|name| name.starts_with(&prefix)) else {
+        // The client's znode is not in the queue, so create it again.
         session.data = QueuePosition::default();
         client.try_acquire(cx, attempt);
         return Some(());
@@ -187,6 +188,7 @@ fn on_listed(client: &mut ZooKeeperLock, cx: &mut Context, attempt: AcquireAttem
     let id = session.id;
     let path = client.config.path(&names[rank]);
     let znode = session.data.znode.get_or_insert_with(|| Znode { path: path.as_str().into(), czxid: None });
+    // A client without a predecessor holds the lock, but needs its znode's czxid, which is the fencing token.
     match (rank.checked_sub(1), znode.czxid) {
         (None, Some(_)) => on_queue_head(client, cx, attempt),
         (None, None) => {

@@ -1,4 +1,7 @@
-//! Runs a section from one command to the next.
+//! Runs a section of a lock definition, such as `acquire`, from one command to the next.
+//!
+//! The response to a command selects one of its line's cases, as in `-> OK: next, nil: retry`. Labels, `if` lines and
+//! assignments need no server, so they run at once. The result is a [`Step`], which the caller acts on.
 
 use std::sync::Arc;
 
@@ -11,10 +14,10 @@ use super::values::Values;
 use crate::dsl::{Assignment, CaseAction, DefinitionLine, FENCE, Part};
 use crate::machine::{Context, Response};
 
-/// A section that is running at one instant.
+/// What a section needs in order to advance by one step.
 pub(crate) struct Execution<'a> {
     pub program: &'a Program,
-    /// All values but the variables.
+    /// The values of all placeholders except the variables.
     pub bindings: Bindings<'a>,
     pub variables: &'a mut Variables,
 }
@@ -27,6 +30,7 @@ pub(crate) struct Step {
     pub reason: LockFailure,
     /// Whether a line on the way had the outcome `ignore`.
     pub ignored: bool,
+    /// The transaction in which to send the next command.
     pub transaction: Transaction,
 }
 
@@ -40,6 +44,7 @@ impl Execution<'_> {
 
     /// Handles the response to the line at `index`, which was sent in `transaction`, and runs up to the next command.
     pub fn resume(mut self, cx: &mut Context, index: u16, transaction: &Transaction, response: &Response) -> Step {
+        // This is the reply to `DISCARD` or `UNWATCH`, so the postponed outcome now takes effect.
         if let Transaction::Closing(closing) = transaction {
             return Step::new(closing.outcome, closing.reason.clone());
         }
@@ -49,11 +54,12 @@ impl Execution<'_> {
 
         let transaction = transaction.after(line, response);
         let sends_more = matches!(step.outcome, CaseAction::Goto(next) if self.program.line(next).is_command());
-        let Some(verb) = transaction.closing_verb().filter(|_| !sends_more) else {
-            return Step { transaction, ..step };
-        };
-        let closing = Closing { verb, outcome: step.outcome, reason: step.reason.clone() };
-        Step { outcome: CaseAction::Goto(index), transaction: Transaction::Closing(Arc::new(closing)), ..step }
+        if !sends_more && let Some(verb) = transaction.closing_verb() {
+            // The section stops inside a transaction. Postpone its outcome, and send `verb` as if it were this line.
+            let closing = Arc::new(Closing { verb, outcome: step.outcome, reason: step.reason.clone() });
+            return Step { outcome: CaseAction::Goto(index), transaction: Transaction::Closing(closing), ..step };
+        }
+        Step { transaction, ..step }
     }
 
     /// Applies the cases of the line at `index` to its response, and saves the reply.
@@ -61,8 +67,9 @@ impl Execution<'_> {
         let line = self.program.line(index);
         let matched = self.values(line).matching_case(response)?.map(|case| case.outcome);
         let rejection = rejection(line.section);
+        // `batch_end` is the index of the `EXEC`, for a `MULTI` and the commands that it queues.
         let step = match (matched, response.result(), line.batch_end) {
-            // The timeout of a wait is no failure of the server, and its end must not pass for a successful acquire.
+            // A timeout here is not an error. By default a final `await` retries, since `next` would mean "acquired".
             _ if line.is_await() => {
                 let is_last = index + 1 == self.program.definition.section(line.section).end;
                 let default = if line.cases.is_empty() && !is_last { CaseAction::Next } else { CaseAction::Retry };
@@ -73,10 +80,11 @@ impl Execution<'_> {
                 Step::new(CaseAction::Next, rejection)
             }
             (None, Ok(_), _) => Step::unhandled(line.section, unexpected()),
-            // A batching client has already sent the rest, and the server will reject its EXEC.
+            // A real client has already sent the rest of the batch, so continue. The server will reject the `EXEC`.
             (None, Err(LockFailure::Error(_)), Some(_)) if line.verb() != Some("MULTI") => {
                 Step::new(CaseAction::Next, rejection)
             }
+            // Any other failure in a batch counts as a failure of its `EXEC`.
             (None, Err(_), Some(exec)) => return self.handle(exec, response),
             // An acquire without a reply may have succeeded, so it is rolled back if the client can release then.
             (None, Err(reason @ (LockFailure::TimedOut | LockFailure::Disconnected)), None)
@@ -97,6 +105,7 @@ impl Execution<'_> {
         Ok(step.after(index, outcome))
     }
 
+    /// Runs labels, `if` lines and assignments, up to the next command, `await` or end of the section.
     fn run_to_command(&mut self, section: Section, mut step: Step) -> Result<Step, InvalidValue> {
         while let CaseAction::Goto(index) = step.outcome {
             if index == self.program.definition.section(section).end {
@@ -115,7 +124,7 @@ impl Execution<'_> {
                 self.save(line, &value);
             }
             let case = self.values(line).passed_test()?;
-            // If a validity check fails, the server has rejected nothing.
+            // A test of `{elapsed_ms}` checks the lease's validity, so a failure means "expired" rather than "held".
             if case.is_some() && step.reason == rejection(section) && line.uses(|part| *part == Part::ElapsedMillis) {
                 step.reason = LockFailure::Expired;
             }
@@ -124,13 +133,16 @@ impl Execution<'_> {
         Ok(step)
     }
 
+    /// Returns the value that an assignment gives its variable. In an `extend` step, the TTL is the requested one.
     fn compute(&self, line: &DefinitionLine, assignment: &Assignment) -> Result<Reply, InvalidValue> {
         let mut values = self.values(line);
         let current = line.binding.map_or(&Reply::Nil, |variable| values.bindings.variable(variable));
         if assignment.is_once && *current != Reply::Nil {
             return Ok(current.clone());
         }
-        if let Some(ttl) = values.bindings.extension.filter(|_| line.section == Section::Renew) {
+        if line.section == Section::Renew
+            && let Some(ttl) = values.bindings.extension
+        {
             values.bindings.ttl = ttl;
         }
         values.assigned(assignment)
@@ -140,6 +152,7 @@ impl Execution<'_> {
         Values { program: self.program, line, bindings: self.bindings.with(self.variables) }
     }
 
+    /// Returns whether `line` would set the fencing token to anything but a non-negative integer.
     fn is_invalid_fence(&self, line: &DefinitionLine, value: &Reply) -> bool {
         line.section == Section::Acquire
             && line.binding.is_some_and(|index| self.program.definition.variables[usize::from(index)] == FENCE)

@@ -1,5 +1,9 @@
 //! Runs a lock definition.
 //!
+//! An [`Acquisition`] has the owner token and the variables of one acquire call. The call makes one [`Attempt`] after
+//! another, each of which runs the `acquire` section, until one succeeds and becomes a [`Hold`]. Sections advance one
+//! command at a time: the `continue_*` methods take a [`Step`], and either send the next command or end the operation.
+//!
 //! One foreground operation (acquire, release or check) runs at a time, and each hold is renewed concurrently in the
 //! background. A release does not wait for an in-flight renewal. That renewal's reply is ignored, unless the
 //! definition renews `unconditionally`.
@@ -39,6 +43,7 @@ pub const MAX_RENEWALS: &str = "max_renewals";
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Interpreter {
     program: Unhashed<Arc<Program>>,
+    /// The sequence number of the latest acquisition.
     acquisitions: u32,
     state: State,
     /// A stack with the innermost hold last. Unless the definition is reentrant, a nested acquire competes with the
@@ -97,6 +102,7 @@ impl Interpreter {
         }
     }
 
+    /// Runs an `await` line: reads a message that has already arrived, or else waits for one.
     fn start_wait(&mut self, cx: &mut Context, mut attempt: Attempt, line: u16) {
         if attempt.deadline.has_passed(cx.now) {
             return self.fail_acquire(cx, LockFailure::Held);
@@ -106,10 +112,12 @@ impl Interpreter {
         }
         let limit = WaitDeadline::after(cx.now, attempt.acquisition.wait_limit(cx, &self.program, line));
         let until = WaitDeadline(earliest([limit.0, attempt.deadline.0]));
+        // The next attempt sets this again, and until then it must not distinguish states.
         attempt.acquisition.lease_start = None;
         self.state = State::Awaiting { attempt, line, until };
     }
 
+    /// Continues after an `await` line. The lease has yet to be taken, so its clocks start again.
     fn finish_wait(&mut self, cx: &mut Context, mut attempt: Attempt, line: u16, response: &Response) {
         attempt.acquisition.start_attempt(cx, &self.program);
         self.abandon_renewal_transactions(cx);
@@ -149,6 +157,7 @@ impl Interpreter {
         attempt.acquisition.lease_start = None;
         self.state = State::ChoosingJitter(attempt, reason);
         if !cx.choose_jitter(&self.program.params) {
+            // The lock has no jitter, so no choice will arrive.
             self.on_choice(cx, 0);
         }
     }
@@ -286,6 +295,7 @@ impl StateMachine for Interpreter {
         self.abandon_renewal_transactions(cx);
         let Some(hold) = self.holds.pop_if(|hold| !hold.released) else { return self.release_without_hold(cx) };
         let acquisition = hold.acquisition.clone();
+        // The reply to an unconditional renewal will restart its timer, so the hold must outlive the release.
         if self.program.definition.renewal_mode == RenewalMode::Unconditional && is_renewing {
             self.holds.insert(0, Hold { released: true, ..hold });
         }
@@ -379,7 +389,10 @@ impl StateMachine for Interpreter {
     fn on_choice(&mut self, cx: &mut Context, jitter: u32) {
         let (mut attempt, reason) = match std::mem::take(&mut self.state) {
             State::ChoosingJitter(attempt, reason) => (attempt, reason),
-            state => return self.state = state,
+            state => {
+                self.state = state;
+                return;
+            }
         };
         let at = cx.now + attempt.backoff.advance(&self.program.params, jitter);
         if attempt.deadline.allows(at) {
@@ -398,6 +411,7 @@ impl StateMachine for Interpreter {
             State::BackingOff(_, at) => Some(*at),
         };
         let renewal = |hold: &Hold| hold.renewal.deadline(cx, |running| running.sent.request.timeout_at(timeout));
+        // A deferred renewal sets no timer, but one in flight can still time out.
         let active = self.holds.iter().filter(|hold| hold.renewal.running().is_some() || !self.defers_renewals());
         earliest(active.map(renewal).chain([foreground]))
     }

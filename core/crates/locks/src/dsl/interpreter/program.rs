@@ -1,4 +1,6 @@
-//! Renders a definition's commands.
+//! Renders a definition's commands by filling in placeholders: `GET {key}` becomes `GET lock`.
+//!
+//! For speed, constant arguments are rendered once per client, and most whole commands once per acquisition.
 
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -29,8 +31,10 @@ pub(crate) struct Program {
     pub max_renewals: Option<u32>,
     /// Whether the definition uses the client's wall clock.
     pub reads_clock: bool,
+    /// Whether the definition uses `{elapsed_ms}`.
     pub reads_elapsed: bool,
     pub uses_transactions: bool,
+    /// Whether the definition uses `{wait_s}`.
     reads_wait: bool,
 }
 
@@ -68,7 +72,10 @@ impl<'a> Bindings<'a> {
         self.variables.and_then(|variables| variables.get(usize::from(index))).unwrap_or(&Reply::Nil)
     }
 
-    /// Returns an element of a variable, or nil if the variable has no content, or `None` if it lacks this element.
+    /// Returns `{variable[position]}`, where a negative position counts from the end.
+    ///
+    /// The result is nil if the variable is nil, an error or an empty array. It is `None` if the position is out of
+    /// range, or the variable is a single value.
     pub fn element(self, variable: u8, position: i16) -> Option<&'a Reply> {
         match self.variable(variable) {
             Reply::Array(elements) if !elements.is_empty() => {
@@ -120,6 +127,7 @@ impl Program {
 
     /// Returns whether a renewal scheduled for `due` is so late that the lease has expired by the client's clock.
     pub fn lease_expired(&self, now: Instant, due: Instant, ttl: Span) -> bool {
+        // The lease began one interval before `due`.
         self.has_lease && self.renew_every(ttl).is_some_and(|interval| now.since(due) + interval >= ttl)
     }
 
@@ -150,7 +158,7 @@ impl Program {
         bindings.shared_token.map_or_else(|| self.token(bindings.number), str::to_owned)
     }
 
-    /// Returns the caller's wait limit if a command uses it. Otherwise it must not distinguish states.
+    /// Returns the caller's wait limit, or `None` if no line uses `{wait_s}`, so that it stays out of the state hash.
     pub fn bound_wait(&self, wait: Option<Span>) -> Option<Span> {
         wait.filter(|_| self.reads_wait)
     }

@@ -1,4 +1,6 @@
-//! Runs the `renew` section, for the watchdog or an `extend` step. `index` selects an entry in the stack of holds.
+//! Runs the `renew` section, when the watchdog's timer fires or the application asks to extend its lease.
+//!
+//! A hold is the client's record of a lock that it acquired. `index` selects one in [`Interpreter::holds`].
 
 use locklab_history::{LockEvent, LockFailure, Section};
 
@@ -9,7 +11,8 @@ use crate::dsl::{CaseAction, Part, RenewalMode};
 use crate::machine::{Context, Instant, Renewal, Response};
 
 impl Interpreter {
-    /// Returns whether a renewal that started now could mix its commands into a transaction, or the reverse.
+    /// Returns whether renewals must wait for the foreground operation, so that the commands of one do not end up in a
+    /// transaction of the other.
     pub(super) fn defers_renewals(&self) -> bool {
         self.program.uses_transactions && matches!(self.state, State::Running(..))
     }
@@ -29,7 +32,7 @@ impl Interpreter {
     pub(super) fn on_renewal_timer(&mut self, cx: &mut Context, index: usize) {
         let may_start = !self.defers_renewals();
         let hold = &mut self.holds[index];
-        if let Some(due) = hold.renewal.overdue(cx).filter(|_| may_start) {
+        if may_start && let Some(due) = hold.renewal.overdue(cx) {
             let stops_at_expiry = self.program.definition.renewal_mode == RenewalMode::UntilExpiry;
             if stops_at_expiry && self.program.lease_expired(cx.now, due, hold.acquisition.ttl) {
                 hold.renewal = Renewal::Off;
@@ -66,12 +69,14 @@ impl Interpreter {
         let Step { outcome, reason, ignored, transaction } = step;
         let event = match outcome {
             CaseAction::Goto(line) => {
+                // The TTL of an `extend` step applies only to this renewal, so it is set on a copy.
                 let mut acquisition = hold.acquisition.clone();
                 if let Some(ttl) = hold.acquisition.extension {
                     acquisition.set_ttl(ttl, &self.program);
                 }
                 let sent = acquisition.send(cx, &self.program, line, transaction);
-                return hold.renewal = Renewal::Running(RunningRenewal { sent, fired_at, ignored });
+                hold.renewal = Renewal::Running(RunningRenewal { sent, fired_at, ignored });
+                return;
             }
             CaseAction::Done => return self.finish_renewal(cx, index, fired_at, ignored),
             CaseAction::Lost => {
@@ -100,6 +105,7 @@ impl Interpreter {
                 hold.renewal = Renewal::Off;
             }
         }
+        // The outcome `ignore` suppresses the event, except for an `extend` step, whose caller is waiting for one.
         if (!ignored || extension.is_some()) && !hold.released {
             hold.acquisition.start_lease(fired_at, &self.program);
             cx.emit(LockEvent::Renewed { valid_for: self.valid_for(cx, extension.unwrap_or(ttl), fired_at) });

@@ -67,6 +67,7 @@ pub(super) struct SentLine {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Hold {
     pub acquisition: Acquisition,
+    /// Whether a renewal or a check has ended in `lost`.
     pub lost: bool,
     /// Whether the lock was released while an unconditional renewal was in flight, leaving its timer running.
     pub released: bool,
@@ -98,7 +99,7 @@ pub(super) struct Acquisition {
     /// The value of `{until_ms}` in wall-clock milliseconds, or 0 if the definition never reads the clock. It is
     /// hashed as an absolute time, because the server stores it as one.
     pub expires_at: i64,
-    /// The origin of `{elapsed_ms}`. `None` if the definition does not use it, so that it distinguishes no states.
+    /// The time from which `{elapsed_ms}` counts. `None` if the definition does not use it, to keep it out of the hash.
     pub lease_start: Option<Instant>,
     /// See [`Program::bound_wait`].
     pub wait: Option<Span>,
@@ -149,6 +150,7 @@ impl Acquisition {
         self.lease_start = program.reads_elapsed.then_some(at);
     }
 
+    /// Returns the values that the cached commands depend on.
     fn fixed_bindings(&self) -> Bindings<'_> {
         Bindings {
             number: self.number,
@@ -210,7 +212,7 @@ impl Acquisition {
         SentLine { line, request, transaction }
     }
 
-    /// Returns the limit of an `await`. The retry delay replaces one that would make a busy loop.
+    /// Returns the time limit of an `await`, if it has one. A limit that is not positive becomes the retry delay.
     pub fn wait_limit(&self, cx: &Context, program: &Program, line: u16) -> Option<Span> {
         let Some(Local::Await(Some(limit))) = &program.line(line).local else { return None };
         Some(match program.render(limit, self.bindings(cx)).parse::<u64>() {

@@ -21,7 +21,7 @@ pub(crate) enum Transaction {
     Closing(Arc<Closing>),
 }
 
-/// The command that closes a transaction, and the step that waits for its reply.
+/// The command that closes a transaction, and the section's result, which is postponed until that command's reply.
 #[derive(Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Closing {
     pub verb: &'static str,
@@ -65,7 +65,7 @@ impl Transaction {
         }
     }
 
-    /// Returns the command to send instead of the line's own.
+    /// Returns the `DISCARD` or `UNWATCH` to send instead of the line's own command, while closing.
     pub fn closing_command(&self) -> Option<Arc<Command>> {
         let Transaction::Closing(closing) = self else { return None };
         Some(Arc::new(Command::new([closing.verb])))

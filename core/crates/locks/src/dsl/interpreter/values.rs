@@ -1,4 +1,7 @@
-//! Evaluates patterns, tests and assignments, and finds the values that do not fit their use.
+//! Evaluates the reply patterns, `if` tests and assignments of one line of a lock definition.
+//!
+//! A value of the wrong type, such as an array in an argument or a word in `<`, is an [`InvalidValue`]. Nil is valid
+//! everywhere, and renders as empty text.
 
 use locklab_history::wire::Reply;
 use locklab_history::{InvalidValue, ValueUse};
@@ -23,7 +26,7 @@ impl<'a> Values<'a> {
         self.line.args.iter().flat_map(Template::parts).try_for_each(|part| self.check(part))
     }
 
-    /// Returns the case of a line without a command, if its test holds.
+    /// For a line without a command, returns its outcome's case, unless it is an `if` whose condition is false.
     pub fn passed_test(&self) -> Result<Option<&'a Case>, InvalidValue> {
         let Some(case) = self.line.cases.first() else { return Ok(None) };
         let [Pattern::Test(left, comparison, right)] = &case.patterns[..] else { return Ok(Some(case)) };
@@ -32,7 +35,8 @@ impl<'a> Values<'a> {
 
     /// Returns the first case that matches `response`.
     ///
-    /// A reply that a comparison cannot use is an error, unless a later pattern expects it. `*` expects nothing.
+    /// A reply of the wrong type for a pattern is an error, unless a later pattern other than `*` matches it. So the
+    /// reply `busy` is valid for `>0: next, "busy": retry`, but not for `>0: next, *: retry`.
     pub fn matching_case(&self, response: &Response) -> Result<Option<&'a Case>, InvalidValue> {
         let mut invalid = None;
         for case in &self.line.cases {
@@ -49,7 +53,7 @@ impl<'a> Values<'a> {
 
     /// Computes the value of an assignment.
     pub fn assigned(&self, assignment: &Assignment) -> Result<Reply, InvalidValue> {
-        // A copy may be an array.
+        // `a = {b}` copies the value instead of rendering it, so it also works for an array.
         if let ([part @ (Part::Variable(_) | Part::Element(..))], None) =
             (assignment.value.parts(), &assignment.separator)
         {
@@ -113,7 +117,7 @@ impl<'a> Values<'a> {
         Ok(self.program.render(template, self.bindings))
     }
 
-    /// Checks that a part has a text, or is nil.
+    /// Checks that a part can be rendered: it is not an array, a missing element or invalid arithmetic.
     fn check(&self, part: &Part) -> Result<(), InvalidValue> {
         let Part::Arithmetic(expression) = part else {
             return match self.stored(part)? {
@@ -124,6 +128,7 @@ impl<'a> Values<'a> {
         if !self.program.value(part, self.bindings).is_empty() {
             return Ok(());
         }
+        // The arithmetic has no result. That is valid if an operand is nil, but not after an overflow or division by 0.
         let mut operands = Vec::new();
         for operand in expression.operands() {
             self.check(operand)?;

@@ -1,4 +1,8 @@
 //! Proposes layouts for the entries that the experiments have shown to be the lease.
+//!
+//! An [`Entry`] is a string key, a hash field or a member, as one acquire stored it. A [`LeaseLayout`] generalizes it
+//! into patterns that also match other acquires, and says when the lease ends. For a key `lock` whose value is a
+//! timestamp, one candidate lasts as long as the key, and another until that time. The caller tries them in order.
 
 use std::sync::Arc;
 
@@ -53,7 +57,7 @@ impl<'a> Sample<'a> {
 
     /// Returns patterns for the keys that have a part in the lease.
     pub fn lease_keys(&self) -> impl Iterator<Item = StringPattern> {
-        let parts = self.acquisition.changes.iter().filter(|(role, _)| *role < Role::Undecided);
+        let parts = self.acquisition.changes.iter().filter(|(role, _)| !matches!(role, Role::Undecided | Role::Side));
         parts.map(|(_, change)| self.shape(&change.key))
     }
 
@@ -70,13 +74,15 @@ impl<'a> Sample<'a> {
         lines.collect()
     }
 
-    /// Returns the candidates that agree with the declaration.
+    /// Returns the candidates that agree with the declaration, best first.
     pub fn layouts(&self, declared: &DeclaredLayout) -> impl Iterator<Item = LeaseLayout> {
+        // A declared lease replaces the stored entries. If the acquire stored none, assume the lock's own key.
         let given = declared.lease.clone().or(self.entries.is_empty().then(|| EntryPattern::string(self.lock_key)));
         let entries = if given.is_some() { &[] } else { &self.entries[..] };
         let given = given.into_iter().flat_map(move |lease| self.with_expiries(lease, None, declared));
         let layouts =
             given.chain(entries.iter().flat_map(move |(role, entry)| self.layouts_of(*role, *entry, declared)));
+        // Where one key can have several matching entries, they may also be a queue whose head holds the lock.
         let queues = layouts.clone().filter(|layout| !layout.lease.has_fixed_name());
         layouts.chain(queues.map(move |layout| LeaseLayout { queue: Some(self.permits), ..layout })).take(MAX_LAYOUTS)
     }
@@ -84,11 +90,11 @@ impl<'a> Sample<'a> {
     /// Returns the layouts in which `entry` stands for the lease.
     fn layouts_of(&self, role: Role, entry: Entry<'_>, declared: &DeclaredLayout) -> Vec<LeaseLayout> {
         let layouts = self.leases(entry).into_iter().flat_map(|lease| self.with_expiries(lease, Some(entry), declared));
-        let takes_permit =
-            self.acquisition.changes.iter().any(|(role, change)| *role <= Role::Exclusion && change.existed());
+        let excludes = |role: &Role| matches!(role, Role::Leftover | Role::Owner | Role::Exclusion);
+        let takes_permit = self.acquisition.changes.iter().any(|(role, change)| excludes(role) && change.existed());
         match role {
-            Role::Leftover | Role::Owner | Role::Exclusion | Role::Receipt => layouts.collect(),
-            // A permit that was taken from a pool names no holder. The entry whose time brings it back does.
+            Role::Leftover | Role::Owner | Role::Exclusion | Role::OwnerInOtherKey => layouts.collect(),
+            // A permit taken from a pool says nothing about its holder, so use a side entry that says when it is due.
             Role::Side if takes_permit => layouts.filter(|layout| layout.lease.has_time()).collect(),
             Role::Side | Role::Undecided => Vec::new(),
         }
@@ -97,15 +103,20 @@ impl<'a> Sample<'a> {
     /// Returns the ways to read `entry` as a lease.
     fn leases(&self, entry: Entry<'_>) -> Vec<EntryPattern> {
         let named = StringPattern(vec![Piece::Any, Piece::Owner, Piece::Any]);
-        // The lease belongs to the last writer, to the client that it names, to its creator, or to whoever set a flag.
-        let mut values = vec![Some(StringPattern::any()), Some(named), None, Some(StringPattern::literal(entry.value))];
-        // A release may keep the owner's name, in another form.
+        // The pattern for the value decides who holds the lease.
+        let mut values = vec![
+            Some(StringPattern::any()),                // The client that last changed the value.
+            Some(named),                               // The client that the value names.
+            None,                                      // The client that created the entry.
+            Some(StringPattern::literal(entry.value)), // The client that set this value, such as a flag `1`.
+        ];
+        // A release may leave the owner's name in a value of another form, such as `A-1:done`. So try the exact form.
         let shape = self.shape(entry.value);
         if shape.0.contains(&Piece::Owner) {
             values.push(Some(shape));
         }
         if self.is_quorum {
-            // The nodes must agree on the token, but not on the rest of the value, such as the time of the write.
+            // Try `named` first: the nodes agree on the token, but maybe not on the rest, such as a timestamp.
             values.swap(0, 1);
         }
         let with_values =
@@ -113,7 +124,8 @@ impl<'a> Sample<'a> {
         self.places(entry).into_iter().flat_map(with_values).collect()
     }
 
-    /// Returns the layouts in which `lease` ends with its key, at a time that it contains, or at a time next to it.
+    /// Returns a layout for each way in which `lease` could end: with its key, at a time in its own entry, or at a time
+    /// in a separate entry. `own` is the entry that `lease` was derived from, if any.
     fn with_expiries(
         &self,
         lease: EntryPattern,
@@ -124,9 +136,11 @@ impl<'a> Sample<'a> {
         if declared.expiry.is_some() || lease.has_time() {
             return layouts;
         }
-        if let Some(entry) = own.filter(|_| lease.value == Some(StringPattern::any())) {
+        if let Some(entry) = own
+            && lease.value == Some(StringPattern::any())
+        {
             layouts.extend(self.with_times(&lease, entry).map(LeaseLayout::new));
-            // A release may leave the time in place, and clear a number next to it.
+            // A release may keep the time and clear a number in another entry. The lease then also needs that number.
             let others = self.entries.iter().map(|(_, other)| other).filter(|other| **other != entry);
             let numbers = others.filter(|other| other.value.parse::<u64>().is_ok());
             for place in numbers.filter_map(|other| self.places(*other).into_iter().next()) {
@@ -153,7 +167,7 @@ impl<'a> Sample<'a> {
         in_value.chain(names.into_iter().map(move |name| EntryPattern { name: Some(name), ..pattern.clone() }))
     }
 
-    /// Returns patterns for the key and name of `entry`.
+    /// Returns patterns for where `entry` is stored: its key and name, without its value.
     fn places(&self, entry: Entry<'_>) -> Vec<EntryPattern> {
         let names = entry.name.map_or(vec![None], |name| self.generalize(name).into_iter().map(Some).collect());
         // A key pattern must not match the keys of other locks.
@@ -164,7 +178,8 @@ impl<'a> Sample<'a> {
         .collect()
     }
 
-    /// Returns ever wider patterns for a text that may differ between acquisitions.
+    /// Returns patterns for a text that may differ between acquisitions, narrowest first. For `lock:by:A-1`, they are
+    /// the text itself, its [shape](Self::shape), `lock:by:A-*`, `lock:by:*`, `lock:*` and `*`.
     fn generalize(&self, text: &str) -> Vec<StringPattern> {
         let mut patterns = vec![StringPattern::literal(text), self.shape(text)];
         // A random token follows a fixed prefix, which ends at a separator and has no digits after the lock's name.
@@ -178,7 +193,7 @@ impl<'a> Sample<'a> {
         patterns
     }
 
-    /// Replaces the client names and numbers in `text` with wildcards.
+    /// Replaces the client names and numbers in `text` with wildcards: `lock:A-1` becomes `lock:<owner>-<number>`.
     fn shape(&self, text: &str) -> StringPattern {
         let mut pieces = Vec::new();
         let mut rest = text;
@@ -187,7 +202,7 @@ impl<'a> Sample<'a> {
                 Some(name) => (Piece::Owner, name.len()),
                 None if rest.starts_with(self.lock_key) => (Piece::text(self.lock_key), self.lock_key.len()),
                 None if char.is_ascii_digit() => (Piece::Number, digits(rest)),
-                None => (Piece::text(char), 0),
+                None => (Piece::text(char), char.len_utf8()),
             };
             pieces.push(piece);
             rest = &rest[length.max(char.len_utf8())..];
@@ -199,11 +214,15 @@ impl<'a> Sample<'a> {
     fn times(&self, text: &str) -> Vec<StringPattern> {
         let now = self.now as f64;
         let pattern = |(at, _): (usize, &str)| {
-            let before = Some(&text[..at]).filter(|before| !before.ends_with(|char: char| char.is_ascii_digit()))?;
+            let before = &text[..at];
+            if before.ends_with(|char: char| char.is_ascii_digit()) {
+                return None;
+            }
             let (number, after) = split_decimal(&text[at..])?;
+            // Seconds, milliseconds and microseconds differ by a factor of 1,000, so at most one fits this wide range.
             let is_recent = |unit: &i64| (0.9 * now..100.0 * now).contains(&(number * *unit as f64));
             let unit = [1_000_000, 1_000, 1].into_iter().find(is_recent)?;
-            // The members of a JSON object can come in any order, so a time is located by the member's name.
+            // Locate the time by the character before it or, in JSON, whose members have no order, by `"name":`.
             let member = before.rfind("\":").and_then(|end| before[..end].rfind('"'));
             let anchor = member.or(before.char_indices().next_back().map(|(at, _)| at));
             let prefix = anchor.into_iter().flat_map(|at| [Piece::Any, Piece::text(&before[at..])]);

@@ -1,6 +1,7 @@
-//! What one acquire changed in Redis, entry by entry, and the commands that undo it.
+//! What one acquire changed in Redis, and the commands that undo it.
+//!
+//! Changes are tracked for each [`Entry`]: a string key, a hash field or a member.
 
-use std::cmp::Ordering;
 use std::sync::Arc;
 
 use locklab_history::time::Time;
@@ -28,33 +29,39 @@ pub(super) struct Change {
     after: Option<Arc<Record>>,
 }
 
-/// The type of a key with plain members. A record does not tell the two apart.
+/// A guess at the Redis type of a [`RecordValue::List`], which stands for both lists and sets.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Members {
+pub(super) enum ListOrSet {
     List,
     Set,
 }
 
-/// Returns the changes of the first acquire of `client`, in order. On a quorum, one node stands for all.
+/// Returns the changes of the first acquire of `client`, in order. On a quorum, only the first node counts.
 pub(super) fn of_acquire(trial: &InferenceTrial, client: ClientId) -> Vec<Change> {
     let events = &trial.history.events;
-    let events = &events[..trial.entry_of(client).unwrap_or(events.len())];
+    let events = &events[..trial.first_entered(client).unwrap_or(events.len())];
     let mut changes: Vec<Change> = Vec::new();
     for (position, event) in events.iter().enumerate() {
         let EventKind::Key { node, key, record, by, .. } = &event.kind else { continue };
-        let is_copy = trial.history.header.uses_quorum() && changes.first().is_some_and(|first| first.node != *node);
-        if *by != Some(client) || is_copy {
+        let is_other_node =
+            trial.history.header.uses_quorum() && changes.first().is_some_and(|first| first.node != *node);
+        if *by != Some(client) || is_other_node {
             continue;
         }
+        // `previous` is the key before this event, and `before` is the key before the whole acquire.
         let previous = last_record(&events[..position], *node, key);
         let before = changes.iter().find(|known| known.key == *key).map_or(&previous, |known| &known.before).clone();
         for Entry { name, .. } in record.iter().chain(&previous).flat_map(|record| Entry::all(key, record)) {
             let old = values(&previous, name);
             let new = values(record, name);
-            let stored = new.last().filter(|_| new.len() >= old.len()).map(|value| (*value).to_owned());
+            if old == new {
+                continue;
+            }
+            let is_removal = new.len() < old.len();
+            let stored = if is_removal { None } else { new.last().map(|value| (*value).to_owned()) };
             if let Some(known) = changes.iter_mut().find(|known| known.key == *key && known.name.as_deref() == name) {
-                known.stored = stored.filter(|_| old != new).or(known.stored.take());
-            } else if old != new && changes.len() < MAX_ENTRIES {
+                known.stored = stored.or(known.stored.take());
+            } else if changes.len() < MAX_ENTRIES {
                 changes.push(Change {
                     node: *node,
                     key: key.clone(),
@@ -85,12 +92,12 @@ impl Change {
         !values(&self.before, self.name.as_deref()).is_empty()
     }
 
-    /// Returns whether the entry was as before the acquire after the last command of a run.
+    /// Returns whether, at the last reply of `trial`, the entry is back in its state from before the acquire.
     pub fn is_reverted_in(&self, trial: &InferenceTrial) -> bool {
         values(&self.final_record(trial), self.name.as_deref()) == values(&self.before, self.name.as_deref())
     }
 
-    /// Returns whether the clients of a run have left the whole key as the acquire did.
+    /// Returns whether, at the last reply of `trial`, the whole key is still as the acquire left it.
     pub fn is_untouched_in(&self, trial: &InferenceTrial) -> bool {
         self.after.is_some() && self.final_record(trial) == self.after
     }
@@ -107,36 +114,39 @@ impl Change {
         last_record(&events[..last_reply.unwrap_or(0)], self.node, &self.key)
     }
 
-    /// Returns the commands that restore the entry. Of the two for a plain member, one fails with `WRONGTYPE`.
+    /// Returns the commands that restore the entry.
     ///
-    /// `missing` is the type of a key with plain members that has to be created again.
-    pub fn undo(&self, missing: Members) -> Vec<Command> {
+    /// A member of a list or set gets a command for each type, one of which fails with `WRONGTYPE`. If the key no
+    /// longer exists, the first command creates it, and `recreate_as` says which comes first.
+    pub fn undo(&self, recreate_as: ListOrSet) -> Vec<Command> {
         let old = values(&self.before, self.name.as_deref());
         let new = values(&self.after, self.name.as_deref());
-        let Some(record) = self.before.as_ref().or(self.after.as_ref()).filter(|_| old != new) else {
+        if old == new {
             return Vec::new();
-        };
+        }
+        let Some(record) = self.before.as_ref().or(self.after.as_ref()) else { return Vec::new() };
         let key = &*self.key;
         let name = self.name.as_deref().unwrap_or_default();
-        let commands: &[&[&str]] = match (&record.value, new.len().cmp(&old.len())) {
-            (RecordValue::Text(_), Ordering::Greater) => &[&["DEL", key]],
-            (RecordValue::Fields(_), Ordering::Greater) => &[&["HDEL", key, name]],
-            (RecordValue::Scores(_), Ordering::Greater) => &[&["ZREM", key, name]],
-            (RecordValue::List(_), Ordering::Greater) => &[&["LREM", key, "1", name], &["SREM", key, name]],
-            (RecordValue::Text(_), _) => &[&["SET", key, old[0]]],
-            (RecordValue::Fields(_), _) => &[&["HSET", key, name, old[0]]],
-            (RecordValue::Scores(_), _) => &[&["ZADD", key, old[0], name]],
-            (RecordValue::List(_), _) if missing == Members::List => &[&["RPUSH", key, name], &["SADD", key, name]],
-            (RecordValue::List(_), _) => &[&["SADD", key, name], &["RPUSH", key, name]],
+        let was_added = new.len() > old.len();
+        let commands: &[&[&str]] = match &record.value {
+            RecordValue::Text(_) if was_added => &[&["DEL", key]],
+            RecordValue::Fields(_) if was_added => &[&["HDEL", key, name]],
+            RecordValue::Scores(_) if was_added => &[&["ZREM", key, name]],
+            RecordValue::List(_) if was_added => &[&["LREM", key, "1", name], &["SREM", key, name]],
+            RecordValue::Text(_) => &[&["SET", key, old[0]]],
+            RecordValue::Fields(_) => &[&["HSET", key, name, old[0]]],
+            RecordValue::Scores(_) => &[&["ZADD", key, old[0], name]],
+            RecordValue::List(_) if recreate_as == ListOrSet::List => &[&["RPUSH", key, name], &["SADD", key, name]],
+            RecordValue::List(_) => &[&["SADD", key, name], &["RPUSH", key, name]],
         };
         commands.iter().map(|args| Command::new(*args)).collect()
     }
 }
 
 /// Returns a key's record after `events`.
-fn last_record(events: &[Event], on: NodeId, name: &str) -> Option<Arc<Record>> {
+fn last_record(events: &[Event], on_node: NodeId, name: &str) -> Option<Arc<Record>> {
     events.iter().rev().find_map(|event| match &event.kind {
-        EventKind::Key { node, key, record, .. } if *node == on && **key == *name => Some(record.clone()),
+        EventKind::Key { node, key, record, .. } if *node == on_node && **key == *name => Some(record.clone()),
         _ => None,
     })?
 }

@@ -1,14 +1,16 @@
 //! Finds out which of an acquire's changes are the lease, by undoing them while the client holds the lock.
 //!
-//! A change is part of the lease if undoing it lets a rival in, or if the rival stays out until it too is undone. It
-//! identifies the owner if the holder's release fails without it. Everything else is side data.
+//! A [`Change`] is one key, field or member that the acquire wrote or removed, and the rival is a further client that
+//! wants the lock. A change is part of the lease if undoing it alone lets the rival in, or if it keeps the rival out
+//! when all others are undone. It identifies the owner if the release fails without it. Everything else is side data,
+//! such as a statistics counter.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use locklab_history::wire::{ClientId, Command, NodeId};
 use locklab_history::{ClientEvent, LockEvent};
 
-use super::change::{self, Change, Members};
+use super::change::{self, Change, ListOrSet};
 use super::trial::InferenceTrial;
 
 /// A command that an operator runs as soon as the holder has the lock.
@@ -42,7 +44,7 @@ pub(super) enum Role {
     /// It keeps rivals out.
     Exclusion,
     /// The release depends on it, but another key keeps rivals out.
-    Receipt,
+    OwnerInOtherKey,
     /// The experiments neither confirmed it nor ruled it out.
     Undecided,
     /// Undoing it made no difference.
@@ -63,18 +65,19 @@ impl Acquisition {
         (changes.len() <= 1).then_some(Acquisition { changes })
     }
 
-    /// Experiments on the acquire of `holder` in `control`, which is the run of [`Probe::Release`] with nothing undone.
+    /// Finds the role of each change that the acquire of `holder` made in `control`, a [`Probe::Release`] run in which
+    /// nothing was undone.
     ///
     /// # Errors
-    /// Returns the first error of `run`, which performs one experiment. For n changes, there are at most 3n + 5.
+    /// Returns the first error of `run`, which performs one experiment. n changes take at most 3n + 5 experiments.
     pub fn examine<E>(
         control: &InferenceTrial,
         holder: ClientId,
         run: &RunExperiment<'_, E>,
     ) -> Result<Acquisition, E> {
         let changes = change::of_acquire(control, holder);
-        let mut lab = Lab { control, holder, run, changes: &changes, missing: Members::List, known: BTreeMap::new() };
-        let roles = lab.roles()?;
+        let (recreate_as, known) = (ListOrSet::List, BTreeMap::new());
+        let roles = Experiments { control, holder, run, changes: &changes, recreate_as, known }.roles()?;
         Ok(Acquisition { changes: roles.into_iter().zip(changes).collect() })
     }
 }
@@ -82,44 +85,55 @@ impl Acquisition {
 /// A set of changes, by index.
 type Subset = BTreeSet<usize>;
 
-struct Lab<'a, E> {
+/// The experiments on one acquire. See [`Acquisition::examine`].
+struct Experiments<'a, E> {
     control: &'a InferenceTrial,
     holder: ClientId,
     run: &'a RunExperiment<'a, E>,
     changes: &'a [Change],
-    missing: Members,
+    /// The type to give a list or set that the acquire emptied, when undoing that.
+    recreate_as: ListOrSet,
     /// Whether the rival got in, for each experiment so far.
-    known: BTreeMap<(Subset, Members), bool>,
+    known: BTreeMap<(Subset, ListOrSet), bool>,
 }
 
-impl<E> Lab<'_, E> {
+impl<E> Experiments<'_, E> {
     fn roles(&mut self) -> Result<Vec<Role>, E> {
-        let has_entered = self.control.entry_of(self.holder).is_some();
+        let has_entered = self.control.first_entered(self.holder).is_some();
         let needed = if has_entered { self.needed_by_release()? } else { Subset::new() };
-        let (lease, is_settled) = if has_entered && !self.admits_rival(Subset::new())? {
+        let keeps_rival_out = has_entered && !self.admits_rival(Subset::new())?;
+        // The result is conclusive if undoing the whole lease lets the rival in or, for a guess, if it is in one key.
+        let (lease, is_conclusive) = if keeps_rival_out {
             let excluding = self.excluding()?;
             (excluding.clone(), self.admits_rival(excluding)?)
         } else {
             let intended = self.intended(&needed);
             (intended.clone(), self.keys(&intended).len() <= 1)
         };
-        let leftovers = if has_entered && is_settled { self.leftovers(&lease)? } else { Subset::new() };
-        let keys = self.keys(&lease);
-        let roles = self.changes.iter().enumerate().map(|(index, change)| match needed.contains(&index) {
-            _ if !is_settled => Role::Undecided,
-            _ if leftovers.contains(&index) => Role::Leftover,
-            true if keys.contains(&*change.key) => Role::Owner,
-            true => Role::Receipt,
-            false if lease.contains(&index) => Role::Exclusion,
-            false => Role::Side,
+        if !is_conclusive {
+            return Ok(vec![Role::Undecided; self.changes.len()]);
+        }
+        let leftovers = if has_entered { self.leftovers(&lease)? } else { Subset::new() };
+        let lease_keys = self.keys(&lease);
+        let roles = self.changes.iter().enumerate().map(|(index, change)| {
+            if leftovers.contains(&index) {
+                Role::Leftover
+            } else if needed.contains(&index) {
+                if lease_keys.contains(&*change.key) { Role::Owner } else { Role::OwnerInOtherKey }
+            } else if lease.contains(&index) {
+                Role::Exclusion
+            } else {
+                Role::Side
+            }
         });
         Ok(roles.collect())
     }
 
     /// Returns the changes that are necessary or sufficient to keep the rival out.
     fn excluding(&mut self) -> Result<Subset, E> {
+        // Undoing everything should let the rival in. If not, a removed member may be back in the wrong type of key.
         if self.changes.iter().any(|change| change.stored.is_none()) && !self.admits_rival(self.all())? {
-            self.missing = Members::Set;
+            self.recreate_as = ListOrSet::Set;
         }
         let mut excluding = Subset::new();
         for index in self.all() {
@@ -134,7 +148,7 @@ impl<E> Lab<'_, E> {
 
     /// Returns the part of the `lease` that the release leaves alone, if that part is enough to keep the rival out.
     ///
-    /// A key with an expiry of its own does not count, because it is meant to stay, as a cooldown is.
+    /// A key counts only if it expires with the rest of the lease. Otherwise it is meant to stay, as a cooldown is.
     fn leftovers(&mut self, lease: &Subset) -> Result<Subset, E> {
         let untouched = lease & &self.select(|change| change.is_untouched_in(self.control));
         let expiries: Vec<_> = (lease - &untouched).into_iter().map(|index| self.changes[index].key_expiry()).collect();
@@ -142,8 +156,10 @@ impl<E> Lab<'_, E> {
         Ok(if left.is_empty() || self.admits_rival(&self.all() - &left)? { Subset::new() } else { left })
     }
 
-    /// Returns what a lock that excludes nobody, or admits nobody, treats as its lease: the changes that its release
-    /// has `needed`, of these the ones that it reverts, and of these the ones in the key that the user named.
+    /// Guesses the lease of a broken lock that lets everybody or nobody in, so that a rival reveals nothing.
+    ///
+    /// Narrows the changes to those `needed` by the release, then to those that it reverts, then to those in the lock's
+    /// own key. A step that would leave no change is skipped.
     fn intended(&self, needed: &Subset) -> Subset {
         let reverted = self.select(|change| change.is_reverted_in(self.control));
         let named = self.select(|change| self.control.history.header.locks.iter().any(|lock| lock.key == *change.key));
@@ -175,19 +191,21 @@ impl<E> Lab<'_, E> {
         trial.find(self.holder, |event| matches!(event, ClientEvent::Lock { event: LockEvent::Released, .. })).is_some()
     }
 
+    /// Returns whether, with these changes undone, the rival enters before any holder has left.
     fn admits_rival(&mut self, undone: Subset) -> Result<bool, E> {
-        if let Some(known) = self.known.get(&(undone.clone(), self.missing)) {
+        if let Some(known) = self.known.get(&(undone.clone(), self.recreate_as)) {
             return Ok(*known);
         }
         let trial = (self.run)(&self.undo(&undone), Probe::Rival)?;
         let rival = ClientId(trial.history.header.clients.len() as u16 - 1);
         let leaves = |id| trial.find(ClientId(id), |event| matches!(event, ClientEvent::Left { .. }));
         let first_release = (0..=self.holder.0).filter_map(leaves).min().unwrap_or(usize::MAX);
-        let is_admitted = trial.entry_of(rival).is_some_and(|entry| entry < first_release);
-        self.known.insert((undone, self.missing), is_admitted);
+        let is_admitted = trial.first_entered(rival).is_some_and(|entered| entered < first_release);
+        self.known.insert((undone, self.recreate_as), is_admitted);
         Ok(is_admitted)
     }
 
+    /// Returns the commands that undo these changes, on every node if the lock uses a quorum.
     fn undo(&self, undone: &Subset) -> Vec<Undo> {
         let header = &self.control.history.header;
         let kept_keys = self.keys(&(&self.all() - undone));
@@ -196,7 +214,7 @@ impl<E> Lab<'_, E> {
             // Deleting the key also works for a field or member whose name is different in every run.
             let is_whole_key = change.is_in_new_key() && !kept_keys.contains(&*change.key);
             let commands =
-                if is_whole_key { vec![Command::new(["DEL", &*change.key])] } else { change.undo(self.missing) };
+                if is_whole_key { vec![Command::new(["DEL", &*change.key])] } else { change.undo(self.recreate_as) };
             let nodes = (0..header.nodes.len() as u8).map(NodeId);
             for node in nodes.filter(|node| header.uses_quorum() || *node == change.node) {
                 all.extend(commands.iter().map(|command| Undo { node, command: command.clone() }));

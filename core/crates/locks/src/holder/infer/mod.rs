@@ -1,8 +1,11 @@
 //! Finds the layout of an unknown Redis lock from trial runs, without understanding its commands or scripts.
 //!
-//! An [`experiment`] shows which of the entries that an acquire stored are the lease. They suggest a few [`candidates`]
-//! for its owner and its end, and the first one that passes the [`self_check`] on all trials is the rule. A declared
-//! layout is simply the only candidate.
+//! A [`LeaseLayout`] says which entries (string keys, hash fields or members) are leases, who owns them and when they
+//! end. Inference has three steps:
+//!
+//! 1. [`experiment`] shows which of the entries that an acquire stored are the lease.
+//! 2. [`candidates`] proposes layouts for those entries. What the lock's definition declares is taken as given.
+//! 3. The first layout that passes the [`self_check`] on all trials becomes the rule.
 
 mod candidates;
 mod change;
@@ -25,6 +28,7 @@ use locklab_history::{
 };
 use locklab_i18n::Text;
 
+use super::pattern::MAX_STORED_TIME;
 use super::replay::{client_names, with_grants};
 use super::{EntryPattern, EntryRule, HolderRule, LeaseLayout, StringPattern};
 
@@ -50,6 +54,7 @@ pub fn infer_holder_rule(acquisition: &Acquisition, trials: &[InferenceTrial]) -
     let infer =
         |rule: &EntryRule| rule.with_inferred_layout(Mode::Exclusive, &DeclaredLayout::default(), acquisition, trials);
     let rule = match infer(&rule) {
+        // A lock on a quorum may use a different token on each node.
         Err(_) if rule.needed > 1 => infer(&EntryRule { has_token_per_node: true, ..rule }),
         inferred => inferred,
     };
@@ -63,7 +68,7 @@ impl Acquisition {
     }
 }
 
-/// Takes the clients' names from the trial that has the most.
+/// Combines the acquisition with the trial that has the most clients, so that all of their names are known.
 fn sample<'a>(acquisition: &'a Acquisition, trials: &'a [InferenceTrial]) -> Option<Sample<'a>> {
     Sample::new(acquisition, trials.iter().max_by_key(|trial| trial.history.header.clients.len())?)
 }
@@ -88,16 +93,19 @@ impl EntryRule {
         if declared.lease.is_none() && acquisition.changes.iter().any(|(role, _)| *role == Role::Undecided) {
             return Err(RuleMismatch::Undecided);
         }
-        let (mut closest, mut fallback) = (None, None);
+        // The number of trials that the best failing candidate passed, and its mismatch.
+        let mut closest = None;
+        // The first rule that passed, but whose stored time a client disregarded. Only another time can improve on it.
+        let mut fallback = None;
         for mut layout in sample.layouts(declared) {
             let has_time = layout.time_pattern().is_some();
             if fallback.is_some() && !has_time {
                 continue;
             }
             let measured = trials.iter().filter_map(|trial| expiry_offset(&layout, trial)).min();
-            let is_declared = declared.lease.iter().chain(&declared.expiry).any(EntryPattern::has_time);
-            // A stored time is merely informational unless a client took over on account of it.
-            if has_time && measured.is_none() && !is_declared {
+            let declares_time = declared.lease.iter().chain(&declared.expiry).any(EntryPattern::has_time);
+            // A stored time only counts as an expiry if it is declared, or a client took over while the key existed.
+            if has_time && measured.is_none() && !declares_time {
                 continue;
             }
             (layout.mode, layout.expiry_offset) = (mode, measured.unwrap_or(declared.expiry_offset));
@@ -107,7 +115,7 @@ impl EntryRule {
                 EntryRule { modes: modes(trial), ..rule.clone() }.check(trial).err().map(|mismatch| (passed, mismatch))
             };
             let Some((passed, mismatch)) = trials.iter().enumerate().find_map(failure) else {
-                // Of several stored times, the lock goes by the one that it never disregards.
+                // If the lock stores several times, prefer one before which no client took over.
                 if !has_time || !trials.iter().any(|trial| rule.shows_early_takeover(trial)) {
                     return Ok(rule);
                 }
@@ -162,7 +170,7 @@ impl EntryRule {
     }
 }
 
-/// Returns the mode in which each client entered. Those that never did are writers.
+/// Returns the mode in which each client entered the critical section, or `Exclusive` if it never did.
 fn modes(trial: &InferenceTrial) -> Vec<Option<Mode>> {
     let mut modes = vec![Some(Mode::Exclusive); trial.history.header.clients.len()];
     for event in &trial.history.events {
@@ -173,7 +181,9 @@ fn modes(trial: &InferenceTrial) -> Vec<Option<Mode>> {
     modes
 }
 
-/// If a client took over from a crashed holder before its key expired, returns how long after the stored time.
+/// Measures [`LeaseLayout::expiry_offset`]: the microseconds from the time that a holder stored to its lease's end.
+///
+/// Returns `None` unless the holder crashed and another client took over before the key with that time expired.
 fn expiry_offset(layout: &LeaseLayout, trial: &InferenceTrial) -> Option<i64> {
     let pattern = layout.time_pattern()?;
     let History { header, events } = &trial.history;
@@ -195,14 +205,15 @@ fn expiry_offset(layout: &LeaseLayout, trial: &InferenceTrial) -> Option<i64> {
         .filter_map(|(key, record)| Some((key, record.as_deref()?)))
         .filter(|(_, record)| record.expires_at.is_none_or(|expiry| expiry > takeover))
         .flat_map(|(key, record)| pattern.select(key, record, &names))
-        .filter_map(|(_, captures)| captures.time.filter(|time| (0..i64::MAX / 4).contains(time)))
+        .filter_map(|(_, captures)| captures.time.filter(|time| (0..MAX_STORED_TIME).contains(time)))
         .min()?;
     let since_stored = |at: Time| trial.epoch + at.0.cast_signed() - stored;
     if header.environment == Environment::Simulator {
-        // A simulated contender does not wait, so the lease had ended when it sent its first command.
+        // A simulated contender does not wait, so the lease had ended by its first command. Round down to whole ms.
         let attempt = after.iter().find(|event| matches!(event.kind, EventKind::Sent { .. }))?;
         return Some(since_stored(attempt.at).div_euclid(1_000) * 1_000);
     }
-    // A real waiter polls, so it is late. The stored time is either the start or the end of the lease.
+    // A real waiter polls, so its takeover is too late for a measurement. If it came a full TTL after the stored time,
+    // that time is the start of the lease. Otherwise it is the end.
     Some(header.ttl.map(|ttl| ttl.0.cast_signed()).filter(|ttl| *ttl <= since_stored(takeover)).unwrap_or(0))
 }

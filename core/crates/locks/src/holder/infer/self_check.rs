@@ -1,4 +1,6 @@
-//! Checks that the leases that a rule derives explain which clients the lock admitted and refused.
+//! Checks a candidate holder rule against a trial run.
+//!
+//! The rule derives leases from the server's data, and those must explain which clients the lock admitted and refused.
 //!
 //! The check judges the rule, not the lock. A broken lock must pass, so that its violations are reported: it may
 //! overwrite a lease, ignore a refusal, expire too early or never be released.
@@ -69,6 +71,7 @@ struct SelfCheck<'a> {
     permits: usize,
     clients: Vec<Client>,
     leases: ActiveLeases,
+    /// The current value of each key, by node.
     values: BTreeMap<(NodeId, &'a str), &'a RecordValue>,
 }
 
@@ -78,19 +81,20 @@ struct Client {
     stage: Stage,
     /// Whether it changed any data other than a TTL.
     wrote: bool,
-    /// Whether that included a key of the lease.
-    may_have_lease: bool,
+    /// Whether it changed a key that belongs to the lease.
+    wrote_lease_key: bool,
     /// Whether it was granted a lease, which may have expired since.
     granted: bool,
-    /// Whether that lease expired, or the client itself removed it. A very short one ends before the acquire returns.
+    /// Whether its lease expired, or it removed that lease itself. A very short lease ends before the acquire returns.
     expired: bool,
     entered_with_lease: bool,
-    /// The stage of the client whose lease it removed.
+    /// If it removed another client's lease, the stage of that client.
     displaced: Option<Stage>,
-    /// Whether it found no lease, although a holder had not released.
+    /// Whether the rule showed no lease when it began, although another client had entered and not released.
     found_free: bool,
 }
 
+/// Where a client is in relation to the critical section.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 enum Stage {
     #[default]
@@ -110,12 +114,13 @@ impl<'a> SelfCheck<'a> {
                 };
                 if let Some(by) = by {
                     self.client(*by).wrote |= changed;
-                    self.client(*by).may_have_lease |= changed && (self.is_lease_key)(key);
+                    self.client(*by).wrote_lease_key |= changed && (self.is_lease_key)(key);
                 }
             }
             EventKind::Grant { event: GrantEvent::Granted { holder, .. }, .. } => {
                 let Client { stage, displaced, .. } = *self.client(*holder);
                 self.client(*holder).granted = true;
+                // A client that has released the lock does not take another's lease.
                 require(stage != Stage::Released || displaced.is_none(), RuleMismatch::LeaseWithoutHolder)?;
             }
             EventKind::Grant { lock, event: GrantEvent::Ended { grant, reason, by } } => {
@@ -143,6 +148,7 @@ impl<'a> SelfCheck<'a> {
                 *self.client(id) = Client { found_free, ..Client::default() };
             }
             ClientEvent::Lock { event: LockEvent::Acquired { .. } | LockEvent::Reentered { .. }, .. } if is_inside => {
+                // A nested acquire must not make the lease disappear.
                 require(
                     !self.client(id).entered_with_lease || self.has_lease(Stage::Inside),
                     RuleMismatch::HolderWithoutLease,
@@ -168,21 +174,26 @@ impl<'a> SelfCheck<'a> {
         Ok(())
     }
 
+    /// Checks that the leases explain why a client was let into the critical section.
     fn check_admission(&mut self, id: ClientId, mode: Mode) -> Result<(), RuleMismatch> {
-        let Client { wrote, may_have_lease, granted, expired, displaced, .. } = *self.client(id);
+        let Client { wrote, wrote_lease_key, granted, expired, displaced, .. } = *self.client(id);
         let has_room = mode == Mode::Shared || self.count(Stage::Inside) < self.permits;
         let own: Vec<Mode> = self.leases.held_by(id).map(|lease| lease.mode).collect();
         if own.is_empty() {
-            // Without having written anything, the client has ignored a refusal, or the lock stores nothing.
-            let is_handed_over = self.count(Stage::Inside) == 0 && self.count(Stage::Released) > 0;
-            let wrote = if has_room { wrote } else { may_have_lease };
-            let is_explained = !wrote && (!is_handed_over || self.values.is_empty());
-            return require(is_explained || (granted && expired), RuleMismatch::HolderWithoutLease);
+            // Entering without a lease is plausible if the lease has already expired. It also is if the client stored
+            // nothing, because it ignored a refusal or the lock has no data. A refused client may write side data.
+            let has_stored = if has_room { wrote } else { wrote_lease_key };
+            let was_released = self.count(Stage::Inside) == 0 && self.count(Stage::Released) > 0;
+            let needs_no_lease = !has_stored && (!was_released || self.values.is_empty());
+            return require(needs_no_lease || (granted && expired), RuleMismatch::HolderWithoutLease);
         }
+        // An acquire gives the client one lease, in the mode in which it entered.
         require(own == [mode] || !granted, RuleMismatch::LeaseWithoutHolder)?;
+        // If there is room for both, the client does not replace the lease of a holder.
         require(!(has_room && displaced == Some(Stage::Inside)), RuleMismatch::HolderWithoutLease)?;
-        let is_outlived = |stage| displaced == Some(stage) || self.has_lease(stage);
-        require(!is_outlived(Stage::Released) && !is_outlived(Stage::Crashed), RuleMismatch::UnseenExpiry)
+        // The lease of a client that released or crashed must have ended before this one took the lock.
+        let kept_lease = |stage| displaced == Some(stage) || self.has_lease(stage);
+        require(!kept_lease(Stage::Released) && !kept_lease(Stage::Crashed), RuleMismatch::UnseenExpiry)
     }
 
     /// While the lock is full, the clients that wait for it have no lease.
@@ -193,6 +204,7 @@ impl<'a> SelfCheck<'a> {
         )
     }
 
+    /// Returns whether any client at this stage has a lease.
     fn has_lease(&self, stage: Stage) -> bool {
         self.leases.iter().any(|lease| self.stage(lease.holder) == stage)
     }

@@ -5,7 +5,8 @@ use locklab_history::{ClientEvent, EventKind, History};
 
 /// A recorded run with one lock, key changes, no grant events, and no faults other than the crash of holders.
 ///
-/// If a client enters after others have crashed or released, those must have had all the permits.
+/// Inference assumes that a client that enters after others have crashed or released needed one of their permits. So a
+/// trial of a semaphore must fill it first.
 #[derive(Clone, Debug)]
 pub struct InferenceTrial {
     /// The run.
@@ -15,15 +16,15 @@ pub struct InferenceTrial {
 }
 
 impl InferenceTrial {
-    /// Returns the position at which a client first entered the critical section.
-    pub fn entry_of(&self, client: ClientId) -> Option<usize> {
+    /// Returns the index of the event with which a client first entered the critical section.
+    pub fn first_entered(&self, client: ClientId) -> Option<usize> {
         self.find(client, |event| matches!(event, ClientEvent::Entered { .. }))
     }
 
-    /// Returns the position of a client's first event that satisfies `predicate`.
-    pub(super) fn find(&self, of: ClientId, predicate: impl Fn(&ClientEvent) -> bool) -> Option<usize> {
+    /// Returns the index of a client's first event that satisfies `predicate`.
+    pub(super) fn find(&self, id: ClientId, predicate: impl Fn(&ClientEvent) -> bool) -> Option<usize> {
         self.history.events.iter().position(
-            |event| matches!(&event.kind, EventKind::Client { client, event } if *client == of && predicate(event)),
+            |event| matches!(&event.kind, EventKind::Client { client, event } if *client == id && predicate(event)),
         )
     }
 }
