@@ -28,10 +28,11 @@ impl AxisMode {
     pub fn suited_to(scene: &Scene) -> AxisMode {
         let leases = scene.bars.iter().filter(|bar| bar.kind == BarKind::Lease);
         let changes: BTreeSet<Time> = leases.flat_map(|bar| [bar.from.time, bar.until.time]).collect();
+        // Times that are closer than 1/500 of the run look the same on a linear axis.
         let resolution = scene.end.0 / 500;
         let is_crowded = |at: Time| {
             let mut near = changes.range(Time(at.0.saturating_sub(resolution))..=Time(at.0.saturating_add(resolution)));
-            // A key outlives its TTL by a millisecond, which is of no interest.
+            // Ignore differences of up to 1 ms, because a key outlives its TTL by that much.
             near.any(|change| change.0.abs_diff(at.0) > 1_000)
         };
         let mut faults = scene.marks.iter().filter(|mark| mark.kind == MarkKind::Fault);
@@ -131,6 +132,7 @@ impl Axis {
         let next = self.knots.partition_point(|knot| knot.event <= point.event).max(1);
         let knot = self.knots[next - 1];
         match self.knots.get(next) {
+            // A linear axis has only its two end knots, and always interpolates.
             Some(_) if knot.event == point.event && self.knots.len() > 2 => self.scaled_x(knot),
             Some(following) => self.interpolate(point.time, knot, *following),
             None => self.scaled_x(knot),
@@ -214,7 +216,7 @@ fn gap_width(micros: u64) -> i64 {
     }
 }
 
-/// Returns `(event index, spacing after it)` for each event that gets a knot, in order.
+/// Returns `(event index, unscaled space after it)` for each event that gets a knot, in order.
 fn anchors(scene: &Scene) -> Vec<(u32, i64)> {
     let mut anchors: Vec<(u32, i64)> = Vec::new();
     let mut attached = BTreeSet::new();

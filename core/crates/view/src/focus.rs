@@ -1,4 +1,7 @@
-//! What a picture shows of the events that a sentence names, and the moment at which it shows them.
+//! Decides what a slide emphasizes in a timeline, and how far the run has advanced on that slide.
+//!
+//! A slide's sentence names some events, such as "B enters the critical section". Their [`Focus`] is the set of
+//! [`Element`]s that show them: here B's entry, its acquire command and its new lease.
 
 use std::collections::BTreeSet;
 
@@ -11,7 +14,7 @@ use crate::{
     Tone,
 };
 
-/// An interval that has just begun may grow to this fraction of the run, so that it can be seen from a distance.
+/// A slide may run on for up to 1/16 of the run, so that a bar that has just begun is long enough to see.
 const GROWTH_DIVISOR: u64 = 16;
 
 /// With more highlighted writes than this, none would stand out.
@@ -71,7 +74,7 @@ impl<'s> Focus<'s> {
         tones.filter_map(|tone| if let Tone::Client(client) = tone { Some(client) } else { None }).collect()
     }
 
-    /// Returns whether one of the events makes a violation evident.
+    /// Returns whether `violation` becomes [evident](Highlight::evident_at) at one of the events.
     pub fn reveals(&self, violation: &Highlight) -> bool {
         self.events.contains(&violation.evident_at(self.scene).event)
     }
@@ -82,9 +85,9 @@ impl<'s> Focus<'s> {
         self.events.last().map(after).unwrap_or_default()
     }
 
-    /// Returns the first point to hide: [`Focus::end`], or a little later if an interval begins there.
+    /// Returns the point at which the slide stops: [`Focus::end`], or a little later if a bar or message begins there.
     ///
-    /// It stays before the next fault, entry, exit, expiry and write, and before `limit`.
+    /// The point is before the next fault, entry, exit, expiry and write, and before `limit`.
     pub fn moment(&self, limit: Time) -> Point {
         let end = self.end();
         let growth = Span(self.scene.end.0 / GROWTH_DIVISOR);
@@ -145,7 +148,7 @@ impl<'s> Focus<'s> {
         self.events.contains(&bar.from.event) || has_notable_end && self.events.contains(&bar.until.event)
     }
 
-    /// Returns whether a bar or a message in focus is still too short to see at `now`, and goes on.
+    /// Returns whether a bar or a message in focus is in progress at `now`, but is still too short to see.
     ///
     /// The critical section of a client whose request is in focus counts too.
     fn begins_interval(&self, now: Time, growth: Span) -> bool {
@@ -185,8 +188,10 @@ impl<'s> Focus<'s> {
     }
 }
 
-/// Returns the events that a verdict rests on: the last writes up to the last damage, or else the first rejection, or
-/// else the last writes of the run.
+/// Returns the events to emphasize with a run's verdict.
+///
+/// If a violation involves the resource, these are the last writes up to the last such violation. Otherwise they are
+/// the first rejected request or, if there is none, the last writes of the run.
 pub fn decisive_events(scene: &Scene) -> Vec<u32> {
     let damage = scene.highlights.iter().filter(|violation| violation.involves_resource);
     let damage = damage.map(|violation| violation.evident_at(scene).event).max();
@@ -213,7 +218,8 @@ fn command_behind(scene: &Scene, mark: &Mark) -> Option<u32> {
     index.map(|index| index as u32)
 }
 
-/// Returns whether the event `next` only completes `cause`, or records what that did to a server or a crashed client.
+/// Returns whether the event `next` is an immediate effect of `cause`, such as its reply, a change on a server, or a
+/// crashed client's exit from the critical section.
 fn is_effect(scene: &Scene, cause: u32, next: u32) -> bool {
     let is_related = match scene.owners[next as usize] {
         owner if owner == scene.owners[cause as usize] => true,

@@ -24,7 +24,8 @@ impl Highlight {
 
     /// Returns the point at which an observer can tell that there is a violation.
     ///
-    /// That is its start, except for a wait: only its end shows that it was too long.
+    /// An overlap, an overrun or an instantaneous violation is evident at its start. Any other, such as a wait that is
+    /// too long, is evident only at its end.
     pub fn evident_at(&self, scene: &Scene) -> Point {
         if is_overlap(self.property) || self.from == self.until {
             return self.start(scene);
@@ -95,6 +96,7 @@ fn is_overlap(property: Property) -> bool {
 
 fn highlight(violation: &Violation, report: &Report, header: &Header) -> Highlight {
     let name = violation.property.violation();
+    // The exact duration for the description, and a rounded one for the label.
     let [duration, rounded] = match violation.duration() {
         _ if violation.property == Property::NoMissedRun => Default::default(),
         Some(span) if violation.until > violation.from => {

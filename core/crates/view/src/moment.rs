@@ -17,7 +17,7 @@ const MAX_CLAUSES: usize = 3;
 pub struct Moment {
     /// The indices of the events that the sentence names.
     pub events: Vec<u32>,
-    /// What happens, without a word about later events. It is Markdown, with the names of clients in bold.
+    /// Describes what happens, without revealing later events. It is Markdown, with the names of clients in bold.
     pub sentence: Text,
     /// Whether this moment settles the result. Exactly one does.
     pub is_decisive: bool,
@@ -42,6 +42,8 @@ pub fn key_moments(scene: &Scene) -> Vec<Moment> {
         clauses.entry(time).or_insert_with(|| vec![(event, tr!("the run shows a violation: {name}", name))]);
     }
     let rejected = scene.exchanges.iter().find(|exchange| exchange.target == ExchangeTarget::Write(Some(false)));
+    // The decisive moment is the first that exists of: a violation at the resource, a rejected write, any violation,
+    // and the last moment.
     let decisive = (violations.iter().find(|violation| violation.involves_resource).map(evident))
         .or(rejected.map(|exchange| exchange.anchor().time))
         .or(violations.iter().map(evident).min())
@@ -86,13 +88,14 @@ fn sentence(clauses: &Text) -> Text {
     tr!("{clauses}.", clauses = Text::new(english, chinese))
 }
 
+/// Returns a clause for each important mark, such as a fault or an expiry, unless it repeats an earlier one.
 fn marks(scene: &Scene) -> impl Iterator<Item = (Point, Text)> {
     let mut seen = BTreeSet::new();
     let marks = (0..).map(Element::Mark).zip(&scene.marks);
     let prominent =
         marks.filter(|(element, mark)| mark.kind == MarkKind::Recovery || !scene.outline.omitted.contains(element));
     let prominent = prominent.map(|(_, mark)| mark);
-    // All faults share one lane, so their labels tell them apart. That of a recovery does not say what has recovered.
+    // All faults share one lane, so compare labels too. Only a recovery's description says what has recovered.
     let first = prominent.filter(move |mark| {
         let subject = if mark.kind == MarkKind::Recovery { &mark.description } else { &mark.label };
         seen.insert((mark.lane, mark.kind, subject.english()))
@@ -103,6 +106,7 @@ fn marks(scene: &Scene) -> impl Iterator<Item = (Point, Text)> {
     })
 }
 
+/// Returns a clause for each client's first accepted write, third-party call and rejected request of each kind.
 fn accesses(scene: &Scene) -> impl Iterator<Item = (Point, Text)> {
     let mut seen = BTreeSet::new();
     scene.exchanges.iter().filter_map(move |exchange| {

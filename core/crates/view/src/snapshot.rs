@@ -77,7 +77,7 @@ pub enum Belief {
 pub struct NodeSnapshot {
     /// Its shard; see [`Header::shard_of`].
     pub shard: NodeId,
-    /// Whether it follows a master. A replaced master is neither until it learns of the failover.
+    /// Whether it follows a master. After a failover, this stays false for the old master until it is demoted.
     pub is_replica: bool,
     /// The stored records, by key. See [`Snapshot::remaining`] for their TTLs.
     pub records: Records,

@@ -1,4 +1,4 @@
-//! Playback steps.
+//! Divides a run into the steps by which the playback controls move.
 
 use locklab_i18n::Text;
 
@@ -39,7 +39,8 @@ pub fn steps(scene: &Scene) -> Vec<PlaybackStep> {
 /// Returns whether `event` only updates the state at the instant of the previous event.
 ///
 /// One change can take several events, such as the end of a lease and the removal of its key. A step includes them all,
-/// so that the state agrees with its description. A violation also includes a client that starts to wait or enters.
+/// so that the state agrees with its description. The step of a violation also includes minor events, entries into the
+/// critical section and the starts of waits.
 fn is_side_effect(scene: &Scene, event: usize, is_violation: bool) -> bool {
     let is_effect = match scene.owners.get(event) {
         Some(Element::Mark(index)) => {

@@ -1,4 +1,4 @@
-//! The contents of each machine's card.
+//! The contents of each machine's card: the box in the state diagram that shows its name and a few rows of state.
 
 use locklab_explain::names::{self, clock_offset};
 use locklab_history::time::{Short, Span};
@@ -112,6 +112,7 @@ impl Diagram<'_> {
         let value = record_value(record);
         let remaining = self.snapshot.remaining(record);
         let is_number = matches!(&record.value, RecordValue::Text(stored) if stored.parse::<i64>().is_ok());
+        // A counter, such as the source of fencing tokens, has no owner and no TTL to show.
         let is_counter = remaining.is_none() && !self.is_lock_key(key) && is_number;
         // A client can take over a key that another one created.
         let holders = if self.snapshot.is_master(id) { self.holders_of(key) } else { Vec::new() };

@@ -1,4 +1,6 @@
-//! Lays out and draws the diagram. All sizes are in the units of its view box.
+//! Lays out and draws the state diagram. All sizes are in the units of its view box.
+//!
+//! Each machine is a box, or [`Card`]. The cards form three tiers: servers, clients and the resource.
 
 use std::collections::BTreeMap;
 
@@ -20,6 +22,8 @@ const TITLE_HEIGHT: i64 = 22;
 const CARD_GAP: i64 = 6;
 const TIER_GAP: i64 = 42;
 const MAX_CARDS_PER_ROW: usize = 5;
+/// The maximum width of a card in each tier.
+const MAX_CARD_WIDTHS: [i64; 3] = [260, 176, 320];
 
 /// The height of a link between neighbouring servers above their cards. Longer links pass over shorter ones.
 const ARCH_HEIGHT: i64 = 12;
@@ -84,7 +88,7 @@ impl Diagram<'_> {
 /// Spreads each tier's cards over centered rows. Returns their frames and the total height.
 fn arrange(tiers: &[Vec<Card>; 3], mut y: i64) -> (BTreeMap<Machine, Frame>, i64) {
     let mut frames = BTreeMap::new();
-    for (cards, max_width) in tiers.iter().zip([260, 176, 320]).filter(|(cards, _)| !cards.is_empty()) {
+    for (cards, max_width) in tiers.iter().zip(MAX_CARD_WIDTHS).filter(|(cards, _)| !cards.is_empty()) {
         let per_row = cards.len().div_ceil(cards.len().div_ceil(MAX_CARDS_PER_ROW));
         let slot = WIDTH / per_row as i64;
         let (width, height) =
@@ -103,7 +107,7 @@ fn arrange(tiers: &[Vec<Card>; 3], mut y: i64) -> (BTreeMap<Machine, Frame>, i64
     (frames, y - TIER_GAP + 2)
 }
 
-/// Moves a client's `port` to the far side of its label, in the direction of the `other` end of the link.
+/// Moves `port`, where a link meets a client's card, past the message's label and towards the link's `other` end.
 fn past_label(client: Frame, port: (i64, i64), other: (i64, i64)) -> (i64, i64) {
     (client.x + client.width / 2, port.1 + (other.1 - port.1).signum() * (ROW_HEIGHT + 3))
 }
@@ -153,7 +157,9 @@ impl Painter {
 
     /// Draws a link between the facing edges of two cards, or as an arch if they are on one row.
     fn link(&mut self, link: &Link, from: Frame, to: Frame) {
+        // The height of the arch in levels, which grows with the distance. `None` for a straight link.
         let level = (from.y == to.y).then(|| ((from.x - to.x).abs() / from.width.max(1)).clamp(1, MAX_ARCH_LEVELS));
+        // The point at which the link meets `card`.
         let port = |card: Frame, other: Frame| {
             let (x, other_x) = (card.x + card.width / 2, other.x + other.width / 2);
             let offset = match level {

@@ -1,4 +1,6 @@
-//! The lines between machines: connections, replication, partitions and messages.
+//! The lines between machines in the state diagram: connections, replication, partitions and messages.
+//!
+//! Messages come from the scene's [`Exchange`]s, each of which is a request with its reply.
 
 use std::collections::BTreeMap;
 
@@ -117,7 +119,8 @@ impl Diagram<'_> {
         latest.into_values().filter(|(element, _)| focus.contains(*element)).map(|(_, exchange)| exchange).collect()
     }
 
-    /// Returns the request that the current step describes, after the resource request that led up to it in no time.
+    /// Returns the request that the current step describes. A server command is preceded by the last resource request
+    /// of the same instant, if any, so that a write is still visible beside the release that follows it.
     fn current_exchanges(&self) -> Vec<&Exchange> {
         let step = self.step.filter(|step| step.at.time == self.snapshot.at);
         let Some(Element::Exchange(index)) = step.and_then(|step| step.element) else { return Vec::new() };
@@ -141,11 +144,14 @@ impl Diagram<'_> {
             }
             _ => (exchange.label.clone(), Progress::Arrived),
         };
+        // In a picture with a focus, the copies of a request to a quorum share one label, such as `SET NX 3/5 OK`.
         let Some(fan) = exchange.fan.filter(|_| !self.focus.is_empty()) else {
             return self.message((exchange.client, exchange.server), exchange.tone, label, progress);
         };
-        // A node that cannot be reached already has a cut link, or is shown as down.
-        exchange.executed?;
+        if matches!(progress, Progress::Lost) {
+            // A node that cannot be reached already has a cut link, or is shown as down.
+            return None;
+        }
         // The nodes that refused get a gray arrow.
         let tone = if exchange.changed_key { exchange.tone } else { Tone::Plain };
         self.message((exchange.client, exchange.server), tone, self.scene.fans[fan as usize].label.clone(), progress)

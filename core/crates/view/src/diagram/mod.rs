@@ -45,7 +45,7 @@ impl Diagram<'_> {
         self.alarm().into_iter().chain([self.heading()]).chain(machines).chain(links).collect()
     }
 
-    /// Returns the clients that are in a critical section which should exclude each other.
+    /// Returns the clients that are violating mutual exclusion at this instant.
     fn concurrent_holders(&self) -> BTreeSet<ClientId> {
         let present = Point { time: self.snapshot.at, event: self.snapshot.events as u32 };
         let overlaps = self.scene.highlights.iter().filter(|highlight| highlight.is_overlap_at(self.scene, present));

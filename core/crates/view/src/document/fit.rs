@@ -1,8 +1,8 @@
 //! Shortens a document until it fits on a screen.
 //!
-//! Every shortenable part starts in its short form. The parts of each priority then take their full forms in document
-//! order, up to the first that does not fit. A timeline has some lines reserved meanwhile, and at the end also gets
-//! those that are left.
+//! Every [shortenable](Document::shortenable) part starts in its short form. For each priority, the parts are then
+//! expanded in document order until one does not fit. Timelines have a fixed allowance during this, and finally get
+//! the lines that are left over.
 
 use super::{Block, Document, Priority};
 
@@ -27,7 +27,7 @@ pub(super) fn fit(document: &Document, height: impl Fn(&Selection) -> usize) -> 
     let mut priorities = Vec::new();
     collect_priorities(document, &mut priorities);
 
-    // This also saves the hint about `-v`, so it can fit even if a selection with one short part does not.
+    // Try the full document first. It needs no hint about `-v`, so it can be shorter than one with a short part.
     let everything =
         Selection { document: select(document, &vec![true; priorities.len()]), timeline_lines: SCREEN_LINES };
     if height(&everything) <= SCREEN_LINES {

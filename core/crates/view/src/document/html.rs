@@ -17,7 +17,7 @@ const HEAD: &str = r#"<meta charset="utf-8">
 
 const STYLE: &str = concat!(include_str!("style.css"), include_str!("file.css"));
 
-/// The width of a finding's timeline on a phone, in pixels. One that scrolled would hide its violation.
+/// The width of a finding's timeline on a phone, in pixels. A wider one would scroll and hide the violation.
 const PHONE_TIMELINE_WIDTH: u32 = 340;
 
 /// How a report fits into the page around it.

@@ -9,7 +9,7 @@ use locklab_i18n::{Language, Localize, Text};
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Inline {
     pub(super) spans: Vec<Span>,
-    /// What a web page shows instead.
+    /// The spans that a web page shows instead, if its wording differs.
     web: Option<Vec<Span>>,
 }
 

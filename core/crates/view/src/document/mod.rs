@@ -8,10 +8,10 @@
 //!
 //! ```
 //! use locklab_i18n::Language;
-//! use locklab_view::document::{Document, Tone};
+//! use locklab_view::document::{Document, TextTone};
 //!
 //! let mut doc = Document::default();
-//! doc.title(Tone::Error.text("1 defect"));
+//! doc.title(TextTone::Error.text("1 defect"));
 //! doc.section("No expiry", |doc| doc.field("Fix", "Use `SET` with `PX`."));
 //! doc.section("Warnings", |_| {});
 //! assert_eq!(doc.markdown(Language::English), "# 1 defect\n\n## No expiry\n\n- **Fix**: Use `SET` with `PX`.\n");
@@ -203,8 +203,8 @@ impl Document {
         self.blocks.push(Block::Details { heading: heading.into(), body, is_open });
     }
 
-    /// Adds the details of a finding. On a web page, they begin with their first paragraph and their timelines, and
-    /// precede the lists of the enclosing section.
+    /// Adds a collapsible section for a finding, such as a defect. A web page moves the finding's first paragraph and
+    /// timelines to its top, and puts findings directly after the opening paragraphs of the enclosing section.
     pub fn finding(&mut self, heading: FindingHeading, is_open: bool, body: impl FnOnce(&mut Document)) {
         let body = self.nested(body);
         self.blocks.push(Block::Finding { heading, body, is_open });

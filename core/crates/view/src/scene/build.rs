@@ -1,4 +1,4 @@
-//! Builds a scene in one pass, assigning each event to a new or existing element.
+//! Builds a [`Scene`] in one pass, assigning each event to a new or existing [`Element`].
 
 use locklab_checker::IneffectiveFault;
 use locklab_history::{EndReason, Event, EventKind, History};
@@ -39,6 +39,8 @@ impl Builder<'_> {
     }
 
     fn add_event(&mut self, point: Point, event: &Event) -> Element {
+        // The key, grant, fault and clock events at the instant of a promotion decide which leases survive it. After
+        // the last of them, move the survivors to the new master's lane.
         let is_failover_effect = matches!(
             event.kind,
             EventKind::Key { .. } | EventKind::Grant { .. } | EventKind::Fault(_) | EventKind::Clock { .. }

@@ -1,4 +1,4 @@
-//! A scene under construction, with the operations that add its marks and bars.
+//! A scene under construction, with the operations that add its marks (instants) and bars (intervals).
 
 use std::collections::BTreeMap;
 
@@ -17,9 +17,11 @@ use super::{
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum BarKey {
     Waiting(ClientId, LockId),
+    /// The number is the critical section's `hold`.
     Section(ClientId, LockId, u32),
     Work(ClientId),
     Lease(LockId, GrantId),
+    /// A lock's key on one server. The number is the lock's index.
     Record(NodeId, u8),
     Fault(ActiveFault),
     Clock(Machine),
@@ -108,6 +110,7 @@ impl<'h> Builder<'h> {
         Element::Mark(self.scene.marks.len() as u32 - 1)
     }
 
+    /// Starts a bar, after ending any open bar with the same key.
     #[expect(clippy::too_many_arguments, reason = "one for each field of a bar")]
     pub(super) fn open(
         &mut self,

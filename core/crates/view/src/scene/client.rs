@@ -1,4 +1,4 @@
-//! Scene elements for client events.
+//! Turns client events into the bars (intervals) and marks (instants) of the client's lane.
 
 use locklab_explain::names;
 use locklab_history::time::{Rounded, Short, Span};
@@ -84,6 +84,7 @@ impl Builder<'_> {
             self.open(key, owner, row, BarKind::Section, tone, point, Text::same(&name), description);
         }
         let label = tr!("enters");
+        // A successful acquire and the entry that follows it share one mark.
         match self.acquired.remove(&(client, lock)) {
             Some(index) => {
                 let mark = &mut self.scene.marks[index as usize];
@@ -99,12 +100,13 @@ impl Builder<'_> {
 
     /// Returns the row of the client's lane for `lock`. Rows are assigned in order of first use.
     fn row(&mut self, client: ClientId, lock: LockId) -> u8 {
+        const LAST_ROW: usize = 7;
         let locks = self.rows.entry(client).or_default();
         let row = locks.iter().position(|known| *known == lock).unwrap_or(locks.len());
         if row == locks.len() {
             locks.push(lock);
         }
-        row.min(7) as u8
+        row.min(LAST_ROW) as u8
     }
 
     fn on_lock_event(&mut self, point: Point, client: ClientId, lock: LockId, event: &LockEvent) -> Element {

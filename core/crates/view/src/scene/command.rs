@@ -7,7 +7,7 @@ use locklab_history::{CodeLocation, Header};
 /// What a command does, apart from its keys and values.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum CommandKind {
-    /// `SET NX`, with the option that gives the key a TTL.
+    /// `SET NX`, with the option that gives the key a TTL, such as `PX`.
     SetNx(Option<&'static str>),
     SelectForUpdate,
     /// A script of the lock definition, whether it is sent as source or by its hash.

@@ -118,6 +118,7 @@ impl Builder<'_> {
     ) -> Element {
         let restart_boundary = self.exchanges.restart_boundary.get(&client).copied().unwrap_or(0);
         let existing = self.exchanges.by_request.get(&(client, request)).copied();
+        // If a server hosts the resource, the request already has an exchange as a command to that server.
         if let Some(index) = existing.filter(|index| *index >= restart_boundary) {
             self.redirect_to_resource(index, operation, cell);
             return Element::Exchange(index);

@@ -1,4 +1,4 @@
-//! Finds the exchange that a later event belongs to.
+//! Finds the exchange (a request with its reply) that a later event belongs to.
 
 use std::collections::BTreeMap;
 
@@ -9,6 +9,7 @@ use locklab_history::wire::{ClientId, NodeId, RequestId};
 #[derive(Default)]
 pub(super) struct Exchanges {
     pub(super) by_request: BTreeMap<(ClientId, RequestId), u32>,
+    /// The exchange that each server executed last, and the time of that.
     pub(super) last_by_node: BTreeMap<NodeId, (Time, u32)>,
     pub(super) last_by_client: BTreeMap<ClientId, (Time, u32)>,
     /// The number of exchanges at each client's last restart. Request ids are reused after a restart.

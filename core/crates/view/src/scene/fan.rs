@@ -18,7 +18,7 @@ pub struct Fan {
     pub label: Text,
 }
 
-/// Fills [`Scene::fans`]. Must run before folding, which can hide part of a fan.
+/// Fills [`Scene::fans`]. Must run before repetitions are folded, which can remove some copies of a request.
 ///
 /// A copy counts as OK if it changed a key and its reply was not lost. The reply itself cannot decide, because its
 /// meaning depends on the lock: nil is a failure for `SET NX` and a success for Redisson.
@@ -29,6 +29,7 @@ pub(super) fn group(scene: &mut Scene, history: &History) {
     }
     let kind =
         |exchange: &Exchange| command(history, exchange).map(|(command, at)| CommandKind::new(header, command, at));
+    // Only a kind of command that changes a key somewhere in the run gets an OK count.
     let writes: BTreeSet<_> = scene.exchanges.iter().filter(|exchange| exchange.changed_key).map(kind).collect();
     for members in copies(&scene.exchanges, history).into_iter().filter(|members| members.len() > 1) {
         let first @ Exchange { sent, label, .. } = &scene.exchanges[members[0]];

@@ -1,4 +1,4 @@
-//! Scene elements for faults and clock offsets.
+//! Turns faults and clock offsets into marks (instants), and into bars (intervals) for as long as they last.
 
 use locklab_explain::fault_wording::{FaultWording, pause_label};
 use locklab_explain::names;
@@ -76,7 +76,7 @@ impl Builder<'_> {
     }
 }
 
-/// Returns the lane, kind and label of the bar of the fault that `event` begins. `label` is that of the event's mark.
+/// Returns the lane, kind and label of the bar for `fault`, which `event` begins. `label` is the default label.
 fn bar(fault: ActiveFault, event: &FaultEvent, label: &Text) -> (LaneOwner, BarKind, Text) {
     match (fault, event) {
         (ActiveFault::Paused(client), FaultEvent::Paused { duration, .. }) => {
@@ -92,9 +92,10 @@ fn bar(fault: ActiveFault, event: &FaultEvent, label: &Text) -> (LaneOwner, BarK
 
 /// Assigns overlapping bars in the fault lane to separate rows.
 pub(super) fn assign_rows(scene: &mut Scene) {
+    const LAST_ROW: usize = 7;
     let mut free_from: Vec<Point> = Vec::new();
-    for bar in scene.bars.iter_mut().filter(|bar| bar.lane == LaneId(0)) {
-        let row = free_from.iter().position(|free| *free <= bar.from).unwrap_or(free_from.len()).min(7);
+    for bar in scene.bars.iter_mut().filter(|bar| bar.lane == LaneId::FAULTS) {
+        let row = free_from.iter().position(|free| *free <= bar.from).unwrap_or(free_from.len()).min(LAST_ROW);
         if row == free_from.len() {
             free_from.push(bar.until);
         }

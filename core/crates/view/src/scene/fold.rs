@@ -1,6 +1,6 @@
 //! Collapses repetitive client activity, such as polling and renewals.
 //!
-//! When a block of requests and marks repeats at least three times, the first occurrence is kept and the rest become
+//! When a block of a client's actions repeats at least three times, the first occurrence is kept and the rest become
 //! one [`Fold`]. A fold never includes an accepted write or crosses the start or end of a critical section.
 
 use locklab_history::time::{Short, Time};
@@ -94,16 +94,19 @@ fn items_by_client(scene: &Scene, history: &History) -> Vec<Vec<Item>> {
 /// Splits a client's actions into `[everything else, renewals]`, because polling and a watchdog repeat independently. A
 /// result goes with its request, and unfoldable items go in both streams.
 fn streams(items: &[Item], scene: &Scene) -> [Vec<Item>; 2] {
+    const OTHER: usize = 0;
+    const RENEWALS: usize = 1;
     let mut streams = [Vec::new(), Vec::new()];
-    let mut last = 0;
+    let mut last = OTHER;
     for item in items {
         let stream = match item.element {
             Element::Exchange(index) => {
-                last = usize::from(scene.exchanges[index as usize].target == ExchangeTarget::Service(Phase::Renew));
+                let is_renewal = scene.exchanges[index as usize].target == ExchangeTarget::Service(Phase::Renew);
+                last = if is_renewal { RENEWALS } else { OTHER };
                 last
             }
             Element::Mark(index) if is_outcome(&scene.marks[index as usize]) => last,
-            _ => 0,
+            _ => OTHER,
         };
         match item.signature {
             Some(_) => streams[stream].push(item.clone()),
@@ -154,7 +157,7 @@ fn repeats_at(items: &[Item], start: usize, block: usize) -> usize {
     1 + matching / block
 }
 
-/// Builds the fold for `folded`, or returns `None` if there is nothing to display.
+/// Builds the fold for `folded`, which repeats every `block` items. Returns `None` if there is nothing to display.
 fn summarize(scene: &Scene, folded: &[Item], block: usize) -> Option<Fold> {
     let requests: Vec<&Exchange> = folded
         .iter()
@@ -265,7 +268,7 @@ fn every(starts: impl Iterator<Item = Time>) -> Text {
     gap.map_or_else(Text::default, |span| tr!(", every {span}", span = Short(span)))
 }
 
-/// Returns what becomes of each element: its fold, or the `kept` element with its new index.
+/// Maps each old index to its new element: its fold, or else `kept(index among the unfolded elements)`.
 fn renumber(folded: &[Option<u32>], kept: fn(u32) -> Element) -> Vec<Element> {
     let mut kept = (0..).map(kept);
     folded.iter().filter_map(|fold| fold.map(Element::Fold).or_else(|| kept.next())).collect()

@@ -1,4 +1,6 @@
-//! Scene elements for leases and for lock keys on individual servers.
+//! Turns leases, and lock keys on individual servers, into bars (intervals) and marks (instants).
+//!
+//! A change that a client's command caused is usually attached to that command's exchange instead of getting a mark.
 
 use locklab_explain::names;
 use locklab_history::wire::{ClientId, LockId, NodeId};
@@ -74,7 +76,7 @@ impl Builder<'_> {
         }
     }
 
-    /// Returns the row of a new lease. Each lock has one, except that the holders of the only lock get one each.
+    /// Returns the row of a new lease. With several locks, each lock has a row. With one, each concurrent holder does.
     fn lease_row(&self, lock: LockId) -> u8 {
         const LAST_ROW: u8 = 3;
         if self.header.locks.len() > 1 {
@@ -125,8 +127,9 @@ impl Builder<'_> {
         let description = messages::key_changed(&names::node(self.header, node), key, change);
         let causing_exchange = self.exchanges.just_executed(point.time, node);
         self.changed_shard = self.header.shard_of(node);
-        let is_authoritative = self.lease_lane(LockId(0)) == owner;
-        if let (Some(lock), false) = (lock, is_authoritative) {
+        // The master's lane already shows the lease, so only other servers get a bar for the key.
+        let shows_leases = self.lease_lane(LockId(0)) == owner;
+        if !shows_leases && let Some(lock) = lock {
             let bar_key = BarKey::Record(node, lock as u8);
             if !matches!(change, KeyChange::Created | KeyChange::Changed) {
                 self.close(bar_key, point);
@@ -136,7 +139,7 @@ impl Builder<'_> {
                 let is_old_master = causing_exchange.is_some() && self.faults.has_other_master(node);
                 let kind = if is_old_master { BarKind::Lease } else { BarKind::Record };
                 self.open(bar_key, owner, lock as u8, kind, tone, point, Text::same(name), description.clone());
-                if let Some(bar) = self.scene.bars.last_mut().filter(|_| is_old_master) {
+                if is_old_master && let Some(bar) = self.scene.bars.last_mut() {
                     bar.note = tr!("from the old master");
                 }
             }
@@ -148,7 +151,7 @@ impl Builder<'_> {
                 Element::Exchange(exchange)
             }
             None => {
-                let prominence = if lock.is_some() && !is_authoritative && change != KeyChange::Changed {
+                let prominence = if lock.is_some() && !shows_leases && change != KeyChange::Changed {
                     Prominence::Normal
                 } else {
                     Prominence::Low

@@ -1,5 +1,8 @@
 //! The scene, a format-independent model of a timeline.
 //!
+//! A scene has one [`Lane`] per participant, and four kinds of [`Element`] on them: a [`Bar`] is an interval, a
+//! [`Mark`] is an instant, an [`Exchange`] is a request with its reply, and a [`Fold`] stands for repetitions.
+//!
 //! Every event belongs to exactly one element, so a viewer can map between events and the shapes that show them.
 
 mod build;
@@ -62,7 +65,7 @@ pub struct Scene {
     pub owners: Vec<Element>,
     /// The elements that an explanation cites as evidence, which an abridged timeline keeps.
     pub cited: Vec<Element>,
-    /// What the simple level of detail draws.
+    /// How the simplified timeline differs from the full one.
     pub outline: Outline,
     /// Whether the axis shows only round times, as in a lesson, even where it is not to scale.
     pub has_round_times: bool,
@@ -127,6 +130,11 @@ impl Scene {
 /// An index into [`Scene::lanes`].
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct LaneId(pub u16);
+
+impl LaneId {
+    /// The lane of injected faults, which is always the first.
+    pub(crate) const FAULTS: LaneId = LaneId(0);
+}
 
 /// A swimlane.
 #[derive(Clone, Debug, PartialEq, Eq)]

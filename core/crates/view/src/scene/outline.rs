@@ -1,4 +1,6 @@
-//! The outline of a run: its grants, faults, expiries and writes, in words that need no legend.
+//! The outline: a simplified timeline that shows only grants, faults, expiries and writes, with plain labels.
+//!
+//! It is stored as changes to the [`Element`]s of the full scene, and drawn for [`crate::svg::Detail::Simple`].
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,16 +16,16 @@ use super::command::CommandKind;
 use super::lanes::lane_owner;
 use super::{Bar, BarKind, Element, Exchange, ExchangeTarget, LaneId, Mark, MarkKind, Point, Prominence};
 
-/// What the simple level of detail draws of a scene.
+/// How the simplified timeline differs from the full scene.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Outline {
-    /// The elements that are left out, unless a sentence names them.
+    /// The elements that are left out, unless they are in [focus](crate::Focus).
     pub omitted: BTreeSet<Element>,
-    /// The labels that replace those of elements.
+    /// Plainer labels, such as "lock expires" for "expired".
     pub labels: BTreeMap<Element, Text>,
     /// The faults that are drawn on the lane of their machine instead of the fault lane.
     pub moved: BTreeMap<Element, LaneId>,
-    /// The lane of the lease behind each entry into the critical section that has one.
+    /// For each entry into the critical section with a valid lease, the lane of that lease.
     pub grants: BTreeMap<Element, LaneId>,
 }
 
@@ -46,6 +48,7 @@ impl Builder<'_> {
                 outline.omitted.insert(element);
             }
         }
+        // The latest lease of each client, keyed by the client's tone (its color), as the marks go by in order.
         let mut leases = BTreeMap::new();
         let mut bars = self.scene.bars.iter().filter(|bar| bar.kind == BarKind::Lease).peekable();
         for (element, mark) in (0..).map(Element::Mark).zip(&self.scene.marks) {
@@ -58,7 +61,7 @@ impl Builder<'_> {
         outline
     }
 
-    /// Words an accepted write to a register, whose value is only the name of the writer.
+    /// Returns the label of an accepted write to a register. It omits the value, which is only the writer's name.
     fn write_label(&self, exchange: &Exchange) -> Option<Text> {
         let EventKind::Effect(effect) = &self.history.events[exchange.executed?.event as usize].kind else {
             return None;
@@ -90,7 +93,7 @@ impl Builder<'_> {
         }
     }
 
-    /// `lease` is the valid lease of the mark's client, if it has one.
+    /// Omits, moves or relabels a mark. `lease` is the valid lease of the mark's client, if it has one.
     fn outline_mark(&self, outline: &mut Outline, element: Element, mark: &Mark, lease: Option<&Bar>) {
         let mut is_essential = mark.prominence == Prominence::High;
         let label = match (&self.history.events[mark.at.event as usize].kind, mark.kind) {

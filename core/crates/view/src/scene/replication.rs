@@ -41,6 +41,7 @@ pub(super) fn find(scene: &Scene, header: &Header) -> Vec<ReplicatedKey> {
     let mut replications = Vec::new();
     for (index, lease) in scene.bars.iter().enumerate().filter(|(_, bar)| bar.kind == BarKind::Lease && is_granted(bar))
     {
+        // The copies of this key are the holder's later bars for the same lock, up to its next grant.
         let same_holder = scene.bars[index + 1..].iter().filter(|bar| (bar.row, bar.tone) == (lease.row, lease.tone));
         let copies = same_holder.take_while(|bar| bar.kind != BarKind::Lease || !is_granted(bar));
         let lanes = (0..scene.lanes.len() as u16).map(LaneId);

@@ -1,4 +1,4 @@
-//! Decides which client actions count as repetitions of each other.
+//! Decides which client actions count as repetitions of each other, and so can be folded into one element.
 //!
 //! Signatures are computed from events, so rewording a label cannot change what is folded.
 
@@ -124,6 +124,7 @@ impl Content {
 }
 
 fn kind_and_key(header: &Header, command: &Command, location: Option<CodeLocation>) -> (CommandKind, String) {
+    // The first key of `EVAL script numkeys key ...` is at index 3.
     let key_index = if command.name().starts_with("EVAL") { 3 } else { 1 };
     (CommandKind::new(header, command, location), command.arg(key_index).unwrap_or_default().to_owned())
 }

@@ -1,11 +1,13 @@
-//! Rates the position of a label by how easily it could be taken for another event's.
+//! Rates a possible position of a label by how easily the label could be taken for another event's.
+//!
+//! A label's *anchor* is the x coordinate of its event. Its *neighbors* are the anchors of the events on either side.
 
 use super::geometry::{Line, Obstacles, Rect};
 
-/// A label that starts this soon after a neighbor's anchor seems to be that one's, in pixels.
+/// A label that starts within this many pixels after a neighbor seems to belong to that neighbor.
 const NEIGHBOR_REACH: i64 = 20;
 
-/// A line this close to the anchor does not separate it from its label, in pixels.
+/// A line within this many pixels of the anchor does not count as separating the anchor from its label.
 const CLEARANCE: i64 = 3;
 
 /// The x coordinates of what a label names, and of the nearest events whose labels share its rows.
@@ -16,16 +18,16 @@ pub(super) struct Anchor {
     pub next: Option<i64>,
 }
 
-/// What speaks against a position. Less is better, and the fields are in order of importance.
+/// The drawbacks of a position. The fields go from worst to mildest, so the best position sorts first.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Ambiguity {
-    /// It is on a neighbor's side, so that the labels would read in the wrong order.
+    /// The label is at or beyond a neighbor, so that the labels would read in the wrong order.
     pub is_out_of_order: bool,
     /// On the bar of a pause or an outage, the event would seem to happen during it.
     covers_fault: bool,
     /// A label on a slanted line reads as the name of that message.
     pub covers_slanted_line: bool,
-    /// Another event's line runs between it and the anchor.
+    /// Another event's line runs between the label and its anchor.
     pub is_detached: bool,
     pub covers_other_line: bool,
     covers_neighbor: bool,
@@ -62,7 +64,7 @@ impl Anchor {
 
 impl Ambiguity {
     /// Rates `rect`. The label of an interval has no anchor.
-    pub fn of(rect: Rect, anchor: Option<Anchor>, obstacles: &Obstacles, faults: &[Rect]) -> Ambiguity {
+    pub fn new(rect: Rect, anchor: Option<Anchor>, obstacles: &Obstacles, faults: &[Rect]) -> Ambiguity {
         let (own, others): (Vec<Line>, Vec<Line>) =
             obstacles.lines_across(rect).partition(|line| anchor.is_some_and(|anchor| anchor.owns(*line)));
         let mut neighbors = anchor.into_iter().flat_map(|anchor| [anchor.previous, anchor.next]).flatten();
@@ -90,7 +92,7 @@ mod tests {
         obstacles.add_line(((130, 0), (330, 100)));
         let anchor = Anchor { previous: Some(100), x: 130, next: None };
         let rate =
-            |left| Ambiguity::of(Rect { left, top: 4, right: left + 60, bottom: 18 }, Some(anchor), &obstacles, &[]);
+            |left| Ambiguity::new(Rect { left, top: 4, right: left + 60, bottom: 18 }, Some(anchor), &obstacles, &[]);
         assert!(rate(170) < rate(137) && rate(137) < rate(63));
     }
 }

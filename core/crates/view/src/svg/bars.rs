@@ -31,7 +31,7 @@ impl<'s> Renderer<'s> {
     fn bar(&mut self, element: Element, bar: &'s Bar, sections: &Sections) {
         let Some(bounds) = self.layout.bounds(bar.lane) else { return };
         let (from, until) = (self.x(bar.from), self.x(bar.until));
-        // Merge adjacent bars that are too narrow to see.
+        // Merge adjacent bars that are too narrow to see. The hugely negative gap keeps wider bars from merging.
         let gap = if until - from < 2 { 3 } else { i64::MIN / 4 };
         let empty = bar.from.time == bar.until.time && !matches!(bar.kind, BarKind::Section);
         // Dense timelines omit work bars within a critical section.
@@ -55,7 +55,7 @@ impl<'s> Renderer<'s> {
         if matches!(bar.kind, BarKind::Paused | BarKind::Down) {
             self.hatching.push(Rect { left: from, top: bounds.bars - 1, right: until, bottom: bounds.bars_end + 1 });
         }
-        // A dotted line does not stand out by itself, as other bars do.
+        // A wait is only a dotted line, so in focus it gets a label beside it to stand out.
         if let (BarKind::Waiting, Emphasis::Focus, Some(label)) =
             (bar.kind, self.emphasis, self.scene.outline.labels.get(&element))
         {
@@ -106,13 +106,14 @@ impl<'s> Renderer<'s> {
         rows.push(label_row(bar, bounds));
         self.label_within(priority, class, label, range, &rows);
         if self.is_simple() {
+            // Offer a second label, for use if the first does not fit in the bar.
             let fallbacks = self.labels.len();
             match priority {
                 Priority::Pill => self.label_beside(priority, class, label, range.0, &bounds.marker_rows()),
                 _ => self.label_within(priority, class, self.localize(&bar.label), range, &rows),
             }
             self.make_fallbacks(fallbacks);
-            // On what follows a short outage, the label would say that the server was down then.
+            // To the right of a short outage, the label would suggest that the server was still down.
             if bar.kind == BarKind::Down {
                 self.prefer_left_of(fallbacks, range.0);
             }

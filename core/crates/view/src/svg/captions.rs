@@ -1,4 +1,4 @@
-//! Wraps violation captions and arranges them in rows above the lanes.
+//! Wraps violation captions and arranges them in rows above the lanes, each over a bracket that spans its violation.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -48,6 +48,7 @@ pub(super) fn arrange(
 ) -> (BTreeMap<usize, Caption>, i64) {
     let last_x = i64::from(options.width) - 2;
     let mut seen = BTreeSet::new();
+    // Sorting these as `(is_repeat, index, range)` places the first violation of each property before any repeat.
     let mut visible = Vec::new();
     let highlights = scene.highlights.iter().enumerate();
     for (index, highlight) in highlights.filter(|(_, highlight)| options.detail.shows_violation(scene, highlight)) {
@@ -85,6 +86,7 @@ pub(super) fn arrange(
 /// Wraps `label` to `available` pixels, and returns the lines and their width.
 fn wrap_to(label: &str, available: i64) -> (Vec<String>, i64) {
     let width = |lines: &[String]| lines.iter().map(|line| text_width(line, LABEL_FONT_SIZE)).max().unwrap_or(0);
+    // Start with an upper bound of one column per 5 pixels, and narrow it until the lines fit.
     let (mut columns, mut lines) = (label.width().min(available.max(0) as usize / 5), vec![label.to_owned()]);
     while width(&lines) > available && columns > MIN_COLUMNS {
         columns -= 1;

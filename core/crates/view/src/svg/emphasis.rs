@@ -1,4 +1,7 @@
 //! Decides which elements are drawn at a level of detail, and which of them stand out.
+//!
+//! [`Detail::Simple`] draws only the scene's [`Outline`](crate::Outline). The elements in [`Focus`] are those that the
+//! current slide is about.
 
 use locklab_checker::Property;
 use locklab_history::Phase;
@@ -10,10 +13,10 @@ use crate::{Element, ExchangeTarget, Focus, Highlight, LaneId, LaneOwner, MarkKi
 /// How much a shape or a label stands out.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Emphasis {
-    /// The picture is about it.
+    /// In focus.
     Focus,
     Normal,
-    /// It is over, and the picture is about something else.
+    /// Dimmed, because it has ended and something else is in focus.
     Past,
 }
 
@@ -58,6 +61,8 @@ impl<'s> Renderer<'s> {
         self.options.detail == Detail::Simple
     }
 
+    /// Returns whether `element` is drawn. The simple level draws its outline, what is in focus, and the requests that
+    /// earlier slides mentioned.
     pub(super) fn is_drawn(&self, element: Element) -> bool {
         let is_named = |focus: &Focus| focus.contains(element) && !self.is_shown_as_grant(element, focus);
         !self.is_simple()
@@ -67,7 +72,7 @@ impl<'s> Renderer<'s> {
             || self.repeats_drawn_command(element)
     }
 
-    /// Returns whether `element` is a fold whose first occurrence is drawn, and would otherwise seem the only one.
+    /// Returns whether `element` stands for the repetitions of a drawn command, which would otherwise seem to run once.
     fn repeats_drawn_command(&self, element: Element) -> bool {
         let Element::Fold(index) = element else { return false };
         let fold = &self.scene.folds[index as usize];
@@ -77,7 +82,7 @@ impl<'s> Renderer<'s> {
         first.is_some_and(|index| self.is_drawn(Element::Exchange(index as u32)))
     }
 
-    /// Returns whether `element` is a command that led to a grant in `focus`, whose arrow takes its place.
+    /// Returns whether `element` is an acquire command whose grant is in `focus`. The grant's arrow replaces it.
     fn is_shown_as_grant(&self, element: Element, focus: &Focus) -> bool {
         let Element::Exchange(index) = element else { return false };
         let command = &self.scene.exchanges[index as usize];
@@ -91,12 +96,12 @@ impl<'s> Renderer<'s> {
         attempt.any(|(entry, _)| focus.contains(entry) && self.scene.outline.grants.contains_key(&entry))
     }
 
-    /// Returns the label of an element at this level of detail. `full` is its own.
+    /// Returns the label of an element at this level of detail. `full` is its label at the full level.
     pub(super) fn label_of(&self, element: Element, full: &'s Text) -> &'s str {
         self.localize(self.scene.outline.labels.get(&element).filter(|_| self.is_simple()).unwrap_or(full))
     }
 
-    /// Sets the emphasis of the following shapes and labels. Neither what still goes on nor a whole run is dimmed.
+    /// Sets the emphasis of the following shapes and labels. Nothing is dimmed in a picture of the whole run.
     pub(super) fn emphasize(&mut self, is_in_focus: bool, is_over: bool) {
         self.emphasis = if is_in_focus {
             Emphasis::Focus

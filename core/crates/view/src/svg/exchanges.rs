@@ -1,4 +1,7 @@
-//! Draws requests and replies as arrows. The arrows of a fan start at one point and share a label.
+//! Draws requests and replies as arrows.
+//!
+//! A [`Fan`](crate::Fan) is one request sent to several nodes: its arrows start at one point and share a label. A
+//! *stack* is one client's requests that are drawn on top of each other: they share a label that lists them in order.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -26,9 +29,8 @@ impl Renderer<'_> {
         self.out.open("g", &[("class", &if self.dense { "exchanges dense" } else { "exchanges" })]);
         let scene = self.scene;
         let mut labelled_fans = BTreeSet::new();
-        // Requests that are drawn on top of each other share a label, which lists them in order.
         let mut stacks: BTreeMap<_, Vec<usize>> = BTreeMap::new();
-        // The marker of a retry would otherwise cover that of the rejection before it.
+        // Draw rejections last, so that the marker of a retry cannot cover them.
         let mut exchanges: Vec<(usize, &Exchange)> = scene.exchanges.iter().enumerate().collect();
         exchanges.sort_by_key(|(_, exchange)| exchange.is_rejected());
         for (index, exchange) in exchanges {
@@ -42,7 +44,7 @@ impl Renderer<'_> {
                 stacks.entry((exchange.client, is_command, x)).or_default().push(index);
             }
         }
-        // The labels of one client's commands share its rows. Those of all resource requests share the resource's.
+        // Group the stacks whose labels compete for space: each client's commands, and (`None`) all resource requests.
         let mut rows: BTreeMap<Option<LaneId>, Vec<(i64, Vec<usize>)>> = BTreeMap::new();
         for ((client, is_command, x), mut stack) in stacks {
             stack.sort_unstable();
@@ -102,9 +104,10 @@ impl Renderer<'_> {
             (Some(_), Some(symbol)) => self.effect(symbol, (sent, start), (executed, end)),
         }
         let is_answered = self.has_happened(exchange.anchor()) && exchange.blocked_description.is_none();
-        // On its way, a reply points at the lanes in between, which misleads in a picture about their clients.
-        let is_subject = self.focus.is_empty() || self.focus.contains(element);
-        if let Some(due) = self.awaited_reply(exchange).filter(|_| is_answered && is_subject) {
+        // A reply in flight seems to point at the lanes that it crosses, so hide it if something else is in focus.
+        let shows_flight = self.focus.is_empty() || self.focus.contains(element);
+        let awaited = if is_answered && shows_flight { self.awaited_reply(exchange) } else { None };
+        if let Some(due) = awaited {
             self.in_flight("reply", (executed, end), (self.x_at(due), start));
         } else if exchange.executed.is_some() {
             let is_awaited = !self.has_happened(exchange.last());
@@ -120,7 +123,7 @@ impl Renderer<'_> {
         Some((sent, executed))
     }
 
-    /// Returns the time of arrival of a reply that takes time, unless the client has received it.
+    /// Returns the time at which a delayed reply will arrive, or `None` if it has arrived, is lost or takes no time.
     fn awaited_reply(&self, exchange: &Exchange) -> Option<Time> {
         match exchange.received {
             Some(at) => (!self.has_happened(at) && at.time > exchange.anchor().time).then_some(at.time),
@@ -194,6 +197,7 @@ impl Renderer<'_> {
             }
             parts.join(", ")
         };
+        // The alternative labels, longest first.
         let mut texts = vec![list(indices.iter().map(|index| self.exchange_label(*index)).collect())];
         if stack.len() > 1 {
             texts.push(list(stack.iter().map(|exchange| self.localize(&exchange.label).to_owned()).collect()));
@@ -220,6 +224,7 @@ impl Renderer<'_> {
         }
     }
 
+    /// Returns the label of a request, with its result unless the request or its reply is still in flight.
     fn exchange_label(&self, index: usize) -> String {
         let exchange = &self.scene.exchanges[index];
         let label = self.label_of(Element::Exchange(index as u32), &exchange.label);

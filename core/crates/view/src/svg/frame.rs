@@ -62,8 +62,9 @@ impl Renderer<'_> {
 
     /// Returns a summary of the run and its violations for screen readers.
     fn summary(&self) -> String {
-        let shown = self.scene.highlights.iter().filter(|_| self.options.present.is_none());
-        let violations: Vec<&str> = shown.map(|highlight| self.localize(&highlight.description)).collect();
+        // During playback, the summary must not reveal violations in advance.
+        let shown = if self.options.present.is_none() { &self.scene.highlights[..] } else { &[] };
+        let violations: Vec<&str> = shown.iter().map(|highlight| self.localize(&highlight.description)).collect();
         let end = self.scene.end;
         let count = self.scene.times.len() as u64;
         let overview =
@@ -169,6 +170,7 @@ impl Renderer<'_> {
         let (first, last) = (instant(first), instant(last));
         let end = self.axis.end();
         if self.options.axis == AxisMode::Linear {
+            // Use the smallest step of 1, 2 or 5 times a power of ten that keeps ticks `spacing` pixels apart.
             let spacing = if self.is_simple() { 100 } else { 56 };
             let min_step = (end.0 / (self.axis.width().max(spacing) / spacing).cast_unsigned()).max(1);
             let power = 10_u64.pow(min_step.ilog10());

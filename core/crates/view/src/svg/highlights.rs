@@ -80,19 +80,19 @@ impl Renderer<'_> {
         }
         match caption {
             Some(caption) if is_over => self.caption(caption, from, until),
-            // The full caption would give away how long the violation lasts.
+            // Playback is inside the violation. Show only its name, because the full caption reveals its duration.
             Some(caption) => {
                 let mut lines = vec![String::new(); caption.lines.len()];
                 lines[0] = self.localize(&highlight.property.violation()).to_owned();
                 let width = text_width(&lines[0], LABEL_FONT_SIZE);
-                // Keep it off the pointer, which the full caption may have had no room to avoid.
+                // If the full caption was placed across the start of the violation, move the name beside that start.
                 let fits = from + GAP + width <= i64::from(self.options.width);
                 let anchor = if fits { (from + GAP, "start") } else { ((from - GAP).max(width), "end") };
                 let is_in_the_way = caption.anchor.1 == "end" && caption.anchor.0 > from;
                 let anchor = if is_in_the_way { anchor } else { caption.anchor };
                 self.caption(&Caption { lines, anchor, ..*caption }, from, until);
             }
-            // A repetition has no room for a caption, and the shade of an instant is easy to miss.
+            // An instantaneous violation that got no caption is easy to miss, so point at it on each lane.
             None if until == from => lanes.iter().for_each(|bounds| self.pointer(from, bounds.top + 9)),
             None => {}
         }

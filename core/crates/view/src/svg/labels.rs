@@ -1,7 +1,8 @@
 //! Places labels after all shapes are drawn, so that no label touches a command's arrow or another label.
 //!
-//! A label without a free position is omitted, leaving only the tooltip. One that is in focus has a background,
-//! chooses first, and may cover a line.
+//! Each label has candidate positions, and takes the free one with the least [`Ambiguity`]. Without one it is omitted,
+//! leaving only the tooltip. Two kinds have a background: a *pill* names a pause, crash or outage, and a *callout*
+//! names an event in focus. Callouts choose first, and may cover a line.
 
 use super::Renderer;
 use super::ambiguity::{Ambiguity, Anchor};
@@ -14,7 +15,7 @@ use super::layout::LABEL_HEIGHT;
 pub(super) enum Priority {
     /// The label of a fault's bar. It has a background, so only it may be placed on hatching.
     Pill,
-    /// What is often the point of the picture: a rejection and, at the simple level, a fault or an expiry.
+    /// A rejection or, in a simplified timeline, a fault or an expiry. These are often the point of the picture.
     Highest,
     High,
     Normal,
@@ -27,7 +28,7 @@ pub(super) struct Label {
     emphasis: Emphasis,
     class: String,
     text: String,
-    /// What it names, unless it is inside an interval.
+    /// The position of its event, or `None` for a label inside a bar.
     anchor: Option<Anchor>,
     /// The possible positions, best first.
     candidates: Vec<Rect>,
@@ -38,12 +39,12 @@ pub(super) struct Label {
 }
 
 impl Label {
-    /// Returns whether it names an event in focus. The label of a bar stays as it is, because the bar stands out.
+    /// Returns whether it is drawn as a callout. An ordinary label inside a bar is not, because the bar stands out.
     fn is_callout(&self) -> bool {
         self.emphasis == Emphasis::Focus && (!self.is_inside() || self.priority == Priority::Pill)
     }
 
-    /// Returns whether it is inside an interval, and so has to wait until that has grown around it.
+    /// Returns whether it is inside a bar. During playback, it then appears only once the bar is long enough.
     fn is_inside(&self) -> bool {
         self.anchor.is_none()
     }
@@ -80,18 +81,18 @@ impl Renderer<'_> {
         self.request_label(priority, class, text, (width, Some(anchor)), positions.into_iter());
     }
 
-    /// Uses each label with this index or a later one only if the labels before it have no place.
+    /// Marks `labels[first..]` as fallbacks, each used only if the labels before it have no place.
     pub(super) fn make_fallbacks(&mut self, first: usize) {
         self.labels.iter_mut().skip(first).for_each(|label| label.is_fallback = true);
     }
 
-    /// Makes the labels that have this index or a later one try the positions to the left of `x` first.
+    /// Makes `labels[first..]` try the positions to the left of `x` first.
     pub(super) fn prefer_left_of(&mut self, first: usize, x: i64) {
         self.labels[first..].iter_mut().for_each(|label| label.candidates.sort_by_key(|rect| rect.left > x));
     }
 
-    /// Makes the labels that have this index or a later one try the place under the marker at `(x, y)` before any other
-    /// below it. To one side, they could be under another marker.
+    /// Makes `labels[first..]` try the position centered under the marker at `(x, y)` before any other position below
+    /// it. A label to one side could seem to belong to another marker.
     pub(super) fn prefer_under(&mut self, first: usize, x: i64, y: i64) {
         let (min_left, max_right) = self.label_limits(x);
         for label in &mut self.labels[first..] {
@@ -111,7 +112,7 @@ impl Renderer<'_> {
         }
     }
 
-    /// Drops the positions that touch one of `rects` from the labels that have this index or a later one.
+    /// Drops the positions that touch one of `rects` from `labels[first..]`.
     pub(super) fn keep_labels_off(&mut self, first: usize, rects: &[Rect]) {
         for label in &mut self.labels[first..] {
             label.candidates.retain(|candidate| !rects.iter().any(|rect| rect.overlaps(candidate)));
@@ -162,7 +163,7 @@ impl Renderer<'_> {
     /// Places and draws the requested labels.
     pub(super) fn place_labels(&mut self) {
         let mut labels = std::mem::take(&mut self.labels);
-        // Of the labels in focus, that of a fault's bar has the most positions to choose from.
+        // Callouts choose first. Pills are the last among them, because they have the most positions to choose from.
         let is_flexible = |label: &Label| label.is_callout() && label.priority == Priority::Pill;
         labels.sort_by_key(|label| (!label.is_callout(), is_flexible(label), label.priority));
         self.out.open("g", &[("class", &"labels")]);
@@ -177,7 +178,7 @@ impl Renderer<'_> {
             let Some(rect) = place else { continue };
             // Keep a space between neighbors on a row.
             self.obstacles.add(Rect { left: rect.left - 4, right: rect.right + 4, ..rect });
-            // At the simple level, a fault has no other label.
+            // In a simplified timeline, a pill appears at once, because it is the fault's only label.
             let waits_for_bar = label.is_inside() && !(self.is_simple() && label.priority == Priority::Pill);
             if !label.is_future && (!waits_for_bar || rect.right <= self.present_x()) {
                 self.draw_label(label, rect);
@@ -186,8 +187,9 @@ impl Renderer<'_> {
         self.out.close();
     }
 
-    /// Finds a place for a label. If it `has_fallback`, that is better than a place away from the anchor.
+    /// Finds a place for a label. If it `has_fallback`, no other event's line may separate it from its anchor.
     fn best_position(&mut self, label: &Label, has_fallback: bool) -> Option<Rect> {
+        // Callouts and pills have been placed by now. The remaining labels have no background and must avoid hatching.
         if label.priority > Priority::Pill && !label.is_callout() {
             self.hatching.drain(..).for_each(|rect| self.obstacles.add(rect));
         }
@@ -196,7 +198,7 @@ impl Renderer<'_> {
         for rect in label.candidates.iter().copied().filter(|rect| self.obstacles.is_clear_of_shapes(rect)) {
             // Other labels keep their place while the run plays. One in focus need not avoid what is not drawn yet.
             let right = if label.is_callout() { self.present_x().clamp(rect.left, rect.right) } else { rect.right };
-            let ambiguity = Ambiguity::of(Rect { right, ..rect }, label.anchor, &self.obstacles, faults);
+            let ambiguity = Ambiguity::new(Rect { right, ..rect }, label.anchor, &self.obstacles, faults);
             if ambiguity == Ambiguity::default() {
                 return Some(rect);
             }

@@ -125,6 +125,7 @@ fn lane_bounds(scene: &Scene, id: LaneId, top: i64, spacing: Spacing, is_roomy: 
     let lane = &scene.lanes[usize::from(id.0)];
     let labelled = scene.marks.iter().filter(|mark| mark.lane == id && mark.prominence == Prominence::High);
     let labels = labelled.filter(|mark| mark.kind != MarkKind::Recovery).take(3).count() as i64;
+    // The space above the bars, the height of one bar, and the space below. The spaces are for labels.
     let (above, bar_height, below) = match lane.owner {
         LaneOwner::Faults if spacing == Spacing::Compact => (18, 3, 0),
         LaneOwner::Client(_) if spacing == Spacing::Compact => (3, 17, 18),

@@ -7,7 +7,7 @@ use super::layout::ROW_HEIGHT;
 use super::{Renderer, cross};
 use crate::{AxisMode, BarKind, ExchangeTarget, Point, Scene};
 
-/// The set of symbols that a legend lists.
+/// The set of symbols that a legend lists, with one bit for each entry of `SYMBOLS`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Symbols(u16);
 
@@ -51,7 +51,7 @@ pub(super) enum Symbol {
     Difference,
 }
 
-/// All symbols, in legend order.
+/// All symbols, in legend order. The constants of [`Symbols`] rely on the positions of the last two.
 const SYMBOLS: [Symbol; 15] = [
     Symbol::Bar(BarKind::Section),
     Symbol::Bar(BarKind::Lease),

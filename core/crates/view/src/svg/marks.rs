@@ -1,4 +1,4 @@
-//! Draws instantaneous events and folds.
+//! Draws [`Mark`]s (instantaneous events) and [`Fold`](crate::Fold)s (collapsed repetitions).
 
 use std::collections::BTreeMap;
 
@@ -18,6 +18,7 @@ impl Renderer<'_> {
         let scene = self.scene;
 
         let mut labels = self.fault_labels();
+        // Draw the prominent marks first, so that they are not the ones dropped where marks crowd together.
         for prominent in [true, false] {
             for (index, mark) in scene.marks.iter().enumerate() {
                 let element = Element::Mark(index as u32);
@@ -61,7 +62,7 @@ impl Renderer<'_> {
     }
 
     fn mark(&mut self, element: Element, mark: &Mark, label: &str) {
-        // The end of its bar shows the end of a fault, which leaves the one row of labels to its start.
+        // A compact fault lane has one row of labels. Leave it to the faults, whose bars already show the recoveries.
         let is_crowded = self.options.spacing == Spacing::Compact && !self.is_simple();
         if is_crowded && mark.kind == MarkKind::Recovery && !self.focus.contains(element) {
             return;
@@ -92,7 +93,7 @@ impl Renderer<'_> {
         }
         self.marker(mark.kind, x, y, top - 1, top + bounds.bar_height + 1);
         self.out.close();
-        // The bar of the critical section says the same.
+        // Entries and exits need no label, because the bar of the critical section shows them.
         if matches!(mark.kind, MarkKind::Entered | MarkKind::Left) {
             return self.obstacles.add(Rect::around(x, top - 4, 4));
         }
@@ -112,7 +113,7 @@ impl Renderer<'_> {
         let class = tone_class(mark.tone);
         let first_label = self.labels.len();
         let mut rows = match bounds.lane {
-            LaneId(0) => bounds.marker_rows(),
+            LaneId::FAULTS => bounds.marker_rows(),
             // Leave the row below a client's bar to its requests.
             _ => bounds.label_rows().into_iter().rev().collect(),
         };
@@ -144,7 +145,7 @@ impl Renderer<'_> {
                 bottom: bounds.bar_top(bar.row) + bounds.bar_height,
             })
             .collect();
-        let anchor = if bounds.lane == LaneId(0) { self.among_faults(x) } else { Anchor::without_neighbors(x) };
+        let anchor = if bounds.lane == LaneId::FAULTS { self.among_faults(x) } else { Anchor::without_neighbors(x) };
         self.label_at(priority, &class, label, anchor, &rows);
         self.keep_labels_off(first_label, &others);
         // The end of a lease is named under that lease, not under the next one.
@@ -153,11 +154,11 @@ impl Renderer<'_> {
         }
     }
 
-    /// Returns `x` between the nearest markers that begin a fault on the fault lane.
+    /// Returns an anchor at `x` whose neighbors are the nearest faults on the fault lane.
     fn among_faults(&self, x: i64) -> Anchor {
         let marks = (0..).map(Element::Mark).zip(&self.scene.marks);
         let faults = marks.filter(|(element, mark)| {
-            self.lane_of_mark(*element, mark) == LaneId(0)
+            self.lane_of_mark(*element, mark) == LaneId::FAULTS
                 && mark.prominence == Prominence::High
                 && mark.kind != MarkKind::Recovery
                 && self.is_drawn(*element)

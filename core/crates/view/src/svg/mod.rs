@@ -317,8 +317,8 @@ impl Renderer<'_> {
         text.in_language(self.options.language)
     }
 
-    /// Returns true if the shape ends within `gap` pixels of the previous one of its kind. Otherwise, records it as
-    /// drawn.
+    /// Returns whether to skip a shape because it ends within `gap` pixels of the previous one of its kind. If not,
+    /// records it as drawn.
     fn is_merged(&mut self, kind: &'static str, lanes: (LaneId, LaneId), until: i64, gap: i64) -> bool {
         let last = self.last_drawn.entry((kind, lanes.0, lanes.1)).or_insert(i64::MIN / 2);
         let merged = until < *last + gap;

@@ -1,4 +1,6 @@
-//! Hides what has not happened yet, so that a run can unfold without its picture shifting.
+//! Hides what has not happened yet during playback, which has reached [`Options::present`](super::Options::present).
+//!
+//! Future shapes are still laid out, so that the picture does not shift as they appear.
 
 use locklab_history::time::Time;
 

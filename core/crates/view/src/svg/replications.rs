@@ -10,7 +10,7 @@ impl Renderer<'_> {
     pub(super) fn replications(&mut self) {
         let scene = self.scene;
         for replication in &scene.replications {
-            // Without a lag, the copy's bar starts under the lease's, which says it all.
+            // Instant replication needs no arrow, because the replica's bar starts directly under the master's.
             let is_noteworthy = replication.is_lost || replication.sent.time < replication.until.time && !self.dense;
             if is_noteworthy && self.may_be_visible(replication.sent, replication.until) {
                 self.replication(replication);

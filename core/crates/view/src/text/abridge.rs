@@ -7,7 +7,7 @@ use locklab_checker::Property;
 use super::Style;
 use super::rows::{Importance, Row};
 
-/// The number of writes that are kept before damage to the data: the one that did it, and the one that it replaced.
+/// The number of writes kept before a violation of a data property: the harmful write, and the one that it replaced.
 const CONFLICTING_WRITES: usize = 2;
 
 /// The kind of a fault, rejection or violation. Only the first row of each kind is essential.
@@ -32,9 +32,9 @@ pub(super) fn rank(rows: &[Row]) -> Vec<usize> {
     ranking
 }
 
-/// Returns the cited rows, the first fault and rejection, and the first violation of each property.
+/// Returns the rows that an explanation cites, the first fault and rejection, and the first violation of each property.
 ///
-/// Damage to the data brings the writes before it. Any other violation brings the last change of the holder.
+/// A violation of a data property also keeps the writes before it. Any other keeps the last change of the holder.
 fn essential_rows(rows: &[Row]) -> BTreeSet<usize> {
     let mut seen = BTreeSet::new();
     let mut essential = BTreeSet::new();

@@ -12,7 +12,7 @@ const MIN_DESCRIPTION_WIDTH: usize = 30;
 /// Longer lane names are shortened.
 const MAX_NAME_WIDTH: usize = 24;
 
-/// The layout from left to right: time, gutter, lanes, description.
+/// The layout from left to right: time, gutter (for `!` and `*`), lanes, description.
 pub(super) struct Columns {
     /// The width of the time column.
     pub time: usize,
@@ -32,7 +32,7 @@ pub(super) struct Column {
     pub name_line: usize,
     /// The offset of the heading.
     pub name_at: usize,
-    /// The offset of the lifeline.
+    /// The offset of the lifeline, the lane's vertical line.
     pub center: usize,
     /// The space to the right of the lifeline.
     pub right_space: usize,
@@ -56,6 +56,7 @@ pub(super) fn columns(scene: &Scene, language: Language, width: usize, time: usi
     let fixed_width = time + 4 + 2;
     let available = width.saturating_sub(fixed_width);
     let max_lanes_width = (width * 9 / 20).min(available.saturating_sub(MIN_DESCRIPTION_WIDTH));
+    // The `(gap, maximum name width)` pairs to try, from roomiest to tightest.
     let layout = [4, 3, 2].into_iter().flat_map(|gap| [(gap, usize::MAX), (gap, 9), (gap, 7)]).chain([(2, 5), (1, 4)]);
     let widths = layout
         .map(|(gap, max_name_width)| {

@@ -1,4 +1,4 @@
-//! Draws timeline rows on a character grid.
+//! Draws timeline rows on a character grid. Each lane has a vertical lifeline, whose character shows its state.
 
 use std::ops::RangeInclusive;
 
@@ -8,7 +8,7 @@ use unicode_width::UnicodeWidthStr;
 
 use super::abridge::rank;
 use super::columns::{Column, Columns, columns};
-use super::rows::{Arrow, ArrowKind, Row, WRITE, rows};
+use super::rows::{Arrow, ArrowKind, READ, REJECTED, Row, WRITE, rows};
 use super::{Fragment, Line, Style, Timeline};
 use crate::wrap::{truncate_name, wrap};
 use crate::{Bar, BarKind, Highlight, LaneId, LaneOwner, Scene, Tone};
@@ -89,9 +89,9 @@ struct UsedSymbols {
 
 impl UsedSymbols {
     fn record_arrow(&mut self, kind: ArrowKind) {
-        self.read |= kind == ArrowKind::Resource('o');
+        self.read |= kind == ArrowKind::Resource(READ);
         self.written |= kind == ArrowKind::Resource(WRITE);
-        self.failed |= matches!(kind, ArrowKind::Lost | ArrowKind::Resource('x'));
+        self.failed |= matches!(kind, ArrowKind::Lost | ArrowKind::Resource(REJECTED));
     }
 }
 

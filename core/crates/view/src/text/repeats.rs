@@ -7,7 +7,7 @@ use locklab_i18n::{Text, tr};
 
 use crate::{Highlight, Scene};
 
-/// A violation that occurs less often keeps a row for each occurrence, as a repeated request does.
+/// A violation that occurs fewer times than this keeps a row for each occurrence.
 const MIN_OCCURRENCES: usize = 3;
 
 /// The occurrences of a violation that differ only in their time and duration.
@@ -58,7 +58,7 @@ impl<'s> Repeats<'s> {
 pub(super) fn group(scene: &Scene) -> Vec<Repeats<'_>> {
     let mut alike: BTreeMap<_, Vec<(usize, Repeats)>> = BTreeMap::new();
     for (index, highlight) in scene.highlights.iter().enumerate() {
-        // A violation that lasts to the end of the run is no mere repetition of those that ended.
+        // A violation that lasts to the end of the run keeps its own row, so its index is part of its key.
         let is_open = highlight.from < highlight.until && highlight.until >= scene.end;
         let kind = (highlight.property, &highlight.clients, highlight.summary.english(), is_open.then_some(index));
         alike.entry(kind).or_default().push((index, Repeats::once(highlight)));

@@ -1,4 +1,4 @@
-//! Flattens a scene into timeline rows.
+//! Flattens the [`Element`]s and violations of a [`Scene`] into the rows of a text timeline.
 
 use std::collections::BTreeMap;
 
@@ -17,8 +17,10 @@ use crate::{
 /// A message with more latency than this gets separate rows for sending and arrival.
 const SLOW_LATENCY: Span = Span::from_millis(50);
 
-/// The symbol of a write that the resource did not reject.
+// The symbols for the result of a request to the resource.
+pub(super) const READ: char = 'o';
 pub(super) const WRITE: char = '●';
+pub(super) const REJECTED: char = 'x';
 
 /// One entry of the timeline, which may wrap onto several lines.
 pub(crate) struct Row {
@@ -89,7 +91,7 @@ pub(crate) fn rows(scene: &Scene) -> Vec<Row> {
     rows_with(scene, &repeats::group(scene))
 }
 
-/// Returns the rows with one for each occurrence of a violation, because a playback must not tell what comes later.
+/// Like [`rows`], but with a row for each occurrence of a violation, because playback must not reveal later ones.
 pub(crate) fn playback_rows(scene: &Scene) -> Vec<Row> {
     rows_with(scene, &scene.highlights.iter().map(Repeats::once).collect::<Vec<_>>())
 }
@@ -106,7 +108,7 @@ fn rows_with(scene: &Scene, violations: &[Repeats]) -> Vec<Row> {
         let importance = mark_importance(scene, Element::Mark(index), mark);
         rows.push(plain(mark.at, mark.description.clone(), tone_style(mark.tone), importance));
     }
-    // Hide work between folded resource requests.
+    // When repeated resource requests are folded into one row, hide the work between them too.
     let folds = scene.folds.iter().filter(|fold| scene.lanes[usize::from(fold.server.0)].owner == LaneOwner::Resource);
     let folds: BTreeMap<_, _> = folds.map(|fold| ((fold.client.0, fold.from.event), fold.until.event)).collect();
     let is_folded = |bar: &Bar| {
@@ -151,7 +153,7 @@ fn mark_importance(scene: &Scene, element: Element, mark: &Mark) -> Importance {
     match mark.kind {
         _ if scene.cited.contains(&element) => Importance::Essential,
         MarkKind::Entered => Importance::Ordinary,
-        // A client that resumes or restarts goes on to act. The end of another fault is seldom what does harm.
+        // A client that resumes or restarts can do harm. The end of any other fault rarely matters.
         MarkKind::Recovery if !revives_client(scene, mark) => Importance::Ordinary,
         MarkKind::Left => Importance::Minor,
         _ if mark.prominence == Prominence::High => Importance::Key,
@@ -195,7 +197,7 @@ fn has_clock_mark(scene: &Scene, at: Point) -> bool {
     scene.marks.iter().any(|mark| mark.kind == MarkKind::ClockFault && mark.at.time == at.time)
 }
 
-/// Adds a row for an exchange, plus one for each slow leg.
+/// Adds a row for an exchange, plus one each for its request and its reply if they are slow.
 fn exchange_rows(scene: &Scene, element: Element, exchange: &Exchange, rows: &mut Vec<Row>) {
     let style = tone_style(exchange.tone);
     let (client, server) = (exchange.client, exchange.server);
@@ -270,9 +272,9 @@ fn with_effects(description: &Text, exchange: &Exchange) -> Text {
 fn arrival(exchange: &Exchange) -> ArrowKind {
     match exchange.target {
         ExchangeTarget::Service(_) => ArrowKind::Delivered,
-        ExchangeTarget::Read if exchange.tone == Tone::Rejected => ArrowKind::Resource('x'),
-        ExchangeTarget::Read => ArrowKind::Resource('o'),
-        ExchangeTarget::Write(Some(false)) => ArrowKind::Resource('x'),
+        ExchangeTarget::Read if exchange.tone == Tone::Rejected => ArrowKind::Resource(REJECTED),
+        ExchangeTarget::Read => ArrowKind::Resource(READ),
+        ExchangeTarget::Write(Some(false)) => ArrowKind::Resource(REJECTED),
         ExchangeTarget::Write(_) => ArrowKind::Resource(WRITE),
     }
 }
