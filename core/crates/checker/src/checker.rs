@@ -117,17 +117,17 @@ impl Checker {
         }
         let mut monitor = monitor.clone();
         monitor.step(&self.state, &Event { at: self.state.now, kind: EventKind::End(end) });
-        (self.monitor_status(property, &monitor) == MonitorStatus::Violated).then(|| first(&monitor)).flatten()
+        if self.monitor_status(property, &monitor) == MonitorStatus::Violated { first(&monitor) } else { None }
     }
 
-    /// Returns what the run has reached so far.
+    /// Returns the run's coverage so far.
     pub fn coverage(&self) -> Coverage {
         let mut coverage = Coverage::default();
         self.add_coverage_to(&mut coverage);
         coverage
     }
 
-    /// Adds what the run has reached so far to the coverage of other runs.
+    /// Adds the run's coverage so far to `total`, the coverage of other runs.
     pub fn add_coverage_to(&self, total: &mut Coverage) {
         total.add(&self.tracker.coverage);
         // A lock that nobody can acquire violates nothing, but has passed no test.
@@ -187,7 +187,7 @@ impl Checker {
         self.monitors.iter().find(|(entry, _)| *entry == property).map(|(_, monitor)| monitor)
     }
 
-    /// The monitors of properties that do not apply only supply metrics.
+    /// Returns the monitor's status, or `NotApplicable` if its property does not apply and it runs only for metrics.
     fn monitor_status(&self, property: Property, monitor: &Monitor) -> MonitorStatus {
         if self.applies[property as usize] { monitor.status() } else { MonitorStatus::NotApplicable }
     }

@@ -1,4 +1,4 @@
-//! What a run, or a set of runs, reached. A verdict says nothing about the rest.
+//! Coverage: the situations that occurred in one or more runs, and so were tested.
 //!
 //! A property holds only if the coverage includes its precondition, such as contention for mutual exclusion. Coverage
 //! describes the past, so it is not part of a state's hash; a search takes the union over all its runs.
@@ -23,7 +23,7 @@ pub enum Situation {
     Renewal,
     /// A client was in the critical section with its key on the smallest possible majority of the nodes.
     BareQuorum,
-    /// A write reached the resource from a client that the lock had not kept apart from another.
+    /// A write reached the resource while the lock was not protecting it, for example after a takeover.
     DataAtRisk,
 }
 
@@ -51,13 +51,11 @@ impl Situation {
 }
 
 /// The situations, properties and lines of the lock definition that some runs reached.
-///
-/// It describes the past and has no effect on the future, so it is not part of a search's state hash.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Coverage {
     /// One bit per [`Situation`].
     situations: u8,
-    /// One bit per [`Property`] whose monitor had something to check.
+    /// One bit per [`Property`] that was exercised, which means that its monitor had something to check.
     exercised: u16,
     /// One bit per line number.
     lines: BitSet,

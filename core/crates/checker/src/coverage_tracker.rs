@@ -42,7 +42,9 @@ impl CoverageTracker {
         }
     }
 
-    /// Lets time pass. Every acquisition has a bare quorum for an instant, so only one that lasts counts.
+    /// Checks for a bare quorum: a client in the critical section has its key on exactly a majority, such as 3 of 5.
+    ///
+    /// This runs only when time passes, because every acquisition has a bare quorum for an instant.
     pub fn elapse(&mut self, state: &RunState) {
         let is_bare = |record: &WrittenRecord| {
             let copies = self.records.iter().filter(|other| (other.writer, &other.key) == (record.writer, &record.key));
@@ -77,13 +79,15 @@ impl CoverageTracker {
             EventKind::Key { node, key, record, by, .. } if self.quorum.is_some() => {
                 let position = self.records.iter().position(|written| (written.node, &written.key) == (*node, key));
                 let last_writer = position.map(|position| self.records.swap_remove(position).writer);
-                let writer = by.or(last_writer).filter(|_| record.is_some());
-                self.records.extend(writer.map(|writer| WrittenRecord { node: *node, key: key.clone(), writer }));
+                if let (Some(_), Some(writer)) = (record, by.or(last_writer)) {
+                    self.records.push(WrittenRecord { node: *node, key: key.clone(), writer });
+                }
             }
             _ => {}
         }
     }
 
+    /// Records contention if enough other clients hold or want the lock to use up its permits.
     fn on_attempt(&mut self, state: &RunState, client: ClientId, lock: LockId) {
         let rivals = state.iter_clients().filter(|(id, other)| {
             let is_waiting = other.waiting.is_some_and(|waiting| waiting.lock == lock);
@@ -110,23 +114,26 @@ impl CoverageTracker {
         }
     }
 
+    /// Records that the data was at risk if a write arrives that the lock does not protect.
     fn on_effect(&mut self, state: &RunState, effect: &Effect) {
         let client = effect.client;
-        let is_exposed = match state.hold(client, effect.hold) {
+        let is_unprotected = match state.hold(client, effect.hold) {
             Some((lock, grant)) => state.iter_clients().filter(|(other, _)| *other != client).any(|(other, _)| {
                 let overlaps = state.section(other, lock).is_some_and(|theirs| {
                     let own = state.section(client, lock);
                     own.is_none_or(|own| state.sections_conflict(lock, [own.mode, theirs.mode]))
                 });
-                overlaps || (state.latest_grant(other, lock) > grant && state.valid_lease(client, lock).is_none())
+                let took_over = state.latest_grant(other, lock) > grant && state.valid_lease(client, lock).is_none();
+                overlaps || took_over
             }),
+            // The request was sent outside a critical section, so any other running client can interfere.
             None if self.running.iter().any(|other| *other != client) => {
                 self.coverage.reach(Situation::Contention);
                 true
             }
             None => false,
         };
-        if is_exposed && effect.operation != Operation::Read {
+        if is_unprotected && effect.operation != Operation::Read {
             self.coverage.reach(Situation::DataAtRisk);
         }
     }

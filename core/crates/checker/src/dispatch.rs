@@ -30,7 +30,7 @@ macro_rules! monitors {
         /// Static dispatch over all monitors.
         #[derive(Clone, Debug, PartialEq, Eq)]
         pub enum Monitor {
-            /// Stands in for a property that depends on unknown holders.
+            /// Replaces a monitor that needs to know who holds the lock, if the history does not say.
             Untracked,
             $($property($monitor)),*
         }

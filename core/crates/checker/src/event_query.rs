@@ -56,6 +56,7 @@ pub fn matching_events(history: &History, name: &str) -> Result<Vec<usize>, Unkn
     Ok((0..history.events.len()).filter(|index| is_match(&history.events[*index])).collect())
 }
 
+/// Builds a function that returns the client of an event that matches the pattern, and `None` for other events.
 macro_rules! on {
     ($($pattern:pat_param)|+ $(if $guard:expr)? => $client:expr) => {
         |kind: &EventKind| match kind {

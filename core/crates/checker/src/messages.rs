@@ -92,7 +92,7 @@ impl Report {
         (!parts.is_empty()).then(|| Text::join_clauses(parts))
     }
 
-    /// Describes the part that a violated property has in a run with corrupted data, if it has one.
+    /// Describes the damage that the violations of `property` did, such as "1 update lost", or `None` to omit it.
     fn damage(&self, property: Property) -> Option<Text> {
         let metrics = &self.metrics;
         Some(match property {
@@ -125,7 +125,7 @@ impl Report {
             (n, _) => Some(tr!("{n} write rejected" | "{n} writes rejected", n)),
         };
         let stale = self.verdict(Property::NoStaleWrite).violations();
-        let mut reasons: Vec<Harmless> = stale.iter().map(|violation| Harmless::of(violation, history)).collect();
+        let mut reasons: Vec<Harmless> = stale.iter().map(|violation| Harmless::new(violation, history)).collect();
         reasons.sort();
         let accepted = reasons.chunk_by(Harmless::eq).map(|group| group[0].describe(group.len() as u64));
         rejected.into_iter().chain(accepted).collect()
@@ -141,7 +141,7 @@ enum Harmless {
 }
 
 impl Harmless {
-    fn of(stale_write: &Violation, history: &History) -> Harmless {
+    fn new(stale_write: &Violation, history: &History) -> Harmless {
         let EventKind::Effect(effect) = &history.events[stale_write.event].kind else { return Harmless::NothingLost };
         match &effect.outcome {
             _ if effect.operation == Operation::Call => Harmless::ThirdParty,

@@ -19,7 +19,7 @@ pub enum Amount {
     Ratio(Ratio),
 }
 
-/// A half-open interval `[start, end)`. The end is [`Time::NEVER`] if it has none, or none within the run.
+/// A half-open interval `[start, end)`. The end is [`Time::NEVER`] if it does not end within the run.
 pub type Interval = (Time, Time);
 
 /// An exact, unreduced ratio.
@@ -241,7 +241,9 @@ impl Metrics {
     /// Returns the nonzero safety metrics followed by the nonzero operational metrics.
     pub fn notable_metrics(&self) -> Vec<(&'static MetricInfo, Amount)> {
         let mut metrics = self.safety_metrics();
-        metrics.extend(self.nonzero(&["peak_holders"]).into_iter().filter(|_| self.peak_holders > 1));
+        if self.peak_holders > 1 {
+            metrics.extend(self.nonzero(&["peak_holders"]));
+        }
         metrics.extend(self.nonzero(&OPERATIONAL_METRICS));
         metrics
     }

@@ -31,7 +31,7 @@ pub struct MetricsCollector {
     versions: BTreeMap<CellId, u32>,
     /// Whether the resource's guard detects concurrent modification.
     detects_conflicts: bool,
-    /// Whether the history has the grants of its locks.
+    /// Whether the history says who holds each lock.
     has_grants: bool,
     /// Whether each client completed its last run, or `None` if it has not finished.
     completed: Vec<Option<bool>>,
@@ -43,7 +43,7 @@ pub struct MetricsCollector {
 struct ClientMetrics {
     /// The line of the lock definition that starts each acquire attempt.
     first_line: Option<u16>,
-    /// The nodes contacted in the current attempt.
+    /// The nodes that were sent that line's command in the current attempt.
     contacted: Vec<NodeId>,
     /// The lease that the client believes it has.
     claim: Option<Claim>,
@@ -267,6 +267,7 @@ impl MetricsCollector {
         }
     }
 
+    /// Adds the time in which two conflicting clients in the critical section both believe their leases to be valid.
     fn add_claimed_overlap(&mut self, state: &RunState, until: Time) {
         let claims: Vec<(ClientId, Claim)> = (0..)
             .map(ClientId)

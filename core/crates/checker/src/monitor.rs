@@ -27,8 +27,8 @@ pub enum MonitorStatus {
 ///
 /// Its checking state should be bounded, because searches hash it. Details for reports belong in `ViolationLog`.
 ///
-/// Its result must not depend on the order of a grant event and a simultaneous event of a client other than the holder,
-/// unless that is a grant event too. Node symmetry tries only some of those orders.
+/// If a grant event for client A and an event of client B happen at the same instant, the result must not depend on
+/// their order, unless both are grant events. A search that treats nodes as interchangeable tries only some orders.
 pub trait PropertyMonitor {
     /// Advances time from `state.now` to the later time `until`, with no events in between.
     fn elapse(&mut self, _state: &RunState, _until: Time) {}

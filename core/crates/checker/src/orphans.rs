@@ -9,7 +9,7 @@ use locklab_history::{ActiveLease, ClientEvent, Event, EventKind, GrantEvent, Gr
 use super::metric::{Interval, push_interval};
 use super::state::RunState;
 
-/// The orphaned intervals of each lease. The round trip of an undisturbed release is not one.
+/// The intervals in which each lease was unused, except while a release was in flight and no fault occurred.
 #[derive(Clone, Debug, Default)]
 pub struct Orphans {
     intervals: BTreeMap<(LockId, GrantId), Vec<Interval>>,
@@ -42,6 +42,7 @@ impl Orphans {
                 self.releasing.remove(client);
             }
             EventKind::Fault(_) => self.releasing.clear(),
+            // If the holder's own release ended the lease, drop the interval in which that release was in flight.
             EventKind::Grant { lock, event: GrantEvent::Ended { grant, by: Some(by), .. } } => {
                 let is_own = before.client(*by).is_some_and(|client| client.last_grant() == Some((*lock, *grant)));
                 if let Some(intervals) = self.intervals.get_mut(&(*lock, *grant)) {
@@ -52,10 +53,10 @@ impl Orphans {
         }
     }
 
-    /// Returns the union of the intervals. One that outlasts the run ends when the lease expires or, if the run was cut
-    /// off, is open.
+    /// Returns the union of the intervals. A lease that is still orphaned at the end counts until it expires, or
+    /// without an end if the run was cut off.
     pub fn finish(&self, state: &RunState) -> Vec<Interval> {
-        let end = |lease: &ActiveLease| lease.expires_at.filter(|_| !state.is_cut_off()).unwrap_or(Time::NEVER);
+        let end = |lease: &ActiveLease| if state.is_cut_off() { Time::NEVER } else { lease.expiry() };
         let remaining = orphaned(state).map(|lease| (state.now, end(lease)));
         let sorted: BTreeSet<Interval> = self.intervals.values().flatten().copied().chain(remaining).collect();
         let mut union = Vec::new();

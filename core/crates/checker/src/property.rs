@@ -11,7 +11,7 @@ use super::{Situation, UnknownName};
 
 /// A condition that the lock or the protected resource must satisfy. Serializes as its id.
 ///
-/// The exact definitions are on the monitors in `check/properties`.
+/// The exact definitions are on the monitors in this crate's `properties` module.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Property {
@@ -84,7 +84,7 @@ impl Property {
         Property::DATA.contains(&self)
     }
 
-    /// Returns whether the property cannot be decided, because it depends on holders that are unknown.
+    /// Returns whether the property cannot be decided, because the history does not say who holds the lock.
     pub fn is_untracked(self, header: &Header) -> bool {
         let needs_grants = match self {
             Property::MutualExclusion
@@ -113,11 +113,11 @@ impl Property {
         }
     }
 
-    /// Returns the situations of which one must occur to test the property. Its monitor must also be exercised.
+    /// Returns the situations that test the property. Unless the list is empty, a run must reach one of them.
     pub(super) fn precondition(self) -> &'static [Situation] {
         match self {
             Property::MutualExclusion => &[Situation::Contention],
-            // A delayed write or release can reach the next holder, although the two never met.
+            // A delayed write or release can harm the next holder, even if the two clients never contended.
             _ if self.requires_contention() => &[Situation::Contention, Situation::Takeover, Situation::DataAtRisk],
             _ => &[],
         }

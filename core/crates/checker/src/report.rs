@@ -17,7 +17,7 @@ pub struct Report {
     pub verdicts: Vec<(Property, Verdict)>,
     /// The properties whose violations corrupted the data. See [`Checker::corrupting_properties`].
     pub corrupting_properties: Vec<Property>,
-    /// What the run reached.
+    /// The situations that occurred, and so were tested.
     pub coverage: Coverage,
     /// The run's metrics.
     pub metrics: Metrics,
@@ -25,7 +25,7 @@ pub struct Report {
     pub violations: Vec<Violation>,
     /// The scenario's faults that had no effect.
     pub ineffective_faults: Vec<IneffectiveFault>,
-    /// The reason that the holders, and the properties that depend on them, are unknown.
+    /// Why the history does not say who holds the lock, if it does not. Some verdicts are then unknown.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub untracked: Option<Text>,
     /// Whether a client was waiting for a lock when the run ended.

@@ -8,7 +8,7 @@ use super::{Coverage, DataOutcome, Property, RunState, Situation, Verdict};
 
 /// The overall verdict of a run. It describes this run only; use a search to cover other timings.
 ///
-/// The worst verdict is the least.
+/// Verdicts sort from worst to best, so `min` picks the worst.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum RunVerdict {
@@ -16,7 +16,7 @@ pub enum RunVerdict {
     DataCorrupted,
     /// Scheduled runs of a job never took effect. That corrupts nothing.
     RunsMissed,
-    /// A property was violated, but the data was at risk and is not corrupted.
+    /// A property was violated and the data was at risk, but it stayed intact.
     DataSafe,
     /// A property was violated, and the run is no evidence about the data: it was cut short, or the data was never
     /// at risk.

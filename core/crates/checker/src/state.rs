@@ -20,7 +20,7 @@ const MAX_PAST_HOLDS: usize = 4;
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct CriticalSection {
     pub lock: LockId,
-    /// The client's acquisition counter.
+    /// The number of this critical section among the client's own, from 1.
     pub hold: u32,
     pub mode: Mode,
     pub since: Time,
@@ -45,7 +45,7 @@ pub struct ClientState {
     pub exited: bool,
     /// The phase of the client's last executed command.
     pub phase: Option<Phase>,
-    /// Recent acquisitions and their grants, oldest first.
+    /// The `hold`, lock and grant of the critical sections that the client left most recently, oldest first.
     past_holds: SmallVec<[(u32, LockId, Option<GrantId>); MAX_PAST_HOLDS]>,
 }
 

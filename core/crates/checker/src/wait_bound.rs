@@ -22,8 +22,10 @@ pub type Stall = (LockId, Time);
 pub struct WaitBound {
     property: Property,
     exercised: bool,
+    /// The start of each lock's current stall, by lock id.
     since: Vec<Option<Time>>,
     violated: bool,
+    /// Whether the run ended during a stall.
     truncated: bool,
     evidence: ViolationLog,
 }

@@ -18,14 +18,15 @@ use crate::{Property, Violation};
 /// enters. Giving up does not stop it: a run that becomes quiescent with no client served is a violation, and a run cut
 /// short before the limit is unknown. A failover ends the old master's fault.
 ///
-/// Exercised once a client tries to acquire while a server is unreachable. The exception is a run that ends before the
-/// limit, after a client that could reach a quorum ran out of its own wait time or TTL: with more, it might succeed.
+/// Exercised once a client tries to acquire while a server is unreachable. It is not exercised if the run ends before
+/// the limit because a client that could reach a quorum used up its wait time or TTL: a longer one might have sufficed.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct AvailableMonitor {
     bound: WaitBound,
     independent_nodes: u8,
     /// Whether the latest acquire ran out of time although a quorum was reachable.
     ran_out_of_time: bool,
+    /// Whether the run ended after such an acquire, with every client gone and the lock still not acquired.
     is_untested: bool,
 }
 

@@ -78,6 +78,7 @@ impl PropertyMonitor for ExactlyOnceMonitor {
     }
 }
 
+/// Counts the executions of one scheduled run. A client's call and its update together are one execution.
 fn executions(by_client: &LiteMap<ClientId, Effects>) -> u32 {
     by_client.values().map(|effects| effects.updates.max(effects.calls)).sum()
 }

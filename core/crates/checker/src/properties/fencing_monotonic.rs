@@ -19,7 +19,7 @@ use crate::{Property, Violation};
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct FencingMonotonicMonitor {
     applies: bool,
-    /// The token of a grant without one, if the lock issues no fencing tokens at all.
+    /// An unordered token that stands in for a missing one. `None` if the lock guarantees fencing tokens.
     if_missing: Option<Token>,
     issued: Vec<IssuedToken>,
     exercised: bool,
@@ -51,7 +51,10 @@ impl PropertyMonitor for FencingMonotonicMonitor {
         else {
             return;
         };
-        let Some(token) = token.clone().or_else(|| self.if_missing.clone()).filter(|_| self.applies) else { return };
+        if !self.applies {
+            return;
+        }
+        let Some(token) = token.clone().or_else(|| self.if_missing.clone()) else { return };
         let latest = || before.latest_grant(*client, *lock);
         let Some(grant) = before.valid_lease(*client, *lock).map(|lease| lease.grant).or_else(latest) else { return };
         let new = IssuedToken { lock: *lock, client: *client, grant, token };

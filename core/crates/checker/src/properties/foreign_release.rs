@@ -14,9 +14,10 @@ use crate::{Manner, Property, Violation};
 /// Violated if a release or renewal removes or changes another client's grant, or if an operator removes the grant of a
 /// client in the critical section.
 ///
-/// Ownership is by client, so comparing a token that two clients share does not help. An acquire counts if it
-/// extends the lease (`mutual-exclusion` covers takeovers). Live holders may change an expiry that they share, also in
-/// the command with which they leave. They may extend a crashed reader's lease for as long as one of them remains.
+/// - A lease belongs to a client, not to a token, so two clients with the same token can violate this property.
+/// - An acquire is a violation only if it extends another client's lease. `mutual-exclusion` covers takeovers.
+/// - Clients that hold a lock together, such as readers, may change each other's expiry, even while releasing.
+/// - They may also extend a crashed reader's lease, as long as the lock has another valid lease.
 ///
 /// Exercised once a release or renewal is executed.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -24,11 +25,11 @@ pub struct ForeignReleaseMonitor {
     exercised: bool,
     releases: u32,
     renewals: u32,
-    /// Extensions by an acquire, which count unless the same command makes its sender a holder too.
+    /// Extensions by the current acquire command. They become violations unless it also grants its sender a lease.
     pending: Vec<Violation>,
-    /// Extensions of a crashed reader's lease, which count once that lease is all that keeps a writer out.
+    /// Extensions of a crashed reader's lease. They become violations once the lock has only such leases left.
     prolonged: Vec<Violation>,
-    /// The lease that the current command has ended for its own client.
+    /// The sender's own lease, if the current command has released it.
     given_up: Option<ActiveLease>,
     evidence: ViolationLog,
 }
@@ -53,12 +54,15 @@ impl ForeignReleaseMonitor {
         self.evidence.add(violation);
     }
 
+    /// Judges the removal of `lease` or a change of its expiry. `by` is `None` if no client made the change.
     fn on_change(&mut self, state: &RunState, lease: &ActiveLease, by: Option<ClientId>, manner: Manner) {
         if manner != Manner::Extended {
             self.prolonged.retain(|extension| !is_about(extension, lease));
         }
         if by == Some(lease.holder) {
-            self.given_up = self.given_up.or((manner == Manner::Removed).then_some(*lease));
+            if manner == Manner::Removed {
+                self.given_up.get_or_insert(*lease);
+            }
             return;
         }
         let clients = by.into_iter().chain([lease.holder]).collect();
@@ -91,7 +95,7 @@ impl ForeignReleaseMonitor {
         }
     }
 
-    /// Records the extensions of a lock that has no other leases left, and forgets those of leases that have ended.
+    /// Records the `prolonged` extensions of each lock that has no other valid lease. Forgets those of ended leases.
     fn confirm_prolonged(&mut self, state: &RunState) {
         let extensions = std::mem::take(&mut self.prolonged);
         let valid = state.leases.iter().filter(|lease| lease.is_valid(state.now));
@@ -120,6 +124,7 @@ impl PropertyMonitor for ForeignReleaseMonitor {
             self.confirm_prolonged(before);
         }
         let EventKind::Grant { lock, event: ref change } = event.kind else {
+            // Any other event means that the current command has had all its effects on leases.
             self.given_up = None;
             return std::mem::take(&mut self.pending).into_iter().for_each(|violation| self.record(violation));
         };

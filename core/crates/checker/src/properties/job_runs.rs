@@ -3,7 +3,8 @@
 use locklab_history::wire::ClientId;
 use locklab_history::{CellId, ClientEvent, Effect, EventKind, Header, Operation, Outcome, ResourceKind};
 
-/// A scheduled run. Each cell is a separate job, and the nth runs of all clients on that cell are the same run.
+/// A scheduled run, as its job and its number. Each cell (one value in the resource) is a separate job, and the nth
+/// runs of all clients on that cell are the same run.
 pub type JobRun = (CellId, u32);
 
 /// What an event means for a scheduled run.
@@ -28,20 +29,20 @@ impl CurrentRuns {
     pub fn step<'a>(&mut self, event: &'a EventKind) -> Option<JobEvent<'a>> {
         match event {
             EventKind::Client { client, event: ClientEvent::Started { run } } => {
-                let current = self.of(*client)?;
+                let current = self.run_of(*client)?;
                 current.1 = *run;
                 Some(JobEvent::Started(*current))
             }
             EventKind::Effect(effect)
                 if effect.operation != Operation::Read && matches!(effect.outcome, Outcome::Accepted(_)) =>
             {
-                Some(JobEvent::TookEffect((effect.cell, self.of(effect.client)?.1), effect))
+                Some(JobEvent::TookEffect((effect.cell, self.run_of(effect.client)?.1), effect))
             }
             _ => None,
         }
     }
 
-    fn of(&mut self, client: ClientId) -> Option<&mut JobRun> {
+    fn run_of(&mut self, client: ClientId) -> Option<&mut JobRun> {
         self.0.get_mut(usize::from(client.0))
     }
 }

@@ -1,4 +1,6 @@
 //! `no-leak`: a running client does not leave its own lease behind.
+//!
+//! The monitor follows each lease whose holder is outside the critical section through the [`Stage`]s below.
 
 use std::collections::BTreeSet;
 use std::hash::{Hash, Hasher};
@@ -19,7 +21,7 @@ use crate::{Manner, Property, Violation};
 /// Caps the count of undelivered commands, so that endless retries have finitely many states.
 const MAX_UNDELIVERED: u8 = 16;
 
-/// A client that gets this many replies after the grant is assumed to be retrying.
+/// A client that gets this many acquire replies after its grant is assumed to be polling behind its own key.
 const POLLING_REPLIES: u8 = 6;
 
 /// Violated if a client outside the critical section keeps a lease in one of these ways:
@@ -55,10 +57,12 @@ struct UnusedLease {
     holder: ClientId,
     since: Time,
     stage: Stage,
+    /// The holder's acquire command that created the lease, if known.
     created_by: Option<Arc<Command>>,
-    /// How often that command has been sent since, less the requests that failed and any complete rounds.
+    /// The number of times that command has been sent again without failing, modulo `fan_out`. It returns to 0 when
+    /// the client has repeated its attempt on every server.
     repeats: usize,
-    /// The replies to the acquire since it last set the expiry, up to [`POLLING_REPLIES`]. Not counted on a quorum.
+    /// The acquire replies since the expiry was last set, up to [`POLLING_REPLIES`]. Always 0 for a quorum lock.
     replies: u8,
     /// The release commands that have been sent but not executed.
     undelivered: u8,
@@ -68,12 +72,16 @@ struct UnusedLease {
 enum Stage {
     /// The acquire is in progress.
     Acquiring {
+        /// Whether a reply has arrived since the grant, or since the command was last resent.
         answered: bool,
+        /// Whether the command that created the lease has been sent again.
         resent: bool,
     },
     /// The release is in progress.
     Releasing {
+        /// Whether the lease may be left to expire, because the release shortened it or a failover brought it back.
         shortened: bool,
+        /// Whether a renewal has been sent during the release.
         renewing: bool,
     },
     /// The holder believes that it has lost the lease, so it need not send a release.
@@ -89,6 +97,7 @@ enum Stage {
 
 const RELEASING: Stage = Stage::Releasing { shortened: false, renewing: false };
 const EXPIRING: Stage = Stage::Expiring { renewal_sent: false };
+/// The client repeated the acquire that created its lease and got a reply, but has not entered.
 const REFUSED_BY_OWN_KEY: Stage = Stage::Acquiring { answered: true, resent: true };
 
 impl LeakMonitor {
@@ -117,6 +126,7 @@ impl LeakMonitor {
         }
     }
 
+    /// Records a violation for each suspect lease whose holder is not about to release it.
     fn confirm_suspects(&mut self, state: &RunState) {
         self.report(state, |lease| match lease.stage {
             Stage::Suspect(manner) if lease.is_settled(state) => Some(manner),
@@ -151,8 +161,9 @@ impl LeakMonitor {
             ClientEvent::Left { lock, hold, reason } if reason != LeaveReason::Crashed => {
                 let mut sections = state.client(holder).into_iter().flat_map(|client| &client.sections);
                 let is_still_inside = sections.any(|section| section.lock == lock && section.hold != hold);
-                if let Some(lease) = state.valid_lease(holder, lock).filter(|_| !is_still_inside) {
+                if !is_still_inside && let Some(lease) = state.valid_lease(holder, lock) {
                     let is_releasing = reason == LeaveReason::Releasing;
+                    // A lease is tracked during the critical section only if its holder believes it to be lost.
                     let is_disowned = self.unused.extract_if(.., |known| known.is(lock, lease.grant)).count() > 0;
                     let stage = if is_disowned {
                         Stage::Disowned
@@ -233,7 +244,9 @@ impl PropertyMonitor for LeakMonitor {
             EventKind::Key { by, .. } | EventKind::Grant { event: GrantEvent::Ended { by, .. }, .. } => by.is_some(),
             kind => matches!(kind, EventKind::Grant { .. }),
         };
-        self.executing.take_if(|_| !is_command_effect);
+        if !is_command_effect {
+            self.executing = None;
+        }
         match &event.kind {
             EventKind::Sent { client, phase, command, .. } => {
                 let fan_out = self.fan_out;
@@ -315,6 +328,7 @@ impl UnusedLease {
         self.undelivered == 0 && !state.is_paused(self.holder)
     }
 
+    /// Updates the stage when the holder sends a command.
     fn on_sent(&mut self, phase: Phase, command: &Command, fan_out: usize) {
         let is_alike = phase == Phase::Acquire && self.created_by.as_ref().is_some_and(|first| first.is_like(command));
         self.repeats = (self.repeats + usize::from(is_alike)) % fan_out;
@@ -338,6 +352,7 @@ impl UnusedLease {
         }
     }
 
+    /// Updates the stage when the holder's acquire or release returns.
     fn on_result(&mut self, event: &LockEvent) {
         use LockEvent::{AcquireFailed, ReleaseFailed, Released, ReleasedNested};
         self.stage = match (self.stage, event) {

@@ -11,8 +11,8 @@ use crate::monitor::{MonitorStatus, PropertyMonitor, status};
 use crate::state::RunState;
 use crate::{Property, Violation};
 
-/// Violated if an accepted update is missing from a cell's final value, so that no serial order of the updates explains
-/// the value.
+/// Violated if an accepted update is missing from the final value of a cell (one value in the resource), so that no
+/// serial order of the updates explains the value.
 ///
 /// Each update has a base version: the one its client read or, for an atomic update, the current one. An update is lost
 /// if it is not in the chain of bases that leads to the current version. A later write based on it restores it. A
@@ -28,6 +28,7 @@ pub struct LostUpdateMonitor {
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Cell {
     cell: CellId,
+    /// The number of updates received, accepted or not, capped at 2.
     attempts: u32,
     /// The accepted updates. Index 0 produced version 1.
     updates: Vec<Update>,
@@ -111,6 +112,7 @@ impl PropertyMonitor for LostUpdateMonitor {
         if let Outcome::Accepted(accepted) = &effect.outcome {
             let version = cell.version() + 1;
             let first = effect.write_id().map_or(version, |id| *cell.versions.entry(id).or_insert(version));
+            // A duplicate delivery is based on the version that its first delivery produced.
             let base = if first < version { first } else { accepted.base.min(version - 1) };
             if base != version - 1 {
                 cell.forks.push((version, base));

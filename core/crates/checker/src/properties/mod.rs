@@ -1,4 +1,6 @@
 //! One monitor per property. Each monitor's doc comment is the exact definition of its property.
+//!
+//! A property is *exercised* once a run has given its monitor something to check. Until then it cannot hold.
 
 pub mod available;
 pub mod continuity;

@@ -54,6 +54,7 @@ impl PropertyMonitor for MutualExclusionMonitor {
     }
 
     fn step(&mut self, state: &RunState, event: &Event) {
+        // `elapse` never sees a critical section that takes no time, so check it when its client leaves.
         if let EventKind::Client { client, event: ClientEvent::Left { lock, reason, .. } } = event.kind
             && reason != LeaveReason::Crashed
             && let Some(section) = state.section(client, lock).filter(|section| section.since == state.now)

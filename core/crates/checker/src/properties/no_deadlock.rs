@@ -15,8 +15,8 @@ use crate::{Property, Violation};
 /// Violated if an abandoned lock without a TTL keeps a healthy client out, or if the wait-for graph has a cycle.
 ///
 /// A lock is abandoned if its holder crashed, or is neither in the critical section nor acquiring. This is reported
-/// when the run ends or an operator deletes the lock. If no client is left that has tried and failed, the result is
-/// unknown: the next one might repair the lock.
+/// when the run ends or an operator deletes the lock. If no client is waiting for it or has been refused by it, the
+/// result is unknown, because the next client to try might repair the lock.
 ///
 /// An acquiring client waits for each holder that is in the critical section or has no TTL. A cycle, including a
 /// self-loop, is reported when the run ends or when the loss of a lease resolves it.
@@ -26,9 +26,9 @@ use crate::{Property, Violation};
 pub struct NoDeadlockMonitor {
     exercised: bool,
     violated: bool,
-    /// The locks for which a client has given up while they were abandoned.
+    /// The abandoned locks that have refused an acquire.
     refused: BTreeSet<LockId>,
-    /// Whether an abandoned lock has met no client.
+    /// Whether a lock was found abandoned, but had kept no client out.
     is_untried: bool,
     /// The intervals in which a client was waiting for an abandoned lock.
     blocked: ViolationLog,
@@ -57,6 +57,7 @@ impl NoDeadlockMonitor {
         }
     }
 
+    /// Records each wait-for cycle, or only those through `resolved_by`, a client whose lease has just ended.
     fn check_cycles(&mut self, state: &RunState, until: Time, resolved_by: Option<ClientId>) {
         let mut visited: Vec<ClientId> = Vec::new();
         for (client, _) in state.iter_clients() {
@@ -95,7 +96,9 @@ impl PropertyMonitor for NoDeadlockMonitor {
                 event: ClientEvent::Lock { lock, event: LockEvent::AcquireFailed { reason } }, ..
             } => {
                 let is_blocked = before.leases.of(*lock).iter().any(|lease| is_abandoned(before, lease));
-                self.refused.extend((is_blocked && reason.is_refusal()).then_some(*lock));
+                if is_blocked && reason.is_refusal() {
+                    self.refused.insert(*lock);
+                }
             }
             EventKind::Grant { lock, event: GrantEvent::Ended { grant, reason, by } } => {
                 let Some(lease) = before.leases.find(*lock, *grant) else { return };

@@ -18,7 +18,7 @@ use crate::{Property, Violation};
 /// Applies with or without a lock.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct OversellMonitor {
-    /// The initial stock of each cell, or `None` if the resource is not a stock.
+    /// The initial stock of each cell (one product), or `None` if the resource is not a stock.
     stock: Option<i64>,
     sold: Vec<(CellId, i64)>,
     /// The accepted writes, for detecting duplicates.

@@ -18,35 +18,36 @@ use crate::{Property, Violation};
 /// event and the start of the idle period. A run that becomes quiescent with a waiting client is a violation, and a run
 /// cut short before the limit is unknown.
 ///
-/// A try-lock never waits. It violates the property if it is still refused one limit after a dead holder's lease was
-/// found to outstay its TTL: when an attempt extended that lease, or was refused with more than the limit left of it.
+/// A try-lock never waits, so it has its own rule. A crashed holder's lease is *overlong* once it is extended, or once
+/// an attempt is refused while it has at least the limit left. A refusal one limit after that is a violation.
 ///
 /// Exercised once a client waits while no fault is active.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct ProgressMonitor {
     bound: WaitBound,
-    /// The lock whose dead holder's lease outstays its TTL, and since when that has been known.
-    outstayed: Option<Stall>,
+    /// The lock that has an overlong lease, and the time at which the lease became overlong.
+    overlong: Option<Stall>,
 }
 
 impl ProgressMonitor {
     pub fn new(header: &Header) -> ProgressMonitor {
-        ProgressMonitor { bound: WaitBound::new(Property::Progress, header), outstayed: None }
+        ProgressMonitor { bound: WaitBound::new(Property::Progress, header), overlong: None }
     }
 
-    /// Returns the stalls, measured from no earlier than the last fault event. Empty while a fault is active.
+    /// Returns each [`Stall`], measured from no earlier than the last fault event. Empty while a fault is active.
     fn fault_free_stalls(&self, state: &RunState) -> impl Iterator<Item = Stall> {
         let last_change = state.faults.last_change().unwrap_or(Time::START);
         let is_fault_free = state.faults.obstacles().next().is_none();
         self.bound.stalls().filter(move |_| is_fault_free).map(move |(lock, since)| (lock, since.max(last_change)))
     }
 
+    /// Applies the rule for try-locks to a refused attempt.
     fn on_refusal(&mut self, state: &RunState, lock: LockId, client: ClientId) {
         let Some(expiry) = dead_lease(state, lock).and_then(|lease| lease.expires_at) else { return };
         if expiry >= state.now + state.wait_limit {
-            self.outstayed.get_or_insert((lock, state.now));
+            self.overlong.get_or_insert((lock, state.now));
         }
-        let Some((_, since)) = self.outstayed.filter(|(outstayed, _)| *outstayed == lock) else { return };
+        let Some((_, since)) = self.overlong.filter(|(overlong, _)| *overlong == lock) else { return };
         let from = since.max(state.faults.last_change().unwrap_or(Time::START));
         if state.faults.obstacles().next().is_none() && state.now >= from + state.wait_limit {
             self.bound.record_refusal(state, (lock, from), client);
@@ -87,10 +88,10 @@ impl PropertyMonitor for ProgressMonitor {
             EventKind::Grant { lock, event: GrantEvent::ExpiryChanged { expires_at, .. } } => {
                 let dead = dead_lease(before, *lock).filter(|lease| lease.expires_at.is_some());
                 if dead.is_some_and(|lease| lease.is_extended_by(*expires_at)) {
-                    self.outstayed.get_or_insert((*lock, before.now));
+                    self.overlong.get_or_insert((*lock, before.now));
                 }
             }
-            EventKind::Grant { lock, .. } => self.outstayed = self.outstayed.filter(|(outstayed, _)| outstayed != lock),
+            EventKind::Grant { lock, .. } => self.overlong = self.overlong.filter(|(overlong, _)| overlong != lock),
             EventKind::End(reason) => {
                 // The lock may have become free in the last instant, with no waiter left to retry.
                 if *reason == EndReason::Idle {
@@ -112,11 +113,11 @@ impl PropertyMonitor for ProgressMonitor {
     }
 
     fn hash_state<H: Hasher>(&self, state: &RunState, hasher: &mut H) {
-        self.bound.hash_state(state, self.fault_free_stalls(state).chain(self.outstayed), hasher);
+        self.bound.hash_state(state, self.fault_free_stalls(state).chain(self.overlong), hasher);
     }
 }
 
-/// Returns the lease of a crashed holder, unless somebody uses the lock beside it.
+/// Returns the lease of a crashed holder, unless another client is in the critical section.
 fn dead_lease(state: &RunState, lock: LockId) -> Option<&ActiveLease> {
     state.leases.of(lock).iter().find(|lease| lease.holder_crashed_at.is_some() && !state.is_occupied(lock))
 }
