@@ -17,8 +17,10 @@ pub struct Coordinator<S> {
     pub(super) watches: Watches,
 }
 
-/// The keys of a coordination service. Revisions are hashed unchanged, because clients and the resource compare them
-/// with values that they hold.
+/// The keys of a coordination service.
+///
+/// Its `Hash` must include revision numbers as they are, not relative to the latest one, because clients and the
+/// resource keep revisions and compare them later.
 pub trait KeyStore: Default + Hash {
     /// The name of the event that completes a watch.
     const DELETE_EVENT: &str;

@@ -88,6 +88,7 @@ impl Leases {
         for (id, Lease { ttl, expiry }) in active.iter() {
             (id, ttl, expiry.map(|expiry| expiry - now)).hash(hasher);
         }
+        // Marks the end of the list.
         hasher.write_u8(0xff);
     }
 }

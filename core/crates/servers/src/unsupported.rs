@@ -15,7 +15,7 @@ pub struct Unsupported {
     pub script_failure: Option<ScriptFailure>,
 }
 
-/// Follows the error code in the replies built by [`reply`].
+/// The text after the error code in the replies that [`reply`] builds.
 const MESSAGE: &str = "invalid or unsupported command";
 
 impl Unsupported {

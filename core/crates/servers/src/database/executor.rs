@@ -1,4 +1,7 @@
 //! The lifecycle of sessions and transactions.
+//!
+//! A *peer* is whoever sends a statement: a client or an operator. A session is *orphaned* if its peer disconnected
+//! while a statement was waiting for a lock.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -58,6 +61,7 @@ impl<'a> Executor<'a> {
             let waiting = self.session_mut(session).and_then(|state| state.waiting.take());
             let Some(LockWait { mut progress, target, .. }) = waiting else { continue };
             if matches!(target, LockTarget::Advisory(_)) {
+                // The lock has been granted, so the statement must not acquire it again.
                 progress.processed = 1;
             }
             let step = self.run_or_block(session, progress);
@@ -179,10 +183,12 @@ impl<'a> Executor<'a> {
         Ok(step)
     }
 
+    /// Finishes a statement that was blocked, and sends the reply if the client is still connected.
     fn deliver_result(&mut self, session: SessionId, step: Result<Step, SqlError>) {
         let Some(state) = self.session_mut(session) else { return };
         let (peer, is_reachable) = (state.peer, !state.orphaned && state.partitioned_at.is_none());
-        if let (Some(message), Some(client), true) = (self.finish_statement(session, step), peer, is_reachable) {
+        let Some(message) = self.finish_statement(session, step) else { return };
+        if is_reachable && let Some(client) = peer {
             self.deliveries.push(Delivery { client, message, is_reply: true });
         }
     }
@@ -256,6 +262,7 @@ impl<'a> Executor<'a> {
             let lease = table.lease();
             let Some(row) = table.rows.get_mut(key) else { continue };
             let Some(pending) = row.pending.take() else { continue };
+            // In the history, a row that serves as a lease counts as created again when a new holder takes it over.
             let is_created = match (&row.committed, &pending.values) {
                 (None, Some(_)) => true,
                 (Some(old), Some(new)) => {

@@ -133,7 +133,7 @@ impl Executor<'_> {
         }
     }
 
-    /// Locks and modifies the remaining rows of the snapshot, in order.
+    /// Locks and modifies the remaining rows of the [snapshot](Self::snapshot), in order.
     fn scan(&mut self, session: SessionId, progress: &mut Progress, scan: &Scan<'_>) -> Result<Step, SqlError> {
         while let Some(row) = progress.snapshot.get(progress.processed).cloned() {
             // PostgreSQL computes and validates the new row before it waits for the lock.
@@ -178,8 +178,9 @@ impl Executor<'_> {
         }
         let relation = self.table(scan.table)?;
         // A row that was deleted and reinserted with the same key is a different row.
-        let exists = relation.row_id(&row.key) == row.row_id;
-        let Some(values) = relation.visible_row(&row.key, session).filter(|_| exists).cloned() else {
+        let is_same_row = relation.row_id(&row.key) == row.row_id;
+        let values = if is_same_row { relation.visible_row(&row.key, session).cloned() } else { None };
+        let Some(values) = values else {
             let woken = self.database.locks.release_row(&target, session);
             self.woken.extend(woken);
             return Ok(RowLock::Skipped);
@@ -207,8 +208,8 @@ impl Executor<'_> {
             .and_then(|row| row.pending.as_ref())
             .is_some_and(|pending| pending.session != session);
         // A row that is merely locked conflicts immediately. With an uncommitted write, the insert must wait.
-        let exists = relation.visible_row(&key, session).is_some() && !has_other_writer;
-        if !exists && !self.try_lock(&target, session, LockScope::Transaction) {
+        let needs_lock = relation.visible_row(&key, session).is_none() || has_other_writer;
+        if needs_lock && !self.try_lock(&target, session, LockScope::Transaction) {
             self.wait(target.clone(), session, LockScope::Transaction);
             return Ok(Step::Wait(target));
         }
@@ -219,7 +220,8 @@ impl Executor<'_> {
             self.write_row(session, table, &key, Some(values));
         } else if !ignore_conflict {
             return Err(SqlError::unique_violation(table));
-        } else if !exists {
+        } else if needs_lock {
+            // ON CONFLICT DO NOTHING leaves the existing row unlocked.
             let woken = self.database.locks.release_row(&target, session);
             self.woken.extend(woken);
         }
@@ -323,6 +325,7 @@ impl Executor<'_> {
         self.database.locks.try_acquire(target, session, scope, client)
     }
 
+    /// Queues the session for a lock.
     fn wait(&mut self, target: LockTarget, session: SessionId, scope: LockScope) -> RowLock {
         let client = self.session_mut(session).and_then(|state| state.peer);
         self.database.locks.enqueue(&target, session, scope, client);

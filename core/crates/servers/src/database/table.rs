@@ -191,7 +191,8 @@ impl Table {
 }
 
 impl LeaseColumns {
-    /// Returns whether an update is a new acquisition rather than a renewal.
+    /// Returns whether an update is a new acquisition rather than a renewal: the holder changes, or the old lease has
+    /// expired or is `NULL`.
     pub fn is_taken_over(self, old: &Values, new: &Values, now: i64) -> bool {
         old[self.locked_by] != new[self.locked_by] || self.until(old) <= Some(now)
     }

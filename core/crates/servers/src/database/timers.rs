@@ -3,7 +3,7 @@
 use locklab_history::time::{LocalTime, Span};
 
 use super::executor::Executor;
-use super::session::{Session, TransactionKind};
+use super::session::Session;
 use super::session_id::SessionId;
 use super::{ConnectionMode, Database, SqlError};
 use crate::Delivery;
@@ -13,7 +13,9 @@ enum Timer {
     Deadlock,
     LockTimeout,
     StatementTimeout,
+    /// `idle_in_transaction_session_timeout`.
     Idle,
+    /// TCP keepalive detects that a partitioned client is gone.
     KeepAlive,
     PoolLifetime,
 }
@@ -45,6 +47,7 @@ impl Database {
         })
     }
 
+    /// Returns the deadlines of a session's running timers.
     fn session_timers(&self, session: &Session, is_in_pool: bool) -> [Option<(i64, Timer)>; 5] {
         let Session { timeouts, waiting, .. } = session;
         let after = |from: i64, span: Span| from.saturating_add(span.micros() as i64);
@@ -57,13 +60,15 @@ impl Database {
             let end = after(waiting.progress.started, timeouts.statement);
             statement = is_enabled(timeouts.statement).then_some((end, Timer::StatementTimeout));
         }
-        let idle = session.transaction.as_ref().filter(|_| is_enabled(timeouts.idle) && waiting.is_none());
-        let idle =
-            idle.and_then(|transaction| transaction.idle_since).map(|at| (after(at, timeouts.idle), Timer::Idle));
-        let keep_alive = session
-            .partitioned_at
-            .filter(|_| !session.orphaned)
-            .map(|at| (after(at, self.settings.keep_alive), Timer::KeepAlive));
+        let idle = match session.transaction.as_ref().and_then(|transaction| transaction.idle_since) {
+            Some(at) if is_enabled(timeouts.idle) && waiting.is_none() => Some((after(at, timeouts.idle), Timer::Idle)),
+            _ => None,
+        };
+        // In an orphaned session, the server has already detected the disconnect.
+        let keep_alive = match session.partitioned_at {
+            Some(at) if !session.orphaned => Some((after(at, self.settings.keep_alive), Timer::KeepAlive)),
+            _ => None,
+        };
         let pool_lifetime = match self.settings.connection_mode {
             ConnectionMode::Pooled { lifetime } if is_in_pool => {
                 Some((after(session.opened, lifetime), Timer::PoolLifetime))
@@ -91,10 +96,9 @@ impl Executor<'_> {
             Timer::Idle => {
                 let Some(state) = self.session_mut(session) else { return };
                 let (peer, is_reachable) = (state.peer, state.partitioned_at.is_none());
-                let open =
-                    state.transaction.as_ref().is_some_and(|transaction| transaction.kind != TransactionKind::Implicit);
+                let was_in_transaction = state.is_in_transaction_block();
                 self.end_session(session);
-                if open && is_reachable {
+                if was_in_transaction && is_reachable {
                     self.database.terminated.insert(peer, SqlError::idle_in_transaction());
                 }
             }

@@ -63,13 +63,13 @@ impl<'a> Call<'a> {
         }
     }
 
-    /// Charges a command for its arguments, the values that they name, and a scan of the keyspace.
+    /// Adds a command to the call's [`Cost`]: its arguments, the values of its keys, and a scan of the keyspace.
     pub(super) fn charge(&mut self, args: Args<'_>) {
         self.cost.bytes += size(args) + self.stored_size(args);
         self.cost.instructions += self.redis.keys.len() as u64;
     }
 
-    /// Returns the size of the values at those of `args` that are keys.
+    /// Returns the total size of the stored values whose keys occur in `args`.
     pub(super) fn stored_size(&self, args: Args<'_>) -> u64 {
         let entries = args.iter().skip(1).filter_map(|arg| self.redis.entry(arg));
         entries.map(|entry| value_size(&entry.value)).sum()

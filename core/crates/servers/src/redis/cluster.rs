@@ -33,9 +33,11 @@ impl Call<'_> {
     /// Rejects a command unless its keys are in one slot that this node serves. EXEC has the keys of its transaction.
     pub(super) fn check_slots(&self, spec: &Spec, args: Args<'_>) -> Result<(), CommandError> {
         let Some(cluster) = &self.redis.settings.cluster else { return Ok(()) };
-        let transaction = self.session().and_then(|session| session.transaction.as_ref());
-        let queue = transaction.filter(|_| spec.verb == Verb::Exec).map(|transaction| &transaction.queue);
-        let queued = queue.into_iter().flatten().flat_map(|command| key_slots(command.args()));
+        let queue = match self.session().and_then(|session| session.transaction.as_ref()) {
+            Some(transaction) if spec.verb == Verb::Exec => transaction.queue.as_slice(),
+            _ => &[],
+        };
+        let queued = queue.iter().flat_map(|command| key_slots(command.args()));
         let mut slots = key_slots(args).chain(queued);
         let Some(slot) = slots.next() else { return Ok(()) };
         if slots.any(|other| other != slot) {
@@ -53,7 +55,7 @@ impl Call<'_> {
     }
 
     /// Checks the keys of a script's command, which need not be among the declared ones. A script may use any slot of
-    /// this node, unless its shebang confines it to `only_slot`.
+    /// this node, unless its `#!lua` line confines it to `only_slot`.
     pub(super) fn check_script_slots(
         &self,
         spec: &Spec,

@@ -123,7 +123,7 @@ impl Call<'_> {
 
     /// Executes a validated command.
     pub(super) fn run(&mut self, spec: &Spec, args: Args<'_>) -> Result<RedisOutcome, CommandError> {
-        // A script pays for what it does, rather than for its length.
+        // EVAL is charged for the instructions and commands that it runs, not for the length of its source.
         if !matches!(spec.verb, Verb::Eval | Verb::EvalRo) {
             self.charge(args);
         }

@@ -5,7 +5,7 @@
 //! but clock skew on the replica can. See "How Redis replication deals with expires on keys" in the Redis
 //! documentation.
 //!
-//! An [`ReplicationEntry`] carries the key's new value, so a replica cannot diverge from the master by applying it.
+//! A [`ReplicationEntry`] carries the key's new value, so a replica cannot diverge from the master by applying it.
 
 use std::fmt;
 use std::hash::{Hash, Hasher};

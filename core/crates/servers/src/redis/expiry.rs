@@ -82,7 +82,7 @@ impl Call<'_> {
         Ok(Reply::Integer(1))
     }
 
-    /// TTL rounds to the nearest second, so the last half second reads as 0.
+    /// Replies -2 for a missing key and -1 for one without an expiry. TTL rounds to the nearest second.
     pub(super) fn ttl(&mut self, verb: Verb, args: Args<'_>) -> CommandResult {
         let now = self.now_ms;
         let Some(entry) = self.entry(&args[1]) else { return Ok(Reply::Integer(-2)) };

@@ -141,9 +141,10 @@ impl Call<'_> {
 
 /// Returns the OBJECT ENCODING of Redis 7.0, assuming that collections are small.
 fn encoding(value: &RedisValue) -> &'static str {
+    const MAX_EMBSTR_BYTES: usize = 44;
     match value {
         RedisValue::Text(text) if number::parse_integer(text).is_some() => "int",
-        RedisValue::Text(text) if text.len() <= 44 => "embstr",
+        RedisValue::Text(text) if text.len() <= MAX_EMBSTR_BYTES => "embstr",
         RedisValue::Text(_) => "raw",
         RedisValue::Hash(_) | RedisValue::SortedSet(_) => "listpack",
         RedisValue::List(_) => "quicklist",
@@ -154,7 +155,8 @@ fn encoding(value: &RedisValue) -> &'static str {
 
 /// Matches a glob pattern with `*`, `?`, `[a-z]`, `[^a]` and backslash escapes.
 pub fn glob(mut pattern: &[u8], mut text: &[u8]) -> bool {
-    // The pattern and the text after the latest `*`. Extending an earlier one cannot help.
+    // Where to backtrack to: the rest of the pattern and of the text after the latest `*`. Earlier stars never need
+    // to be retried.
     let mut star: Option<(&[u8], &[u8])> = None;
     loop {
         let matched = match (pattern, text) {
@@ -172,6 +174,7 @@ pub fn glob(mut pattern: &[u8], mut text: &[u8]) -> bool {
         };
         (pattern, text) = match (matched, star) {
             (Some(next), _) => next,
+            // On a mismatch, let the star consume one more byte.
             (None, Some((rest, [_, others @ ..]))) => *star.insert((rest, others)),
             (None, _) => return false,
         };

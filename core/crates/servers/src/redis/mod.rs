@@ -185,6 +185,7 @@ impl Redis {
         for (key, KeyEntry { value, expires_at, created_by, created }) in keys.iter() {
             (key, value, created_by, effect::micros_until(*expires_at, now), last_created - created).hash(hasher);
         }
+        // Marks the end of the keys.
         hasher.write_u8(0xff);
         (role, settings, replicas.len(), write_offsets.len()).hash(hasher);
         for (replica, acknowledged) in replicas {

@@ -57,6 +57,7 @@ fn format_shortest(value: f64) -> String {
     }
     let scientific = format!("{value:e}");
     let (mantissa, exponent) = split_exponent(&scientific);
+    // The zeros between the digits and the decimal point in plain notation. Negative if there is a fraction.
     let trailing_zeros = exponent + 1 - mantissa.bytes().filter(u8::is_ascii_digit).count() as i32;
     let is_plain = (-6..=7).contains(&trailing_zeros) || exponent.abs() < 4;
     if is_plain { value.to_string() } else { format!("{mantissa}e{exponent:+}") }
@@ -118,6 +119,7 @@ impl Decimal {
             return None;
         }
         let mut value: i128 = 0;
+        // The power of ten that turns the digits, read as an integer, into units of 10^-17.
         let mut shift = Self::PLACES as i32 + exponent;
         for digit in whole.bytes().chain(fraction.bytes()) {
             if !digit.is_ascii_digit() {

@@ -16,7 +16,7 @@ use super::session::Session;
 impl Call<'_> {
     pub(super) fn publish(&mut self, verb: Verb, args: Args<'_>) -> CommandResult {
         let (channel, message) = (&args[1], &args[2]);
-        // Cluster mode is not supported, so shard channels have no subscribers.
+        // SSUBSCRIBE is not modelled, so SPUBLISH never has subscribers.
         let receivers = if verb == Verb::Publish { self.deliver(channel, message) } else { 0 };
         let (channel, message) = (channel.clone(), message.clone());
         self.record(ReplicatedChange::Publish { channel, message });

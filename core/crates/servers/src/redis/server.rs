@@ -181,6 +181,7 @@ impl Call<'_> {
 
     pub(super) fn hello(&mut self, args: Args<'_>) -> CommandResult {
         match args.get(1).map(|arg| number::parse_integer(arg)) {
+            // Only RESP2 is modelled.
             None | Some(Some(2)) if args.len() <= 2 => {}
             Some(None) => return Err("ERR Protocol version is not an integer or out of range".into()),
             Some(Some(2)) | None => return Err(CommandError::unsupported("ERR options of HELLO are not modelled")),

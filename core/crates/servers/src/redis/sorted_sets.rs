@@ -152,6 +152,7 @@ impl Call<'_> {
         let scores: Vec<f64> = scores.collect::<Result<_, _>>()?;
         let mut members = self.sorted_set(&args[1])?;
         let (mut added, mut updated, mut latest) = (0, 0, None);
+        // An error stops the command, but the members that were set before it are kept.
         let mut failure = None;
         for (given, pair) in scores.into_iter().zip(pairs.chunks_exact(2)) {
             let old = score_of(&members, &pair[1]);
@@ -166,7 +167,10 @@ impl Call<'_> {
             let Some(score) = score else { continue };
             if old.is_none_or(|old| old.value() != score.value()) {
                 put(&mut members, &pair[1], score);
-                *(if old.is_some() { &mut updated } else { &mut added }) += 1;
+                match old {
+                    Some(_) => updated += 1,
+                    None => added += 1,
+                }
             }
         }
         if added + updated > 0 {
@@ -260,6 +264,7 @@ impl Call<'_> {
             picked.reverse();
         }
         let (offset, count) = limit.unwrap_or((0, -1));
+        // A negative offset returns nothing, and a negative count returns everything.
         let skipped = usize::try_from(offset).unwrap_or(usize::MAX);
         let max = usize::try_from(count).unwrap_or(usize::MAX);
         Ok(members_reply(self.version(), picked.into_iter().skip(skipped).take(max), with_scores))
@@ -309,11 +314,11 @@ impl Call<'_> {
     }
 }
 
-/// Builds a flat array of members, optionally interleaved with their scores.
 fn score_reply(version: Version, score: Score) -> Reply {
     Reply::bulk(number::format_for(version, score.value()))
 }
 
+/// Builds a flat array of members, optionally interleaved with their scores.
 fn members_reply(version: Version, members: impl Iterator<Item = (Score, Bytes)>, with_scores: bool) -> Reply {
     let items =
         members.flat_map(|(score, name)| [Some(Reply::bulk(&*name)), with_scores.then(|| score_reply(version, score))]);

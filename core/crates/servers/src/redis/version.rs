@@ -65,6 +65,7 @@ impl Version {
             Feature::NestingAbortsTransaction => (None, Some((8, 0))),
         };
         match self {
+            // An unspecified version has every addition, but not the changes to how Redis 7.0 behaves.
             Version::Unspecified => !matches!(feature, Feature::ShortestFloats | Feature::NestingAbortsTransaction),
             Version::Redis(major, minor) => redis.is_some_and(|first| (major, minor) >= first),
             Version::Valkey(major, minor) => valkey.is_some_and(|first| (major, minor) >= first),

@@ -343,6 +343,7 @@ impl<'a> Parser<'a> {
                     Token::Number(digits) => micros(digits)?,
                     other => return Err(SqlError::syntax(other.text())),
                 };
+                // The argument is either seconds, or milliseconds followed by `/ 1000.0`.
                 let micros = match self.eat_punct("/").then(|| self.next()).transpose()? {
                     None => micros,
                     Some(divisor) if divisor.text() == "1000.0" => micros / 1_000,

@@ -104,6 +104,7 @@ impl Encoder<'_> {
         let pairs = table.raw_pairs()?;
         let length = pairs.iter().try_fold(0, |length, (key, _)| Some(array_index(key)?.max(length)));
         let Some(length @ 1..) = length else { return self.object(pairs, depth) };
+        // These are the defaults of `cjson.encode_sparse_array`.
         if length > 10 && length > 2 * pairs.len() as i64 {
             return Err(error("Cannot serialise table: excessively sparse array"));
         }

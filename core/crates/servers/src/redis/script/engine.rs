@@ -2,6 +2,9 @@
 //!
 //! Each call gets a new interpreter, so a script is a pure function of its keys, arguments and command replies. The
 //! limits count instructions and bytes rather than time, so a script is stopped at the same point on every platform.
+//!
+//! Two Lua files run around the script. `prelude.lua` sets up the environment of a Redis script and calls it.
+//! `meter.lua` adds a *surcharge*, in instructions, for handling large values. A limit *trips* when it is exceeded.
 
 use std::cell::{Cell, RefCell};
 use std::sync::OnceLock;
@@ -36,7 +39,7 @@ pub const MAX_SCRIPT_VALUE: usize = 2 << 20;
 /// The maximum depth of a script's call stack. The interpreter fails at 200 levels, and a call can take two.
 pub const MAX_SCRIPT_NESTING: u32 = 90;
 
-/// The number of instructions between checks of the limits. A string can double in three.
+/// The number of instructions between checks of the limits. A string can double in size in three instructions.
 const CHECK_INTERVAL: u32 = 3;
 
 /// Executes the commands that a script calls.
@@ -151,7 +154,8 @@ fn run_in(
         prelude_args.set("source", lua.create_string(program.source)?)?;
         prelude_args.set("keys", string_array(lua, program.keys)?)?;
         prelude_args.set("arguments", string_array(lua, program.arguments)?)?;
-        // The interpreter ignores errors in hooks, so the meter stops a script by taking its instructions away.
+        // The meter runs in a debug hook, whose errors the interpreter ignores. It therefore stops a script by
+        // installing an instruction limit of 0.
         let stop = |lua: &Lua, is_too_large: bool| {
             let reason = if is_too_large { TripReason::Memory } else { TripReason::Instructions };
             meter_trip.set(sandbox.tripped().or(Some(reason)));
@@ -213,7 +217,7 @@ fn raise(lua: &Lua, failure: &Table) -> omnilua::Error {
     raised.expect_err("`error` never returns")
 }
 
-/// Parses the prelude's return values.
+/// Parses the prelude's return values: a status (`done`, `failed` or `malformed`) and the result.
 fn parse_result(results: Vec<Value>) -> omnilua::Result<ScriptResult> {
     let mut results = results.into_iter();
     let kind = match results.next() {

@@ -18,7 +18,7 @@ const TRANSCENDENTAL: &[&str] =
 /// Libraries that no built-in lock needs. Accessing one raises a "not modelled" error.
 const NOT_MODELLED: &[&str] = &["bit", "cmsgpack", "coroutine", "os", "struct"];
 
-/// Builds the prelude's argument, with the `libraries` to add and the `math` overrides.
+/// Builds the table that is passed to `prelude.lua`, with the `libraries` to add and the `math` overrides.
 pub(super) fn prelude_args(lua: &Lua, missing_feature: &MissingFeature) -> omnilua::Result<Table> {
     let libraries = lua.create_table()?;
     for name in NOT_MODELLED {
@@ -85,6 +85,7 @@ pub(super) fn redis(lua: &Lua, version: Version, missing_feature: &MissingFeatur
     };
     redis.set("log", lua.create_function(log)?)?;
     redis.set("replicate_commands", lua.create_function(|_, _: Variadic<Value>| Ok(true))?)?;
+    // Only the defaults are modelled: RESP2 and `REPL_ALL`.
     for (name, default) in [("setresp", 2.0), ("set_repl", 3.0)] {
         let missing_feature = missing_feature.clone();
         let only_default = move |_: &Lua, value: f64| match value == default {
@@ -126,6 +127,7 @@ fn add_random(lua: &Lua, math: &Table) -> omnilua::Result<()> {
     let state = Rc::new(Cell::new(DEFAULT_SEED));
     let next = state.clone();
     let random = move |_: &Lua, bounds: Variadic<f64>| {
+        // One step of the 48-bit linear congruential generator, whose top 31 bits are the result.
         next.set(next.get().wrapping_mul(0x5_deec_e66d).wrapping_add(0xb) & 0xffff_ffff_ffff);
         let fraction = ((next.get() >> 17) % RAND_MAX) as f64 / RAND_MAX as f64;
         let (low, high) = match *bounds.into_vec().as_slice() {

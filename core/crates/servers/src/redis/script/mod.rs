@@ -41,6 +41,7 @@ pub struct Scripting {
 
 #[derive(Debug, Default)]
 struct Cache {
+    /// The SHA-1 digest of each script source.
     digests: BTreeMap<Bytes, Bytes>,
     /// The result of [`pattern::literals`] for each script digest.
     literals: BTreeMap<Bytes, Option<Vec<Bytes>>>,
@@ -49,6 +50,9 @@ struct Cache {
 
 /// The size at which per-script caches are cleared, in case a lock generates a new script for each acquisition.
 const MAX_CACHED_SCRIPTS: usize = 1_000;
+
+/// The number of hexadecimal digits in a SHA-1 digest.
+const DIGEST_LENGTH: usize = 40;
 
 impl Default for Scripting {
     fn default() -> Scripting {
@@ -144,9 +148,10 @@ impl Shebang<'_> {
 }
 
 impl Call<'_> {
+    /// Runs `EVAL script numkeys key... arg...` or a variant, and caches a new script for EVALSHA.
     pub(super) fn eval(&mut self, verb: Verb, args: Args<'_>) -> CommandResult {
         let by_digest = matches!(verb, Verb::Evalsha | Verb::EvalshaRo);
-        if by_digest && args[1].len() != 40 {
+        if by_digest && args[1].len() != DIGEST_LENGTH {
             return Err(CommandError::NO_SCRIPT);
         }
         let key_count = number::parse_integer(&args[2]).ok_or(CommandError::NOT_INTEGER)?;
@@ -154,14 +159,14 @@ impl Call<'_> {
             return Err("ERR Number of keys can't be greater than number of args".into());
         }
         let key_count = usize::try_from(key_count).map_err(|_| "ERR Number of keys can't be negative")?;
-        let (digest, source) = if by_digest {
+        let (digest, cached_source) = if by_digest {
             let digest = Bytes::from(args[1].to_ascii_lowercase());
             let source = self.redis.scripts.get(&digest).cloned().ok_or(CommandError::NO_SCRIPT)?;
             (digest, Some(source))
         } else {
             (self.redis.scripting.digest(&args[1]), None)
         };
-        let shebang = Shebang::parse(source.as_deref().unwrap_or(&args[1]))?;
+        let shebang = Shebang::parse(cached_source.as_deref().unwrap_or(&args[1]))?;
         let is_read_only = matches!(verb, Verb::EvalRo | Verb::EvalshaRo);
         if shebang.is_present {
             self.check_flags(&shebang, is_read_only)?;
@@ -181,7 +186,7 @@ impl Call<'_> {
             ScriptResult::Unsupported(message) => return Err(CommandError::unsupported(format!("ERR {message}"))),
             ScriptResult::CompileError(message) => return Err(compile_error(&message)),
         };
-        if source.is_none() && !self.redis.scripts.contains_key(&digest) {
+        if !by_digest && !self.redis.scripts.contains_key(&digest) {
             Arc::make_mut(&mut self.redis.scripts).insert(digest, args[1].clone());
         }
         Ok(reply)

@@ -1,4 +1,7 @@
 //! Runs a script against a server, from the memoization cache where possible.
+//!
+//! The cache holds a [`Trace`] of earlier runs: the command that the script sends next after each reply. Its strings
+//! are [`Term`]s, which [`Symbols`] maps to the strings of the current run.
 
 use locklab_history::wire::Reply;
 
@@ -70,17 +73,19 @@ impl Call<'_> {
         result
     }
 
+    /// Returns the script's result and its cost in instructions.
     fn run_memoized(&mut self, scripting: &Scripting, run: &mut Run<'_>, cache: &mut Cache) -> (ScriptResult, u64) {
         let Cache { memo, literals, .. } = cache;
         if literals.len() >= MAX_CACHED_SCRIPTS {
             literals.clear();
         }
-        let known = literals.entry(run.digest.clone()).or_insert_with(|| pattern::literals(run.body));
-        let mut symbols = Symbols::new(known.as_deref());
+        let literals = literals.entry(run.digest.clone()).or_insert_with(|| pattern::literals(run.body));
+        let mut symbols = Symbols::new(literals.as_deref());
         // `numkeys` determines how the other arguments are split, so it must stay concrete.
         let key_count = Term::Concrete(run.args[0].clone());
         let terms: Vec<Term> =
             std::iter::once(key_count).chain(run.args[1..].iter().map(|arg| symbols.intern(arg))).collect();
+        // Follow the cached trace, executing its commands, for as long as the replies are ones that it has seen.
         let mut replies = Vec::with_capacity(2);
         let mut trace = memo.find(run.digest, &terms);
         while let Some(known) = trace {
@@ -93,8 +98,9 @@ impl Call<'_> {
             trace = branches.get(&symbols.intern_reply(&reply));
             replies.push(reply);
         }
+        // On a cache miss, interpret the script and store the run. Its symbols are numbered again from the start.
         let (steps, (result, cost)) = self.interpret(scripting, run, replies);
-        let mut symbols = Symbols::new(known.as_deref());
+        let mut symbols = Symbols::new(literals.as_deref());
         run.args[1..].iter().for_each(|arg| drop(symbols.intern(arg)));
         let steps = steps
             .into_iter()
