@@ -65,7 +65,9 @@ impl Scenario {
     pub fn with_client_count(mut self, count: usize) -> Scenario {
         let letters = ('A'..='Z').map(String::from);
         let mut names = letters.chain((1..).map(|number| format!("client{number}")));
-        while let Some(last) = self.clients.last().filter(|_| self.clients.len() < count) {
+        while self.clients.len() < count
+            && let Some(last) = self.clients.last()
+        {
             let is_free = |name: &String| self.clients.iter().all(|client| *client.name != **name);
             let name = names.find(is_free).expect("the names never run out").into();
             self.clients.push(ClientSettings { name, ..last.clone() });

@@ -40,7 +40,8 @@ pub fn complete(text: &str, at: usize) -> Completion {
         before.rfind('\n').map_or(0, |newline| newline + 1)..text[at..].find('\n').map_or(text.len(), |end| at + end);
     let word_range = word_at(text, at, &line);
     let Some(context) = context_at(text, &word_range, &line) else { return none };
-    let probed = match &context {
+    // Replace the word at the cursor with the probe, and keep just enough of its line to be valid TOML.
+    let probed_line = match &context {
         Context::Header => format!("[{PROBE}]"),
         Context::Key => format!("{PROBE} = 0"),
         Context::Quoted(quotes) => {
@@ -52,7 +53,7 @@ pub fn complete(text: &str, at: usize) -> Completion {
         }
     };
     let line_number = text[..line.start].matches('\n').count() + 1;
-    let probed = format!("{}{probed}{}", &text[..line.start], &text[line.end..]);
+    let probed = format!("{}{probed_line}{}", &text[..line.start], &text[line.end..]);
     let Err(errors) = Scenario::parse("", &probed) else { return none };
     let diagnostic = errors
         .diagnostics
@@ -85,9 +86,11 @@ fn context_at(text: &str, word_range: &Range<usize>, line: &Range<usize>) -> Opt
     if ["[", "[["].contains(&before.trim()) {
         return Some(Context::Header);
     }
-    // An odd number of preceding quotes means that the cursor is in a string.
-    let is_open = before.matches('"').count() % 2 == 1;
-    let opened = before.rfind('"').filter(|_| is_open)?;
+    // After an even number of quotes, the cursor is not in a string.
+    if before.matches('"').count().is_multiple_of(2) {
+        return None;
+    }
+    let opened = before.rfind('"')?;
     let closed = text[word_range.end..line.end].find('"').map_or(line.end, |quote| word_range.end + quote + 1);
     Some(Context::Quoted(line.start + opened..closed))
 }

@@ -51,9 +51,9 @@ pub fn without_fault(text: &str, number: usize) -> Result<String, TomlError> {
     Ok(document.to_string())
 }
 
-/// Returns the number of the table in `text` that defines the scenario's fault with this number. Both start at 1.
+/// Maps the number of a parsed fault to the number of its `[[fault]]` table in `text`. Both start at 1.
 ///
-/// They differ after a partition from several machines, which is one table but several faults.
+/// The numbers can differ, because a table with `from = ["A", "B"]` defines two partitions.
 pub fn fault_table_number(text: &str, fault: usize) -> Option<usize> {
     let document: DocumentMut = text.parse().ok()?;
     let fault_count = |table: &Item| table.get("from").and_then(Item::as_array).map_or(1, Array::len);

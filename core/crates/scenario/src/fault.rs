@@ -141,6 +141,7 @@ impl FaultKind {
             | FaultKind::Evict { node, .. }
             | FaultKind::FlushScripts { node }
             | FaultKind::Operator { node, .. } => Some(Machine::Node(*node)),
+            // A failover crashes the master, which is the first server.
             FaultKind::Failover { .. } => Some(Machine::Node(NodeId(0))),
             FaultKind::Promote { .. }
             | FaultKind::Partition { .. }
@@ -234,7 +235,7 @@ impl FaultKind {
         matches!(self, FaultKind::Crash { .. } | FaultKind::Down { .. } | FaultKind::Failover { .. })
     }
 
-    /// Returns whether `event` can be the start of this fault. Faults that leave no such event never match.
+    /// Returns whether `event` can be the start of this fault. Some kinds, such as message faults, never match.
     pub fn matches_event(&self, event: &FaultEvent) -> bool {
         match (self, event) {
             (

@@ -93,7 +93,7 @@ impl FaultType {
         if qualifier.is_empty() { self.name() } else { format!("{}-{qualifier}", self.name()) }
     }
 
-    /// Returns the type of the fault that an event records, or `None` for a recovery or a reaction to a fault.
+    /// Returns the type of the fault that an event records, or `None` for an event such as `Resumed` or `Demoted`.
     pub fn of_event(event: &FaultEvent) -> Option<FaultType> {
         Some(match event {
             FaultEvent::Paused { .. } | FaultEvent::RenewalStarved { .. } => FaultType::Pause,

@@ -1,7 +1,7 @@
 //! Finds the settings that have no effect on a job, so that its report can name them.
 //!
-//! A setting is ignored if it is not in force. One whose situation merely did not arise, such as `on_lock_lost` in a
-//! run that loses no lock, is a matter of coverage.
+//! A setting is ignored if it cannot affect the job, such as `backoff` with a lock that never polls. A setting that
+//! just was not needed, such as `on_lock_lost` in a run that loses no lock, does not count.
 
 use locklab_history::time::Span;
 use locklab_history::{ClientStep, Guard, Machine};
@@ -88,7 +88,7 @@ impl Scenario {
         let rules = Rules { scenario: self, lock, topology: self.topology_for(lock), execution };
         let ignored =
             |setting: Setting| Some(IgnoredSetting { reason: rules.reason(&setting)?, setting: setting.name() });
-        // The seed of a run need not come from the scenario.
+        // A seed can also come from outside the scenario. A placeholder puts it into the list of settings to check.
         let seed = self.seed.or((execution == ExecutionMode::Seeded).then_some(0));
         let settings = Scenario { seed, ..self.clone() }.settings(lock);
         let mut found: Vec<IgnoredSetting> = settings.into_iter().filter_map(ignored).collect();
@@ -101,12 +101,15 @@ impl Scenario {
     pub fn implied_guard(&self, lock: &LockSpec) -> Option<&'static str> {
         let guard = self.resource.guard_for(lock);
         let is_implied = self.resource.guard.is_none() && guard != Guard::None;
-        let name = GUARDS.iter().find(|(_, known)| *known == guard).map(|(name, _)| *name);
-        name.filter(|_| is_implied && self.clients.iter().any(uses_resource))
+        if !is_implied || !self.clients.iter().any(uses_resource) {
+            return None;
+        }
+        GUARDS.iter().find(|(_, known)| *known == guard).map(|(name, _)| *name)
     }
 }
 
-/// Returns whether `lock` cannot use a key of `[lock]` or `[servers]`. This is an error if it holds for all locks.
+/// Returns whether `lock` cannot use a key of `[lock]` or `[servers]`. The parser rejects a key that none of the
+/// scenario's locks can use.
 pub(super) fn is_unsupported(lock: &LockSpec, topology: Option<&Topology>, section: &str, key: &str) -> bool {
     let cannot_host = |topology: &Topology| !lock.is_no_op() && !topology.can_host(lock);
     match (section, key) {
@@ -117,6 +120,7 @@ pub(super) fn is_unsupported(lock: &LockSpec, topology: Option<&Topology>, secti
     }
 }
 
+/// Decides for each setting why it is ignored. The methods return `None` for a setting that has an effect.
 struct Rules<'a> {
     scenario: &'a Scenario,
     lock: &'a LockSpec,
@@ -129,26 +133,27 @@ impl Rules<'_> {
     fn reason(&self, setting: &Setting) -> Option<IgnoreReason> {
         let (scenario, key) = (self.scenario, setting.key.as_str());
         let is_search = self.execution == ExecutionMode::Search;
+        // The section is the name of a table or of a client, and is empty for a top-level key.
         match (setting.section.as_str(), key) {
             _ if setting.machines.iter().any(|machine| self.lacks(*machine)) => Some(IgnoreReason::NotUsedByLock),
             ("", "seed") if is_search => Some(IgnoreReason::ReplacedByJob),
             ("", "seed") => (!self.has_randomness()).then_some(IgnoreReason::NothingRandom),
             ("", "time_limit") => is_search.then_some(IgnoreReason::ReplacedByJob),
             ("", "fault") => None,
-            ("network", _) => self.needs_seed(self.is_random_network_key(key)),
+            ("network", _) => self.no_seed_reason(self.is_random_network_key(key)),
             ("clocks", _) => (setting.machines == [Machine::Resource]).then_some(IgnoreReason::NotUsedByLock),
-            ("servers", _) => self.server_key(key),
-            ("lock", _) => self.lock_key(key),
+            ("servers", _) => self.server_key_reason(key),
+            ("lock", _) => self.lock_key_reason(key),
             ("resource", "cells" | "duplicate" | "possible_guards") => None,
             ("resource", _) => (!scenario.clients.iter().any(uses_resource)).then_some(IgnoreReason::NotUsedBySteps),
             (name, _) => {
                 let (_, members) = scenario.client_groups().into_iter().find(|(group, _)| *group == name)?;
-                self.client_key(&scenario.clients[members.start], key)
+                self.client_key_reason(&scenario.clients[members.start], key)
             }
         }
     }
 
-    fn server_key(&self, key: &str) -> Option<IgnoreReason> {
+    fn server_key_reason(&self, key: &str) -> Option<IgnoreReason> {
         let is_replaced = self.scenario.servers.topology.as_ref().is_some_and(|stated| *stated != self.topology);
         match key {
             _ if self.uses_no_server() => Some(IgnoreReason::NotUsedByLock),
@@ -162,7 +167,7 @@ impl Rules<'_> {
         }
     }
 
-    fn lock_key(&self, key: &str) -> Option<IgnoreReason> {
+    fn lock_key_reason(&self, key: &str) -> Option<IgnoreReason> {
         let (lock, settings) = (self.lock, &self.scenario.lock);
         let is_unused = match key {
             // These also apply to requests to the resource.
@@ -171,9 +176,9 @@ impl Rules<'_> {
                 return self.uses_no_server().then_some(IgnoreReason::NotUsedByLock);
             }
             "kind" | "definition" => false,
-            // The writer states the TTL even if the user did not.
+            // The list of settings includes a default TTL, although the user may not have set it.
             "ttl" if settings.spec().is_some_and(|own| own.defaults.ttl == settings.ttl) => return None,
-            // Without a lock, the TTL is only the time scale of the liveness timeout and of injected faults.
+            // Even the no-op lock `none` uses the TTL, as the time scale of the liveness timeout and of faults.
             "ttl" => !lock.has_lease && !lock.is_no_op(),
             _ if lock.is_no_op() => true,
             "token" if !lock.sends_token() => true,
@@ -189,10 +194,10 @@ impl Rules<'_> {
         if matches!(key, "backoff" | "jitter") && !lock.waits_in_client() {
             return Some(IgnoreReason::NoPolling);
         }
-        self.needs_seed(self.is_random_lock_key(key))
+        self.no_seed_reason(self.is_random_lock_key(key))
     }
 
-    fn client_key(&self, client: &ClientSettings, key: &str) -> Option<IgnoreReason> {
+    fn client_key_reason(&self, client: &ClientSettings, key: &str) -> Option<IgnoreReason> {
         let resource = &self.scenario.resource;
         let extends = client.steps.iter().any(|step| matches!(step, ClientStep::Extend { .. }));
         let never_rejects =
@@ -221,6 +226,7 @@ impl Rules<'_> {
         self.lock.is_no_op() && !self.scenario.is_resource_colocated(self.lock)
     }
 
+    /// Returns whether `machine` does not exist in a run with this lock.
     fn lacks(&self, machine: Machine) -> bool {
         match machine {
             Machine::Client(_) => false,
@@ -229,7 +235,7 @@ impl Rules<'_> {
         }
     }
 
-    fn needs_seed(&self, is_random: bool) -> Option<IgnoreReason> {
+    fn no_seed_reason(&self, is_random: bool) -> Option<IgnoreReason> {
         (is_random && self.execution == ExecutionMode::Unseeded).then_some(IgnoreReason::NoSeed)
     }
 

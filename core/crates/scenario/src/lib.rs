@@ -102,7 +102,7 @@ impl Scenario {
         match (configured, &default) {
             _ if lock.is_no_op() => configured.clone(),
             (Topology::Single, Topology::Independent { .. }) => default,
-            // The other nodes would look like a quorum, and a fault on them like one that the lock survived.
+            // Drop the unused nodes, or a fault on one of them would count as a fault that the lock survived.
             (Topology::Independent { .. }, Topology::Single) => Topology::Independent { nodes: 1 },
             _ if configured.can_host(lock) => configured.clone(),
             _ => default,

@@ -130,8 +130,8 @@ fn resolve<'d, 'k>(document: &'d mut DocumentMut, key: &'k str) -> Result<(&'d m
 fn suggest_client_key(document: &DocumentMut, first: &str, rest: &str) -> Option<String> {
     let (number, name) = rest.split_once('.')?;
     let index = number.parse::<usize>().ok()?.checked_sub(1)?;
-    let client = client_names(document).into_iter().nth(index).filter(|_| first == "client")?;
-    Some(format!("{client}.{name}"))
+    let client = client_names(document).into_iter().nth(index)?;
+    (first == "client").then(|| format!("{client}.{name}"))
 }
 
 /// Returns the top-level table `name`, creating it if necessary.

@@ -211,9 +211,11 @@ impl LockSettings {
         }
     }
 
-    /// Returns the `timeout` for `lock`. A library with its own Redis client does not inherit another lock's default.
+    /// Returns the request timeout in a run with `lock`. If the scenario sets none, `timeout` is only the default of
+    /// `kind`, and does not apply to a lock whose Redis client has its own connection policy.
     pub fn timeout_for(&self, lock: &LockSpec) -> Option<Span> {
-        self.timeout.filter(|_| self.connection.has_explicit_timeout || !lock.defaults.connection.is_active())
+        let applies = self.connection.has_explicit_timeout || !lock.defaults.connection.is_active();
+        if applies { self.timeout } else { None }
     }
 
     /// Returns the defaults of the Redis client under `lock`, with the scenario's overrides.
@@ -221,7 +223,7 @@ impl LockSettings {
         let (settings, defaults) = (self.connection, lock.defaults.connection);
         let scaled = |span: Span| Span(span.0 / settings.time_scale.max(1));
         // A default read timeout must not cut a longer `timeout` short.
-        let default_timeout = defaults.read_timeout.filter(|_| !settings.has_explicit_timeout);
+        let default_timeout = if settings.has_explicit_timeout { None } else { defaults.read_timeout };
         ConnectionPolicy {
             read_timeout: settings.read_timeout.unwrap_or(default_timeout).map(scaled),
             reconnects: settings.reconnects.unwrap_or(defaults.reconnects),

@@ -1,4 +1,4 @@
-//! Tells the values that a scenario file states from those that are defaults.
+//! Distinguishes the values that a scenario file sets explicitly from defaults.
 
 use toml_edit::{DocumentMut, Item};
 

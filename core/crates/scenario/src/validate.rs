@@ -14,7 +14,7 @@ pub struct InvalidScenario {
 }
 
 impl Scenario {
-    /// Checks that the scenario has the parts that a run needs. A parsed scenario always has.
+    /// Checks that the scenario has the parts that a run needs. A parsed scenario always passes.
     ///
     /// # Errors
     /// Fails if there is no server, client, lock key or resource cell, or if an id refers to none of them.
@@ -67,8 +67,8 @@ impl Scenario {
         }
         let (FaultKind::Failover { to, .. } | FaultKind::Promote { to }) = fault.kind else { return None };
         let shard_size = self.servers.topology.as_ref().map_or(1, Topology::shard_size);
-        usize::from(to.0)
-            .is_multiple_of(shard_size)
-            .then(|| tr!("fault {number} promotes a server that is not a replica", number))
+        // Each shard lists its master first, followed by the replicas.
+        let is_master = usize::from(to.0).is_multiple_of(shard_size);
+        is_master.then(|| tr!("fault {number} promotes a server that is not a replica", number))
     }
 }

@@ -8,7 +8,7 @@ use locklab_history::time::Span;
 
 use super::{ClientSettings, LockSettings, Replication, ResourceSettings, Scenario, ServerSettings, Topology};
 
-/// The lock parameters that say which lock is tested, like the TTL and the number of servers.
+/// The lock parameters that are never reset, because that would test a different lock.
 const ESSENTIAL_PARAMETERS: [&str; 2] = ["quorum", "replicas"];
 
 /// A list of scenarios that each differ from `base` by one edit.
@@ -52,6 +52,7 @@ impl Scenario {
         scenario
     }
 
+    /// Returns the variants that reset a setting of the lock or of a client, each with the key of that setting.
     fn without_each_application_setting(&self) -> Vec<(String, Scenario)> {
         let variants = self.without_each_setting().into_iter();
         let own = variants.filter(|variant| variant.lock != self.lock || variant.clients != self.clients);
@@ -81,6 +82,7 @@ impl<'s> Variants<'s> {
     /// Adds a copy for each option with which `clients` use the lock or react to failures.
     fn reset_client_options(&mut self, clients: &Range<usize>) {
         let default = ClientSettings::default();
+        // `shares_token` requires `process`.
         if !self.base.clients[clients.start].shares_token {
             self.add_for(clients, |client| client.process = None);
         }

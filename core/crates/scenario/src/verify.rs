@@ -39,10 +39,10 @@ impl Expectation {
         });
         // A lock that is never acquired violates nothing, so it would meet most expectations.
         let is_unused = report.run_verdict == RunVerdict::NotTested && history.header.guarantees.exclusion;
-        let empty = (is_unused && !self.metrics.iter().any(Expectation::is_no_grants)).then(|| {
+        let unused = (is_unused && !self.metrics.iter().any(Expectation::is_no_grants)).then(|| {
             tr!("no client acquired the lock; if this is intended, add grants = 0 to the metrics in [expect]")
         });
-        let differences = verdicts.chain(events).chain(metrics).chain(self.fault_mismatches(report)).chain(empty);
+        let differences = verdicts.chain(events).chain(metrics).chain(self.fault_mismatches(report)).chain(unused);
         ExpectationDiff { differences: differences.collect() }
     }
 
@@ -55,7 +55,7 @@ impl Expectation {
     fn fault_mismatches<'a>(&'a self, report: &'a Report) -> impl Iterator<Item = Text> + 'a {
         let was_ineffective =
             |fault: u32| report.ineffective_faults.iter().any(|ineffective| ineffective.fault == fault);
-        let missing = report
+        let unexpectedly_ineffective = report
             .ineffective_faults
             .iter()
             .filter(|ineffective| !self.ineffective_faults.contains(&ineffective.fault))
@@ -65,12 +65,12 @@ impl Expectation {
                     fault = ineffective.fault
                 )
             });
-        let unexpected = self
+        let unexpectedly_effective = self
             .ineffective_faults
             .iter()
             .filter(move |fault| !was_ineffective(**fault))
             .map(|fault| tr!("expected fault {fault} to have no effect, but it was injected", fault = *fault));
-        missing.chain(unexpected)
+        unexpectedly_ineffective.chain(unexpectedly_effective)
     }
 
     fn verdict_mismatch(&self, property: Property, verdict: &Verdict) -> Option<Text> {

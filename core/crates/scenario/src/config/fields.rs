@@ -153,6 +153,7 @@ impl<'t> SpannedStr<'t> {
     /// Maps a byte range of the contents to a range in the source. Falls back to the whole string if it has escapes.
     pub(crate) fn subrange(&self, part: Range<usize>, diagnostics: &Diagnostics) -> Range<usize> {
         let raw = diagnostics.text().get(self.at.clone()).unwrap_or("");
+        // Try each TOML string syntax. A multi-line string drops a newline that directly follows its opening quotes.
         for (quote, newline) in [("\"\"\"", "\n"), ("'''", "\n"), ("\"\"\"", ""), ("'''", ""), ("\"", ""), ("'", "")] {
             let inner = raw.strip_prefix(quote).and_then(|raw| raw.strip_prefix(newline));
             if inner.and_then(|raw| raw.strip_suffix(quote)) == Some(self.text) {
@@ -250,6 +251,7 @@ pub(crate) fn words(text: &str) -> Vec<&str> {
     let mut words = Vec::new();
     let mut rest = text.trim();
     while !rest.is_empty() {
+        // Take the longest run of words that forms one duration, or else a single word.
         let ends = rest.match_indices(char::is_whitespace).map(|(end, _)| end).chain([rest.len()]);
         let prefixes: Vec<&str> = ends.take(MAX_DURATION_WORDS).map(|end| rest[..end].trim_end()).collect();
         let is_one_value = |prefix: &&str| !prefix[prefixes[0].len()..].contains(['=', '+', '-']);

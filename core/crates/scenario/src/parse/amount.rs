@@ -18,6 +18,7 @@ pub(super) fn ratio(text: &str) -> Option<u32> {
         None => (text.strip_suffix('%')?, 10_000),
     };
     let (whole, fraction) = number.trim_end().split_once('.').unwrap_or((number.trim_end(), "0"));
+    // Seven digits are enough for 1000000ppm, and keep the arithmetic below from overflowing.
     let digits = |text: &str| !text.is_empty() && text.len() <= 7 && text.bytes().all(|byte| byte.is_ascii_digit());
     if !digits(whole) || !digits(fraction) {
         return None;
@@ -25,8 +26,8 @@ pub(super) fn ratio(text: &str) -> Option<u32> {
     let fraction = fraction.trim_end_matches('0');
     let scale = 10_u64.pow(fraction.len() as u32);
     let scaled = (whole.parse::<u64>().ok()? * scale + fraction.parse::<u64>().unwrap_or(0)) * unit_ppm;
-    let exact = scaled.is_multiple_of(scale) && scaled / scale <= 1_000_000;
-    if exact { u32::try_from(scaled / scale).ok() } else { None }
+    let is_valid = scaled.is_multiple_of(scale) && scaled / scale <= 1_000_000;
+    if is_valid { u32::try_from(scaled / scale).ok() } else { None }
 }
 
 /// Parses a signed ratio into parts per million.

@@ -114,16 +114,18 @@ pub(super) fn clients(
         None if fields.value("name").is_none() => fields.report_missing("name", "name = \"A\"", diagnostics),
         None => {}
     }
+    // This only reports an invalid `count`. `names` reads the value.
     fields.integer("count", COUNTS, diagnostics);
     let Some(client) = client(&fields, context, diagnostics) else { return Vec::new() };
     names(table, &at).into_iter().map(|name| ClientSettings { name, ..client.clone() }).collect()
 }
 
-/// Also accepts every name that `count` generates, so that one member of a group can be written on its own.
+/// Checks a client's name. A suffix such as `-12`, which `count` generates, does not count towards the length limit, so
+/// that a generated client can also be written as a table of its own.
 fn is_valid_client_name(name: &str, has_count: bool) -> bool {
     let is_number = |number: &str| COUNTS.into_iter().any(|count| count.to_string() == number);
-    let group = name.rsplit_once('-').filter(|(_, number)| !has_count && is_number(number));
-    name != super::names::RESOURCE && super::is_valid_name(group.map_or(name, |(stem, _)| stem))
+    let numbered = name.rsplit_once('-').filter(|(_, number)| !has_count && is_number(number));
+    name != super::names::RESOURCE && super::is_valid_name(numbered.map_or(name, |(stem, _)| stem))
 }
 
 fn client(fields: &Fields, context: &Context, diagnostics: &mut Diagnostics) -> Option<ClientSettings> {

@@ -48,7 +48,8 @@ pub(super) fn faults(
                 .hint(tr!("`time_limit` is {time_limit}", time_limit = time_limit.to_string()));
         }
         for (earlier, _) in &faults[..index] {
-            // Simultaneous faults are injected in file order.
+            // Simultaneous faults are injected in file order, so a crash that is listed later conflicts only if it
+            // happens at least 1 µs sooner.
             check_conflict(earlier, fault, Span::ZERO, at, clients, diagnostics);
             check_conflict(fault, earlier, Span(1), at, clients, diagnostics);
         }

@@ -50,11 +50,12 @@ pub(super) fn expectations(
         return Default::default();
     };
     let Some(outer) = table(value, diagnostics) else { return Default::default() };
-    let is_top_level = outer.keys().any(|key| has_key(KEYS, key.get_ref()));
+    // `[expect]` can hold keys for the scenario's own lock (a plain expectation), and a sub-table for each named lock.
+    let is_plain = outer.keys().any(|key| has_key(KEYS, key.get_ref()));
     let parser = Parser { names, fault_count };
     let mut expectations: Vec<Expectation> = Vec::new();
     let mut named_locks = Vec::new();
-    if is_top_level && let Some(lock) = lock {
+    if is_plain && let Some(lock) = lock {
         expectations.extend(parser.expectation(&lock.settings.kind, outer, value.span(), true, diagnostics));
     }
     let mut named: Vec<_> = outer.iter().filter(|(key, _)| !has_key(KEYS, key.get_ref())).collect();
@@ -104,10 +105,10 @@ impl Parser<'_> {
         lock: &str,
         table: &DeTable,
         at: Range<usize>,
-        is_top_level: bool,
+        is_plain: bool,
         diagnostics: &mut Diagnostics,
     ) -> Option<Expectation> {
-        let fields = if is_top_level {
+        let fields = if is_plain {
             // The other keys are lock names, which the caller validates.
             let keys: Vec<&str> = table.keys().map(|key| key.get_ref().as_ref()).collect();
             Fields::new(table, at, "[expect]", &keys, diagnostics)
@@ -135,7 +136,7 @@ impl Parser<'_> {
         }
         Some(Expectation {
             lock: Arc::from(lock),
-            is_plain: is_top_level,
+            is_plain,
             violated,
             unknown,
             events,

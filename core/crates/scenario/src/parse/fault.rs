@@ -18,9 +18,10 @@ use crate::{Fault, FaultKind, FaultTime, FaultType, MessageDirection, Topology, 
 /// The syntax of one fault type: the keys that its table can have besides its own, and its parser.
 pub(super) struct FaultSyntax {
     pub(super) fault: FaultType,
-    /// The value of the fault's own key.
+    /// The type of the value of the fault's own key, such as `"A"` in `pause = "A"`.
     pub(super) target: ValueType,
     pub(super) options: &'static [Key],
+    /// Builds the faults from that value and the table's other keys.
     parse: fn(&Parser, &SpannedStr, &mut Diagnostics) -> Option<Vec<FaultKind>>,
 }
 
@@ -117,6 +118,8 @@ const DIRECTIONS: [(&str, MessageDirection); 2] =
 const PAUSE_SCOPES: [&str; 3] = ["process", "work", "renewal"];
 
 const WRITE_ERRORS: [WriteError; 2] = [WriteError::NoReplicas, WriteError::OutOfMemory];
+
+const MAX_COMMAND_BYTES: usize = 1_000;
 
 /// Whether a server keeps its data.
 const DATA_OUTCOMES: [(&str, bool); 2] = [("kept", true), ("lost", false)];
@@ -408,7 +411,7 @@ fn flush_scripts(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnost
 }
 
 fn command(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<Vec<FaultKind>> {
-    let Some(command) = Command::parse(input.text).filter(|_| input.text.len() <= 1_000) else {
+    let Some(command) = Command::parse(input.text).filter(|_| input.text.len() <= MAX_COMMAND_BYTES) else {
         diagnostics.add(input.at.clone(), tr!("invalid command")).hint(tr!("for example: `command = \"DEL lock\"`"));
         return None;
     };

@@ -1,4 +1,4 @@
-//! Rejects input that would otherwise have no effect, because the verdict would not be about what the user wrote.
+//! Rejects settings that would be silently ignored, so that a verdict is always about what the user wrote.
 //!
 //! A scenario can name several locks, so a setting is an error only if none of them supports it. Reports name the
 //! settings that the lock of a run ignores; see `scenario::ignored`.

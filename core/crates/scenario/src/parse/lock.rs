@@ -120,6 +120,7 @@ pub(super) fn lock(
         extra.extend(extra_value(value, diagnostics).map(|value| (key.get_ref().to_string(), value)));
     }
     let spec = spec?;
+    // Drop a parameter whose value means the same as leaving it out.
     extra.retain(|name, value| !spec.parameter(name).is_ok_and(|parameter| parameter.is_unset_by(value)));
     let settings = LockSettings {
         kind: spec.name.clone(),
@@ -191,6 +192,7 @@ fn keys(fields: &Fields, cells: &[Arc<str>], diagnostics: &mut Diagnostics) -> (
 }
 
 fn validate_key(input: &SpannedStr, diagnostics: &mut Diagnostics) -> bool {
+    // Remove the braces that are allowed: `{cell}` and one Redis Cluster hash tag.
     let mut plain = input.text.replace("{cell}", "cell");
     if hash_tag(plain.as_bytes()).is_some() {
         plain = plain.replacen('{', "", 1).replacen('}', "", 1);

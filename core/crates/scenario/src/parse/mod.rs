@@ -115,8 +115,8 @@ impl Scenario {
         Scenario::parse_for(name, text, &[])
     }
 
-    /// Like [`Scenario::parse`], but validates the lock parameters for the `selected` locks instead of those that the
-    /// file names. An empty list selects the latter.
+    /// Like [`Scenario::parse`], but validates the lock parameters for the `selected` locks. If that list is empty,
+    /// it validates them for the locks that the file names.
     ///
     /// # Errors
     /// See [`Scenario::parse`].
@@ -130,7 +130,9 @@ impl Scenario {
         }
         let mut diagnostics = Diagnostics::new(text);
         let (document, errors) = DeTable::parse_recoverable(text);
-        if let (false, Some(section)) = (errors.is_empty(), text.find("acquire:").filter(|_| is_lock_definition(text)))
+        if !errors.is_empty()
+            && is_lock_definition(text)
+            && let Some(section) = text.find("acquire:")
         {
             diagnostics
                 .add(section..section + "acquire:".len(), tr!("expected a scenario, found a lock definition"))
@@ -209,7 +211,9 @@ fn scenario(name: &str, document: &DeTable, selected: &[&str], diagnostics: &mut
         let mut specs: Vec<&LockSpec> = selected.collect();
         specs.extend([&lock.spec].into_iter().chain(&named_locks));
         ignored::keys(&root, servers.topology.as_ref(), &specs, diagnostics);
-        if servers.topology.as_ref().map_or_else(|| Topology::Single.can_host(&lock.spec), Topology::is_redis) {
+        let topology = servers.topology.as_ref();
+        let uses_redis = topology.map_or_else(|| Topology::Single.can_host(&lock.spec), Topology::is_redis);
+        if uses_redis {
             ignored::mistyped_commands(&root, diagnostics);
         }
     }

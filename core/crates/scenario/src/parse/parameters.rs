@@ -11,7 +11,8 @@ use super::lock::ParsedLock;
 use super::{network, resource, servers};
 use crate::config::{Diagnostics, excerpt};
 
-/// Validates the parameters for the `selected` locks or, if there are none, for every lock that the scenario names.
+/// Validates the parameters for the `selected` locks or, if there are none, for every lock that the scenario names:
+/// `lock` itself, and the `others` that have an `[expect.LOCK]` table.
 pub(super) fn validate_parameters(
     lock: &ParsedLock,
     others: &[LockSpec],
@@ -47,6 +48,7 @@ pub(super) fn validate_parameters(
     }
 }
 
+/// Returns the parameters that are common to all locks, without the lock-specific ones.
 fn params(lock: &ParsedLock) -> Params {
     let settings = &lock.settings;
     Params {
@@ -82,7 +84,8 @@ fn unknown_parameter(table: &ParsedLock, name: &str, spec: &LockSpec, diagnostic
     }
 }
 
-/// Leads from a library's name for a parameter to ours. Libraries also take durations as bare numbers.
+/// Suggests Locklab's name if `name` is what the real library calls a parameter. If a duration is given as a bare
+/// number, as libraries expect it, the hint also asks for a unit.
 fn library_hint(table: &ParsedLock, name: &str, spec: &LockSpec) -> Option<Text> {
     let key = spec.key_for_library_name(name)?;
     let is_count = super::lock::KEYS.iter().any(|ours| ours.name == key && matches!(ours.value, ValueType::Integer(_)));
@@ -94,14 +97,14 @@ fn library_hint(table: &ParsedLock, name: &str, spec: &LockSpec) -> Option<Text>
     })
 }
 
-/// Finds the table of a key that is not the lock's. `--set` takes a key without a table for one of `[lock]`.
+/// Suggests the right table for a misplaced key. This is common, because `--set guard=...` means `lock.guard`.
 fn table_hint(key: &str) -> Option<Text> {
     let tables = [("resource", resource::KEYS), ("servers", servers::KEYS), ("network", network::KEYS)];
     let (table, _) = tables.into_iter().find(|(_, keys)| has_key(keys, key))?;
     Some(tr!("it belongs in [{table}]; with --set, write {table}.{key}", table, key))
 }
 
-/// Finds a lock that runs on the same servers and accepts all of the table's parameters.
+/// Suggests a lock that has the parameter, preferably one for the same servers that accepts all of the table's keys.
 fn lock_hint(table: &ParsedLock, name: &str, spec: &LockSpec) -> Option<Text> {
     let params = Params { extra: table.settings.extra.clone(), ..params(table) };
     let mut owners = locklab_locks::all_specs().iter().filter(|other| other.parameter(name).is_ok()).peekable();

@@ -69,7 +69,10 @@ pub(super) fn resource(fields: Option<Fields>, diagnostics: &mut Diagnostics) ->
         if kind.is_some() || fields.value("kind").is_none() {
             settings.initial = initial(settings.kind, fields, diagnostics);
         }
-        settings.cells = Some(cells(fields, diagnostics)).filter(|cells| !cells.is_empty()).unwrap_or(settings.cells);
+        let cells = cells(fields, diagnostics);
+        if !cells.is_empty() {
+            settings.cells = cells;
+        }
         let range = Span::from_millis(1)..=Span::from_secs(3_600);
         settings.resolution = fields.span("resolution", range, diagnostics).unwrap_or(settings.resolution);
         settings.duplicate = fields.one_of("duplicate", &DUPLICATE_COSTS, diagnostics).unwrap_or_default();

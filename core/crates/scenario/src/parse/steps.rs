@@ -1,4 +1,6 @@
 //! Parses `steps = ["lock", "read", "3s", "write", "unlock"]` and its shorthand, `work = "3s"`.
+//!
+//! A *slot* is a lock that a client uses, together with its mode (exclusive or shared). Steps refer to slots by index.
 
 use std::ops::Range;
 
@@ -81,8 +83,9 @@ fn explicit_steps(
     let mut parser = Parser { lock, mode, steps: Vec::new(), slots: Vec::new() };
     for (index, input) in items.iter().enumerate() {
         if let Some(step) = parser.step(input, diagnostics) {
-            // An invalid step may be the missing prerequisite, and adding another one would be wrong.
-            if parser.steps.len() == index {
+            // A misspelled earlier step may be the missing prerequisite, so an error about the order would mislead.
+            let earlier_steps_are_valid = parser.steps.len() == index;
+            if earlier_steps_are_valid {
                 check_order(&parser.steps, step, &input.at, diagnostics);
             }
             parser.steps.push(step);

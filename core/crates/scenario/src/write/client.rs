@@ -26,8 +26,9 @@ fn add_settings(table: &mut Table, client: &ClientSettings, scenario: &Scenario,
     table.add_some("process", client.process.as_ref());
     table.add_or("shares_token", client.shares_token, default.shares_token);
     table.add_or("starts", client.starts.since(Time::START), Span::ZERO);
-    // `every` requires `runs`.
-    table.add_entry("runs", client.runs, client.runs == default.runs && client.every == default.every);
+    // `every` requires `runs`, even if that has its default value.
+    let omits_runs = client.runs == default.runs && client.every == default.every;
+    table.add_entry("runs", client.runs, omits_runs);
     table.add_or("every", client.every, default.every);
     let cell_name = |client: &ClientSettings| scenario.resource.cells.get(usize::from(client.cell.0));
     table.add_or("cell", cell_name(client).map_or("?", |name| name), cell_name(&default).map_or("?", |name| name));
@@ -48,10 +49,10 @@ fn add_settings(table: &mut Table, client: &ClientSettings, scenario: &Scenario,
     );
 }
 
-/// Adds `steps`, and the shorthand `work` in their place if it applies.
+/// Adds `steps`. If the shorthand `work` can express them, it is added too, and the file omits `steps`.
 fn add_steps(table: &mut Table, client: &ClientSettings, scenario: &Scenario, keys: &KeySyntax) {
     let has_one_lock = client.locks.len() == 1 && !matches!(keys, KeySyntax::List);
-    let shorthand = ClientStep::usual_work(&client.steps).filter(|_| has_one_lock);
+    let shorthand = if has_one_lock { ClientStep::usual_work(&client.steps) } else { None };
     table.add_some("work", shorthand);
     table.add_entry("steps", steps(client, scenario, keys), shorthand.is_some());
 }
@@ -61,6 +62,8 @@ pub fn format_steps(client: &ClientSettings, scenario: &Scenario) -> String {
     steps(client, scenario, &KeySyntax::new(scenario)).to_toml().to_string()
 }
 
+/// Formats each step, as in `lock orders shared`. The key appears only if the scenario lists `keys`, and the mode only
+/// if it is not the client's.
 fn steps(client: &ClientSettings, scenario: &Scenario, keys: &KeySyntax) -> Vec<String> {
     let names_keys = matches!(keys, KeySyntax::List);
     let format = |step: &ClientStep| {

@@ -29,7 +29,11 @@ impl KeySyntax {
 /// Returns the template that gives each cell its key, if every client locks only the key of its own cell.
 fn per_cell_template(Scenario { lock, resource, clients, .. }: &Scenario) -> Option<String> {
     let locks_own_cell = |client: &ClientSettings| client.locks.iter().all(|(lock, _)| lock.0 == client.cell.0);
-    let (key, cell) = lock.keys.first().zip(resource.cells.first()).filter(|_| clients.iter().all(locks_own_cell))?;
+    if !clients.iter().all(locks_own_cell) {
+        return None;
+    }
+    // The first cell's name may occur in its key more than once. Try replacing each occurrence, and then all of them.
+    let (key, cell) = (lock.keys.first()?, resource.cells.first()?);
     let templates = key.match_indices(&**cell).map(|(at, _)| [&key[..at], CELL, &key[at + cell.len()..]].concat());
     templates.chain([key.replace(&**cell, CELL)]).find(|template| {
         resource.cells.iter().map(|cell| template.replace(CELL, cell)).eq(lock.keys.iter().map(ToString::to_string))
@@ -45,13 +49,14 @@ pub(super) fn lock(lock: &LockSettings, keys: &KeySyntax, spec: Option<&LockSpec
         KeySyntax::List => table.add("keys", &lock.keys),
     }
     // A reader needs the length of the lease to follow a scenario, even if it is the default.
-    table.add_entry("ttl", lock.ttl, lock.ttl == default.ttl && spec.is_some_and(|spec| !spec.has_lease));
+    let omits_ttl = lock.ttl == default.ttl && spec.is_some_and(|spec| !spec.has_lease);
+    table.add_entry("ttl", lock.ttl, omits_ttl);
     table.add_or("retry", lock.retry, default.retry);
     table.add_or("backoff", lock.backoff, Span::ZERO);
     table.add_or("jitter", lock.jitter, default.jitter);
     let connection = lock.connection;
     let states_timeout = connection.has_explicit_timeout || lock.timeout != default.timeout;
-    table.add_some("timeout", lock.timeout.filter(|_| states_timeout));
+    table.add_some("timeout", if states_timeout { lock.timeout } else { None });
     let states_token = lock.has_explicit_token || lock.token != default.token;
     table.add_some("token", states_token.then(|| keyword(&TOKEN_FORMATS, &lock.token)));
     table.add_some("read_timeout", connection.read_timeout.map(time_limit));

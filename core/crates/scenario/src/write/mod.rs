@@ -1,4 +1,6 @@
 //! Writes a scenario as TOML: as a file, or as the `--set` overrides that derive it from another scenario.
+//!
+//! A [`Table`] holds default values too. Its *stated* entries are the others, which a file has to spell out.
 
 mod client;
 mod expect;
@@ -107,6 +109,7 @@ impl Setting {
         Setting { value: Some(entry.value.to_string()), ..Setting::tables(section, &entry.key) }
     }
 
+    /// Creates a setting without a value, for a list of tables such as `[[fault]]`.
     fn tables(section: &str, key: &str) -> Setting {
         Setting { section: section.to_owned(), key: key.to_owned(), value: None, machines: Vec::new() }
     }
@@ -125,7 +128,8 @@ impl fmt::Display for Setting {
 }
 
 impl Document {
-    /// Builds the tables. Unless the scenario specifies its servers, they are named as for `running` or its own lock.
+    /// Builds the tables. If the scenario does not specify its servers, their names are the defaults of the `running`
+    /// lock, or else of the scenario's own lock.
     pub fn new(scenario: &Scenario, running: Option<&LockSpec>) -> Document {
         let own_lock = scenario.lock.spec();
         let names = Names::from_scenario(scenario, running.or(own_lock.as_ref()));
@@ -206,7 +210,7 @@ fn differences<'t>(table: &'t Table, base: &'t Table) -> impl Iterator<Item = (&
         Some(other) => other.value.to_string() != entry.value.to_string(),
         None => !entry.is_default,
     };
-    // A change of `work` is also a change of `steps`, which `--set` accepts for any client.
+    // Skip the shorthand `work`. If it changes, so does `steps`, which `--set` accepts for any client.
     table
         .entries
         .iter()

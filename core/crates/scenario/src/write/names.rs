@@ -42,7 +42,7 @@ impl Names {
         self.clients.get(usize::from(client.0)).map_or("?", String::as_str).to_owned()
     }
 
-    /// A server that this lock lacks is one of the independent nodes of another lock.
+    /// Returns a server's name. An id that is out of range must belong to a lock with more servers, such as Redlock.
     pub fn node(&self, node: NodeId) -> String {
         let index = usize::from(node.0);
         self.nodes.get(index).cloned().unwrap_or_else(|| format!("node-{}", index + 1))
