@@ -1,4 +1,7 @@
-//! Finds the version that a write to a colocated resource was computed from.
+//! Finds the *base* of a write: the version of the cell from which the client computed the new value.
+//!
+//! If the resource is stored in the lock service, a write is a plain `SET` or `UPDATE` that names no version. The base
+//! is inferred from the value instead: a client that sets a stock to 4 must have read the version in which it was 5.
 
 use std::sync::Arc;
 
@@ -13,8 +16,8 @@ const MAX_RESULTS: usize = 8;
 
 /// The recent results that a server has sent to each client.
 ///
-/// A write usually follows from the last of them. It follows from an earlier one if a reply was lost, or if the write
-/// was delayed or duplicated. The value that it stores tells which.
+/// A write is usually based on the latest result. It is based on an earlier one if a reply was lost, or if the write
+/// was delayed or duplicated.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Bases {
     kind: ResourceKind,
@@ -36,7 +39,7 @@ impl Bases {
         results.drain(..results.len().saturating_sub(MAX_RESULTS));
     }
 
-    /// Returns the version from which `client` computed `written`. One that is too old to be kept counts as 0.
+    /// Returns the version from which `client` computed `written`. Returns 0 if that result is no longer kept.
     pub fn find(&self, client: ClientId, written: &str) -> u32 {
         let mut results = self.results.get(&client).into_iter().flatten();
         results.find(|(_, value)| **value == *written).map_or(0, |(version, _)| *version)

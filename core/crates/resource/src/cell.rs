@@ -79,6 +79,7 @@ impl Resource {
             return Outcome::Rejected { conflict };
         }
         let inserts_row = self.is_sql && self.guard == Guard::UniqueKey;
+        // A plain write brings the value that its client computed. Otherwise the resource computes it atomically.
         let (base, value) = match &request.write {
             Some(write) if !inserts_row => write.clone(),
             _ if is_sold_out(self.kind, &cell.value) => return Outcome::SoldOut,

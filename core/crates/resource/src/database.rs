@@ -1,4 +1,4 @@
-//! Observes a resource stored in the lock's database, with one row per cell.
+//! Observes a resource stored in the lock's database, with one row per cell (such as one order).
 //!
 //! The observer sees every statement in execution order, in both simulated and live runs. It buffers the writes of a
 //! transaction, reports them on commit and discards them on rollback.
@@ -21,6 +21,7 @@ pub struct DatabaseObserver {
     versions: Vec<u32>,
     /// The fencing token or timestamp of the last accepted write to each cell.
     guard_values: Vec<String>,
+    /// Finds the version from which a client computed a write.
     bases: Bases,
     /// The uncommitted writes of each open transaction.
     transactions: LiteMap<ClientId, Vec<Effect>>,
@@ -56,6 +57,7 @@ impl DatabaseObserver {
             }
             ("COMMIT", Reply::Status(tag)) => {
                 let writes = self.transactions.remove(&client).unwrap_or_default();
+                // If the transaction was aborted, PostgreSQL replies to COMMIT with the tag ROLLBACK.
                 if tag == "COMMIT" {
                     writes.into_iter().map(|effect| self.commit(effect)).collect()
                 } else {
@@ -85,6 +87,7 @@ impl DatabaseObserver {
         self.transactions.remove(&client);
     }
 
+    /// Returns the effect of a statement on the resource. A write in a transaction is buffered and yields `None`.
     fn observe_access(&mut self, observed: ObservedCommand<'_>) -> Option<Effect> {
         let ObservedCommand { client, hold, request, cell, command, reply, .. } = observed;
         let operation = operation_of_statement(command)?;
@@ -99,6 +102,7 @@ impl DatabaseObserver {
             if let Some(guard_value) = guard_value(command) {
                 self.guard_values[index] = guard_value;
             }
+            // The client sees its own uncommitted writes, so they count towards the version.
             let committed = self.versions[index];
             let uncommitted = self
                 .transactions
@@ -171,10 +175,10 @@ fn guard_value(command: &Command) -> Option<String> {
     let args = command.args();
     let position = args.iter().position(|arg| **arg == *b"fence" || **arg == *b"changed_ms")?;
     let is_assignment = command.arg(position + 1) == Some("=");
-    command.arg(position + 2).filter(|_| is_assignment).map(str::to_owned)
+    if is_assignment { command.arg(position + 2).map(str::to_owned) } else { None }
 }
 
-/// Extracts the literal after `SET value =` from an UPDATE.
+/// Extracts the sixth word of `UPDATE table SET value = LITERAL ...`.
 fn written_value(command: &Command) -> Option<Arc<str>> {
     let arg = command.arg(5)?;
     Some(Arc::from(arg.trim_end_matches(',').trim_matches('\'')))

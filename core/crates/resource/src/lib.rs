@@ -1,4 +1,4 @@
-//! The data that a lock protects: a set of cells, and a guard that can reject requests.
+//! The data that a lock protects: a set of cells (such as one per order), and a guard that can reject requests.
 //!
 //! The resource is unaware of locks. The order in which it accepts requests is the ground truth for the data
 //! properties. It is either a standalone server ([`Resource`]) or colocated with the lock service

@@ -18,6 +18,7 @@ pub struct RedisObserver {
     commands: RedisCommands,
     initial: i64,
     cells: Vec<RecentValues>,
+    /// Finds the version from which a client computed a write.
     bases: Bases,
 }
 
@@ -61,6 +62,7 @@ impl RedisObserver {
             if operation == Operation::Write {
                 result.value = Arc::from(command.arg(2)?);
             }
+            // The base is the version that the request read, or from which its new value was computed.
             result.base = match operation {
                 Operation::Read => recent.find(|value| *value == *result.value),
                 Operation::Write => self.bases.find(client, &result.value),
@@ -77,7 +79,7 @@ impl RedisObserver {
 }
 
 impl RecentValues {
-    /// Returns the latest version whose value matches. One that is too old to be kept counts as 0.
+    /// Returns the latest version whose value matches, or 0 if none of the kept values does.
     fn find(&self, matches: impl Fn(&str) -> bool) -> u32 {
         let age = self.values.iter().rev().position(|value| matches(value));
         age.map_or(0, |age| self.version - age as u32)
@@ -92,7 +94,8 @@ impl RecentValues {
     }
 }
 
-/// Returns whether the script of an `atomic` step turns `before` into `after`. It does not shorten a register.
+/// Returns whether the script of an `atomic` step turns `before` into `after`. Unlike [`next_value`], the script never
+/// truncates a long register.
 fn is_result_of_script(kind: ResourceKind, before: &str, after: &str, observed: ObservedCommand<'_>) -> bool {
     match kind {
         ResourceKind::Register => after.strip_suffix(observed.name).map(str::trim_end) == Some(before),

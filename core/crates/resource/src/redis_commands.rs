@@ -31,7 +31,7 @@ return changed
 pub struct RedisCommands {
     /// The kind of resource.
     pub kind: ResourceKind,
-    /// Whether each run of a job has a key as well, such as `{job}:2`, which an update sets and a read returns.
+    /// Whether each completed run of a job is recorded in its own key, such as `{job}:2`. Reads then fetch that too.
     pub records_runs: bool,
 }
 
@@ -46,6 +46,7 @@ impl RedisCommands {
             (Operation::Read, _, Some(run_key)) => Command::new(["MGET", cell, run_key]),
             (_, Some((_, value)), None) => Command::new(["SET", cell, value]),
             (_, Some((_, value)), Some(run_key)) => Command::new(["MSET", cell, value, run_key, "done"]),
+            // An atomic update has no value from the client.
             (_, None, run_key) => {
                 let (kind, change) = match self.kind {
                     ResourceKind::Register => ("register", 0),

@@ -79,7 +79,7 @@ impl From<Outcome> for ResourceResponse {
 pub struct KnownCell {
     /// The value.
     pub value: Arc<str>,
-    /// The version. It means nothing if the resource does not tell its clients.
+    /// The version. It is meaningless if replies do not include one, as with a resource in Redis.
     pub version: u32,
     /// See [`ResourceResponse::changed_ms`].
     pub changed_ms: i64,

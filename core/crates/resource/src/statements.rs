@@ -103,6 +103,7 @@ impl Statements {
             Outcome::Accepted(VersionedValue { value: value.unwrap_or_default().into(), ..VersionedValue::default() })
         };
         let no_row = || Outcome::Rejected { conflict: Arc::from("no such row") };
+        // An atomic update that matches no row means "sold out", unless the guard could have rejected it too.
         let guards_atomic_updates = matches!(self.guard, Guard::Fencing | Guard::StateMachine);
         match (operation, reply) {
             (_, Reply::Error(text)) => Outcome::Rejected { conflict: Arc::from(text.as_str()) },
