@@ -14,7 +14,7 @@ use crate::wire::{ClientId, NodeId};
 pub struct ActiveFaults {
     /// Sorted by fault, so that the hash does not depend on the order of their starts.
     entries: SmallVec<[Entry; 2]>,
-    /// The first server and the current master of each shard.
+    /// The first server and the current master of each shard. The servers of a shard have consecutive ids.
     masters: Arc<[(NodeId, NodeId)]>,
     last_change: Option<Time>,
 }
@@ -23,7 +23,7 @@ pub struct ActiveFaults {
 struct Entry {
     fault: ActiveFault,
     since: Time,
-    /// See [`ActiveFaults::obstacles`].
+    /// Whether the fault excuses a lock from making progress. See [`ActiveFaults::obstacles`].
     is_obstacle: bool,
 }
 
@@ -77,10 +77,10 @@ impl ActiveFaults {
         self.master(node).is_some_and(|master| master != node)
     }
 
-    /// Returns the active faults that excuse a lock from making progress.
+    /// Returns the *obstacles*: the active faults that excuse a lock from making progress.
     ///
-    /// A lock must outlive a crashed holder and a starved renewal. After a failover, clients use the new master, so an
-    /// outage or partition of the old one is no obstacle either.
+    /// A crashed client or a stopped renewal timer is not an obstacle, because a lock must recover from those. Nor is
+    /// an outage or partition of a master that has been replaced, because clients use the new master.
     pub fn obstacles(&self) -> impl Iterator<Item = ActiveFault> {
         self.entries.iter().filter(|entry| entry.is_obstacle).map(|entry| entry.fault)
     }
@@ -121,6 +121,7 @@ impl ActiveFaults {
         self.entries.retain(|entry| entry.fault != fault);
     }
 
+    /// Makes `node` the master of its shard. Outages and partitions of the previous master cease to be obstacles.
     fn promote(&mut self, node: NodeId) {
         let shard = Arc::make_mut(&mut self.masters).iter_mut().rfind(|(first, _)| *first <= node);
         let Some(replaced) = shard.map(|(_, master)| std::mem::replace(master, node)) else { return };

@@ -15,7 +15,7 @@ use smallvec::SmallVec;
 pub enum ChoiceKind {
     /// The order of simultaneous events.
     Order,
-    /// The order of the remaining events of an instant in which the run has already left the default order.
+    /// Like `Order`, but the run has already chosen a non-default order at this instant.
     Reorder,
     /// A message delay, in microseconds above the link's minimum.
     Delay,
@@ -69,7 +69,7 @@ pub struct ChoicePoint {
 }
 
 impl ChoicePoint {
-    /// Returns the non-default alternatives that a search tries. Of a range, that is only the opposite extreme.
+    /// Returns the non-default alternatives that a search tries. For a range, such as a delay, only the maximum.
     pub fn alternatives(self) -> std::ops::Range<u32> {
         if self.kind.is_range() { self.count - 1..self.count } else { 1..self.count }
     }
@@ -134,7 +134,7 @@ impl Choices {
 
     /// Like [`Choices::choose`], but leaves it to the caller to [record](Choices::record) what a replay needs.
     ///
-    /// A replayed order can exceed `count`, because a search tries more orders than a random run.
+    /// When replaying an order of events, the index can exceed `count`: a search tries more orders than a random run.
     pub fn choose_unrecorded(&mut self, kind: ChoiceKind, count: u32) -> u32 {
         if count < 2 {
             return 0;

@@ -41,10 +41,10 @@ pub struct Header {
     pub resource: ResourceInfo,
     /// The environment in which the run executed.
     pub environment: Environment,
-    /// The Lua scripts of a real program, which has no definition to name them.
+    /// The Lua scripts that a real program ran. They are listed here because a program has no lock definition.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub scripts: Vec<Script>,
-    /// How much of any duration in a real program's run can be due to scheduling. A finding needs a wider margin.
+    /// The scheduling noise in the run of a real program. A finding must rest on a larger time difference than this.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub timing_margin: Span,
     /// The Unix time at the start of a run on the wall clock, in microseconds. Other runs start at
@@ -78,12 +78,12 @@ impl Header {
         }
     }
 
-    /// Returns the reason that the holders of some lock are unknown, if they are.
+    /// Returns why the run could not track who holds a lock, or `None` if it tracked every lock.
     pub fn untracked(&self) -> Option<&Text> {
         self.locks.iter().find_map(|lock| lock.untracked.as_ref())
     }
 
-    /// Returns whether `key` is known to have no part in who holds any of the locks.
+    /// Returns whether `key` is a [side key](LockInfo::is_side_key) of every lock.
     pub fn is_side_key(&self, key: &str) -> bool {
         self.locks.iter().all(|lock| lock.is_side_key(key))
     }
@@ -103,7 +103,7 @@ impl Header {
         self.definition.is_empty()
     }
 
-    /// Returns the type of the lock service, which determines the names of its servers.
+    /// Returns the type of the lock service, which is inferred from the name of the first server.
     pub fn service(&self) -> ServiceKind {
         match self.nodes.first().map(|node| node.name.as_str()) {
             Some("database") => ServiceKind::Database,
@@ -186,13 +186,13 @@ pub struct LockInfo {
     /// The number of clients that may hold a semaphore at once, or `None` for one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub permits: Option<u32>,
-    /// The reason that the lock's holders are unknown, if they are. The history then has no grants for it.
+    /// Why the run could not track who holds this lock. If this is set, the history has no grants for the lock.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub untracked: Option<Text>,
-    /// If the lock also writes side data, the keys that decide who holds it, with `*` for any text. Otherwise empty.
+    /// Glob patterns for the keys that decide who holds the lock. Empty if the lock writes no other keys.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub lease_keys: Vec<String>,
-    /// If a client has its lease while it waits, and the grant does not restart it, the interval of its renewals.
+    /// The renewal interval of a waiting client, for a lock such as etcd's whose lease starts before the grant.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub waiter_renewal: Option<Span>,
     /// Whether the clients' wall clocks decide when a lease has expired.
@@ -213,12 +213,13 @@ impl LockInfo {
         }
     }
 
-    /// Returns whether `key` is known to have no part in who holds the lock.
+    /// Returns whether `key` is a *side key*: one that is known not to affect who holds the lock, such as a counter.
     pub fn is_side_key(&self, key: &str) -> bool {
         !self.lease_keys.is_empty() && !self.lease_keys.iter().any(|pattern| matches_glob(pattern, key))
     }
 }
 
+/// Matches a pattern in which `*` stands for any text. The literal parts between the stars must occur in order.
 fn matches_glob(pattern: &str, text: &str) -> bool {
     let Some((head, suffix)) = pattern.rsplit_once('*') else { return pattern == text };
     let mut parts = head.split('*');

@@ -1,4 +1,7 @@
 //! One critical section with the lease that covers it, from which the [`Margins`](super::Margins) are measured.
+//!
+//! A lease gets an expiry time when it is granted, and a new one with each renewal; each of these is a *term*. The
+//! servers have one such sequence, the client has its own estimates, and with Redlock each node's key has another.
 
 use std::collections::BTreeMap;
 
@@ -19,7 +22,7 @@ pub(super) struct Hold<'a> {
     lease: Option<&'a Lease>,
 }
 
-/// The expiry times of a lease or of one of its records, each with the time at which it was set.
+/// Successive expiry times, as `(set at, expires at)`. `None` means no TTL.
 type Expiries = Vec<(Time, Option<Time>)>;
 
 impl<'a> Hold<'a> {
@@ -43,9 +46,9 @@ impl<'a> Hold<'a> {
         self.time(self.entered).since(self.time(self.acquiring))
     }
 
-    /// Returns the longest time for which the server granted or extended the lease, if it can expire.
+    /// Returns the longest TTL with which the lease was granted or renewed, or `None` if it cannot expire.
     pub fn longest_term(&self) -> Option<Span> {
-        self.expiries().into_iter().filter_map(|(since, expiry)| Some(expiry?.since(since))).max()
+        self.lease_expiries().into_iter().filter_map(|(since, expiry)| Some(expiry?.since(since))).max()
     }
 
     /// Returns whether the client was without a lease for some part of the critical section.
@@ -57,8 +60,9 @@ impl<'a> Hold<'a> {
     pub fn was_renewed(&self) -> bool {
         let terms = self.lease.iter().flat_map(|lease| &lease.terms);
         terms.filter(|term| (self.entered..self.left).contains(&term.position)).any(|term| {
-            let step = self.history.events[..term.position].iter().rev().find_map(|event| self.step(event));
-            term.by == Some(self.client) && !matches!(step, Some(ClientStep::Extend { .. } | ClientStep::Lock { .. }))
+            let current_step = self.history.events[..term.position].iter().rev().find_map(|event| self.step(event));
+            let is_manual = matches!(current_step, Some(ClientStep::Extend { .. } | ClientStep::Lock { .. }));
+            term.by == Some(self.client) && !is_manual
         })
     }
 
@@ -67,35 +71,41 @@ impl<'a> Hold<'a> {
         if self.ran_out() {
             return Some(Span::ZERO);
         }
-        let on_servers = self.parts().iter().filter_map(|part| self.least_left(part)).min()? - self.late_votes();
-        // A watchdog may give up once the client's own estimate has passed. The lease must then last without renewals.
-        let without_renewal = self.without_renewal().map(|time| time - self.work());
-        let on_client = self.least_left(&self.estimates()).filter(|_| self.was_renewed());
-        Some(on_client.map_or(on_servers, |left| left.max(without_renewal.unwrap_or_default()).min(on_servers)))
+        let time_left = self.server_expiries().iter().filter_map(|expiries| self.least_time_left(expiries)).min()?;
+        let on_servers = time_left - self.quorum_delay();
+        if !self.was_renewed() {
+            return Some(on_servers);
+        }
+        // A watchdog may give up once the client's own estimate has passed. A pause is therefore safe only if it fits
+        // into that estimate, or if the lease would last without any renewal.
+        let Some(on_client) = self.least_time_left(&self.client_estimates()) else { return Some(on_servers) };
+        let unrenewed = self.longest_work_without_renewal().map_or(Span::ZERO, |longest| longest - self.work());
+        Some(on_servers.min(on_client.max(unrenewed)))
     }
 
     /// Returns the longest work that is known to fit into the lease, or `None` if there is no lease that can expire.
     pub fn longest_work(&self) -> Option<Span> {
-        let stretched = self.spare().filter(|spare| *spare > Span::ZERO).map(|spare| self.work() + spare);
-        self.without_renewal().max(stretched)
+        let work_plus_spare = self.spare().filter(|spare| *spare > Span::ZERO).map(|spare| self.work() + spare);
+        self.longest_work_without_renewal().max(work_plus_spare)
     }
 
     /// Returns the time that the lease leaves for work if it is never extended.
-    fn without_renewal(&self) -> Option<Span> {
+    fn longest_work_without_renewal(&self) -> Option<Span> {
         let entry = self.time(self.entered);
-        let at_entry = |expiries: &Expiries| expiries.iter().rfind(|(since, _)| *since <= entry)?.1;
-        let overhead = self.end().since(entry) - self.work() + self.late_votes();
-        self.parts().iter().filter_map(at_entry).min().map(|expiry| expiry.since(entry) - overhead)
+        let expiry_at_entry = |expiries: &Expiries| expiries.iter().rfind(|(since, _)| *since <= entry)?.1;
+        // The time that the lease must cover besides the work, such as the round trips of the read and the write.
+        let overhead = self.end().since(entry) - self.work() + self.quorum_delay();
+        self.server_expiries().iter().filter_map(expiry_at_entry).min().map(|expiry| expiry.since(entry) - overhead)
     }
 
-    /// Returns the least time that any of the expiries was away when it was replaced or no longer needed.
-    fn least_left(&self, expiries: &Expiries) -> Option<Span> {
-        let replaced = expiries.iter().skip(1).map(|(since, _)| *since).chain([self.end()]);
-        expiries.iter().zip(replaced).filter_map(|((_, expiry), at)| Some((*expiry)?.since(at))).min()
+    /// Returns the least TTL that remained, either just before a renewal or at the [end](Hold::end).
+    fn least_time_left(&self, expiries: &Expiries) -> Option<Span> {
+        let needed_until = expiries.iter().skip(1).map(|(since, _)| *since).chain([self.end()]);
+        expiries.iter().zip(needed_until).filter_map(|((_, expiry), at)| Some((*expiry)?.since(at))).min()
     }
 
     /// Returns the times until which the client itself considered its lease valid.
-    fn estimates(&self) -> Expiries {
+    fn client_estimates(&self) -> Expiries {
         let estimate = |event: &Event| match event_of(self.client, event)? {
             ClientEvent::Lock {
                 event: LockEvent::Acquired { valid_for, .. } | LockEvent::Renewed { valid_for },
@@ -106,35 +116,39 @@ impl<'a> Hold<'a> {
         self.history.events[self.acquiring..self.left].iter().filter_map(estimate).collect()
     }
 
-    /// Returns the expiries of the lease and, with a quorum, of its record on each node. A rival can leave the holder
-    /// with a bare majority, which ends with its first record.
-    fn parts(&self) -> Vec<Expiries> {
-        let mut records: BTreeMap<_, Expiries> = BTreeMap::new();
+    /// Returns the expiries of the lease and, with a quorum, of its key on each node. Every key counts, because a
+    /// competing client can leave the holder with a bare majority, which is lost as soon as one key expires.
+    fn server_expiries(&self) -> Vec<Expiries> {
         let header = &self.history.header;
-        for position in (self.acquiring..self.left).filter(|_| header.uses_quorum()) {
+        if !header.uses_quorum() {
+            return vec![self.lease_expiries()];
+        }
+        let is_own = |client: Option<ClientId>| client == Some(self.client);
+        let mut records: BTreeMap<_, Expiries> = BTreeMap::new();
+        for position in self.acquiring..self.left {
             let Event { at, kind: EventKind::Key { node, key, record, by, .. } } = &self.history.events[position]
             else {
                 continue;
             };
             match record {
-                Some(record) if [record.created_by, *by] == [Some(self.client); 2] && !header.is_side_key(key) => {
+                Some(record) if is_own(record.created_by) && is_own(*by) && !header.is_side_key(key) => {
                     records.entry((node, key)).or_default().push((*at, record.expires_at));
                 }
-                // The record belonged to an attempt that failed.
+                // A key that is gone before the client enters belonged to a failed attempt.
                 None if position < self.entered => drop(records.remove(&(node, key))),
                 _ => {}
             }
         }
-        records.into_values().chain([self.expiries()]).collect()
+        records.into_values().chain([self.lease_expiries()]).collect()
     }
 
-    fn expiries(&self) -> Expiries {
+    fn lease_expiries(&self) -> Expiries {
         let terms = self.lease.iter().flat_map(|lease| &lease.terms);
         terms.filter(|term| term.position < self.left).map(|term| (term.since, term.expires_at)).collect()
     }
 
     /// Returns how much later the client would have entered if its majority had needed the slowest node.
-    fn late_votes(&self) -> Span {
+    fn quorum_delay(&self) -> Span {
         if !self.history.header.uses_quorum() {
             return Span::ZERO;
         }
@@ -145,7 +159,8 @@ impl<'a> Hold<'a> {
         until_next_step.filter(is_vote).last().map_or(Span::ZERO, |vote| vote.at.since(self.time(self.entered)))
     }
 
-    /// Returns when the client stops relying on the lease. A release that comes too late may remove a rival's.
+    /// Returns when the client stops relying on the lease. This includes the release, because a late one may delete
+    /// another client's lock.
     fn end(&self) -> Time {
         let is_release = |event: &&Event| matches!(event.kind, EventKind::Executed { client, phase: Phase::Release, .. } if client == Some(self.client));
         let until_next_step = self.history.events[self.left..].iter().take_while(|event| self.step(event).is_none());

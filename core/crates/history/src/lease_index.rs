@@ -53,7 +53,8 @@ pub struct Term {
 #[derive(Clone, Debug)]
 pub struct LeaseIndex(Vec<Entry>);
 
-/// A lease, with bounds that ascend within its lock, so that a binary search can find the leases of a period.
+/// A lease with two bounds for binary search. Leases can overlap, so their own ends are not sorted, but within one lock
+/// these bounds are.
 #[derive(Clone, Debug)]
 struct Entry {
     grant: GrantId,
@@ -116,14 +117,14 @@ impl LeaseIndex {
         self.0.is_empty()
     }
 
-    /// Returns the term of the client's newest lease just before the event at `position`, unless that lease has ended.
+    /// Returns the expiry that the client's newest lease had just before `position`, or `None` if that lease had ended.
     pub fn term_before(&self, client: ClientId, position: usize) -> Option<&Term> {
         let earlier = self.iter().filter(|lease| lease.holder == client && lease.start < position);
         let lease = earlier.max_by_key(|lease| lease.start).filter(|lease| lease.end >= position)?;
         lease.terms.iter().rfind(|term| term.position < position)
     }
 
-    /// Returns the leases of a lock that exist at some position of `range`, oldest first.
+    /// Returns the leases of a lock that exist at some position of `range`, including its end, oldest first.
     pub fn during(&self, lock: LockId, range: Range<usize>) -> impl DoubleEndedIterator<Item = &Lease> {
         let from = self.0.partition_point(|entry| (entry.lease.lock, entry.latest_end) <= (lock, range.start));
         let to = self.0.partition_point(|entry| (entry.lease.lock, entry.earliest_start) <= (lock, range.end));

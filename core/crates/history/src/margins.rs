@@ -1,4 +1,4 @@
-//! How much a lease has to spare. Every safe figure that Locklab prints comes from here.
+//! How much time a lease has to spare. Every figure such as "safe for pauses of up to 28 s" comes from here.
 //!
 //! No rival can get the lock while the lease is valid, whenever it arrives and however often it retries. So the measure
 //! is the least time that a lease has left while its holder relies on it, in a run without faults. That moment is just
@@ -11,9 +11,9 @@
 //!
 //! # Limits
 //!
-//! The margins are those of the run's own work and latencies. They are about the lease only: a lock that admits a
-//! second holder while the lease is valid has no safe figure, and neither has a write that lands after its sender has
-//! timed out. The caller must rule those out.
+//! The margins are those of the run's own work and latencies. They cover only the lease. They mean nothing if the
+//! lock admits a second holder while the lease is valid, or if a write can land after its sender has timed out. The
+//! caller must rule those out.
 
 use serde::{Deserialize, Serialize};
 
@@ -25,16 +25,16 @@ use crate::wire::ClientId;
 /// Servers keep expiry times in milliseconds, so a lease that begins at another moment can be this much shorter.
 const EXPIRY_RESOLUTION: Span = Span::from_millis(1);
 
-/// What the leases of a run survive at the worst moment.
+/// The largest faults that the leases of a run can tolerate, even at the worst moment.
 ///
-/// Each limit is [rounded down](Span::rounded_down), and is itself safe. Zero means that nothing is.
+/// Each limit is [rounded down](Span::rounded_down), and is itself safe. Zero means that there is no margin.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Margins {
     /// The length of the lease that the server grants.
     pub lease: Span,
     /// The longest pause of a holder.
     pub longest_pause: Span,
-    /// The longest work of a critical section that is known to fit. See [`Margins::renewal`] for whether more does.
+    /// The longest work of a critical section that is known to fit into the lease. A watchdog may allow more.
     pub longest_work: Span,
     /// Whether a watchdog lifts the limit on the work.
     pub renewal: RenewalMargin,
@@ -71,13 +71,15 @@ impl Margins {
         let holds: Vec<Hold> = holds.filter(|hold| is_selected(hold.client)).collect();
         let granted = holds.iter().filter_map(Hold::longest_term).max()?;
         let acquisition = holds.iter().map(Hold::acquisition).min()?;
-        // A session's lease begins before the grant, and Redis keeps a key through the millisecond of its expiry.
+        // Report the requested TTL if the observed one is about the same. It is shorter if a session's lease begins
+        // before the grant, and longer because Redis keeps a key through the millisecond of its expiry.
         let is_as_requested = |ttl: &Span| (*ttl - acquisition..=*ttl + EXPIRY_RESOLUTION).contains(&granted);
 
         let uses_client_clocks = header.locks.iter().any(|lock| lock.expires_by_client_clock);
         let skew = if uses_client_clocks { clock_skew(history) } else { Span::ZERO };
         let safe = |limit: Span| (limit - EXPIRY_RESOLUTION - skew - header.timing_margin).rounded_down();
-        // If waiters renew, a rival that goes first can make a client enter just before a renewal is due.
+        // If the lease already runs while a client waits, the client may get the lock just before a renewal is due,
+        // when a whole renewal interval of the lease has been used up.
         let after_wait = header.locks.iter().filter_map(|lock| Some(granted - lock.waiter_renewal? - acquisition));
         let spare = safe(holds.iter().filter_map(Hold::spare).chain(after_wait).min()?);
 

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::time::Span;
 
-/// One step of a client. Most clients have a single lock, in slot 0.
+/// One step of a client. A *slot* is an index into the client's locks; most clients have a single lock, in slot 0.
 ///
 /// A history file stores a step as it is displayed, such as `unlock 2 cancel=1s` for the lock in slot 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -181,6 +181,7 @@ impl TryFrom<String> for ClientStep {
     type Error = InvalidStep;
 
     fn try_from(text: String) -> Result<ClientStep, InvalidStep> {
+        // If the lenient parser skipped a word, the step is displayed with fewer words than the text has.
         let is_complete = |step: &ClientStep| step.to_string().split(' ').count() == text.split(' ').count();
         ClientStep::parse_leniently(&text).filter(is_complete).ok_or(InvalidStep(text))
     }

@@ -74,10 +74,11 @@ impl Command {
 
     /// Returns whether the command with this uppercase name waits for an element of a list or sorted set.
     pub fn is_blocking_pop(name: &str) -> bool {
+        // BLPOP, BLMOVE, BRPOP, BZPOPMIN and so on.
         ["BL", "BR", "BZ"].iter().any(|prefix| name.starts_with(prefix))
     }
 
-    /// Returns whether both have the same name and the same key or script, as two attempts at one step do.
+    /// Returns whether two commands have the same name and first argument (a key or a script), as a retry does.
     pub fn is_like(&self, other: &Command) -> bool {
         self.args.iter().take(2).eq(other.args.iter().take(2))
     }

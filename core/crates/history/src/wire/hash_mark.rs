@@ -1,7 +1,10 @@
 //! Marks that tell a hasher which parts of a state belong to which node.
 //!
-//! They let the search hash a state without regard to the numbering of the nodes. `Hash` has no argument for that, so a
-//! mark is written as an `i128`, and a state must contain no other. To an ordinary hasher, a mark is just more input.
+//! Two states that differ only in the numbering of the nodes, such as Redlock holding nodes 1 and 2 or nodes 2 and 3,
+//! have equivalent futures. The search uses a special hasher that gives them the same hash.
+//!
+//! `Hasher` has no method for structure, so a mark is passed through `write_i128`. A state must therefore contain no
+//! other `i128`. To an ordinary hasher, a mark is just more input.
 
 use std::hash::{Hash, Hasher};
 
@@ -12,7 +15,7 @@ use super::NodeId;
 pub enum HashMark {
     /// The input up to the next [`HashMark::Leave`] describes this node.
     Enter(NodeId),
-    /// See [`HashMark::Enter`].
+    /// Ends the input that [`HashMark::Enter`] began.
     Leave,
     /// A reference to a node.
     Node(NodeId),
@@ -20,11 +23,11 @@ pub enum HashMark {
     Request(u32),
 }
 
-/// The number of bits below a mark's variant number.
+/// A mark is encoded as `variant << VALUE_BITS | value`.
 const VALUE_BITS: u32 = 32;
 
 impl HashMark {
-    /// The number of bytes that a mark uses.
+    /// The number of significant bytes in an encoded mark.
     pub const BYTES: usize = 5;
 
     /// Returns the mark that was hashed as `word`.

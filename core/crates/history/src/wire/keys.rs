@@ -12,7 +12,7 @@ const SLOTS: usize = 16_384;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct KeySpec(pub usize, pub isize, pub usize);
 
-/// The commands with fixed key positions, as space-separated names. None affects anything but its keys.
+/// The commands with fixed key positions, as space-separated names. They affect only the keys that they name.
 pub const KEY_SPECS: [(KeySpec, &str); 5] = [
     (
         KeySpec(1, 1, 1),
@@ -34,6 +34,7 @@ pub fn key_positions(args: &[Bytes]) -> Option<impl Iterator<Item = usize> + use
     let name = args.first()?;
     let is_among = |names: &str| names.split(' ').any(|known| name.eq_ignore_ascii_case(known.as_bytes()));
     if is_among("EVAL EVALSHA EVAL_RO EVALSHA_RO") {
+        // EVAL script numkeys key...
         let count: usize = args.get(2).and_then(|count| count.to_string_lossy().parse().ok()).unwrap_or(0);
         return Some((3..count.saturating_add(3).min(args.len())).step_by(1));
     }
