@@ -1,4 +1,6 @@
-//! The names with which users accept findings, in reviews and audits: `id` or `id:operation`.
+//! Resolves the names of the findings that a user accepts, so that they do not fail a review or an audit.
+//!
+//! A finding's *key* is `id:operation`, such as `no-owner-check:release`. A user can give the key, or only the id.
 
 use locklab_explain::CauseKind;
 use locklab_i18n::Text;
@@ -20,7 +22,7 @@ pub fn check_accepted(names: &[String]) -> Result<(), Error> {
 /// Returns the one key that `name` stands for, among the `keys` of a report's findings.
 ///
 /// # Errors
-/// Returns a note for the report if there is none, or there are several.
+/// Returns a note for the report if `name` matches no key, or several.
 pub fn accepted_key(name: &str, keys: impl Iterator<Item = String>) -> Result<String, Text> {
     let mut named = Vec::new();
     for key in keys {

@@ -23,7 +23,7 @@ use super::state::Review;
 use super::thresholds::{Thresholds, entering_client};
 use super::trial::Measurement;
 
-/// Builds the report without the fixes, and with the defects that may only follow from others.
+/// Builds the report. The job later adds the fixes, and sets aside the findings that may only follow from others.
 pub(super) fn assemble(review: &Review) -> ReviewReport {
     let Findings { confirmed: mut findings, dismissed, undecided } = findings::collect(review);
     let mut incomplete = reasons_incomplete(review);
@@ -40,6 +40,7 @@ pub(super) fn assemble(review: &Review) -> ReviewReport {
             Err(note) => notes.push(note.into()),
         }
     }
+    // General advice is taken out of the findings, and becomes a note.
     if findings.extract_if(.., |finding| is_general_advice(finding)).any(|advice| !advice.accepted) {
         notes.push(messages::no_validity_check().into());
     }
@@ -52,8 +53,12 @@ pub(super) fn assemble(review: &Review) -> ReviewReport {
 
     // The most severe class comes first, and the accepted findings come last in their class.
     findings.sort_by_key(|finding| (finding.class, finding.accepted));
-    // The waiter for a semaphore takes another permit than that of the crashed holder.
+    // A semaphore has no takeover time, because the waiter gets another permit without waiting for the crashed holder.
     let crash = review.history(Measurement::HolderCrash).filter(|crash| permits(&crash.header).is_none());
+    let thresholds = match review.baseline() {
+        Some(baseline) if !fails_without_fault(review) => Thresholds::measure(&baseline, crash),
+        _ => None,
+    };
     ReviewReport {
         version: VERSION,
         subject: review.request.subject.display_name().to_owned(),
@@ -65,10 +70,7 @@ pub(super) fn assemble(review: &Review) -> ReviewReport {
         definition: review.header().map(|header| header.definition.clone()).unwrap_or_default(),
         scripts: scripts(review, &findings),
         incomplete,
-        thresholds: review
-            .baseline()
-            .filter(|_| !fails_without_fault(review))
-            .and_then(|baseline| Thresholds::measure(&baseline, crash)),
+        thresholds,
         fencing: fencing(review, &findings),
         findings,
         recheck: Vec::new(),
@@ -96,7 +98,7 @@ fn reasons_incomplete(review: &Review) -> Vec<Text> {
     reasons
 }
 
-/// Returns the trials that lack a verdict which the review needs, or that did harm which nothing explains.
+/// Returns the trials that make the review incomplete: they gave no verdict, or a violation without a known cause.
 fn failed_trials(review: &Review) -> TrialReasons<'_> {
     let lacks_baseline = review.baseline().is_none();
     let nothing_checked = review.selected().all(|entry| entry.runs.iter().all(Result::is_err));
@@ -105,7 +107,9 @@ fn failed_trials(review: &Review) -> TrialReasons<'_> {
         let is_unexplained = entry.causes().any(|cause| cause.kind == CauseKind::Unexplained);
         let reason = match entry.runs.first() {
             Some(Err(TrialError::Inconclusive(reason))) if entry.is_selected || lacks_baseline => reason.clone(),
+            // A trial that does not apply to the lock matters only if the review has nothing else to go on.
             Some(Err(TrialError::NotTried(reason))) if lacks_baseline || nothing_checked => reason.clone(),
+            // Without a fault or long work, an unexplained violation is reported as a finding instead.
             Some(Ok(_)) if entry.is_selected && is_unexplained && !entry.trial.is_everyday_use() => {
                 messages::unexplained()
             }
@@ -132,7 +136,7 @@ fn fails_without_fault(review: &Review) -> bool {
         })
 }
 
-/// Returns whether a finding fits nearly every lock on one server. Its remedy only narrows the window for a pause.
+/// Returns whether a finding is the warning that nearly every lock gets: a slow acquire may return an expired lease.
 fn is_general_advice(finding: &Finding) -> bool {
     finding.id == CauseKind::NoValidityCheck && finding.class == FindingClass::Warning
 }

@@ -1,4 +1,4 @@
-//! Reads from the fault-free runs what the other trials are planned from.
+//! The baseline is a lock's first three runs, without faults. The other trials are planned from what it shows.
 
 use std::sync::Arc;
 
@@ -9,13 +9,16 @@ use super::point::{Operation, Points};
 
 /// The histories of the baseline trials.
 pub(super) struct Baseline<'a> {
+    /// One client acquires and releases the lock.
     pub alone: &'a History,
+    /// A second client waits for the lock.
     pub contended: &'a History,
+    /// The holder's work outlasts the TTL.
     pub long_work: &'a History,
 }
 
 impl Baseline<'_> {
-    /// Returns the commands of the fault-free runs.
+    /// Returns the commands of these runs at which to inject faults.
     pub fn points(&self) -> Points {
         let mut points = Points::new(self.server());
         points.add_baseline(Operation::Acquire, self.alone);
@@ -60,6 +63,7 @@ impl Baseline<'_> {
             }
             _ => None,
         });
+        // `false` sorts first, so this picks the first key with a TTL, if there is one.
         stored.min_by_key(|(_, record)| record.expires_at.is_none()).map(|(key, _)| key.clone())
     }
 }

@@ -1,4 +1,6 @@
-//! Finds the `if` lines behind a finding. They send nothing, so a history does not show them.
+//! Finds the `if` lines of a lock definition that led to a finding.
+//!
+//! An `if` sends no command, so a history does not show it. Instead, the run is repeated with each `if` removed.
 
 use locklab_history::History;
 use locklab_jobs::{LoadedScenario, PreparedRun};
@@ -10,8 +12,8 @@ use super::report::finding_key;
 use super::request::{ReviewRequest, ReviewedLock};
 use super::state::Review;
 
-/// Returns the numbers of the operation's `if` lines without which the run of `example` is the same up to its
-/// first cited command, and then lacks the finding.
+/// Returns the numbers of the `if` lines that led to the finding in `example`. Without such a line, the run stays the
+/// same up to the first command that the finding cites, and the finding disappears.
 pub(super) fn deciding_branches(review: &Review, scenario: &LoadedScenario, example: &Candidate<'_>) -> Vec<u16> {
     let ReviewedLock::Definition { text, .. } = &review.request.subject else { return Vec::new() };
     let Candidate { witness, cause, .. } = *example;
@@ -23,12 +25,13 @@ pub(super) fn deciding_branches(review: &Review, scenario: &LoadedScenario, exam
         let again = Witness::new(witness.scenario.clone(), witness.choices.clone(), history);
         starts_alike && again.causes.iter().all(|other| finding_key(other.kind, other.operation) != key)
     };
+    // A key ends with its operation, as in `no-expiry:acquire`, and that is also the name of the section.
     let branches =
         Statement::all(text).into_iter().filter(|line| key.ends_with(&line.section) && line.code.word(0) == "if");
     branches.map(|line| line.number).filter(is_deciding).collect()
 }
 
-/// Repeats the run of `witness` with a blank in place of one line. Returns `None` if the definition needs that line.
+/// Repeats the run of `witness` with line `number` left blank. Returns `None` if the lock cannot run without it.
 fn run_without(number: u16, definition: &str, scenario: &LoadedScenario, witness: &Witness) -> Option<History> {
     let lines: Vec<&str> =
         (1..).zip(definition.lines()).map(|(at, line)| if at == number { "" } else { line }).collect();

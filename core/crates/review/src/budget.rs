@@ -1,5 +1,6 @@
-//! Chooses which further trials a real program gets, since each of them takes seconds.
+//! Chooses which follow-up trials a real program gets, since each of them takes seconds.
 //!
+//! A follow-up is a [`Variation`] of an earlier trial, or a fault at a command that only an earlier trial revealed.
 //! The budget counts planned time, not elapsed time, so that a busy machine runs the same trials as an idle one.
 
 use locklab_history::time::Span;
@@ -10,7 +11,7 @@ use super::timing::FOLLOW_UP_BUDGET;
 use super::trial::{Trial, Variation};
 use super::variations::{affected_client, stall_length};
 
-/// The time that is left for variations, and for faults at revealed commands.
+/// The time that is left for follow-up trials.
 #[derive(Debug)]
 pub(super) struct Budget {
     /// `None` is unlimited.
@@ -19,16 +20,16 @@ pub(super) struct Budget {
     pub skipped: u32,
 }
 
-/// How much a further trial is likely to reveal, from most to least.
+/// How much a follow-up trial is likely to reveal, from most to least.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Priority {
-    /// A situation that no trial of the sweep can bring about.
+    /// An order of events that none of the initial trials produces.
     NewSituation,
-    /// A second cycle after a broken connection, or a severe fault at a revealed command.
+    /// Locking again after a broken connection, or a severe fault at a revealed command.
     SevereFault,
     /// Another variation of a long pause, in which the lease is likely to end.
     LongPause,
-    /// The other faults at revealed commands, second cycles and handovers.
+    /// The other faults at revealed commands, and the other cases of locking again or releasing during the fault.
     Ordinary,
     /// The other variations of rivals and evictions.
     Low,
@@ -76,10 +77,11 @@ fn priority(trial: &Trial) -> Option<Priority> {
     let affects_holder = affected_client(fault) == HOLDER;
     let is_in_renewal =
         matches!(at.trigger, Trigger::Client { milestone: Milestone::RenewSent | Milestone::RenewExecuted, .. });
+    // Renewals run in the background, so a delayed renewal does not block the holder.
     let blocks_holder = affects_holder && (is_pause || !is_in_renewal);
     let stalls_holder_for_long = affects_holder && is_long;
 
-    // A further trial that is not a variation has a fault at a revealed command.
+    // A follow-up that is not a variation has a fault at a revealed command.
     let Some(variation) = trial.variation else {
         let is_severe = is_crash || breaks_connection || is_long_pause;
         return Some(if is_severe { Priority::SevereFault } else { Priority::Ordinary });

@@ -1,4 +1,7 @@
 //! Groups the causes of all trials by finding, and picks the trials to repeat on a real program.
+//!
+//! A *cause* is a [`RootCause`] in one run. A *finding* is what the report says about all causes of the same kind in
+//! the same operation. Its *class* is defect, warning or inherent limit.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::iter::repeat_n;
@@ -62,7 +65,7 @@ struct Obscurity {
 
 impl Candidate<'_> {
     pub fn key(&self) -> FindingKey {
-        FindingKey::of(self.cause)
+        FindingKey::for_cause(self.cause)
     }
 
     /// Counts the runs of the trial that gave a verdict, and those that showed the cause.
@@ -85,7 +88,7 @@ impl Candidate<'_> {
     /// Returns whether a run shows the same cause, in the same class or a more severe one.
     fn recurs_in(&self, run: &TrialRun) -> bool {
         let mut causes = run.witnesses.iter().flat_map(|witness| &witness.causes);
-        causes.any(|other| FindingKey::of(other) == self.key() && other.class <= self.cause.class)
+        causes.any(|other| FindingKey::for_cause(other) == self.key() && other.class <= self.cause.class)
     }
 
     fn obscurity(&self) -> Obscurity {
@@ -101,7 +104,7 @@ impl Candidate<'_> {
 }
 
 impl FindingKey {
-    fn of(cause: &RootCause) -> FindingKey {
+    fn for_cause(cause: &RootCause) -> FindingKey {
         // A request timeout is one setting for all operations.
         let operation = if cause.kind == CauseKind::NoTimeout { Phase::Acquire } else { cause.operation };
         FindingKey { kind: cause.kind, operation }
@@ -115,7 +118,7 @@ pub(super) fn candidates<'a>(entries: &'a [Entry], limits: &Limits) -> Vec<Vec<C
     let mut groups: BTreeMap<GroupKey, Vec<Candidate<'_>>> = BTreeMap::new();
     for (index, entry) in entries.iter().enumerate().filter(|(_, entry)| entry.is_selected) {
         for witness in entry.witnesses() {
-            // Any other harm without a cause makes the review incomplete.
+            // With a fault or long work, an unexplained violation is not a finding. It makes the review incomplete.
             let is_finding = |cause: &&RootCause| cause.kind != CauseKind::Unexplained || entry.trial.is_everyday_use();
             for cause in witness.causes.iter().filter(is_finding) {
                 let class = class(cause, &entry.trial, limits);
@@ -130,7 +133,7 @@ pub(super) fn candidates<'a>(entries: &'a [Entry], limits: &Limits) -> Vec<Vec<C
     groups.into_values().collect()
 }
 
-/// Returns the class of a cause in a trial. A broken rule has its own, and other harm is compared with `limits`.
+/// Classifies a cause. If it breaks no rule, the class depends on `limits`: whether the reference lock has it too.
 fn class(cause: &RootCause, trial: &Trial, limits: &Limits) -> FindingClass {
     match cause.rule {
         Some(_) if cause.class == CauseClass::Defect => FindingClass::Defect,

@@ -13,7 +13,7 @@ pub(super) const HOLDER: ClientId = ClientId(0);
 /// Client B, which waits for A.
 pub(super) const WAITER: ClientId = ClientId(1);
 
-/// The slot of the only lock that a client uses.
+/// The index of the only lock in a client's list of locks.
 pub(super) const LOCK_SLOT: u8 = 0;
 /// An unlock that is cancelled before it sends anything.
 const SKIPPED_UNLOCK: ClientStep = ClientStep::Unlock { slot: LOCK_SLOT, cancel: Some(Span::ZERO) };
@@ -21,7 +21,9 @@ const SKIPPED_UNLOCK: ClientStep = ClientStep::Unlock { slot: LOCK_SLOT, cancel:
 /// The workload of one client.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Client {
+    /// The time from the start of the run until the client starts.
     pub starts: Span,
+    /// The duration of its work in the critical section.
     pub work: Span,
     pub middle: Option<MiddleStep>,
     /// The work of a second cycle of lock, work and unlock, if there is one.
@@ -42,7 +44,7 @@ pub(super) struct Client {
     pub mode: Mode,
 }
 
-/// A step in the middle of the critical section, which follows the client's work.
+/// An extra step, such as extending the lease. It comes after the client's `work`, and before `work_after`.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct MiddleStep {
     pub step: ClientStep,

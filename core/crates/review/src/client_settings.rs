@@ -11,7 +11,7 @@ use locklab_scenario::{LockSettings, Scenario};
 
 use super::baseline::Baseline;
 
-/// A library keeps its own delays from its default TTL down to this one, at which real programs are reviewed.
+/// A library model keeps its own delays for any TTL between this one and its default. Real programs default to it.
 const SHORTEST_UNSCALED_TTL: Span = Span::from_secs(2);
 /// The assumed retry delay is the TTL divided by this, unless the lock models a library.
 const ATTEMPTS_PER_TTL: u64 = 20;
@@ -60,6 +60,7 @@ pub(super) fn apply(scenario: &mut Scenario, lock: &LockSpec, assumes_timeout: b
 /// Scales the retry delay and its jitter to the TTL.
 fn scale_retries(settings: &mut LockSettings, lock: &LockSpec) {
     let ttl = settings.ttl;
+    // The TTL that the default delays suit. Where it equals `ttl`, they stay as they are.
     let source_ttl = match lock.category {
         LockCategory::Algorithm | LockCategory::Program => lock.defaults.ttl,
         LockCategory::Preset => ttl.min(lock.defaults.ttl).max(SHORTEST_UNSCALED_TTL),
@@ -88,7 +89,7 @@ fn shortest_retry(ttl: Span) -> Span {
     Span(ttl.0 / MAX_COMMANDS_PER_TTL)
 }
 
-/// Raises a retry delay that would only make the runs long. [`describe`] shows the result.
+/// Raises a user's `retry` override to the shortest useful delay. Returns any other override unchanged.
 pub(super) fn limit_retries(setting: &Override, ttl: Span) -> Override {
     let shortest = shortest_retry(ttl);
     let is_retry = ["retry", "lock.retry"].contains(&setting.key.as_str());

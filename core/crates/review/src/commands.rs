@@ -19,7 +19,7 @@ pub(super) struct SentCommand {
     pub number_by_name: u32,
 }
 
-/// What makes a command a new step of the lock: its place in the code, and what else its client is doing.
+/// Identifies a step of the lock's code. Two commands with equal signatures count as the same step.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Signature {
     pub phase: Phase,

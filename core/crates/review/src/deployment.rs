@@ -1,4 +1,6 @@
 //! The trials that only Sentinel and Cluster have: real failovers, split brain, and slots that move.
+//!
+//! Client A holds the lock, and client B waits for it.
 
 use std::sync::Arc;
 
@@ -28,6 +30,7 @@ pub(super) fn failovers(settings: ReviewSettings, header: &Header, master: NodeI
     let replicated =
         failover("failover-replicated", tr!("The master fails after it has replicated the lock"), settings, crash);
     let cut_off = failover("split-brain", tr!("The holder and the master are cut off from the rest"), settings, split);
+    // With this much replication lag, the promoted replica does not have the lock.
     [Trial { lag: AFTER_ELECTION, ..unreplicated }, replicated, Trial { lag: AFTER_ELECTION, ..cut_off }]
 }
 

@@ -45,10 +45,10 @@ impl ReviewReport {
         shown.retain(|line| lines.contains(&line.number) && line.script().is_none());
         let lines =
             shown.iter().map(|line| (line.number, line.to_string().split_whitespace().collect::<Vec<_>>().join(" ")));
-        (!shown.is_empty()).then(|| Excerpt { file: self.subject.clone(), lines: lines.collect() })
+        if shown.is_empty() { None } else { Some(Excerpt { file: self.subject.clone(), lines: lines.collect() }) }
     }
 
-    /// Adds the defects and warnings. A screen has the details of the first, and of as many others as fit.
+    /// Adds the defects and warnings. The first that is not accepted is shown in full, and the others if they fit.
     fn write_mistakes(&self, doc: &mut Document) {
         let mut is_first = true;
         for finding in self.findings.iter().filter(|finding| finding.class != FindingClass::Inherent) {
@@ -78,11 +78,11 @@ impl ReviewReport {
             doc.excerpt(excerpt);
         }
         doc.paragraph(&finding.cause);
-        // A program has no lines to show, so its commands take their place. Without a cause, they are all there is.
+        // Show the commands if there are no definition lines to show, as for a program, or if the cause is unknown.
         if !verbose && (finding.lines.is_empty() || finding.id == CauseKind::Unexplained) {
             doc.paragraph(finding.evidence.clone().unwrap_or_default());
         }
-        // The trigger is the cause if no rule was broken. For a program, it can save a rerun of several minutes.
+        // Name the trial's fault if it is the only cause, or if the user would have to rerun a slow program to see it.
         if !verbose && (finding.rule.is_none() || finding.history.header.is_program()) {
             doc.field(TextTone::Muted.text(tr!("Trigger")), &finding.history.header.title);
         }
@@ -134,7 +134,7 @@ impl ReviewReport {
     }
 
     fn write_summary(&self, doc: &mut Document) {
-        // What was covered says what a pass means, but matters less than the fixes of a lock that has defects.
+        // The scope shows what a pass is worth. If there are defects, it is dropped to make room for their fixes.
         if self.verdict == ReviewVerdict::Defects {
             doc.if_room(Priority::Low, |doc| write_fields(doc, self.scope()));
         } else {
@@ -195,8 +195,8 @@ fn write_timeline_and_log(doc: &mut Document, Finding { history, commands, log, 
     }
 }
 
-/// Draws the history of a finding, with its violations. Where the first one begins stands out, as do the events with
-/// the indices in `cited`.
+/// Draws the history of a finding, with its violations. The start of the first violation is emphasized, and so are the
+/// events with the indices in `cited`.
 pub fn write_timeline(doc: &mut Document, history: &History, cited: &[usize]) {
     let scene = locklab_view::scene(history, Highlight::from_report(&check(history), &history.header));
     let first_violation = scene.highlights.iter().map(|violation| violation.evident_at(&scene).event as usize).min();

@@ -11,6 +11,7 @@ pub(super) fn unknown_finding(name: &str) -> Error {
         .hint(tr!("use an id from locklab list findings, optionally followed by :acquire, :renew or :release"))
 }
 
+/// `ids` are those of the review's trials: `place/name`, or `place/name/variation`, which the hint leaves out.
 pub(super) fn unknown_trial(filter: &str, ids: &[&str]) -> Error {
     let mut places = BTreeSet::new();
     let mut names = BTreeSet::new();

@@ -11,7 +11,7 @@ use super::program::TrialError;
 use super::request::ReviewRequest;
 use super::trial::Trial;
 
-/// A trial with its runs so far.
+/// A trial with its runs so far. Only a real program has more than one run, to confirm a finding.
 pub(super) struct Entry {
     pub trial: Trial,
     /// Whether [`ReviewRequest::only`] selects the trial. Others can run too, because the selected trials
@@ -28,7 +28,7 @@ pub(super) struct TrialRun {
     pub note: Option<Text>,
 }
 
-/// A checked history and the causes in it.
+/// A checked history, with the causes in it and the scenario and choices that reproduce it.
 pub(super) struct Witness {
     pub scenario: Scenario,
     pub choices: ChoiceSpec,

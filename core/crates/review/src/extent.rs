@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 pub enum ReviewExtent {
     /// One fault at each command of the fault-free runs.
     Sweep,
-    /// Variations of each trial, faults at the commands that they reveal, and a program's own workloads.
+    /// Variations of each trial, faults at commands that only later trials send, and extra workloads for real programs.
     Coverage,
     /// Model checking.
     Searches,

@@ -1,4 +1,7 @@
 //! Turns the causes in all trials into one finding per mistake or limit.
+//!
+//! Each occurrence of a cause in a trial is a [`Candidate`]. A *group* has the candidates of one finding in one class
+//! (defect, warning or inherent limit), clearest first. A finding shows one candidate as its *example*.
 
 use std::collections::BTreeSet;
 
@@ -43,18 +46,18 @@ pub(super) fn collect(review: &Review) -> Findings {
     findings
 }
 
-/// Returns the clearest certain candidate of each finding, and notes the defects that have none in `findings`.
+/// Returns the clearest confirmed candidate of each finding. A defect without one gets a note in `findings`.
 fn pick_examples<'a>(review: &Review, groups: &[Vec<Candidate<'a>>], findings: &mut Findings) -> Vec<Candidate<'a>> {
     let mut examples: Vec<Candidate<'a>> = Vec::new();
     for group in groups {
         let clearest = group.first().expect("a group has a candidate");
-        // The groups come most severe class first, and that class stands for the others.
+        // The groups come most severe class first, and a finding is reported only in its most severe class.
         let has_more_severe_example = examples.iter().any(|example| example.key() == clearest.key());
         if has_more_severe_example {
             continue;
         }
-        if let Some(certain) = group.iter().find(|candidate| is_certain(review, candidate)) {
-            examples.push(*certain);
+        if let Some(confirmed) = group.iter().find(|candidate| is_confirmed(review, candidate)) {
+            examples.push(*confirmed);
         } else if clearest.class == FindingClass::Defect {
             findings.add_unconfirmed(clearest);
         }
@@ -74,14 +77,15 @@ fn finding_to_report(
     }
     let all = occurrences(example.key(), groups);
     let mistakes: Vec<&Candidate> = examples.iter().flat_map(|other| occurrences(other.key(), groups)).collect();
-    let mut own = all.iter().filter(|other| other.class == example.class && is_certain(review, other));
-    let independent = own
-        .find(|effect| !effect.cause.is_consequence && !mistakes.iter().any(|mistake| accounts_for(mistake, effect)));
-    if let Some(independent) = independent {
+    let is_consequence = |effect: &Candidate<'_>| {
+        effect.cause.is_consequence || mistakes.iter().any(|mistake| accounts_for(mistake, effect))
+    };
+    let mut same_class = all.iter().filter(|other| other.class == example.class && is_confirmed(review, other));
+    if let Some(independent) = same_class.find(|other| !is_consequence(other)) {
         return Some(finding(review, independent, &all));
     }
     // A limit of any lease is still reported, even if a mistake brings it about sooner.
-    let limit = all.iter().find(|other| other.class == FindingClass::Inherent && is_certain(review, other))?;
+    let limit = all.iter().find(|other| other.class == FindingClass::Inherent && is_confirmed(review, other))?;
     Some(finding(review, limit, &all))
 }
 
@@ -97,8 +101,8 @@ impl Findings {
     }
 }
 
-/// Returns whether a candidate counts. The simulator is deterministic, so only a program needs confirmation.
-fn is_certain(review: &Review, candidate: &Candidate<'_>) -> bool {
+/// Returns whether a candidate is confirmed. The simulator is deterministic, so only a real program needs reruns.
+fn is_confirmed(review: &Review, candidate: &Candidate<'_>) -> bool {
     !review.runner.is_program() || candidate.is_confirmed()
 }
 
@@ -152,7 +156,7 @@ fn finding(review: &Review, example: &Candidate<'_>, all: &[&Candidate<'_>]) -> 
     }
 }
 
-/// Returns the code that replays a simulated run. A nested review has no use for one.
+/// Returns the code that replays a simulated run. A review that is only a step of another job needs none.
 fn replay_code(review: &Review, loaded: &LoadedScenario, witness: &Witness) -> Option<ReplayCode> {
     if review.is_nested {
         return None;

@@ -19,8 +19,8 @@ use super::{candidate, errors, messages, planning, recheck};
 /// A review. Its unit of work is one run of a trial.
 pub struct ReviewJob {
     review: Review,
-    /// The report without fixes, once the trials have run.
-    original: Option<ReviewReport>,
+    /// Set once the trials have run, if the review looks for fixes.
+    report_without_fixes: Option<ReviewReport>,
     fixes: Vec<Fix>,
     /// How far the review of an edited definition goes.
     fix_extent: ReviewExtent,
@@ -35,7 +35,7 @@ pub struct ReviewTask(Task);
 enum Task {
     /// Runs the trial with this index once.
     Trial(usize),
-    /// Reviews the reference lock.
+    /// Reviews the reference lock, a correct lock that shows which harm is unavoidable.
     Reference,
     /// Looks for a verified fix.
     Fix(FixTarget),
@@ -72,7 +72,7 @@ impl ReviewJob {
         ReviewJob::start(Review::new(request, settings, runner, ReviewExtent::Coverage)?)
     }
 
-    /// Limits the trials, and omits the fixes.
+    /// Runs only the trials within `extent`, and does not look for fixes.
     #[must_use]
     pub fn limited_to(mut self, extent: ReviewExtent) -> ReviewJob {
         self.review.extent = extent.min(self.review.extent);
@@ -92,10 +92,11 @@ impl ReviewJob {
         if review.request.patches && review.patchable_definition().is_none() {
             return Err(errors::not_patchable());
         }
-        Ok(ReviewJob { review, original: None, fixes: Vec::new(), fix_extent: ReviewExtent::Searches, scheduled: 0 })
+        let fix_extent = ReviewExtent::Searches;
+        Ok(ReviewJob { review, report_without_fixes: None, fixes: Vec::new(), fix_extent, scheduled: 0 })
     }
 
-    /// Returns whether the first batch, which is the baseline, has been handed out.
+    /// Returns whether the first batch, the fault-free baseline trials, has been handed out.
     fn is_past_baseline(&self) -> bool {
         self.scheduled > 0
     }
@@ -116,10 +117,10 @@ impl ReviewJob {
         tasks
     }
 
-    /// Adds the trials that follow from the last batch.
+    /// Plans more trials: the sweep (one fault at each command) after the baseline, and later their follow-ups.
     fn plan(&mut self) {
         let has_follow_ups =
-            self.review.extent > ReviewExtent::Sweep && self.review.followed < self.review.entries.len();
+            self.review.extent > ReviewExtent::Sweep && self.review.followed_up < self.review.entries.len();
         match self.review.profile {
             None if self.is_past_baseline() => planning::plan_sweep(&mut self.review),
             Some(profile) if has_follow_ups => planning::plan_follow_ups(&mut self.review, &profile),
@@ -146,9 +147,10 @@ impl ReviewJob {
         }
     }
 
-    /// Stores the report without fixes, and returns the tasks that look for them. A second call returns none.
+    /// Stores the report so far, and returns the tasks that look for fixes. A second call returns no tasks.
     fn start_fixes(&mut self) -> Vec<Task> {
-        if self.review.is_nested || self.original.is_some() || self.review.patchable_definition().is_none() {
+        let has_started = self.report_without_fixes.is_some();
+        if self.review.is_nested || has_started || self.review.patchable_definition().is_none() {
             return Vec::new();
         }
         let report = assemble(&self.review);
@@ -158,7 +160,7 @@ impl ReviewJob {
             let failing = (0..report.findings.len()).filter(|index| report.fails(&report.findings[*index]));
             failing.map(|index| Task::Fix(FixTarget::Finding(index))).collect()
         };
-        self.original = Some(report);
+        self.report_without_fixes = Some(report);
         tasks
     }
 
@@ -170,7 +172,7 @@ impl ReviewJob {
     }
 
     fn find_fix(&self, target: FixTarget, checkpoint: Checkpoint<'_>) -> Option<Fix> {
-        Fix::find(&self.review, self.original.as_ref()?, target, &mut |request| {
+        Fix::find(&self.review, self.report_without_fixes.as_ref()?, target, &mut |request| {
             run_nested(request, self.fix_extent, self.review.limits.clone(), checkpoint).ok()
         })
     }
@@ -228,7 +230,7 @@ impl Job for ReviewJob {
         if let Some(error) = &self.review.error {
             return Err(error.clone());
         }
-        let mut report = self.original.clone().unwrap_or_else(|| assemble(&self.review));
+        let mut report = self.report_without_fixes.clone().unwrap_or_else(|| assemble(&self.review));
         for fix in &self.fixes {
             fix.add_to(&mut report);
         }

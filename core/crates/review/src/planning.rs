@@ -1,4 +1,7 @@
-//! Adds trials to a review: the sweep once the baseline has run, and then the trials that follow from earlier ones.
+//! Adds trials to a review, in two stages.
+//!
+//! The *sweep* injects faults at the commands that the fault-free baseline trials sent. The *follow-ups* of a trial are
+//! its variations, and faults at any new commands that it revealed. A *filter* is a value of `--only`.
 
 use locklab_locks::LockSpec;
 
@@ -40,10 +43,11 @@ pub(super) fn plan_follow_ups(review: &mut Review, profile: &LockProfile) {
     let evictable_key =
         if profile.is_single_redis() { review.baseline().and_then(|runs| runs.lease_key()) } else { None };
     let mut trials = Vec::new();
-    for entry in review.entries[review.followed..].iter().filter(|entry| !entry.trial.is_search()) {
+    for entry in review.entries[review.followed_up..].iter().filter(|entry| !entry.trial.is_search()) {
         let Some(history) = entry.history() else { continue };
         trials.extend(variations::variations(&entry.trial, history, profile, evictable_key.as_ref()));
-        // A program's further trials depend on the budget, so a point that they revealed could not be named again.
+        // Which follow-ups a program gets depends on its time budget. A point that one of them revealed would have no
+        // stable id for `--only`, so only the trials that always run may reveal points.
         let always_runs = entry.trial.extent == ReviewExtent::Sweep || entry.trial.measurement.is_some();
         if profile.is_simulated || always_runs {
             for point in review.points.add_revealed(&entry.trial, history) {
@@ -55,7 +59,7 @@ pub(super) fn plan_follow_ups(review: &mut Review, profile: &LockProfile) {
         trials.retain(|trial| review.request.selects(&trial.id) || review.request.selects_variation_of(&trial.id));
         trials = review.budget.select(trials);
     }
-    review.followed = review.entries.len();
+    review.followed_up = review.entries.len();
     if trials.is_empty() {
         reject_unknown_filter(review, &[]);
     }
@@ -68,7 +72,7 @@ fn profile(review: &Review, baseline: &Baseline<'_>, points: &Points) -> LockPro
         settings: review.settings,
         is_redis: review.runner.is_redis(),
         is_simulated: lock.is_some(),
-        has_own_client: lock.is_none_or(|lock| lock.defaults.connection.is_active()),
+        has_fixed_timeouts: lock.is_none_or(|lock| lock.defaults.connection.is_active()),
         renews: points.all.iter().any(|point| point.operation == Operation::Renew),
         server: baseline.server(),
         calls: review.runner.optional_calls(review.first_trial()),
@@ -107,7 +111,7 @@ fn assumes_timeout(review: &Review, baseline: &Baseline<'_>) -> bool {
 /// Avoids the work that the filters of `--only` make unnecessary. `trials` are about to be added.
 fn narrow_to_filters(review: &mut Review, trials: &mut Vec<Trial>) {
     let filters = &review.request.only;
-    // A filter that selects none of these trials may name one that follows from them.
+    // If every filter matches a trial that is already planned, no follow-ups are needed.
     let known: Vec<&Trial> = review.entries.iter().map(|entry| &entry.trial).chain(trials.iter()).collect();
     if filters.iter().all(|filter| known.iter().any(|trial| matches_filter(&trial.id, filter))) {
         review.extent = ReviewExtent::Sweep;
@@ -127,7 +131,7 @@ fn undeclared_call_in_filters(request: &ReviewRequest, profile: &LockProfile) ->
     profile.calls.undeclared().into_iter().find(|call| filter_parts.contains(call))
 }
 
-/// Adds the selected trials, and those from which selected ones may follow.
+/// Adds the trials that the filters select, and those whose follow-ups the filters may select.
 fn add(review: &mut Review, trials: Vec<Trial>) {
     for trial in trials {
         let may_have_follow_ups = review.extent > ReviewExtent::Sweep && !trial.is_search();
@@ -138,7 +142,7 @@ fn add(review: &mut Review, trials: Vec<Trial>) {
     }
 }
 
-/// Ends the review if a filter matches neither one of its trials nor one of `other_ids`.
+/// Ends the review with an error if a filter matches none of the review's trials and none of `other_ids`.
 fn reject_unknown_filter(review: &mut Review, other_ids: &[String]) {
     let own_ids = review.entries.iter().map(|entry| &entry.trial.id);
     let ids: Vec<&str> = own_ids.chain(other_ids).map(String::as_str).collect();

@@ -1,7 +1,7 @@
 //! Injection points: the commands at which a review injects its faults.
 //!
-//! The first points come from the fault-free runs. A command that only a later trial reveals, such as a takeover or a
-//! rollback, becomes a point too, and that trial stays in place as the way to reach it.
+//! The first points come from the fault-free runs. A later trial can *reveal* a new command, such as a rollback after
+//! a fault. That command becomes a point too, and its trials repeat the revealing trial in order to reach it.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -58,7 +58,7 @@ pub(super) struct Point {
     pub revealed_by: Option<Trial>,
 }
 
-/// The points so far.
+/// The points that a review has collected so far.
 #[derive(Debug, Default)]
 pub(super) struct Points {
     pub all: Vec<Point>,
@@ -107,7 +107,7 @@ impl Points {
         }
     }
 
-    /// Picks the commands of an operation from `all` the commands of its client.
+    /// Picks the commands of an operation that become points. `all` lists every command of its client.
     ///
     /// To limit the number of trials, this includes only commands to the first and the last node (for a wait, only the
     /// first), and only the first iteration of a polling or renewal loop.
@@ -144,7 +144,7 @@ impl Points {
                 self.is_truncated = true;
                 break;
             }
-            // A pause before the new command starts at the previous one, whose reply led to it only in this trial.
+            // To pause the client just before the new command, a trial needs a point at the command that precedes it.
             if let Some(previous) = previous_step(sent, &all[..index]) {
                 let has_new_point = self.all[first_new..].iter().any(|point| point.sent == previous.when_sent());
                 if !has_new_point {

@@ -1,4 +1,6 @@
-//! The trials with a fault just before or after one command.
+//! The trials with a fault just before or after one command, which is called the injection point.
+//!
+//! Client A gets the lock first, and client B waits for it. A *long* fault outlasts A's lease.
 
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::NodeId;
@@ -136,13 +138,14 @@ impl Injector<'_> {
     /// Gives a trial the workload, and the earlier faults, with which a client reaches the point.
     fn leading_to_point(&self, mut trial: Trial) -> Trial {
         let Some(base) = &self.point.revealed_by else {
-            // With a fault in its acquire, A may never get the lock, so B cannot wait for that.
+            // With a fault in its acquire, A may never get the lock. B therefore starts after A has sent its acquire.
             if self.point.operation == Operation::Acquire {
                 let waiter_start = trial.anchors.first_mut().expect("a new trial anchors B's start");
                 waiter_start.event = FaultTime::milestone(HOLDER, Milestone::AcquireSent);
             }
             return trial.working_for(self.holder_work());
         };
+        // The lock sends this command only in the trial `base`, so repeat that trial and add the new fault.
         Trial {
             id: trial.id,
             title: tr!("{first}; then: {second}", first = base.title, second = trial.title),
@@ -164,14 +167,14 @@ impl Injector<'_> {
             Operation::Acquire | Operation::Release => profile.of_ttl(SHORT_WORK),
             Operation::Wait => profile.of_ttl(CONTENDED_WORK),
             // Work past the client's socket timeout, to see whether renewal resumes after that timeout.
-            Operation::Renew if profile.has_own_client => {
+            Operation::Renew if profile.has_fixed_timeouts => {
                 profile.of_ttl(WORK_PAST_RENEWAL_FAULT).max(PAST_SOCKET_TIMEOUT)
             }
             Operation::Renew => profile.of_ttl(WORK_PAST_RENEWAL_FAULT),
         }
     }
 
-    /// Estimates the age of the lease at the point. It counts as new at a revealed command.
+    /// Estimates the age of the lease at the point. If only another trial reaches the point, the age counts as zero.
     fn lease_age(&self) -> LeaseAge {
         let fresh_lease = LeaseAge { before: Span::ZERO, after: Span::ZERO };
         if self.point.revealed_by.is_some() {

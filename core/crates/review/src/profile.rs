@@ -1,4 +1,4 @@
-//! What a review knows about a lock after the baseline, and the parts of a trial that follow from it.
+//! What the fault-free runs have shown about a lock, with helpers to build its trials. Client A is the holder.
 
 use locklab_history::time::Span;
 use locklab_history::wire::NodeId;
@@ -22,8 +22,8 @@ pub(super) struct LockProfile {
     pub is_redis: bool,
     pub is_simulated: bool,
     /// Whether the lock's client has timeouts that do not scale with the TTL.
-    pub has_own_client: bool,
-    /// Whether the lock has a watchdog.
+    pub has_fixed_timeouts: bool,
+    /// Whether the lock renews its lease in the background.
     pub renews: bool,
     /// The master that stores the lease, or the first node of a quorum.
     pub server: NodeId,
@@ -53,7 +53,7 @@ impl LockProfile {
         self.trial("holding", fault, qualifier, &self.while_holding(), title)
     }
 
-    /// Returns `long_work` if the lock has a watchdog, and otherwise work that fits in the lease.
+    /// Returns `long_work` if the lock renews its lease, and otherwise work that fits in the lease.
     pub fn work_if_renewed(&self, long_work: Fraction) -> Fraction {
         if self.renews { long_work } else { SHORT_WORK }
     }

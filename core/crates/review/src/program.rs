@@ -15,11 +15,11 @@ pub trait Program: Send + Sync {
     /// Fails if the run gives no trustworthy history.
     fn run(&self, scenario: &Scenario, starts: &[Option<FaultTime>]) -> Result<ProgramRun, TrialError>;
 
-    /// Returns what else the program can do with the key and the servers of a scenario that it has run.
+    /// Returns the optional calls that the program supports with the key and the servers of `scenario`.
     fn optional_calls(&self, scenario: &Scenario) -> OptionalCalls;
 }
 
-/// What an adapter supports beyond alternating acquires and releases. See `docs/review.md`.
+/// The calls that a program's adapter supports besides acquire and release. See `docs/review.md`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct OptionalCalls {
     /// The application can extend the lease.

@@ -1,8 +1,12 @@
-//! A further finding must stand on its own. One that may only follow from a defect is listed to be checked again.
+//! Sets aside the findings that may only be consequences of a defect, to be checked again once that defect is fixed.
 //!
-//! Such a finding occurs only in runs in which that defect has already acted, or is itself a defect that disappears
-//! with the other's verified edit. It stays a finding if it has a verified edit of its own. A defect that acts in
-//! every run explains nothing, because no run could show a finding without it.
+//! A finding F may follow from a defect D in two cases:
+//!
+//! - F is a defect too, and disappears when the verified fix for D is applied.
+//! - In every run that shows F, D occurs first.
+//!
+//! F stays a finding if it has a verified fix of its own. D explains nothing if it occurs even in ordinary fault-free
+//! runs, because then no run could show F without it. Findings are identified by their keys, `id:operation`.
 
 use locklab_explain::{CauseClass, RootCause};
 
@@ -20,18 +24,18 @@ struct Occurrence<'a> {
     cause: &'a RootCause,
 }
 
-/// Moves the findings that do not stand on their own from those of `report` to its list for a later check.
+/// Moves the findings that may follow from a defect from `report.findings` to `report.recheck`.
 pub(super) fn set_aside(review: &Review, fixes: &[Fix], report: &mut ReviewReport) {
-    let mut explanations: Vec<String> = Vec::new();
+    let mut earlier_defects: Vec<String> = Vec::new();
     // The defects come first, in the order in which they first occur, so a finding can follow only from an earlier one.
     for finding in report.findings.iter().filter(|finding| blames_the_code(finding)) {
         let key = finding.key();
-        let has_edit = fixes.iter().any(|fix| fix.edited.contains(&key));
-        let after = if has_edit { Vec::new() } else { sources(review, fixes, finding, &explanations) };
+        let has_edit = fixes.iter().any(|fix| fix.fixed_findings.contains(&key));
+        let after = if has_edit { Vec::new() } else { explaining_defects(review, fixes, finding, &earlier_defects) };
         if !after.is_empty() {
             report.recheck.push(Recheck { key, after });
-        } else if finding.class == FindingClass::Defect && !acts_in_every_run(review, &key) {
-            explanations.push(key);
+        } else if finding.class == FindingClass::Defect && !occurs_in_every_run(review, &key) {
+            earlier_defects.push(key);
         }
     }
     let is_set_aside = |key: &String| report.recheck.iter().any(|recheck| recheck.key == *key);
@@ -44,19 +48,20 @@ fn blames_the_code(finding: &Finding) -> bool {
     finding.class == FindingClass::Defect || (finding.class == FindingClass::Warning && finding.rule.is_some())
 }
 
-/// Returns those of the `defects` from which `finding` may follow. It stands on its own if there are none.
-fn sources(review: &Review, fixes: &[Fix], finding: &Finding, defects: &[String]) -> Vec<String> {
+/// Returns those of the `defects` from which `finding` may follow.
+fn explaining_defects(review: &Review, fixes: &[Fix], finding: &Finding, defects: &[String]) -> Vec<String> {
     let occurrences = occurrences(review, finding);
     let mut defects = defects.to_vec();
-    // An edit is an experiment on a defect, if the review of the edited lock has a trial that showed it.
-    let is_experiment = |fix: &&Fix| {
+    // A fix says something about `finding` only if its verification repeated a trial that had shown `finding`.
+    let retests_finding = |fix: &&Fix| {
         finding.class == FindingClass::Defect && occurrences.iter().any(|run| run.entry.trial.extent <= fix.extent)
     };
-    for fix in fixes.iter().filter(is_experiment) {
-        let (edited, rest): (Vec<String>, _) = defects.into_iter().partition(|defect| fix.edited.contains(defect));
-        if !edited.is_empty() && !fix.defects.contains(&finding.key()) {
-            return edited;
+    for fix in fixes.iter().filter(retests_finding) {
+        let (fixed, rest): (Vec<String>, _) = defects.into_iter().partition(|key| fix.fixed_findings.contains(key));
+        if !fixed.is_empty() && !fix.remaining_defects.contains(&finding.key()) {
+            return fixed;
         }
+        // The finding has survived this fix, so the defects that it fixed do not explain it.
         defects = rest;
     }
     defects.retain(|defect| !occurrences.is_empty() && occurrences.iter().all(|run| run.follows(review, defect)));
@@ -69,7 +74,7 @@ fn occurrences<'a>(review: &'a Review, finding: &Finding) -> Vec<Occurrence<'a>>
     let mut occurrences = Vec::new();
     for entry in review.selected() {
         for witness in entry.witnesses() {
-            occurrences.extend(cause(witness, &key).map(|cause| Occurrence { entry, witness, cause }));
+            occurrences.extend(find_cause(witness, &key).map(|cause| Occurrence { entry, witness, cause }));
         }
     }
     occurrences.retain(|run| finding.class == FindingClass::Warning || run.cause.class != CauseClass::Warning);
@@ -77,21 +82,23 @@ fn occurrences<'a>(review: &'a Review, finding: &Finding) -> Vec<Occurrence<'a>>
 }
 
 impl Occurrence<'_> {
-    /// Returns whether the defect `key` acted first, although a run with such work could have done without it.
+    /// Returns whether the defect `key` occurred earlier in this run. A run with long work does not count if long work
+    /// alone always triggers that defect.
     fn follows(&self, review: &Review, key: &str) -> bool {
-        let is_unavoidable = self.entry.trial.has_long_work() && acts_in(review, Measurement::LongWork, key);
-        !is_unavoidable && cause(self.witness, key).is_some_and(|earlier| earlier.first_event < self.cause.first_event)
+        let is_unavoidable = self.entry.trial.has_long_work() && occurs_in(review, Measurement::LongWork, key);
+        let defect = find_cause(self.witness, key);
+        !is_unavoidable && defect.is_some_and(|defect| defect.first_event < self.cause.first_event)
     }
 }
 
-fn acts_in_every_run(review: &Review, key: &str) -> bool {
-    acts_in(review, Measurement::Alone, key) || acts_in(review, Measurement::Contended, key)
+fn occurs_in_every_run(review: &Review, key: &str) -> bool {
+    occurs_in(review, Measurement::Alone, key) || occurs_in(review, Measurement::Contended, key)
 }
 
-fn acts_in(review: &Review, trial: Measurement, key: &str) -> bool {
-    review.entry(trial).is_some_and(|entry| entry.witnesses().any(|witness| cause(witness, key).is_some()))
+fn occurs_in(review: &Review, trial: Measurement, key: &str) -> bool {
+    review.entry(trial).is_some_and(|entry| entry.witnesses().any(|witness| find_cause(witness, key).is_some()))
 }
 
-fn cause<'a>(witness: &'a Witness, key: &str) -> Option<&'a RootCause> {
+fn find_cause<'a>(witness: &'a Witness, key: &str) -> Option<&'a RootCause> {
     witness.causes.iter().find(|cause| finding_key(cause.kind, cause.operation) == key)
 }

@@ -1,4 +1,6 @@
-//! The reference lock: the best that a lease can do on the same servers. Only what it also suffers is inherent.
+//! The reference lock is a correct lock for the same servers, which gets the same faults as the reviewed lock.
+//!
+//! If a fault harms the reference lock too, the harm is an *inherent limit*, and not a mistake of the reviewed lock.
 
 use std::collections::BTreeSet;
 
@@ -61,7 +63,7 @@ fn limits_in(trial: &Trial, cause: CauseKind) -> Vec<Limit> {
     types.into_iter().map(|fault| Limit { cause, fault: Some(fault) }).collect()
 }
 
-/// Returns the review of the reference lock for the servers of `lock`, which is `None` for a program.
+/// Returns the request to review the reference lock on the servers of `lock`. For a real program, `lock` is `None`.
 pub(super) fn request(lock: Option<&LockSpec>, settings: ReviewSettings) -> ReviewRequest {
     let mut request = ReviewRequest::new(definition(REFERENCE_LOCK));
     request.ttl = Some(settings.ttl);
@@ -88,7 +90,7 @@ fn definition(text: &str) -> ReviewedLock {
     ReviewedLock::Definition { name: "reference.lock".to_owned(), text: text.to_owned() }
 }
 
-/// Returns whether the lock's service has only one recipe, which is then the reference.
+/// Returns whether the lock is its own reference, because its service has only one standard way to lock.
 fn is_own_reference(lock: &LockSpec) -> bool {
     matches!(lock.requires, ServerRequirement::ZooKeeper | ServerRequirement::Etcd | ServerRequirement::Kubernetes)
 }

@@ -46,7 +46,7 @@ pub struct ReviewReport {
     pub fencing: Fencing,
     /// One finding per mistake or limit, by class, with the accepted ones last in their class.
     pub findings: Vec<Finding>,
-    /// What looked like further findings, but may only follow from a defect.
+    /// The possible findings that may only be consequences of a reported defect.
     #[serde(default)]
     pub recheck: Vec<Recheck>,
     /// The definition with every verified fix applied, if the request asked for it.
@@ -59,7 +59,7 @@ pub struct ReviewReport {
     pub trials: Vec<TrialReport>,
 }
 
-/// A further finding that was not seen to stand on its own. It does not fail the review.
+/// A possible finding that may only be a consequence of another defect. It does not fail the review.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Recheck {
     /// Its name, as `id:operation`.
@@ -82,7 +82,7 @@ pub struct Patched {
 pub struct ReviewCoverage {
     /// The number of commands.
     pub points: u32,
-    /// How many of them only another trial revealed.
+    /// How many of these commands did not occur in the first, fault-free runs.
     pub revealed_points: u32,
     /// Whether a limit left further commands without faults.
     pub has_untried_points: bool,
@@ -126,7 +126,7 @@ pub enum Fencing {
     NotShown,
 }
 
-/// Who can remove the cause of a finding.
+/// The severity of a finding, most severe first. The *reference lock* is a correct lock for the same servers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum FindingClass {

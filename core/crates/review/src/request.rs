@@ -213,7 +213,7 @@ fn waits_for_replica(lock: &LockSpec) -> bool {
     matches!(lock.implementation, Implementation::Interpreted(_)) && lock.may_send("WAIT")
 }
 
-/// Returns whether `filter` names a variation of the trial with this id.
+/// Returns whether `filter` names a variation of the trial `id`, as `renew-1/pause/again` does of `renew-1/pause`.
 pub(super) fn names_variation(id: &str, filter: &str) -> bool {
     filter.strip_prefix(id).is_some_and(|rest| rest.starts_with('/'))
 }

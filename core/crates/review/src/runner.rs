@@ -21,7 +21,7 @@ use super::{client_settings, errors, messages, search};
 /// The number of attempts per TTL in a search. Each one adds states, and the search chooses the arrival times anyway.
 const SEARCH_ATTEMPTS_PER_TTL: u64 = 4;
 
-/// The number of runs in which a program may fail to reach a trial's fault or situation.
+/// The number of runs that a real program gets to produce the order of events that a trial needs.
 const PROGRAM_ATTEMPTS: usize = 2;
 
 /// What runs the trials.
@@ -162,17 +162,17 @@ impl Runner {
     }
 }
 
-/// Returns the first run in which the faults took effect and the situation arose.
+/// Runs the program until the faults take effect and the events have the planned order, or the attempts run out.
 fn run_program(program: &dyn Program, scenario: &Scenario, trial: &Trial) -> Result<ProgramRun, TrialError> {
-    let mut miss = Text::default();
+    let mut last_reason = Text::default();
     for _ in 0..PROGRAM_ATTEMPTS {
         let run = program.run(scenario, &trial.start_triggers())?;
         match check_faults(&run.history).and_then(|()| trial.situation.check(&run.history)) {
             Ok(()) => return Ok(run),
-            Err(reason) => miss = reason,
+            Err(reason) => last_reason = reason,
         }
     }
-    Err(TrialError::NotTried(miss))
+    Err(TrialError::NotTried(last_reason))
 }
 
 /// Fails if one of the faults had no effect.

@@ -26,8 +26,8 @@ const CLIENTS: usize = 3;
 /// The shortest duration of a searched fault: one microsecond.
 const SHORTEST_FAULT: Span = Span(1);
 
-/// Returns the trials. A search reports one run per property, and a long pause breaks mutual exclusion in any lease,
-/// so a second search tries only pauses that the lease survives.
+/// Returns the trials. Pauses get two searches: a search reports only one counterexample per property, and a long
+/// pause breaks any lock with a lease, which would hide the bugs that need only a short pause.
 pub(super) fn trials(settings: ReviewSettings) -> [Trial; 4] {
     let long_pause = SearchFault { fault: FaultClass::Pause, limit: Some(TIME_FOR_FAULT.of(settings.ttl)) };
     let short_pause = SearchFault { fault: FaultClass::Pause, limit: Some(SHORT_PAUSE.of(settings.ttl)) };

@@ -1,4 +1,6 @@
-//! The trials of the sweep in which a server fails, at a time that does not depend on the lock's commands.
+//! The trials in which a server fails, at a time that does not depend on the lock's commands.
+//!
+//! Client A gets the lock first, and client B waits for it. A *bare majority* of a quorum has no node to spare.
 
 use std::sync::Arc;
 
@@ -127,7 +129,7 @@ pub(super) fn faulty_nodes(profile: &LockProfile, header: &Header, points: &[Poi
     trials
 }
 
-/// Returns the trials in which the node with this name fails. `first` is the first command that it gets.
+/// Returns the trials in which the node with this name fails. `first` is the first command that A sends to it.
 fn faulty_node(profile: &LockProfile, node: &str, first: &Point) -> [Trial; 6] {
     let start = FaultTime::at(Span::ZERO);
     let client = Client { wait: profile.of_ttl(FAULTY_NODE_WAIT), ..Client::holder(profile.settings.ttl) };

@@ -1,4 +1,6 @@
-//! What a trial is meant to bring about. A real program's timing varies, so a run of it can fail to do so.
+//! Checks that a run had the order of events that its trial was planned for. A real program's timing can miss it.
+//!
+//! Client A gets the lock first, and client B waits for it. A *stall* is an injected pause or message delay.
 
 use std::ops::Range;
 
@@ -19,18 +21,18 @@ const LEASE_TOLERANCE_DIVISOR: u64 = 10;
 /// A condition on the order of a run's events.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Situation {
-    /// Every client starts, as it must in all situations.
+    /// Requires only that every client starts. The other situations require that too.
     Any,
     /// A gets the lock.
     Acquired,
-    /// A's first lease is as long as the TTL, give or take a tenth.
+    /// Some lease is as long as the TTL, give or take a tenth.
     ExactLease,
-    /// A begins its release during the pause or delay.
-    ReleaseInWindow,
-    /// Another client than this one enters and leaves the critical section during the pause or delay.
-    RivalInWindow(ClientId),
-    /// A's lease has ended when its release is skipped.
-    LapsedBeforeRelease,
+    /// A begins its release during the stall.
+    ReleaseDuringStall,
+    /// A client other than this one leaves the critical section during the stall.
+    RivalDuringStall(ClientId),
+    /// A's lease has already ended when A comes to its release.
+    LeaseEndedBeforeRelease,
     /// A replica is promoted before B starts.
     PromotedBeforeWaiter,
 }
@@ -53,11 +55,11 @@ impl Situation {
             Situation::Any => true,
             Situation::Acquired => find_event(history, ALWAYS, is_holder_entering).is_some(),
             Situation::ExactLease => has_exact_lease(history),
-            Situation::ReleaseInWindow => happens_in_window(history, is_holder_releasing),
-            Situation::RivalInWindow(stalled) => happens_in_window(history, |client, event| {
+            Situation::ReleaseDuringStall => happens_during_stall(history, is_holder_releasing),
+            Situation::RivalDuringStall(stalled) => happens_during_stall(history, |client, event| {
                 client != stalled && matches!(event, ClientEvent::Left { .. })
             }),
-            Situation::LapsedBeforeRelease => {
+            Situation::LeaseEndedBeforeRelease => {
                 let Some(release) = find_event(history, ALWAYS, is_holder_releasing) else { return false };
                 LeaseIndex::new(history).term_before(HOLDER, release).is_none()
             }
@@ -71,7 +73,7 @@ impl Situation {
 }
 
 /// Returns the period of the last pause or delay.
-pub(super) fn window(history: &History) -> Option<Range<Time>> {
+pub(super) fn last_stall(history: &History) -> Option<Range<Time>> {
     history.events.iter().rev().find_map(|event| match event.kind {
         EventKind::Fault(
             FaultEvent::Paused { duration: Some(length), .. }
@@ -94,8 +96,8 @@ fn find_event(
     })
 }
 
-fn happens_in_window(history: &History, is_wanted: impl Fn(ClientId, &ClientEvent) -> bool) -> bool {
-    window(history).is_some_and(|window| find_event(history, window, is_wanted).is_some())
+fn happens_during_stall(history: &History, is_wanted: impl Fn(ClientId, &ClientEvent) -> bool) -> bool {
+    last_stall(history).is_some_and(|stall| find_event(history, stall, is_wanted).is_some())
 }
 
 fn is_holder_entering(client: ClientId, event: &ClientEvent) -> bool {

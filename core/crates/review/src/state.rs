@@ -23,16 +23,17 @@ pub(super) struct Review {
     pub settings: ReviewSettings,
     pub runner: Runner,
     pub extent: ReviewExtent,
-    /// Whether the review serves another one, and so needs no fixes or replay codes.
+    /// Whether the review is only a step of a larger job, and so needs no fixes or replay codes.
     pub is_nested: bool,
-    /// The trials in the order of planning, starting with the baseline.
+    /// The trials in the order of planning, starting with the fault-free baseline trials.
     pub entries: Vec<Entry>,
     /// What the baseline has shown about the lock, once it has run.
     pub profile: Option<LockProfile>,
+    /// The commands at which faults are injected.
     pub points: Points,
     pub budget: Budget,
-    /// The number of entries whose variations and new commands have been planned.
-    pub followed: usize,
+    /// The number of entries, from the start, whose follow-up trials have been planned.
+    pub followed_up: usize,
     /// What harms the reference lock, once it has been reviewed.
     pub limits: Option<Limits>,
     /// The error that has ended the review.
@@ -61,7 +62,7 @@ impl Review {
             profile: None,
             points: Points::default(),
             budget: if wants_every_trial { Budget::unlimited() } else { Budget::for_ttl(settings.ttl) },
-            followed: 0,
+            followed_up: 0,
             limits: None,
             error: None,
         })
@@ -94,7 +95,7 @@ impl Review {
         self.entries.iter().filter(|entry| entry.is_selected)
     }
 
-    /// Returns the header of any run. They agree on the environment and the lock's guarantees.
+    /// Returns the header of any run. All headers agree on the environment and the lock's guarantees.
     pub fn header(&self) -> Option<&Header> {
         self.entries.iter().find_map(Entry::history).map(|history| &history.header)
     }

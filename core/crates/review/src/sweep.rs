@@ -1,4 +1,6 @@
-//! Plans the trials with a fault, simplest first. Client A is the holder of the lock, and client B waits for it.
+//! Plans the sweep: the faults and workloads to try once the fault-free baseline trials have run.
+//!
+//! Client A is the holder of the lock, and client B waits for it.
 
 use locklab_history::WriteError;
 use locklab_history::wire::NodeId;
@@ -19,7 +21,7 @@ use super::timing::{
 use super::trial::{ClockOffset, Measurement, Trial};
 use super::{point_faults, server_faults, workloads};
 
-/// Returns the scripted trials that follow the baseline, simplest first.
+/// Returns the trials of the sweep, simplest first. `points` are the commands at which to inject faults.
 pub(super) fn trials(profile: &LockProfile, baseline: &Baseline<'_>, points: &[Point]) -> Vec<Trial> {
     let mut trials = workloads::common(profile);
     if profile.is_simulated {
@@ -94,7 +96,7 @@ fn skewed_clock(profile: &LockProfile, offset: ClockOffset, qualifier: &str, tit
     Trial { clock_offset: Some(offset), ..trial.working(CONTENDED_WORK) }
 }
 
-/// Returns the trials of a program's own timer arithmetic and error handling.
+/// Returns the trials that test a real program's lease renewal, with a slow server and with an error reply.
 fn watchdog_faults(profile: &LockProfile) -> [Trial; 2] {
     let node = profile.server;
     let acquired = FaultTime::milestone(HOLDER, Milestone::Acquired);

@@ -1,4 +1,7 @@
-//! The lease and the safety margins in the histories of a review. A is the client that gets the lock first.
+//! Measures how long a pause and how much work a lock tolerates, and how soon it recovers from a holder's crash.
+//!
+//! The measurements come from three trials: the holder alone, the holder with work that outlasts the TTL, and a crash
+//! of the holder while another client waits.
 
 use locklab_history::time::{Rounded, Span};
 use locklab_history::wire::ClientId;
@@ -8,37 +11,49 @@ use serde::{Deserialize, Serialize};
 use super::baseline::Baseline;
 use super::client::HOLDER;
 
-/// The limits of a lock. The lease, the pause and the work are its [`Margins`], and `None` if it does not expire.
+/// The measured time limits of a lock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Thresholds {
-    /// The lease that the server granted.
+    /// The length of the lease that the server granted. `None` if the lock does not expire.
     pub lease: Option<Span>,
-    /// The longest pause that the lease survives at the worst moment.
+    /// The longest pause that the lease survives at the worst moment. `None` if the lock does not expire.
     pub longest_pause: Option<Span>,
-    /// The longest work that fits into the lease. Also `None` if the lock renews it.
+    /// The longest work that fits into the lease. `None` if the lock does not expire, or if it renews the lease.
     pub longest_work: Option<Span>,
     /// Whether renewals kept the lease valid during work that took longer than the TTL.
     pub renews: bool,
-    /// The time from the holder's crash until the waiter entered, if that was tried and it did enter.
+    /// The time from the holder's crash until the waiter got the lock. `None` if it never did, or was not measured.
     pub takeover: Option<Span>,
 }
 
 impl Thresholds {
-    /// Returns `None` if the lone client had no lease that Locklab could track.
+    /// Measures the fault-free `baseline` runs, and the run in which the holder crashes.
+    ///
+    /// Returns `None` if Locklab could not track the holder's lease.
     pub(super) fn measure(baseline: &Baseline<'_>, crash: Option<&History>) -> Option<Thresholds> {
-        let entry = baseline.alone.events.iter().position(|event| entering_client(event) == Some(HOLDER))?;
-        LeaseIndex::new(baseline.alone).term_before(HOLDER, entry)?;
+        if !holder_enters_with_lease(baseline.alone) {
+            return None;
+        }
         let alone = Margins::measure(baseline.alone);
         let long_work = Margins::of_clients(baseline.long_work, |client| client == HOLDER);
-        let renewed = long_work.filter(|margins| margins.renewal == RenewalMargin::Kept);
+        let renews = long_work.is_some_and(|margins| margins.renewal == RenewalMargin::Kept);
+        let pause_alone = alone.map(|margins| margins.longest_pause);
+        // A renewed lease can have less time left just before a renewal than at the end of short work.
+        let pause_with_renewals = if renews { long_work.map(|margins| margins.longest_pause) } else { None };
         Some(Thresholds {
             lease: alone.map(|margins| margins.lease),
-            longest_pause: alone.iter().chain(&renewed).map(|margins| margins.longest_pause).min(),
-            longest_work: alone.filter(|_| renewed.is_none()).map(|margins| margins.longest_work),
-            renews: renewed.is_some(),
-            takeover: crash.and_then(takeover),
+            longest_pause: [pause_alone, pause_with_renewals].into_iter().flatten().min(),
+            longest_work: if renews { None } else { alone.map(|margins| margins.longest_work) },
+            renews,
+            takeover: crash.and_then(takeover_time),
         })
     }
+}
+
+/// Returns whether the holder has a valid lease when it first enters the critical section.
+fn holder_enters_with_lease(history: &History) -> bool {
+    let entered = history.events.iter().position(|event| entering_client(event) == Some(HOLDER));
+    entered.is_some_and(|index| LeaseIndex::new(history).term_before(HOLDER, index).is_some())
 }
 
 /// Returns the client that enters the critical section in this event, if any.
@@ -50,7 +65,7 @@ pub(super) fn entering_client(event: &Event) -> Option<ClientId> {
 }
 
 /// Returns the time from a client's crash until the next client entered the critical section.
-fn takeover(history: &History) -> Option<Span> {
+fn takeover_time(history: &History) -> Option<Span> {
     let mut events = history.events.iter();
     let crash = events.find(|event| matches!(event.kind, EventKind::Fault(FaultEvent::Crashed { .. })))?;
     let next_entry = events.find(|event| entering_client(event).is_some())?;

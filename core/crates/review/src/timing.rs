@@ -100,13 +100,13 @@ pub(super) const BRIEF_PROGRAM_FAULT: Fraction = Fraction::percent(10);
 pub(super) const SLOW_RENEWAL_LATENCY: Fraction = Fraction::percent(8);
 /// Work during which a watchdog that does not allow for [`SLOW_RENEWAL_LATENCY`] falls behind by half a TTL.
 pub(super) const WORK_WITH_SLOW_RENEWALS: Fraction = Fraction::times(5);
-/// The total duration of a program's variations, and of its trials at revealed commands. Twelve run at a time.
+/// The total planned duration of a real program's follow-up trials. They run in parallel, so a review takes less.
 pub(super) const FOLLOW_UP_BUDGET: Fraction = Fraction::times(200);
 /// A TTL that rounds down to zero seconds.
 pub(super) const SUBSECOND_TTL: Span = Span::from_millis(900);
-/// The longest time by which a rival arrives before the end of a fault.
+/// The longest time by which an extra client (a rival) arrives before the end of a fault.
 pub(super) const RIVAL_LEAD: Fraction = Fraction::percent(20);
-/// The time that a second cycle and further rivals add to a run.
+/// The time that locking again and extra clients add to a run.
 pub(super) const TIME_FOR_VARIATION: Fraction = Fraction::times(4);
 /// The time that a further fault adds to a run, and the longest pause in a search.
 pub(super) const TIME_FOR_FAULT: Fraction = Fraction::times(2);
@@ -149,5 +149,5 @@ pub(super) const LONG_LEASE_WAITER_TIME: Span = Span::from_millis(500);
 pub(super) const FAILURE_DETECTION: Span = Span::from_secs(1);
 /// The time from A's acquisition until its master fails.
 pub(super) const MASTER_FAILURE: Span = Span::from_millis(100);
-/// B's start after such a failure, and a replication lag that loses the lock in it.
+/// A time by which the failover has finished. B starts then, and a replica with this lag misses the lock.
 pub(super) const AFTER_ELECTION: Span = Span::from_secs(5);

@@ -1,4 +1,4 @@
-//! A trial: one ordinary scenario.
+//! A trial is one test case of a review, and runs as an ordinary scenario. Client A locks first, and B waits for it.
 
 use locklab_history::Machine;
 use locklab_history::time::{Span, Time};
@@ -30,7 +30,7 @@ pub(super) struct Trial {
     /// Events with their planned times, in order. In a real program's run, a client's start follows the last of them
     /// that is planned before it, so that a slow acquire or a late renewal cannot change the order.
     pub anchors: Vec<Anchor>,
-    /// The faults that lead to the situation, followed by the one that the trial is about.
+    /// Any faults that set the trial up, followed by the fault that it tests.
     pub faults: Vec<Fault>,
     /// What the model checker injects, if the trial is a search.
     pub search: Option<SearchFault>,
@@ -42,11 +42,11 @@ pub(super) struct Trial {
     pub clock_offset: Option<ClockOffset>,
     /// The time that the run may take beyond the usual limit.
     pub extra_time: Span,
-    /// Whether the fault's trigger depends on the other clients.
+    /// Whether the fault's trigger depends on the other clients, so that a variation must not remove any.
     pub needs_all_clients: bool,
     /// How the trial is derived from another, if it is.
     pub variation: Option<Variation>,
-    /// What a run of a real program must reach in order to count.
+    /// The order of events that a run of a real program must have in order to count.
     pub situation: Situation,
     /// The smallest review that includes the trial.
     pub extent: ReviewExtent,
@@ -93,10 +93,10 @@ pub(super) struct ClockOffset {
     pub micros: i64,
 }
 
-/// A way to derive a trial from one with a fault.
+/// A way to derive a new trial from a trial with a fault. A *rival* is an extra client that wants the lock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Variation {
-    /// The affected client locks a second time. All other variations include this.
+    /// The client that the fault affects locks a second time. All other variations include this.
     Again,
     /// The holder skips the release of the lease that it has lost.
     Unreleased,
@@ -108,7 +108,7 @@ pub(super) enum Variation {
     PassingRival,
     /// A rival arrives just before the pause or delay ends, and stays.
     LateRival,
-    /// Both of these rivals arrive.
+    /// Both the passing rival and the late rival arrive.
     TwoRivals,
     /// The lock is evicted during the holder's pause, and a rival takes it.
     Evicted,

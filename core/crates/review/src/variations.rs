@@ -1,4 +1,6 @@
 //! Varies what the other clients do during a fault, and lets the affected client lock again after it.
+//!
+//! A *rival* is an extra client that competes for the lock. A *cycle* is one round of lock, work and unlock.
 
 use std::sync::Arc;
 
@@ -11,7 +13,7 @@ use locklab_scenario::{FaultKind, FaultTime, Trigger};
 use super::client::{Client, HOLDER};
 use super::extent::ReviewExtent;
 use super::profile::LockProfile;
-use super::situation::{Situation, window};
+use super::situation::{Situation, last_stall};
 use super::timing::{CONTENDED_WORK, LONG_WORK, NETWORK_LATENCY, RIVAL_LEAD, TIME_FOR_VARIATION};
 use super::trial::{Anchor, Trial, Variation};
 
@@ -28,12 +30,12 @@ impl Stall {
         self.start + Span(self.length.0 / 2)
     }
 
-    /// Returns the time by which the late rival arrives before the end.
+    /// Returns how long before the end of the stall the late rival arrives.
     fn lead(self) -> Span {
         Span(self.length.0 / 2).min(RIVAL_LEAD.of(self.ttl))
     }
 
-    /// Returns the time that separates an event from the start, so that their order is certain.
+    /// Returns the gap to leave between the start of the stall and another event, so that their order is certain.
     fn margin(self) -> Span {
         Span(self.lead().0 / 4)
     }
@@ -50,10 +52,10 @@ impl Stall {
     }
 }
 
-/// Returns the variations of a trial with a fault, which gave `history`. `key` is the key of the lease, or `None` if no
-/// single server can evict it.
+/// Returns the variations of a trial with a fault. `history` is the trial's run. `key` is the key of the lease, or
+/// `None` if no single server can evict it.
 ///
-/// Their ids add a third part: `renew-1/pause/passing-rival`.
+/// The id of a variation has a third part: `renew-1/pause/passing-rival`.
 pub(super) fn variations(
     trial: &Trial,
     history: &History,
@@ -68,7 +70,8 @@ pub(super) fn variations(
     let affected = affected_client(&fault.kind);
     let mut base = with_second_cycle(trial, affected, profile);
     let mut trials = vec![label(Variation::Again, Trial { latency: NETWORK_LATENCY, ..base.clone() })];
-    if profile.calls.skip_release && affected == HOLDER && Situation::LapsedBeforeRelease.check(history).is_ok() {
+    let may_skip_release = profile.calls.skip_release && affected == HOLDER;
+    if may_skip_release && Situation::LeaseEndedBeforeRelease.check(history).is_ok() {
         trials.push(unreleased(&base));
     }
 
@@ -78,7 +81,7 @@ pub(super) fn variations(
     if fault.at.trigger != Trigger::Start {
         base.anchors.push(Anchor { planned: stall.start, event: fault.at.clone() });
     }
-    // The waiter has no part in reaching one of the holder's baseline commands, so the remaining variations omit it.
+    // If the holder reaches the fault without the waiter, the remaining variations leave the waiter out.
     if affected == HOLDER && !trial.needs_all_clients {
         base = base.without_waiter();
         trials.push(label(Variation::Alone, base.clone()));
@@ -126,25 +129,25 @@ fn find_stall(fault: &FaultKind, history: &History, ttl: Span) -> Option<Stall> 
     if !is_stall {
         return None;
     }
-    let window = window(history)?;
-    Some(Stall { start: window.start.since(Time::START), length: window.end.since(window.start), ttl })
+    let period = last_stall(history)?;
+    Some(Stall { start: period.start.since(Time::START), length: period.end.since(period.start), ttl })
 }
 
 fn unreleased(base: &Trial) -> Trial {
-    let mut trial = base.clone().reaching(Situation::LapsedBeforeRelease);
+    let mut trial = base.clone().reaching(Situation::LeaseEndedBeforeRelease);
     trial.client_mut(HOLDER).skips_release = true;
     label(Variation::Unreleased, trial)
 }
 
 fn handover(base: &Trial, stall: Stall) -> Trial {
     let work = stall.middle() - base.client(HOLDER).starts;
-    label(Variation::Handover, base.clone().working_for(work).reaching(Situation::ReleaseInWindow))
+    label(Variation::Handover, base.clone().working_for(work).reaching(Situation::ReleaseDuringStall))
 }
 
 fn rivals(base: &Trial, stall: Stall, stalled: ClientId) -> [Trial; 3] {
     let passing = stall.passing_rival();
     let late = stall.late_rival();
-    let rival_passes = Situation::RivalInWindow(stalled);
+    let rival_passes = Situation::RivalDuringStall(stalled);
     [
         label(Variation::PassingRival, with_rivals(base, &[passing]).reaching(rival_passes)),
         label(Variation::LateRival, with_rivals(base, &[late])),

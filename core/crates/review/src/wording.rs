@@ -16,11 +16,11 @@ use super::search::MAX_STATES;
 use super::settings::ReviewSettings;
 use super::thresholds::Thresholds;
 
-/// The trials whose ids have the same first part.
+/// The trials that inject their faults at the same place. A trial's id is `place/name`, such as `release-1/pause`.
 struct Place<'a> {
-    /// The first part, such as `release-1`.
+    /// The place, such as `release-1`.
     id: &'a str,
-    /// The second parts, such as `pause`.
+    /// The names of its trials, such as `pause`.
     names: Vec<&'a str>,
 }
 
@@ -194,6 +194,7 @@ impl ReviewReport {
                     Some(place) => place.names.push(name),
                     None => places.push(Place { id, names: vec![name] }),
                 },
+                // A variation has a third part, as in `release-1/pause/again`.
                 [.., variation] => {
                     variations.insert(variation);
                 }

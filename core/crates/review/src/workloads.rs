@@ -1,4 +1,6 @@
 //! The trials that vary the workload. They do not depend on the lock's commands.
+//!
+//! Client A (the holder) gets the lock first, and client B (the waiter) waits for it.
 
 use std::sync::Arc;
 
@@ -65,7 +67,7 @@ fn extension(name: &str, work: ExtendedWork, title: Text, settings: ReviewSettin
     trial
 }
 
-/// Returns the fault-free trials that only a simulated lock gets in its sweep.
+/// Returns the extra fault-free trials of a simulated lock.
 pub(super) fn simulated(profile: &LockProfile) -> [Trial; 2] {
     let settings = profile.settings;
     let idle = fault_free("idle", tr!("The next client comes weeks later"), settings);
@@ -73,7 +75,7 @@ pub(super) fn simulated(profile: &LockProfile) -> [Trial; 2] {
     [crowd(profile), Trial { extra_time: LONG_IDLE_TIME, ..idle.with_waiter(late) }]
 }
 
-/// Returns the trials of a program's own arithmetic and optional calls. `key` is the key of its lease.
+/// Returns the extra trials of a real program, including its optional calls. `key` is the key of its lease.
 pub(super) fn program(profile: &LockProfile, key: Option<Arc<str>>) -> Vec<Trial> {
     let LockProfile { settings, renews, calls, .. } = *profile;
     let mut trials = vec![crowd(profile), subsecond_ttl(settings)];
@@ -108,7 +110,7 @@ fn subsecond_ttl(settings: ReviewSettings) -> Trial {
     trial.with_faults([faults::crash(HOLDER, None)], &acquired).reaching(Situation::ExactLease)
 }
 
-/// Returns the trials in which B tries once on A's lock object: while A has the lease, and after A has lost it.
+/// Returns the trials in which two threads share a lock object. B tries once, while A has the lease or has lost it.
 fn threads(profile: &LockProfile, key: Option<Arc<str>>) -> Vec<Trial> {
     let LockProfile { settings, server, .. } = *profile;
     let mut trials = vec![two_threads("contended", tr!("Two threads compete through one lock object"), settings)];
@@ -150,8 +152,8 @@ pub(super) fn readers(settings: ReviewSettings) -> Trial {
     staggered(Trial { clients, ..fault_free("readers", tr!("Readers and a writer"), settings) })
 }
 
-/// Starts the clients one microsecond apart. A real server never runs two commands in the same microsecond, so holders
-/// that coexist may use its clock as their token.
+/// Starts the clients one microsecond apart. Some locks use the server's clock as the holder's token, which is unique
+/// only because a real server never runs two commands in the same microsecond.
 fn staggered(mut trial: Trial) -> Trial {
     for (micros, client) in (0..).zip(&mut trial.clients) {
         client.starts += Span(micros);

@@ -1,4 +1,6 @@
-//! What an application relies on, and an edit must keep: the results of its calls, and the keys that they write.
+//! Checks that a fix keeps what an application relies on: the results of its lock calls, and the keys they write.
+//!
+//! The original and the edited lock each run a few fixed trials, called *probes*, and their runs are compared.
 
 use std::collections::BTreeMap;
 use std::mem::{Discriminant, discriminant};
@@ -20,7 +22,7 @@ use crate::timing::SHORT_WORK;
 use crate::trial::Trial;
 use crate::workloads;
 
-/// The findings that consist in the result of a call, so that their fix has to change it.
+/// The findings in which a call returns the wrong result, so that a fix has to change that result.
 const WRONG_RESULTS: [CauseKind; 8] = [
     CauseKind::Overwrite,
     CauseKind::SharedToken,
@@ -32,14 +34,15 @@ const WRONG_RESULTS: [CauseKind; 8] = [
     CauseKind::UnreportedLoss,
 ];
 
-/// The runs of a lock in a few fixed situations. The first is one client without a fault.
+/// A lock's run in each probe. The first probe has one client and no fault.
 pub(super) struct Behavior(Vec<Probe>);
 
 struct Probe {
-    /// The operation whose results count.
+    /// The operation whose results are compared.
     operation: Phase,
+    /// Whether the holder acquires the lock again while it holds it.
     reenters: bool,
-    /// `None` if the lock never gets into the situation.
+    /// `None` if the trial gave no verdict, for example because its fault never triggered.
     run: Option<Witness>,
 }
 
@@ -55,7 +58,7 @@ struct Write<'a> {
 impl Behavior {
     pub fn observe(runner: &Runner, settings: ReviewSettings) -> Behavior {
         let mut probes = Vec::new();
-        for (operation, trial) in situations(settings, runner.extends_manually()) {
+        for (operation, trial) in probe_trials(settings, runner.extends_manually()) {
             let run = runner.run(&trial, &mut |_| None).ok().and_then(|mut run| run.witnesses.pop());
             probes.push(Probe { operation, reenters: trial.client(HOLDER).reenters, run });
         }
@@ -72,6 +75,7 @@ impl Behavior {
 }
 
 impl Probe {
+    /// Returns whether the edited lock behaves like `original` in this probe, except as the fix for `target` requires.
     fn keeps(&self, original: &Probe, target: &Finding) -> bool {
         let Some(new) = &self.run else { return original.run.is_none() };
         let is_fault_free = new.scenario.faults.is_empty();
@@ -88,6 +92,7 @@ impl Probe {
             return false;
         }
         let shows_target = old.causes.iter().any(|cause| cause.kind == target.id);
+        // Results may change in a run that showed the finding, if they were wrong or a holder outlived its lease.
         let may_differ = if WRONG_RESULTS.contains(&target.id) {
             // A lock that admits everybody only seems to be reentrant.
             shows_target || (self.reenters && target.operation == Phase::Acquire)
@@ -99,12 +104,13 @@ impl Probe {
         keeps_results && keeps_waiting && (!is_fault_free || self.keeps_writes(&writes(old), &writes(new)))
     }
 
+    /// Returns whether the edited lock still makes the `old` writes that matter, and writes no other key.
     fn keeps_writes(&self, old: &[Write<'_>], new: &[Write<'_>]) -> bool {
         let mut required = old.iter().filter(|write| match write.operation {
             // After long work, a lease that now ends on time may no longer be there to release.
             Phase::Release => self.operation != Phase::Renew,
             Phase::Renew if self.operation != Phase::Renew => false,
-            // Another operation deletes a key only to replace it, or by mistake.
+            // Outside a release, a deletion need not be kept: it either makes room for a new value or is a mistake.
             _ => write.key_type.is_some(),
         });
         let adds_key = new.iter().any(|write| old.iter().all(|other| other.key != write.key));
@@ -112,9 +118,9 @@ impl Probe {
     }
 }
 
-/// Returns one client, a rival that calls acquire once, a holder that acquires again, a renewal, and the failures of
-/// each operation's first command.
-fn situations(settings: ReviewSettings, extends_manually: bool) -> Vec<(Phase, Trial)> {
+/// Returns each probe's operation and trial: one client, a waiter that does not retry, a holder that acquires again,
+/// a renewal, a server that refuses writes, and a reset or a lost request at each operation's first command.
+fn probe_trials(settings: ReviewSettings, extends_manually: bool) -> Vec<(Phase, Trial)> {
     let [alone, mut contended, long_work] = workloads::baseline(settings);
     let alone = alone.working(SHORT_WORK);
     let [extension, ..] = workloads::extensions(settings);
@@ -174,7 +180,7 @@ fn refusal_times(run: &Witness) -> Vec<Time> {
     refusals.map(|event| event.at).collect()
 }
 
-/// `NOSCRIPT` does not count, because that is how a client learns that it has to send a script.
+/// Returns whether a client got an error other than `NOSCRIPT`, which only tells it to send the script.
 fn has_error_reply(run: &Witness) -> bool {
     run.history.events.iter().any(|event| {
         let EventKind::Received { reply, .. } = &event.kind else { return false };

@@ -1,4 +1,6 @@
-//! Where a lock stores its lease and its owner, in the words of its definition.
+//! Finds out where a lock stores its lease and its owner, so that a fix can refer to them.
+//!
+//! Both are spelled as in the definition. For `SET {key} {token} NX`, the key is `{key}` and the owner is `{token}`.
 
 use std::collections::BTreeMap;
 
@@ -29,17 +31,18 @@ pub(super) enum Place {
     Value,
     /// The value of this hash field.
     Field(String),
-    /// The name of a field or member, which this command looks up.
+    /// The name of a hash field, or a member of a collection. Contains the command that looks it up, such as `ZSCORE`.
     Member(&'static str),
 }
 
 impl Lease {
-    /// Takes the key from the holder layout, and traces what a fault-free acquire stored there back to its arguments.
+    /// Finds what a fault-free acquire stored in the lease's key, and which argument in the definition produced it.
     pub fn observe(review: &Review, source: &Source) -> Option<Lease> {
         let alone = review.entry(Measurement::Alone)?.witnesses().next()?;
         let plan = Plan::new(&alone.scenario, review.runner.simulated()?).ok()?;
         let HolderRule::Entries(rule) = plan.holder_rules.first()? else { return None };
         let lease_key = rule.layouts.first()?.lease.key.as_literal()?;
+        // Maps each argument that was sent to its spelling in the definition, such as `A-1` to `{token}`.
         let mut words: BTreeMap<&str, String> = BTreeMap::new();
         let mut stored = None;
         for event in alone.history.events.iter().take_while(|event| entering_client(event).is_none()) {
@@ -60,6 +63,7 @@ impl Lease {
             owner: words.get(text.as_str()).cloned(),
             place,
         });
+        // Prefer an owner that contains the token, and then any owner that is an argument. `false` sorts first.
         leases.min_by_key(|lease| (!lease.has_token(source), lease.owner.is_none()))
     }
 
@@ -67,7 +71,8 @@ impl Lease {
         self.owner_uses(source, "token")
     }
 
-    pub fn is_time(&self, source: &Source) -> bool {
+    /// Returns whether the stored owner contains a timestamp, such as a deadline.
+    pub fn stores_time(&self, source: &Source) -> bool {
         ["now_ms", "now_s", "until_ms", "until_s"].iter().any(|clock| self.owner_uses(source, clock))
     }
 
@@ -94,7 +99,7 @@ fn places<'a>(record: &'a RecordValue, words: &BTreeMap<&str, String>, source: &
         }
         RecordValue::Scores(members) => members.iter().map(|(member, _)| (Place::Member("ZSCORE"), member)).collect(),
         RecordValue::List(members) => {
-            // A history records sets and lists alike. The wrong command would fail its experiment with `WRONGTYPE`.
+            // A history records sets and lists alike. A wrong guess fails the fix's verification with `WRONGTYPE`.
             let is_set = source.lines.iter().any(|line| line.to_string().to_uppercase().contains("SADD"));
             members.iter().map(|member| (Place::Member(if is_set { "SISMEMBER" } else { "LPOS" }), member)).collect()
         }

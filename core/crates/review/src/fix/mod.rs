@@ -1,7 +1,8 @@
-//! Verified fixes. [`patch`] proposes edits, smallest first, and experiments decide.
+//! Finds verified fixes. [`patch`] proposes edits of a lock definition, smallest first, and this module tests them.
 //!
-//! An edit passes if the lock keeps its [`Behavior`], and if its review lacks the finding, runs every command that ran
-//! before and finds nothing new. A report omits the consequences of a finding, so one that remains counts as new.
+//! An edit passes if the lock keeps its [`Behavior`], and a review of the edited lock shows that the finding is gone,
+//! that there is no new finding, and that no line has become dead code. The original report omits the consequences of
+//! a finding, so a consequence that survives the edit counts as new.
 
 mod behavior;
 mod lease;
@@ -44,17 +45,17 @@ pub(super) struct Fix {
     target: FixTarget,
     diff: String,
     patched: Patched,
-    /// The stored value that the edit replaces with the token, if that had any data.
+    /// The stored value that the edit replaces with the token, if it had a placeholder, such as `{now_ms}`.
     dropped_value: Option<String>,
-    /// The keys of the findings that it is meant to remove.
-    pub edited: Vec<String>,
+    /// The keys (`id:operation`) of the findings that the fix removes.
+    pub fixed_findings: Vec<String>,
     /// The keys of the defects in any run of the edited lock.
-    pub defects: Vec<String>,
-    /// How far the review of that lock went.
+    pub remaining_defects: Vec<String>,
+    /// How far the review of the edited lock went.
     pub extent: ReviewExtent,
 }
 
-/// A definition with what its experiments have shown.
+/// A definition, original or edited, with the results of its review.
 struct Reviewed {
     text: String,
     source: Source,
@@ -64,8 +65,8 @@ struct Reviewed {
     /// The keys of the defects in any run, including those that the report omits.
     defects: Vec<String>,
     extent: ReviewExtent,
-    /// The keys of the findings that have been edited away.
-    edited: Vec<String>,
+    /// The keys of the findings that the edits so far have removed.
+    fixed_findings: Vec<String>,
 }
 
 impl Fix {
@@ -73,20 +74,20 @@ impl Fix {
     pub fn find(review: &Review, report: &ReviewReport, target: FixTarget, reviewer: Reviewer<'_>) -> Option<Fix> {
         let text = review.patchable_definition()?;
         let original = Reviewed::new(text, review, report.clone(), Behavior::observe(&review.runner, review.settings));
-        let value = original.stored_value();
+        let old_value = original.stored_value();
         let fixed = match target {
             FixTarget::Finding(index) => original.without(&report.findings[index], review, reviewer)?,
             FixTarget::All => original.without_all(review, reviewer),
         };
         let remaining = fixed.failing_findings().map(Finding::key).collect();
+        let is_replaced = |old: &String| fixed.stored_value().is_some_and(|new| new != *old);
         Some(Fix {
             target,
             diff: diff(text, &fixed.text),
-            dropped_value: value
-                .filter(|value| value.contains('{') && fixed.stored_value().is_some_and(|new| new != *value)),
+            dropped_value: old_value.filter(|old| old.contains('{') && is_replaced(old)),
             patched: Patched { definition: fixed.text, remaining },
-            edited: fixed.edited,
-            defects: fixed.defects,
+            fixed_findings: fixed.fixed_findings,
+            remaining_defects: fixed.defects,
             extent: fixed.extent,
         })
     }
@@ -122,7 +123,7 @@ impl Reviewed {
             report,
             defects,
             extent: review.extent,
-            edited: Vec::new(),
+            fixed_findings: Vec::new(),
         }
     }
 
@@ -140,7 +141,7 @@ impl Reviewed {
         loop {
             let next = self
                 .failing_findings()
-                .filter(|finding| !self.edited.contains(&finding.key()))
+                .filter(|finding| !self.fixed_findings.contains(&finding.key()))
                 .find_map(|finding| self.without(finding, review, reviewer));
             let Some(edited) = next else { return self };
             self = edited;
@@ -154,6 +155,7 @@ impl Reviewed {
         candidates.iter().find_map(|text| self.verify(&text.replace('\n', line_ending), target, review, reviewer))
     }
 
+    /// Reviews `text`, an edit of this definition for `target`. Returns the result if the edit passes.
     fn verify(&self, text: &str, target: &Finding, review: &Review, reviewer: Reviewer<'_>) -> Option<Reviewed> {
         let request = ReviewRequest {
             subject: ReviewedLock::Definition { name: "patched.lock".to_owned(), text: text.to_owned() },
@@ -171,35 +173,39 @@ impl Reviewed {
         let edited = Reviewed::new(text, &nested, assemble(&nested), behavior);
         let findings = &edited.report.findings;
         let has_target = edited.defects.contains(&target.key()) || findings.iter().any(|new| new.key() == target.key());
-        let has_new_finding = findings.iter().any(|new| !self.has(new) && !self.has_masked(new, &edited));
-        let idle = self.quote(&self.report.coverage.lines_not_run);
-        let has_dead_line = edited.quote(&edited.report.coverage.lines_not_run).iter().any(|line| !idle.contains(line));
-        let passes = edited.report.incomplete.is_empty() && !has_target && !has_new_finding && !has_dead_line;
-        passes.then(|| Reviewed { edited: [self.edited.clone(), vec![target.key()]].concat(), ..edited })
+        let has_new_finding = findings.iter().any(|new| !self.already_has(new) && !self.has_masked(new, &edited));
+        let old_dead_lines = self.line_texts(&self.report.coverage.lines_not_run);
+        let dead_lines = edited.line_texts(&edited.report.coverage.lines_not_run);
+        let has_new_dead_line = dead_lines.iter().any(|line| !old_dead_lines.contains(line));
+        if has_target || has_new_finding || has_new_dead_line || !edited.report.incomplete.is_empty() {
+            return None;
+        }
+        Some(Reviewed { fixed_findings: [self.fixed_findings.clone(), vec![target.key()]].concat(), ..edited })
     }
 
     /// Returns whether this lock has a finding too, in the same class or a worse one. Every lock has the inherent ones.
-    fn has(&self, new: &Finding) -> bool {
+    fn already_has(&self, new: &Finding) -> bool {
         // Classes are ordered most severe first.
         let is_known = self.report.findings.iter().any(|old| old.key() == new.key() && old.class <= new.class);
         is_known || new.class == FindingClass::Inherent
     }
 
-    /// Returns whether a finding of `edited` was only hidden by the mistake, as a lease that never ends hides the lack
-    /// of a watchdog. It must be a warning that blames nothing which the edit wrote.
+    /// Returns whether `new` is a warning that the fixed mistake had hidden, and that the edit did not cause. For
+    /// example, once a lock without a TTL gets one, the review notices that it never renews its lease.
     fn has_masked(&self, new: &Finding, edited: &Reviewed) -> bool {
-        // These cite a command, but blame what the client does with its result, which an edit has to keep.
+        // These findings are about how the client handles a reply. An edit keeps that, even if it changes the command.
         let blames_outcomes = matches!(
             (new.id, new.operation),
             (CauseKind::NoRollback | CauseKind::OwnKey, _) | (CauseKind::UnreportedLoss, Phase::Release)
         );
         let lacks_watchdog = !edited.source.lines.iter().any(|line| line.is_header && line.code.word(1) == "every");
         let blames_omission = blames_outcomes || (new.rule.is_none() && lacks_watchdog);
-        let blames_old_lines = edited.quote(&new.lines).iter().all(|line| self.text.lines().any(|old| old == line));
+        let cited = edited.line_texts(&new.lines);
+        let blames_old_lines = cited.iter().all(|line| self.text.lines().any(|old| old == line));
         new.class == FindingClass::Warning && (blames_omission || (blames_old_lines && !new.lines.is_empty()))
     }
 
-    fn quote(&self, numbers: &[u16]) -> Vec<String> {
+    fn line_texts(&self, numbers: &[u16]) -> Vec<String> {
         self.source.lines.iter().filter(|line| numbers.contains(&line.number)).map(Statement::to_string).collect()
     }
 }

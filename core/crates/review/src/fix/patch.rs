@@ -1,4 +1,7 @@
-//! The edits that may remove a finding. Each is only a proposal until it has passed its experiments.
+//! Proposes edits of a lock definition that may remove a finding. The parent module verifies them.
+//!
+//! A *recipe* is a list of [`Step`]s that together make one edit. In `SETNX {key} {token} -> 0: retry`, `0: retry` is
+//! a *clause*, with a reply *pattern* and an *outcome*. See `docs/lock-definitions.md` for the language.
 
 use locklab_explain::CauseKind;
 use locklab_history::Phase;
@@ -6,11 +9,13 @@ use locklab_locks::dsl::{Clause, Code};
 
 use super::lease::{Lease, Place};
 use super::script::ScriptCall;
-use super::source::{Source, called_script, clauses_for, is_jump_to, keys, on_failure, on_reply, outcomes, reads};
+use super::source::{
+    EVAL_FIRST_KEY, Source, called_script, clauses_for, is_jump_to, keys, on_failure, on_reply, outcomes, reads,
+};
 use crate::report::Finding;
 
 /// The commands and options that take seconds, each with its counterpart for milliseconds.
-const UNITS: [[&str; 2]; 3] = [["EX", "PX"], ["EXPIRE", "PEXPIRE"], ["SETEX", "PSETEX"]];
+const UNITS: [(&str, &str); 3] = [("EX", "PX"), ("EXPIRE", "PEXPIRE"), ("SETEX", "PSETEX")];
 /// The commands with which a client can see whether it holds the lock.
 const CHECKS: [&str; 8] = ["GET", "HGET", "HEXISTS", "SISMEMBER", "ZSCORE", "EXISTS", "TTL", "PTTL"];
 /// The writes that answer 0 only if they find nothing to change.
@@ -20,6 +25,7 @@ const RENEW_HEADER: &str = "renew every {ttl}/3";
 /// One change. Returns `None` if it does not apply.
 type Step = fn(&mut Edit) -> Option<()>;
 
+/// A definition that a recipe is changing.
 struct Edit {
     source: Source,
     lease: Lease,
@@ -38,21 +44,22 @@ pub(super) fn candidates(source: &Source, lease: &Lease, finding: &Finding) -> V
         Phase::Renew => "renew",
         Phase::Acquire | Phase::Check | Phase::Resource => "acquire",
     };
-    let mut texts = vec![source.clone().finish(source)];
+    let unchanged = source.clone().finish(source);
+    let mut texts = Vec::new();
     for steps in recipes(finding) {
         let cited = finding.lines.clone();
         let mut edit = Edit { source: source.clone(), lease: lease.clone(), section, cited, refusal: "0" };
         if steps.iter().all(|step| step(&mut edit).is_some()) {
             let text = edit.source.finish(source);
-            if !texts.contains(&text) {
+            if text != unchanged && !texts.contains(&text) {
                 texts.push(text);
             }
         }
     }
-    texts.split_off(1)
+    texts
 }
 
-/// Returns the steps of each edit for a finding.
+/// Returns the recipes to try for a finding, smallest first.
 fn recipes(finding: &Finding) -> &'static [&'static [Step]] {
     use CauseKind as Kind;
     match (finding.id, finding.operation) {
@@ -84,7 +91,7 @@ impl Edit {
         self.source.commands_on(self.section, &self.lease.key)
     }
 
-    /// Returns the index of the first of them that may change it, preferring one that the finding cites.
+    /// Returns the index of the section's first write to the lease, preferring one that the finding cites.
     fn write(&self) -> Option<usize> {
         let writes = self.commands().into_iter().filter(|index| {
             let name = self.source.code(*index).word(0);
@@ -97,15 +104,16 @@ impl Edit {
         &mut self.source.lines[index].code
     }
 
+    /// Applies `change` to each of the section's commands on the lease. Returns `None` if there are none.
     fn change_commands(&mut self, change: impl Fn(&mut Code)) -> Option<()> {
         let commands = self.commands();
         for index in &commands {
             change(self.code(*index));
         }
-        (!commands.is_empty()).then_some(())
+        if commands.is_empty() { None } else { Some(()) }
     }
 
-    /// Returns what the acquire does when the lock is taken. One that never noticed this has never waited.
+    /// Returns the acquire's outcome when the lock is taken, or `refused` if it does not handle that case.
     fn when_taken(&self) -> String {
         let lines = self.source.body("acquire").into_iter().map(|index| self.source.code(index));
         let mut all = lines.flat_map(|code| outcomes(&Code { clauses: on_reply(code), ..code.clone() }));
@@ -120,21 +128,23 @@ fn is_rejection(outcome: &str) -> bool {
 /// Changes `EX` to `PX` and the like, or back, to match the unit of the argument.
 fn switch_unit(edit: &mut Edit) -> Option<()> {
     edit.change_commands(|code| {
-        let unit = usize::from(reads(code, "ttl_ms"));
-        if !reads(code, "ttl_ms") && !reads(code, "ttl_s") {
+        let is_millis = reads(code, "ttl_ms");
+        if !is_millis && !reads(code, "ttl_s") {
             return;
         }
-        for word in &mut code.words {
-            if let Some(pair) = UNITS.iter().find(|pair| word.eq_ignore_ascii_case(pair[1 - unit])) {
-                pair[unit].clone_into(word);
+        for (seconds, millis) in UNITS {
+            let (wrong, right) = if is_millis { (seconds, millis) } else { (millis, seconds) };
+            for word in code.words.iter_mut().filter(|word| word.eq_ignore_ascii_case(wrong)) {
+                right.clone_into(word);
             }
         }
     })
 }
 
-/// Computes the values of each attempt anew.
+/// Removes `once` from a line of the acquire, so that each attempt computes its value anew.
 fn recompute(edit: &mut Edit) -> Option<()> {
-    edit.source.lines.iter_mut().find(|line| line.code.is_once && line.section == "acquire")?.code.is_once = false;
+    let line = edit.source.lines.iter_mut().find(|line| line.code.is_once && line.section == "acquire")?;
+    line.code.is_once = false;
     Some(())
 }
 
@@ -146,6 +156,7 @@ fn pass_seconds(edit: &mut Edit) -> Option<()> {
     edit.change_commands(|code| pass_ttl(code, "{ttl_s}"))
 }
 
+/// Replaces the command's expiry argument with `ttl`.
 fn pass_ttl(code: &mut Code, ttl: &str) {
     let position = match code.word(0) {
         "EXPIRE" | "PEXPIRE" | "SETEX" | "PSETEX" => Some(2),
@@ -156,7 +167,7 @@ fn pass_ttl(code: &mut Code, ttl: &str) {
     }
 }
 
-/// Redirects the only key of an operation that never uses the lease.
+/// If the section never uses the lease's key, replaces the first key that it does use with that one.
 fn use_lease_key(edit: &mut Edit) -> Option<()> {
     let body = edit.source.body(edit.section);
     let wrong = body.iter().find_map(|index| keys(edit.source.code(*index)).first())?.clone();
@@ -170,8 +181,8 @@ fn use_lease_key(edit: &mut Edit) -> Option<()> {
     Some(())
 }
 
-/// Stores and compares the token in place of a value that does not identify the owner, unless it is a time that
-/// other clients read.
+/// Stores and compares `{token}` in place of a value that does not identify the owner. Does not apply if that value
+/// is a time that the acquire reads.
 fn store_token(edit: &mut Edit) -> Option<()> {
     if edit.lease.has_token(&edit.source) {
         return Some(());
@@ -180,7 +191,7 @@ fn store_token(edit: &mut Edit) -> Option<()> {
     let old = old.trim_matches('"');
     let mut variables = Vec::new();
     for line in edit.source.lines.iter().filter(|line| ["GET", "HGET", "GETSET"].contains(&line.code.word(0))) {
-        if line.section == "acquire" && edit.lease.is_time(&edit.source) {
+        if line.section == "acquire" && edit.lease.stores_time(&edit.source) {
             return None;
         }
         variables.extend(line.code.binding.clone());
@@ -188,13 +199,15 @@ fn store_token(edit: &mut Edit) -> Option<()> {
     edit.lease.owner = Some("{token}".to_owned());
     for line in edit.source.lines.iter_mut().filter(|line| !line.section.is_empty() && line.script().is_none()) {
         let code = &mut line.code;
+        // The words of this line that may be the old value: in a comparison, a reply pattern or an argument.
         let values: Vec<&mut String> = match code.word(0) {
             "if" if variables.iter().any(|name| reads(code, name)) => code.words.iter_mut().collect(),
             _ if !keys(code).contains(&edit.lease.key) => continue,
             "GET" | "HGET" => code.clauses.iter_mut().flat_map(|clause| &mut clause.patterns).collect(),
-            "EVAL" | "EVALSHA" => code.words.iter_mut().skip(3).collect(),
+            "EVAL" | "EVALSHA" => code.words.iter_mut().skip(EVAL_FIRST_KEY).collect(),
             _ => code.words.iter_mut().skip(2).collect(),
         };
+        // The last operand of an `if` ends with a colon.
         if let Some(value) = values.into_iter().find(|value| value.trim_end_matches(':').trim_matches('"') == old) {
             *value = if value.ends_with(':') { "{token}:" } else { "{token}" }.to_owned();
         }
@@ -207,7 +220,7 @@ fn identify_owner(edit: &mut Edit) -> Option<()> {
     store_token(edit).or_else(|| replace_acquire(edit))
 }
 
-/// Rewrites a variant of `SET` as a `SET` with options.
+/// Rewrites `SETNX`, `SETEX` or `PSETEX` as a `SET` with options, and adapts its reply patterns.
 fn as_set(code: &mut Code) -> Option<&mut Code> {
     let options = match code.word(0) {
         "SET" => return Some(code),
@@ -249,6 +262,7 @@ fn merge_expiry(edit: &mut Edit) -> Option<()> {
         ];
         call.install(&mut edit.source, write, "acquire_with_ttl", &lua)?;
     }
+    // If the `EXPIRE` ended the section early, a bare `done` takes its place.
     let is_last = edit.source.body(edit.section).last() == Some(&index);
     if !is_last && on_reply(&expire).iter().any(|clause| clause.outcome == "done") {
         *edit.code(index) = Code::new("done");
@@ -280,7 +294,7 @@ fn require_free_key(edit: &mut Edit) -> Option<()> {
     Some(())
 }
 
-/// Replaces the acquire's commands on a string, and the tests of their replies, with one `SET NX`.
+/// Replaces the acquire's commands on a string key, and the `if` lines that test their replies, with one `SET NX`.
 fn replace_acquire(edit: &mut Edit) -> Option<()> {
     let Lease { key, owner: Some(owner), place: Place::Value } = edit.lease.clone() else { return None };
     let commands = edit.source.commands_on("acquire", &key);
@@ -310,9 +324,9 @@ fn replace_acquire(edit: &mut Edit) -> Option<()> {
         }
     }
     *edit.code(first) = set;
-    // The TTL takes the place of a stored time that the acquire read.
+    // If the old acquire read a stored deadline, the TTL now does that job, and the value can be the token.
     let was_read = old.iter().any(|code| code.word(0).starts_with("GET") || called_script(code).is_some());
-    if was_read && edit.lease.is_time(&edit.source) { store_token(edit) } else { Some(()) }
+    if was_read && edit.lease.stores_time(&edit.source) { store_token(edit) } else { Some(()) }
 }
 
 /// Puts an owner check and the operation's write into one script.
@@ -320,7 +334,7 @@ fn guard(edit: &mut Edit) -> Option<()> {
     let index = edit.write()?;
     let write = edit.code(index).clone();
     if let Some(script) = called_script(&write) {
-        let mut call = ScriptCall::of(&write);
+        let mut call = ScriptCall::from_eval(&write);
         let check = call.owner_check(&edit.lease, "0")?;
         for caller in edit.commands() {
             let code = edit.code(caller);
@@ -339,13 +353,14 @@ fn guard(edit: &mut Edit) -> Option<()> {
     call.install(&mut edit.source, index, &format!("{}_if_owner", edit.section), &lua)
 }
 
-/// Removes the client's own check right before a guarded write, which takes over its outcomes. A check that decides
-/// more than whether to write stays.
+/// Removes the client's own owner check before a write that now checks the owner itself, as the `GET` in `GET`, `DEL`.
+/// The write takes over the check's outcomes. Returns `None` and keeps the check if it decides anything else.
 fn absorb_check(edit: &mut Edit, write: usize, refusal: &str) -> Option<()> {
     let body = edit.source.body(edit.section);
     let start = edit.commands().into_iter().rfind(|index| *index < write)?;
     let check = edit.code(start).clone();
     let tests: Vec<usize> = body.iter().copied().filter(|index| (start + 1..write).contains(index)).collect();
+    // What the client does instead of writing, if the check fails. There must be exactly one such outcome.
     let mut exits: Vec<String> = on_reply(&check).into_iter().map(|clause| clause.outcome).collect();
     for test in tests.iter().map(|index| edit.source.code(*index)) {
         if test.word(0) != "if" || !reads(test, check.binding.as_ref()?) {
@@ -357,13 +372,14 @@ fn absorb_check(edit: &mut Edit, write: usize, refusal: &str) -> Option<()> {
     exits.dedup();
     let [exit] = &exits[..] else { return None };
     let following = body.iter().find(|index| **index > write).map(|index| edit.source.code(*index));
-    let skips_nothing = following.map_or(exit == "done", |label| is_jump_to(exit, label));
+    // An exit that skips only the write needs no clause, unless the write has other clauses.
+    let skips_only_write = following.map_or(exit == "done", |label| is_jump_to(exit, label));
     let code = edit.code(write);
-    if !skips_nothing || !code.clauses.is_empty() {
-        handle(code, Clause::new(refusal, exit));
+    if !skips_only_write || !code.clauses.is_empty() {
+        add_clause(code, Clause::new(refusal, exit));
     }
     for clause in on_failure(&check) {
-        handle(code, clause);
+        add_clause(code, clause);
     }
     let has_transaction = body.iter().any(|index| edit.source.code(*index).word(0) == "MULTI");
     for index in body {
@@ -376,8 +392,8 @@ fn absorb_check(edit: &mut Edit, write: usize, refusal: &str) -> Option<()> {
     Some(())
 }
 
-/// Adds a clause, which takes its patterns away from the others.
-fn handle(code: &mut Code, new: Clause) {
+/// Adds a clause, and removes its patterns from the other clauses. The result is ordered: replies, `*`, failures.
+fn add_clause(code: &mut Code, new: Clause) {
     if code.clauses.is_empty() {
         code.clauses.push(Clause::new("*", "next"));
     }
@@ -394,13 +410,14 @@ fn handle(code: &mut Code, new: Clause) {
     code.clauses = clauses;
 }
 
+/// Makes the section report `lost` if its write is refused.
 fn report_loss(edit: &mut Edit) -> Option<()> {
     let lost = Clause::new(edit.refusal, "lost");
     let write = edit.code(edit.write()?).clone();
     // A script can have two calls: `EVALSHA`, and then `EVAL`.
     edit.change_commands(|code| {
         if code.words[1..] == write.words[1..] {
-            handle(code, lost.clone());
+            add_clause(code, lost.clone());
         }
     })
 }
@@ -410,8 +427,8 @@ fn report_unhandled_loss(edit: &mut Edit) -> Option<()> {
     if edit.code(edit.write()?).clauses.is_empty() { report_loss(edit) } else { Some(()) }
 }
 
-/// Replaces a renewal that can create a string with one that cannot. A script that the acquire shares would keep a
-/// dead branch.
+/// Replaces a renewal that can recreate the key with `PEXPIRE`. Does not apply to a script that other lines call too,
+/// because its renewal branch would become dead code.
 fn extend_only(edit: &mut Edit) -> Option<()> {
     let index = edit.write()?;
     let is_shared = called_script(edit.source.code(index)).is_some_and(|name| edit.source.callers(name) != [index]);
@@ -434,16 +451,18 @@ fn add_release(edit: &mut Edit) -> Option<()> {
 fn retry_renewal(edit: &mut Edit) -> Option<()> {
     edit.change_commands(|code| {
         for clause in on_failure(code) {
-            handle(code, Clause { outcome: "retry".to_owned(), ..clause });
+            add_clause(code, Clause { outcome: "retry".to_owned(), ..clause });
         }
     })
 }
 
+/// Sets the renewal interval to a third of the TTL, and keeps the header's options.
 fn renew_sooner(edit: &mut Edit) -> Option<()> {
     let header = edit.code(edit.source.header("renew")?);
     let text = header.words.join(" ");
-    let interval = text.strip_prefix("renew every ")?;
-    *header = Code::new(&format!("{RENEW_HEADER}{}", &interval[interval.find([',', ':'])?..]));
+    let rest = text.strip_prefix("renew every ")?;
+    let after_interval = &rest[rest.find([',', ':'])?..];
+    *header = Code::new(&format!("{RENEW_HEADER}{after_interval}"));
     Some(())
 }
 

@@ -1,9 +1,9 @@
-//! Moves commands into a Lua script.
+//! Moves commands of a lock definition into a Lua script, so that a fix can make them atomic.
 
 use locklab_locks::dsl::Code;
 
 use super::lease::{Lease, Place};
-use super::source::{Source, keys};
+use super::source::{EVAL_FIRST_KEY, Source, keys};
 
 /// The keys and arguments of a script, which grow as its lines are written.
 #[derive(Default)]
@@ -13,10 +13,10 @@ pub(super) struct ScriptCall {
 }
 
 impl ScriptCall {
-    /// Starts from an existing `EVAL`.
-    pub fn of(code: &Code) -> ScriptCall {
+    /// Starts with the keys and arguments of an existing `EVAL script numkeys keys... arguments...`.
+    pub fn from_eval(code: &Code) -> ScriptCall {
         let keys = keys(code).to_vec();
-        ScriptCall { arguments: code.words.iter().skip(3 + keys.len()).cloned().collect(), keys }
+        ScriptCall { arguments: code.words.iter().skip(EVAL_FIRST_KEY + keys.len()).cloned().collect(), keys }
     }
 
     /// Returns the Lua expression that sends a command.
@@ -53,11 +53,13 @@ impl ScriptCall {
         source.add_section(&section, &section, lua)
     }
 
+    /// Returns the words of the call, such as `EVAL @release 1 {key} {token}`.
     pub fn words(&self, command: &str, script: &str) -> Vec<String> {
         let start = [command.to_owned(), format!("@{script}"), self.keys.len().to_string()];
         [&start[..], &self.keys, &self.arguments].concat()
     }
 
+    /// Returns a word as a Lua expression: a string literal, or `ARGV[n]` if it has a placeholder or needs escaping.
     fn argument(&mut self, word: &str) -> String {
         if word.contains(['{', '}', '"', '\'', '\\']) {
             format!("ARGV[{}]", position(&mut self.arguments, word))

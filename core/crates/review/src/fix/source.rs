@@ -1,6 +1,12 @@
-//! A definition that is being edited. The lines that an edit does not change stay exactly as they are.
+//! A lock definition that is being edited. The lines that an edit does not change stay exactly as they are.
+//!
+//! A definition has *sections*, such as `acquire:`. In the line `old = GET {key} -> nil: retry`, `old` is the
+//! *binding*, `{key}` is a *placeholder*, and `nil: retry` is a *clause* with a reply *pattern* and an *outcome*.
 
 use locklab_locks::dsl::{Clause, Code, FENCE, Statement};
+
+/// The position of the first key in `EVAL script numkeys keys... arguments...`.
+pub(super) const EVAL_FIRST_KEY: usize = 3;
 
 /// The lines of a definition. An index stays valid until a line is added.
 #[derive(Clone)]
@@ -9,7 +15,7 @@ pub(super) struct Source {
 }
 
 impl Source {
-    /// Returns the text without the labels, variables and scripts that only `original` uses.
+    /// Returns the edited text, without uncalled scripts or the labels and variables that the edit has left unused.
     pub fn finish(mut self, original: &Source) -> String {
         for index in 0..self.lines.len() {
             let code = self.lines[index].code.clone();
@@ -61,8 +67,8 @@ impl Source {
     /// Adds a line at the start of a section, and returns its index.
     pub fn prepend(&mut self, section: &str, text: &str) -> Option<usize> {
         let index = self.header(section)? + 1;
-        let model = *self.body(section).first().or(self.body("acquire").first())?;
-        let line = Statement::new(section, &format!("{}{text}", self.lines[model].indent()));
+        let indented_like = *self.body(section).first().or(self.body("acquire").first())?;
+        let line = Statement::new(section, &format!("{}{text}", self.lines[indented_like].indent()));
         self.lines.insert(index, line);
         Some(index)
     }
@@ -84,7 +90,7 @@ impl Source {
     pub fn is_replaceable(&self, index: usize, key: &str) -> bool {
         let code = self.code(index);
         let lua = called_script(code).map(|name| self.body(&format!("script {name}"))).unwrap_or_default();
-        // A message to a channel without subscribers is the one effect that no run would miss.
+        // A `PUBLISH` must stay. Its channel may have no subscriber in any trial, so verification would miss the loss.
         let mut texts = lua.into_iter().chain([index]).map(|index| self.lines[index].to_string().to_uppercase());
         keys(code) == [key] && code.binding.as_deref() != Some(FENCE) && !texts.any(|text| text.contains("PUBLISH"))
     }
@@ -93,7 +99,8 @@ impl Source {
         self.lines.iter().filter(|line| !line.section.is_empty() && line.script().is_none())
     }
 
-    /// Returns whether a line reads the value that `section` gives to `variable`, and not one of its own section.
+    /// Returns whether the value that `section` gives to `variable` is read. Another section may set its own first.
+    /// The fencing token always counts as read.
     fn reads(&self, variable: &str, section: &str) -> bool {
         let mut readers = self.statements().filter(|line| reads(&line.code, variable));
         variable == FENCE || readers.any(|line| line.section == section || !self.sets_before(variable, line))
@@ -113,6 +120,7 @@ impl Source {
 /// The section of the lines that are left out of the text.
 const REMOVED: &str = "removed";
 
+/// Returns `name` for `EVAL @name ...`.
 pub(super) fn called_script(code: &Code) -> Option<&str> {
     code.word(1).strip_prefix('@')
 }
@@ -120,7 +128,7 @@ pub(super) fn called_script(code: &Code) -> Option<&str> {
 /// Returns the words of a command that are keys.
 pub(super) fn keys(code: &Code) -> &[String] {
     let range = match code.word(0) {
-        "EVAL" | "EVALSHA" => 3..3 + usize::from(code.word(2).parse::<u8>().unwrap_or(0)),
+        "EVAL" | "EVALSHA" => EVAL_FIRST_KEY..EVAL_FIRST_KEY + usize::from(code.word(2).parse::<u8>().unwrap_or(0)),
         "DEL" | "UNLINK" | "EXISTS" | "WATCH" => 1..code.words.len(),
         _ if code.is_command() => 1..2,
         _ => 0..0,
@@ -136,7 +144,7 @@ pub(super) fn reads(code: &Code, variable: &str) -> bool {
     names.any(|name| name == variable)
 }
 
-/// Returns the outcomes of a command's clauses, of a test, or of an outcome on its own line.
+/// Returns the outcomes of a command's clauses, of `if ...: outcome`, or of an outcome on its own line.
 pub(super) fn outcomes(code: &Code) -> Vec<String> {
     if code.is_command() || !code.clauses.is_empty() {
         return code.clauses.iter().map(|clause| clause.outcome.clone()).collect();
@@ -167,7 +175,7 @@ pub(super) fn clauses_for(code: &Code, is_wanted: impl Fn(&str) -> bool) -> Vec<
     clauses
 }
 
-/// `NOSCRIPT` is not a failure, but an ordinary reply to `EVALSHA`.
+/// Returns whether a pattern matches a failed command. `NOSCRIPT` is an ordinary reply to `EVALSHA`.
 fn is_failure(pattern: &str) -> bool {
     matches!(pattern, "timeout" | "disconnected") || (pattern.starts_with("error") && !pattern.ends_with("NOSCRIPT"))
 }
