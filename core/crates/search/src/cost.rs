@@ -5,15 +5,19 @@ use serde::{Deserialize, Serialize};
 
 /// The complexity of a run, ordered by number of faults, then number of scheduling changes, then time.
 ///
-/// A scheduling change is a non-default choice, the reordering of one instant, or the move to free arrival.
+/// A scheduling change is any departure from the default run other than a fault: another latency, another order of
+/// simultaneous events, or start times other than the scenario's.
 ///
-/// The three are packed into one integer to keep the visited set small. A cost with zero time identifies a *layer*.
+/// The three are packed into one integer to keep the visited set small. A *layer* is the set of runs with the same
+/// two counts, and is identified by a cost with zero time.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(from = "Unpacked", into = "Unpacked")]
 pub struct Cost(u64);
 
-const TIME_BITS: u32 = 44;
+// From the highest bits to the lowest, so that integers compare as costs do.
+const FAULT_BITS: u32 = 8;
 const CHOICE_BITS: u32 = 12;
+const TIME_BITS: u32 = 44;
 
 impl Cost {
     /// The cost of the initial state.
@@ -21,7 +25,7 @@ impl Cost {
 
     /// Creates a cost. The components saturate at 255 faults, 4,095 choices and 203 days.
     pub fn new(faults: u32, choices: u32, time: Time) -> Cost {
-        let faults = u64::from(faults.min((1 << (64 - TIME_BITS - CHOICE_BITS)) - 1));
+        let faults = u64::from(faults.min((1 << FAULT_BITS) - 1));
         let choices = u64::from(choices.min((1 << CHOICE_BITS) - 1));
         let time = time.0.min((1 << TIME_BITS) - 1);
         Cost(faults << (TIME_BITS + CHOICE_BITS) | choices << TIME_BITS | time)
@@ -37,7 +41,7 @@ impl Cost {
         (self.0 >> (TIME_BITS + CHOICE_BITS)) as u32
     }
 
-    /// Returns the number of non-default choices.
+    /// Returns the number of scheduling changes.
     pub fn choices(self) -> u32 {
         (self.0 >> TIME_BITS) as u32 & ((1 << CHOICE_BITS) - 1)
     }

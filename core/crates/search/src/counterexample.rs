@@ -38,6 +38,8 @@ pub(super) enum Unconfirmed {
     StepLimit,
 }
 
+const SECOND: Span = Span::from_secs(1);
+
 /// A run that exceeds this number of steps is assumed not to terminate.
 const TERMINATION_STEPS: u64 = 50_000;
 
@@ -60,39 +62,34 @@ impl Counterexample {
     ) -> Result<Counterexample, Unconfirmed> {
         let (injected, choices) = (world.injected_faults(), world.choices().recorded());
         let detected_at = world.now();
-        let rounded_up = Time((detected_at.0 / 1_000_000 + 2) * 1_000_000);
-        let starts = world.chosen_starts(rounded_up + Span::from_secs(1));
+        // The first whole second that is more than a second after the violation was detected.
+        let rounded_up = Time((detected_at.0 / SECOND.0 + 2) * SECOND.0);
+        // A client that has not arrived yet starts after that.
+        let starts = world.chosen_starts(rounded_up + SECOND);
         let plan = &plan.clone().with_starts(starts.iter().copied());
         let mut faults = Vec::new();
         for fault in injected {
-            let at = match fault.is_timed {
-                true => FaultTime { trigger: Trigger::Start, occurrence: 1, delay: fault.at.since(Time::START) },
-                false => {
-                    let history = replay(plan, &faults, choices, Some(fault.at));
-                    let (trigger, occurrence) = history
-                        .events
-                        .get(..fault.event_count as usize)
-                        .and_then(last_trigger)
-                        .ok_or(Unconfirmed::NotReproduced)?;
-                    FaultTime { trigger, occurrence, delay: Span::ZERO }
-                }
+            let at = if fault.is_timed {
+                FaultTime { trigger: Trigger::Start, occurrence: 1, delay: fault.at.since(Time::START) }
+            } else {
+                // A search records no events, so replay the run up to the fault to find the event that triggered it.
+                let history = replay(plan, &faults, choices, Some(fault.at));
+                let earlier_events = history.events.get(..fault.event_count as usize);
+                let (trigger, occurrence) = earlier_events.and_then(last_trigger).ok_or(Unconfirmed::NotReproduced)?;
+                FaultTime { trigger, occurrence, delay: Span::ZERO }
             };
             faults.push(Fault { kind: with_duration(fault), at });
         }
         // Prefer a run that terminates, then one that stops at a whole second, then one that stops at the violation.
-        let time_limits = [None, Some(rounded_up), Some(detected_at.max(Time(1)))];
-        let confirm = |time_limit| Ok((time_limit, violation_start(plan, &faults, choices, time_limit, property)?));
-        let confirmed =
-            time_limits.into_iter().map(confirm).find(|confirmed| *confirmed != Err(Unconfirmed::NotReproduced));
-        let (time_limit, start) = confirmed.unwrap_or(Err(Unconfirmed::NotReproduced))?;
-        Ok(Counterexample {
-            property,
-            cost: layer.with_time(start),
-            faults,
-            starts,
-            choices: choices.to_vec(),
-            time_limit,
-        })
+        for time_limit in [None, Some(rounded_up), Some(detected_at.max(Time(1)))] {
+            let cost = match violation_start(plan, &faults, choices, time_limit, property) {
+                Ok(start) => layer.with_time(start),
+                Err(Unconfirmed::NotReproduced) => continue,
+                Err(Unconfirmed::StepLimit) => return Err(Unconfirmed::StepLimit),
+            };
+            return Ok(Counterexample { property, cost, faults, starts, choices: choices.to_vec(), time_limit });
+        }
+        Err(Unconfirmed::NotReproduced)
     }
 
     /// Returns the searched `scenario` with the faults and start times of this run.
@@ -102,8 +99,10 @@ impl Counterexample {
         for ((client, planned), process_start) in scenario.clients.iter_mut().zip(&plan.clients).zip(&self.starts) {
             client.starts = *process_start + planned.worker.start_delay;
         }
-        let after_last_event = || self.replay(plan).events.last().map(|event| event.at + Span::from_secs(1));
-        let time_limit = self.time_limit.or_else(|| scenario.time_limit.and_then(|_| after_last_event()));
+        let mut time_limit = self.time_limit;
+        if time_limit.is_none() && scenario.time_limit.is_some() {
+            time_limit = self.replay(plan).events.last().map(|event| event.at + SECOND);
+        }
         Scenario { faults: self.faults.clone(), time_limit, ..scenario }
     }
 

@@ -11,7 +11,7 @@ use locklab_simulator::{Model, Sink, World, idle_limit, is_significant};
 #[educe(Clone)]
 pub(super) struct CheckerSink {
     pub checker: Checker,
-    /// The time of the last event that was not routine, such as a retry or renewal.
+    /// The time of the last *activity*: an event other than routine ones, such as retries and renewals.
     pub last_activity: Time,
     /// The number of such events.
     pub activity_count: u32,
@@ -41,6 +41,7 @@ impl Sink for CheckerSink {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct IdleDetector {
     last_activity: Time,
+    /// The time of the latest event that was pending at `last_activity`.
     last_scheduled: Time,
     limit: Span,
 }
@@ -58,7 +59,8 @@ impl IdleDetector {
     /// Returns whether the run is idle. Must be called after every step.
     pub fn is_idle(&mut self, world: &World<Model, CheckerSink>) -> bool {
         if world.sink().last_activity != self.last_activity {
-            (self.last_activity, self.last_scheduled) = (world.sink().last_activity, world.last_pending_time());
+            self.last_activity = world.sink().last_activity;
+            self.last_scheduled = world.last_pending_time();
         }
         world.now().since(self.last_scheduled) > self.limit
     }

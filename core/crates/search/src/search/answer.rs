@@ -40,19 +40,18 @@ const MAX_UNCONFIRMED: u32 = 20;
 
 impl PropertyState {
     pub fn new(property: Property, header: &Header) -> PropertyState {
-        // A property that depends on unknown holders is abandoned from the start.
+        // If the property needs to know who holds the lock and Locklab cannot tell, it is abandoned from the start.
         let unconfirmed = if property.is_untracked(header) { MAX_UNCONFIRMED } else { 0 };
         PropertyState { property, counterexample: None, is_final: false, unconfirmed }
     }
 
     /// Returns the current answer. `is_complete` means that the frontier is empty.
     pub fn answer(&self, is_complete: bool, coverage: &Coverage) -> SearchAnswer {
-        let counterexample = self.counterexample.as_ref().filter(|_| self.is_final);
-        match (counterexample, is_complete && self.unconfirmed == 0, coverage.has_tested(self.property)) {
-            (Some(counterexample), ..) => SearchAnswer::Violated(counterexample.clone()),
-            (None, true, true) => SearchAnswer::Holds,
-            (None, true, false) => SearchAnswer::NotTested,
-            (None, false, _) => SearchAnswer::Unknown,
+        match &self.counterexample {
+            Some(counterexample) if self.is_final => SearchAnswer::Violated(counterexample.clone()),
+            _ if !is_complete || self.unconfirmed > 0 => SearchAnswer::Unknown,
+            _ if coverage.has_tested(self.property) => SearchAnswer::Holds,
+            _ => SearchAnswer::NotTested,
         }
     }
 
@@ -68,7 +67,7 @@ impl PropertyState {
         }
     }
 
-    /// Adds what a lane found in one round. Of two equally cheap counterexamples, the one merged first wins.
+    /// Adds what one thread found in a round. Of two equally cheap counterexamples, the one merged first wins.
     pub fn merge(&mut self, found: PropertyState) {
         match found.counterexample {
             Some(counterexample) => self.record(Ok(*counterexample)),

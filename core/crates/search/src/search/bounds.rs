@@ -51,9 +51,9 @@ pub enum Bound {
     LatencyExtremes,
     /// Only the ends of jitter ranges are tried.
     JitterExtremes,
-    /// The timing profile covers only the start of the fault-free run.
+    /// The clients' timers were measured only at the start of the fault-free run.
     ProfileStepsTruncated,
-    /// The timing profile omits some timer durations or lease margins.
+    /// Some of the measured timer durations or lease margins were not used.
     ProfileTimingsTruncated,
     /// A run that only retried or renewed, without revisiting a state, was abandoned after this many steps.
     EndlessRunsTruncated(u32),
@@ -79,12 +79,17 @@ pub(super) fn bounds(
     let mut bounds = vec![Bound::Clients(plan.names.iter().map(ToString::to_string).collect())];
     let is_free = options.has_free_arrivals(plan);
     bounds.push(if is_free { Bound::FreeArrivals } else { Bound::ScriptedStarts });
-    bounds.extend((is_free && plan.has_threads()).then_some(Bound::ThreadStarts));
+    if is_free && plan.has_threads() {
+        bounds.push(Bound::ThreadStarts);
+    }
     bounds.push(Bound::EventOrder);
-    bounds.extend(plan.params.iter().any(|params| params.nodes.len() > 1).then_some(Bound::SendOrder));
-    match options.budget.is_empty() {
-        true => bounds.push(Bound::NoFaults),
-        false => bounds.extend(fault_bounds(plan, options.budget, options.durations)),
+    if plan.params.iter().any(|params| params.nodes.len() > 1) {
+        bounds.push(Bound::SendOrder);
+    }
+    if options.budget.is_empty() {
+        bounds.push(Bound::NoFaults);
+    } else {
+        bounds.extend(fault_bounds(plan, options.budget, options.durations));
     }
     bounds.push(Bound::UnavailableFaults);
     let mut links = std::iter::once(&plan.network.default).chain(plan.network.links.iter().map(|(_, _, link)| link));
@@ -94,6 +99,7 @@ pub(super) fn bounds(
     if plan.params.iter().any(|params| params.jitter > Span::ZERO) {
         bounds.push(Bound::JitterExtremes);
     }
+    // The clients' timers, measured in a fault-free run, are used only to choose fault times and start times.
     if bounds.contains(&Bound::FaultStarts) || is_free {
         let truncations: Vec<ProfileTruncation> = truncations.collect();
         bounds.extend(truncations.iter().any(|hit| hit.steps).then_some(Bound::ProfileStepsTruncated));
@@ -108,8 +114,8 @@ fn fault_bounds(plan: &Plan, budget: FaultBudget, durations: FaultDurations) -> 
         PauseRenewal, PauseWork, RefuseWrites,
     };
     let allows = |class| budget.count(class) > 0;
-    let varies = |class| allows(class) && durations.bounds(class).is_none();
-    let is_automatic = plan.is_replicated && plan.replication.is_automatic();
+    let chooses_size = |class| allows(class) && durations.bounds(class).is_none();
+    let has_auto_failover = plan.is_replicated && plan.replication.is_automatic();
     let lasting = [
         Pause,
         PauseWork,
@@ -121,18 +127,18 @@ fn fault_bounds(plan: &Plan, budget: FaultBudget, durations: FaultDurations) -> 
         PartitionSilent,
         RefuseWrites,
     ];
-    let end_varies = lasting.into_iter().any(varies) || (varies(Failover) && !is_automatic);
-    let partitions =
-        if is_automatic && allows(Partition) { Bound::ClientAndMasterPartitions } else { Bound::ClientPartitions };
+    let chooses_end = lasting.into_iter().any(chooses_size) || (chooses_size(Failover) && !has_auto_failover);
+    let isolates_masters = has_auto_failover && allows(Partition);
+    let partitions = if isolates_masters { Bound::ClientAndMasterPartitions } else { Bound::ClientPartitions };
     let general = [
         Some(Bound::Faults(budget)),
         Some(Bound::FaultStarts),
-        (end_varies || varies(Delay)).then_some(Bound::FaultEnds),
-        end_varies.then_some(Bound::PermanentFaults),
+        (chooses_end || chooses_size(Delay)).then_some(Bound::FaultEnds),
+        chooses_end.then_some(Bound::PermanentFaults),
         (allows(Partition) || allows(PartitionSilent)).then_some(partitions),
-        is_automatic.then_some(Bound::AutomaticFailover(plan.replication.down_after)),
-        varies(ClockStep).then_some(Bound::ClockSteps(plan.max_delay_and_clock_step())),
-        varies(Delay).then_some(Bound::MaxDelay(plan.max_delay_and_clock_step())),
+        has_auto_failover.then_some(Bound::AutomaticFailover(plan.replication.down_after)),
+        chooses_size(ClockStep).then_some(Bound::ClockSteps(plan.max_delay_and_clock_step())),
+        chooses_size(Delay).then_some(Bound::MaxDelay(plan.max_delay_and_clock_step())),
     ];
     let fixed = durations.iter().filter(|(class, _)| allows(*class));
     general.into_iter().flatten().chain(fixed.map(|(class, duration)| Bound::FixedDuration(class, duration))).collect()

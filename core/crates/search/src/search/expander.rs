@@ -1,4 +1,8 @@
 //! Expands frontier entries: takes each alternative, follows the run and checks its states.
+//!
+//! An *instant* is the set of events at one simulated time, and an *order branch* runs them in another order. A step is
+//! *local* if it concerns only one client, so that it commutes with the steps of other machines. A run is *endless* if
+//! it only repeats itself, as a client that retries forever does.
 
 use locklab_checker::Property;
 use locklab_history::choices::ChoicePoint;
@@ -125,12 +129,12 @@ impl Expander<'_> {
         let mut suffix = PathSuffix::new(start);
         suffix.push(self.open_choice_points(&world, choices.len()));
         if world.last_step_was_redundant() {
-            // More requests may overtake at the step's later choice points.
+            // Another order gives the same state, so the run ends here. The step's later choice points still count.
             self.lane.frontier.add(&suffix);
             self.lane.replayer.recycle(world);
         } else if kind.is_order() && self.search.options.reductions == Reductions::On && world.last_step_was_local() {
-            // Moving a local step earlier matters only if its client goes on, so the run continues only with that
-            // client. The order is the first choice of its next step.
+            // Moving a local step earlier matters only if the same client's next step moves too. That is the same
+            // alternative at choice point 0 of the next step, which decides the order.
             if world.local_client_has_next_event() {
                 self.lane.frontier.add(&suffix);
                 self.take_branch(world, suffix.end(), kind, (0, alternative));
@@ -139,6 +143,7 @@ impl Expander<'_> {
             self.follow(&mut world, progress, suffix, false);
             self.lane.replayer.recycle(world);
         }
+        // A run that has added no branches will never be replayed.
         if self.lane.frontier.len() == frontier_len {
             self.runs.pop();
         }
@@ -153,7 +158,7 @@ impl Expander<'_> {
         self.lane.replayer.recycle(world);
     }
 
-    /// Follows a run with default choices until it ends or reaches a visited state.
+    /// Follows a run with default choices until it ends or reaches a visited state. `suffix` collects its branches.
     fn follow(
         &mut self,
         world: &mut CheckedWorld,
@@ -163,12 +168,15 @@ impl Expander<'_> {
     ) {
         let mut fingerprinted_at = None;
         let mut has_snapshot = false;
+        // A second snapshot, taken in a long stretch without branches. It is saved only if a branch follows.
         let mut late_snapshot = None;
+        // `None` until the run has been idle for long enough to look ahead.
         let mut is_endless = None;
         let mut race_free = RaceFreeSteps::default();
         loop {
             if self.search.options.reductions == Reductions::On {
                 race_free.push(world.last_footprint());
+                // At the end of an instant, the order of its last steps without a conflict is known not to matter.
                 if !world.is_mid_instant() {
                     suffix.remove_order_branches_in_last(race_free.len());
                     race_free.clear();
@@ -183,13 +191,13 @@ impl Expander<'_> {
                 self.lane.frontier.add(&suffix);
                 return self.check_end(world, EndReason::Idle);
             }
-            // Skip fingerprinting after a forced step: nothing branches there, and runs that converge will still match
-            // at the next instant. Clock jumps are the exception, because they create enough similar runs to justify
-            // the check.
+            // A forced step offers no choice. After one, a single fingerprint per instant is enough: runs that converge
+            // will still match at the next instant. Clock jumps are the exception, because they create enough similar
+            // runs to justify the check.
             let was_forced = self.open_choice_points(world, 0).next().is_none() && !world.follows_clock_step();
-            if self.search.options.reductions == Reductions::Off || !was_forced || fingerprinted_at != Some(world.now())
-            {
-                fingerprinted_at = world.has_dispatched_now().then_some(world.now());
+            let can_skip_fingerprint = was_forced && fingerprinted_at == Some(world.now());
+            if self.search.options.reductions == Reductions::Off || !can_skip_fingerprint {
+                fingerprinted_at = if world.has_dispatched_now() { Some(world.now()) } else { None };
                 let state = StateHash::new(world, false);
                 if self.is_dominated(state, world) {
                     return self.add_branches(suffix, world, &race_free);
@@ -230,9 +238,8 @@ impl Expander<'_> {
                 return self.lane.frontier.defer(position);
             }
             if suffix.is_full() {
-                // Take a snapshot to avoid replaying a long sequence of steps without branches.
-                late_snapshot =
-                    (has_snapshot && !suffix.has_cheap_branch()).then(|| (position, self.lane.replayer.copy(world)));
+                let is_far_from_snapshot = has_snapshot && !suffix.has_cheap_branch();
+                late_snapshot = is_far_from_snapshot.then(|| (position, self.lane.replayer.copy(world)));
                 self.add_branches(suffix, world, &race_free);
                 suffix = PathSuffix::new(position);
             }
@@ -250,19 +257,23 @@ impl Expander<'_> {
                     self.lane.replayer.recycle(before);
                 }
             }
-            if let Some((position, world)) = late_snapshot.take_if(|_| has_branch) {
+            if has_branch && let Some((position, world)) = late_snapshot.take() {
                 self.lane.replayer.save(position, world);
             }
             last_step_was_default = true;
         }
     }
 
-    /// Adds the branches of a run's latest steps to the frontier. `race_free` are the last of them.
+    /// Adds the branches in `suffix` to the frontier, when the search stops following a run or `suffix` is full.
     ///
-    /// Their order branches are needed only if a later step of this instant conflicts with them, so it looks ahead.
+    /// The last steps, `race_free`, do not conflict with each other. Their order branches are needed only if a later
+    /// step of this instant conflicts with them, so this looks ahead to the end of the instant.
     fn add_branches(&mut self, mut suffix: PathSuffix, world: &CheckedWorld, race_free: &RaceFreeSteps) {
         if suffix.has_order_branch_in_last(race_free.len()) {
-            let (mut ahead, mut race_free, mut steps_ahead) = (self.lane.replayer.copy(world), race_free.clone(), 0);
+            let mut ahead = self.lane.replayer.copy(world);
+            let mut race_free = race_free.clone();
+            let mut steps_ahead = 0;
+            // The number of steps at the end of `suffix` that have no conflict so far.
             let mut undecided = race_free.len();
             while ahead.is_mid_instant()
                 && suffix.has_order_branch_in_last(undecided)
@@ -326,11 +337,11 @@ impl Expander<'_> {
             let tracked = &self.lane.properties[index];
             let is_violated = world.sink().checker.is_violated(tracked.property);
             // A later write can restore a lost update, so that property is decided at the end.
-            let is_final = is_finished || tracked.property != Property::NoLostUpdate;
+            let is_decided = is_finished || tracked.property != Property::NoLostUpdate;
             let is_cheaper = || !tracked.has_counterexample_within(self.property_cost(tracked, world));
-            let found = (is_violated && is_final && !tracked.is_abandoned() && is_cheaper())
-                .then(|| Counterexample::new(&self.lane.plan, tracked.property, self.lane.frontier.layer(), world));
-            if let Some(counterexample) = found {
+            if is_violated && is_decided && !tracked.is_abandoned() && is_cheaper() {
+                let layer = self.lane.frontier.layer();
+                let counterexample = Counterexample::new(&self.lane.plan, tracked.property, layer, world);
                 self.lane.properties[index].record(counterexample);
             }
         }

@@ -1,8 +1,11 @@
 //! The unexplored branches of a search.
 //!
-//! The search follows each run with default choices and sets one bit for every step that offered an alternative. A
-//! branch that adds a fault or a choice waits in a more expensive layer. A free branch is explored next, so each layer
-//! is searched depth-first.
+//! The search follows each run with default choices and sets one bit for every step that offered an alternative. Each
+//! alternative is a *branch*. A branch that adds to the [`Cost`] waits in a more expensive [`Layer`]. A branch that
+//! costs nothing is explored next, so each layer is searched depth-first.
+//!
+//! An *instant* is the set of events at one simulated time. With *free arrival*, the search chooses the clients' start
+//! times instead of using the scenario's.
 
 use std::collections::BTreeMap;
 
@@ -36,8 +39,8 @@ pub(super) enum BranchKind {
 /// more fault. With many clients, it would otherwise use up all the time before the first fault is injected.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Layer {
-    /// The number of faults, plus one with free arrival.
-    turn: u32,
+    /// The first sort key: the number of faults, plus one with free arrival.
+    rank: u32,
     has_free_arrivals: bool,
     cost: Cost,
 }
@@ -113,7 +116,7 @@ impl BranchKind {
         };
         let cost = Cost::new(layer.cost.faults() + faults, layer.cost.choices() + choices, layer.cost.time());
         let has_free_arrivals = layer.has_free_arrivals || self == BranchKind::Arrival;
-        Layer { turn: cost.faults() + u32::from(has_free_arrivals), has_free_arrivals, cost }
+        Layer { rank: cost.faults() + u32::from(has_free_arrivals), has_free_arrivals, cost }
     }
 }
 
@@ -125,7 +128,7 @@ impl BranchPoints {
 
     /// Returns the branch points after the first, if any.
     pub fn rest(self) -> Option<BranchPoints> {
-        let mask = self.mask & (self.mask - 1);
+        let mask = self.mask & (self.mask - 1); // Clears the lowest set bit.
         (mask != 0).then_some(BranchPoints { mask, ..self })
     }
 }
@@ -140,18 +143,20 @@ impl PathSuffix {
         Position { step: self.from.step + self.steps, ..self.from }
     }
 
-    /// Appends a step with its choice points. Returns whether it has a branch in this layer or the next.
+    /// Appends a step with its choice points. Returns whether it has a cheap branch, which is any but a fault.
     pub fn push<'a>(&mut self, points: impl Iterator<Item = &'a ChoicePoint>) -> bool {
-        points.for_each(|point| self.masks[BranchKind::for_choice(point) as usize] |= 1 << self.steps);
+        let step_bit = 1 << self.steps;
+        points.for_each(|point| self.masks[BranchKind::for_choice(point) as usize] |= step_bit);
         self.steps += 1;
-        self.cheap_branches() >> (self.steps - 1) != 0
+        self.cheap_branches() & step_bit != 0
     }
 
-    /// Returns whether any step has a branch in this layer or the next.
+    /// Returns whether any step has a cheap branch. Those are explored soon, and fault branches much later.
     pub fn has_cheap_branch(&self) -> bool {
         self.cheap_branches() != 0
     }
 
+    /// Returns the union of the masks of all kinds but `Fault`, which is the last.
     fn cheap_branches(&self) -> u32 {
         self.masks[..BranchKind::Fault as usize].iter().fold(0, |all, mask| all | mask)
     }
@@ -204,7 +209,8 @@ impl Frontier {
     }
 
     fn layers(&self) -> impl Iterator<Item = Layer> {
-        (!self.current.is_empty()).then_some(self.layer).into_iter().chain(self.deferred.keys().copied())
+        let current = if self.current.is_empty() { None } else { Some(self.layer) };
+        current.into_iter().chain(self.deferred.keys().copied())
     }
 
     pub fn len(&self) -> usize {
@@ -252,9 +258,10 @@ impl Frontier {
     pub fn add(&mut self, suffix: &PathSuffix) {
         for branches in suffix.branch_points() {
             self.len += 1;
-            match branches.kind.target_layer(self.layer) == self.layer {
-                true => self.current.insert(self.insert_at, branches),
-                false => self.add_deferred(branches),
+            if branches.kind.target_layer(self.layer) == self.layer {
+                self.current.insert(self.insert_at, branches);
+            } else {
+                self.add_deferred(branches);
             }
         }
     }

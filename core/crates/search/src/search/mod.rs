@@ -2,9 +2,8 @@
 //!
 //! A state is a [`World`] with an adversary that injects faults and a checker that evaluates properties. Each step has
 //! choice points: the order of simultaneous events, whether to inject a fault or to end one, and whether a client
-//! arrives. The search
-//! follows a run with default choices and records the alternatives in a `frontier`. Fingerprints use relative times, so
-//! an endless retry loop has finitely many states.
+//! arrives. The search follows a run with default choices and records the alternatives in a `frontier`. It recognizes
+//! visited states by a hash (a *fingerprint*) that uses relative times, so a retry loop has finitely many states.
 //!
 //! Alternatives are explored in layers of increasing [`Cost`]: fewest faults first, then fewest scheduling changes.
 //! The earliest violation in the first layer that has any is a minimal counterexample.
@@ -12,8 +11,8 @@
 //! # Parallelism
 //!
 //! [`Search::advance`] searches on the calling thread. [`Search::start_round`] divides the work into [`SearchLane`]s
-//! that share the visited set. [`Search::keep_shard`] divides it among machines, which do not, and [`Summary::merge`]
-//! combines their results.
+//! for threads, which share the visited set. [`Search::keep_shard`] divides it into shards, which share nothing, and
+//! [`Summary::merge`] combines their results.
 //!
 //! # Limits
 //!
@@ -64,7 +63,7 @@ pub struct Search {
     plan: Arc<Plan>,
     options: SearchOptions,
     adversary: AdversarySetup,
-    /// The runs that each lane has added.
+    /// The runs that each lane has added, each stored as the branch that created it.
     runs: [Vec<Branch>; LANES],
     /// The lanes that are not handed out.
     lanes: Vec<SearchLane>,
@@ -164,7 +163,7 @@ impl Search {
         self.lanes.iter().map(|lane| lane.replayer.steps).sum()
     }
 
-    /// Keeps only share `index` (from 0) of `count` shares that together cover the frontier.
+    /// Deals the frontier entries out to `count` shards in turn, and keeps only those of shard `index` (from 0).
     pub fn keep_shard(&mut self, index: u32, count: u32) {
         let mut owners = (0..count).cycle();
         for SearchLane { frontier, replayer, .. } in &mut self.lanes {
@@ -234,6 +233,7 @@ impl Search {
         self.lanes.iter().fold(SearchCoverage::default(), |total, lane| total.union(&lane.coverage))
     }
 
+    /// Returns the limits that the search has hit while running.
     fn caps(&self) -> Vec<Bound> {
         let is_truncated = self.lanes.iter().any(|lane| lane.truncated_a_run);
         let truncated = is_truncated.then_some(Bound::EndlessRunsTruncated(expander::MAX_ENDLESS_STEPS));
@@ -256,9 +256,9 @@ impl Search {
     fn finalize_minimal(&mut self) {
         let min_cost = self.min_cost();
         for tracked in &mut self.properties {
-            let is_final =
+            let is_minimal =
                 |counterexample: &Counterexample| min_cost.is_none_or(|min_cost| counterexample.cost < min_cost);
-            tracked.is_final |= tracked.counterexample.as_deref().is_some_and(is_final);
+            tracked.is_final |= tracked.counterexample.as_deref().is_some_and(is_minimal);
         }
         if self.unsupported().is_some() || self.properties.iter().all(|tracked| tracked.is_final) {
             self.lanes.iter_mut().for_each(|lane| lane.frontier.clear());

@@ -14,9 +14,9 @@ use crate::sink::CheckerSink;
 pub struct SearchOptions {
     /// The faults that the search may inject. They replace the scenario's.
     pub budget: FaultBudget,
-    /// The limits on the durations of the faults. The search chooses the others freely.
+    /// Limits on the durations of faults. The search freely chooses the duration of a fault without a limit.
     pub durations: FaultDurations,
-    /// The start times.
+    /// When the clients start.
     pub arrivals: Arrivals,
     /// The reductions, which do not affect the answers.
     pub reductions: Reductions,
@@ -35,9 +35,9 @@ pub enum Arrivals {
 
 /// Whether to reduce the state space.
 ///
-/// The reductions skip dominated states, reorderings of independent steps (partial-order reduction), states that
-/// differ only in the numbering of the nodes, states between forced steps, and fault end times in repeated rounds of a
-/// retry loop.
+/// The reductions skip states that were already reached with fewer faults, reorderings of independent steps
+/// (partial-order reduction), states that differ only in the numbering of the nodes, states between steps that offer
+/// no choice, and fault end times in repeated rounds of a retry loop.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Reductions {
     /// Applies all reductions.
@@ -52,20 +52,22 @@ impl SearchOptions {
         SearchOptions { budget, durations: FaultDurations::default(), arrivals, reductions: Reductions::On }
     }
 
-    /// Returns whether the search chooses the start times. It does not for schedules that follow skewed clocks,
-    /// because a scenario cannot express every start time for them.
+    /// Returns whether the search chooses the start times. It does not if a client runs periodically by a skewed
+    /// clock, because a scenario cannot express every start time for such a client.
     pub fn has_free_arrivals(&self, plan: &Plan) -> bool {
         self.arrivals == Arrivals::Free && !plan.clients.iter().any(ClientPlan::has_skewed_schedule)
     }
 }
 
-/// The options of a search, with the timings that its adversary needs.
+/// The settings of the adversary, which is the part of a world that injects faults and chooses start times.
 #[derive(Clone, Debug)]
 pub(crate) struct AdversarySetup {
     budget: FaultBudget,
     durations: FaultDurations,
     pub reductions: Reductions,
+    /// The clients' timers in a fault-free run with the scenario's start times.
     scripted_profile: TimingProfile,
+    /// The same with all clients starting together. `None` unless the search chooses the start times.
     free_profile: Option<TimingProfile>,
 }
 
@@ -83,8 +85,10 @@ impl AdversarySetup {
         let scripted_profile = measure(plan)?;
         let SearchOptions { budget, durations, reductions, .. } = options;
         plan.check_budget(budget)?;
-        let free_profile =
-            options.has_free_arrivals(plan).then(|| measure(&Arc::new(plan.with_simultaneous_starts()))).transpose()?;
+        let mut free_profile = None;
+        if options.has_free_arrivals(plan) {
+            free_profile = Some(measure(&Arc::new(plan.with_simultaneous_starts()))?);
+        }
         Ok(AdversarySetup { budget, durations, reductions, scripted_profile, free_profile })
     }
 

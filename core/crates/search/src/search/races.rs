@@ -1,6 +1,6 @@
 //! Finds the steps whose order cannot matter, so that the search offers no order choices there.
 //!
-//! The search runs the rest of an instant in the default order. If no two of those steps
+//! The search runs the rest of an instant (the events at one simulated time) in the default order. If no two steps
 //! [conflict](Footprint::conflicts_with), then by induction each client takes the same steps and gets the same replies
 //! in every order, and all orders end in the same state. This covers an instant that changes nothing, such as waiters
 //! that poll a held lock, and clients that work on different nodes.

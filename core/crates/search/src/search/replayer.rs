@@ -13,7 +13,7 @@ use locklab_simulator::{Model, StepStatus, World};
 
 use crate::sink::CheckerSink;
 
-/// The number of lanes, and so the number of threads that one search can use.
+/// The number of lanes (parallel shares of a search), and so the number of threads that one search can use.
 pub(super) const LANES: usize = 16;
 
 /// A world with a checker. Boxed because it is large and moved often.
@@ -103,13 +103,17 @@ impl RunTree<'_> {
 
     /// Returns the explicit choices of a step. Any further choice points take the default.
     pub fn choices(&self, position: Position) -> Vec<u32> {
-        let Some(branch) = self.branch(position.run).filter(|_| position.step == 0) else { return Vec::new() };
+        if position.step != 0 {
+            return Vec::new();
+        }
+        let Some(branch) = self.branch(position.run) else { return Vec::new() };
         let mut choices = self.choices(branch.at);
         choices.resize(branch.choice_point as usize, 0);
         choices.push(branch.alternative);
         choices
     }
 
+    /// Returns the branch that created `run`, or `None` for the root.
     fn branch(&self, run: RunId) -> Option<Branch> {
         let number = (run.0 as usize).checked_sub(1)?;
         let (shared, index) = (&self.shared[number % LANES], number / LANES);
@@ -205,23 +209,20 @@ impl Replayer {
         while let Some((&next, _)) = self.snapshots.range(run.clone()).next() {
             snapshot = self.snapshots.remove_entry(&next);
         }
+        // The most recently used world is better if it is in that range too, and not earlier than the snapshot.
         let is_later = |last_used: Position| snapshot.as_ref().is_none_or(|(snapshot, _)| last_used >= *snapshot);
         self.last_used.take_if(|(last_used, _)| run.contains(last_used) && is_later(*last_used)).or(snapshot)
     }
 
+    /// Replays the ancestors of a run down to `position`, starting where their path leaves that of the last replay.
     fn replay_path(&mut self, runs: &RunTree<'_>, position: Position) -> CheckedWorld {
         let targets = runs.path(position);
-        let is_same = |((current, _), target): (&(Position, CheckedWorld), &Position)| {
-            current.run == target.run && current.step == target.step
-        };
-        let common = self.path.iter().zip(&targets).take_while(|pair| is_same(*pair)).count();
+        let common = self.path.iter().zip(&targets).take_while(|((current, _), target)| current == *target).count();
         // The first mismatching snapshot is still usable if it is an earlier step of the right run.
-        let is_before = |current: Position, target: Position| current.run == target.run && current.step < target.step;
-        let can_reuse = self
-            .path
-            .get(common)
-            .zip(targets.get(common))
-            .is_some_and(|((current, _), target)| is_before(*current, *target));
+        let can_reuse = match (self.path.get(common), targets.get(common)) {
+            (Some((current, _)), Some(target)) => current.run == target.run && current.step < target.step,
+            _ => false,
+        };
         self.path.truncate(common + usize::from(can_reuse));
         for (depth, target) in targets.iter().enumerate().skip(common) {
             if depth == self.path.len() {

@@ -1,4 +1,4 @@
-//! Runs the lanes of a search in rounds.
+//! Runs the lanes of a search in rounds. A lane is the share of the search that one thread works on at a time.
 //!
 //! A search proceeds in rounds (the bulk synchronous parallel model). In a round, each lane explores its own part of
 //! the frontier for a fixed number of steps. It reads the shared visited set, which does not change during the round,
@@ -18,10 +18,10 @@ const STEPS_PER_ROUND: u64 = 512;
 /// A search stays in one lane for this many states, because each further lane has to be set up.
 const MIN_PARALLEL_STATES: usize = 2_048;
 
-/// A thief has to replay its way to the stolen entries, which does not pay for fewer than half this many.
+/// A lane gives away half of its entries only if it has this many. The receiver must replay runs to reach them.
 const MIN_ENTRIES_TO_SPLIT: usize = 8;
 
-/// The limit on optional snapshots in each of several lanes, about 32 MB in all.
+/// The limit on a lane's optional snapshots once the search has several lanes, about 32 MB in all.
 const SNAPSHOTS_PER_LANE: usize = 256;
 
 impl Search {
@@ -64,8 +64,8 @@ impl Search {
         lanes
     }
 
-    /// Expands entries until the lane's round is over or `limit` is used up, and returns the amount used. An entry
-    /// counts as the number of states that it expands, and at least as one.
+    /// Expands frontier entries until the lane's round is over or `limit` states are expanded. Returns the number of
+    /// states. An entry that finds no new state counts as one.
     pub(super) fn expand_entries(&self, lane: &mut SearchLane, limit: u64) -> u64 {
         let last_step = lane.replayer.steps + STEPS_PER_ROUND;
         let mut used = 0;

@@ -4,7 +4,8 @@
 //! possible from that visit, at a lower cost. The search therefore skips the rest of a run after a fault without
 //! effect, such as the crash of a finished client or the jump of an unused clock.
 //!
-//! A state with interchangeable nodes has more orders than that visit had. Its hash differs, so it is never dominated.
+//! Once no more faults can start, the nodes of a quorum can become interchangeable, and the search then tries more
+//! request orders than it did with budget left. Such a state is hashed differently, so it is never dominated.
 
 use std::hash::{Hash, Hasher};
 
@@ -33,7 +34,7 @@ impl StateHash {
         self.with_budget(world, world.remaining_budget().unwrap_or_default())
     }
 
-    /// Returns whether this state was visited with more of the `initial` budget remaining.
+    /// Returns whether this state was already visited with more of the `initial` budget remaining.
     pub fn is_dominated(self, world: &CheckedWorld, initial: FaultBudget, visited: &Visited) -> bool {
         let remaining = world.remaining_budget().unwrap_or(initial);
         remaining.supersets(initial).any(|larger| visited.cost(self.with_budget(world, larger)).is_some())

@@ -1,4 +1,4 @@
-//! Search results, and merging the results of shards.
+//! Search results. A search can be split into *shards* that run independently, and whose results are then merged.
 
 use std::collections::BTreeSet;
 
@@ -18,7 +18,7 @@ pub struct Summary<C = Counterexample> {
     pub states: u64,
     /// The number of unexplored frontier entries.
     pub frontier_len: u64,
-    /// The last cost layer. All cheaper layers have been explored.
+    /// The cost that the search has reached. All cheaper runs have been explored.
     pub reached: Cost,
     /// What the explored runs reached.
     pub coverage: SearchCoverage,
@@ -68,7 +68,7 @@ impl<C: Clone + AsRef<Cost>> Summary<C> {
             unsupported: left.unsupported.or(right.unsupported),
         });
         let mut merged = merged.unwrap_or(self);
-        // The parts of a precondition can be reached in different shards.
+        // The shards together may have tested a property that none of them tested alone.
         for (property, answer) in &mut merged.answers {
             if matches!(answer, SearchAnswer::NotTested) && merged.coverage.runs.has_tested(*property) {
                 *answer = SearchAnswer::Holds;

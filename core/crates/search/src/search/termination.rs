@@ -22,13 +22,13 @@ impl SearchLane {
     /// Returns whether the run only repeats itself from here on, under default choices, or `None` if the lookahead
     /// limit is reached. Only such a run can be judged as if it had ended.
     ///
-    /// That is the case if it returns to `start`, or if it does nothing but routine steps until it becomes idle or
-    /// reaches another such state.
+    /// `start` is the fingerprint of `world`. The run is endless if it returns to `start`, or if it does nothing but
+    /// routine steps, such as retries and renewals, until it becomes idle or reaches a state known to be endless.
     pub(super) fn is_endless(&mut self, world: &CheckedWorld, start: u64) -> Option<bool> {
         let mut ahead = world.clone();
         let mut idle = IdleDetector::new(&ahead, self.plan.header.liveness_timeout);
         let mut path = vec![start];
-        // The number of states at the start of the path that still have activity ahead of them.
+        // The number of states at the start of `path` that are followed by a step that is not routine.
         let mut unsettled = 0;
         let mut endless = self.endless_cache.get(&start).copied();
         while endless.is_none() && path.len() < MAX_LOOKAHEAD_STEPS {
@@ -45,7 +45,9 @@ impl SearchLane {
                 let current = StateHash::new(&mut ahead, false).fingerprint(&ahead);
                 endless = self.endless_cache.get(&current).copied();
                 if current == start {
-                    (endless, unsettled) = (Some(true), 0);
+                    // The whole path is a cycle, so all of its states are endless.
+                    endless = Some(true);
+                    unsettled = 0;
                 }
                 path.push(current);
             }

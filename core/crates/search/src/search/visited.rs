@@ -15,17 +15,19 @@ pub(super) struct Visited {
 /// The fingerprints that share their low bits.
 #[derive(Clone, Debug)]
 struct Segment {
-    /// Uses linear probing from the slot selected by the high bits. Fingerprint 0 marks an empty slot.
+    /// Uses linear probing from the slot selected by the high bits.
     slots: Vec<(u64, Cost)>,
     occupied: usize,
 }
 
 const SEGMENTS: usize = 64;
 const INITIAL_SLOTS: usize = 16;
+/// The fingerprint in an empty slot. A state with this fingerprint is stored as `EMPTY + 1`.
+const EMPTY: u64 = 0;
 
 impl Visited {
     pub fn new() -> Visited {
-        let segment = Segment { slots: vec![(0, Cost::ZERO); INITIAL_SLOTS], occupied: 0 };
+        let segment = Segment { slots: vec![(EMPTY, Cost::ZERO); INITIAL_SLOTS], occupied: 0 };
         Visited { segments: vec![segment; SEGMENTS], count: 0, slots: SEGMENTS * INITIAL_SLOTS }
     }
 
@@ -40,17 +42,17 @@ impl Visited {
 
     /// Returns the lowest cost at which a state was visited.
     pub fn cost(&self, fingerprint: u64) -> Option<Cost> {
-        let fingerprint = fingerprint.max(1);
+        let fingerprint = fingerprint.max(EMPTY + 1);
         let segment = &self.segments[fingerprint as usize % SEGMENTS];
         let (stored, cost) = segment.slots[segment.slot(fingerprint)];
-        (stored != 0).then_some(cost)
+        (stored != EMPTY).then_some(cost)
     }
 
     /// Moves all visits from `other` into this set. `other` keeps its capacity.
     pub fn append(&mut self, other: &mut Visited) {
         for segment in other.segments.iter_mut().filter(|segment| segment.occupied > 0) {
-            for (fingerprint, cost) in segment.slots.iter_mut().filter(|(fingerprint, _)| *fingerprint != 0) {
-                self.insert(std::mem::take(fingerprint), *cost);
+            for (fingerprint, cost) in segment.slots.iter_mut().filter(|(fingerprint, _)| *fingerprint != EMPTY) {
+                self.insert(std::mem::replace(fingerprint, EMPTY), *cost);
             }
             segment.occupied = 0;
         }
@@ -59,11 +61,11 @@ impl Visited {
 
     /// Records a visit. Returns `false` if the state was already visited at the same or a lower cost.
     pub fn insert(&mut self, fingerprint: u64, cost: Cost) -> bool {
-        let fingerprint = fingerprint.max(1);
+        let fingerprint = fingerprint.max(EMPTY + 1);
         let segment = &mut self.segments[fingerprint as usize % SEGMENTS];
         let slot = segment.slot(fingerprint);
         let (stored, best) = &mut segment.slots[slot];
-        if *stored != 0 {
+        if *stored != EMPTY {
             let better = cost < *best;
             *best = cost.min(*best);
             return better;
@@ -71,7 +73,8 @@ impl Visited {
         segment.slots[slot] = (fingerprint, cost);
         segment.occupied += 1;
         self.count += 1;
-        if segment.occupied * 5 > segment.slots.len() * 4 {
+        let is_over_80_percent_full = segment.occupied * 5 > segment.slots.len() * 4;
+        if is_over_80_percent_full {
             self.slots += segment.grow();
         }
         true
@@ -81,8 +84,9 @@ impl Visited {
 impl Segment {
     /// Returns the slot that contains the fingerprint, or the empty slot where it belongs.
     fn slot(&self, fingerprint: u64) -> usize {
+        // Scales the fingerprint from `0..2^64` to `0..slots.len()`, without a division.
         let mut slot = ((u128::from(fingerprint) * self.slots.len() as u128) >> 64) as usize;
-        while self.slots[slot].0 != 0 && self.slots[slot].0 != fingerprint {
+        while self.slots[slot].0 != EMPTY && self.slots[slot].0 != fingerprint {
             slot += 1;
             if slot == self.slots.len() {
                 slot = 0;
@@ -94,9 +98,9 @@ impl Segment {
     /// Grows by 25% and returns the number of slots added.
     fn grow(&mut self) -> usize {
         let added = self.slots.len() / 4;
-        let larger = vec![(0, Cost::ZERO); self.slots.len() + added];
+        let larger = vec![(EMPTY, Cost::ZERO); self.slots.len() + added];
         for (fingerprint, cost) in std::mem::replace(&mut self.slots, larger) {
-            if fingerprint != 0 {
+            if fingerprint != EMPTY {
                 let slot = self.slot(fingerprint);
                 self.slots[slot] = (fingerprint, cost);
             }
