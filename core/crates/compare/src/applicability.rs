@@ -1,4 +1,6 @@
 //! Decides whether a failure mode can affect a mechanism at all.
+//!
+//! The answer can differ between the standard comparison table and a design review, which uses the user's servers.
 
 use locklab_history::EventKind;
 use locklab_locks::ServerRequirement;
@@ -30,10 +32,10 @@ impl Baseline<'_> {
             FailureMode::Failover | FailureMode::CrashDataLoss if !is_redis => Err(Inapplicable::Durable),
             FailureMode::CrashDataLoss if self.plan.data_kept => Err(Inapplicable::Durable),
             FailureMode::Evict | FailureMode::CommandDelete if !is_redis => Err(Inapplicable::NoRedisKeys),
-            // The fixed table gives a Redis lock replicas only for a failover, or if it cannot work without them.
+            // Only a review counts replicas as servers to lose. The standard table treats such a Redis as one server.
             FailureMode::CrashMajority if self.plan.is_replicated && is_review => Ok(()),
             FailureMode::CrashMajority if is_single_server => Err(Inapplicable::SingleServer),
-            // The fixed table shows this row for every lock. In a review, it would only repeat `clock-server`.
+            // The standard table shows this row for every lock. In a review, it would only repeat `clock-server`.
             FailureMode::ClockMajority if !is_quorum && is_review => Err(Inapplicable::SameAsOneClock),
             _ => Ok(()),
         }

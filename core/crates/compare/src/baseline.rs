@@ -1,4 +1,6 @@
-//! The fault-free run of a workload, from which the runs with faults are derived.
+//! A baseline is the fault-free run of a workload, from which the runs with faults are derived.
+//!
+//! There is one for each [`Variant`] (a choice of work and start times) of each [`Cell`] in the comparison.
 
 use std::sync::Arc;
 
@@ -26,11 +28,12 @@ pub(super) struct Baseline<'a> {
 impl<'a> Setup<'a> {
     /// Chooses a topology in which the lock can be acquired.
     ///
-    /// A single Redis first gets replicas only if the failure mode is a failover. If no client then acquires the lock,
-    /// as with a lock that uses WAIT, it is tried again with replicas.
+    /// The first attempt gives a single Redis replicas only for a failover. If no client acquires the lock, as with a
+    /// lock that uses WAIT, the second attempt adds replicas.
     pub fn new(cell: Cell<'a>, timing: Timing) -> Result<Setup<'a>, Rejection> {
         let is_redis = cell.mechanism.lock.requires == ServerRequirement::Redis;
-        for is_replicated in [is_redis && cell.failure_mode.base() == FailureMode::Failover, is_redis] {
+        let needs_replicas = is_redis && cell.failure_mode.base() == FailureMode::Failover;
+        for is_replicated in [needs_replicas, is_redis] {
             let setup = Setup { cell, timing, load: Load::Standard { is_replicated } };
             if setup.baseline(setup.variants()[0])?.has_acquisition() {
                 return Ok(setup);

@@ -1,4 +1,7 @@
 //! Evaluates one mechanism under one failure mode.
+//!
+//! The workload has several variants, which differ in times such as the start of the second client. Each is first run
+//! without faults, as a [`Baseline`], and then once for each way to inject the fault.
 
 use locklab_simulator::NotApplicable;
 
@@ -19,7 +22,7 @@ pub struct Cell<'a> {
 }
 
 impl<'a> Cell<'a> {
-    /// Injects the fault into each variant of the workload, and finds the threshold if it corrupts data.
+    /// Injects the fault into each variant of the workload, and finds its safe size if it corrupts data.
     ///
     /// # Errors
     /// Fails if a run uses a command that is not modelled.
@@ -47,6 +50,7 @@ impl<'a> Cell<'a> {
     fn run_variants(&self, timing: Timing) -> Result<(CellResult, Option<Baseline<'a>>), Rejection> {
         let setup = Setup::new(*self, timing)?;
         // The user gave a work time below the TTL, although the failure mode is about work that outlasts the lease.
+        // Plain `LongWork` is still run, and is dismissed below only if it turns out to be safe.
         let long_work_fits_lease = self.failure_mode.has_long_work() && setup.work() < timing.ttl();
         if long_work_fits_lease && self.failure_mode != FailureMode::LongWork {
             return Err(Rejection::Inapplicable(Inapplicable::ShortWork));
@@ -55,17 +59,21 @@ impl<'a> Cell<'a> {
         let baselines = baselines.collect::<Result<Vec<Baseline>, Rejection>>()?;
         // The first variant decides whether the fault applies. The others may lack injection points, for example if
         // client A never releases the lock in them.
-        baselines[0].injections().map_err(Rejection::Inapplicable)?;
+        if let Err(reason) = baselines[0].injections() {
+            return Err(Rejection::Inapplicable(reason));
+        }
         // If a fault-free run already corrupts data or is undecided, injecting the fault would show nothing more.
-        let skips_fault = self.failure_mode.case().is_some()
-            && baselines.iter().any(|baseline| baseline.outcome().severity >= Severity::Unknown);
+        let has_fault = self.failure_mode.case().is_some();
+        let skips_fault = has_fault && baselines.iter().any(|run| run.outcome().severity >= Severity::Unknown);
         let (mut tally, mut corrupting) = (Tally::default(), None);
         let (mut worst, mut witness) = (Rank::default(), None);
         for baseline in &baselines {
-            for faults in if skips_fault { vec![Vec::new()] } else { baseline.injections().unwrap_or_default() } {
+            let faults_per_run = if skips_fault { vec![Vec::new()] } else { baseline.injections().unwrap_or_default() };
+            for faults in faults_per_run {
                 let run = baseline.run(&faults)?;
                 let rank = Rank { severity: run.severity, overlapped: run.overlapped };
-                if tally.add(&run, faults.len()) && rank.is_worse_than(worst) {
+                let is_counted = tally.add(&run, faults.len());
+                if is_counted && rank.is_worse_than(worst) {
                     worst = rank;
                     witness = Some(Witness { violated: run.violated, ..baseline.witness(&faults) });
                 }

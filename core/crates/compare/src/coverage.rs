@@ -1,4 +1,6 @@
-//! Describes what the runs of a cell covered.
+//! Describes what was tested in one cell of the comparison (one mechanism under one failure mode).
+//!
+//! In the text, client A suffers the fault, and client B competes with it for the lock.
 
 use std::collections::BTreeSet;
 
@@ -8,7 +10,7 @@ use super::FailureMode;
 use super::setup::Setup;
 use super::timing::REQUEST_TIMEOUT;
 
-/// Describes the workload and the faults that were tried.
+/// Describes the workload and the faults that were tried. `skips_fault` means that only fault-free runs were made.
 pub(super) fn coverage(setup: &Setup, skips_fault: bool) -> Text {
     let (variants, work, ttl) = (setup.variants(), setup.work(), setup.timing.ttl());
     let staggers = Vec::from_iter(BTreeSet::from_iter(variants.iter().map(|variant| variant.stagger)));
@@ -22,6 +24,7 @@ pub(super) fn coverage(setup: &Setup, skips_fault: bool) -> Text {
     tr!("{faults}; TTL {ttl}; request timeout {timeouts}; {workload}", faults, ttl, timeouts, workload)
 }
 
+/// Describes the faults, and where they were injected.
 fn faults(setup: &Setup) -> Text {
     let spans = setup.fault_durations().to_vec();
     let variants = match setup.cell.failure_mode.base() {

@@ -1,4 +1,6 @@
 //! The durations of a comparison's faults. Client A holds the lock first, and is the target of client faults.
+//!
+//! The *next holder* is the client that gets the lock when A's lease expires.
 
 use locklab_history::time::Span;
 use locklab_simulator::planner::Fraction;
@@ -7,7 +9,7 @@ use super::setup::Setup;
 use super::timing::SHORT_WORK;
 use super::{FailureMode, Timing};
 
-/// The time, in TTLs, by which a fault outlasts the lease if it is to end during the next holder's work.
+/// The time, in TTLs, from the expiry of A's lease to a moment during the next holder's work.
 const PAST_EXPIRY: Fraction = Fraction::new(1, 6);
 
 /// A time, in TTLs, that outlasts both the lease and the next holder's work.
@@ -19,8 +21,8 @@ const LASTING_DELAY: Fraction = Fraction::times(4);
 /// A clock jump, in TTLs, that expires even a fresh lease.
 const CLOCK_JUMP: Fraction = Fraction::new(4, 3);
 
-/// The duration of a restart or a failover, as a part of the work that fits in the lease. The worst case is a server
-/// that is back while A is still working.
+/// The duration of a restart or a failover, as a fraction of [`Timing::work_within_lease`]. It is short because the
+/// worst case is a server that is back while A is still working.
 const DOWNTIME: Fraction = Fraction::new(1, 15);
 
 /// The time, in TTLs, after which a crashed client restarts. Its lease is then still valid.
@@ -33,7 +35,7 @@ impl Setup<'_> {
     /// Returns the three durations of pauses, delays and partitions:
     ///
     /// 1. One that ends during the next holder's work if it begins at the end of A's work.
-    /// 2. One that does so if it begins at the start of A's work.
+    /// 2. One that ends during the next holder's work if it begins at the start of A's work.
     /// 3. One that ends after the next holder's work.
     pub fn fault_durations(&self) -> [Span; 3] {
         [

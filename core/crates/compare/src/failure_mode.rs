@@ -118,7 +118,7 @@ impl FailureMode {
         matches!(self, ClockServer | ClockMajority | CrashDataLoss | CrashServer | Evict)
     }
 
-    /// Returns the failure mode that is combined with long work, or `self` if this is not a combination.
+    /// Returns the `fault` of `LongWorkAnd(fault)`. Any other failure mode returns itself.
     pub fn base(self) -> FailureMode {
         if let FailureMode::LongWorkAnd(fault) = self { *fault } else { self }
     }
@@ -178,7 +178,7 @@ impl FromStr for FailureMode {
     type Err = UnknownName;
 
     fn from_str(name: &str) -> Result<FailureMode, UnknownName> {
-        let result = FailureMode::ALL.into_iter().find(|failure_mode| failure_mode.name() == name);
-        result.ok_or_else(|| UnknownName::new("fault", name, FailureMode::ALL.map(FailureMode::name)))
+        let found = FailureMode::ALL.into_iter().find(|failure_mode| failure_mode.name() == name);
+        found.ok_or_else(|| UnknownName::new("fault", name, FailureMode::ALL.map(FailureMode::name)))
     }
 }

@@ -1,6 +1,7 @@
 //! Expands a failure mode into the concrete faults of each run.
 //!
-//! Each run injects its faults at one *injection point*: an event of the faulty client in the fault-free run.
+//! Each run injects its faults at one *injection point*: an event of the faulty client in the fault-free run
+//! (the [`Baseline`]). The faulty client takes the lock first, and the healthy client competes with it.
 
 use std::collections::BTreeSet;
 use std::slice;
@@ -26,7 +27,7 @@ impl Baseline<'_> {
         self.expand(&durations, self.setup.clock_jump())
     }
 
-    /// Returns the runs for a single fault duration or clock jump. Empty if the failure mode does not apply.
+    /// Like [`Baseline::injections`], for one duration or clock jump. Empty if the failure mode does not apply.
     pub fn injections_of_size(&self, size: Span) -> Vec<Vec<Fault>> {
         self.expand(&[Some(size)], size).unwrap_or_default()
     }
@@ -51,16 +52,16 @@ impl Baseline<'_> {
         Ok(runs)
     }
 
-    /// Returns a run for each fault set at each injection point of the failure mode that admits it.
+    /// Returns the faults of each run: every fault set, at every relevant point where it can be injected.
     pub fn at_each_point(&self, fault_sets: &[FaultSet]) -> Vec<Vec<Fault>> {
         let failure_mode = self.setup.cell.failure_mode.base();
         let mut runs = Vec::new();
         let points = injection_points(&self.history, FAULTY_CLIENT);
-        for point in points
-            .iter()
-            .filter(|point| is_relevant_point(failure_mode, point) && !self.is_in_middle_of_long_work(point))
-        {
-            // Beside another fault, a fault in a message waits for the client's next one.
+        for point in &points {
+            if !is_relevant_point(failure_mode, point) || self.is_in_middle_of_long_work(point) {
+                continue;
+            }
+            // One fault that fits the point is enough. A message fault in the same set hits the client's next message.
             let admitted = fault_sets.iter().filter(|set| set.iter().any(|kind| point.admits(kind)));
             let place = |kind: &FaultKind| Fault { kind: kind.clone(), at: point.at.clone() };
             runs.extend(admitted.map(|set| set.iter().map(place).collect()));
@@ -114,6 +115,7 @@ impl Baseline<'_> {
             FailureMode::Failover => self.failovers(),
             FailureMode::CrashDataLoss => self.restarts(&self.with_data_master(nodes)),
             FailureMode::CrashServer => nodes.iter().flat_map(|node| self.outages(slice::from_ref(node))).collect(),
+            // The lock has a single master, so take it down together with its replicas.
             FailureMode::CrashMajority if nodes.len() == 1 && self.plan.is_replicated => {
                 self.outages(&Vec::from_iter(self.plan.shard_members(self.plan.shard_of(nodes[0]))))
             }
@@ -145,7 +147,7 @@ impl Baseline<'_> {
         nodes.iter().copied().chain(is_elsewhere.then_some(master)).collect()
     }
 
-    /// Leaves the failover to Sentinel or Cluster. The master crashes, or only its clients can still reach it.
+    /// Returns two ways to make Sentinel or Cluster fail over: crash the master, or cut it off from the other servers.
     fn master_failures(&self, master: NodeId) -> Vec<FaultSet> {
         let others: Vec<NodeId> = (0..self.plan.nodes.len() as u8).map(NodeId).filter(|node| *node != master).collect();
         let cut = |node| FaultKind::Partition { from: Machine::Node(master), to: Machine::Node(node), duration: None };

@@ -130,7 +130,7 @@ impl From<Guard> for Protection {
 
 impl Mechanism<'_> {
     /// Returns the name, such as `token-lua` or `fenced+fencing`. The suffix `+none` appears only for locks that are
-    /// meant to be used with a protection.
+    /// also compared with a protection.
     pub fn name(&self) -> String {
         match self.protection {
             Protection::Nothing if !self.has_variants() => self.lock.name.to_string(),
@@ -149,7 +149,7 @@ impl Mechanism<'_> {
         })
     }
 
-    /// Returns whether this is a real lock that is compared both with and without a protection.
+    /// Returns whether the lock provides exclusion (unlike `none`), and is compared with and without a protection.
     pub(super) fn has_variants(&self) -> bool {
         self.lock.guarantees.exclusion && lock_variants(self.lock).count() > 1
     }

@@ -1,4 +1,4 @@
-//! Localized messages for the comparison.
+//! Localized messages for the comparison, a table with one cell for each mechanism and failure mode.
 
 use locklab_i18n::{Text, suggest_or_list, tr};
 use locklab_scenario::{FailoverMode, Replication};

@@ -1,4 +1,4 @@
-//! Classifies a single run by its effect on the data and on the healthy client.
+//! Classifies a single run by its effect on the data and on the healthy client, which suffers no fault.
 
 use locklab_checker::{Checker, Property, Situation, Verdict, Violation};
 use locklab_history::time::{Span, Time};
@@ -23,7 +23,7 @@ const LIVENESS_PROPERTIES: [Property; 3] = [Property::NoDeadlock, Property::Prog
 struct Classifier {
     goal: Goal,
     checker: Checker,
-    updated: Updated,
+    accepted: AcceptedUpdates,
     /// The start of the healthy client's current wait for the lock.
     waiting_since: Option<Time>,
     longest_wait: Span,
@@ -39,7 +39,7 @@ struct Classifier {
 pub(super) enum Goal {
     /// The resource accepts the healthy client's update.
     RivalUpdate,
-    /// It accepts an update from either client, because the task needs to be done only once.
+    /// The resource accepts an update from either client, because the task needs to be done only once.
     AnyUpdate,
     /// The run is a scenario as its author wrote it. No client is singled out, and every liveness property counts.
     AsWritten,
@@ -47,7 +47,7 @@ pub(super) enum Goal {
 
 /// The clients from which the resource has accepted an update.
 #[derive(Clone, Copy, Debug, Default)]
-struct Updated {
+struct AcceptedUpdates {
     by_faulty: bool,
     by_healthy: bool,
 }
@@ -71,6 +71,7 @@ pub(super) struct RunOutcome {
     /// When a server executed the last command of the faulty client's release.
     pub last_release: Option<Time>,
     pub violated: Vec<Property>,
+    /// The number of injected faults that had no effect.
     pub ineffective_faults: usize,
     /// The reason that the safety of the data is unknown, if it is.
     pub undecided: Option<Text>,
@@ -112,7 +113,7 @@ impl Classifier {
         Classifier {
             goal,
             checker: Checker::new(header, properties),
-            updated: Updated::default(),
+            accepted: AcceptedUpdates::default(),
             waiting_since: None,
             longest_wait: Span::ZERO,
             liveness_timeout: header.liveness_timeout,
@@ -127,12 +128,12 @@ impl Classifier {
         let violated: Vec<Property> = self.checker.violated().filter(|property| self.is_relevant(*property)).collect();
         let violates_any = |properties: &[Property]| violated.iter().any(|property| properties.contains(property));
         let completed = match self.goal {
-            Goal::RivalUpdate => self.updated.by_healthy,
-            Goal::AnyUpdate => self.updated.by_faulty || self.updated.by_healthy,
+            Goal::RivalUpdate => self.accepted.by_healthy,
+            Goal::AnyUpdate => self.accepted.by_faulty || self.accepted.by_healthy,
             Goal::AsWritten => !violated.contains(&Property::NoMissedRun),
         };
         let unknown = Property::INTEGRITY.iter().find(|property| self.checker.verdict(**property) == Verdict::Unknown);
-        let undecided = unknown.map(|property| undecided(*property, header, self.checker.end_reason()));
+        let undecided = unknown.map(|property| undecided_reason(*property, header, self.checker.end_reason()));
         let severity = if !self.checker.corrupting_properties().is_empty() {
             Severity::Corrupted
         } else if undecided.is_some() {
@@ -171,7 +172,8 @@ impl Classifier {
         let any_violation = |predicate: fn(&Violation) -> bool| self.checker.violations(property).iter().any(predicate);
         match property {
             _ if self.goal == Goal::AsWritten => true,
-            // The faulty client is not expected to make progress, so a stall counts only if the healthy one sat it out.
+            // The faulty client is not expected to make progress, so a stall counts only if the healthy client was
+            // part of it and waited for the whole liveness timeout.
             Property::Progress | Property::Available => {
                 self.longest_wait >= self.liveness_timeout
                     && any_violation(|violation| violation.clients.contains(&HEALTHY_CLIENT))
@@ -212,15 +214,17 @@ impl Classifier {
             self.last_update = Some(at);
         }
         self.rejected |= matches!(effect.outcome, Outcome::Rejected { .. });
-        let is_update = matches!(effect.outcome, Outcome::Accepted(_));
-        self.updated.by_faulty |= is_update && effect.client == FAULTY_CLIENT;
-        self.updated.by_healthy |= is_update && effect.client == HEALTHY_CLIENT;
+        let is_accepted = matches!(effect.outcome, Outcome::Accepted(_));
+        self.accepted.by_faulty |= is_accepted && effect.client == FAULTY_CLIENT;
+        self.accepted.by_healthy |= is_accepted && effect.client == HEALTHY_CLIENT;
     }
 }
 
 /// Explains why a run gave no verdict on `property`.
-fn undecided(property: Property, header: &Header, end: Option<EndReason>) -> Text {
-    if let Some(reason) = header.untracked().filter(|_| property.is_untracked(header)) {
+fn undecided_reason(property: Property, header: &Header, end: Option<EndReason>) -> Text {
+    if property.is_untracked(header)
+        && let Some(reason) = header.untracked()
+    {
         return reason.clone();
     }
     match end {

@@ -1,4 +1,7 @@
-//! Measures the overhead of a mechanism in fault-free runs.
+//! Measures the overhead of a mechanism in fault-free runs of two clients, A and B.
+//!
+//! A is [`FAULTY_CLIENT`] and B is [`HEALTHY_CLIENT`], although neither has a fault here. A *stagger* is the time from
+//! A's start to B's.
 
 use locklab_checker::Ratio;
 use locklab_history::time::{Span, Time};
@@ -13,12 +16,11 @@ use super::{Cell, FailureMode, Mechanism, Timing};
 /// The round-trip time in the comparison's workloads.
 pub const ROUND_TRIP: Span = Span::from_millis(2);
 
-/// A time from client A's start to client B's by which A has finished, so that they do not contend. A is
-/// `FAULTY_CLIENT` and B is `HEALTHY_CLIENT`, although neither has a fault here.
+/// A stagger at which B starts after A has finished.
 const UNCONTENDED_STAGGER: Span = Span::from_secs(9);
 
-/// Times from A's start to B's. They span one retry delay (200 ms), because a polling client's wait depends on where
-/// the release falls between two of its attempts.
+/// Staggers at which B has to wait. They span one retry delay (200 ms), because a polling client's wait depends on
+/// where the release falls between two of its attempts.
 const CONTENDED_STAGGERS_MILLIS: [u64; 8] = [100, 125, 150, 175, 200, 225, 250, 275];
 
 /// The overhead of a mechanism, with a one-way latency of 1 ms and no faults.
@@ -66,6 +68,7 @@ impl Overhead {
     }
 }
 
+/// Returns the time from A's exit from the critical section to B's entry, or `None` if B did not enter afterwards.
 fn handover(history: &History) -> Option<Span> {
     let left = first_event(history, FAULTY_CLIENT, |event| matches!(event, ClientEvent::Left { .. }))?;
     let entered = first_event(history, HEALTHY_CLIENT, is_entry)?;

@@ -1,4 +1,4 @@
-//! The result of evaluating a cell.
+//! The result of evaluating a cell of the comparison: one mechanism under one failure mode.
 
 use locklab_checker::Property;
 use locklab_history::time::Span;
@@ -82,7 +82,7 @@ pub enum Inapplicable {
     NoInjectionPoint,
     /// The work is known to fit in the lease.
     ShortWork,
-    /// One clock decides, so a majority of the clocks is the same as one.
+    /// One server's clock decides when a lease expires, so a jump on most servers is the same as a jump on one.
     SameAsOneClock,
     /// The scenario does not say that a request can arrive twice.
     NoDuplicates,
@@ -134,7 +134,7 @@ pub struct CellResult {
     pub coverage: Text,
     /// A safe and an unsafe size of the fault, if it has a size and the lease protects against small ones.
     pub threshold: Option<Threshold>,
-    /// The first of the worst runs. If all runs were safe, the first that violated mutual exclusion, if any.
+    /// The first run with the worst result. If all runs were safe, the first that violated mutual exclusion, if any.
     #[serde(rename = "worst_run")]
     pub witness: Option<Witness>,
 }

@@ -1,4 +1,4 @@
-//! The workload of a cell, which follows from its failure mode and the timing.
+//! The workload of a [`Cell`] (one mechanism under one failure mode), which follows from that mode and the timing.
 //!
 //! Client A starts first and is the target of client faults. Client B competes with it for the lock.
 //!
@@ -33,7 +33,7 @@ pub(super) struct Setup<'a> {
     pub load: Load<'a>,
 }
 
-/// The clients and servers of a cell's runs.
+/// The source of the clients and servers in a cell's runs.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Load<'a> {
     /// The standard workload, in which a single Redis may get replicas.
@@ -42,7 +42,7 @@ pub(super) enum Load<'a> {
     System(&'a Pairing),
 }
 
-/// One variation of a workload.
+/// One choice of the times in a workload. A cell is run with several.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Variant {
     /// Client A's work time.
@@ -72,8 +72,8 @@ impl<'a> Setup<'a> {
         self.cell.mechanism.lock
     }
 
-    /// Returns the time at which A begins to use the lock. For a split brain, it connects earlier and then stays idle
-    /// for as long as an automatic failover takes.
+    /// Returns the time at which A begins to use the lock. In a review's failover runs, A connects and then idles for
+    /// as long as an automatic failover takes, so that it can end up on a replaced master (a split brain).
     pub fn first_start(&self) -> Span {
         match self.load {
             Load::System(pairing) if self.cell.failure_mode == FailureMode::Failover => {
@@ -83,7 +83,7 @@ impl<'a> Setup<'a> {
         }
     }
 
-    /// Returns what counts as the healthy client's work being done.
+    /// Returns which update the resource must accept for a run to count as completed.
     pub fn goal(&self) -> Goal {
         match (self.load, self.workload()) {
             // B never starts, and A's request competes with its own copy.
@@ -118,8 +118,9 @@ impl<'a> Setup<'a> {
             // a lost reply until its lease has expired.
             FailureMode::DropReply => {
                 let defaults = self.cell.mechanism.lock.defaults;
-                let own = defaults.timeout.or(defaults.connection.read_timeout).unwrap_or(MAX_TIMEOUT);
-                vec![soon, together, late, Variant { timeout: Some(own.min(self.past_next_holder())), ..late }]
+                let lock_timeout = defaults.timeout.or(defaults.connection.read_timeout).unwrap_or(MAX_TIMEOUT);
+                let timeout = Some(lock_timeout.min(self.past_next_holder()));
+                vec![soon, together, late, Variant { timeout, ..late }]
             }
             _ => vec![soon, together, late],
         }

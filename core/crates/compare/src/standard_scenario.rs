@@ -1,4 +1,6 @@
-//! Adapts the built-in scenario of a workload to the lock, the timing and the variant of a run.
+//! Adapts the built-in scenario of a workload to the lock, the timing and the [`Variant`] of a run.
+//!
+//! Client A ([`FAULTY_CLIENT`]) starts first and suffers the faults. B ([`HEALTHY_CLIENT`]) competes with it.
 
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::NodeId;
@@ -53,6 +55,7 @@ impl Setup<'_> {
             let replication = Replication::new(FailoverMode::Manual);
             scenario.servers.topology = Some(Topology::Replicated { lags: REPLICA_LAGS.into(), replication });
         }
+        // The clients of a quorum lock can split the vote only if they start together.
         if let (ServerRequirement::IndependentRedis { nodes }, Span::ZERO) = (mechanism.lock.requires, stagger) {
             split_vote(&mut scenario, nodes);
         }

@@ -1,4 +1,4 @@
-//! Counts the runs of a cell, and derives its verdict.
+//! Counts the runs of a cell (one mechanism under one failure mode), and derives its verdict.
 
 use locklab_simulator::NotApplicable;
 
@@ -14,9 +14,9 @@ pub(super) struct Tally {
 }
 
 impl Tally {
-    /// Adds a run with this many faults, and returns whether it counts.
+    /// Adds a run into which `faults` faults were injected, and returns whether it was counted.
     ///
-    /// A run is evidence of fault tolerance only if a fault took effect and clients competed.
+    /// A run is ignored if all of its faults had no effect, or if it was safe but its clients never competed.
     pub fn add(&mut self, run: &RunOutcome, faults: usize) -> bool {
         let is_effective = faults == 0 || run.ineffective_faults < faults;
         if !is_effective || (run.severity == Severity::Safe && !run.contended) {
@@ -46,7 +46,7 @@ impl Tally {
             Severity::Unknown => CellVerdict::Unknown,
             Severity::Corrupted => CellVerdict::Corrupted,
         };
-        let undecided = self.result.undecided.clone().filter(|_| verdict == CellVerdict::Unknown);
+        let undecided = if verdict == CellVerdict::Unknown { self.result.undecided.clone() } else { None };
         Ok(CellResult { verdict, undecided, ..self.result.clone() })
     }
 }

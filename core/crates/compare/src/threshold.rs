@@ -1,7 +1,8 @@
-//! The sizes of a fault that are safe, and one that is not.
+//! Finds how large a fault can be and still be safe, as in "safe for pauses of up to 1.4 s".
 //!
-//! The safe size comes from the [`Margins`] of the fault-free runs, so it does not depend on when B arrives or retries.
-//! The runs with faults only confirm that the lease is what protects the data, and find a size that corrupts it.
+//! The *size* of a fault is the length of a pause, a delay, a clock jump or the work. Client A suffers the fault, and
+//! client B competes for the lock. The safe size comes from the [`Margins`] of the fault-free runs, so it does not
+//! depend on B's timing. Runs with faults confirm that this size is safe, and find a larger one that corrupts data.
 
 use locklab_history::Margins;
 use locklab_history::time::Span;
@@ -24,10 +25,10 @@ const JUST_BEYOND: [u64; 3] = [1, 2, 4];
 /// How far beyond the safe size a corrupting one may lie, in units.
 const FARTHEST: u64 = 120;
 
-/// A safe and an unsafe size of a fault. Those in between depend on the rival's timing, or were not tried.
+/// A safe and an unsafe size of a fault. Sizes in between depend on the other client's timing, or were not tried.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Threshold {
-    /// The size up to which the fault is safe at any moment, whenever the rival arrives and retries.
+    /// The size up to which the fault is safe at any moment, whenever the other client arrives and retries.
     #[serde(rename = "safe_micros")]
     pub safe: Span,
     /// The smallest size that was seen to corrupt data.
@@ -43,25 +44,26 @@ impl Baseline<'_> {
         let variants = variants.collect::<Result<Vec<Baseline>, Rejection>>()?;
         // The cell's own faults are sized to outlast a lease of one TTL. A longer lease should have survived them.
         let is_plausible = |safe: &Span| Span::ZERO < *safe && *safe < self.setup.past_expiry();
-        let Some(safe) = variants.iter().map(Baseline::safe_size).min().flatten().filter(is_plausible) else {
-            return Ok(None);
-        };
+        // `None` is less than any `Some`, so there is no safe size unless every variant has one.
+        let smallest = variants.iter().map(Baseline::safe_size).min().flatten();
+        let Some(safe) = smallest.filter(is_plausible) else { return Ok(None) };
         if self.fails_within(safe, &variants)? {
             return Ok(None);
         }
         Ok(self.corrupting_size(safe)?.map(|corrupting| Threshold { safe, corrupting }))
     }
 
-    /// Returns the margin of client A that limits the failure mode, if one does.
+    /// Returns the largest fault that A's lease survives, or `None` if no margin applies to the failure mode.
     fn safe_size(&self) -> Option<Span> {
         let margins = Margins::of_clients(&self.history, |client| client == FAULTY_CLIENT)?;
         let failure_mode = self.setup.cell.failure_mode;
         match failure_mode.case() {
             Some((FaultType::Pause, _)) => Some(margins.longest_pause),
             Some((FaultType::Delay, _)) => {
-                // A client that times out moves on, and its request can then land at any time.
-                let in_time = self.scenario.lock.timeout.map(|timeout| timeout - ROUND_TRIP - ROUND_TRIP);
-                in_time.map(Span::rounded_down).into_iter().chain([margins.longest_pause]).min()
+                // A client that times out moves on, and its request can then land at any time. A safe delay
+                // therefore ends before the timeout, with time for the round trip and one to spare.
+                let before_timeout = self.scenario.lock.timeout.map(|timeout| timeout - ROUND_TRIP - ROUND_TRIP);
+                before_timeout.map(Span::rounded_down).into_iter().chain([margins.longest_pause]).min()
             }
             Some((FaultType::Clock, _)) if failure_mode == FailureMode::ClockClient => margins.client_clock_jump,
             Some((FaultType::Clock, _)) => margins.server_clock_jump,
@@ -70,7 +72,7 @@ impl Baseline<'_> {
         }
     }
 
-    /// Returns whether the lock fails although its lease survives the fault, as one with a race does.
+    /// Returns whether a fault of size `safe` or less breaks the lock anyway, as it does a lock with a race condition.
     fn fails_within(&self, safe: Span, variants: &[Baseline]) -> Result<bool, Rejection> {
         let smaller = (1..).step_by(STRIDE).map(|units| self.units(units)).take_while(|size| *size < safe);
         let trials = smaller.map(|size| (self, size)).chain(variants.iter().map(|variant| (variant, safe)));
@@ -82,13 +84,14 @@ impl Baseline<'_> {
         Ok(false)
     }
 
+    /// Tries ever larger sizes above `safe`, and returns the first that corrupts data.
     fn corrupting_size(&self, safe: Span) -> Result<Option<Span>, Rejection> {
-        // B does not have to poll for a lease that has just expired if it arrives then.
+        // Also try a B that starts just after A's lease expires, so that its retry delay cannot hide the damage.
         let stagger = self.setup.timing.ttl() + Span(self.units(1).0 / 2);
-        let punctual = self.setup.baseline(Variant { stagger, ..self.variant })?;
+        let at_expiry = self.setup.baseline(Variant { stagger, ..self.variant })?;
         for units in JUST_BEYOND.into_iter().chain((0..=FARTHEST).step_by(STRIDE).skip(1)) {
             let size = (safe + self.units(units)).rounded_down();
-            for baseline in [&punctual, self] {
+            for baseline in [&at_expiry, self] {
                 if baseline.any_run(size, |run| run.severity == Severity::Corrupted)? {
                     return Ok(Some(size));
                 }
@@ -97,9 +100,10 @@ impl Baseline<'_> {
         Ok(None)
     }
 
-    /// Returns whether any run with a fault of this size, or with this much work, is as described.
+    /// Returns whether any run with a fault of this size, or with this much work, satisfies `is_wanted`.
     fn any_run(&self, size: Span, is_wanted: impl Fn(RunOutcome) -> bool) -> Result<bool, Rejection> {
         if self.setup.cell.failure_mode == FailureMode::LongWork {
+            // If B starts at the end of A's work, it still does after the work time changes.
             let stagger = if self.variant.stagger == self.variant.work { size } else { self.variant.stagger };
             return Ok(is_wanted(self.setup.baseline(Variant { work: size, stagger, ..self.variant })?.outcome()));
         }

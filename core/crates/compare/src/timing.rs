@@ -38,7 +38,7 @@ impl Timing {
     /// The TTL of the built-in workloads.
     pub const DEFAULT_TTL: Span = Span::from_secs(3);
 
-    /// Creates a timing. `work` is the duration of client A's critical section in every run, if it is known.
+    /// Creates a timing. `work`, if given, is how long the first client holds the lock in every run.
     ///
     /// # Errors
     /// Fails unless the TTL is a whole number of milliseconds from 100 ms to 30 days.
@@ -50,12 +50,12 @@ impl Timing {
         Ok(Timing { ttl, work })
     }
 
-    /// Returns the timing of a system under review. A very short lease gets the faults of the shortest usual one.
+    /// Returns the timing of a system under review. A TTL below [`TTL_RANGE`] is raised to its minimum.
     pub(super) fn of_system(ttl: Span, work: Span) -> Timing {
         Timing { ttl: ttl.max(*TTL_RANGE.start()), work: Some(work) }
     }
 
-    /// Fails if a system's lease, or the work that stands in for it, is too long to compare.
+    /// Fails if `ttl` exceeds [`MAX_TTL`]. For a lock without a lease, the caller derives `ttl` from the work time.
     pub(super) fn check_longest(ttl: Span) -> Result<(), Text> {
         if ttl > MAX_TTL { Err(tr!("its lease or its work is too long; the limit is 30 days")) } else { Ok(()) }
     }
@@ -70,9 +70,10 @@ impl Timing {
         self.work
     }
 
-    /// Returns client A's work time under a failure mode, which is the same for all locks.
+    /// Returns the first client's work time under a failure mode, which is the same for all locks.
     pub fn work_under(self, failure_mode: FailureMode) -> Span {
-        self.work.unwrap_or(if failure_mode.has_long_work() { LONG_WORK } else { SHORT_WORK }.of(self.ttl))
+        let default = if failure_mode.has_long_work() { LONG_WORK } else { SHORT_WORK };
+        self.work.unwrap_or(default.of(self.ttl))
     }
 }
 

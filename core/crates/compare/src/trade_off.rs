@@ -15,6 +15,7 @@ pub fn trade_offs<'a>(
     heading: fn(FailureMode) -> Text,
     verdict: impl Fn(&str, FailureMode) -> Option<&'a CellVerdict>,
 ) -> Vec<Text> {
+    // Lists the failure modes under which `lock` has a worse verdict than `predecessor`, if there are any.
     let regressions = |lock, predecessor| {
         let is_worse = |mode: &&FailureMode| {
             let rank = |name| verdict(name, **mode)?.rank();

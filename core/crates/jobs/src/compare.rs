@@ -1,4 +1,6 @@
 //! Evaluates a matrix of mechanisms and failure modes, with one task per cell.
+//!
+//! A [`Mechanism`] is a lock with a protection at the resource. A cell's *witness* is its worst run.
 
 use locklab_compare::{Cell, CellResult, CellVerdict, FailureMode, Mechanism, Overhead, Protection, Timing};
 use locklab_i18n::Text;
@@ -285,8 +287,8 @@ impl CompareJob {
             self.mechanisms.iter().map(|mechanism| self.empty_row(&mechanism.as_mechanism())).collect();
         let columns = self.failure_modes.len();
         for (index, cell) in shards.iter().flat_map(|shard| &shard.cells) {
-            rows.get_mut(index / columns).ok_or_else(messages::inconsistent_shards)?.cells[index % columns] =
-                cell.clone();
+            let row = rows.get_mut(index / columns).ok_or_else(messages::inconsistent_shards)?;
+            row.cells[index % columns] = cell.clone();
         }
         let stopped = shards.iter().find_map(|shard| shard.stopped);
         let report = CompareReport { faults: self.failure_modes.clone(), rows, stopped };

@@ -68,11 +68,11 @@ impl StoredCounterexample {
     /// Simulates the counterexample as an ordinary run, and describes that run.
     pub fn report(&self, property: Property) -> Result<CounterexampleReport, Error> {
         let (loaded, lock) = self.spec.load()?;
-        let moved = loaded.scenario.clients.iter().filter(|_| self.moves_starts);
+        let moved = if self.moves_starts { &loaded.scenario.clients[..] } else { &[] };
         match loaded.run(&lock, self.spec.resolve_choices(&loaded))?.outcome {
             RunStatus::Checked(run) => Ok(CounterexampleReport {
                 faults: format_faults(&loaded.scenario.faults, &run.history.header),
-                starts: moved.map(|client| (client.name.to_string(), client.starts.since(Time::START))).collect(),
+                starts: moved.iter().map(|it| (it.name.to_string(), it.starts.since(Time::START))).collect(),
                 cost: self.cost,
                 corrupts_data: run.report.corrupting_properties.contains(&property),
                 harmless_because: (property == Property::NoStaleWrite && run.report.corrupting_properties.is_empty())

@@ -1,4 +1,6 @@
 //! The coverage section of a report: the situations, faults and lines of the lock definition that its runs exercised.
+//!
+//! A [`Situation`] is something that a meaningful test should reach, such as contention or a renewal.
 
 use std::collections::BTreeSet;
 
@@ -48,7 +50,7 @@ impl CoverageReport {
         CoverageReport { reached, not_reached, lines_not_run, ..CoverageReport::default() }
     }
 
-    /// Describes one run. Its report lists the faults that did not fire, with the reasons.
+    /// Describes one run. `faults_not_fired` stays empty, because a run's report lists such faults separately.
     pub(super) fn of_run(coverage: &Coverage, history: &History) -> CoverageReport {
         let fault_type =
             |event: &Event| if let EventKind::Fault(fault) = &event.kind { FaultType::of_event(fault) } else { None };

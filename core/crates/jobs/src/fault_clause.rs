@@ -1,4 +1,4 @@
-//! Puts a scenario's fault into the words that a timeline has for it.
+//! Describes a scenario's fault in the same words that a timeline uses for it.
 
 use locklab_explain::fault_wording::{FaultWording, message_fault};
 use locklab_explain::names;
@@ -9,7 +9,7 @@ use locklab_scenario::{FaultKind, MessageDirection};
 /// Returns a clause such as "A is paused for 15s".
 pub fn fault_clause(kind: &FaultKind, header: &Header) -> Text {
     let event = match kind.clone() {
-        // The other end of the message is not known before the run.
+        // A timeline names both ends of the message, but only the client is known before the run.
         FaultKind::Message { client, direction, fault } => {
             let (name, [effect, _]) = (names::client(header, client), message_fault(fault));
             return match direction {

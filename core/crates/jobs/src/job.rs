@@ -65,7 +65,7 @@ pub struct TaskProgress {
 }
 
 impl TaskProgress {
-    /// Creates a step that reports only an amount of work.
+    /// Creates an update that reports only an amount of work.
     pub fn new(work: u64) -> TaskProgress {
         TaskProgress { work, ..TaskProgress::default() }
     }

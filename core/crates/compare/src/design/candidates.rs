@@ -1,4 +1,6 @@
 //! The alternatives that a review shows, and the larger set in which it looks for a recommendation.
+//!
+//! Each is the user's *current* system with some [`DesignChange`]s: another lock, a guard or other settings.
 
 use locklab_history::time::Span;
 use locklab_history::{ClientStep, RenewalMargin};
@@ -27,9 +29,10 @@ pub struct Alternative {
     pub protection: Option<Protection>,
 }
 
-/// The changes that are open to a system.
+/// The changes that can be made to the current system.
 pub(super) struct Options<'a> {
     current: &'a MeasuredSystem,
+    /// The alternatives that the user named.
     listed: &'a [Alternative],
     guards: Vec<Protection>,
     /// The ways to make the lease last: renewal first, and then a longer TTL.
@@ -39,6 +42,7 @@ pub(super) struct Options<'a> {
 impl<'a> Options<'a> {
     pub fn new(current: &'a MeasuredSystem, listed: &'a [Alternative]) -> Options<'a> {
         let mut guards = current.system.possible_guards();
+        // A guard that the user names is possible too, unless the file has its own list.
         if current.system.scenario.resource.possible_guards.is_none() {
             guards.extend(listed.iter().filter_map(|alternative| alternative.protection));
         }
@@ -82,6 +86,7 @@ impl<'a> Options<'a> {
         let row_lock = (system.scenario.resource.stored_in == ResourceStore::Database).then_some(ROW_LOCK);
         let locks = listed.chain(renewed_lock(self.current)).chain(row_lock.into_iter().chain(OTHER_LOCKS).map(lock));
 
+        // Each step adds variants of the systems so far.
         let mut all = vec![system.clone()];
         all.extend(locks.map(|change| system.with([&change])));
         all.extend(all.iter().flat_map(|system| self.guarded(system)).collect::<Vec<System>>());
@@ -118,7 +123,7 @@ impl System {
         let resource = &self.scenario.resource;
         match &resource.possible_guards {
             Some(guards) => guards.iter().copied().map(Protection::from).collect(),
-            // A third party has no guard.
+            // The clients only call a third party, to which no guard can be added.
             None if !self.has_step(ClientStep::Write) && !self.has_step(ClientStep::Atomic) => Vec::new(),
             None if resource.stored_in == ResourceStore::Redis => vec![Protection::Script],
             None if self.is_job() => vec![Protection::UniqueKey, Protection::Version, Protection::Fencing],
@@ -131,31 +136,38 @@ fn lock(name: &str) -> DesignChange {
     DesignChange::Lock(Box::new(locklab_locks::lookup(name).expect("a built-in lock").clone()))
 }
 
+/// Returns each of `systems` with each one of `changes`.
 fn with_each(systems: &[System], changes: &[DesignChange]) -> Vec<System> {
     systems.iter().flat_map(|system| changes.iter().map(|change| system.with([change]))).collect()
 }
 
-/// Finds, by trying, a parameter without which a watchdog keeps a lease that is too short.
+/// If the lease is too short, looks for a lock parameter whose removal turns on the watchdog.
 fn renewal(current: &MeasuredSystem) -> Option<DesignChange> {
-    let parameters = current.system.scenario.lock.extra.keys().filter(|_| current.is_lease_too_short());
+    if !current.is_lease_too_short() {
+        return None;
+    }
+    let parameters = current.system.scenario.lock.extra.keys();
     parameters.cloned().map(DesignChange::Renewal).find(|change| renews(&current.system, change))
 }
 
-/// Finds, by trying, a variant of the same library that renews a lease that is too short. The registry names a variant
+/// If the lease is too short, looks for a variant of the same library that renews it. The registry names a variant
 /// after its library, as in `shedlock-keep-alive`.
 fn renewed_lock(current: &MeasuredSystem) -> Option<DesignChange> {
+    if !current.is_lease_too_short() {
+        return None;
+    }
     let prefix = format!("{}-", current.system.lock.name);
     let variants = locklab_locks::all_specs().iter().filter(|lock| lock.name.starts_with(&prefix));
-    let mut changes = variants.filter(|_| current.is_lease_too_short()).map(|variant| lock(&variant.name));
-    changes.find(|change| renews(&current.system, change))
+    variants.map(|variant| lock(&variant.name)).find(|change| renews(&current.system, change))
 }
 
 fn renews(system: &System, change: &DesignChange) -> bool {
-    let margins = MeasuredSystem::new(system.with([change])).ok().and_then(|subject| subject.margins);
+    let margins = MeasuredSystem::new(system.with([change])).ok().and_then(|measured| measured.margins);
     margins.is_some_and(|margins| margins.renewal != RenewalMargin::Absent)
 }
 
-/// Returns a TTL of twice the critical section and the longest expected fault, in round figures, if that is longer.
+/// Proposes a TTL of 2 × (critical section + longest fault in the scenario), if that exceeds the current TTL. It is
+/// rounded up to whole hours, minutes, tens of seconds or seconds, depending on its size.
 fn longer_ttl(current: &MeasuredSystem) -> Option<DesignChange> {
     let system = &current.system;
     let lost_time = |Fault { kind, .. }: &Fault| match kind {

@@ -1,4 +1,4 @@
-//! Moves a scenario to the servers of another lock. A fault on a server follows that server's role.
+//! Moves a scenario to the servers of another lock, for example from Sentinel to etcd, and translates its faults.
 //!
 //! | In the file | On other servers |
 //! | --- | --- |
@@ -19,11 +19,11 @@ use super::System;
 /// The time in which a consensus store elects a new leader: etcd's default election timeout.
 const ELECTION: Span = Span::from_secs(1);
 
-/// The correspondence between two sets of servers.
-struct Roles {
+/// Translates machines and faults from the old servers to the new. Its methods return `None` if there is no equivalent.
+struct ServerMap {
     /// The old server that becomes the first of the new ones.
     primary: NodeId,
-    /// Whether it was the only server that granted the lock.
+    /// Whether `primary` was the only server that granted the lock.
     was_alone: bool,
     /// The new servers, or `None` if there are none.
     target: Option<Topology>,
@@ -41,25 +41,26 @@ pub(super) fn servers(old: &System, new: &mut System) {
     if target.as_ref().is_some_and(Topology::is_redis) && source.is_redis() {
         new.scenario.servers.persistence = old.scenario.servers.persistence;
     }
-    let roles = Roles { primary: primary(old), was_alone: !matches!(source, Topology::Independent { .. }), target };
+    let map = ServerMap { primary: primary(old), was_alone: !matches!(source, Topology::Independent { .. }), target };
 
     let clocks = old.scenario.servers.clocks.iter();
-    let clocks = clocks.filter_map(|(machine, offset, drift)| Some((roles.machine(*machine)?, *offset, *drift)));
+    let clocks = clocks.filter_map(|(machine, offset, drift)| Some((map.machine(*machine)?, *offset, *drift)));
     new.scenario.servers.clocks = clocks.collect();
     let links = old.scenario.network.links.iter();
-    let links = links.filter_map(|(from, to, link)| Some((roles.machine(*from)?, roles.machine(*to)?, *link)));
+    let links = links.filter_map(|(from, to, link)| Some((map.machine(*from)?, map.machine(*to)?, *link)));
     new.scenario.network.links = links.collect();
 
     new.scenario.faults.clear();
     for (index, fault) in old.scenario.faults.iter().enumerate() {
-        match roles.fault(fault) {
+        match map.fault(fault) {
             Some(faults) => new.scenario.faults.extend(faults),
             None => new.dropped_faults.push(index),
         }
     }
 }
 
-/// Returns the lock that a client without lock steps gets: that of its cell if each cell has one, or else the first.
+/// Returns the lock for a client that had none. If the scenario has one key for each value (cell) of the resource, it
+/// is the key of the client's value. Otherwise it is the first key.
 pub(super) fn lock_of(client: &ClientSettings, scenario: &Scenario) -> Vec<(LockId, Mode)> {
     let has_lock_per_cell = scenario.lock.keys.len() == scenario.resource.cells.len();
     vec![(LockId(if has_lock_per_cell { client.cell.0 } else { 0 }), Mode::Exclusive)]
@@ -75,7 +76,7 @@ fn suits(topology: &Topology, system: &System) -> bool {
     }
 }
 
-/// Returns the server that stands for "the lock server".
+/// Returns the master of the lock's key or, among independent nodes, the first one that a fault names.
 fn primary(system: &System) -> NodeId {
     let topology = system.topology();
     if !matches!(topology, Topology::Independent { .. }) {
@@ -86,7 +87,7 @@ fn primary(system: &System) -> NodeId {
     first.unwrap_or(NodeId(0))
 }
 
-impl Roles {
+impl ServerMap {
     fn node(&self, node: NodeId) -> Option<NodeId> {
         (node == self.primary && self.target.is_some()).then_some(NodeId(0))
     }
@@ -98,7 +99,7 @@ impl Roles {
         }
     }
 
-    /// Returns the new machines for one that a client is cut off from.
+    /// Translates one end of a partition. A single lock server becomes all the nodes of a quorum.
     fn peers(&self, machine: Machine) -> Option<Vec<Machine>> {
         let peer = self.machine(machine)?;
         Some(match (&self.target, peer) {
@@ -135,7 +136,9 @@ impl Roles {
                 if self.target.as_ref().is_some_and(Topology::is_consensus) {
                     *restart = Some(ELECTION);
                 }
-                *data_kept = data_kept.filter(|_| is_redis);
+                if !is_redis {
+                    *data_kept = None;
+                }
             }
             FaultKind::Partition { from, to, duration } => {
                 let partition = |(from, to)| FaultKind::Partition { from, to, duration: *duration };
@@ -152,7 +155,7 @@ impl Roles {
             FaultKind::RefuseWrites { node, .. }
             | FaultKind::Evict { node, .. }
             | FaultKind::FlushScripts { node }
-            | FaultKind::Operator { node, .. } => *node = self.node(*node).filter(|_| is_redis)?,
+            | FaultKind::Operator { node, .. } => *node = if is_redis { self.node(*node)? } else { return None },
         }
         Some(vec![kind])
     }

@@ -1,4 +1,4 @@
-//! The changes that turn a system into an alternative.
+//! The changes that turn the [`System`] in a scenario file into an alternative design, such as a longer TTL.
 
 use locklab_history::time::Span;
 use locklab_history::{ClientStep, Guard};
@@ -12,7 +12,7 @@ use crate::Protection;
 /// One difference from the system in the file.
 #[derive(Clone, Debug)]
 pub enum DesignChange {
-    /// Clients look again under the lock, and skip a job that is done.
+    /// Clients check under the lock whether the job is already done, and skip it if so.
     SkipIfDone,
     /// The lock parameter of this name is removed, which lets the watchdog renew the lease.
     Renewal(String),
@@ -26,7 +26,7 @@ pub enum DesignChange {
     Lock(Box<LockSpec>),
 }
 
-/// How much a change asks of a team, from least to most.
+/// The effort that a change takes, from least to most.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum ChangeSize {
@@ -66,7 +66,7 @@ impl DesignChange {
 }
 
 impl System {
-    /// Returns the system with each of `changes` that makes a difference. A change of the lock must come first.
+    /// Applies `changes` to a copy, and records those that had an effect. A change of the lock must come first.
     pub fn with<'c>(&self, changes: impl IntoIterator<Item = &'c DesignChange>) -> System {
         let mut system = self.clone();
         for change in changes {
@@ -138,12 +138,13 @@ impl System {
         if scenario.resource.guard == Some(Guard::Fencing) && !lock.guarantees.fencing {
             scenario.resource.guard = Some(Guard::None);
         }
-        // The scenario's TTL now says what these options did, and not every lock has them.
+        // Not every lock accepts a TTL in its `lock` step. `old.ttl()` has already taken those TTLs into account.
         for step in scenario.clients.iter_mut().flat_map(|client| &mut client.steps) {
             if let ClientStep::Lock { ttl, .. } = step {
                 *ttl = None;
             }
         }
+        // If the system had no lock, wrap the steps of its clients in `lock` and `unlock`.
         if old.lock.is_no_op() {
             let unlocked = scenario.clients.iter_mut().filter(|client| client.steps.iter().all(|s| s.slot().is_none()));
             for client in unlocked {
@@ -153,7 +154,7 @@ impl System {
         }
         self.lock = lock.clone();
         carry_over::servers(&old, self);
-        // Data in the lock's Redis stays where it is, on what is now a server of its own.
+        // If the lock leaves the Redis that also holds the data, that Redis becomes a separate data server.
         if self.scenario.resource.stored_in == ResourceStore::Redis && !self.topology().is_one_redis() {
             self.scenario.resource.stored_in = ResourceStore::Separate;
         }

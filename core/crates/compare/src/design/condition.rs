@@ -1,4 +1,7 @@
-//! The conditions under which a system is tested, and their evaluation.
+//! The conditions under which a design review tests a system, and their evaluation.
+//!
+//! Most runs use a [`Pairing`] of two clients: the *holder* suffers the fault, and the *rival* competes for the lock.
+//! A [`Baseline`] is a fault-free run of such a pair, into which the faults are then injected.
 
 use locklab_history::MessageFault;
 use locklab_history::time::Span;
@@ -43,13 +46,13 @@ pub enum Condition {
     NoFault,
     /// The scenario exactly as written.
     AsWritten,
-    /// The scenario's faults, at every moment and against the worst rival.
+    /// The scenario's faults, at every moment and with the worst start times of the rival.
     WorstMoment,
-    /// A fault of any size, at every moment and against the worst rival.
+    /// A failure mode, with several durations, at every moment and with the worst start times of the rival.
     Mode(FailureMode),
 }
 
-/// The result of one system under one condition.
+/// The result of one system under one condition, also called a finding.
 #[derive(Clone, Debug)]
 pub struct ConditionResult {
     /// The condition.
@@ -60,7 +63,7 @@ pub struct ConditionResult {
     pub worst_run: Option<Scenario>,
 }
 
-/// The runs of a finding.
+/// The runs of one system under one condition: their counts, and the worst so far.
 #[derive(Default)]
 struct Runs {
     tally: Tally,
@@ -99,15 +102,15 @@ impl MeasuredSystem {
     pub fn evaluate(&self, condition: Condition) -> ConditionResult {
         let mut runs = Runs::default();
         let result = self.run(condition, &mut runs).and_then(|()| runs.tally.finish());
-        let worst_run = runs.worst.filter(|_| result.is_ok()).map(|(_, scenario)| scenario);
+        let worst_run = if result.is_ok() { runs.worst.map(|(_, scenario)| scenario) } else { None };
         // A command that is not modelled leaves the result open.
         let unknown = |error: NotApplicable| CellResult { undecided: Some(error.reason), ..CellResult::default() };
         let result = result.or_else(CellResult::without_runs).unwrap_or_else(unknown);
         ConditionResult { condition, result, worst_run }
     }
 
-    /// Attacks a margin: returns whether a fault of this size, at any moment, lets no second client in and does no
-    /// damage.
+    /// Checks a margin by simulation. Returns whether a fault of this size, injected at any moment, neither corrupts
+    /// the data nor lets two clients into the critical section.
     pub fn survives(&self, mode: FailureMode, size: Span) -> bool {
         let mut runs = Runs::default();
         let result = self.baselines(&self.pairings, mode).and_then(|baselines| {
@@ -123,11 +126,13 @@ impl MeasuredSystem {
         match condition {
             Condition::NoFault => {
                 self.run_as_written(Scenario { faults: Vec::new(), ..scenario.clone() }, runs)?;
+                // `LongWork` injects nothing, and a pairing keeps the scenario's work time.
                 for baseline in self.baselines(&self.pairings, FailureMode::LongWork)? {
                     runs.add(baseline.outcome(), 0, || baseline.scenario.clone());
                 }
                 Ok(())
             }
+            // The file has faults, but none of them applies to the servers of this alternative.
             Condition::AsWritten | Condition::WorstMoment if scenario.faults.is_empty() => {
                 Err(Rejection::Inapplicable(Inapplicable::NoSuchServer))
             }
@@ -150,8 +155,10 @@ impl MeasuredSystem {
     fn inject(&self, mode: FailureMode, runs: &mut Runs) -> Result<(), Rejection> {
         let baselines = self.baselines(&self.pairings, mode)?;
         let injections: Vec<_> = baselines.iter().map(Baseline::injections).collect();
-        if injections.iter().all(Result::is_err) {
-            return injections[0].clone().map(drop).map_err(Rejection::Inapplicable);
+        if injections.iter().all(Result::is_err)
+            && let Err(reason) = &injections[0]
+        {
+            return Err(Rejection::Inapplicable(reason.clone()));
         }
         baselines
             .iter()
@@ -159,6 +166,7 @@ impl MeasuredSystem {
             .try_for_each(|(baseline, faults)| runs.inject(baseline, faults.unwrap_or_default()))
     }
 
+    /// Injects the scenario's own faults at every moment.
     fn inject_expected(&self, runs: &mut Runs) -> Result<(), Rejection> {
         let (sets, time) = (self.system.expected_fault_sets(), self.system.fault_time());
         let pairings: Vec<Pairing> = self.pairings.iter().map(|pairing| pairing.with_time_for(time)).collect();
@@ -188,15 +196,15 @@ fn expects_duplicates(scenario: &Scenario) -> bool {
 }
 
 impl Runs {
-    /// Runs a baseline with each of `injections`, and again with the rival that is worst for that run.
+    /// Runs a baseline with each of `injections`, and again if the faults call for a later start of the rival.
     fn inject(&mut self, baseline: &Baseline, mut injections: Vec<Vec<Fault>>) -> Result<(), Rejection> {
         // The first run that corrupts data becomes the example, and a fault during the work is the easiest to read.
         injections.sort_by_key(|faults| !faults.iter().any(follows_read));
         for faults in injections {
             let outcome = baseline.run(&faults)?;
-            let aimed = baseline.aimed_at(&outcome);
+            let rescheduled = baseline.with_later_rival(&outcome);
             self.add(outcome, faults.len(), || Scenario { faults: faults.clone(), ..baseline.scenario.clone() });
-            if let Some(mut scenario) = aimed {
+            if let Some(mut scenario) = rescheduled {
                 scenario.faults = faults;
                 self.add(baseline.run_rescheduled(&scenario)?, scenario.faults.len(), || scenario);
             }
@@ -204,12 +212,14 @@ impl Runs {
         Ok(())
     }
 
-    /// Counts a run with this many faults. Keeps the first that corrupts data, or else the one that says most.
+    /// Counts a run with this many faults, and keeps the worst. That is the first run that corrupts data. Other runs
+    /// rank by severity, then by whether a write was rejected, then by the longest wait.
     fn add(&mut self, outcome: RunOutcome, faults: usize, scenario: impl FnOnce() -> Scenario) {
         let rank = |run: &RunOutcome| (run.severity, run.rejected, run.longest_wait);
         let is_worse =
             |(worst, _): &(RunOutcome, Scenario)| worst.severity != Severity::Corrupted && rank(&outcome) > rank(worst);
-        if self.tally.add(&outcome, faults) && self.worst.as_ref().is_none_or(is_worse) {
+        let is_counted = self.tally.add(&outcome, faults);
+        if is_counted && self.worst.as_ref().is_none_or(is_worse) {
             self.worst = Some((outcome, scenario()));
         }
     }

@@ -1,4 +1,7 @@
-//! The faults that a scenario's author expects, taken out of their script so that they can strike at any moment.
+//! The *expected* faults of a design review: those in the user's scenario file.
+//!
+//! The review discards their triggers, and injects them at every moment into runs of two clients: the holder
+//! ([`FAULTY_CLIENT`]) and a rival ([`HEALTHY_CLIENT`]).
 
 use locklab_history::time::Span;
 use locklab_history::wire::ClientId;
@@ -34,13 +37,13 @@ impl System {
     }
 
     /// Returns the sets of faults to inject: each group that the scenario injects together, and all of them at once.
-    /// They all hit the holder. A wrong clock can also do harm at the rival.
+    /// These target the holder. Each clock jump is also tried alone on the rival.
     pub(super) fn expected_fault_sets(&self) -> Vec<Vec<FaultKind>> {
         let faults = &self.scenario.faults;
         let groups = faults.chunk_by(|left, right| left.at == right.at).chain([&faults[..]]);
-        let mut sets: Vec<Vec<FaultKind>> = groups.map(|group| at_once(group, FAULTY_CLIENT)).collect();
+        let mut sets: Vec<Vec<FaultKind>> = groups.map(|group| retarget(group, FAULTY_CLIENT)).collect();
         let clocks = faults.iter().filter(|fault| matches!(fault.kind, FaultKind::ClockJump { .. }));
-        sets.extend(clocks.map(|fault| at_once(std::slice::from_ref(fault), HEALTHY_CLIENT)));
+        sets.extend(clocks.map(|fault| retarget(std::slice::from_ref(fault), HEALTHY_CLIENT)));
         let mut distinct = Vec::new();
         for set in sets {
             if !distinct.contains(&set) {
@@ -50,7 +53,8 @@ impl System {
         distinct
     }
 
-    /// Returns the failure modes whose workloads suit the faults.
+    /// Returns the failure modes whose workloads (start times and timeouts) to use with these faults. `DropReply` adds
+    /// a request timeout, `Failover` leaves time for an automatic failover, and `CrashServer` is the default.
     pub(super) fn expected_workloads(&self) -> Vec<FailureMode> {
         let can_hang = |kind: &FaultKind| {
             matches!(kind, FaultKind::Message { fault: MessageFault::Lost, .. } | FaultKind::SilentPartition { .. })
@@ -65,8 +69,8 @@ impl System {
     }
 }
 
-/// Returns the faults with `client` as the only client that they name. Nothing can happen to what has crashed.
-fn at_once(faults: &[Fault], client: ClientId) -> Vec<FaultKind> {
+/// Redirects the client faults to `client`. Drops duplicates, and faults whose target an earlier fault has crashed.
+fn retarget(faults: &[Fault], client: ClientId) -> Vec<FaultKind> {
     let mut kinds: Vec<FaultKind> = Vec::new();
     for kind in faults.iter().map(|fault| fault.kind.with_client(client)) {
         if !kinds.iter().any(|earlier| *earlier == kind || (earlier.is_crash() && earlier.target() == kind.target())) {

@@ -6,12 +6,12 @@
 //! unchanged.
 //!
 //! ```text
-//! scenario -> System -> Subject -> a Finding for each Condition -> Standard -> Decision
-//!               |                                                     ^
-//!               +-> candidates, smallest change first ----------------+
+//! scenario -> System -> MeasuredSystem -> a ConditionResult for each Condition -> Standard -> Decision
+//!               |                                                                    ^
+//!               +-> candidates, smallest change first -------------------------------+
 //! ```
 //!
-//! A [`Review`] says which conditions to evaluate next. `locklab_jobs::design::DesignJob` runs it and words the result.
+//! A [`Review`] says which conditions to evaluate next. `locklab_jobs::design::DesignJob` runs it and reports on it.
 
 mod candidates;
 pub use candidates::Alternative;

@@ -3,7 +3,8 @@
 //! A scenario shows one arrival time for each client, and a verdict must not depend on that. So each kind of writer is
 //! paired with each kind that it competes with, including its own. One is the *holder*, which suffers the faults. The
 //! other is the *rival*, which stands for every other request: it tries again after a refusal, and arrives early, at
-//! the same instant, and just before the holder's update lands.
+//! the same instant, and just before the holder's update lands. A *stagger* is the time from the holder's start to
+//! the rival's, and each [`Variant`] of the workload has its own.
 
 use locklab_history::time::{Span, Time};
 use locklab_history::{ClientStep, EventKind, Guard, History, Operation, ResourceKind};
@@ -13,7 +14,7 @@ use locklab_simulator::planner::Fraction;
 use locklab_worker::Reaction;
 
 use super::System;
-use super::role::{Role, cast, free_name};
+use super::role::{Role, free_name, scenario_with};
 use super::system::work;
 use crate::baseline::Baseline;
 use crate::outcome::{FAULTY_CLIENT, Goal, HEALTHY_CLIENT, RunOutcome, Severity};
@@ -23,7 +24,7 @@ use crate::timing::RETRY_DELAY;
 use crate::workload::FIRST_START;
 use crate::{FailureMode, Timing};
 
-/// The time by which the rival's read precedes the event that it aims at.
+/// The time by which the rival's read precedes the holder's update or release.
 const HEAD_START: Span = Span::from_millis(1);
 
 /// The time, in TTLs, that a run allows for the longest fault and for the lease that it may leave behind.
@@ -32,7 +33,7 @@ const TIME_FOR_FAULTS: Fraction = Fraction::times(8);
 /// The request timeout, in TTLs, of clients that have none. It outlasts the lease, which is the worse case.
 const ASSUMED_TIMEOUT: Fraction = Fraction::times(2);
 
-/// The least such timeout, so that it cannot be mistaken for a usual latency.
+/// The minimum of that timeout, which keeps it well above normal latency.
 const LEAST_ASSUMED_TIMEOUT: Span = Span::from_secs(1);
 
 /// The time from the moment that a master counts as failed until its replica surely serves clients.
@@ -55,7 +56,7 @@ pub(crate) struct Pairing {
     holder_update: Span,
     /// The time from the rival's start to the read on which it bases its update, if the lock is free.
     rival_read: Span,
-    /// The time for faults that are not sized by the TTL.
+    /// Time added to a run for the scenario's own faults, whose durations do not depend on the TTL.
     extra_time: Span,
 }
 
@@ -63,11 +64,12 @@ impl Pairing {
     /// Pairs two roles. `alone` has the history of each without the other, and `ttl` is the scale of the faults.
     pub(super) fn new(system: &System, roles: [&Role; 2], alone: [&History; 2], ttl: Span) -> Pairing {
         let [holder_effects, rival_effects] = alone.map(effects);
+        // The rival's read is the request before its first update, or the update itself if nothing precedes it.
         let first_update = rival_effects.iter().position(|(_, operation)| *operation != Operation::Read);
         let rival_read = rival_effects.get(first_update.unwrap_or(0).saturating_sub(1));
         let holder_update = holder_effects.iter().rfind(|(_, operation)| *operation != Operation::Read);
         Pairing {
-            scenario: cast(system, &roles),
+            scenario: scenario_with(system, &roles),
             timing: Timing::of_system(ttl, work(&roles[0].client)),
             goal: Goal::AnyUpdate,
             extra_time: Span::ZERO,
@@ -92,6 +94,7 @@ impl Pairing {
             return pairing;
         }
         rival.on_acquire_failure = Reaction::Retry;
+        // If only one update can or should succeed, the goal stays `AnyUpdate`.
         if !is_needed_once {
             pairing.goal = Goal::RivalUpdate;
             if matches!(resource.guard, Some(Guard::Version | Guard::Timestamp)) {
@@ -101,13 +104,12 @@ impl Pairing {
         pairing
     }
 
-    /// Returns the time from the holder's start at which the rival must start to read just before `event`, which is
-    /// also measured from the holder's start.
+    /// Returns the stagger at which the rival reads just before `event`, a time since the holder's start.
     fn stagger_before(&self, event: Span) -> Span {
         event - self.rival_read - HEAD_START
     }
 
-    /// Returns the time from the holder's start to that of a rival that reads just before the holder's update.
+    /// Returns the stagger at which the rival reads just before the holder's update.
     fn late_stagger(&self) -> Span {
         self.stagger_before(self.holder_update)
     }
@@ -122,6 +124,7 @@ impl Pairing {
         // Starting together matters if the clients can split a quorum's vote, and the fault then takes a vote away.
         let is_quorum = matches!(self.scenario.topology_for(setup.lock()), Topology::Independent { nodes: 2.. });
         let mut staggers = match failure_mode {
+            // The rival never starts, so only the duplicate can cause a second update.
             Duplicate => vec![self.time_limit()],
             DelayRelease => vec![soon.stagger],
             LongWork => vec![soon.stagger, self.late_stagger(), Span::ZERO],
@@ -159,6 +162,7 @@ impl Pairing {
         let mut scenario = self.scenario.clone();
         let ttl = self.timing.ttl();
         let start = Time::START + setup.first_start();
+        // Before a failover, the holder connects at the usual time and then idles.
         if setup.first_start() > FIRST_START {
             let holder = &mut scenario.clients[usize::from(FAULTY_CLIENT.0)];
             holder.steps.insert(0, ClientStep::Work(setup.first_start() - FIRST_START));
@@ -179,6 +183,7 @@ impl Pairing {
         if let Some(timeout) = timeout {
             add_timeout(&mut scenario, setup.lock(), timeout);
         }
+        // Limit how often the rival polls, so that a long run stays within the step limit.
         let least_retry = RETRY_DELAY.of(ttl).max(Span::from_millis(self.time_limit().as_millis() / MAX_ATTEMPTS));
         scenario.lock.retry = scenario.lock.retry.max(least_retry).min(MAX_TIMEOUT);
         scenario.lock.backoff = Span::ZERO;
@@ -190,15 +195,16 @@ impl Pairing {
 }
 
 impl Baseline<'_> {
-    /// Returns the scenario with a rival that arrives at the worst moment for a run, if the fault has moved that
-    /// moment: just before the holder's update lands or, if its release is late, just before that does.
-    pub(super) fn aimed_at(&self, run: &RunOutcome) -> Option<Scenario> {
+    /// If the fault in `run` delayed the holder's update, returns the scenario with a rival that starts late enough to
+    /// read just before that update. For `DelayRelease`, the holder's release takes the place of its update.
+    pub(super) fn with_later_rival(&self, run: &RunOutcome) -> Option<Scenario> {
         let Load::System(pairing) = self.setup.load else { return None };
         let is_release = self.setup.cell.failure_mode == FailureMode::DelayRelease;
         let moment = if is_release { run.last_release } else { run.last_update }?;
         let start = Time::START + self.setup.first_start();
         let stagger = pairing.stagger_before(moment.since(start));
         let is_first_variant = self.variant == self.setup.variants()[0];
+        // Rerunning one variant is enough, and only if no damage was done yet and no variant starts this late.
         if !is_first_variant || run.severity == Severity::Corrupted || stagger <= pairing.late_stagger() {
             return None;
         }
@@ -211,7 +217,7 @@ impl Baseline<'_> {
     }
 }
 
-/// Gives the clients a request timeout. A Redis client keeps its own read timeout, which that would replace.
+/// Gives the clients a request timeout, but keeps a Redis client's own read timeout, which it would otherwise replace.
 fn add_timeout(scenario: &mut Scenario, lock: &LockSpec, timeout: Span) {
     let read_timeout = scenario.lock.connection_policy(lock).read_timeout;
     scenario.lock.timeout = Some(timeout);

@@ -1,10 +1,17 @@
-//! The course of a review: which system to test next, and which one to recommend.
+//! Drives a design review: which system to test next, and which one to recommend.
+//!
+//! An *entry* is the user's current system or an alternative to it. A *finding* is the result of one entry under one
+//! [`Condition`]. The entries that the report shows are tested in full. The other *candidates* are tested one by one,
+//! smallest change first, until one meets the [`Standard`].
 
 use locklab_i18n::Text;
 
 use super::candidates::Options;
 use super::{Alternative, Condition, ConditionResult, MeasuredSystem, Standard, System};
 use crate::FailureMode;
+
+/// The index of the user's own system among the entries.
+const CURRENT: usize = 0;
 
 /// A review in progress. Evaluate its [tasks](Review::next_tasks) and record the findings until there are no more.
 #[derive(Debug)]
@@ -13,9 +20,9 @@ pub struct Review {
     pub conditions: Vec<Condition>,
     /// The current system first, then the alternatives to show, and then the other candidates.
     pub entries: Vec<ReviewedSystem>,
-    /// The number of entries that are tested in full whatever their results.
+    /// The number of leading entries that the report shows, which are tested in full whatever their results.
     shown: usize,
-    /// The entries that may be recommended, smallest change first.
+    /// The indexes of the entries that may be recommended, smallest change first.
     candidates: Vec<usize>,
 }
 
@@ -24,8 +31,8 @@ pub struct Review {
 pub struct ReviewedSystem {
     /// The system.
     pub system: System,
-    /// The prepared system or the reason that it cannot run, once that was needed.
-    pub subject: Option<Result<MeasuredSystem, Text>>,
+    /// The prepared system, or the reason that it cannot run. `None` until the system is first tested.
+    pub measured: Option<Result<MeasuredSystem, Text>>,
     /// The findings, in the order of [`Review::conditions`].
     pub findings: Vec<ConditionResult>,
 }
@@ -50,17 +57,19 @@ pub enum Decision {
 
 /// The state of the search for a recommendation.
 enum Search {
+    /// The entry with this index needs more findings.
     Needs(usize),
     Done(Decision),
 }
 
 impl Review {
-    /// Plans the review of a system. Without `listed` alternatives, it shows the usual ones.
+    /// Plans the review of a system. If the user `listed` no alternatives, it shows the default ones.
     pub fn new(current: MeasuredSystem, listed: &[Alternative]) -> Review {
         let options = Options::new(&current, listed);
         let (shown, all) = (options.shown(), options.all());
         let conditions = Condition::all(&current.system.scenario);
-        let first = ReviewedSystem { system: current.system.clone(), subject: Some(Ok(current)), findings: Vec::new() };
+        let system = current.system.clone();
+        let first = ReviewedSystem { system, measured: Some(Ok(current)), findings: Vec::new() };
         let mut review = Review { conditions, entries: vec![first], shown: 0, candidates: Vec::new() };
         for system in shown {
             review.add(system);
@@ -78,7 +87,7 @@ impl Review {
         }
         while let Search::Needs(entry) = self.search() {
             let mut tasks = self.open_tasks(entry);
-            // Most candidates fail in the first stages, which saves the rest.
+            // Test one stage at a time. Most candidates fail in an early stage, and then skip the later ones.
             let first_stage = tasks.iter().map(|task| stage(task.condition)).min();
             tasks.retain(|task| Some(stage(task.condition)) == first_stage);
             if !tasks.is_empty() {
@@ -114,23 +123,23 @@ impl Review {
     pub fn reported(&self) -> Vec<usize> {
         let recommended = match self.decision() {
             Some(Decision::Recommend(entry, _)) => entry,
-            _ => 0,
+            _ => CURRENT,
         };
-        let mut reported = vec![0];
-        reported.extend((recommended > 0).then_some(recommended));
+        let mut reported = vec![CURRENT];
+        reported.extend((recommended != CURRENT).then_some(recommended));
         reported.extend((1..self.shown).filter(|entry| *entry != recommended));
         reported
     }
 
     /// Returns the standards that apply, strictest first.
     pub fn standards(&self) -> &'static [Standard] {
-        Standard::for_cost(self.entries[0].system.scenario.resource.duplicate)
+        Standard::for_cost(self.entries[CURRENT].system.scenario.resource.duplicate)
     }
 
     /// Adds a system unless it is known, and returns its index.
     fn add(&mut self, system: System) -> usize {
         self.entries.iter().position(|entry| entry.system.scenario == system.scenario).unwrap_or_else(|| {
-            self.entries.push(ReviewedSystem { system, subject: None, findings: Vec::new() });
+            self.entries.push(ReviewedSystem { system, measured: None, findings: Vec::new() });
             self.entries.len() - 1
         })
     }
@@ -138,13 +147,14 @@ impl Review {
     /// Prepares an entry, and returns the conditions under which it has not been tested.
     fn open_tasks(&mut self, index: usize) -> Vec<Task> {
         let entry = &mut self.entries[index];
-        if entry.subject.get_or_insert_with(|| MeasuredSystem::new(entry.system.clone())).is_err() {
+        if entry.measured.get_or_insert_with(|| MeasuredSystem::new(entry.system.clone())).is_err() {
             return Vec::new();
         }
         let open = self.conditions.iter().filter(|condition| entry.finding(**condition).is_none());
         open.map(|condition| Task { entry: index, condition: *condition }).collect()
     }
 
+    /// Looks for the first candidate that meets the strictest standard, and then tries the weaker standards.
     fn search(&self) -> Search {
         for &standard in self.standards() {
             for &index in &self.candidates {
@@ -158,8 +168,8 @@ impl Review {
                 if entry.meets(standard) {
                     return Search::Done(Decision::Recommend(index, standard));
                 }
-                // A doubt about the current system is no reason to change it.
-                if index == 0 {
+                // The entry neither meets nor breaks the standard. That is no reason to replace the current system.
+                if index == CURRENT {
                     return Search::Done(Decision::Undecided);
                 }
             }
@@ -171,7 +181,7 @@ impl Review {
 impl ReviewedSystem {
     /// Returns the prepared system, if it can run.
     pub fn runnable(&self) -> Option<&MeasuredSystem> {
-        self.subject.as_ref()?.as_ref().ok()
+        self.measured.as_ref()?.as_ref().ok()
     }
 
     /// Returns the finding under a condition, if there is one yet.
@@ -190,11 +200,11 @@ impl ReviewedSystem {
     }
 
     fn is_unsupported(&self) -> bool {
-        matches!(self.subject, Some(Err(_)))
+        matches!(self.measured, Some(Err(_)))
     }
 }
 
-/// Returns the stage of a candidate's test to which a condition belongs.
+/// Orders the conditions for testing a candidate. Those that are cheap or likely to fail have the lowest numbers.
 fn stage(condition: Condition) -> u8 {
     match condition {
         Condition::NoFault | Condition::AsWritten => 0,

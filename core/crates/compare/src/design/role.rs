@@ -1,4 +1,7 @@
-//! The kinds of client that update a system's data, and the scenarios in which they act.
+//! Groups the clients that update a system's data into roles, and builds scenarios with only one or two of them.
+//!
+//! Ten buyers and one refund job are two roles. A review tests roles in pairs: the *holder* suffers the faults, and the
+//! *rival* competes with it. In this file, a *cell* is one value of the resource, such as one order.
 
 use std::cmp::Reverse;
 use std::sync::Arc;
@@ -12,18 +15,19 @@ use super::System;
 use super::system::{active_steps, work};
 use crate::workload::FIRST_START;
 
-/// A kind of writer: a client of the scenario, run once and in a process of its own.
+/// A kind of writer, represented by one client of the scenario, which runs once and in a process of its own.
 #[derive(Clone, Debug)]
 pub(super) struct Role {
     id: ClientId,
     pub client: ClientSettings,
-    /// Whether the scenario gives this client a clock or a link of its own, so that no other can stand for it.
+    /// Whether the scenario gives this client a clock or a link of its own, which makes it a role by itself.
     is_singled_out: bool,
-    /// The name of another client of this kind, if there is one.
-    twin: Option<Arc<str>>,
+    /// The name of another client with this role, if there is one. It names the rival if the role meets itself.
+    second_name: Option<Arc<str>>,
 }
 
-/// Returns the kinds of writer. Of clients that differ only in their times, the one that works longest stands for all.
+/// Returns the kinds of writer. Clients with equal [`Role::grouping_key`]s share a role, and the one that works
+/// longest represents it.
 pub(super) fn roles(system: &System) -> Vec<Role> {
     let mut roles: Vec<Role> = Vec::new();
     for (id, client) in (0..).map(ClientId).zip(&system.scenario.clients) {
@@ -31,18 +35,19 @@ pub(super) fn roles(system: &System) -> Vec<Role> {
             continue;
         }
         let role = Role::new(id, &system.scenario);
-        match roles.iter_mut().find(|known| known.shape() == role.shape()) {
+        match roles.iter_mut().find(|known| known.grouping_key() == role.grouping_key()) {
             Some(known) if work(&role.client) > work(&known.client) => {
-                *known = Role { twin: Some(known.client.name.clone()), ..role };
+                *known = Role { second_name: Some(known.client.name.clone()), ..role };
             }
-            Some(known) => known.twin = known.twin.take().or(Some(role.client.name)),
+            Some(known) => known.second_name = known.second_name.take().or(Some(role.client.name)),
             None => roles.push(role),
         }
     }
     roles
 }
 
-/// Returns each holder with each rival on its cell. Of pairs that differ only in their cell and keys, one is kept.
+/// Returns the `[holder, rival]` pairs that update the same cell, longest holder first. Pairs that differ only in the
+/// cell and the lock keys are equivalent, so only the first is kept.
 pub(super) fn pairs(roles: &[Role]) -> Vec<[&Role; 2]> {
     let all = roles.iter().flat_map(|holder| roles.iter().map(move |rival| [holder, rival]));
     let mut pairs: Vec<[&Role; 2]> = all.filter(|[holder, rival]| holder.client.cell == rival.client.cell).collect();
@@ -60,14 +65,15 @@ pub(super) fn pairs(roles: &[Role]) -> Vec<[&Role; 2]> {
 impl Role {
     fn new(id: ClientId, scenario: &Scenario) -> Role {
         let original = &scenario.clients[usize::from(id.0)];
+        // Reset the settings that say when, how often and in which process the client runs.
         let ClientSettings { process, shares_token, starts, runs, every, .. } = ClientSettings::default();
         let steps = active_steps(original).to_vec();
         let client = ClientSettings { process, shares_token, starts, runs, every, steps, ..original.clone() };
-        Role { id, client, is_singled_out: scenario.has_own_clock_or_link(id), twin: None }
+        Role { id, client, is_singled_out: scenario.has_own_clock_or_link(id), second_name: None }
     }
 
     /// Returns the client without its amount and work times, and without its name unless it is singled out.
-    fn shape(&self) -> ClientSettings {
+    fn grouping_key(&self) -> ClientSettings {
         let untimed =
             |step: &ClientStep| if matches!(step, ClientStep::Work(_)) { ClientStep::Work(Span::ZERO) } else { *step };
         let steps = self.client.steps.iter().map(untimed).collect();
@@ -75,17 +81,17 @@ impl Role {
         ClientSettings { name, amount: 1, steps, ..self.client.clone() }
     }
 
-    /// Returns the shape without the cell and the keys.
+    /// Returns the grouping key without the cell and the lock keys.
     fn behavior(&self) -> ClientSettings {
-        let mut shape = self.shape();
-        shape.cell = Default::default();
-        shape.locks.iter_mut().for_each(|(lock, _)| *lock = Default::default());
-        shape
+        let mut key = self.grouping_key();
+        key.cell = Default::default();
+        key.locks.iter_mut().for_each(|(lock, _)| *lock = Default::default());
+        key
     }
 
     /// Returns the system's scenario with this client alone.
     pub fn alone(&self, system: &System) -> Scenario {
-        cast(system, &[self])
+        scenario_with(system, &[self])
     }
 
     /// Returns the role with no step of work longer than `limit`.
@@ -99,19 +105,19 @@ impl Role {
 
 /// Returns the system's scenario with only these clients and no faults, in its least favorable setting: every link is
 /// as slow as it can be, and a stock is down to its last item.
-pub(super) fn cast(system: &System, roles: &[&Role]) -> Scenario {
+pub(super) fn scenario_with(system: &System, roles: &[&Role]) -> Scenario {
     let mut scenario = Scenario { seed: None, time_limit: None, liveness_timeout: None, ..system.scenario.clone() };
     // The question is about the original run.
     scenario.question = Default::default();
     scenario.faults.clear();
     scenario.clients.clear();
     for role in roles {
-        let own_names = [&role.client.name].into_iter().chain(&role.twin);
+        let own_names = [&role.client.name].into_iter().chain(&role.second_name);
         let name = free_name(&scenario, own_names.cloned(), "rival");
         scenario.clients.push(ClientSettings { name, starts: Time::START + FIRST_START, ..role.client.clone() });
     }
 
-    // A rival that is a copy of the holder does not share its clock or its links.
+    // Move clocks and links to the new client ids. If holder and rival have the same role, only the holder gets them.
     let renumber = |machine: Machine| match machine {
         Machine::Client(client) => {
             roles.iter().position(|role| role.id == client).map(|index| Machine::Client(ClientId(index as u16)))

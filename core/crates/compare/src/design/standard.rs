@@ -1,4 +1,6 @@
-//! What a system must do to pass.
+//! What a system must do to pass a design review.
+//!
+//! A *finding* is a [`ConditionResult`]: the result of one system under one condition, such as a failover.
 
 use locklab_scenario::DuplicateCost;
 use serde::{Deserialize, Serialize};
@@ -12,7 +14,7 @@ use crate::{CellVerdict, Untested};
 pub enum Standard {
     /// The data is intact under every condition.
     AlwaysIntact,
-    /// The data is intact without faults and under the scenario's own, at any moment.
+    /// The data is intact without faults, and under the scenario's own faults whenever they happen.
     IntactAsExpected,
     /// The data is intact without faults and in the scenario exactly as written.
     IntactAsWritten,
@@ -33,21 +35,22 @@ impl Standard {
 
     /// Returns whether a finding shows that its system fails.
     pub fn is_broken_by(self, finding: &ConditionResult) -> bool {
-        let is_repeated = match self {
+        let has_damage = match self {
             Standard::AlwaysIntact | Standard::IntactAsExpected | Standard::IntactAsWritten => {
                 finding.result.corrupted > 0
             }
+            // The work before a rejected write was done twice.
             Standard::WorksWithoutFaults => finding.result.corrupted + finding.result.rejected > 0,
         };
-        finding.result.stuck > 0 || (is_repeated && self.covers(finding.condition))
+        finding.result.stuck > 0 || (has_damage && self.covers(finding.condition))
     }
 
     /// Returns whether a finding of `system` leaves open whether it passes.
     pub fn is_left_open_by(self, finding: &ConditionResult, system: &System) -> bool {
         let is_open = match &finding.result.verdict {
             CellVerdict::Unknown => true,
-            // The other conditions cover more than the scenario's run, so only the weakest standard depends on it.
-            // There, another lock must not pass merely because it never meets the fault's trigger.
+            // With another lock, the event that triggers the scenario's fault may never occur. That lock must not pass
+            // `IntactAsWritten` untested. The stricter standards also inject the fault at every other moment.
             CellVerdict::NotTested { .. } if finding.condition == Condition::AsWritten => {
                 self == Standard::IntactAsWritten && system.change_size() >= ChangeSize::Lock
             }
@@ -57,12 +60,14 @@ impl Standard {
         is_open && self.covers(finding.condition)
     }
 
-    /// Returns whether `system` has only changes that can help to meet the standard. No lease outlasts every pause.
+    /// Returns whether `system` may be recommended under this standard. A longer or renewed lease cannot help with
+    /// `AlwaysIntact`, because no lease outlasts every pause.
     pub(super) fn can_use(self, system: &System) -> bool {
         let changes_lease = |change: &DesignChange| matches!(change, DesignChange::Ttl(_) | DesignChange::Renewal(_));
         self != Standard::AlwaysIntact || !system.changes.iter().any(changes_lease)
     }
 
+    /// Returns whether damage under `condition` counts against this standard.
     fn covers(self, condition: Condition) -> bool {
         match self {
             Standard::AlwaysIntact => true,

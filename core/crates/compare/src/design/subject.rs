@@ -1,4 +1,7 @@
-//! A system that is ready to be tested: its margins, and its clients in pairs.
+//! Prepares a [`System`] for a design review: measures its lease [`Margins`], and pairs its clients.
+//!
+//! Each [`Role`] (a kind of client that updates the data) first runs alone and without faults. Then each [`Pairing`]
+//! combines a holder, which will suffer the faults, with a rival that competes for the lock.
 
 use std::sync::Arc;
 
@@ -25,7 +28,7 @@ pub struct MeasuredSystem {
     pub margins: Option<Margins>,
     /// The longest time that a writer alone spends in its critical section, including its requests.
     pub longest_hold: Span,
-    /// The longest step of work in the runs with injected faults, if the scenario has longer ones.
+    /// The time to which work steps are cut in the runs with injected faults, or `None` if no step was cut.
     pub work_limit: Option<Span>,
     pub(super) pairings: Vec<Pairing>,
 }
@@ -45,20 +48,21 @@ impl MeasuredSystem {
         if !alone.iter().any(has_accepted_update) {
             return Err(tr!("no update reaches the resource, even for one client without faults"));
         }
+        // The worst margins: a lease that ran out comes first, and then the one that survives the shortest pause.
         let margins = alone.iter().filter_map(Margins::measure).min_by_key(|it| (!it.ran_out, it.longest_pause));
         // Without a lease, the TTL only scales the faults, which must outlast the work.
         let work = system.longest_work();
         let ttl = margins.map_or(system.ttl().max(work + work), |margins| margins.lease);
         Timing::check_longest(ttl)?;
 
-        // More of the same renewals show nothing new, unless the watchdog gives up at some point.
+        // Shorten very long work, which only repeats the same renewals, unless the watchdog gives up at some point.
         let gives_up = alone.iter().any(|history| history.header.has_watchdog) && margins.is_some_and(|it| it.ran_out);
         let limit = if gives_up { work } else { LONG_WORK.of(ttl) };
         let shortened: Vec<Role> = roles.iter().map(|role| role.shortened(limit)).collect();
         let is_shortened = roles.iter().zip(&shortened).any(|(role, short)| role.client != short.client);
         let holds = alone.iter().map(|history| locklab_checker::check(history).metrics.longest_hold);
         let longest_hold = holds.max().unwrap_or_default();
-        let mut subject = MeasuredSystem {
+        let mut measured = MeasuredSystem {
             system,
             margins,
             longest_hold,
@@ -66,9 +70,9 @@ impl MeasuredSystem {
             pairings: Vec::new(),
         };
         for pair in pairs(&shortened) {
-            subject.pairings.push(subject.pair(pair, ttl)?);
+            measured.pairings.push(measured.pair(pair, ttl)?);
         }
-        Ok(subject)
+        Ok(measured)
     }
 
     /// Returns whether the lease runs out during the work, without any fault.
@@ -85,8 +89,8 @@ impl MeasuredSystem {
         Setup::of_system(Cell { mechanism: self.system.mechanism(), failure_mode }, pairing)
     }
 
-    /// Prefers a rival that tries again. That is wrong only for a job that then runs twice without any fault, although
-    /// the scenario's clients would have given up.
+    /// Pairs a holder with a rival that retries until it gets the lock. The exception is a job that such a rival would
+    /// repeat even without a fault: there, the rival behaves as in the scenario.
     fn pair(&self, roles: [&Role; 2], ttl: Span) -> Result<Pairing, Text> {
         let [holder, rival] = roles.map(|role| self.system.simulate(&role.alone(&self.system)));
         let as_written = Pairing::new(&self.system, roles, [&holder?, &rival?], ttl);
@@ -114,7 +118,7 @@ impl System {
     }
 }
 
-/// Applies the rules of a scenario file, such as which guards a server supports, to a scenario that was derived.
+/// Validates a changed scenario by the rules for a scenario file, such as which guards a server supports.
 fn check_as_file(scenario: &Scenario) -> Result<(), Text> {
     let without_faults = Scenario { faults: Vec::new(), ..scenario.clone() };
     match Scenario::parse(&scenario.name, &without_faults.to_toml()) {

@@ -11,7 +11,7 @@ use crate::{Mechanism, Protection};
 /// The system in a scenario file, or an alternative to it.
 #[derive(Clone, Debug)]
 pub struct System {
-    /// The scenario. Its guard is always stated, so that no lock implies one.
+    /// The scenario. Its guard is always explicit, so that a change of lock cannot bring a default guard with it.
     pub scenario: Scenario,
     /// The lock.
     pub lock: LockSpec,
@@ -37,7 +37,7 @@ impl System {
         [vec![mechanism], self.changed_settings()].concat().join(", ")
     }
 
-    /// Returns the changed settings in a few characters each.
+    /// Returns a short label for each changed setting, such as `ttl=30s`.
     pub fn changed_settings(&self) -> Vec<String> {
         self.changes.iter().filter_map(DesignChange::setting).collect()
     }
@@ -50,6 +50,7 @@ impl System {
     /// Returns what protects the data apart from the lock.
     pub fn protection(&self) -> Protection {
         let resource = &self.scenario.resource;
+        // Atomic updates and transactions are not guards, so infer them from the steps and the lock.
         match resource.guard_for(&self.lock) {
             Guard::None if self.has_step(ClientStep::Atomic) && !self.has_step(ClientStep::Write) => {
                 match resource.stored_in {
@@ -68,9 +69,9 @@ impl System {
     pub fn ttl(&self) -> Span {
         let settings = &self.scenario.lock;
         let params = Params { extra: settings.extra.clone(), ..self.lock.default_params("".into(), Vec::new()) };
-        let usual = self.lock.explicit_lease(&params).unwrap_or(settings.ttl);
+        let default = self.lock.explicit_lease(&params).unwrap_or(settings.ttl);
         let acquires = self.steps().filter(|step| matches!(step, ClientStep::Lock { .. }));
-        acquires.map(|step| step.ttl().unwrap_or(usual)).min().unwrap_or(usual)
+        acquires.map(|step| step.ttl().unwrap_or(default)).min().unwrap_or(default)
     }
 
     /// Returns whether a step asks for a lease of its own.
@@ -103,7 +104,7 @@ impl System {
         self.steps().any(|other| other == step)
     }
 
-    /// Iterates over the clients whose steps can damage the data. A `call` can do so only by repeating a job.
+    /// Iterates over the clients whose steps can damage the data. A `call` to a third party counts only in a job.
     pub fn writers(&self) -> impl Iterator<Item = &ClientSettings> {
         let can_damage = |step: &ClientStep| step.is_write() && (*step != ClientStep::Call || self.is_job());
         self.scenario.clients.iter().filter(move |client| client.steps.iter().any(can_damage))

@@ -1,4 +1,4 @@
-//! The system as the review understood it. A value that the file does not state has an asterisk.
+//! Describes the user's system as a design review understood it. An asterisk marks a value that the file omits.
 
 use locklab_compare::design::{MeasuredSystem, System};
 use locklab_history::time::Span;
@@ -19,14 +19,14 @@ struct Describer<'a> {
 
 /// Returns a label and a text for each part of the system. `faults` has a clause for each of its faults.
 pub(super) fn describe(
-    subject: &MeasuredSystem,
+    measured: &MeasuredSystem,
     header: &Header,
     faults: &[Text],
     stated: &StatedKeys,
 ) -> Vec<(Text, Text)> {
-    let describer = Describer { system: &subject.system, stated };
-    let mut parts = vec![(tr!("Lock"), describer.lock(subject, header))];
-    parts.extend(subject.system.uses_servers().then(|| (tr!("Servers"), describer.servers())));
+    let describer = Describer { system: &measured.system, stated };
+    let mut parts = vec![(tr!("Lock"), describer.lock(measured, header))];
+    parts.extend(measured.system.uses_servers().then(|| (tr!("Servers"), describer.servers())));
     parts.push((tr!("Clients"), describer.clients()));
     parts.push((tr!("Data"), describer.data()));
     let faults = if faults.is_empty() { tr!("none stated") } else { list(faults.to_vec()) };
@@ -35,17 +35,17 @@ pub(super) fn describe(
 }
 
 impl Describer<'_> {
-    /// Marks `text` unless the file has this key.
+    /// Appends an asterisk to `text` unless the file sets `key` in `table`.
     fn value(&self, table: &str, key: &str, text: Text) -> Text {
         if self.stated.contains(table, key) { text } else { tr!("assumed" => "{text}*", text) }
     }
 
-    fn lock(&self, subject: &MeasuredSystem, header: &Header) -> Text {
+    fn lock(&self, measured: &MeasuredSystem, header: &Header) -> Text {
         let (lock, settings) = (&self.system.lock, &self.system.scenario.lock);
         if lock.is_no_op() {
             return tr!("no lock");
         }
-        let lease = match subject.margins {
+        let lease = match measured.margins {
             // The file may give the lease in a parameter or a step instead of `ttl`.
             Some(margins) if margins.lease != settings.ttl || settings.extra.contains_key(LockSpec::EXPLICIT_LEASE) => {
                 tr!("lease {ttl}", ttl = margins.lease)
@@ -58,7 +58,7 @@ impl Describer<'_> {
             Some(timeout) => tr!("request timeout {timeout}", timeout),
             None => tr!("no request timeout"),
         };
-        let parts = [Some(Text::same(&*lock.name)), Some(lease), subject.margins.map(|_| renewal)];
+        let parts = [Some(Text::same(&*lock.name)), Some(lease), measured.margins.map(|_| renewal)];
         Text::join_clauses(parts.into_iter().flatten().chain([self.value("lock", "timeout", timeout)]))
     }
 
@@ -163,11 +163,11 @@ impl Describer<'_> {
             [] => tr!("no guard can be added"),
             _ => tr!("possible guards: {guards}", guards = Text::list(guards.iter().map(|guard| guard.name()))),
         };
-        let present = Text::join_clauses([
+        let current = Text::join_clauses([
             self.value("resource", "kind", kind),
             self.value("resource", "stored_in", store),
             self.value("resource", "guard", self.system.protection().title()),
         ]);
-        list([present, self.value("resource", "duplicate", cost), self.value("resource", "possible_guards", possible)])
+        list([current, self.value("resource", "duplicate", cost), self.value("resource", "possible_guards", possible)])
     }
 }

@@ -1,4 +1,7 @@
-//! A design review as a document that ends a meeting: the recommendation first, and then its evidence.
+//! Lays out a design review as a document: the recommendation first, and then its evidence.
+//!
+//! A full document (`-v`, Markdown or HTML) has a section for each part. Otherwise the report must fit on one screen,
+//! and each part is a field with a brief form. In the tables, a row is a test condition and a column is a system.
 
 use locklab_checker::{Amount, RunVerdict};
 use locklab_compare::design::Standard;
@@ -11,8 +14,8 @@ use locklab_view::document::{Document, Inline, Priority, Table, TextTone};
 use super::wording::{is_damaged, list, paragraph};
 use super::{DesignCell, DesignReport, ListSentence, RecommendationKind, SystemReport};
 
-/// The number of duties and of limits that a full screen still shows.
-const BRIEF_ITEMS: usize = 2;
+/// The number of sentences about margins that are shown when the screen has no room for all.
+const BRIEF_MARGINS: usize = 2;
 
 /// The word in a cell of the table.
 type Label = (Text, TextTone);
@@ -22,7 +25,7 @@ impl DesignReport {
     pub fn write(&self, doc: &mut Document) {
         let headline = self.tone().text(&self.recommendation.summary);
         doc.title(headline.clone());
-        // Half of the runs would make a system look better than it is.
+        // Partial results would make a system look better than it is.
         if self.stopped.is_some() {
             return;
         }
@@ -30,7 +33,7 @@ impl DesignReport {
         doc.gap();
         self.write_system(doc);
         self.write_damage(doc);
-        part(doc, tr!("Margins"), &statements(&self.margins), BRIEF_ITEMS);
+        part(doc, tr!("Margins"), &statements(&self.margins), BRIEF_MARGINS);
         part(doc, tr!("Outages"), &self.outages, 1);
         self.write_alternatives(doc);
         part(doc, tr!("Still to do"), &statements(&self.duties), 1);
@@ -89,8 +92,10 @@ impl DesignReport {
         }
         let full = paragraph([self.damage.text.clone(), cause]);
         doc.shortenable(Priority::Low, |doc| doc.field(&label, &self.damage.brief), |doc| doc.field(&label, full));
-        // A duplicate that the team accepts is not worth a third of the screen.
-        if let Some(run) = example.filter(|_| !self.systems[0].passes) {
+        // The timeline takes a third of the screen, so omit it if the current system passes anyway.
+        if !self.systems[0].passes
+            && let Some(run) = example
+        {
             doc.timeline(run.scene());
         }
     }
@@ -125,7 +130,7 @@ impl DesignReport {
         doc.shortenable(Priority::Low, |doc| doc.field(&label, brief), |doc| doc.field(&label, full));
     }
 
-    /// Adds the folded parts: the guard at work, every result, and the command that repeats each.
+    /// Adds the collapsed parts: a run with a rejected write, every result, and the command that repeats each.
     fn write_evidence(&self, doc: &mut Document) {
         if let Some(run) = self.example.as_deref().filter(|run| run.report.run_verdict != RunVerdict::DataCorrupted) {
             doc.details(tr!("A run in which the guard rejects a write"), false, |doc| doc.timeline(run.scene()));
@@ -138,13 +143,16 @@ impl DesignReport {
         }
     }
 
-    /// Returns the rows in which the systems differ, and their cost. `groups` merges the rows that look alike.
-    fn differences(&self, groups: bool) -> Table {
+    /// Returns the rows in which the systems differ, and their cost. `merges_rows` joins rows with equal outcomes.
+    fn differences(&self, merges_rows: bool) -> Table {
         let mut rows: Vec<(Vec<&DesignCell>, Vec<Label>)> = Vec::new();
         for (row, cell) in self.systems[0].cells.iter().enumerate() {
             let labels = self.labels(row);
-            match rows.iter_mut().find(|(_, known)| groups && outcomes(known) == outcomes(&labels)) {
-                _ if outcomes(&labels).windows(2).all(|pair| pair[0] == pair[1]) => {}
+            let is_same_for_all = outcomes(&labels).windows(2).all(|pair| pair[0] == pair[1]);
+            if is_same_for_all {
+                continue;
+            }
+            match rows.iter_mut().find(|(_, known)| merges_rows && outcomes(known) == outcomes(&labels)) {
                 Some((cells, _)) => cells.push(cell),
                 None => rows.push((vec![cell], labels)),
             }
@@ -256,7 +264,8 @@ impl DesignCell {
     fn write(&self, doc: &mut Document) {
         doc.field_with(&self.title, |doc| {
             doc.paragraph(self.result.summary());
-            let wait = Some(self.result.longest_wait).filter(|wait| *wait > Span::ZERO && self.result.corrupted == 0);
+            let shows_wait = self.result.longest_wait > Span::ZERO && self.result.corrupted == 0;
+            let wait = shows_wait.then_some(self.result.longest_wait);
             doc.paragraph(wait.map(|wait| tr!("Longest wait for the lock: {wait}", wait)).unwrap_or_default());
             self.replay_code.iter().for_each(|code| doc.command(&format!("locklab replay {code}")));
         });
@@ -277,7 +286,7 @@ fn statements(texts: &[Text]) -> Vec<ListSentence> {
     texts.iter().cloned().map(ListSentence::from).collect()
 }
 
-/// Returns the labels that tell systems apart. A fault that cannot occur is as good as one that does no harm.
+/// Returns the labels in a form for comparison, in which both "ok" and "n/a" are `None`.
 fn outcomes(labels: &[Label]) -> Vec<Option<&Text>> {
     labels.iter().map(|(text, tone)| (!matches!(tone, TextTone::Success | TextTone::Muted)).then_some(text)).collect()
 }

@@ -1,7 +1,9 @@
-//! What a recommendation leaves to the team, and what the runs behind it do not cover.
+//! The "Still to do" and "Not modelled" parts of a design review.
+//!
+//! An `entry` is one reviewed system, and a `finding` is its result under one [`Condition`].
 
 use locklab_compare::design::{Condition, DesignChange, ReviewedSystem};
-use locklab_compare::{CellVerdict, FailureMode, Protection};
+use locklab_compare::{CellResult, CellVerdict, FailureMode, Protection};
 use locklab_history::ClientStep;
 use locklab_i18n::{Text, tr};
 use locklab_scenario::{DuplicateCost, ResourceStore};
@@ -12,7 +14,7 @@ use super::wording::{cost, list, title};
 /// Returns what the team must do for the recommended system to work as tested, most important first.
 pub(super) fn duties(entry: &ReviewedSystem) -> Vec<Text> {
     let system = &entry.system;
-    let any = |count: fn(&locklab_compare::CellResult) -> u32| entry.findings.iter().any(|it| count(&it.result) > 0);
+    let any_run = |count: fn(&CellResult) -> u32| entry.findings.iter().any(|it| count(&it.result) > 0);
     let mut duties = Vec::new();
     if !system.is_job() && system.writers().any(|client| client.on_resource_timeout == Reaction::Retry) {
         duties.push(tr!(
@@ -20,15 +22,17 @@ pub(super) fn duties(entry: &ReviewedSystem) -> Vec<Text> {
              count applying it again as corruption."
         ));
     }
-    if any(|result| result.corrupted) && cost(system) == DuplicateCost::CorruptsData {
+    if any_run(|result| result.corrupted) && cost(system) == DuplicateCost::CorruptsData {
         duties
             .push(tr!("Ask for an idempotency key or a conditional write; until then, detect and repair duplicates."));
     }
-    duties.extend(any(|result| result.rejected).then(|| rejected_writes(entry)).flatten());
+    if any_run(|result| result.rejected) {
+        duties.extend(rejected_writes(entry));
+    }
     if system.has_step(ClientStep::Call) && cost(system) == DuplicateCost::CorruptsData {
         duties.push(tr!("No guard covers a `call`: send an idempotency key if the other system accepts one."));
     }
-    if entry.runnable().is_some_and(|subject| subject.is_lease_too_short()) {
+    if entry.runnable().is_some_and(|measured| measured.is_lease_too_short()) {
         duties.push(tr!("Lengthen or renew the lease: until then, clients overlap without any fault."));
     }
     if system.changes.iter().any(|change| matches!(change, DesignChange::SkipIfDone)) {
@@ -51,12 +55,13 @@ pub(super) fn duties(entry: &ReviewedSystem) -> Vec<Text> {
     if hang.is_some_and(|finding| finding.result.unavailable > 0 && finding.result.longest_wait > system.ttl()) {
         duties.push(tr!("Put a time limit on the work, because a task that hangs keeps the lock."));
     }
-    if system.is_job() && any(|result| result.unavailable) && cost(system) == DuplicateCost::CorruptsData {
+    if system.is_job() && any_run(|result| result.unavailable) && cost(system) == DuplicateCost::CorruptsData {
         duties.push(tr!("Alert on a job that did not run."));
     }
     duties
 }
 
+/// Says how to handle a write that the guard rejects, unless the clients already do.
 fn rejected_writes(entry: &ReviewedSystem) -> Option<Text> {
     let system = &entry.system;
     let is_retried = system.writers().all(|client| client.on_write_rejected == Reaction::Retry);
@@ -91,11 +96,11 @@ pub(super) fn not_modelled(entry: &ReviewedSystem) -> Vec<Text> {
     if scenario.clients.iter().any(|client| client.process.is_some() || client.runs > 1) {
         limits.push(tr!("threads and repeated runs, except in your scenario as written"));
     }
-    if let Some(subject) = entry.runnable() {
+    if let Some(measured) = entry.runnable() {
         limits.extend(
-            subject.work_limit.map(|limit| tr!("faults in work beyond {limit}, which only repeats itself", limit)),
+            measured.work_limit.map(|limit| tr!("faults in work beyond {limit}, which only repeats itself", limit)),
         );
-        limits.extend(subject.assumed_timeout().map(|timeout| {
+        limits.extend(measured.assumed_timeout().map(|timeout| {
             tr!("a request that hangs forever: with a lost or late message, clients gave up after {timeout}", timeout)
         }));
     }

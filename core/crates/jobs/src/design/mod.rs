@@ -1,6 +1,6 @@
 //! The design review of a scenario: `locklab compare FILE`. See `docs/design-review.md`.
 //!
-//! `locklab_compare::design` runs the systems and decides. This module turns that into a job, and words the result.
+//! `locklab_compare::design` runs the systems and decides. This module turns that into a job, and writes the report.
 
 mod description;
 mod document;
@@ -36,7 +36,7 @@ pub struct DesignRequest {
 /// A lock to compare with, and its guard.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AlternativeSpec {
-    /// The lock, without a suffix.
+    /// The lock, without a `+protection` suffix.
     pub lock: LockSelector,
     /// The name of a protection, such as `version`, or `None` to keep the scenario's.
     pub guard: Option<String>,
@@ -46,6 +46,7 @@ pub struct AlternativeSpec {
 #[derive(Debug)]
 pub struct DesignJob {
     review: Review,
+    /// The keys that the file sets. The report marks all other values as assumed.
     stated: StatedKeys,
     ignored: Vec<IgnoredSetting>,
     /// The number of tasks that `next_batch` has returned so far.
@@ -87,12 +88,12 @@ impl DesignJob {
             let problem = tr!("no client updates the data, so a design review has nothing to judge");
             return Err(Error::new(problem).hint(missing_update_hint(&system)));
         }
-        let subject = MeasuredSystem::new(system).map_err(|reason| {
+        let measured = MeasuredSystem::new(system).map_err(|reason| {
             Error::new(tr!("cannot review this system: {reason}", reason))
                 .hint(tr!("`locklab run` shows what its clients do"))
         })?;
         let stated = StatedKeys::new(&loaded.text());
-        Ok(DesignJob { review: Review::new(subject, &listed), stated, ignored, issued: 0, stopped: None })
+        Ok(DesignJob { review: Review::new(measured, &listed), stated, ignored, issued: 0, stopped: None })
     }
 }
 
@@ -108,7 +109,10 @@ impl Job for DesignJob {
     }
 
     fn execute(&self, task: Task, checkpoint: Checkpoint<'_>) -> Self::Output {
-        checkpoint(TaskProgress::new(1)).map_or_else(|| Ok((task, self.review.evaluate(task))), Err)
+        match checkpoint(TaskProgress::new(1)) {
+            Some(reason) => Err(reason),
+            None => Ok((task, self.review.evaluate(task))),
+        }
     }
 
     fn record(&mut self, output: Self::Output) {

@@ -1,4 +1,7 @@
-//! Words the decision of a design review, with the reasons that its runs give.
+//! Turns the decision of a design review into a recommendation with reasons.
+//!
+//! `current` is the system in the user's file, and `chosen` is the recommended one. A `finding` is a system's result
+//! under one [`Condition`], and a [`Standard`] says which findings must be free of damage.
 
 use locklab_compare::Protection;
 use locklab_compare::design::{
@@ -219,10 +222,10 @@ fn other_locks(review: &Review, chosen: &ReviewedSystem, standard: Standard) -> 
     };
     let strictest = review.standards()[0];
     let corrupting = names(&|entry| entry.findings.iter().any(|finding| finding.result.corrupted > 0));
-    let equal = names(&|entry| entry.meets(strictest));
+    let passing = names(&|entry| entry.meets(strictest));
     let mut sentences = Vec::new();
-    if !equal.is_empty() && standard == Standard::AlwaysIntact {
-        sentences.push(tr!("Moving to {names} would make the data no safer.", names = either(&equal)));
+    if !passing.is_empty() && standard == Standard::AlwaysIntact {
+        sentences.push(tr!("Moving to {names} would make the data no safer.", names = either(&passing)));
     }
     if !corrupting.is_empty() {
         let names = either(&corrupting);
@@ -234,8 +237,11 @@ fn other_locks(review: &Review, chosen: &ReviewedSystem, standard: Standard) -> 
     let corrupting_modes =
         |entry: &ReviewedSystem| tested_modes(entry).iter().filter(|it| it.result.corrupted > 0).count() as u64;
     let best = others.iter().filter(|entry| entry.meets(standard)).min_by_key(|entry| corrupting_modes(entry));
-    let is_compromise = standard != strictest;
-    if let Some(best) = best.filter(|best| is_compromise && corrupting_modes(best) < corrupting_modes(chosen)) {
+    // If no system meets the strictest standard, mention a lock that at least fails under fewer failure modes.
+    if standard != strictest
+        && let Some(best) = best
+        && corrupting_modes(best) < corrupting_modes(chosen)
+    {
         let (name, count) = (best.system.name(), corrupting_modes(best));
         sentences.push(tr!("{name} would cut those failure modes to {count}.", name, count));
     }
@@ -249,6 +255,7 @@ fn either(names: &[String]) -> Text {
     }
 }
 
+/// Describes the first finding that leaves the current system undecided, if there is one.
 fn open_questions(current: &ReviewedSystem, standards: &[Standard]) -> Vec<Text> {
     let is_open = |finding: &&_| standards.iter().any(|standard| standard.is_left_open_by(finding, &current.system));
     let first = current.findings.iter().find(is_open);
@@ -262,11 +269,11 @@ fn open_questions(current: &ReviewedSystem, standards: &[Standard]) -> Vec<Text>
 }
 
 fn short_lease(current: &ReviewedSystem) -> Option<Text> {
-    let subject = current.runnable()?;
-    let margins = subject.margins.filter(|margins| margins.ran_out)?;
+    let measured = current.runnable()?;
+    let margins = measured.margins.filter(|margins| margins.ran_out)?;
     Some(tr!(
         "Your lease of {lease} is too short for {work} of work: it runs out without any fault.",
         lease = margins.lease,
-        work = subject.longest_hold
+        work = measured.longest_hold
     ))
 }

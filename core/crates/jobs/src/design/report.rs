@@ -1,4 +1,4 @@
-//! The result of a design review.
+//! The result of a design review, which tests the *current* system (the one in the file) and alternatives to it.
 
 use locklab_checker::Ratio;
 use locklab_compare::design::{Condition, ConditionResult, Decision, Review, ReviewedSystem, System};
@@ -26,13 +26,13 @@ pub struct DesignReport {
     pub question: Text,
     /// What to do, and why.
     pub recommendation: Recommendation,
-    /// What a duplicate costs, which decides what it takes to pass.
+    /// What it costs to do the work twice, which decides what it takes to pass.
     pub duplicate: DuplicateCost,
     /// The system as understood, as labels and texts. An asterisk marks a value that the file does not state.
     pub understood: Vec<(Text, Text)>,
     /// What corrupts the current system's data or, if a duplicate only wastes work, what causes one.
     pub damage: ListSentence,
-    /// What the lease survives, beside the expected faults.
+    /// The pauses, work and clock jumps that the lease survives, compared with the faults in the file.
     pub margins: Vec<Text>,
     /// What keeps the current system's clients from working.
     pub outages: Vec<ListSentence>,
@@ -72,7 +72,7 @@ pub struct SystemReport {
     pub guard: Protection,
     /// The settings that differ from the file.
     pub settings: Vec<String>,
-    /// Whether it keeps the data intact in every mode or, if a duplicate only wastes work, works without faults.
+    /// Whether it keeps the data intact under every fault or, if a duplicate only wastes work, works without faults.
     pub passes: bool,
     /// The reason that it cannot run, in which case it has no cells.
     pub unsupported: Option<Text>,
@@ -109,7 +109,7 @@ pub struct DesignCell {
 impl DesignReport {
     pub(super) fn new(review: &Review, stated: &StatedKeys, stopped: Option<StopReason>) -> Result<Self, Error> {
         let current = &review.entries[0];
-        let subject = current.runnable().expect("a review begins with a system that can run");
+        let measured = current.runnable().expect("a review begins with a system that can run");
         let scenario = &current.system.scenario;
         let header = locklab_simulator::Plan::new(scenario, &current.system.lock)?.header;
         let faults: Vec<Text> = scenario.faults.iter().map(|fault| crate::fault_clause(&fault.kind, &header)).collect();
@@ -126,7 +126,7 @@ impl DesignReport {
             question: scenario.question.clone(),
             recommendation: Recommendation::new(review, stated),
             duplicate: scenario.resource.duplicate,
-            understood: description::describe(subject, &header, &faults, stated),
+            understood: description::describe(measured, &header, &faults, stated),
             damage: risks::damage(current),
             margins: risks::margins(current, recommended),
             outages: risks::outages(current, own_conclusion),
@@ -152,18 +152,20 @@ impl DesignReport {
 impl SystemReport {
     fn new(entry: &ReviewedSystem, review: &Review, faults: &[Text]) -> SystemReport {
         let system = &entry.system;
-        let conditions = review.conditions.iter().filter(|_| entry.runnable().is_some());
-        let own_run = replay(system, &system.scenario).filter(|_| entry.runnable().is_some());
+        let (conditions, own_run) = match entry.runnable() {
+            Some(_) => (review.conditions.iter(), replay(system, &system.scenario)),
+            None => ([].iter(), None),
+        };
         SystemReport {
             name: system.name(),
             lock: system.lock.name.to_string(),
             guard: system.protection(),
             settings: system.changed_settings(),
             passes: entry.findings.len() == review.conditions.len() && entry.meets(review.standards()[0]),
-            unsupported: entry.subject.as_ref().and_then(|subject| subject.as_ref().err().cloned()),
+            unsupported: entry.measured.as_ref().and_then(|measured| measured.as_ref().err().cloned()),
             inapplicable_faults: system.dropped_faults.iter().map(|index| faults[*index].clone()).collect(),
             moves_data: system.has_left_redis(&review.entries[0].system),
-            margins: entry.runnable().and_then(|subject| subject.margins),
+            margins: entry.runnable().and_then(|measured| measured.margins),
             servers: if system.lock.is_no_op() { 0 } else { server_count(&system.topology()) },
             messages_per_acquisition: own_run
                 .map(|(history, _)| locklab_checker::check(&history).metrics.messages_per_acquisition),
@@ -194,6 +196,7 @@ fn replay(system: &System, scenario: &Scenario) -> Option<(History, String)> {
     Some((history, code))
 }
 
+/// Repeats the worst run of the first condition that corrupts data or, failing that, that has a rejected write.
 fn example(entry: &ReviewedSystem) -> Result<Option<Box<CheckedRun>>, Error> {
     let findings = &entry.findings;
     let corrupting = findings.iter().find(|finding| finding.result.verdict == CellVerdict::Corrupted);
@@ -208,7 +211,7 @@ fn example(entry: &ReviewedSystem) -> Result<Option<Box<CheckedRun>>, Error> {
 fn server_count(topology: &Topology) -> usize {
     match topology {
         _ if topology.is_consensus() => QUORUM_SERVERS,
-        // The Sentinels have one name.
+        // `names` lists all Sentinels as one machine, so count them separately.
         _ if topology.replication().failover == FailoverMode::Sentinel => topology.shard_size() + QUORUM_SERVERS,
         _ => topology.names().len(),
     }

@@ -1,4 +1,7 @@
-//! Words what can go wrong with a system: damage to its data, the margins of its lease, and outages.
+//! Describes what can go wrong with a system: damage to its data, the margins of its lease, and outages.
+//!
+//! An `entry` is one reviewed system, and a `finding` is its result under one [`Condition`]. The *expected* faults are
+//! those in the user's scenario file, as opposed to the standard failure modes.
 
 use locklab_compare::design::{Condition, ConditionResult, MeasuredSystem, ReviewedSystem};
 use locklab_compare::{CellVerdict, FailureMode};
@@ -44,31 +47,32 @@ pub(super) fn damage(entry: &ReviewedSystem) -> ListSentence {
     ListSentence::join(statements)
 }
 
-/// Returns whether the scenario has faults, and runs that tested them were all decided.
+/// Returns whether the scenario has faults, and they were tested with a definite verdict.
 fn has_tested_expected_faults(entry: &ReviewedSystem) -> bool {
     let is_tested =
         |finding: &ConditionResult| finding.result.runs > 0 && finding.result.verdict != CellVerdict::Unknown;
     [Condition::AsWritten, Condition::WorstMoment].into_iter().all(|it| entry.finding(it).is_some_and(is_tested))
 }
 
-/// Compares the current lease with the expected faults, and gives the recommended lease if it is another.
+/// Compares the current lease with the expected faults, and adds the recommended system's margin if it differs.
 pub(super) fn margins(current: &ReviewedSystem, recommended: &ReviewedSystem) -> Vec<Text> {
-    let Some(subject) = current.runnable() else { return Vec::new() };
-    let fails_unprovoked = current.finding(Condition::NoFault).is_some_and(|finding| finding.result.corrupted > 0);
-    let mut sentences = match subject.margins {
+    let Some(measured) = current.runnable() else { return Vec::new() };
+    let fails_without_faults = current.finding(Condition::NoFault).is_some_and(|finding| finding.result.corrupted > 0);
+    let mut sentences = match measured.margins {
         None if current.system.lock.is_no_op() => vec![tr!("There is no lock, and so no lease.")],
         None => vec![tr!("The lock does not expire, so no pause outlasts it.")],
         Some(margins) if margins.ran_out => {
-            let work = subject.longest_hold;
+            let work = measured.longest_hold;
             vec![tr!("None: the work takes {work}, and the lease runs out before it ends.", work)]
         }
-        Some(margins) if fails_unprovoked || !subject.survives(FailureMode::Pause, margins.longest_pause) => {
+        Some(margins) if fails_without_faults || !measured.survives(FailureMode::Pause, margins.longest_pause) => {
             vec![tr!("No pause is known to be safe: this system can fail while its lease is still valid.")]
         }
-        Some(margins) => vec![pause(current, margins), work(margins), clock(subject, margins)],
+        Some(margins) => vec![pause(current, margins), work(margins), clock(measured, margins)],
     };
-    let better = recommended.runnable().filter(|other| other.margins != subject.margins);
-    if let Some((other, margins)) = better.and_then(|other| Some((other, other.margins?)))
+    if let Some(other) = recommended.runnable()
+        && other.margins != measured.margins
+        && let Some(margins) = other.margins
         && other.survives(FailureMode::Pause, margins.longest_pause)
     {
         let (name, pause) = (other.system.name(), margins.longest_pause);
@@ -98,13 +102,13 @@ fn work(margins: Margins) -> Text {
 }
 
 /// Gives the margin for the clock jumps that the file expects, if it expects any.
-fn clock(subject: &MeasuredSystem, margins: Margins) -> Text {
+fn clock(measured: &MeasuredSystem, margins: Margins) -> Text {
     let limits =
         [(FailureMode::ClockServer, margins.server_clock_jump), (FailureMode::ClockClient, margins.client_clock_jump)];
     paragraph(limits.into_iter().filter_map(|(mode, margin)| {
         let is_its_clock = |machine: Machine| machine.client().is_some() == (mode == FailureMode::ClockClient);
-        let (size, margin) = (subject.system.expected_clock_jump(is_its_clock)?, margin?);
-        subject
+        let (size, margin) = (measured.system.expected_clock_jump(is_its_clock)?, margin?);
+        measured
             .survives(mode, margin)
             .then(|| tr!("You expect clock jumps of {size}; the lease survives {margin}.", size, margin))
     }))
@@ -115,13 +119,15 @@ pub(super) fn outages(entry: &ReviewedSystem, own_conclusion: Option<Text>) -> V
     let is_mode = |finding: &ConditionResult| !finding.condition.is_expected();
     let stuck = titles(entry, |finding| finding.result.stuck > 0);
     let has_outage = |finding: &ConditionResult| finding.result.stuck == 0 && finding.result.unavailable > 0;
-    let blocked = titles(entry, |finding| has_outage(finding) && is_mode(finding) && outlasts_patience(finding));
-    let failed = titles(entry, |finding| has_outage(finding) && is_mode(finding) && !outlasts_patience(finding));
-    let own = entry.finding(Condition::AsWritten).filter(|finding| has_outage(finding));
+    let blocked = titles(entry, |finding| has_outage(finding) && is_mode(finding) && waited_too_long(finding));
+    let failed = titles(entry, |finding| has_outage(finding) && is_mode(finding) && !waited_too_long(finding));
+    let has_own_outage = entry.finding(Condition::AsWritten).is_some_and(has_outage);
 
     let mut outages = Vec::new();
     outages.extend(ListSentence::listing(&stuck, |list| tr!("Stuck until someone deletes the lock: {list}.", list)));
-    outages.extend(own.and(own_conclusion).map(|conclusion| tr!("Your scenario: {conclusion}.", conclusion).into()));
+    if has_own_outage && let Some(conclusion) = own_conclusion {
+        outages.push(tr!("Your scenario: {conclusion}.", conclusion).into());
+    }
     outages.extend(ListSentence::listing(&blocked, |list| tr!("Blocked while the fault lasts: {list}.", list)));
     outages.extend(ListSentence::listing(&failed, |list| match entry.system.is_job() {
         true => tr!("The work can be left undone: {list}.", list),
@@ -136,17 +142,17 @@ pub(super) fn outages(entry: &ReviewedSystem, own_conclusion: Option<Text>) -> V
     outages
 }
 
-/// Returns whether the rival waited for longer than any recovery should take.
-fn outlasts_patience(finding: &ConditionResult) -> bool {
-    let patience = finding.worst_run.as_ref().and_then(|scenario| scenario.liveness_timeout);
-    patience.is_some_and(|patience| finding.result.longest_wait >= patience)
+/// Returns whether a client's wait for the lock reached the liveness timeout, within which a recovery should end.
+fn waited_too_long(finding: &ConditionResult) -> bool {
+    let timeout = finding.worst_run.as_ref().and_then(|scenario| scenario.liveness_timeout);
+    timeout.is_some_and(|timeout| finding.result.longest_wait >= timeout)
 }
 
 /// Returns the longest wait after each kind of crash from which the lock recovers by itself.
 fn recovery_times(entry: &ReviewedSystem) -> Vec<Text> {
     let crashes = [FailureMode::CrashHolding, FailureMode::Failover].map(Condition::Mode);
     let findings = crashes.into_iter().filter_map(|condition| entry.finding(condition));
-    let recovers = |finding: &&ConditionResult| finding.result.longest_wait > Span::ZERO && !outlasts_patience(finding);
+    let recovers = |finding: &&ConditionResult| finding.result.longest_wait > Span::ZERO && !waited_too_long(finding);
     let with_wait = |finding: &ConditionResult| {
         tr!("{mode}, up to {wait}", mode = title(finding.condition), wait = Rounded(finding.result.longest_wait).span())
     };

@@ -1,4 +1,6 @@
 //! Names and lists that several parts of a design review share.
+//!
+//! An `entry` is one reviewed system, and a `finding` is its result under one [`Condition`].
 
 use locklab_compare::design::{Condition, ConditionResult, ReviewedSystem, System};
 use locklab_compare::{CellResult, FailureMode};
@@ -16,7 +18,7 @@ pub(super) fn title(condition: Condition) -> Text {
         Condition::NoFault => tr!("no fault"),
         Condition::AsWritten => tr!("your scenario as written"),
         Condition::WorstMoment => tr!("your faults at the worst moment"),
-        // The fixed table's label describes its own topology.
+        // The usual title, "failover before replication", fits only the servers of the standard comparison.
         Condition::Mode(FailureMode::Failover) => tr!("master fails over"),
         Condition::Mode(mode) => mode.title(),
     }
@@ -27,11 +29,12 @@ pub(super) fn tested_modes(entry: &ReviewedSystem) -> Vec<&ConditionResult> {
     entry.findings.iter().filter(|finding| !finding.condition.is_expected() && finding.result.runs > 0).collect()
 }
 
-/// Returns whether a result has the damage that the system's owners care about. A rejected write is wasted work.
+/// Returns whether data was corrupted. If the cost is wasted work, a rejected write also counts as damage.
 pub(super) fn is_damaged(result: &CellResult, cost: DuplicateCost) -> bool {
     result.corrupted > 0 || (cost == DuplicateCost::WastesWork && result.rejected > 0)
 }
 
+/// Returns what it costs the system to do the work twice.
 pub(super) fn cost(system: &System) -> DuplicateCost {
     system.scenario.resource.duplicate
 }
@@ -56,6 +59,7 @@ impl ListSentence {
     /// Builds a sentence around a list, or nothing if the list is empty.
     pub(super) fn listing(items: &[Text], sentence: impl Fn(Text) -> Text) -> Option<ListSentence> {
         let brief = match items.split_at_checked(BRIEF_ITEMS) {
+            // A single further item is shown rather than counted.
             Some((first, rest @ [_, _, ..])) => {
                 tr!("{first}; and {count} more", first = list(first.to_vec()), count = rest.len() as u64)
             }

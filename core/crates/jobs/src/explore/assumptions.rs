@@ -43,16 +43,16 @@ impl ScriptedRun {
 }
 
 impl ExploreReport {
-    /// Says in a clause what `locklab run` finds although the search reports the opposite, or nothing as bad.
+    /// Returns a clause about what `locklab run` finds, if that is worse than the search's result or contradicts it.
     pub fn contradiction(&self) -> Option<Text> {
         let run = self.scripted_run.as_ref()?;
         if run.verdict == RunVerdict::DataCorrupted && self.run_verdict != RunVerdict::DataCorrupted {
             return Some(tr!("the scenario as written corrupts the data"));
         }
         let holding = self.properties_with(SearchVerdict::Holds);
-        let is_denied = run.violated.iter().any(|property| holding.contains(property));
+        let violates_holding = run.violated.iter().any(|property| holding.contains(property));
         let is_all_clear = self.verdict == SearchVerdict::Holds && self.properties.len() == Property::ALL.len();
-        (is_denied || (is_all_clear && !run.violated.is_empty()))
+        (violates_holding || (is_all_clear && !run.violated.is_empty()))
             .then(|| tr!("the scenario as written has other violations"))
     }
 
@@ -73,16 +73,17 @@ impl ExploreReport {
         assumptions
     }
 
+    /// Lists the violations that only `locklab run` finds, unless the search already reports corrupted data.
     fn missed_violations(&self) -> Option<Text> {
         let run = self.scripted_run.as_ref()?;
         let found = self.properties_with(SearchVerdict::Violated);
         let missed: Vec<&Property> = run.violated.iter().filter(|property| !found.contains(property)).collect();
         let names = Text::join_clauses(missed.iter().map(|property| property.violation()));
-        let is_reassuring = self.run_verdict != RunVerdict::DataCorrupted;
-        (is_reassuring && !missed.is_empty())
+        (self.run_verdict != RunVerdict::DataCorrupted && !missed.is_empty())
             .then(|| tr!("`locklab run` finds violations that this search did not cover: {names}.", names))
     }
 
+    /// Explains a bound of the search that `locklab run` or `locklab compare` does not have.
     fn assumption(&self, bound: &Bound) -> Option<Text> {
         let faults = match bound {
             Bound::Faults(budget) => tr!("Only {budget} was tried", budget = budget.to_string()),

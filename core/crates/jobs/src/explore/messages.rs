@@ -25,7 +25,7 @@ impl ExploreReport {
                 "Some runs looked like a violation, but a replay did not confirm it, or the run was too long to decide."
             )
         });
-        let stopped = self.stopped.filter(|_| !unknown.is_empty());
+        let stopped = if unknown.is_empty() { None } else { self.stopped };
         let stopped = stopped.map(|reason| tr!("The search is incomplete: {reason}.", reason = reason.description()));
         self.untracked.iter().cloned().chain(unconfirmed).chain(stopped).collect()
     }
@@ -78,6 +78,7 @@ impl ExploreReport {
     /// Says why the stale writes that the search found are harmless, if it has shown that they are.
     pub fn why_harmless(&self) -> Option<Text> {
         let reason = self.counterexamples().find_map(|(_, counterexample)| counterexample.harmless_because.as_ref())?;
+        // The verdicts up to `Holds` are "not applicable", "not tested" and "holds".
         let is_cleared = |property| {
             self.properties.iter().any(|result| result.property == property && result.verdict <= SearchVerdict::Holds)
         };
@@ -133,7 +134,7 @@ impl SearchVerdict {
 }
 
 impl CounterexampleReport {
-    /// Returns the number of scheduling changes, without the one that the cost counts for changed start times.
+    /// Returns the number of scheduling changes. The cost counts changed start times as one more, which is left out.
     ///
     /// A scenario file cannot express these changes, so only the replay code reproduces them.
     pub fn scheduling_changes(&self) -> u32 {

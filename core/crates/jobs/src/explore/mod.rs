@@ -147,13 +147,16 @@ impl Job for ExploreJob {
 
     fn next_batch(&mut self) -> Vec<(SearchLane, TaskProgress)> {
         // If the frontier is empty, the search is complete even though one of the last round's tasks was stopped.
-        self.stopped = self.stopped.filter(|_| self.search.frontier_len() > 0);
+        if self.search.frontier_len() == 0 {
+            self.stopped = None;
+        }
         if self.stopped.is_some() {
             self.search.accept_best();
             return Vec::new();
         }
         let (states, frontier) = (self.search.states() as u64, self.search.frontier_len() as u64);
-        if self.shard != Shard::WHOLE && self.common.is_none() && states >= self.split_after && frontier > 0 {
+        let awaits_split = self.shard != Shard::WHOLE && self.common.is_none();
+        if awaits_split && states >= self.split_after && frontier > 0 {
             self.common = Some(self.summary());
             self.search.keep_shard(self.shard.index - 1, self.shard.count);
         }
@@ -161,13 +164,13 @@ impl Job for ExploreJob {
         // previous round's states as its work.
         let mut work = states - self.states;
         (self.states, self.bytes) = (states, self.search.bytes());
-        let step = TaskProgress { frontier, reached: self.search.reached(), ..TaskProgress::default() };
+        let progress = TaskProgress { frontier, reached: self.search.reached(), ..TaskProgress::default() };
         let lanes = self.search.start_round().into_iter();
-        lanes.map(|lane| (lane, TaskProgress { work: std::mem::take(&mut work), ..step })).collect()
+        lanes.map(|lane| (lane, TaskProgress { work: std::mem::take(&mut work), ..progress })).collect()
     }
 
-    fn execute(&self, (mut lane, step): (SearchLane, TaskProgress), checkpoint: Checkpoint<'_>) -> Self::Output {
-        let stopped = checkpoint(step);
+    fn execute(&self, (mut lane, progress): (SearchLane, TaskProgress), checkpoint: Checkpoint<'_>) -> Self::Output {
+        let stopped = checkpoint(progress);
         if stopped.is_none() {
             self.search.run_lane(&mut lane);
         }

@@ -114,6 +114,7 @@ impl ExploreReport {
             .with_ignored(job.loaded.ignored_settings(&job.lock, ExecutionMode::Search));
         let holding = properties.iter().filter(|result| result.verdict == SearchVerdict::Holds);
         let holding: Vec<Property> = holding.map(|result| result.property).collect();
+        // One violated or unknown property decides. Otherwise the search passes only if it tested all that was asked.
         let verdict = match properties.iter().map(|result| result.verdict).max() {
             Some(verdict) if verdict > SearchVerdict::Holds => verdict,
             _ if are_tested(&job.requested, &holding) && coverage.faults_not_fired.is_empty() => SearchVerdict::Holds,
@@ -132,7 +133,7 @@ impl ExploreReport {
                 SearchVerdict::Unknown => RunVerdict::Unknown,
                 SearchVerdict::Violated => effect_on_data(&properties, &coverage),
             },
-            untracked: header.untracked().filter(|_| needs_holders).cloned(),
+            untracked: if needs_holders { header.untracked().cloned() } else { None },
             coverage,
             states: summary.states,
             states_include_repeats,

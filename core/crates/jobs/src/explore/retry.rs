@@ -1,4 +1,4 @@
-//! Keeps a search of a lease of hours small.
+//! Lengthens the retry delay in a search if the lease is very long, to keep the number of states small.
 //!
 //! A client that polls every 100 ms tries 72,000 times in two hours, and each attempt is several states in every run.
 //! The search then uses a longer retry delay, and its report says so.
@@ -38,7 +38,8 @@ pub(super) fn with_longer_retry(scenario: &Scenario, lock: &LockSpec) -> Option<
     Some(changed)
 }
 
-/// Crashes the first client with the lock, and measures the others' wait. Some locks wait for a notification instead.
+/// Returns whether waiting for a crashed holder's lease takes more than [`MAX_STEPS_PER_LEASE`] steps of retries.
+/// This needs a trial run, because some locks wait for a notification instead of polling.
 fn polls_too_often(scenario: &Scenario, lock: &LockSpec, lease: Span) -> bool {
     let client = ClientId(0);
     let trigger = Trigger::Client { client, milestone: Milestone::Acquired };
@@ -46,7 +47,7 @@ fn polls_too_often(scenario: &Scenario, lock: &LockSpec, lease: Span) -> bool {
         Fault { kind: faults::crash(client, None), at: FaultTime { trigger, occurrence: 1, delay: Span::ZERO } };
     let mut probe = Scenario { faults: vec![crash], time_limit: Some(Time::START + lease), ..scenario.clone() };
     for (index, client) in probe.clients.iter_mut().enumerate() {
-        client.starts = Time::START + Span::from_secs(index.min(1) as u64);
+        client.starts = Time::START + if index == 0 { Span::ZERO } else { Span::from_secs(1) };
     }
     let run = Plan::new(&probe, lock)
         .and_then(|plan| simulate_once(Arc::new(plan), Choices::defaults(), MAX_STEPS_PER_LEASE));

@@ -38,7 +38,7 @@ impl CodeWriter {
         self.bytes.extend_from_slice(bytes);
     }
 
-    /// Writes an unsigned LEB128 integer.
+    /// Writes an unsigned LEB128 integer: seven bits per byte, lowest first, with `0x80` set on all but the last byte.
     pub fn varint(&mut self, mut number: u64) {
         while number >= 0x80 {
             self.bytes.push(number as u8 | 0x80);
@@ -94,7 +94,8 @@ impl<'b> CodeReader<'b> {
         for shift in (0..64).step_by(7) {
             let byte = self.byte()?;
             let bits = u64::from(byte & 0x7f);
-            if bits << shift >> shift != bits {
+            let overflows = bits << shift >> shift != bits;
+            if overflows {
                 return Err(ReplayCodeError::Malformed);
             }
             number |= bits << shift;

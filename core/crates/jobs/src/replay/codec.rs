@@ -1,4 +1,4 @@
-//! Encodes and decodes replay codes.
+//! Encodes and decodes replay codes. The [parent module](super) shows the format.
 
 use std::fmt;
 use std::str::FromStr;
@@ -11,19 +11,25 @@ use sha2::{Digest, Sha256};
 use super::bytes::{CodeReader, CodeWriter, compress, decompress};
 use super::{Checksum, ChoiceSpec, MAX_CODE_BYTES, Override, ReplayCode, ReplayCodeError, ScenarioRef, VERSION};
 
+// The first byte of the payload: whether the body is compressed.
 const STORED: u8 = 0;
 const DEFLATED: u8 = 1;
 
+// The tags of the `ScenarioRef` variants.
 const BUILT_IN: u8 = 0;
 const EMBEDDED: u8 = 1;
 const FILE: u8 = 2;
 
+// The tags of the `ChoiceSpec` variants.
 const DEFAULTS: u8 = 0;
 const SEED: u8 = 1;
 const RECORDED: u8 = 2;
 
-/// The length of the checksum that detects copying errors.
-const CHECKSUM_BYTES: usize = 4;
+/// The length of the trailer, a checksum of the payload that detects copying errors.
+const TRAILER_BYTES: usize = 4;
+
+/// The least size of an override (two lengths) and of a recorded choice (two integers).
+const MIN_PAIR_BYTES: usize = 2;
 
 impl fmt::Display for ReplayCode {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -60,7 +66,7 @@ impl FromStr for ReplayCode {
                 ReplayCodeError::Corrupted
             }
         })?;
-        let (bytes, stored) = bytes.split_last_chunk::<CHECKSUM_BYTES>().ok_or(ReplayCodeError::Corrupted)?;
+        let (bytes, stored) = bytes.split_last_chunk::<TRAILER_BYTES>().ok_or(ReplayCodeError::Corrupted)?;
         if trailer(bytes) != *stored {
             return Err(ReplayCodeError::Corrupted);
         }
@@ -88,7 +94,7 @@ fn split_prefix(text: &str) -> Result<(u32, &str), ReplayCodeError> {
     Ok((version, payload))
 }
 
-fn trailer(bytes: &[u8]) -> [u8; CHECKSUM_BYTES] {
+fn trailer(bytes: &[u8]) -> [u8; TRAILER_BYTES] {
     let digest = Sha256::digest(bytes);
     *digest.first_chunk().expect("a SHA-256 has 32 bytes")
 }
@@ -155,7 +161,7 @@ fn decode_body(body: &[u8]) -> Result<ReplayCode, ReplayCodeError> {
     };
     let lock = reader.string()?;
     let mut overrides = Vec::new();
-    for _ in 0..reader.count(2)? {
+    for _ in 0..reader.count(MIN_PAIR_BYTES)? {
         overrides.push(Override { key: reader.string()?, value: reader.string()? });
     }
     let choices = match reader.byte()? {
@@ -172,16 +178,17 @@ fn decode_body(body: &[u8]) -> Result<ReplayCode, ReplayCodeError> {
 }
 
 fn checksum(reader: &mut CodeReader<'_>) -> Result<Checksum, ReplayCodeError> {
-    let mut checksum = [0; 6];
-    checksum.copy_from_slice(reader.raw(6)?);
+    let mut checksum = [0; size_of::<Checksum>()];
+    checksum.copy_from_slice(reader.raw(size_of::<Checksum>())?);
     Ok(Checksum(checksum))
 }
 
 fn read_choices(reader: &mut CodeReader<'_>) -> Result<Vec<Choice>, ReplayCodeError> {
     let mut recorded = Vec::new();
     let mut next: u64 = 0;
-    for _ in 0..reader.count(2)? {
+    for _ in 0..reader.count(MIN_PAIR_BYTES)? {
         let at = next.checked_add(reader.varint()?).and_then(|at| u32::try_from(at).ok());
+        // Index 0 is the default choice, which is never recorded.
         let index = u32::try_from(reader.varint()?).ok().filter(|index| *index > 0);
         let (Some(at), Some(index)) = (at, index) else { return Err(ReplayCodeError::Malformed) };
         recorded.push(Choice { at, index });

@@ -98,6 +98,7 @@ fn decompression_bombs_are_rejected() {
 
 #[test]
 fn oversized_lengths_are_rejected_before_allocation() {
+    // The tag of a built-in scenario, and then `u64::MAX` as the length of its name.
     let huge = [0, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 1];
     assert_eq!(forge(0, &huge).parse::<ReplayCode>(), Err(ReplayCodeError::Malformed));
 }

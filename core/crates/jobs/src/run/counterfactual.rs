@@ -27,7 +27,7 @@ struct Variant {
     removal: Removal,
     /// Whether the setting is one of the lock's own.
     changes_lock: bool,
-    /// What the setting does, if it replaces a feature of the lock.
+    /// The description of the setting, if it is a lock parameter that replaces a feature of the lock.
     effect: Option<Text>,
     scenario: Scenario,
 }
@@ -60,7 +60,10 @@ struct Experiment {
 
 /// Fills in the trigger of each root cause of `run`: the faults and settings that it needs. `run` executed `plan`.
 pub(super) fn add_triggers(run: &mut CheckedRun, scenario: &Scenario, plan: &Plan, choices: &ChoiceSpec) {
-    let Some(end) = run.history.events.last().filter(|_| run.report.run_verdict.is_violation()) else { return };
+    if !run.report.run_verdict.is_violation() {
+        return;
+    }
+    let Some(end) = run.history.events.last() else { return };
     // Unless the scenario has a time limit, a re-run may take twice as long as the run, plus time for liveness checks.
     let time_limit = plan
         .time_limit
@@ -83,9 +86,10 @@ pub(super) fn add_triggers(run: &mut CheckedRun, scenario: &Scenario, plan: &Pla
     let tried = all.by_ref().take(MAX_RERUNS);
     let experiment = Experiment {
         variants: tried.filter_map(|variant| rerun(&variant.scenario).map(|rerun| (variant, rerun))).collect(),
-        fault_free: (scenario.faults.len() > 1)
-            .then(|| rerun(&Scenario { faults: Vec::new(), ..scenario.clone() }))
-            .flatten(),
+        fault_free: match scenario.faults.len() {
+            0 | 1 => None,
+            _ => rerun(&Scenario { faults: Vec::new(), ..scenario.clone() }),
+        },
         has_faults: !scenario.faults.is_empty(),
         is_exhaustive: all.next().is_none(),
     };
@@ -101,10 +105,12 @@ pub(super) fn add_triggers(run: &mut CheckedRun, scenario: &Scenario, plan: &Pla
 impl Rerun {
     /// Returns whether the re-run has a cause of this kind, or `None` if it was cut off too early to tell.
     fn has(&self, cause: &RootCause) -> Option<bool> {
-        Some(self.kinds.contains(&cause.kind)).filter(|found| *found || self.is_complete)
+        let is_found = self.kinds.contains(&cause.kind);
+        if is_found || self.is_complete { Some(is_found) } else { None }
     }
 
-    /// Returns whether the cause is gone, and was not merely replaced by another one.
+    /// Returns whether the cause and at least one of its violations are gone. A re-run in which a request hangs for
+    /// lack of a timeout is no cure.
     fn is_cured_of(&self, cause: &RootCause) -> bool {
         self.has(cause) == Some(false)
             && !self.kinds.contains(&CauseKind::NoTimeout)
@@ -126,6 +132,7 @@ impl Experiment {
         let needed = [&faults[..], &settings].concat();
         let still_violates =
             |rerun: &Rerun| cause.properties.iter().all(|property| rerun.report.verdict(*property).is_violated());
+        // The faults without which another cause violates the same properties.
         let replaced = self.removed(Removal::Fault, |rerun| rerun.has(cause) == Some(false) && still_violates(rerun));
         let needs = (!needed.is_empty()).then(|| match needed.len() {
             _ if !replaced.is_empty() => tr!(
@@ -142,17 +149,20 @@ impl Experiment {
                 needed
             ),
         });
+        // The settings without which the cause remains, but no longer corrupts the data.
         let harmful = self.removed(Removal::Setting, |rerun| {
             corrupts_data && rerun.has(cause) == Some(true) && rerun.report.run_verdict == RunVerdict::DataSafe
         });
         let damage = harmful.first().map(|setting| tr!("Without {setting}, the data stays safe.", setting));
-        let mut reruns =
-            self.variants.iter().map(|(_, rerun)| rerun).chain(self.fault_free.iter().filter(|_| faults.is_empty()));
+        // The fault-free re-run matters only if no single fault is necessary.
+        let fault_free = if faults.is_empty() { self.fault_free.as_ref() } else { None };
+        let mut reruns = self.variants.iter().map(|(_, rerun)| rerun).chain(fault_free);
         let is_partial = !self.is_exhaustive || reruns.any(|rerun| rerun.has(cause).is_none());
         let caveat = is_partial.then(|| tr!("The run is too large to test every fault and setting."));
-        let others = self.other_faults(cause, !faults.is_empty()).filter(|_| !is_partial || !self.has_faults);
+        let others = if is_partial && self.has_faults { None } else { self.other_faults(cause, !faults.is_empty()) };
         let join = |left: Text, right: Text| tr!("{left} {right}", left, right);
         cause.trigger = [needs, damage, others, caveat].into_iter().flatten().reduce(join);
+
         let options = self.variants.iter().filter(|(variant, rerun)| variant.changes_lock && rerun.is_cured_of(cause));
         let effects = options.clone().filter_map(|(variant, _)| variant.effect.clone());
         let options: Vec<&Text> = options.map(|(variant, _)| &variant.removed).collect();
@@ -172,11 +182,10 @@ impl Experiment {
             .iter()
             .find(|(variant, _)| variant.removal == Removal::Fault && variant.scenario.faults.is_empty());
         let fault_free = self.fault_free.as_ref().or(only_fault.map(|(_, rerun)| rerun));
-        Some(match !self.has_faults || fault_free?.has(cause)? {
+        let happens_without_faults = if self.has_faults { fault_free?.has(cause)? } else { true };
+        Some(match happens_without_faults {
             true => tr!("It happens without any injected fault."),
-            false => {
-                tr!("Requires some of the faults, but no particular one.")
-            }
+            false => tr!("Requires some of the faults, but no particular one."),
         })
     }
 }

@@ -1,4 +1,6 @@
-//! A run as a document: the conclusion and its cause, then the evidence, then the key point.
+//! A run as a document: the conclusion and its cause, then the evidence, then the scenario's key point.
+//!
+//! A *full* document (`-v`, Markdown or HTML) has everything. Otherwise the report is shortened to fit on one screen.
 
 use locklab_checker::{Property, RunVerdict, Verdict};
 use locklab_explain::{Explanation, RootCause};
@@ -132,8 +134,8 @@ pub struct Verdicts<'a> {
 impl Verdicts<'_> {
     /// Adds the violations, the undecided properties and the ignored settings.
     ///
-    /// A screen has the other verdicts and the coverage only if nothing was violated, to say what that means.
-    /// Likewise, it names the untested properties of the data only if the data shows no violation.
+    /// A full report adds the other verdicts and the coverage. A short one does so only if nothing was violated, to
+    /// show how much the pass is worth. If only the lock was violated, it lists the untested data properties.
     pub fn write(&self, doc: &mut Document) {
         doc.gap();
         self.write_violations(doc);

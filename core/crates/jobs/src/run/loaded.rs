@@ -60,11 +60,13 @@ impl LoadedScenario {
         let overrides =
             changed.overrides_from(&self.scenario, lock).into_iter().map(|(key, value)| Override { key, value });
         let overrides = self.overrides.iter().cloned().chain(overrides).collect();
-        let derived = self.source.is_file().then(|| LoadedScenario::new(&self.source, overrides, &[&lock.name]).ok());
-        derived
-            .flatten()
-            .filter(|derived| without_expectations(derived.scenario.clone()) == changed)
-            .unwrap_or_else(|| changed.into())
+        if self.source.is_file()
+            && let Ok(derived) = LoadedScenario::new(&self.source, overrides, &[&lock.name])
+            && without_expectations(derived.scenario.clone()) == changed
+        {
+            return derived;
+        }
+        changed.into()
     }
 
     /// Returns the TOML text with the overrides applied.
@@ -116,14 +118,15 @@ impl LoadedScenario {
 
     /// Returns the settings that have no effect on a job with `lock`.
     ///
-    /// A file that has an expectation for `lock` was written for all of its expected runs. A setting that acts in one
-    /// of them is therefore omitted, unless it is overridden.
+    /// A file with expectations for several locks may have settings that only some of them use. If `lock` is one of
+    /// those locks, a setting is reported only if all of them ignore it, or if the user overrode it.
     pub fn ignored_settings(&self, lock: &LockSpec, execution: ExecutionMode) -> Vec<IgnoredSetting> {
         let Scenario { expectations, seed, .. } = &self.scenario;
         let mut ignored = self.scenario.ignored_settings(lock, execution);
         if ignored.is_empty() || expectations.iter().all(|expectation| expectation.lock != lock.name) {
             return ignored;
         }
+        // An override may omit the `lock.` prefix, or name a key inside the setting.
         let is_overridden = |setting: &str| {
             let mut keys = self.overrides.iter().map(|Override { key, .. }| key);
             keys.any(|key| {
@@ -160,9 +163,9 @@ impl LoadedScenario {
     pub fn program_result(&self, history: Result<History, Text>) -> RunResult {
         let outcome = match history {
             Ok(history) => {
-                let plain = self.scenario.expectations.iter().find(|expectation| expectation.is_plain);
+                let applies = |expectation: &&Expectation| expectation.is_plain && self.overrides.is_empty();
                 let mut run = CheckedRun { timing: Reproducibility::WallClock, ..CheckedRun::new(history) };
-                run.expectation = compare_with(plain.filter(|_| self.overrides.is_empty()), &run);
+                run.expectation = compare_with(self.scenario.expectations.iter().find(applies), &run);
                 RunStatus::Checked(Box::new(run))
             }
             Err(reason) => RunStatus::NotApplicable { reason, expected_to_run: false },
@@ -189,8 +192,10 @@ impl LoadedScenario {
 
     /// Returns the expectation for `lock`. Expectations describe the scenario as written, so overrides disable them.
     pub(super) fn expectation(&self, lock: &LockSpec) -> Option<&Expectation> {
-        let expectation = self.scenario.expectations.iter().find(|expectation| expectation.lock == lock.name);
-        expectation.filter(|_| self.overrides.is_empty())
+        if !self.overrides.is_empty() {
+            return None;
+        }
+        self.scenario.expectations.iter().find(|expectation| expectation.lock == lock.name)
     }
 
     /// Lists the scenario's primary lock first and the others in registry order.
@@ -247,6 +252,7 @@ fn parse_with_overrides(
 /// Rejects an override of a lock parameter that none of the selected locks has, since it would be silently ignored.
 fn reject_unused_parameter(key: &str, scenario: &Scenario, lock_names: &[&str]) -> Result<(), Error> {
     let name = key.strip_prefix("lock.").unwrap_or(key);
+    // `None` as soon as one lock has the parameter, or is not built in.
     let errors: Option<Vec<_>> =
         lock_names.iter().map(|lock| locklab_locks::lookup(lock)?.parameter(name).err()).collect();
     match errors.as_deref() {

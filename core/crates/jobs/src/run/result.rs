@@ -94,7 +94,10 @@ impl RunResult {
 
     /// Returns the note about the settings that had no effect, for a report that does not show the run's coverage.
     pub fn ignored_note(&self) -> Option<Text> {
-        let settings = Some(&self.checked()?.ignored_settings).filter(|settings| !settings.is_empty())?;
+        let settings = &self.checked()?.ignored_settings;
+        if settings.is_empty() {
+            return None;
+        }
         let (label, text) = IgnoredSetting::labelled(settings);
         Some(tr!("{label}: {text}", label, text))
     }
@@ -143,7 +146,7 @@ pub struct CheckedRun {
     pub lateness: Option<Text>,
     /// Says how the external deployment of a live run differs from the scenario's servers, if it does.
     pub other_deployment: Option<Text>,
-    /// The name of the resource's guard, if the scenario sets none and the lock brought it along.
+    /// The name of the resource's guard, if the scenario sets none and the lock implies one, as `etcd` does fencing.
     pub implied_guard: Option<String>,
     /// The settings of the scenario that had no effect.
     pub ignored_settings: Vec<IgnoredSetting>,
