@@ -26,7 +26,7 @@ const QUEUE_LENGTH: usize = 4_096;
 /// How often an idle capture checks whether it should end.
 const IDLE_INTERVAL: Duration = Duration::from_millis(50);
 
-/// The argument of the command that follows the last one of a program.
+/// Sent with `ECHO` after a program has exited. Its line in the log shows that all earlier commands have been captured.
 const END_MARKER: &str = "locklab-audit-end";
 
 /// Receives the number of a server and one line of its log, with the line break.
@@ -59,7 +59,8 @@ pub fn capture(
     sink: LogSink<'_>,
 ) -> Result<CaptureEnd, LiveError> {
     let masters = redis.connect_to_masters()?;
-    // For each server, the smallest difference so far between our clock and its timestamps, in seconds.
+    // For each server, the smallest difference so far between our clock and its timestamps, in seconds. This estimates
+    // the clock offset, so a line's lag is the amount by which its own difference is larger.
     let (mut offsets, mut bytes) = (vec![f64::INFINITY; masters.len()], 0);
     let (lines, start) = (monitor(masters)?, Instant::now());
     while start.elapsed() < duration && !is_stopped() {

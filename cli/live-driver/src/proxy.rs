@@ -33,7 +33,7 @@ pub struct Proxy {
     pub addresses: Vec<SocketAddr>,
     listeners: Vec<TcpListener>,
     connections: BTreeMap<ConnectionId, ConnectionPair>,
-    /// The number of connections that an adapter has opened. It numbers their ids.
+    /// The number of connections that an adapter has opened, from which each new one gets its id.
     accepted: u16,
     /// Each command sent so far, with its connection.
     pub sent: Vec<(Arc<Command>, ConnectionId)>,
@@ -66,7 +66,7 @@ struct ConnectionPair {
 struct Undelivered {
     frame: Frame,
     is_reply: bool,
-    /// Whether only an earlier message holds it up.
+    /// Whether the driver has released it to the client. It is sent as soon as all earlier messages have been sent.
     is_due: bool,
 }
 
@@ -103,6 +103,7 @@ impl Proxy {
         command: &Command,
     ) -> Result<(), LiveError> {
         if self.listening.contains(&(node, id)) {
+            // Read the pending pushes first, so that none is mistaken for the reply to this command.
             while self.receive(id, Duration::ZERO)? {}
             self.listening.retain(|listener| *listener != (node, id));
         }
@@ -116,7 +117,9 @@ impl Proxy {
         pair.replies.clear();
         // If the network has duplicated a request, the client must still get only one reply.
         pair.undelivered.retain(|message| !message.is_reply);
-        self.listening.extend(pair.conversation.is_listening.then_some((node, id)));
+        if pair.conversation.is_listening {
+            self.listening.push((node, id));
+        }
         let (_, connection) = self.upstream(id)?;
         connection.send(command).map_err(LiveError::connection(server))
     }
@@ -129,11 +132,12 @@ impl Proxy {
         };
         let pair = self.connections.entry(id).or_default();
         let is_reply = pair.conversation.receive(&frame);
-        // A redirection is an error, and a Sentinel announces a new master in a push.
+        // Server ports occur in discovery replies, in a Sentinel's pushes, and in the errors `MOVED` and `ASK`.
         if pair.is_discovery || !is_reply || matches!(frame.value, Reply::Error(_)) {
             self.ports.rewrite(&mut frame.bytes);
         }
-        if is_reply { &mut pair.replies } else { &mut pair.pushes }.push(frame.value.clone());
+        let values = if is_reply { &mut pair.replies } else { &mut pair.pushes };
+        values.push(frame.value.clone());
         pair.undelivered.push_back(Undelivered { frame, is_reply, is_due: false });
         Ok(true)
     }
@@ -187,7 +191,9 @@ impl Proxy {
     pub fn deliver_push(&mut self, id: ConnectionId, push: &Reply) {
         let Some(pair) = self.connections.get_mut(&id) else { return };
         let mut waiting = pair.undelivered.iter_mut().filter(|message| !message.is_reply && !message.is_due);
-        waiting.find(|message| message.frame.value == *push).into_iter().for_each(|message| message.is_due = true);
+        if let Some(message) = waiting.find(|message| message.frame.value == *push) {
+            message.is_due = true;
+        }
         pair.flush();
     }
 
@@ -301,7 +307,9 @@ impl ConnectionPair {
     fn flush(&mut self) {
         let count = self.undelivered.iter().take_while(|message| message.is_due).count();
         for message in self.undelivered.drain(..count) {
-            self.downstream.take_if(|downstream| downstream.send_frame(&message.frame).is_err());
+            if self.downstream.as_mut().is_some_and(|downstream| downstream.send_frame(&message.frame).is_err()) {
+                self.downstream = None;
+            }
         }
     }
 }

@@ -1,4 +1,6 @@
-//! A process of the user's program, with the clients that are its threads. Their steps run in the driver.
+//! One process of the user's program. Each of its threads is a client of the scenario.
+//!
+//! A client's steps run in a [`Worker`] inside the driver, which sends only the lock calls to the process.
 
 use std::collections::VecDeque;
 
@@ -62,7 +64,10 @@ impl AdapterClient {
         if !self.inbox.is_empty() || self.sessions.has_output() {
             return Some(self.threads[self.active_thread()].client);
         }
-        self.threads.iter().find(|thread| thread.lock.has_request() && !self.is_busy()).map(|thread| thread.client)
+        if self.is_busy() {
+            return None;
+        }
+        self.threads.iter().find(|thread| thread.lock.has_request()).map(|thread| thread.client)
     }
 
     /// Passes an optional input to the program's sockets or to a client's worker. Returns the next output of either.
@@ -91,6 +96,7 @@ impl AdapterClient {
             Some(input) => self.threads[index].worker.handle(now, input),
             None => {}
         }
+        // The worker's outputs come first, then the program's Redis commands, and only then the program's answers.
         loop {
             let output = self.threads[index].worker.poll(now);
             if !matches!(output, WorkerOutput::Wait { .. }) {
@@ -122,13 +128,16 @@ impl AdapterClient {
         }
     }
 
+    /// Returns whether the program is working on a call of any thread.
     fn is_busy(&self) -> bool {
         self.threads[self.caller].lock.is_busy()
     }
 
     /// Returns the index of the thread to which the program's commands and messages belong.
     fn active_thread(&self) -> usize {
-        let holder = self.threads.iter().rposition(|thread| thread.lock.is_held());
-        holder.filter(|_| !self.is_busy()).unwrap_or(self.caller)
+        if self.is_busy() {
+            return self.caller;
+        }
+        self.threads.iter().rposition(|thread| thread.lock.is_held()).unwrap_or(self.caller)
     }
 }

@@ -61,7 +61,7 @@ pub struct Transcript {
     pub scripts: BTreeMap<String, String>,
 }
 
-/// The adapters of a run. Each has the index of the first client in its process.
+/// The adapters of a run. A process can run several clients as threads, and is indexed by the id of the first one.
 #[derive(Debug)]
 pub struct AdapterGroup {
     spec: AdapterSpec,
@@ -209,7 +209,7 @@ impl AdapterGroup {
                 None => messages::no_answer(operation, IO_TIMEOUT.as_secs()),
                 // A failed release is a flaw of the lock, which the run will report, and not a protocol error.
                 Some(_) if operation == "release" => continue,
-                // So are keys in different slots.
+                // An acquire whose keys are in different hash slots is also a flaw of the lock.
                 Some(AdapterMessage::Answer(CallResult::Error(_) | CallResult::Failed))
                     if self.errors(index).any(|(_, code)| code == "CROSSSLOT") =>
                 {
@@ -236,12 +236,14 @@ impl AdapterGroup {
         self.clients[index].iter().flat_map(|client| &client.sessions.errors)
     }
 
-    /// If a failed adapter has asked a standalone server for a cluster or a Sentinel, says so.
+    /// Adds a hint about `--topology` to `error` if a standalone server rejected the adapter's `CLUSTER` or `SENTINEL`.
     fn mention_topology(&self, index: usize, error: LiveError) -> LiveError {
-        // Some clients only probe for a cluster, and then go on.
-        let has_gone_on = self.clients[index].as_ref().is_some_and(|client| client.sessions.has_reached_server);
-        let is_standalone = !self.plan.replication.is_automatic() && !has_gone_on;
-        match self.errors(index).find(|(command, _)| is_standalone && ["CLUSTER", "SENTINEL"].contains(&&**command)) {
+        // Some libraries only probe for a cluster, and then send their lock commands to the standalone server.
+        let has_reached_server = self.clients[index].as_ref().is_some_and(|client| client.sessions.has_reached_server);
+        if self.plan.replication.is_automatic() || has_reached_server {
+            return error;
+        }
+        match self.errors(index).find(|(command, _)| command == "CLUSTER" || command == "SENTINEL") {
             Some((command, _)) => messages::needs_topology(error, command),
             None => error,
         }
@@ -301,13 +303,16 @@ impl AdapterGroup {
         clock: &mut ClockSource,
     ) -> Result<Option<(ClientId, Time)>, LiveError> {
         while !clock.time_until(until).is_zero() {
-            clock.record_stall(self.next_poll.replace(Instant::now()).map_or(Duration::ZERO, |due| due.elapsed()));
+            let due = self.next_poll.replace(Instant::now());
+            clock.record_stall(due.map_or(Duration::ZERO, |due| due.elapsed()));
             for (index, (client, proxy)) in self.clients.iter_mut().zip(proxies.iter_mut()).enumerate() {
                 let Some(client) = client else { continue };
                 let routes = self.servers.routes(views[index].routes.clone());
                 client.read(proxy, &routes, &self.servers).map_err(|error| mention_fault(error, &self.plan))?;
                 client.sessions.relay(proxy, &routes, &self.servers, /* is_setup */ false)?;
-                if let Some(ready) = client.ready_client().filter(|_| views[index].is_running) {
+                if views[index].is_running
+                    && let Some(ready) = client.ready_client()
+                {
                     return Ok(Some((ready, clock.now(Time::START))));
                 }
             }

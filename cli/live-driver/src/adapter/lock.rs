@@ -35,6 +35,7 @@ struct CallState {
     depth: u32,
     /// Whether a release was cancelled before the adapter saw it, so that its watchdog may still run.
     was_abandoned: bool,
+    /// Whether the adapter has reported the loss of the lock since the outermost acquire began.
     is_lost: bool,
     /// The timeout or disconnect that a Redis command suffered during the current call, if any.
     transport_failure: Option<LockFailure>,
@@ -80,9 +81,10 @@ impl AdapterLock {
             AdapterMessage::Lost if state.is_lost => {}
             AdapterMessage::Lost => {
                 state.is_lost = true;
-                // During an `extend`, the worker would take this for the result.
-                let is_reported = state.depth > 0 && state.pending != Some(Phase::Renew);
-                state.events.extend(is_reported.then_some(LockEvent::Lost));
+                // During an `extend`, the worker would mistake the event for the result of that call.
+                if state.depth > 0 && state.pending != Some(Phase::Renew) {
+                    state.events.push_back(LockEvent::Lost);
+                }
             }
             AdapterMessage::Answer(answer) => state.finish(answer),
         }
@@ -95,7 +97,11 @@ impl AdapterLock {
     pub fn phase_of(&self, command: &Arc<Command>, address: usize) -> Phase {
         let state = &mut *self.0.borrow_mut();
         let is_held = state.depth > 0;
-        let current = state.pending.or(is_held.then_some(Phase::Renew)).or(state.latest).unwrap_or(Phase::Acquire);
+        let current = match state.pending {
+            Some(call) => call,
+            None if is_held => Phase::Renew,
+            None => state.latest.unwrap_or(Phase::Acquire),
+        };
         let may_renew = is_held || state.was_abandoned || current == Phase::Release;
         let is_idle = state.pending.is_none();
         let earlier = state.commands.get(command);
@@ -147,7 +153,9 @@ impl CallState {
             (_, CallResult::Error(error)) => LockEvent::ReleaseFailed { reason: failure(error) },
         });
         // A library can report the loss before its acquire returns.
-        self.events.extend((has_acquired && count == 1 && self.is_lost).then_some(LockEvent::Lost));
+        if has_acquired && count == 1 && self.is_lost {
+            self.events.push_back(LockEvent::Lost);
+        }
     }
 }
 
@@ -158,7 +166,8 @@ impl LockClient for AdapterLock {
             Input::Acquire { wait, ttl } => {
                 let request = protocol::acquire(&state.name, ttl.unwrap_or(state.ttl), wait.unwrap_or(LONGEST_WAIT));
                 if state.depth == 0 {
-                    (state.commands, state.is_lost) = Default::default();
+                    state.commands.clear();
+                    state.is_lost = false;
                 }
                 state.start(Phase::Acquire, Some(LockEvent::Acquiring), request);
             }

@@ -78,18 +78,24 @@ impl AdapterProcess {
             if let Some(status) = line.strip_prefix(EXITED) {
                 return Err(self.with_log(messages::exited(&excerpt(status), self.is_ready)));
             }
-            if let Some(id) = line.strip_prefix(STARTED).filter(|_| self.group.is_none()) {
+            if self.group.is_none()
+                && let Some(id) = line.strip_prefix(STARTED)
+            {
                 self.group = id.parse().ok().and_then(table::pid);
                 continue;
             }
             match protocol::parse(&line) {
-                // An answer clears `awaits_answer`. An error without a request can be a library's structured log.
-                Ok(Some(AdapterMessage::Answer(answer))) if !std::mem::take(&mut self.awaits_answer) => match answer {
+                Ok(Some(AdapterMessage::Answer(answer))) if !self.awaits_answer => match answer {
+                    // An error without a request can be a library's structured log.
                     CallResult::Error(_) => self.append_to_log(&line),
                     _ => return Err(self.with_log(messages::unrequested_answer(&excerpt(&line)))),
                 },
                 Ok(Some(message)) => {
-                    self.is_ready |= matches!(message, AdapterMessage::Ready(_));
+                    match message {
+                        AdapterMessage::Ready(_) => self.is_ready = true,
+                        AdapterMessage::Answer(_) => self.awaits_answer = false,
+                        AdapterMessage::Lost => {}
+                    }
                     if let AdapterMessage::Answer(CallResult::Error(error)) = &message {
                         self.append_to_log(error);
                     }

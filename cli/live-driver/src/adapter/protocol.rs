@@ -40,6 +40,7 @@ pub fn release() -> String {
 /// Addresses a request to one of the adapter's threads. The first one is the default.
 pub fn on_thread(mut request: String, thread: usize) -> String {
     if thread > 0 {
+        // Insert the field before the closing brace.
         request.insert_str(request.len() - 1, &format!(r#","thread":{thread}"#));
     }
     request
@@ -47,16 +48,16 @@ pub fn on_thread(mut request: String, thread: usize) -> String {
 
 /// Parses a line, or returns `None` if it is not a message. Fails with an excerpt if a field is invalid.
 pub fn parse(line: &str) -> Result<Option<AdapterMessage>, String> {
-    let object = line.trim_start().starts_with('{').then(|| serde_json::from_str::<Value>(line));
-    let Some(Ok(fields)) = object else { return Ok(None) };
-    let error = fields["error"].as_str();
-    let answer = match (fields.get("ok"), &fields["fence"], error) {
-        _ if fields["ready"] == true => {
-            return declared_calls(&fields["supports"])
-                .map(|calls| Some(AdapterMessage::Ready(calls)))
-                .ok_or(excerpt(line));
-        }
-        _ if fields["event"] == "lost" => return Ok(Some(AdapterMessage::Lost)),
+    let Ok(fields @ Value::Object(_)) = serde_json::from_str(line) else { return Ok(None) };
+    if fields["ready"] == true {
+        let calls = declared_calls(&fields["supports"]).ok_or_else(|| excerpt(line))?;
+        return Ok(Some(AdapterMessage::Ready(calls)));
+    }
+    if fields["event"] == "lost" {
+        return Ok(Some(AdapterMessage::Lost));
+    }
+    // An answer is `{"ok":true}` with an optional integer `fence`, `{"ok":false}`, or `{"error":"..."}`.
+    let answer = match (fields.get("ok"), &fields["fence"], fields["error"].as_str()) {
         (Some(Value::Bool(true)), fence, _) if fence.is_null() || fence.is_u64() => {
             CallResult::Succeeded { fence: fence.as_u64() }
         }
@@ -68,16 +69,19 @@ pub fn parse(line: &str) -> Result<Option<AdapterMessage>, String> {
     Ok(Some(AdapterMessage::Answer(answer)))
 }
 
-/// Returns `None` unless `names` is absent, or lists only known calls.
+/// Parses the optional `supports` field. Returns `None` if it is not a list of known calls.
 fn declared_calls(names: &Value) -> Option<OptionalCalls> {
     let mut calls = OptionalCalls::default();
-    for name in if names.is_null() { &[][..] } else { names.as_array()? } {
-        *match name.as_str()? {
-            "extend" => &mut calls.extend,
-            "reenter" => &mut calls.reenter,
-            "threads" => &mut calls.threads,
+    if names.is_null() {
+        return Some(calls);
+    }
+    for name in names.as_array()? {
+        match name.as_str()? {
+            "extend" => calls.extend = true,
+            "reenter" => calls.reenter = true,
+            "threads" => calls.threads = true,
             _ => return None,
-        } = true;
+        }
     }
     Some(calls)
 }

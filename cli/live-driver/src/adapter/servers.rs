@@ -1,7 +1,7 @@
-//! The servers of a run, as a program finds them.
+//! The addresses at which the user's program finds the servers of a run.
 //!
 //! With a single Redis, a program gets one address, which follows the master. With Sentinel or Cluster it chooses the
-//! server itself, so each one has its own address. Those of the three Sentinels come last.
+//! server itself, so each server has its own address. The addresses of the three Sentinels come last.
 
 use std::ffi::OsString;
 use std::net::SocketAddr;
@@ -25,6 +25,7 @@ pub struct AdapterServers {
     /// The port by which the others know each server. Empty unless there are Sentinels or a cluster.
     announced: Vec<u16>,
     failover: FailoverMode,
+    /// The one node id that the simulator uses for all Sentinels. It is also the index of their first address.
     sentinels: Option<NodeId>,
     /// The indices of the addresses that the program is told about.
     seeds: Vec<usize>,
@@ -57,7 +58,9 @@ impl AdapterServers {
     pub fn environment(&self, addresses: &[SocketAddr]) -> Vec<(&'static str, OsString)> {
         let urls: Vec<String> = self.seeds.iter().map(|index| format!("redis://{}", addresses[*index])).collect();
         let mut variables = vec![("REDIS_URL", urls[0].clone().into()), ("REDIS_URLS", urls.join(",").into())];
-        variables.extend(self.sentinels.map(|_| ("REDIS_SENTINEL_MASTER", MASTER_NAME.into())));
+        if self.sentinels.is_some() {
+            variables.push(("REDIS_SENTINEL_MASTER", MASTER_NAME.into()));
+        }
         let topology = match self.failover {
             FailoverMode::Manual => "standalone",
             FailoverMode::Sentinel => "sentinel",
@@ -72,9 +75,11 @@ impl AdapterServers {
         PortMap::new(self.announced.iter().copied().zip(addresses.iter().map(SocketAddr::port)))
     }
 
-    /// Returns the route of each address, given those of the simulator, to which the Sentinels are one machine.
+    /// Returns one route per address. The simulator has one route for all Sentinels, so that route is repeated.
     pub fn routes(&self, mut routes: Vec<Route>) -> Vec<Route> {
-        if let Some(last) = routes.last().copied().filter(|_| self.sentinels.is_some()) {
+        if self.sentinels.is_some()
+            && let Some(&last) = routes.last()
+        {
             routes.resize(self.addresses.len(), last);
         }
         routes
@@ -83,7 +88,10 @@ impl AdapterServers {
     /// Returns the routes before the run starts.
     pub fn initial_routes(&self) -> Vec<Route> {
         let count = if self.failover == FailoverMode::Manual { self.seeds.len() } else { self.addresses.len() };
-        let node = |index: usize| NodeId(index as u8).min(self.sentinels.unwrap_or(NodeId(u8::MAX)));
+        let node = |address: usize| match self.sentinels {
+            Some(sentinels) if self.is_sentinel(address) => sentinels,
+            _ => NodeId(address as u8),
+        };
         (0..count).map(node).map(Route::Open).collect()
     }
 

@@ -1,7 +1,8 @@
 //! The Redis connections of an adapter. Its client library decides when to open, reuse and close them.
 //!
 //! Each connection has one command in flight at a time, which keeps a pipeline in order under any fault. Handshakes,
-//! health checks and discovery go straight to the server. All other commands become outputs for the simulator.
+//! health checks and discovery are *housekeeping*, and go straight to the server. All other commands are *lock
+//! commands*, which become outputs for the simulator.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -32,9 +33,9 @@ pub struct Sessions {
     pub scripts: BTreeMap<String, String>,
     /// Whether a connection has been reset or refused since the last reply.
     pub was_reset: bool,
-    /// Whether a command other than housekeeping has been forwarded outside the simulator.
+    /// Whether [`relay`](Self::relay) has forwarded a lock command, which it does only during the setup.
     pub has_reached_server: bool,
-    /// The command name and error code of each error reply outside the simulator.
+    /// The command name and error code of each error reply that [`relay`](Self::relay) has passed on.
     pub errors: BTreeSet<(String, String)>,
 }
 
@@ -50,7 +51,10 @@ struct Session {
 
 impl Session {
     fn next_command(&self) -> Option<&Command> {
-        self.queue.front().filter(|_| self.in_flight.is_none()).map(|(command, _)| &**command)
+        if self.in_flight.is_some() {
+            return None;
+        }
+        self.queue.front().map(|(command, _)| &**command)
     }
 
     fn has_lock_command(&self) -> bool {
@@ -92,9 +96,10 @@ impl Sessions {
                 }
                 session.queue.push_back((command.clone(), phase_of(&command, id.address)));
             }
+            let is_broken = !proxy.is_open(id) || target(id.address) != Some(session.node);
             // If a broken connection still has a lock command to send, keep it until `next_output` has passed that
             // command to the simulator. The history then shows the attempt.
-            if (!proxy.is_open(id) || target(id.address) != Some(session.node)) && !session.has_lock_command() {
+            if is_broken && !session.has_lock_command() {
                 self.abandoned.extend(session.in_flight);
                 closed.push(id);
             }
@@ -117,12 +122,16 @@ impl Sessions {
         for (&id, session) in
             self.open.iter_mut().filter(|(id, session)| routes[id.address] == Route::Open(session.node))
         {
-            while let Some(command) = session.next_command().filter(|_| is_setup || !session.has_lock_command()) {
+            while let Some(command) = session.next_command()
+                && (is_setup || !session.has_lock_command())
+            {
                 proxy.forward(id, session.node, &servers.endpoint(id.address, session.node), command)?;
                 let reply = proxy.try_reply(id, IO_TIMEOUT)?;
                 proxy.deliver_reply(id);
                 self.errors.extend(reply.and_then(|reply| Some((command.name(), reply.error_code()?.to_owned()))));
-                lock_addresses.extend(session.has_lock_command().then_some(id.address));
+                if session.has_lock_command() {
+                    lock_addresses.push(id.address);
+                }
                 session.queue.pop_front();
             }
             if proxy.listening.contains(&(session.node, id)) {

@@ -1,6 +1,6 @@
-//! An adapter's lease renewal commands.
+//! Recognizes the commands of an adapter's watchdog: the background task with which a library renews its lease.
 //!
-//! They are learned in a separate run. The warm-up, one acquire and release before each run, ends before any renewal.
+//! They are learned in a separate, longer run, because the warm-up before each run releases the lock before a renewal.
 
 use std::collections::BTreeSet;
 
@@ -30,6 +30,7 @@ impl Watchdog {
                 others.insert(signature(command));
             }
         }
+        // A command's key changes directly follow its execution in the history.
         let is_renewal = |pair: &[Event]| {
             matches!(pair[0].kind, EventKind::Executed { phase: Phase::Renew, .. })
                 && matches!(pair[1].kind, EventKind::Key { record: Some(_), by: Some(_), .. })
@@ -51,6 +52,6 @@ impl Watchdog {
 /// Identifies a script by its digest, a function by its name, and any other command by the command name.
 fn signature(command: &Command) -> String {
     let loaded = || Some(script_digest(command.script_source()?.as_bytes()));
-    let function = || command.arg(1).filter(|_| command.name() == "FCALL").map(str::to_ascii_lowercase);
+    let function = || if command.name() == "FCALL" { command.arg(1).map(str::to_ascii_lowercase) } else { None };
     command.script_digest().or_else(loaded).or_else(function).unwrap_or_else(|| command.name())
 }

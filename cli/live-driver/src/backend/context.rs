@@ -62,7 +62,7 @@ impl LiveContext {
         &mut self.proxies[index]
     }
 
-    /// The threads of a program share their connections, and so the proxy of the first one.
+    /// The threads of a program share their connections, so they all use the proxy of the first thread.
     fn proxy_index(&self, client: ClientId) -> usize {
         match &self.clients {
             Clients::Workers(_) => usize::from(client.0),

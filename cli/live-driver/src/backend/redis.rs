@@ -59,7 +59,7 @@ impl RedisBackend {
 
     /// Returns the Sentinels if `node` is their id. They share one id, which follows those of the data nodes.
     fn sentinels(&mut self, node: NodeId) -> Option<&mut Sentinels> {
-        self.deployment.as_mut()?.sentinels.as_mut().filter(|_| usize::from(node.0) == self.nodes.len())
+        if usize::from(node.0) == self.nodes.len() { self.deployment.as_mut()?.sentinels.as_mut() } else { None }
     }
 
     /// Calls `action` if the run has Sentinels or a cluster. Otherwise returns the default value.
@@ -124,10 +124,11 @@ impl RedisBackend {
         let mut offsets: Vec<u64> = self.replicas_of(master).filter_map(Node::applied).collect();
         offsets.sort_unstable_by(|left, right| right.cmp(left));
         let count = usize::try_from(count).unwrap_or(usize::MAX).min(offsets.len());
-        let Some(last) = count.checked_sub(1) else { return Ok(None) };
+        // The highest offset that `count` replicas have applied.
+        let Some(&offset) = offsets[..count].last() else { return Ok(None) };
         let mut reply = None;
         wait_for("the acknowledgement of a replica", || {
-            if self.node(master).acknowledgements(offsets[last])? >= count {
+            if self.node(master).acknowledgements(offset)? >= count {
                 return Ok(true);
             }
             reply = self.proxy(client).try_reply(connection, Duration::ZERO)?;

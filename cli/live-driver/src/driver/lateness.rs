@@ -18,7 +18,7 @@ const MAX_ATTEMPTS: u32 = 5;
 /// late again, so it is not repeated.
 pub(super) const MIN_ATTAINABLE_LAG: Duration = Duration::from_millis(20);
 
-/// The largest lag of a late run, and the lag that the run could have tolerated. Ordered by the former.
+/// The largest lag of a late run, and the lag that the run could have tolerated. Values sort by the lag.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Lateness {
     lag: Duration,
@@ -27,7 +27,7 @@ pub struct Lateness {
 
 impl Lateness {
     /// Returns `None` for a run that was on time.
-    pub(super) fn of(lag: Duration, tolerance: Duration) -> Option<Lateness> {
+    pub(super) fn if_late(lag: Duration, tolerance: Duration) -> Option<Lateness> {
         (lag > tolerance).then_some(Lateness { lag, tolerance })
     }
 
@@ -72,7 +72,8 @@ mod tests {
             simulator::run(&scenario, locks::find("token-lua").unwrap(), Choices::defaults()).unwrap().history;
         let mut attempts = 0;
         let run = repeat_while_late(|| {
-            let lateness = Lateness::of(Duration::from_millis(lags_ms[attempts]), Duration::from_millis(tolerance_ms));
+            let lateness =
+                Lateness::if_late(Duration::from_millis(lags_ms[attempts]), Duration::from_millis(tolerance_ms));
             attempts += 1;
             let (lag, transcript, epoch) = Default::default();
             Ok(LiveRun { history: history.clone(), lateness, other_deployment: None, lag, transcript, epoch })

@@ -115,7 +115,7 @@ impl Launch<'_> {
             Clients::Adapters(adapters) => adapters.transcript(),
         };
         let lag = context.clock.max_lag();
-        let lateness = Lateness::of(lag, self.tolerance);
+        let lateness = Lateness::if_late(lag, self.tolerance);
         LiveRun { history, lateness, other_deployment: None, lag, transcript, epoch: context.epoch() }
     }
 
@@ -127,7 +127,8 @@ impl Launch<'_> {
         };
         let mut servers = self.start_servers(&clock, &mut supervisor)?;
         // The plan counts the Sentinels as one machine, but a program can connect to each of them.
-        let addresses = self.plan.nodes.len() + self.plan.sentinels().map_or(0, |_| sentinel::COUNT - 1);
+        let further_sentinels = if self.plan.sentinels().is_some() { sentinel::COUNT - 1 } else { 0 };
+        let addresses = self.plan.nodes.len() + further_sentinels;
         let proxies = self.plan.clients.iter().map(|_| Proxy::open(addresses));
         let mut proxies = proxies.collect::<Result<Vec<_>, _>>().map_err(LiveError::listen)?;
         let clients = match (&self.clients, &mut servers) {

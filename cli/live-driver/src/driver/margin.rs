@@ -96,6 +96,7 @@ pub fn tolerance(scenario: &Scenario, scale: u32, lock: &LockSpec, choices: &Cho
     }
 }
 
+/// Tries the candidate delays at one time scale, longest first, until one leaves the `expected` outcome unchanged.
 fn sensitivity(
     scenario: &Scenario,
     scale: u32,

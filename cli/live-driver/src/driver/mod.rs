@@ -170,7 +170,8 @@ fn simulate(plan: &Arc<Plan>, choices: &Choices) -> Run {
 fn expected_duration(plan: &Arc<Plan>, choices: &Choices) -> Result<Span, LiveError> {
     let simulated = simulate(plan, choices);
     if simulated.end == EndReason::EventLimit {
-        // The simulator gives a run a time limit of its own only if it has nothing left to wait for.
+        // `simulator::simulate` adds a time limit to a run in which a client waits forever. If the run still reaches
+        // the step limit, it is simply too long.
         let shortened = simulator::simulate(plan.clone(), choices.clone(), MAX_STEPS);
         return Err(LiveError::not_applicable(if shortened.is_ok_and(|run| run.end != EndReason::EventLimit) {
             tr!("this run does not terminate, because a client waits forever; set `time_limit` in the scenario")

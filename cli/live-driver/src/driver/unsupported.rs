@@ -34,9 +34,11 @@ pub fn check_local(plan: &Plan, choices: &Choices, redis: &RedisProgram, dir: &P
 /// Fails if the lock uses a command that the models know, but not in the `version` that an external server reports.
 /// The server itself is not asked, because the command might write.
 pub fn check_external(plan: &Plan, choices: &Choices, version: &str) -> Result<(), LiveError> {
-    let missing = first_unsupported(plan, choices, Version::parse(version).unwrap_or_default())
-        .filter(|_| first_unsupported(plan, choices, Version::Unspecified).is_none());
-    missing.map_or(Ok(()), |missing| Err(cannot_execute(version, &missing)))
+    let Some(missing) = first_unsupported(plan, choices, Version::parse(version).unwrap_or_default()) else {
+        return Ok(());
+    };
+    let models_know_all_commands = first_unsupported(plan, choices, Version::Unspecified).is_none();
+    if models_know_all_commands { Err(cannot_execute(version, &missing)) } else { Ok(()) }
 }
 
 /// Fails if a server rejected a command of the run as unknown, or the lock definition could not use a value.

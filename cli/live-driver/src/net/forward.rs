@@ -1,4 +1,4 @@
-//! The TCP proxy under replication lag, partitions and `locklab race`.
+//! A byte-level TCP proxy, used to inject replication lag and partitions, and by `locklab race`.
 //!
 //! Each direction of a connection passes through a [`Gate`]. One thread reads and another delivers, so a gate that
 //! holds a message back still sees what follows it, and sees the sender close the connection.

@@ -32,8 +32,6 @@ pub struct TlsOptions {
     pub insecure: bool,
 }
 
-impl TlsOptions {}
-
 /// Validated settings. They include the files' contents, so that cleanup does not depend on the files.
 #[derive(Serialize, Deserialize)]
 pub struct Tls {

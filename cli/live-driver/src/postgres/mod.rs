@@ -210,6 +210,7 @@ impl LivePostgres {
     fn poll_sessions(&mut self) -> Result<(), LiveError> {
         self.partitioned.retain(|partitioned| partitioned.until > Instant::now());
         let deadline = Instant::now() + IO_TIMEOUT;
+        // An unblocked statement can unblock others, so repeat until all sessions without a reply are really blocked.
         let mut is_stable = false;
         while !is_stable && Instant::now() < deadline {
             is_stable = true;
@@ -358,11 +359,10 @@ impl LiveService for LivePostgres {
         let deadlock_timeout = Duration::from_micros(self.settings.deadlock_timeout.micros());
         let session_deadlines = self.sessions.values().filter_map(|session| session.next_deadline(deadlock_timeout));
         // When the pooler closes a server session, any advisory locks left in it are released.
-        let connection_expiry = self
-            .pooler
-            .as_ref()
-            .filter(|_| self.observer.has_advisory_locks())
-            .and_then(Pooler::next_connection_expiry);
+        let connection_expiry = match &self.pooler {
+            Some(pooler) if self.observer.has_advisory_locks() => pooler.next_connection_expiry(),
+            _ => None,
+        };
         let next = session_deadlines
             .chain(self.partitioned.iter().map(|partitioned| partitioned.until))
             .chain(connection_expiry)

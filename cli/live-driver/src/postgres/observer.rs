@@ -154,6 +154,7 @@ impl PostgresObserver {
                 return;
             }
             let measured = now + Span(remaining.unsigned_abs()) + EXPIRY_SLACK;
+            // Keep the earlier estimate while `lock_until` is unchanged, so that jitter does not look like a renewal.
             let cached = self
                 .expiries
                 .get(&key)

@@ -52,6 +52,7 @@ pub fn exit_code(status: &str) -> Option<i32> {
 pub fn reap(command: &str) -> io::Result<()> {
     #[cfg(target_os = "linux")]
     rustix::process::set_child_subreaper(Some(rustix::process::getpid()))?;
+    // At EOF, the driver has exited or failed before registering this reaper, so the command must not start.
     if rustix::io::read(io::stdin(), &mut [0_u8])? == 0 {
         return Ok(());
     }

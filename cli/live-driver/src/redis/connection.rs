@@ -78,7 +78,8 @@ impl RedisConnection {
     pub fn next_status(&mut self) -> Result<String, LiveError> {
         let closed = || LiveError::connection(&self.endpoint)(ErrorKind::UnexpectedEof.into());
         let inner = self.inner.as_mut().ok_or_else(closed)?;
-        if !std::mem::replace(&mut self.is_listening, true) {
+        if !self.is_listening {
+            self.is_listening = true;
             inner.set_read_timeout(None).map_err(|_| closed())?;
         }
         match inner.recv_response().map_err(|_| closed())? {

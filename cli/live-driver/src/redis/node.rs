@@ -2,6 +2,7 @@
 //!
 //! Replication offsets count bytes since the start of the run and, unlike the server's offsets, survive restarts. A
 //! replica receives its master's stream through a [`Relay`], whose [`Limit`] holds back the bytes beyond an offset.
+//! *Closing the gate* sets that limit, and *opening* it removes the limit.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -235,7 +236,7 @@ impl Node {
         self.replication.as_ref().map(|replication| replication.master)
     }
 
-    /// Closes the gate, so that the replica receives nothing beyond `offset`.
+    /// Closes the gate at `offset`, or at the replica's applied offset if that is lower.
     pub fn close_gate_at(&self, offset: u64) {
         if let Some(replication) = &self.replication {
             replication.close_gate_at(replication.applied.min(offset));
@@ -329,7 +330,7 @@ impl Node {
     }
 
     fn await_offset(&mut self, offset: u64) -> Result<(), LiveError> {
-        // Sentinel or the cluster may have just given the server another role.
+        // Stop waiting if the link is down: Sentinel or the cluster may have just given the server another role.
         wait_for("replication", || Ok(self.offset()? >= offset || !self.is_master_link_up()?))
     }
 
@@ -342,6 +343,7 @@ impl Node {
     pub fn acknowledgements(&mut self, offset: u64) -> Result<usize, LiveError> {
         let target = signed(offset) + self.base_offset;
         let info = self.command(&["INFO", "replication"])?.text().unwrap_or_default();
+        // A replica's line looks like `slave0:ip=127.0.0.1,port=6380,state=online,offset=42,lag=0`.
         let replicas = info.lines().filter(|line| line.starts_with("slave") && line.contains("state=online"));
         let acked = replicas.filter_map(|line| line.split_once("offset=")?.1.split(',').next()?.parse::<i64>().ok());
         Ok(acked.filter(|acked| *acked >= target).count())

@@ -165,7 +165,9 @@ impl KeyObserver {
     ) -> Vec<RecordChange> {
         if self.is_wall_clock {
             for (key, state) in &mut snapshot.keys {
-                self.keys.get(key).into_iter().for_each(|before| state.ignore_jitter(before));
+                if let Some(before) = self.keys.get(key) {
+                    state.ignore_jitter(before);
+                }
             }
         }
         let expired = if self.is_wall_clock { self.expired_keys(&snapshot) } else { BTreeSet::new() };
@@ -238,9 +240,10 @@ impl KeyObserver {
         // On the virtual clock, keys cannot expire between snapshots, and touching them would change the replication
         // stream.
         let mut touched: Vec<Bytes> =
-            self.keys.keys().filter(|_| self.is_wall_clock).map(|key| key.as_str().into()).collect();
+            if self.is_wall_clock { self.keys.keys().map(|key| key.as_str().into()).collect() } else { Vec::new() };
         if self.scope == ObservedKeys::ClusterNode && self.is_wall_clock {
-            // One command cannot name keys in several slots. A key that is gone may get a redirection instead.
+            // A script cannot name keys in several slots, so touch each one separately. `ASKING` gives access to a slot
+            // that is being imported. A key that is gone may get a redirection, which is ignored.
             for key in touched.drain(..) {
                 connection.command(&["ASKING"])?;
                 connection.run(&[Bytes::from("EXISTS"), key].into_iter().collect())?;
@@ -279,6 +282,7 @@ impl KeyObserver {
     fn record(&self, key: &str, state: &KeyState, at: NodeContext<'_>) -> Record {
         /// A Unix time in microseconds. Later expiry times are treated as never, which avoids overflow.
         const FAR_FUTURE: i64 = i64::MAX / 2;
+        // A key still exists during the millisecond of its expiry time, so it is gone one millisecond later.
         let expires_at =
             state.expires_at.map(|expiry| match expiry.checked_add(1).and_then(|millis| millis.checked_mul(1_000)) {
                 Some(unix_time) if unix_time < FAR_FUTURE => {

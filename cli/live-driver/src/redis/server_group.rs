@@ -95,7 +95,9 @@ fn start_nodes(
         let offset = server.clock.offset_at(Time::START);
         let clock = shim.map(|shim| create_clock(shim, &name, clock_source, offset)).transpose();
         let clock = clock.map_err(LiveError::temp_file(dir))?;
-        if let Some(clock) = clock.as_ref().filter(|_| plan.replication.is_cluster()) {
+        if plan.replication.is_cluster()
+            && let Some(clock) = &clock
+        {
             clock.set_offset(-CLUSTER_HEAD_START);
         }
         let mut args = deployment.map_or(Ok(Vec::new()), |deployment| deployment.configure(dir, id))?;

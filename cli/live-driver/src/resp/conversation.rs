@@ -1,4 +1,7 @@
-//! Tells the replies on a connection from the messages that the server sends by itself.
+//! Distinguishes the replies on a connection from the messages that the server sends by itself.
+//!
+//! Most commands get one frame. The subscription commands get one *confirmation* per channel: `SUBSCRIBE a b` is
+//! answered by `[subscribe, a, 1]` and `[subscribe, b, 2]`, which end in the number of subscriptions.
 //!
 //! Sources: "RESP protocol spec" (pushes), and the Redis documentation of `SUBSCRIBE` and `CLIENT REPLY`.
 
@@ -14,8 +17,10 @@ pub struct RespConversation {
     expected: usize,
     /// The lowercase name of the last command, if the server confirms each of its channels separately.
     confirmation: Option<String>,
-    /// Whether there are ordinary and sharded subscriptions in RESP2, where a message looks like any other array.
-    is_subscribed: [bool; 2],
+    /// Whether there are ordinary subscriptions in RESP2, where a message looks like any other array.
+    has_subscriptions: bool,
+    /// Whether there are sharded subscriptions in RESP2. The server counts them separately.
+    has_sharded_subscriptions: bool,
     /// Whether frames can arrive that answer no command.
     pub is_listening: bool,
 }
@@ -45,7 +50,7 @@ impl RespConversation {
         let is_subscription = name.ends_with("subscribe");
         let enables_pushes = is_subscription || (name == "client" && subcommand == "tracking") || !is_answered;
         self.is_listening = name != "quit" && (self.is_listening || enables_pushes);
-        // Without arguments, the confirmations after the first count as messages.
+        // `UNSUBSCRIBE` without arguments gets an unknown number of confirmations. Only the first counts as its reply.
         let frames = if is_subscription { command.args().len().saturating_sub(1).max(1) } else { 1 };
         (self.mode, self.expected) = (mode, if is_answered { frames } else { 0 });
         self.confirmation = is_subscription.then_some(name);
@@ -57,13 +62,17 @@ impl RespConversation {
         let kind = items.first().and_then(Reply::text).unwrap_or_default();
         let is_awaited = self.expected > 0 && self.confirmation.as_ref() == Some(&kind);
         let is_confirmation = kind.ends_with("subscribe");
-        let is_pubsub =
-            is_awaited || (self.is_subscribed.contains(&true) && (is_confirmation || kind.ends_with("message")));
+        // Without a subscription, an array that starts with `message` is just data, such as the reply to `LRANGE`.
+        let is_subscribed = self.has_subscriptions || self.has_sharded_subscriptions;
+        let is_pubsub = is_awaited || (is_subscribed && (is_confirmation || kind.ends_with("message")));
         if is_pubsub && is_confirmation && !frame.is_push {
-            let is_sharded = ["ssubscribe", "sunsubscribe"].contains(&&*kind);
-            self.is_subscribed[usize::from(is_sharded)] = items.last() != Some(&Reply::Integer(0));
+            let has_any_left = items.last() != Some(&Reply::Integer(0));
+            match kind.as_str() {
+                "ssubscribe" | "sunsubscribe" => self.has_sharded_subscriptions = has_any_left,
+                _ => self.has_subscriptions = has_any_left,
+            }
         } else if matches!(&frame.value, Reply::Status(status) if status == "RESET") {
-            self.is_subscribed = [false; 2];
+            (self.has_subscriptions, self.has_sharded_subscriptions) = (false, false);
         }
         let is_reply = is_awaited || (self.expected > 0 && !is_pubsub && !frame.is_push);
         if is_reply {

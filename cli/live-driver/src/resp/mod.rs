@@ -136,6 +136,7 @@ impl Decoder {
                 Some(found) if self.position <= MAX_FRAME_BYTES => found,
                 _ => return Err(too_large(MAX_FRAME_BYTES, &self.bytes)),
             };
+            // A push starts with `>`. Attributes can precede it, and are then open arrays that lack only their value.
             let is_outermost = self.open_arrays.iter().all(|array| array.has_attributes && array.remaining == 1);
             self.is_push |= is_outermost && self.bytes[self.position] == b'>';
             let frame = match element {

@@ -16,9 +16,10 @@ impl PortMap {
 
     /// Replaces each number in a frame that is an announced port, unless it is the length of a string.
     pub fn rewrite(&self, frame: &mut [u8]) {
+        // The frame is split into runs of digits and runs of other bytes. Digits after `$` or `=` are a length.
         let mut is_length = false;
         for run in frame.chunk_by_mut(|left, right| left.is_ascii_digit() == right.is_ascii_digit()) {
-            if let Some(replacement) = self.0.get(&*run).filter(|_| !is_length) {
+            if !is_length && let Some(replacement) = self.0.get(&*run) {
                 run.copy_from_slice(replacement);
             }
             is_length = matches!(run.last(), Some(b'$' | b'='));

@@ -244,7 +244,8 @@ impl LiveService for LiveZooKeeper {
         match outcome {
             Err(RequestError::Io(error)) => Err(LiveError::connection(self.address)(error)),
             Err(refused) => {
-                Ok(CommandOutcome::Reply(refused.to_reply(args.iter().find(|arg| arg.contains('/')).unwrap_or(&""))))
+                let path = args.iter().find(|arg| arg.contains('/')).unwrap_or(&"");
+                Ok(CommandOutcome::Reply(refused.to_reply(path)))
             }
             Ok(outcome) => Ok(outcome),
         }

@@ -24,7 +24,7 @@ const LIMIT_SECONDS: u64 = 4;
 const SHORT_WORK: Span = Span::from_millis(500);
 /// Just under the TTL, so that any watchdog renews the lease.
 const LONG_WORK: Span = Span::from_millis(1_900);
-/// The holder's work in an experiment. It leaves a rival time for several attempts, and ends well before the lease.
+/// The holder's work in an [`experiment`]. It leaves a rival time for several attempts, and ends well before the lease.
 const EXPERIMENT_WORK: Span = Span::from_millis(1_200);
 /// The waiter starts during the holder's work.
 const WAITER_START: Span = Span::from_millis(200);
@@ -120,8 +120,10 @@ impl Calibration {
     }
 }
 
-/// Returns whether an adapter can take an acquire in place of a release. One whose library takes a callback reads any
-/// line as the release, and so removes its key.
+/// Returns whether an adapter accepts a second acquire although it never received the release of the first.
+///
+/// If its library runs the critical section in a callback, the adapter treats any request as the release. That shows
+/// as a removed key or a release command.
 pub fn can_skip_release(scenario: &Scenario, run: impl Fn(&Scenario) -> Result<LiveRun, LiveError>) -> bool {
     let [mut probe, ..] = scenarios(scenario);
     probe.clients[0].steps =
@@ -157,7 +159,8 @@ fn scenarios(original: &Scenario) -> [Scenario; 4] {
     [single_client(SHORT_WORK), handover, takeover, single_client(LONG_WORK)]
 }
 
-/// Returns the scenario in which an operator undoes some of what the holder's acquire has stored.
+/// Returns a scenario in which an operator undoes some writes of the holder's acquire. Whether a rival then gets the
+/// lock, or the holder can still release it, shows what those writes are for. See [`Acquisition::examine`].
 fn experiment(original: &Scenario, undo: &[Undo], probe: Probe) -> Scenario {
     let [alone, mut handover, ..] = scenarios(original);
     handover.clients[0].steps = vec![ClientStep::lock(0), ClientStep::Work(EXPERIMENT_WORK), ClientStep::unlock(0)];

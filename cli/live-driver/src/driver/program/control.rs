@@ -12,8 +12,8 @@ use super::calibration::lock_events;
 use crate::driver::LiveRun;
 use crate::error::{LiveError, LiveErrorKind};
 
-/// Returns whether the proxy should have made no difference to `result`, in which a call failed or did not return.
-pub fn is_called_for(scenario: &Scenario, result: &Result<LiveRun, LiveError>) -> bool {
+/// Returns whether a call failed or never returned, although the scenario has no fault, clock skew or random latency.
+pub fn failed_without_fault(scenario: &Scenario, result: &Result<LiveRun, LiveError>) -> bool {
     let network = &scenario.network;
     let is_undisturbed = scenario.faults.is_empty()
         && scenario.servers.clocks.is_empty()

@@ -43,7 +43,7 @@ pub struct Adapter {
     calibrations: Mutex<BTreeMap<CalibrationKey, Calibration>>,
     /// After the adapter or a server has failed, no further run starts.
     failure: FirstFailure,
-    /// The same for the runs without the proxy.
+    /// Like `failure`, for the [`control`] runs, which bypass the proxy.
     direct_failure: FirstFailure,
 }
 
@@ -117,20 +117,23 @@ impl Adapter {
     /// Runs an attempt, and fails if the program works only without the proxy. See [`control`].
     fn checked_run(&self, attempt: &Attempt<'_>) -> Result<LiveRun, LiveError> {
         let scenario = attempt.scenario;
-        // The calibration has shown that the program works with whole seconds, and many libraries take nothing else.
-        let is_fractional = !scenario.lock.ttl.0.is_multiple_of(Span::from_secs(1).0);
-        let run = || self.launch(attempt, &FirstFailure::default());
-        let direct = || self.launch(&Attempt { bypasses_proxy: true, ..attempt.clone() }, &self.direct_failure);
-        let result = if is_fractional { run() } else { self.launch(attempt, &self.failure) };
-        if control::is_called_for(scenario, &result)
-            && direct().is_ok_and(|run| !control::has_failure(&run.history))
-            // A rare race in the program can also fail once and then pass.
-            && control::is_called_for(scenario, &run())
+        // Many libraries accept only whole seconds. A failure with any other TTL therefore skips just this run, and is
+        // not recorded in `self.failure`, which would stop all later runs.
+        let has_fractional_ttl = !scenario.lock.ttl.0.is_multiple_of(Span::from_secs(1).0);
+        let run_unrecorded = || self.launch(attempt, &FirstFailure::default());
+        let run_directly = || self.launch(&Attempt { bypasses_proxy: true, ..attempt.clone() }, &self.direct_failure);
+        let result = if has_fractional_ttl { run_unrecorded() } else { self.launch(attempt, &self.failure) };
+        if control::failed_without_fault(scenario, &result)
+            && run_directly().is_ok_and(|run| !control::has_failure(&run.history))
+            // Confirm the failure behind the proxy, because a rare race in the program can also fail just once.
+            && control::failed_without_fault(scenario, &run_unrecorded())
         {
             return Err(LiveError::new(LiveErrorKind::ProxyFault, messages::proxy_at_fault()));
         }
         result.map_err(|error| match error.kind {
-            LiveErrorKind::WarmUpFailed | LiveErrorKind::CallFailed | LiveErrorKind::AdapterExited if is_fractional => {
+            LiveErrorKind::WarmUpFailed | LiveErrorKind::CallFailed | LiveErrorKind::AdapterExited
+                if has_fractional_ttl =>
+            {
                 LiveError::not_applicable(tr!(
                     "with a TTL of {ttl}, {problem}",
                     ttl = scenario.lock.ttl,

@@ -32,6 +32,7 @@ pub fn plan(scenario: &Scenario, calibration: &Calibration) -> Result<Plan, Live
     Ok(plan)
 }
 
+/// Names the first feature of the scenario that an adapter with the optional `calls` cannot run.
 fn unsupported(scenario: &Scenario, plan: &Plan, calls: OptionalCalls) -> Option<Text> {
     let steps = || scenario.clients.iter().flat_map(|client| &client.steps);
     let is_unsupported_call = |step: &ClientStep| match *step {

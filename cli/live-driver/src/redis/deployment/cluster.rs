@@ -54,6 +54,7 @@ pub fn is_serving(node: &mut RedisConnection) -> Result<bool, LiveError> {
 /// Returns the data ports of the nodes that `node` has flagged as FAIL.
 pub fn failed_ports(node: &mut RedisConnection) -> Result<Vec<u16>, LiveError> {
     let nodes = node.query(&["CLUSTER", "NODES"])?.text().unwrap_or_default();
+    // A line starts like `ID 127.0.0.1:DATA_PORT@BUS_PORT master,fail`.
     let failed = nodes.lines().filter(|line| line.split([' ', ',']).any(|flag| flag == "fail"));
     Ok(failed.filter_map(|line| line.split([':', '@']).nth(1)?.parse().ok()).collect())
 }

@@ -88,6 +88,7 @@ impl Shared {
     }
 }
 
+/// Forwards a peer's connection along its route. Drops it during a partition, and keeps it waiting if it has no route.
 fn connect(shared: &Arc<Shared>, peer: TcpStream) -> io::Result<()> {
     let port = peer.local_addr()?.port();
     let source = peer.peer_addr()?.ip();

@@ -51,7 +51,7 @@ pub struct LiveDeployment {
     pub replication: Replication,
     pub sentinels: Option<Sentinels>,
     mesh: Mesh,
-    /// The mesh ports that each server announces.
+    /// The ports that each server announces. They belong to the [`mesh`], the proxies between the servers.
     ports: Vec<Ports>,
     /// The master that each server last reported.
     masters: Vec<Option<NodeId>>,
@@ -148,8 +148,12 @@ impl LiveDeployment {
         dir: &Path,
         shim: Option<&Shim>,
     ) -> Result<(), LiveError> {
-        let clock = shim.filter(|_| self.is_virtual).map(|shim| shim.clock("sentinels", self.sentinel_time));
-        let clock = clock.transpose().map_err(LiveError::temp_file(dir))?;
+        let clock = match shim {
+            Some(shim) if self.is_virtual => {
+                Some(shim.clock("sentinels", self.sentinel_time).map_err(LiveError::temp_file(dir))?)
+            }
+            _ => None,
+        };
         let (port, down_after) = (self.port(NodeId(0)), self.replication.down_after);
         self.sentinels = Some(Sentinels::start(program, dir, port, down_after, clock)?);
         Ok(())
@@ -202,7 +206,9 @@ impl LiveDeployment {
         let paced_until = if self.replication.min_replicas_to_write > 0 { to } else { to.min(self.settled_at) };
         while self.is_virtual && self.now < paced_until {
             let step = paced_until.since(self.now).min(TICK);
-            self.ticked_at += self.ticked_at.elapsed().saturating_sub(MAX_CATCH_UP) + Duration::from_micros(step.0);
+            // Sleep until the step is due in real time. Any lag beyond `MAX_CATCH_UP` is not made up for.
+            let excess_lag = self.ticked_at.elapsed().saturating_sub(MAX_CATCH_UP);
+            self.ticked_at += excess_lag + Duration::from_micros(step.0);
             thread::sleep(self.ticked_at.saturating_duration_since(Instant::now()));
             self.now += step;
             self.sentinel_time += step.0.cast_signed();
@@ -244,7 +250,7 @@ impl LiveDeployment {
     /// least four seconds later. The simulator also promotes the one with the lowest id.
     fn prevent_split_votes(&self, nodes: &mut [Node]) -> Result<(), LiveError> {
         for (index, master) in self.masters.iter().enumerate() {
-            let Some(master) = master.filter(|_| nodes[index].process_id().is_some()) else { continue };
+            let (Some(master), Some(_)) = (*master, nodes[index].process_id()) else { continue };
             let is_preferred = |(rival, node): (NodeId, &Node)| {
                 let is_cut_off = |peer| self.mesh.is_partitioned(source_address(rival), source_address(peer));
                 node.master() == Some(master)
@@ -258,8 +264,10 @@ impl LiveDeployment {
     }
 
     fn sync_clocks(&self, nodes: &mut [Node]) {
-        for ((id, clock), node) in self.servers().zip(&self.clocks).zip(nodes).filter(|_| self.is_virtual) {
-            node.sync_clock(NodeContext { node: id, now: self.now, clock }, &ClockSource::Virtual);
+        if self.is_virtual {
+            for ((id, clock), node) in self.servers().zip(&self.clocks).zip(nodes) {
+                node.sync_clock(NodeContext { node: id, now: self.now, clock }, &ClockSource::Virtual);
+            }
         }
         if let Some(Sentinels { clock: Some(clock), .. }) = &self.sentinels {
             clock.freeze(self.sentinel_time);

@@ -36,22 +36,24 @@ impl RunKeys {
     /// Deletes the keys, and returns the masters on which that failed. Works in parallel, so that the timeouts of hung
     /// servers do not add up.
     pub fn remove(&self) -> Vec<RedisEndpoint> {
-        let fails = |master: &RedisEndpoint| !matches!(self.remove_from(master), Ok(true));
-        // After a failover or resharding, the keys are on other servers.
+        let try_clean = |master: &RedisEndpoint| matches!(self.remove_from(master), Ok(true));
+        // After a failover or resharding, the keys are on other servers. This returns a seed's current masters, and the
+        // new ones among them that could not be cleaned.
         let clean_new_masters = |seed: &Seed| {
             let current = ExternalDeployment::discover(seed).ok()?.endpoints();
             let new = current.iter().filter(|master| !self.masters.contains(master));
-            let failed: Vec<RedisEndpoint> = new.filter(|master| fails(master)).cloned().collect();
+            let failed: Vec<RedisEndpoint> = new.filter(|master| !try_clean(master)).cloned().collect();
             Some((current, failed))
         };
         thread::scope(|scope| {
-            let old_jobs: Vec<_> = self.masters.iter().map(|old| (old, scope.spawn(move || fails(old)))).collect();
+            let old_jobs: Vec<_> = self.masters.iter().map(|old| (old, scope.spawn(move || try_clean(old)))).collect();
             let new_jobs: Vec<_> = self.seeds.iter().map(|seed| scope.spawn(move || clean_new_masters(seed))).collect();
             let results: Vec<_> = new_jobs.into_iter().map(|job| job.join().ok().flatten()).collect();
             // A failure on a demoted master does not matter, because it copies its data from the new master.
             let is_demoted =
                 |old| results.iter().all(|result| result.as_ref().is_some_and(|(current, _)| !current.contains(old)));
-            let old_failures = old_jobs.into_iter().filter_map(|(old, job)| job.join().unwrap_or(true).then_some(old));
+            let old_results = old_jobs.into_iter().map(|(old, job)| (old, job.join().unwrap_or(false)));
+            let old_failures = old_results.filter(|(_, is_clean)| !is_clean).map(|(old, _)| old);
             let new_failures = results.iter().flatten().flat_map(|(_, failed)| failed);
             old_failures.filter(|old| !is_demoted(*old)).chain(new_failures).cloned().collect()
         })
@@ -62,7 +64,10 @@ impl RunKeys {
         let mut connection = master.connect()?;
         let mut cursor = Some(String::from("0"));
         let deadline = Deadline::after(SCAN_TIMEOUT);
-        while let Some(position) = cursor.take_if(|_| !deadline.has_passed()) {
+        while let Some(position) = cursor {
+            if deadline.has_passed() {
+                return Ok(false);
+            }
             let reply =
                 connection.query(&["SCAN", &position, "MATCH", &format!("{}*", self.prefix), "COUNT", "1000"])?;
             let [next, keys] = items(&reply) else { return Ok(false) };
@@ -76,6 +81,6 @@ impl RunKeys {
             }
             cursor = next.text().filter(|next| next != "0");
         }
-        Ok(cursor.is_none())
+        Ok(true)
     }
 }

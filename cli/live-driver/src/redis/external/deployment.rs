@@ -187,10 +187,14 @@ fn log_in(seed: &Seed) -> Result<Master, LiveError> {
         Err(refusal) if refusal.kind == LiveErrorKind::Refused => refusal,
         result => return result,
     };
-    let mut without_database = seed.endpoint.clone();
-    without_database.database = 0;
-    let logins = [&seed.sentinel].into_iter().chain((seed.endpoint.database != 0).then_some(&without_database));
+    let mut logins = vec![seed.sentinel.clone()];
+    if seed.endpoint.database != 0 {
+        let mut without_database = seed.endpoint.clone();
+        without_database.database = 0;
+        logins.push(without_database);
+    }
     logins
+        .iter()
         .filter_map(|login| Master::connect(login).ok())
         .find(|server| server.mode() == Some("sentinel"))
         .ok_or(refusal)
@@ -203,7 +207,8 @@ fn discover_sentinel(
     let monitored: Vec<Info> = items(&sentinel.query(&["SENTINEL", "MASTERS"])?).iter().map(Info::from_pairs).collect();
     let state = match &seed.master_name {
         Some(name) => monitored.iter().find(|state| state.text("name") == Some(name)),
-        None => monitored.first().filter(|_| monitored.len() == 1),
+        None if monitored.len() == 1 => monitored.first(),
+        None => None,
     };
     let endpoint = state.and_then(|state| announced(&seed.endpoint, state.text("ip")?, state.number("port")?));
     let Some((state, endpoint)) = state.zip(endpoint) else {
@@ -241,10 +246,11 @@ fn parse_slot_range(seed: &RedisEndpoint, range: &Reply) -> Option<(RangeInclusi
 
 /// Returns the endpoint of a master that the seed announced. It has the seed's login and TLS settings.
 fn announced(seed: &RedisEndpoint, host: &str, port: i64) -> Option<RedisEndpoint> {
-    // Servers announce IP addresses by default, but the certificate is for the name in the URL.
     let seed_host = seed.server.address.host();
-    let is_seed_host = host.is_empty()
-        || seed.server.tls.is_some() && host.parse::<std::net::IpAddr>().is_ok() && is_same_host(host, seed_host);
+    // Servers announce IP addresses by default, but a TLS certificate is for the name in the URL.
+    let needs_name_for_tls =
+        seed.server.tls.is_some() && host.parse::<std::net::IpAddr>().is_ok() && is_same_host(host, seed_host);
+    let is_seed_host = host.is_empty() || needs_name_for_tls;
     let mut endpoint = seed.clone();
     endpoint.server.address =
         ListenAddress::Tcp(if is_seed_host { seed_host } else { host }.into(), port.try_into().ok()?);

@@ -120,8 +120,10 @@ impl ExternalRedis {
     ) -> Result<(Vec<Keyspace>, RunKeys), LiveError> {
         let is_wait =
             |event: &Event| matches!(&event.kind, EventKind::Sent { command, .. } if command.name() == "WAIT");
+        // `simulated` is a run of the original scenario. In `plan`, its masters and replicas are merged into one node.
         let has_replicas = simulated.header.nodes.len() > plan.nodes.len();
-        if plan.is_replicated || has_replicas && simulated.events.iter().any(is_wait) {
+        let waits_for_replicas = has_replicas && simulated.events.iter().any(is_wait);
+        if plan.is_replicated || waits_for_replicas {
             return Err(needs_replication_control());
         }
         let prefix = unique_prefix();

@@ -46,6 +46,7 @@ pub struct Namespace {
 
 impl Namespace {
     pub fn new(prefix: &str) -> Namespace {
+        // The sandbox gets a Lua table of the allowed commands and their key positions, such as `{GET={1,1,1},...}`.
         let keyed = KEY_SPECS.iter().flat_map(|(spec, names)| names.split(' ').map(move |name| (name, *spec)));
         let keyless = KEYLESS_COMMANDS.map(|name| (name, NO_KEYS));
         let specs = keyed.chain(keyless).chain([("PUBLISH", FIRST_ARGUMENT)]);
@@ -126,7 +127,7 @@ impl Namespace {
             }
         }
         // A shebang must stay on the first line.
-        let start = script.find('\n').filter(|_| script.starts_with("#!")).map_or(0, |end| end + 1);
+        let start = if script.starts_with("#!") { script.find('\n').map_or(0, |end| end + 1) } else { 0 };
         let (shebang, body) = script.split_at(start);
         Ok(format!("{shebang}{} return locklab_reply((function(...) {body}\nend)())", self.prelude))
     }

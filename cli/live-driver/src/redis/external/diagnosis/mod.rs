@@ -161,6 +161,7 @@ fn describe_topology(deployment: &ExternalDeployment) -> Text {
     }
 }
 
+/// Formats a setting, or says that the server does not reveal it.
 fn shown(value: Option<impl ToString>) -> Text {
     value.map_or_else(not_visible, |value| Text::same(value.to_string()))
 }
