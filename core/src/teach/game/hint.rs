@@ -19,17 +19,18 @@ impl Level {
     /// Returns three hints for each fault: whom it hits, what it does, and when. `plan` is the plan that was searched.
     pub fn hints(&self, counterexample: &Counterexample, plan: &Plan) -> Vec<Hint> {
         let (header, mut hints) = (&plan.header, Vec::new());
-        let replay = |count: usize| {
+        let replay_first = |count: usize| {
             Counterexample { faults: counterexample.faults[..count].to_vec(), ..counterexample.clone() }.replay(plan)
         };
         for (index, fault) in counterexample.faults.iter().enumerate() {
             let targets: Vec<Text> = fault.kind.machines().into_iter().map(|id| names::machine(header, id)).collect();
-            // The search finds a duration to the microsecond, which the player cannot choose.
+            // The search finds a duration to the microsecond, so round it up to whole seconds for the hint.
             let mut kind = fault.kind.clone();
             kind.duration_mut().into_iter().for_each(|span| *span = Span::from_secs(span.micros().div_ceil(1_000_000)));
             hints.push(tr!("Target {targets}.", targets));
             hints.push(tr!("A fault like this one works: {fault}.", fault = fault_clause(&kind, header)));
-            hints.extend(step_before(&kind, &replay(index), &replay(index + 1)).map(|step| {
+            let (without_fault, with_fault) = (replay_first(index), replay_first(index + 1));
+            hints.extend(step_before(&kind, &without_fault, &with_fault).map(|step| {
                 tr!("Inject it after this step at {time}: {step}", time = step.at.time, step = step.description)
             }));
         }
@@ -37,11 +38,12 @@ impl Level {
     }
 }
 
-/// Returns the last step of `history` that starts before `fault` makes `other` differ from it.
-fn step_before(fault: &FaultKind, history: &History, other: &History) -> Option<PlaybackStep> {
-    let common = history.events.iter().zip(&other.events).take_while(|(one, other)| one == other).count();
-    let scene = locklab_view::scene(history, Vec::new());
-    // A request that has been sent is executed, unless the fault hits that message.
+/// Returns the playback step after which to inject `fault`: the last that starts before the two runs diverge.
+fn step_before(fault: &FaultKind, without_fault: &History, with_fault: &History) -> Option<PlaybackStep> {
+    let common = without_fault.events.iter().zip(&with_fault.events).take_while(|(one, other)| one == other).count();
+    let scene = locklab_view::scene(without_fault, Vec::new());
+    // An exchange (a request and its reply) starts when the request is sent, because only a fault on the message itself
+    // can then keep it from being executed.
     let start = |step: &PlaybackStep| match (step.element, fault) {
         (_, FaultKind::Message { .. }) => step.at,
         (Some(Element::Exchange(index)), _) => scene.exchanges[index as usize].sent,

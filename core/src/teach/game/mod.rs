@@ -28,7 +28,7 @@ pub struct Level {
     description: Message,
     lock: &'static str,
     servers: Servers,
-    /// How long A and B work. To lose its lock to A, B must still hold it when the player's pause ends.
+    /// How long A and B work. If the goal is that A releases B's lock, B must still be working when A's pause ends.
     work: [Span; 2],
     /// The fault budget, in `--faults` syntax.
     budget: &'static str,

@@ -1,4 +1,4 @@
-//! The events of a run that a sentence of a lesson is about.
+//! Cues: the comments in a lesson that say which events of a run a sentence is about.
 
 use locklab_checker::matching_events;
 use locklab_explain::names;
@@ -10,14 +10,14 @@ use super::Picture;
 
 /// The events that a sentence names, written as `at B.wrote A.wrote` or `at A.entered before A.wrote`.
 ///
-/// A name is one of those in a scenario's `events`, or a machine with `waiting`, `sent`, `checked-clock`, `expired`,
-/// `down`, `promoted`, `demoted`, `delayed`, `partitioned` or `clock-jumped`. It means the first such event; `A.sent#2`
-/// means the second.
+/// An event name has the form `MACHINE.VERB`. A cue accepts the same names as `events` in a scenario's `[expect]`
+/// table, plus the verbs `waiting`, `sent`, `checked-clock`, `expired`, `down`, `promoted`, `demoted`, `delayed`,
+/// `partitioned` and `clock-jumped`. `A.sent` means the first such event, and `A.sent#2` the second.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Cue {
-    /// The events to highlight; at least one. The run stops after the last.
+    /// The events to highlight; at least one. Playback stops after the last.
     pub events: Vec<String>,
-    /// An event that is about to happen. The run then goes on until just before it.
+    /// If set, playback continues until just before this event instead.
     pub before: Option<String>,
     /// What a projector shows: the timeline, unless the cue ends with words such as `in diagram`.
     pub picture: Picture,
@@ -57,6 +57,7 @@ fn machine_events(history: &History, name: &str) -> Vec<usize> {
     events.map(|(index, _)| index).collect()
 }
 
+/// Returns the two parts of an event's `MACHINE.VERB` name, if it has one of the verbs that only lessons use.
 fn subject_and_verb(event: &EventKind, leases: &LeaseIndex) -> Option<(Machine, &'static str)> {
     Some(match event {
         EventKind::Client { client, event: ClientEvent::Lock { event: LockEvent::Acquiring, .. } } => {

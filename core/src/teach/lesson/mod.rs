@@ -25,7 +25,7 @@ pub struct Lesson {
     pub lead_up: Vec<Narration>,
     /// The question.
     pub question: String,
-    /// The events that the question is about, unless they are those of the sentence before it.
+    /// The events to highlight with the question. `None` keeps those of the previous sentence.
     pub question_cue: Option<Cue>,
     /// The possible answers; at least two.
     pub answers: Vec<QuizOption>,
@@ -83,6 +83,6 @@ pub struct Demo {
     pub narration: Vec<Narration>,
     /// The commentary on the finished run.
     pub conclusion: String,
-    /// The events that the commentary is about, unless they are those that the verdict rests on.
+    /// The events to highlight with the conclusion. `None` selects the evidence for the verdict.
     pub conclusion_cue: Option<Cue>,
 }

@@ -1,4 +1,8 @@
 //! Parses a lesson's Markdown file.
+//!
+//! A lesson has a title, a one-line summary, an introduction, and then six sections with fixed headings. HTML comments
+//! hold the machine-readable parts: a [`Cue`] names the events that a sentence is about, and a [`Claim`] says when an
+//! answer is correct. A [`Demo`] is a `locklab run` command with the text around it.
 
 use locklab_i18n::{Language, msg};
 use pulldown_cmark::{Event, HeadingLevel, Parser, Tag};
@@ -73,17 +77,13 @@ impl Lesson {
         let [summary @ Block { tag: Tag::BlockQuote(_), .. }, body @ ..] = body else {
             return Err(LessonError { line: title.line, kind: LessonErrorKind::MissingSummary });
         };
-        let mut rest = body;
-        let [introduction, question, answers, reveal, variation, key_points] = headings(language).map(|heading| {
-            let end = rest.iter().position(|block| matches!(block.tag, Tag::Heading { level: HeadingLevel::H2, .. }));
-            let end_line = end.map_or(text.lines().count() + 1, |end| rest[end].line);
-            let end = end.filter(|end| rest[*end].content() == heading);
-            let end = end.ok_or(LessonError { line: end_line, kind: LessonErrorKind::MissingHeading(heading) })?;
-            let section = Section { blocks: &rest[..end], end_line };
-            rest = &rest[end + 1..];
-            Ok(section)
-        });
-        let (introduction, question, answers) = (introduction?, question?, answers?.answers()?);
+        let [question_heading, predict_heading, reveal_heading, change_heading, key_points_heading, teacher_heading] =
+            headings(language);
+        // Each section is read up to the heading of the next one, so the notes for the teacher are what remains.
+        let mut rest = Section { blocks: body, end_line: text.lines().count() + 1 };
+        let introduction = rest.take_until(question_heading)?;
+        let question = rest.take_until(predict_heading)?;
+        let answers = rest.take_until(reveal_heading)?.answers()?;
         Ok(Lesson {
             title: title.content().to_owned(),
             summary: summary.content().to_owned(),
@@ -91,10 +91,13 @@ impl Lesson {
             question: prose(question.blocks),
             question_cue: question.cue()?,
             answers,
-            reveal: Demo { introduction: introductions(introduction.blocks)?, ..reveal?.demo()? },
-            variations: variation?.demos()?,
-            key_points: key_points?.items().map(|item| item.source).collect::<Vec<_>>().join("\n"),
-            teacher_notes: prose(rest),
+            reveal: Demo {
+                introduction: introductions(introduction.blocks)?,
+                ..rest.take_until(change_heading)?.demo()?
+            },
+            variations: rest.take_until(key_points_heading)?.demos()?,
+            key_points: rest.take_until(teacher_heading)?.list_source(),
+            teacher_notes: prose(rest.blocks),
         })
     }
 }
@@ -119,15 +122,16 @@ fn split_comment(source: &str) -> Option<(String, &str)> {
     Some((text.trim().to_owned(), comment))
 }
 
+/// Splits Markdown into blocks. Anything nested in a block, except the items of a top-level list, is skipped.
 fn blocks(text: &str) -> Vec<Block<'_>> {
     let mut blocks = Vec::new();
-    let mut end = 0;
+    let mut previous_end = 0;
     for (event, range) in Parser::new(text).into_offset_iter() {
         if let Event::Start(tag) = event
-            && range.start >= end
+            && range.start >= previous_end
             && !matches!(tag, Tag::List(_))
         {
-            end = range.end;
+            previous_end = range.end;
             blocks.push(Block { tag, line: text[..range.start].matches('\n').count() + 1, source: text[range].trim() });
         }
     }
@@ -138,6 +142,7 @@ fn paragraphs<'b>(blocks: &'b [Block]) -> impl Iterator<Item = &'b Block<'b>> {
     blocks.iter().filter(|block| block.tag == Tag::Paragraph)
 }
 
+/// Parses the paragraphs before a run. Each may end with a comment that selects a picture, such as `<!-- in code -->`.
 fn introductions(blocks: &[Block]) -> Result<Vec<Introduction>, LessonError> {
     let introduce = |block: &Block| {
         let Some((text, comment)) = split_comment(block.source) else {
@@ -157,13 +162,31 @@ fn prose(blocks: &[Block]) -> String {
 /// The blocks between two headings.
 struct Section<'t> {
     blocks: &'t [Block<'t>],
-    /// The line number of the next heading.
+    /// The line number of the next heading, or of the end of the file.
     end_line: usize,
 }
 
-impl Section<'_> {
+impl<'t> Section<'t> {
+    /// Splits off the blocks before the next `##` heading, which must be `heading`, and skips that heading.
+    fn take_until(&mut self, heading: &'static str) -> Result<Section<'t>, LessonError> {
+        let missing_at = |line| LessonError { line, kind: LessonErrorKind::MissingHeading(heading) };
+        let is_heading = |block: &Block| matches!(block.tag, Tag::Heading { level: HeadingLevel::H2, .. });
+        let index = self.blocks.iter().position(is_heading).ok_or(missing_at(self.end_line))?;
+        let next_heading = &self.blocks[index];
+        if next_heading.content() != heading {
+            return Err(missing_at(next_heading.line));
+        }
+        let section = Section { blocks: &self.blocks[..index], end_line: next_heading.line };
+        self.blocks = &self.blocks[index + 1..];
+        Ok(section)
+    }
+
     fn items(&self) -> impl Iterator<Item = &Block<'_>> {
         self.blocks.iter().filter(|block| block.tag == Tag::Item)
+    }
+
+    fn list_source(&self) -> String {
+        self.items().map(|item| item.source).collect::<Vec<_>>().join("\n")
     }
 
     fn answers(&self) -> Result<Vec<QuizOption>, LessonError> {
@@ -205,6 +228,7 @@ impl Section<'_> {
         parts.map(|blocks| Section { blocks, end_line: self.end_line }.demo()).collect()
     }
 
+    /// Parses `locklab run SCENARIO --lock LOCK [--set KEY=VALUE]...`, and the text before and after its block.
     fn demo(&self) -> Result<Demo, LessonError> {
         let run = self.blocks.iter().enumerate().find_map(|(index, block)| {
             let arguments = block.source.lines().find_map(|line| line.strip_prefix("locklab run "))?;
