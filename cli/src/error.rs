@@ -84,7 +84,9 @@ impl CliError {
     }
 }
 
-/// Masks the password in a server URL. Errors quote a misplaced argument, such as a URL without `--redis`.
+/// Masks the password in a server URL, which is either in `user:password@host` or after `pass=`.
+///
+/// An error may quote such a URL, for example if it was given without `--redis`.
 pub fn hide_password(argument: &str) -> String {
     let Some((scheme, rest)) = argument.split_once("://") else { return argument.into() };
     let login = rest.rsplit_once('@').and_then(|(login, address)| Some((login.split_once(':')?.0, address)));

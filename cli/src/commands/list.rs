@@ -106,7 +106,7 @@ fn index(doc: &mut Document, topics: &[Topic]) {
     doc.paragraph(TextTone::Hint.text(tr!("To list one topic: locklab list TOPIC")));
 }
 
-/// Returns the number of `names`, and the first of them.
+/// Returns two table cells: the number of `names`, and as many of them as fit on a line.
 fn sample(names: &[&str]) -> [Inline; 2] {
     [TextTone::Muted.text(names.len().to_string()), terminal::first_names(names.iter().copied()).into()]
 }

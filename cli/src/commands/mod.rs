@@ -1,4 +1,4 @@
-//! One module per subcommand, except for `doctor`, which is in [`crate::live`]. Commands do not import each other.
+//! One module per subcommand, except for `doctor`, which is in [`crate::platform`]. Commands do not import each other.
 
 pub mod audit;
 pub mod check_history;

@@ -68,7 +68,10 @@ impl Executor {
             }
             // A job may learn its size only after its first batches.
             let Usage { progress, work, .. } = usage.get_mut().expect("a task panicked");
-            let total = job.total_work().inspect(|total| progress.set_total(*work, *total, unit));
+            let total = job.total_work();
+            if let Some(total) = total {
+                progress.set_total(*work, total, unit);
+            }
             let execute = |task| self.execute(job, task, &usage, unit, total);
             // Tasks vary widely in cost, so each is scheduled separately. `collect` preserves their order.
             let outputs: Vec<_> = self.pool.install(|| batch.into_par_iter().with_max_len(1).map(execute).collect());
@@ -97,7 +100,9 @@ impl Executor {
                 None => progress.set_message(|| messages::progress(*work, unit, elapsed, self.time_limit)),
                 Some(_) => progress.advance(step.work),
             }
-            if let Some(total) = total.filter(|_| self.logs_progress) {
+            if self.logs_progress
+                && let Some(total) = total
+            {
                 progress.log(*work, total, unit);
             }
             // When memory runs out, only tasks that use more than their share are stopped.

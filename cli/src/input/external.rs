@@ -29,7 +29,7 @@ pub struct ExternalArgs {
 }
 
 impl ExternalArgs {
-    /// Returns whether any of these options was given. Those that are not checked here require one that is.
+    /// Returns whether any of these options was given. Each of the others requires `--redis` or `--cert`.
     pub fn is_given(&self) -> bool {
         !self.redis.is_empty() || self.cacert.is_some() || self.cert.is_some()
     }

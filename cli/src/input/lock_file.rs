@@ -33,6 +33,7 @@ pub fn read(name: &str) -> Result<LockSpec, CliError> {
     let stem = path.file_stem().unwrap_or_default().to_string_lossy();
     // Some Windows editors write a byte order mark.
     let lock = scenario::parse_custom_lock(name, &stem, text.trim_start_matches('\u{feff}')).map_err(CliError::File)?;
+    // Only the error matters: this fails if the scenario cannot use the lock.
     trial_scenario(&lock).lock(&lock.name)?;
     Ok(lock)
 }

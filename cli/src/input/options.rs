@@ -140,7 +140,7 @@ pub fn parse_shard(text: &str) -> Result<Shard, InvalidOptionValue> {
     let (index, count) = text.split_once('/').ok_or_else(invalid)?;
     let (index, count) = index.parse().ok().zip(count.parse().ok()).ok_or_else(invalid)?;
     let is_valid = (1..=max).contains(&count) && (1..=count).contains(&index);
-    is_valid.then_some(Shard { index, count }).ok_or_else(invalid)
+    if is_valid { Ok(Shard { index, count }) } else { Err(invalid()) }
 }
 
 const MAX_SIZE: usize = 1 << 40;

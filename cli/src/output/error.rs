@@ -14,6 +14,7 @@ use crate::error::{CliError, hide_password};
 impl CliError {
     /// Prints the error to stderr and returns its exit code.
     pub fn print(&self, language: Language) -> ExitCode {
+        // The message may quote an argument that contains a password.
         let arguments = std::env::args_os().filter_map(|argument| argument.into_string().ok());
         let text =
             arguments.fold(self.render(language), |text, argument| text.replace(&argument, &hide_password(&argument)));

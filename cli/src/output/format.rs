@@ -39,9 +39,10 @@ pub fn resolve<F: ValueEnum + Default>(requested: Option<F>, file: Option<&Path>
     }
 }
 
-/// Returns each output with its format. Without any `files`, stdout (`None`) is one if `defaults_to_stdout`.
+/// Returns each output file with its format. If there are no `files` and `defaults_to_stdout` is set, the only output
+/// is stdout, whose path is `None`.
 ///
-/// Fails early on a bad path, but leaves no temporary file behind if the command is killed.
+/// Each file is opened and closed again, so that a bad path fails early, and a killed command leaves no temporary file.
 pub fn resolve_all<F: ValueEnum + Default + Copy>(
     requested: Option<F>,
     files: &[PathBuf],
@@ -50,6 +51,7 @@ pub fn resolve_all<F: ValueEnum + Default + Copy>(
     let stdout = (files.is_empty() && defaults_to_stdout).then_some(None);
     let paths = files.iter().map(|path| Some(path.as_path())).chain(stdout);
     let outputs = paths.map(|path| Ok((path, resolve(requested, path)?))).collect::<Result<_, CliError>>()?;
+    // Skip named pipes and devices: opening one can block, and closing it ends its reader's input.
     let is_regular = |path: &&PathBuf| path.is_file() || path.is_dir() || !path.exists();
     files.iter().filter(is_regular).try_for_each(|path| ReportOutput::create(Some(path)).map(drop))?;
     Ok(outputs)

@@ -34,7 +34,7 @@ pub enum ReportOutput {
         /// False after the reader has closed the pipe.
         is_open: bool,
     },
-    /// A regular file, which [`Output::finish`] replaces atomically.
+    /// A regular file, which [`ReportOutput::finish`] replaces atomically.
     File {
         /// The destination path.
         path: PathBuf,

@@ -1,4 +1,6 @@
-//! Writes the definitions that an audit has drafted.
+//! Writes the *drafts* of an audit: lock definitions inferred from the traffic, for `locklab review`.
+//!
+//! There is one for each *family*, the keys of one kind of lock. The family `order:*` gets the file `order.lock`.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -30,6 +32,7 @@ pub fn write(report: &AuditReport, dir: &Path, language: Language) -> Result<(),
         let text = draft.definition.in_language(language);
         let names =
             (1..).map(|number| if number == 1 { format!("{stem}.lock") } else { format!("{stem}-{number}.lock") });
+        // A file with the same text is an unedited draft, and may be overwritten.
         let is_free = |path: &_| !Path::exists(path) || fs::read_to_string(path).is_ok_and(|old| old == text);
         let path = names.map(|name| dir.join(name)).find(|path| is_free(path) && used.insert(path.clone()));
         let path = path.expect("some name is free");

@@ -24,11 +24,13 @@ const DEFAULT_MAX_MB: u32 = 1_000;
 /// Audits the traffic and writes the report to each output.
 pub fn audit(args: &AuditArgs, language: Language) -> Result<Exit, CliError> {
     let outputs = format::resolve_all(args.format, &args.output, /* defaults_to_stdout */ true)?;
-    args.draft.iter().try_for_each(|dir| drafts::prepare(dir))?;
+    if let Some(dir) = &args.draft {
+        drafts::prepare(dir)?;
+    }
 
     let mut audit = Audit::new(&args.keys).accepting(&args.accept)?;
     let mut sink = |server, bytes: &[u8]| audit.push(server, bytes);
-    let (mut lost_server, mut has_program_failed) = (None, false);
+    let (mut capture_error, mut has_program_failed) = (None, false);
     if let Some(file) = &args.file {
         input::stream(file, &mut |bytes| sink(0, bytes))?;
     } else if let Some(command) = &args.exec {
@@ -36,9 +38,10 @@ pub fn audit(args: &AuditArgs, language: Language) -> Result<Exit, CliError> {
     } else {
         let duration = Duration::from_micros(args.duration.unwrap_or(DEFAULT_DURATION).micros());
         let max_bytes = u64::from(args.max_mb.unwrap_or(DEFAULT_MAX_MB)) * 1_000_000;
-        lost_server = platform::capture(&args.external, (duration, max_bytes), &mut sink, language)?;
+        capture_error = platform::capture(&args.external, (duration, max_bytes), &mut sink, language)?;
     }
-    let report = audit.finish().map_err(|error| lost_server.take().unwrap_or(error.into()))?;
+    // If the capture broke off, that is the likely cause of any error here.
+    let report = audit.finish().map_err(|error| capture_error.take().unwrap_or(error.into()))?;
 
     for (path, format) in outputs {
         ReportOutput::create(path)?.finish(&match format {
@@ -48,15 +51,18 @@ pub fn audit(args: &AuditArgs, language: Language) -> Result<Exit, CliError> {
             AuditFormat::Json => data::json(&report),
         })?;
     }
-    args.draft.iter().try_for_each(|dir| drafts::write(&report, dir, language))?;
+    if let Some(dir) = &args.draft {
+        drafts::write(&report, dir, language)?;
+    }
+    // An incomplete audit must not pass, even if it has found no defect.
     let has_no_defect = report.count(FindingClass::Defect) == 0;
     if has_program_failed && has_no_defect {
         return Err(CliError::input(tr!("the program failed, so the audit may have missed some of its locks")));
     }
-    if has_no_defect && lost_server.is_none() && !report.not_understood.is_empty() {
+    if has_no_defect && capture_error.is_none() && !report.not_understood.is_empty() {
         return Err(CliError::input(tr!(
             "a lock was not understood; review it with locklab review --exec, or select the others with --key"
         )));
     }
-    lost_server.map_or(Ok(Exit::success_if(has_no_defect)), Err)
+    capture_error.map_or(Ok(Exit::success_if(has_no_defect)), Err)
 }

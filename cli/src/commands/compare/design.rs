@@ -56,9 +56,12 @@ fn request(file: &Path, args: &CompareArgs) -> Result<DesignRequest, CliError> {
 
 /// Parses `LOCK` or `LOCK+GUARD`, where the lock may be a file.
 fn alternative(name: &str) -> Result<AlternativeSpec, CliError> {
-    let is_whole_file = lock_file::is_file(name) && Path::new(name).is_file();
-    match name.rsplit_once('+').filter(|_| !is_whole_file) {
-        Some((lock, guard)) => Ok(AlternativeSpec { lock: select_lock(lock)?, guard: Some(guard.to_owned()) }),
-        None => Ok(AlternativeSpec { lock: select_lock(name)?, guard: None }),
+    // A `+` in the path of an existing lock file does not start a guard.
+    let is_path = lock_file::is_file(name) && Path::new(name).is_file();
+    match name.rsplit_once('+') {
+        Some((lock, guard)) if !is_path => {
+            Ok(AlternativeSpec { lock: select_lock(lock)?, guard: Some(guard.to_owned()) })
+        }
+        _ => Ok(AlternativeSpec { lock: select_lock(name)?, guard: None }),
     }
 }

@@ -20,7 +20,7 @@ use crate::error::CliError;
 use crate::input::{self, lock_file};
 use crate::output::terminal::first_names;
 
-/// The number of lines that a screen shows of code that does not fit.
+/// The number of lines to show of code that is too long for the screen.
 const SHORT_CODE_LINES: usize = 24;
 
 pub fn lock(doc: &mut Document, lock: &LockSpec, language: Language) {

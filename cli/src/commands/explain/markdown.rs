@@ -8,7 +8,7 @@ use unicode_width::UnicodeWidthChar;
 
 /// Appends headings, paragraphs, lists and code. Emphasis becomes strong, and links keep only their text.
 ///
-/// A screen gets the first section, and as many of the following ones as fit.
+/// Output that must fit on a screen has the first section, and as many of the following ones as there is room for.
 pub fn append(doc: &mut Document, markdown: &str) {
     let events = Parser::new(markdown).into_offset_iter();
     let headings = events.filter(|(event, _)| matches!(event, Event::Start(Tag::Heading { .. })));
@@ -22,7 +22,7 @@ pub fn append(doc: &mut Document, markdown: &str) {
 
 /// Consumes events up to the end of the enclosing list or list item.
 fn append_blocks(doc: &mut Document, events: &mut Parser, is_numbered: bool) {
-    // The current block is `finished` followed by `text`, whose tone is not known yet.
+    // The current block is `finished` followed by `text`, which becomes bold if an emphasis ends after it.
     let (mut finished, mut text) = (Inline::default(), String::new());
     while let Some(event) = events.next() {
         if matches!(

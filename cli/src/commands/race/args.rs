@@ -163,7 +163,8 @@ fn parse_trial(text: &str) -> Result<TrialId, InvalidOptionValue> {
     text.parse().map_err(InvalidOptionValue)
 }
 
-/// Without a `=`, the name is empty. `PartialSpec` rejects that without quoting the text, which `clap` would do.
+/// Never fails, because `clap` would quote the text, which may be a password. Without a `=`, the name is empty, and
+/// `PartialSpec` rejects it.
 fn parse_variable(text: &str) -> Result<(String, String), InvalidOptionValue> {
     let (name, value) = text.split_once('=').unwrap_or_default();
     Ok((name.to_owned(), value.to_owned()))

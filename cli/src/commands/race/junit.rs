@@ -7,7 +7,7 @@ use locklab_core::view::document::Remark;
 
 use crate::output::junit::{self, JunitCase, JunitStatus};
 
-/// Renders the XML document. A trial that showed nothing, or only the limit of a lease, is skipped.
+/// Renders the XML document. A trial is marked as skipped if it was inconclusive, or failed but is not a race.
 pub fn render(report: &RaceReport, class: &str, language: Language) -> String {
     let findings = report.races.iter().chain(&report.limits).flat_map(describe);
     let details: Vec<Text> = findings.chain(report.warnings.iter().map(Remark::full_text)).collect();

@@ -54,7 +54,7 @@ pub fn race(args: &RaceArgs, language: Language) -> Result<Exit, CliError> {
             RaceFormat::Junit => junit::render(&report, &name, language),
         })?;
     }
-    // A search takes too long to be run again just to read its result.
+    // If every output went to a file, print the report too: a search takes too long to repeat just to read it.
     if !args.output.is_empty() && args.output.iter().all(|path| path.is_file()) {
         ReportOutput::stdout().finish(&screen)?;
     }

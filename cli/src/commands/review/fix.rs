@@ -14,6 +14,7 @@ use crate::output::{ReportOutput, note};
 ///
 /// Fails if the file exists, so that no definition is overwritten.
 pub fn split_arguments(args: &ReviewArgs) -> Result<(Option<&str>, Option<&Path>), CliError> {
+    // `--fix` without a value parses as `-`, which means stdout.
     match (args.lock.as_deref(), args.fix.as_deref()) {
         (None, Some("-")) => Err(CliError::input(tr!("--fix needs a lock to review"))),
         (None, Some(lock)) => Ok((Some(lock), Some(Path::new("-")))),
@@ -24,22 +25,28 @@ pub fn split_arguments(args: &ReviewArgs) -> Result<(Option<&str>, Option<&Path>
     }
 }
 
-/// Writes the patched definition, and says what it fixes. Succeeds if its review passes.
+/// Writes the patched definition, and says what it fixes. Nothing is written if findings fail and none was fixed.
+///
+/// Succeeds if no failing finding remains. An incomplete review that fixed nothing also fails.
 pub fn write(report: &ReviewReport, file: &Path, language: Language) -> Result<Exit, CliError> {
     let failing: Vec<String> =
         report.findings.iter().filter(|finding| report.fails(finding)).map(|finding| finding.key()).collect();
     let remaining = report.patched.as_ref().map_or(&failing, |patched| &patched.remaining);
     let fixed: Vec<&String> = failing.iter().filter(|key| !remaining.contains(key)).collect();
-    let mut notes = Vec::new();
-    if let Some(patched) = report.patched.as_ref().filter(|_| !fixed.is_empty() || remaining.is_empty()) {
+    if let Some(patched) = &report.patched
+        && (!fixed.is_empty() || remaining.is_empty())
+    {
         ReportOutput::create(Some(file))?.finish(&patched.definition)?;
     }
-    notes.extend((!fixed.is_empty()).then(|| tr!("Fixed and verified: {ids}.", ids = Text::list(&fixed))));
-    notes.extend(
-        (!remaining.is_empty())
-            .then(|| tr!("No verified fix for {ids}. For advice, review without --fix.", ids = Text::list(remaining))),
-    );
-    notes.extend(failing.is_empty().then(|| report.headline()));
-    notes.iter().for_each(|text| note::note(text, language));
+    if !fixed.is_empty() {
+        note::note(&tr!("Fixed and verified: {ids}.", ids = Text::list(&fixed)), language);
+    }
+    if !remaining.is_empty() {
+        let ids = Text::list(remaining);
+        note::note(&tr!("No verified fix for {ids}. For advice, review without --fix.", ids), language);
+    }
+    if failing.is_empty() {
+        note::note(&report.headline(), language);
+    }
     Ok(Exit::success_if(remaining.is_empty() && (report.incomplete.is_empty() || !fixed.is_empty())))
 }

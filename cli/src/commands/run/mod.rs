@@ -59,6 +59,7 @@ pub fn run(args: &RunArgs, language: Language) -> Result<Exit, CliError> {
     if args.runs > 1 && is_unseeded && matches!(mode, RunMode::Simulated) {
         note(&tr!("without a seed, --runs repeats the same run; add --seed 1"), language);
     }
+    // With --open, this serves the page until the process is interrupted.
     server.map_or(Ok(exit), |server| server.open(last_code.as_ref(), language))
 }
 

@@ -21,7 +21,8 @@ pub struct SearchReporter {
     output: ReportOutput,
     language: Language,
     reports: Vec<ExploreReport>,
-    /// On a screen, the document of the worst report so far. Full reports are written as each search finishes.
+    /// Without `-v`, only the worst report is shown, so it is held here until the end. With `-v`, each report is
+    /// written as its search finishes.
     held: Document,
 }
 
@@ -39,6 +40,7 @@ impl SearchReporter {
                 let separator = if self.reports.is_empty() { "" } else { "\n" };
                 self.output.write(&format!("{separator}{}", terminal::render(&doc, self.language)))?;
             } else if self.reports.iter().all(|earlier| report.run_verdict < earlier.run_verdict) {
+                // Verdicts sort from worst to best, so this is the worst report so far.
                 self.held = doc;
             }
         }
@@ -141,9 +143,10 @@ fn counterexamples(doc: &mut Document, report: &ExploreReport) {
 
 /// Lists the result of each of several locks, and concludes with the worst.
 fn write_locks(doc: &mut Document, reports: &[ExploreReport]) {
-    let Some(worst) = reports.iter().min_by_key(|report| report.run_verdict).filter(|_| reports.len() > 1) else {
+    if reports.len() < 2 {
         return;
-    };
+    }
+    let worst = reports.iter().min_by_key(|report| report.run_verdict).expect("there are several reports");
     let result = |report: &ExploreReport| Inline::from(tr!("{lock}: ", lock = report.lock)) + conclusion(report);
     doc.in_full(|doc| compare_locks(doc, reports));
     doc.section(tr!("Other locks"), |doc| {
@@ -158,7 +161,8 @@ fn write_locks(doc: &mut Document, reports: &[ExploreReport]) {
 fn compare_locks(doc: &mut Document, reports: &[ExploreReport]) {
     let count =
         |property, verdict| reports.iter().filter(|report| report.properties_with(verdict).contains(&property)).count();
-    // A lock with an unknown verdict might have the violation too.
+    // The violations in `report` that exactly `locks` locks have. A property that is unknown for any lock is left out,
+    // because that lock might violate it too.
     let violations = |report: &ExploreReport, locks: usize| {
         let mut properties = report.properties_with(SearchVerdict::Violated);
         properties.retain(|&property| {

@@ -1,4 +1,7 @@
 //! A comparison as a document: a table with a row per failure mode and a column per mechanism, then its cells.
+//!
+//! A *mechanism* is a lock with a resource guard, such as `fenced+fencing`, and a *cell* is its result under one
+//! failure mode. The table is transposed: each [`CompareRow`] of the report is a column here.
 
 use locklab_core::checker::Amount;
 use locklab_core::compare::{CellVerdict, FailureMode, Timing, counter_note, failover_note, workload_note};
@@ -18,7 +21,7 @@ const MAX_DETAILED_CELLS: usize = 24;
 pub struct FinishedComparison<'a> {
     report: &'a CompareReport,
     timing: Timing,
-    /// The summary labels its columns v1 to v5 and omits the overhead.
+    /// Whether this is the default comparison, which has short column labels such as v1, and omits the overhead.
     is_summary: bool,
 }
 
@@ -33,12 +36,12 @@ impl<'a> FinishedComparison<'a> {
         }
     }
 
-    /// Adds the table and its notes. `option` is the command-line option that selects a row, to show in the corner.
+    /// Adds the table and its notes. `option` is the flag that selects a failure mode, for the table's corner.
     pub fn write_overview(&self, doc: &mut Document, option: Option<&str>) {
         self.write_warning(doc);
         doc.table(self.table(option));
         doc.paragraph(messages::verdict_note());
-        let notes = self.report.trade_offs().into_iter().chain(self.has_counter().then(counter_note));
+        let notes = self.report.trade_offs().into_iter().chain(self.has_fencing_counter().then(counter_note));
         doc.if_room(Priority::Low, |doc| doc.bullets(notes));
         doc.paragraph(workload_note(self.timing));
         if self.report.cells().any(|(_, cell)| cell.fault == FailureMode::Failover) {
@@ -54,7 +57,7 @@ impl<'a> FinishedComparison<'a> {
         let mut doc = Document::default();
         doc.title(tr!("Lock comparison"));
         self.write_overview(&mut doc, None);
-        self.report.cells().for_each(|(row, cell)| details(&mut doc, row, cell, true));
+        self.report.cells().for_each(|(row, cell)| details(&mut doc, row, cell, /* verbose */ true));
         doc
     }
 
@@ -64,7 +67,7 @@ impl<'a> FinishedComparison<'a> {
         let cells: Vec<_> = self.report.cells().collect();
         if let [(row, cell)] = cells[..] {
             self.write_warning(&mut doc);
-            details(&mut doc, row, cell, false);
+            details(&mut doc, row, cell, /* verbose */ false);
             if let Some(code) = &cell.replay_code
                 && let Some(run) = jobs::run(&replay::load(code, language)?.0)?.checked()
             {
@@ -80,7 +83,7 @@ impl<'a> FinishedComparison<'a> {
         if cells.len() <= MAX_DETAILED_CELLS {
             for (row, cell) in cells {
                 let priority = if cell.result.verdict.is_failure() { Priority::High } else { Priority::Low };
-                doc.if_room(priority, |doc| details(doc, row, cell, false));
+                doc.if_room(priority, |doc| details(doc, row, cell, /* verbose */ false));
             }
         } else {
             doc.paragraph(tr!("Details of one cell:  locklab compare --lock v4 --faults pause"));
@@ -125,7 +128,7 @@ impl<'a> FinishedComparison<'a> {
         }
     }
 
-    fn has_counter(&self) -> bool {
+    fn has_fencing_counter(&self) -> bool {
         self.report.rows.iter().any(|row| row.fencing_counter.is_some())
     }
 
@@ -135,7 +138,7 @@ impl<'a> FinishedComparison<'a> {
         doc.gap();
     }
 
-    /// Returns the two lines of each column's heading.
+    /// Returns the two lines of each column's heading, such as `fenced` and `+fencing`.
     fn headings(&self) -> Vec<(&str, &str)> {
         if self.is_summary {
             return CompareRequest::SUMMARY_LOCKS.map(|(_, label, technique)| (label, technique)).to_vec();
@@ -148,7 +151,7 @@ impl<'a> FinishedComparison<'a> {
         let headings = self.headings();
         let mut table = Table::matrix();
         table.header(tr!("Fault"), headings.iter().map(|(name, _)| name));
-        // The option takes the ids of the rows, which a terminal shows only in English.
+        // The flag takes the ids of failure modes. A terminal shows those only in English, so Chinese omits the flag.
         let option = Text::new(option.map(|option| format!("({option})")).unwrap_or_default(), "");
         table.header(option, headings.iter().map(|(_, detail)| detail));
         for (index, mode) in self.report.faults.iter().enumerate() {
@@ -164,7 +167,7 @@ impl<'a> FinishedComparison<'a> {
                 rows.iter().map(|row| TextTone::Strong.text(row.failures().to_string())),
             );
         }
-        if self.has_counter() {
+        if self.has_fencing_counter() {
             let counter = |row: &CompareRow| row.fencing_counter.clone().unwrap_or("-".to_owned());
             table.row(tr!("fencing counter kept in"), rows.iter().map(counter));
         }

@@ -38,6 +38,7 @@ pub fn localize(error: &Error, language: Language) -> Option<CliError> {
         return None;
     }
     let hint = match language {
+        // In English, only an error from a value parser is reworded.
         Language::English => constraint(error)?,
         Language::Chinese => hint(error),
     };

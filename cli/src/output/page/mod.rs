@@ -42,7 +42,9 @@ impl PageServer {
     }
 
     fn with_files(address: SocketAddr, files: FileLookup) -> Result<PageServer, CliError> {
-        files("index.html").ok_or_else(page_missing)?;
+        if files("index.html").is_none() {
+            return Err(page_missing());
+        }
         let listener = TcpListener::bind(address).map_err(|error| cannot_listen(address, &error))?;
         let address = listener.local_addr().map_err(|error| cannot_listen(address, &error))?;
         Ok(PageServer { listener, address, files })

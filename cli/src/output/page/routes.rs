@@ -54,7 +54,9 @@ async fn static_file(State(files): State<FileLookup>, uri: Uri, headers: HeaderM
     };
     let description = [(header::CONTENT_TYPE, content_type(path)), (header::VARY, "accept-encoding")];
     // The page's build writes a zlib copy of each file.
-    if let Some(body) = accepts_deflate(&headers).then(|| files(&format!("{path}.zz"))).flatten() {
+    if accepts_deflate(&headers)
+        && let Some(body) = files(&format!("{path}.zz"))
+    {
         return (description, [(header::CONTENT_ENCODING, "deflate")], body).into_response();
     }
     match files(path) {

@@ -70,7 +70,8 @@ fn headline_details(result: &RunResult) -> Text {
     }
 }
 
-/// Appends the guard that the lock implied, without which `text` would credit the lock with the guard's work.
+/// Appends the resource guard (such as fencing) that was enabled automatically for this lock, if any. Otherwise `text`
+/// would suggest that the lock alone protected the data.
 pub fn with_guard(text: Text, run: &CheckedRun) -> Text {
     match &run.implied_guard {
         Some(guard) => tr!("{text} (with an implied {guard} guard)", text, guard),

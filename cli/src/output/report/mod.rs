@@ -95,7 +95,7 @@ impl Reporter {
     /// Completes the report and returns the exit status.
     pub fn finish(mut self) -> Result<Exit, CliError> {
         let exit = self.counts.exit();
-        // CI systems show a suite without a failed case as green.
+        // CI systems show a suite without a failed case as green, so add one if runs are missing or all were skipped.
         let not_run = (self.counts.total() < self.batch.runs).then(|| tr!("some runs could not be executed"));
         if let Some(message) = not_run.or_else(|| exit.is_err().then(nothing_tested)) {
             let (class, name, status) = ("locklab".into(), "complete".into(), junit::JunitStatus::Failed);

@@ -3,7 +3,9 @@
 //! | Batch | By default | With `-v` |
 //! | --- | --- | --- |
 //! | One scenario | One run on a screen, and a line for each run that matters | Every run in full |
-//! | A suite | A line for each run | Every run in full |
+//! | Several scenarios (a suite) | A line for each run | Every run in full |
+//!
+//! The one run on the screen is the main run. A batch is a selection if the user passed `--lock` or `--runs`.
 
 use std::cmp::Ordering;
 
@@ -24,9 +26,9 @@ pub(super) struct TextReport {
     batch: Batch,
     extent: Extent,
     replay_flags: String,
-    /// The run that a screen shows: one that failed, or else one that was executed.
+    /// The run to show in detail. A failed run is preferred to a passed one, and that to a skipped one.
     main: Option<RunResult>,
-    /// The lines of the runs that a screen lists.
+    /// The one-line results to list below the main run.
     others: Vec<OtherRun>,
     has_written: bool,
 }
@@ -109,7 +111,7 @@ impl TextReport {
     fn write_suite_entry(&self, doc: &mut Document, result: &RunResult) {
         doc.line(brief::line(result, &self.batch));
         let mut notes: Vec<Inline> = result.ignored_note().map(|note| TextTone::Muted.text(note)).into_iter().collect();
-        if let Some(run) = result.checked().filter(|_| result.passed() == Some(false)) {
+        if let (Some(run), Some(false)) = (result.checked(), result.passed()) {
             notes.extend(run.expectation.differences().iter().map(|difference| TextTone::Error.text(difference)));
             notes.extend(
                 run.cut_off_warning().iter().chain(&run.lateness).map(|warning| TextTone::Warning.text(warning)),
@@ -144,7 +146,7 @@ impl TextReport {
         }
     }
 
-    /// Lists a run, unless it is one of the scenario's own variants and went as expected.
+    /// Adds a run to the list. Outside a selection, a run that matches the scenario's `[expect]` table is left out.
     fn list(&mut self, result: &RunResult) {
         if !self.batch.is_selection && result.as_expected() == Some(true) {
             return;

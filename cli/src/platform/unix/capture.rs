@@ -14,7 +14,9 @@ use crate::execution::interrupt::Interrupt;
 use crate::input::external::ExternalArgs;
 use crate::output::note::note;
 
-/// Captures within the limits on time and bytes. Returns the error that ended the capture early, if one did.
+/// Passes the `MONITOR` output of an external Redis to `sink`, up to the `limits` on duration and bytes.
+///
+/// Returns `Ok(Some(error))` if an error ended the capture early, so that the partial log can still be audited.
 pub fn capture(
     args: &ExternalArgs,
     limits: (Duration, u64),
@@ -53,14 +55,16 @@ pub fn capture_program(
     language: Language,
 ) -> Result<bool, CliError> {
     let mut is_empty = true;
-    let status = locklab_live_driver::capture_program(command, binary, &mut |server, line| {
+    let failure = locklab_live_driver::capture_program(command, binary, &mut |server, line| {
         is_empty = false;
         sink(server, line);
     })?;
-    status.iter().for_each(|status| note(&tr!("the program failed ({status})", status), language));
+    if let Some(status) = &failure {
+        note(&tr!("the program failed ({status})", status), language);
+    }
     if is_empty {
         return Err(CliError::input(tr!("the program sent no command to the temporary Redis"))
             .hint(tr!("make it connect to the URL in the environment variable REDIS_URL")));
     }
-    Ok(status.is_none())
+    Ok(failure.is_none())
 }

@@ -22,7 +22,7 @@ pub fn doctor(args: &ExternalArgs, language: Language) -> Result<Exit, CliError>
     terminal::print(&doc, language)
 }
 
-/// Adds each deployment. The nodes of a Redlock are usually alike, so one that repeats an earlier one gets a line.
+/// Adds each deployment. The nodes of a Redlock are usually alike, so a repeat is reduced to one line.
 fn deployments(doc: &mut Document, diagnoses: &[Diagnosis]) {
     for (index, diagnosis) in diagnoses.iter().enumerate() {
         match diagnoses[..index].iter().find(|earlier| is_alike(earlier, diagnosis)) {

@@ -101,10 +101,11 @@ pub fn review_program(command: &str, server_binary: Option<PathBuf>) -> Result<A
 
 /// Returns an error, with the commands that finish the cleanup, if the runs left anything on an external server.
 pub fn cleanup_error() -> Option<CliError> {
-    let errors = locklab_live_driver::take_leftovers()
+    let errors: Vec<CliError> = locklab_live_driver::take_leftovers()
         .into_iter()
-        .map(|leftover| CliError::Server { message: leftover.message(), hint: Some(leftover.hint()) });
-    Some(errors.collect::<Vec<_>>()).filter(|errors| !errors.is_empty()).map(CliError::Multiple)
+        .map(|leftover| CliError::Server { message: leftover.message(), hint: Some(leftover.hint()) })
+        .collect();
+    if errors.is_empty() { None } else { Some(CliError::Multiple(errors)) }
 }
 
 impl From<LiveError> for CliError {
