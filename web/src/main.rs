@@ -19,7 +19,9 @@ fn main() {
         // Undo must not lead from a linked run to the default scenario.
         state.undo_tree = UndoTree::new(state.loaded.source.clone());
     }
-    if let Some(session) = storage::load_session().filter(|_| state.view != View::Embed) {
+    if state.view != View::Embed
+        && let Some(session) = storage::load_session()
+    {
         state = state.resume(session);
     }
     yew::Renderer::<App>::with_props(AppProperties { state }).render();

@@ -38,11 +38,13 @@ pub fn scroll_to(selector: &str) {
     select(selector).unwrap_or_else(document_element).scroll_into_view();
 }
 
-/// Scrolls down until the bottom of an element is visible. Returns whether it had to scroll.
-pub fn reveal_bottom(selector: &str) -> bool {
+/// Scrolls down until the bottom of an element is visible.
+pub fn reveal_bottom(selector: &str) {
     let height = f64::from(document_element().client_height() + 1);
-    let hidden = select(selector).filter(|element| element.get_bounding_client_rect().bottom() > height);
-    hidden.inspect(|element| element.scroll_into_view_with_bool(false)).is_some()
+    let Some(element) = select(selector) else { return };
+    if element.get_bounding_client_rect().bottom() > height {
+        element.scroll_into_view_with_bool(false);
+    }
 }
 
 /// Scrolls by the shortest distance that makes an element visible.

@@ -1,4 +1,4 @@
-//! Fetching, uploads, downloads and the clipboard.
+//! Uploads, downloads and the clipboard.
 
 use gloo::events::EventListener;
 use gloo::file::{Blob, File, ObjectUrl};
@@ -99,6 +99,8 @@ pub fn on_drop(handler: impl Fn(File) + 'static) -> [EventListener; 3] {
 fn dragged_files(event: &DragEvent) -> Option<FileList> {
     let transfer = Reflect::get(event, &"dataTransfer".into()).ok().filter(|transfer| transfer.is_truthy())?;
     let types = Array::from(&Reflect::get(&transfer, &"types".into()).ok()?);
-    types.includes(&"Files".into(), 0).then_some(())?;
+    if !types.includes(&"Files".into(), 0) {
+        return None;
+    }
     Reflect::get(&transfer, &"files".into()).ok()?.dyn_into().ok()
 }

@@ -26,6 +26,7 @@ pub fn on_shortcut(handler: impl Fn(&str) -> bool + 'static) -> EventListener {
     })
 }
 
+/// Returns whether the focused element handles `key` itself, so that it must not act as a shortcut.
 fn uses_key(element: &Element, key: &str) -> bool {
     match element.tag_name().as_str() {
         _ if key.starts_with("Page") && matches!(element.closest(".panel, .topics"), Ok(Some(_))) => true,

@@ -30,7 +30,7 @@ pub fn replace_route(route: &str) {
     let _ = history().replace_state_with_url(&JsValue::TRUE, "", Some(&format!("#{route}")));
 }
 
-/// Updates the language in the query string, if that has one, because it overrides the saved choice.
+/// Updates `?lang=` if the URL has it. Otherwise the old value would override the saved choice after a reload.
 pub fn replace_language(language: Language) {
     let Some(old) = requested_language().filter(|old| *old != language) else { return };
     let mut parameters = query_parameters();

@@ -74,7 +74,7 @@ pub fn save_scores(scores: &BTreeMap<String, usize>) {
 
 /// Returns what this tab saved before it was reloaded.
 pub fn load_session() -> Option<SavedSession> {
-    is_available().then(|| SessionStorage::get(SESSION_KEY).ok())?
+    if is_available() { SessionStorage::get(SESSION_KEY).ok() } else { None }
 }
 
 /// Saves the session for this tab only, so that other windows and later visits do not open in presentation mode.
@@ -101,7 +101,7 @@ pub fn on_lesson_position(handler: impl Fn(String, Stage) + 'static) -> EventLis
 }
 
 fn load<T: DeserializeOwned>(key: &str) -> Option<T> {
-    is_available().then(|| LocalStorage::get(key).ok())?
+    if is_available() { LocalStorage::get(key).ok() } else { None }
 }
 
 fn save(key: &str, value: impl Serialize) {

@@ -18,6 +18,7 @@ pub fn show_cursor(container: &Element, x: i64, id: Option<&str>) {
     let Some(cursor) = overlay_cursor(container) else { return };
     translate(&cursor, x);
     let _ = cursor.class_list().add_1("shown");
+    // The highlight ("glow") is a copy of the element, inserted into the overlay just before the cursor.
     if let Some(previous_glow) = cursor.previous_element_sibling() {
         previous_glow.remove();
     }
@@ -113,8 +114,9 @@ pub fn position_tooltip(tooltip: &HtmlElement, x: i64, y: i64) {
     let _ = tooltip.class_list().add_1("positioned");
 }
 
-/// Aligns the time slider with the plot (in pixels of the timeline's `total` width) and marks the visible range
-/// (in track units).
+/// Aligns the time slider with the plot, and marks the visible range on it.
+///
+/// The timeline's `total` width and the plot's `left` and `width` are in pixels. The range is in track units.
 pub fn align_slider(total: u32, left: i64, width: i64, (from, length): (i64, i64)) {
     let slider = document().query_selector(".time-slider").ok().flatten();
     let share = |pixels: i64| format!("{}%", pixels as f64 * 100.0 / f64::from(total.max(1)));

@@ -9,7 +9,7 @@ pub fn chip(index: usize, name: &str) -> Html {
     html! { <span class={format!("chip {}", client_class(index))}>{ name.to_owned() }</span> }
 }
 
-/// Renders the version under which the main story knows a lock, such as `v4`, if it has one.
+/// Renders the lock's alias from `v1` to `v5`, by which the lessons refer to it. Empty if it has none.
 pub fn lock_version(lock: &str) -> Html {
     let aliases = locks::find(lock).map_or(&[][..], |spec| spec.aliases);
     let version = aliases.iter().find(|alias| matches!(alias.as_bytes(), [b'v', b'1'..=b'5']));

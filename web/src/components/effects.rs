@@ -38,6 +38,7 @@ pub fn use_effects(state: &State, dispatch: &Callback<Action>) {
     use_jobs(state, dispatch);
     use_import(state, dispatch);
     use_subscription((state.playing, state.presentation.is_some()), dispatch, |&(playing, has_slides), dispatch| {
+        // The timer's interval, and the time by which each tick advances playback.
         let (interval, millis) = match (dom::prefers_reduced_motion(), has_slides) {
             (false, _) => (FRAME_MILLIS, FRAME_MILLIS),
             // Jump to the next slide.
@@ -50,7 +51,9 @@ pub fn use_effects(state: &State, dispatch: &Callback<Action>) {
     use_subscription(mode, dispatch, |&(view, is_lesson, is_projected), dispatch| {
         input::on_shortcut(move |key| {
             let action = if is_projected { projector_shortcut(key) } else { shortcut(key, view, is_lesson) };
-            action.map(|action| dispatch.emit(action)).is_some()
+            let Some(action) = action else { return false };
+            dispatch.emit(action);
+            true
         })
     });
 }
@@ -89,7 +92,9 @@ fn use_scrolling(state: &State) {
 fn use_routing(state: &State, dispatch: &Callback<Action>) {
     let route = state.route();
     use_effect_with(state.visits, move |visits| {
-        if let Some(route) = route.filter(|_| *visits > 0) {
+        if let Some(route) = route
+            && *visits > 0
+        {
             location::push_route(&route);
         }
     });
@@ -140,13 +145,13 @@ fn use_jobs(state: &State, dispatch: &Callback<Action>) {
     use_job(state.review.job(), dispatch, |message| Action::Review(ReviewAction::Worker(message)));
     use_job(state.design_job(), dispatch, Action::Design);
     use_job(state.audit_job(), dispatch, |message| Action::Audit(AuditAction::Worker(message)));
-    let level = state.game.pending_search().filter(|_| state.view == View::Game);
+    let level = if state.view == View::Game { state.game.pending_search() } else { None };
     use_job(level.map(JobRequest::SolveLevel), dispatch, |message| Action::Game(GameAction::Worker(message)));
     // Keyed by the filter: the job itself changes with every result, which would restart the worker.
     let matrix = state.matrix.clone();
     use_subscription(state.matrix_job_key(), dispatch, move |key, dispatch| {
-        key.as_ref()?;
-        worker::spawn(&matrix.job(), move |message| dispatch.emit(Action::Matrix(MatrixAction::Worker(message))))
+        let job = key.is_some().then(|| matrix.job());
+        worker::spawn(&job?, move |message| dispatch.emit(Action::Matrix(MatrixAction::Worker(message))))
     });
 }
 

@@ -42,7 +42,7 @@ pub fn Outcome(properties: &OutcomeProperties) -> Html {
             if let Some(data_summary) = data_summary {
                 <span class="data-summary">{ data_summary.in_language(*language).to_owned() }</span>
             }
-            // The other runs list how their violations differ.
+            // A compared run that was executed lists only its differences, below.
             if primary.is_none() || loaded.run().is_err() {
                 <span class="muted small">{ details }</span>
             }

@@ -31,7 +31,9 @@ pub fn Playback(properties: &PlaybackProperties) -> Html {
     let is_tall = input.is_tall();
     let layout = use_memo(input, |input| input.fit(&comparison));
     use_effect_with((frame.clone(), layout.zoom), |(frame, zoom)| {
-        frame.cast().into_iter().for_each(|frame| browser::timeline::set_zoom(&frame, *zoom));
+        if let Some(frame) = frame.cast() {
+            browser::timeline::set_zoom(&frame, *zoom);
+        }
     });
     let (selection, is_pinned) = state.tooltip();
     let timelines = runs.iter().zip(&comparison.runs).enumerate().map(|(index, (loaded, diff))| {

@@ -15,11 +15,12 @@ pub fn player(state: &State, dispatch: &Callback<Action>) -> Html {
     let State { language, playing, cursor, .. } = state;
     let Ok(run) = state.loaded.run() else { return Html::default() };
     let messages = messages(*language);
-    // A slide has its own sentence.
-    let step = run.steps.get(cursor.step).filter(|_| state.presentation.is_none());
+    // During a presentation, the slide's text replaces the step's description.
+    let step = if state.presentation.is_none() { run.steps.get(cursor.step) } else { None };
     let description = step.map(|step| step.description.in_language(*language)).unwrap_or_default();
     let violated = step.is_some_and(|step| step.is_violation).then_some("is-violated");
     let until = state.linear_end();
+    // A presentation rounds the time if the axis is to scale or is labelled with round times.
     let at = match state.presentation {
         Some(_) if until.is_some() || run.scene.has_round_times => Rounded(Span(cursor.at.0)).localize(*language),
         _ => cursor.at.localize(*language),
@@ -55,7 +56,7 @@ pub fn player(state: &State, dispatch: &Callback<Action>) -> Html {
     }
 }
 
-/// Renders the options of the picture. A lesson has no speed or zoom, and no share menu to save its picture.
+/// Renders the display options. A lesson has no speed or zoom, but has save buttons because it lacks the share menu.
 fn view_options(state: &State, dispatch: &Callback<Action>) -> Html {
     let messages = messages(state.language);
     let on_speed = dispatch.reform(|event: Event| {

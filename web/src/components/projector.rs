@@ -1,4 +1,4 @@
-//! Presentation mode: the slide's text above one picture, with options that appear only when they are wanted.
+//! Presentation mode: the slide's text above one picture, with options that appear when the pointer moves.
 
 use gloo::timers::callback::Timeout;
 use yew::{Callback, Html, MouseEvent, PointerEvent, classes, component, html, use_mut_ref, use_state_eq};

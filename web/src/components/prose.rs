@@ -14,7 +14,7 @@ pub fn prose(source: &str) -> Html {
     prose_about(source, &[])
 }
 
-/// Like [`prose`]. A name in bold gets the color of that one of the `clients`.
+/// Like [`prose`], but a client's name in bold, such as `**A**`, gets that client's color.
 pub fn prose_about(source: &str, clients: &[&str]) -> Html {
     html! { <div class="prose">{ render(source, clients) }</div> }
 }

@@ -1,4 +1,4 @@
-//! The stops of the tour, as a row of links.
+//! The navigation of the guided tour: a link to each of its stops, which are lessons or the comparison table.
 
 use locklab_core::i18n::Language;
 use yew::{Html, html};
@@ -6,7 +6,7 @@ use yew::{Html, html};
 use crate::messages::messages;
 use crate::state::{Chapter, TourLength};
 
-/// Renders the stops, and marks the one with the stem `current`.
+/// Renders the stops, and marks `current`, which is the stem of a lesson's file name such as `01-setnx`.
 pub fn stops(length: TourLength, current: Option<&str>, language: Language) -> Html {
     html! {
         <nav class="tour" aria-label={messages(language).tour}>
@@ -21,7 +21,9 @@ pub fn stops(length: TourLength, current: Option<&str>, language: Language) -> H
     }
 }
 
-/// Renders how long the tour takes, with a link to its other length. That stays at the stop `stem` if it has it.
+/// Renders the durations of the full and the short tour, with a link to the one that is not `current`.
+///
+/// The link opens the stop `stem` if the other tour has that stop, and its first stop otherwise.
 pub fn lengths(current: TourLength, stem: &str, language: Language) -> Html {
     let link = |length: TourLength| match length.has_stop(stem) {
         true => format!("#{}/{stem}", length.slug()),

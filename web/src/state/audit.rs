@@ -22,7 +22,7 @@ pub struct AuditState {
 /// An action on an audit.
 #[derive(Clone, Debug, PartialEq)]
 pub enum AuditAction {
-    /// Puts the draft with this index into the review form, and reviews it.
+    /// Reviews the draft with this index. A draft is a lock definition that the audit inferred from the log.
     ReviewDraft(usize),
     /// Cancels the audit, or removes its report.
     Close,
@@ -33,7 +33,8 @@ pub enum AuditAction {
 impl State {
     /// Returns the audit that should be running, if any.
     pub fn audit_job(&self) -> Option<JobRequest> {
-        self.audit.as_ref().filter(|audit| audit.status.is_running()).map(|audit| JobRequest::Audit(audit.log.clone()))
+        let audit = self.audit.as_ref()?;
+        audit.status.is_running().then(|| JobRequest::Audit(audit.log.clone()))
     }
 
     pub(super) fn apply_audit_action(mut self, action: AuditAction) -> State {

@@ -68,7 +68,7 @@ fn scene_differences(one: &LoadedRun, other: &LoadedRun) -> Vec<TimelineDifferen
     }
 }
 
-/// Compares `other` with the primary run. `missing` lists the elements that only the primary run has.
+/// Compares `other` with the primary run. `missing` has the primary run's elements with no match in `other`.
 fn diff_against_primary(primary: &LoadedRun, other: &LoadedRun, missing: &[TimelineDifference]) -> RunDiff {
     let differing = scene_differences(other, primary);
     let mut times: Vec<Time> = differing.iter().chain(missing).map(|difference| difference.at).collect();

@@ -1,4 +1,6 @@
-//! The lessons in `docs/lessons`, and the tour, which is a path through them in two lengths.
+//! The course (all lessons in `docs/lessons`) and the tour (a guided selection of them, in a full and a short version).
+//!
+//! Each stop of the tour is a lesson or the comparison table. `v1` to `v5` are successive versions of a Redis lock.
 
 use std::sync::LazyLock;
 
@@ -86,7 +88,7 @@ pub struct TourStop {
     pub stem: &'static str,
     /// The Markdown of further slides before the lesson, which sum up the stops that were skipped.
     pub before: Vec<Text>,
-    /// The Markdown of a further slide after the lesson, over the picture that answered its question.
+    /// The Markdown of a further slide after the lesson. It reuses the picture of the slide that gave the answer.
     pub after: Option<Text>,
 }
 
@@ -131,7 +133,7 @@ impl TourLength {
         self.stops().iter().any(|stop| stop.stem == stem)
     }
 
-    /// Returns the time to allow for it. A test checks this against its words and slides.
+    /// Returns the estimated duration. A test checks it against the tour's number of words and slides.
     pub fn minutes(self) -> u32 {
         match self {
             TourLength::Full => 25,
@@ -152,7 +154,7 @@ impl TourLength {
 /// The stop that shows the comparison table instead of a lesson.
 pub const TABLE: &str = "table";
 
-/// The stops in order. A stop's lesson uses no term that it or an earlier stop does not introduce.
+/// The stops of the full tour, ordered so that every term is introduced before it is used.
 pub static TOUR: LazyLock<[TourStop; 12]> = LazyLock::new(|| {
     [
         (tr!("stop" => "Start"), "00-lost-update"),

@@ -1,4 +1,6 @@
 //! The playback cursor and its movements.
+//!
+//! A step is one row of the run's text timeline ([`PlaybackStep`]). The cursor is at a step or between two steps.
 
 use locklab_core::checker::Property;
 use locklab_core::time::{Span, Time};
@@ -46,7 +48,7 @@ pub enum Move {
     Scrub(i64),
     /// To a time in the run.
     At(Time),
-    /// To just before a point, which may be in the middle of an instant.
+    /// To just before an event, which may be one of several with the same timestamp.
     Before(Point),
     /// To the step that shows the event with this index, or else to the time of the event.
     Event(usize),
@@ -64,6 +66,7 @@ impl Move {
         let position = position.clamp(0, i64::from(TRACK_LENGTH));
         let Some(until) = until else { return Move::Scrub(position) };
         let micros = |units: i64| (u128::from(until.0) * units as u128 / u128::from(TRACK_LENGTH)) as u64;
+        // A pixel is taken to be 1/500 of the visible range.
         let precision = floor_power_of_ten(Span(micros(viewport.length) / 500));
         Move::At(Time(micros(position).div_ceil(precision).saturating_mul(precision)))
     }
@@ -113,7 +116,8 @@ impl Speed {
 }
 
 impl Cursor {
-    /// Returns the position of the first rejected write, or else overlap of two holders, or else violation, or the end.
+    /// Returns the position at which a run opens. In order of preference: the first rejected write, the first overlap
+    /// of two holders, the first other violation, and the end.
     pub fn at_first_violation(loaded: &LoadedRun) -> Cursor {
         let Ok(run) = loaded.run() else { return Cursor::default() };
         if let Some(rejected) = run.scene.exchanges.iter().find(|exchange| exchange.is_rejected()) {
@@ -168,6 +172,7 @@ fn at_step(run: &ShownRun, index: usize) -> Cursor {
     Cursor { step: index, events: *events, at: at.time, x: run.track.x(*at) }
 }
 
+/// Returns the step of this event, or else a simultaneous step that includes it, or else the event's time.
 fn at_event(run: &ShownRun, event: usize) -> Cursor {
     let at = run.scene.times.get(event).copied().unwrap_or(run.scene.end);
     let exact = run.steps.iter().position(|step| step.at.event as usize == event);

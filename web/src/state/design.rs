@@ -18,6 +18,7 @@ impl State {
         let is_current = |design: &&DesignState| Some(&design.replay_code) == self.loaded.replay_code().as_ref();
         match (self.design.as_ref().filter(is_current), self.loaded.source.spec()) {
             (Some(design), _) => design.status.clone(),
+            // No worker has reported on this run yet. `Running` makes `design_job` start one.
             (None, Some(_)) if self.loaded.run().is_ok() => JobStatus::Running(JobProgress::default()),
             (None, _) => JobStatus::Failed(messages::nothing_to_review()),
         }
@@ -25,8 +26,10 @@ impl State {
 
     /// Returns the review that should be running, if any. Leaving the view cancels it.
     pub fn design_job(&self) -> Option<JobRequest> {
-        let spec =
-            self.loaded.source.spec().filter(|_| self.view == View::Design && self.design_status().is_running())?;
+        if self.view != View::Design || !self.design_status().is_running() {
+            return None;
+        }
+        let spec = self.loaded.source.spec()?;
         Some(JobRequest::Design(DesignRequest::new(spec.clone())))
     }
 

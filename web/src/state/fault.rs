@@ -88,7 +88,10 @@ impl LaneFault {
 impl LoadedRun {
     /// Returns each fault's timing, with the index of the event that injected it or reported it as ineffective.
     pub fn fault_timings(&self) -> Vec<(u32, FaultTiming)> {
-        let (Ok(run), false) = (self.run(), self.is_lesson) else { return Vec::new() };
+        let Ok(run) = self.run() else { return Vec::new() };
+        if self.is_lesson {
+            return Vec::new();
+        }
         let faults = &self.scenario.faults;
         let mut unmatched: Vec<bool> = vec![true; faults.len()];
         let mut timings = Vec::new();
@@ -98,6 +101,8 @@ impl LoadedRun {
             *unmatched = false;
             timings.push((event_index, FaultTiming { number: fault as usize, at: event.at, triggered, until: None }));
         }
+        // An injection event has no fault number. It goes to a fault that can cause it, preferably one that is
+        // scheduled for exactly that time.
         for (event_index, event) in (0..).zip(&run.history.events) {
             let EventKind::Fault(fault_event) = &event.kind else { continue };
             let is_match = |index: &usize| unmatched[*index] && faults[*index].kind.matches_event(fault_event);
@@ -130,7 +135,10 @@ impl LoadedRun {
                         | BarKind::Partition
                         | BarKind::ClockOffset
                 );
-                is_fault.then_some((bar.from, 1))?
+                if !is_fault {
+                    return None;
+                }
+                (bar.from, 1)
             }
             Element::Exchange(_) | Element::Fold(_) => return None,
         };
@@ -219,8 +227,10 @@ impl LoadedRun {
 
     fn with_edited_text<E>(&self, text: Result<String, E>) -> Result<RunSource, Error> {
         // Only an imported history lacks valid scenario text.
-        let Some(text) = text.ok().filter(|_| !self.is_imported()) else { return Ok(self.source.clone()) };
-        self.source.with_text(&text, &self.scenario)
+        match text {
+            Ok(text) if !self.is_imported() => self.source.with_text(&text, &self.scenario),
+            _ => Ok(self.source.clone()),
+        }
     }
 }
 
@@ -239,7 +249,9 @@ pub(super) fn clock_jump(machine: Machine, by: Span) -> FaultKind {
     FaultKind::ClockJump { machine, by: by.micros() as i64 }
 }
 
-/// Shifts a trigger's offset so that it fires at `to`. Falls back to an absolute time if the offset would be negative.
+/// Changes the delay after a fault's trigger, so that the fault happens at `to` instead of at `from`.
+///
+/// Falls back to an absolute time if the fault never triggered, or if the delay would be negative.
 fn shift_trigger(fault_time: &FaultTime, from: Option<Time>, to: Time) -> FaultTime {
     let trigger_time = from.and_then(|from| from.0.checked_sub(fault_time.delay.0));
     match trigger_time.and_then(|begin| to.0.checked_sub(begin)) {

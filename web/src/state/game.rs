@@ -125,7 +125,7 @@ impl State {
         self.compared.clear();
         self.axis = AxisMode::Linear;
         let state = self.load(Ok(RunSource::from_text(level.name, &level.scenario().to_toml())));
-        // No fault does harm at the end, so the player has to choose a moment.
+        // Start at the end, where a fault is harmless, so that the player has to choose a moment.
         let state = State { cursor: state.cursor.apply(&state.loaded, Move::Last), ..state };
         let Some(faults) = faults else { return state };
         let text = format!("fault = {}\n{}", faults.replace('\n', " "), level.scenario().to_toml());
@@ -138,6 +138,7 @@ impl State {
         let before = self.cursor.clone();
         let source = self.loaded.with_added_fault(&Fault { kind, at: self.time_at_cursor() });
         let state = self.load(source);
+        // Loading moves the cursor to the first violation. If there is none, keep the player's position.
         match state.loaded.run().is_ok_and(|run| run.scene.highlights.is_empty()) {
             true => State { cursor: before.apply(&state.loaded, Move::At(before.at)), ..state },
             false => state,
@@ -153,11 +154,11 @@ impl State {
     fn time_at_cursor(&self) -> FaultTime {
         let events = self.loaded.run().map_or(&[][..], |run| &run.history.events);
         let events = events.get(..self.cursor.events).unwrap_or(events);
-        // Prefer a milestone to a time: it can place a fault between two simultaneous steps.
-        match simulator::last_trigger(events).filter(|_| events.last().is_some_and(|event| event.at == self.cursor.at))
-        {
-            Some((trigger, occurrence)) => FaultTime::on(trigger).nth(occurrence),
-            None => FaultTime::at(Span(self.cursor.at.0)),
+        let is_at_event = events.last().is_some_and(|event| event.at == self.cursor.at);
+        // Prefer a trigger event to a time: it can place a fault between two simultaneous steps.
+        match simulator::last_trigger(events) {
+            Some((trigger, occurrence)) if is_at_event => FaultTime::on(trigger).nth(occurrence),
+            _ => FaultTime::at(Span(self.cursor.at.0)),
         }
     }
 
@@ -209,7 +210,7 @@ impl State {
 
 /// Returns the fault that the player injects, or `None` if the class cannot target this machine.
 ///
-/// Its durations exceed the lease; the player can shorten them on the timeline.
+/// Pauses, delays and partitions outlast the lease. The player can shorten a fault that the timeline shows as a bar.
 fn new_fault(class: FaultClass, target: Machine) -> Option<FaultKind> {
     const MASTER: NodeId = NodeId(0);
     const STALL: Span = Span::from_secs(15);

@@ -34,7 +34,9 @@ pub fn tokenize(text: &str) -> Vec<(TokenKind, &str)> {
             TokenKind::Quoted if is_lock_definition && token.contains('\n') => tokens.extend(tokenize_lock(token)),
             _ => tokens.push((kind, token)),
         }
-        is_lock_definition = if kind == TokenKind::Key { token == "definition" } else { is_lock_definition };
+        if kind == TokenKind::Key {
+            is_lock_definition = token == "definition";
+        }
     }
     tokens
 }

@@ -1,4 +1,7 @@
 //! Syntax highlighting for a lock definition. Accepts any input.
+//!
+//! It reuses the token kinds of TOML. In `SET {key} x -> OK: next`, the command name is a `Key`, the placeholder is a
+//! `Value`, the literal argument is `Quoted`, and the outcomes (from `->` on) are `Plain`.
 
 use super::TokenKind;
 
@@ -8,7 +11,9 @@ pub fn tokenize_lock(text: &str) -> Vec<(TokenKind, &str)> {
     let mut is_script = false;
     for line in text.split_inclusive('\n') {
         let is_section = !line.starts_with([' ', '\t']) && line.trim_end().ends_with(':');
-        is_script = if is_section { line.starts_with("script ") } else { is_script };
+        if is_section {
+            is_script = line.starts_with("script ");
+        }
         match line.trim_start() {
             _ if is_section => tokens.push((TokenKind::Header, line)),
             comment if comment.starts_with('#') => tokens.push((TokenKind::Comment, line)),
@@ -23,8 +28,11 @@ pub fn tokenize_lock(text: &str) -> Vec<(TokenKind, &str)> {
 /// Tokenizes a command, a test or an outcome: the name, its placeholders and what happens next.
 fn tokenize_command<'t>(line: &'t str, tokens: &mut Vec<(TokenKind, &'t str)>) {
     let outcomes_at = match line.trim_start() {
+        // `if {n} < 2: done`
         test if test.starts_with("if ") => line.rfind(':'),
+        // `await 500 -> timeout: retry`, or `old = GET {key}`
         local if local.starts_with("await") || local.contains(" = ") => line.find("->").or_else(|| line.find("# ")),
+        // An outcome on its own, such as `retry`.
         outcome
             if outcome.starts_with(|char: char| char.is_ascii_lowercase()) && !outcome.contains(char::is_uppercase) =>
         {
@@ -64,6 +72,7 @@ fn tokenize_lua<'t>(mut rest: &'t str, tokens: &mut Vec<(TokenKind, &'t str)>) {
     }
 }
 
+/// Returns the kind and length of the first token: a placeholder, a keyword, a command name, or the text up to one.
 fn next_token(text: &str) -> (TokenKind, usize) {
     if text.starts_with('{') {
         return (TokenKind::Value, text.find('}').map_or(text.len(), |end| end + 1));

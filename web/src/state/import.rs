@@ -90,7 +90,7 @@ impl State {
             WorkerMessage::Review(report) => {
                 let status = JobStatus::Done(report);
                 let mut review = ReviewState { status, is_edited: false, ..ReviewState::clone(&self.review) };
-                // A built-in lock beside the report would look like its subject.
+                // Clear a built-in lock from the form, or the imported report would seem to be about that lock.
                 if let ReviewedLock::BuiltIn(_) = review.subject {
                     review.subject = pasted(String::new());
                 }

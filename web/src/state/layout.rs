@@ -11,13 +11,13 @@ use locklab_core::view::{Axis, AxisMode, Diagram, Element, Point, Scene};
 
 use super::{Cursor, LoadedRun, RunComparison, ShownRun, SlideKind, State, TRACK_LENGTH, View, Viewport};
 
-/// A timeline is enlarged only while this many pixels remain for its layout.
+/// A timeline is enlarged only as far as its width before scaling stays at least this many pixels.
 const MIN_ENLARGED_WIDTH: u32 = 700;
 
 /// Below this width in pixels, the page scrolls and the timelines have no frame of fixed height.
 const MIN_FRAMED_WIDTH: u32 = 600;
 
-/// Presentation mode enlarges an area of at most this size to fill its frame, which doubles all text at 1920x1080.
+/// Presentation mode draws a timeline at about this size and scales it up, which doubles all text at 1920x1080.
 const MAX_PROJECTED_WIDTH: u32 = 940;
 const MAX_PROJECTED_HEIGHT: u32 = 380;
 
@@ -31,7 +31,7 @@ const MAX_SHORT_LANES: usize = 6;
 #[derive(Clone, Debug, PartialEq)]
 pub struct LayoutInput {
     runs: Vec<Rc<LoadedRun>>,
-    /// The runs of other slides that must fit at the same zoom.
+    /// In presentation mode, the runs of the other slides, which must fit at the same zoom.
     other_runs: Vec<Rc<LoadedRun>>,
     frame: Option<(u32, u32)>,
     view: View,
@@ -49,7 +49,7 @@ pub struct Layout {
     pub zoom: u32,
     /// The number of timelines in a row.
     pub columns: usize,
-    /// The options for each whole run.
+    /// The drawing options of each run, without those that depend on the cursor.
     options: Vec<Options>,
 }
 
@@ -73,13 +73,15 @@ impl State {
 
     /// Returns the options of the timeline with this index, at the current moment.
     pub fn timeline_options(&self, layout: &Layout, index: usize) -> Options {
-        // The cursor and the focus count the events of the primary run.
+        // The cursor counts the events of the primary run. For a compared run, count those up to the cursor's time.
         let compared = index.checked_sub(1).and_then(|index| self.compared[index].run().ok());
         let events = match compared {
             Some(run) if self.cursor.events > 0 => run.scene.times.partition_point(|time| *time <= self.cursor.at),
             _ => self.cursor.events,
         };
-        let slides = self.presentation.iter().filter(|_| index == 0).flat_map(|shown| shown.run_so_far());
+        // Slides refer only to events of the primary run.
+        let presentation = if index == 0 { self.presentation.as_ref() } else { None };
+        let slides = presentation.into_iter().flat_map(|shown| shown.run_so_far());
         Options {
             mentioned: slides.flat_map(|slide| slide.focus.iter().copied()).collect(),
             present: self.hides_future().then_some(Point { time: self.cursor.at, event: events as u32 }),
@@ -128,7 +130,7 @@ impl LayoutInput {
     /// Returns the largest layout that fits. Text never shrinks: timelines that are too high even when compact scroll.
     pub fn fit(&self, comparison: &RunComparison) -> Layout {
         // Only these views have a frame of fixed height.
-        let Some((width, height)) = self.frame.filter(|_| matches!(self.view, View::Run | View::Lessons)) else {
+        let (Some((width, height)), View::Run | View::Lessons) = (self.frame, self.view) else {
             return self.layout(comparison, 100, 1, Spacing::Roomy);
         };
         if width < MIN_FRAMED_WIDTH {
@@ -137,6 +139,7 @@ impl LayoutInput {
         let projected_zoom = (width * 100 / MAX_PROJECTED_WIDTH).min(height * 100 / MAX_PROJECTED_HEIGHT);
         let min_zoom = if self.is_projected { projected_zoom.max(100) } else { 100 };
         let max_columns = if self.is_projected { self.runs.len().min(2) } else { 1 };
+        // Prefer fewer columns, then roomy spacing, and then the largest zoom (in steps of 3%) that fits the height.
         for columns in 1..=max_columns {
             let max_zoom = min_zoom.max(width * 100 / MIN_ENLARGED_WIDTH / columns as u32);
             for spacing in [Spacing::Roomy, Spacing::Compact] {
@@ -170,15 +173,15 @@ impl LayoutInput {
         }
         let min_left = scenes(&self.runs).map(|scene| plot_of(scene, &alone).0).max().unwrap_or(0);
         let options = comparison.runs.iter().enumerate().map(|(index, diff)| {
-            let is_lowest = index + columns >= self.runs.len();
+            let is_at_bottom = index + columns >= self.runs.len();
             Options {
                 prefix: if index == 0 { String::new() } else { format!("compared-{index}-") },
                 // Compared runs share a legend, and list their violations in their headings.
                 captions: false,
-                legend: Some(if is_lowest && has_legend { comparison.symbols } else { Symbols::default() }),
+                legend: Some(if is_at_bottom && has_legend { comparison.symbols } else { Symbols::default() }),
                 differences: if has_legend { diff.differing.to_vec() } else { Vec::new() },
-                first_difference: comparison.first_difference().filter(|_| has_legend),
-                tick_labels: is_lowest,
+                first_difference: if has_legend { comparison.first_difference() } else { None },
+                tick_labels: is_at_bottom,
                 min_left,
                 ..alone.clone()
             }

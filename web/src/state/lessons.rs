@@ -1,4 +1,7 @@
-//! The position in the course or the tour. The open lesson's slides are the state's presentation.
+//! The user's position in the course (all lessons) or in the tour (a guided selection of them, called stops).
+//!
+//! A lesson is identified by the stem of its file name, such as `01-setnx`. The slides of the open lesson are in
+//! [`State::presentation`].
 
 use std::rc::Rc;
 
@@ -20,7 +23,7 @@ pub struct LessonsState {
     pub is_tour: bool,
     /// The length of the tour that the user follows, or last followed.
     pub tour_length: TourLength,
-    /// The part that another window presents, if the teacher's notes are shown in place of the lesson.
+    /// `Some` if this window shows the teacher's notes, with the stage that the presenting window has reached.
     pub notes: Option<Stage>,
 }
 
@@ -29,8 +32,10 @@ impl LessonsState {
     fn deck(&self, chapter: &Chapter) -> Result<Deck, Error> {
         let mut deck = Deck::of_lesson(chapter)?;
         let stops = self.tour_length.stops();
-        let index = stops.iter().position(|stop| stop.stem == chapter.stem);
-        let Some(index) = index.filter(|_| self.is_tour) else { return Ok(deck) };
+        if !self.is_tour {
+            return Ok(deck);
+        }
+        let Some(index) = stops.iter().position(|stop| stop.stem == chapter.stem) else { return Ok(deck) };
         let previous = stops[..index].last().and_then(|stop| Chapter::find(stop.stem));
         let demo = previous.and_then(|previous| previous.lesson(Language::English).variations.last());
         deck.preceding_run = demo.map(|demo| run_demo(demo, &[])).transpose()?;
@@ -104,7 +109,7 @@ impl State {
         Some((self.open_stem()?, stage))
     }
 
-    /// Returns the code of the current slide, compared with that of the run before.
+    /// Returns the code of the current slide, as a diff against the code of the previous run.
     pub fn excerpt(&self) -> Option<SlideCode> {
         let shown = self.presentation.as_ref()?;
         let mut earlier = shown.deck.slides[..shown.index].iter().map(|slide| &slide.loaded);
@@ -132,17 +137,21 @@ impl State {
         match action {
             LessonAction::Follow(stem, stage) if self.view == View::Lessons && self.lessons.notes.is_some() => {
                 self = self.navigate(&format!("lessons/{stem}/notes"));
-                self.lessons.notes = self.lessons.notes.and(Some(stage));
+                if self.lessons.notes.is_some() {
+                    self.lessons.notes = Some(stage);
+                }
             }
             LessonAction::Follow(..) => {}
         }
         self
     }
 
-    /// Opens the next lesson, or the end of the previous one. The list comes after the last, except on a projector.
+    /// Opens the next lesson, or the last slide of the previous one. After the last lesson, it opens the lesson list,
+    /// except in presentation mode.
     pub(super) fn turn_lesson(self, is_forward: bool) -> State {
         let route = match (self.neighbor_route(is_forward), is_forward) {
             (Some(route), true) => route,
+            // A slide number that is too high selects the last slide.
             (Some(route), false) => format!("{route}/{}", usize::MAX),
             (None, true) if self.open_stem().is_some() && self.projected.is_none() => "lessons".to_owned(),
             (None, _) => return self,

@@ -1,4 +1,7 @@
 //! The code of a run as the page lists it: the whole lock definition, or the excerpt that a slide shows.
+//!
+//! An excerpt has each client's program (its steps, such as lock, read, write and unlock) and the sections of the
+//! definition that the run uses, such as `acquire:`. The events that a slide is about are said to be in focus.
 
 use locklab_core::history::{ClientEvent, ClientStep, Event, EventKind, LeaveReason, LockEvent};
 use locklab_core::i18n::Language;
@@ -45,9 +48,10 @@ impl CodeLine {
 pub struct SlideCode {
     /// The application's steps. Clients with the same steps share an entry.
     pub programs: Vec<ClientProgram>,
-    /// The sections of the lock that the run uses. A script follows its call if that is new, running or in focus.
+    /// The sections of the lock that the run uses. A call of a script is followed by the script's body if the call is
+    /// new, a client is at it, or it is in focus.
     pub lock: Vec<CodeLine>,
-    /// The index in `lock` of the command in focus, or else of the line at which a client in focus is.
+    /// The index in `lock` of the line that the slide is about: the command in focus, or else a focused client's line.
     pub subject: Option<usize>,
 }
 
@@ -63,7 +67,7 @@ pub struct ClientProgram {
 impl SlideCode {
     /// Returns the code after the first `events` events, for a slide about the events with the indices in `focus`.
     ///
-    /// It has the removed lines only until the run starts.
+    /// Lines are marked as a diff against the `previous` run. Deleted lines are shown only before the first event.
     pub fn new(
         loaded: &LoadedRun,
         previous: Option<&LoadedRun>,
@@ -73,16 +77,16 @@ impl SlideCode {
     ) -> Option<SlideCode> {
         let run = loaded.run().ok()?;
         let definition = CodeLine::definition(run, language);
-        let shown = |run: &ShownRun, definition: &[CodeLine], events: usize, focus: &[u32]| {
+        let lock_lines = |run: &ShownRun, definition: &[CodeLine], events: usize, focus: &[u32]| {
             let lines = used_sections(run, definition);
             if loaded.is_lesson { as_sent(&lines, &SentCommands::new(run, events, focus), language) } else { lines }
         };
-        let mut lock = shown(run, &definition, events, focus);
+        let mut lock = lock_lines(run, &definition, events, focus);
         if let Some(old) = previous.and_then(|previous| previous.run().ok())
             && old.history.header.definition != run.history.header.definition
             && !lock.is_empty()
         {
-            lock = compare(&shown(old, &CodeLine::definition(old, language), 0, &[]), &lock);
+            lock = compare(&lock_lines(old, &CodeLine::definition(old, language), 0, &[]), &lock);
             lock.retain(|line| events == 0 || line.change != ChangeTag::Delete);
         }
 
@@ -109,17 +113,18 @@ impl SlideCode {
         }
 
         let focus = Focus::new(&run.scene, focus);
-        let sendings = focus.exchanges().filter_map(|exchange| run.history.events.get(exchange.sent.event as usize));
-        let named = executed_lines(sendings).next_back();
+        let requests = focus.exchanges().filter_map(|exchange| run.history.events.get(exchange.sent.event as usize));
+        let focused_line = executed_lines(requests).next_back();
         let acquire = sections(&lock).next().unwrap_or_default();
-        let is_open = |line: &CodeLine| {
+        let shows_script = |line: &CodeLine| {
+            // Without a previous run, the acquire section counts as new.
             let is_new = (previous.is_none() && acquire.contains(line)) || line.change == ChangeTag::Insert;
-            (events == 0 && is_new) || !line.clients.is_empty() || Some(line.number) == named
+            (events == 0 && is_new) || !line.clients.is_empty() || Some(line.number) == focused_line
         };
-        let lock: Vec<CodeLine> = lock.iter().flat_map(|line| with_script(line, &definition, is_open(line))).collect();
+        let lock: Vec<_> = lock.iter().flat_map(|line| with_script(line, &definition, shows_script(line))).collect();
         let clients = focus.clients();
         let is_in_focus = |client: &usize| clients.contains(&ClientId(*client as u16));
-        let subject = (lock.iter().position(|line| Some(line.number) == named))
+        let subject = (lock.iter().position(|line| Some(line.number) == focused_line))
             .or_else(|| lock.iter().position(|line| line.clients.iter().any(is_in_focus)));
         Some(SlideCode { programs, lock, subject })
     }
@@ -130,7 +135,7 @@ impl SlideCode {
     }
 }
 
-/// Where a client is in the code. While it works, it stays at the step before.
+/// Where a client is in the code. Work steps are not listed, so a working client stays at the preceding step.
 #[derive(Default)]
 struct Place {
     /// The number of its step, or 0 if it is not running.
@@ -140,6 +145,7 @@ struct Place {
 }
 
 impl Place {
+    /// Returns the place of the client with this index and these steps, after `events`.
     fn after(events: &[Event], index: usize, steps: &[ClientStep]) -> Place {
         let mut place = Place::default();
         for event in events {
@@ -151,9 +157,9 @@ impl Place {
                 EventKind::Client { client, event } if usize::from(client.0) == index => match event {
                     ClientEvent::Step { step: ClientStep::Work(_) } => {}
                     ClientEvent::Step { step } => place = Place::find(steps, place.step, |next| next == *step),
-                    // The watchdog sleeps between its renewals.
+                    // Once time has passed since a renewal, the watchdog is asleep and at no line.
                     ClientEvent::Lock { event: LockEvent::Renewed { .. }, .. } if is_past => place.line = None,
-                    // The check follows the commands, and the history has no line for it.
+                    // A validity check comes after the last command, and has no line number in the history.
                     ClientEvent::Lock { event: LockEvent::ValidityChecked, .. } => place.line = None,
                     // A client that gives up unlocks without announcing the step.
                     ClientEvent::Left { reason: LeaveReason::Releasing, .. } => {
@@ -170,7 +176,8 @@ impl Place {
         place
     }
 
-    /// Finds the first wanted step from the index `start` on, or else the last one before it, which is a retry.
+    /// Finds the first wanted step at or after the index `start`. If there is none, the client has gone back to retry,
+    /// so this takes the nearest earlier one.
     fn find(steps: &[ClientStep], start: usize, is_wanted: impl Fn(ClientStep) -> bool) -> Place {
         let index = (start..steps.len()).chain((0..start).rev()).find(|index| is_wanted(steps[*index]));
         Place { step: index.map_or(0, |index| index + 1), line: None }
@@ -187,7 +194,8 @@ fn program(loaded: &LoadedRun, client: usize) -> Option<Vec<CodeLine>> {
         if matches!(step, ClientStep::Work(_)) || (step.slot().is_some() && !has_lock) {
             continue;
         }
-        let slot = step.slot().filter(|_| history.header.locks.len() > 1);
+        // Name the lock's key only if there are several locks.
+        let slot = if history.header.locks.len() > 1 { step.slot() } else { None };
         let lock = slot.map(|slot| settings.locks[usize::from(slot)].0);
         let source = step.format(lock.map(|lock| history.header.locks[usize::from(lock.0)].key.clone()));
         lines.push(CodeLine::new(number, &source, &[(TokenKind::Plain, &source)]));
@@ -205,6 +213,7 @@ pub fn executed_lines<'e>(
     })
 }
 
+/// Splits a definition into sections, each an unindented heading followed by its indented lines.
 fn sections(definition: &[CodeLine]) -> impl Iterator<Item = &[CodeLine]> {
     definition.chunk_by(|_, next| next.source.starts_with(char::is_whitespace))
 }
@@ -239,9 +248,9 @@ fn as_sent(lines: &[CodeLine], commands: &SentCommands<'_>, language: Language) 
     shown
 }
 
-/// Returns the line, followed by the script that it calls if that `is_open`.
-fn with_script(line: &CodeLine, definition: &[CodeLine], is_open: bool) -> Vec<CodeLine> {
-    let name = line.source.split(' ').find_map(|word| word.strip_prefix('@')).filter(|_| is_open);
+/// Returns the line. With `shows_script`, it is followed by the body of the script that it calls as `@NAME`, if any.
+fn with_script(line: &CodeLine, definition: &[CodeLine], shows_script: bool) -> Vec<CodeLine> {
+    let name = if shows_script { line.source.split(' ').find_map(|word| word.strip_prefix('@')) } else { None };
     let heading = name.map(|name| format!("script {name}:"));
     let script = sections(definition).find(|section| Some(&section[0].source) == heading.as_ref());
     let mut lines = vec![line.clone()];

@@ -1,4 +1,7 @@
 //! State of the comparison matrix, which fills in as a worker evaluates its cells.
+//!
+//! A row is a [`Mechanism`] (a lock, with or without a guard at the resource), and a column is a failure mode. By
+//! default, a small table shows only the locks and faults of the guided tour.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -12,7 +15,7 @@ use locklab_core::msg;
 use super::{State, View};
 use crate::worker::{CellKey, JobRequest, WorkerMessage};
 
-/// The rows of the small table: the locks of the main story, each with its description in the words of the tour.
+/// The rows of the small table, each with the label that it has during the tour.
 const MAIN_MECHANISMS: [(&str, Label); 8] = [
     ("v1", msg!("no expiry")),
     ("v2", msg!("a TTL in a second command")),
@@ -24,8 +27,8 @@ const MAIN_MECHANISMS: [(&str, Label); 8] = [
     ("etcd+fencing", msg!("fencing tokens from etcd")),
 ];
 
-/// The columns of the small table, in the order in which the main story meets them. Each of v2 to v5 fails fewer
-/// of them than the version before it, as in the summary of `locklab compare`.
+/// The columns of the small table. Each of v2 to v5 fails in fewer of them than the version before it, as in the
+/// summary of `locklab compare`.
 const MAIN_FAILURE_MODES: [FailureMode; 7] = [
     FailureMode::CrashHolding,
     FailureMode::CrashMidCall,
@@ -133,7 +136,8 @@ impl MatrixState {
 impl State {
     /// Returns the description that replaces the name of a row during the tour, which does not introduce the names.
     pub fn tour_label(&self, row: usize) -> Option<Label> {
-        Some(MAIN_MECHANISMS.get(row).filter(|_| self.lessons.is_tour)?.1)
+        let (_, label) = MAIN_MECHANISMS.get(row)?;
+        self.lessons.is_tour.then_some(*label)
     }
 
     /// Returns the table's size and filter if a job should be running. A change restarts the job with new priorities.

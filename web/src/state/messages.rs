@@ -14,9 +14,11 @@ use super::MAX_FILE_BYTES;
 pub fn changes(spec: &RunSpec, scenario: &Scenario) -> Text {
     // A new list of faults is too long to quote, so it is described like an edit of the text.
     let (faults, settings): (Vec<_>, Vec<_>) = spec.overrides.iter().partition(|change| change.key == "fault");
-    let edited = library::find(&spec.scenario.name).filter(|_| !spec.scenario.is_built_in() || !faults.is_empty());
-    let original = edited.map(|built_in| built_in.scenario());
-    let mut clauses = original.map(|original| text_edits(&original, scenario)).unwrap_or_default();
+    let is_text_edited = !spec.scenario.is_built_in() || !faults.is_empty();
+    let mut clauses = match library::find(&spec.scenario.name) {
+        Some(original) if is_text_edited => text_edits(&original.scenario(), scenario),
+        _ => Vec::new(),
+    };
     clauses.extend(settings.iter().map(|change| Text::same(change.to_string())));
     if clauses.is_empty() && matches!(spec.choices, Some(ChoiceSpec::Recorded(_))) {
         clauses.push(tr!("the order of simultaneous events"));

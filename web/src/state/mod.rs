@@ -1,4 +1,7 @@
 //! The application state and its reducer, [`State::apply`].
+//!
+//! The page always has one primary run. Compared runs use the same scenario with other locks, and are drawn beside it.
+//! Positions on the time axis are in track units, which go from 0 to [`TRACK_LENGTH`] at every zoom level.
 
 mod audit;
 mod comparison;
@@ -120,7 +123,7 @@ pub struct State {
     pub lessons: LessonsState,
     /// The history or report being validated.
     pub import: Option<Rc<PendingImport>>,
-    /// The slides of the lesson or run that is unfolding.
+    /// The slides of the lesson or run that is being presented.
     pub presentation: Option<Presentation>,
     /// Whether playback is running.
     pub playing: bool,
@@ -132,7 +135,8 @@ pub struct State {
     pub picker_open: bool,
     /// The editor's contents, or `None` if it shows the run's scenario unedited.
     pub draft: Option<Draft>,
-    /// How often the user has opened something other than by a link. Each time gets an entry in the browser's history.
+    /// The number of actions that opened a new page without following a link, such as selecting a scenario. Each
+    /// increment adds an entry to the browser's history.
     pub visits: u32,
     /// The error or warning to display.
     pub error: Option<Error>,
@@ -461,7 +465,8 @@ impl State {
     fn toggle_comparison(mut self, lock: &str) -> State {
         let count = self.compared.len();
         self.compared.retain(|other| other.lock != lock);
-        if self.compared.len() == count && count < MAX_COMPARED && self.loaded.lock != lock {
+        let was_removed = self.compared.len() < count;
+        if !was_removed && count < MAX_COMPARED && self.loaded.lock != lock {
             match LoadedRun::new(&self.loaded.source.with_lock(lock)) {
                 Ok(other) => self.compared.push(Rc::new(other)),
                 Err(error) => self.error = Some(error),

@@ -1,4 +1,6 @@
 //! Scenario parameters that have a slider: every duration and clock error in the scenario, and the node count.
+//!
+//! A slider moves between discrete values, called stops. Each move becomes an override, as with `--set`.
 
 use std::fmt;
 
@@ -28,7 +30,7 @@ pub struct ScenarioParameter {
     step: Option<WorkStep>,
 }
 
-/// A step of work in a client's list of steps, which an override can only replace as a whole.
+/// Locates a work step among a client's steps. To change its duration, an override must replace all the steps.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct WorkStep {
     scenario: Scenario,
@@ -139,7 +141,7 @@ impl LoadedRun {
             LockParameter::Span(span) => Some(("lock", field.as_str(), *span)),
             _ => None,
         });
-        let timeout = lock.timeout.filter(|_| lock.connection.has_explicit_timeout);
+        let timeout = if lock.connection.has_explicit_timeout { lock.timeout } else { None };
         let common = [
             ("lock", "backoff", lock.backoff),
             ("lock", "timeout", timeout.unwrap_or_default()),
@@ -153,9 +155,10 @@ impl LoadedRun {
         if let Some(Topology::Replicated { lags, replication }) = &servers.topology {
             let lag = lags.first().filter(|first| lags.iter().all(|lag| lag == *first));
             parameters.extend(lag.map(|lag| duration_parameter("servers.lag", tr!("Replica lag"), *lag, FROM_ZERO)));
-            let detection =
-                duration_parameter("servers.down_after", tr!("Detection time"), replication.down_after, POSITIVE);
-            parameters.extend(replication.is_automatic().then_some(detection));
+            if replication.is_automatic() {
+                let label = tr!("Detection time");
+                parameters.push(duration_parameter("servers.down_after", label, replication.down_after, POSITIVE));
+            }
         }
         parameters.into_iter().map(|parameter| self.with_valid_stops(parameter)).collect()
     }
@@ -187,18 +190,20 @@ impl LoadedRun {
                 },
             );
             for (field, value) in [("every", client.every), ("wait", client.wait.unwrap_or_default())] {
-                let label = Text::same(format!("{name} {field}"));
-                parameters
-                    .extend((value > Span::ZERO).then(|| duration_parameter(&key(field), label, value, POSITIVE)));
+                if value > Span::ZERO {
+                    let label = Text::same(format!("{name} {field}"));
+                    parameters.push(duration_parameter(&key(field), label, value, POSITIVE));
+                }
             }
             let start = client.starts.since(Time::START);
-            let label = tr!("{name} starts", name);
-            starts.extend((start > Span::ZERO).then(|| duration_parameter(&key("starts"), label, start, FROM_ZERO)));
+            if start > Span::ZERO {
+                starts.push(duration_parameter(&key("starts"), tr!("{name} starts", name), start, FROM_ZERO));
+            }
         }
         [parameters, starts].concat()
     }
 
-    /// Returns the parameter for the longest step of work of a group of clients, whose first has the index `client`.
+    /// Returns the parameter for the longest work step of the group `name`. `client` is the index of its first member.
     fn longest_work(&self, name: &str, client: usize) -> Option<ScenarioParameter> {
         let clients = &self.scenario.clients;
         let durations = clients[client].steps.iter().enumerate().filter_map(|(index, step)| match step {
@@ -216,7 +221,8 @@ impl LoadedRun {
     fn with_valid_stops(&self, parameter: ScenarioParameter) -> ScenarioParameter {
         let is_valid = |stop: &ParameterValue| self.accepts(&parameter.key, stop);
         let (below, rest) = parameter.stops.split_at(parameter.position());
-        // Each test parses the scenario, and usually both ends are valid.
+        // The valid stops form a range around the current value. Each test parses the scenario, so try the outermost
+        // stop on each side, and bisect only if it is invalid.
         let first = if below.first().is_none_or(is_valid) { 0 } else { below.partition_point(|stop| !is_valid(stop)) };
         let kept = if rest.last().is_none_or(is_valid) { rest.len() } else { rest.partition_point(is_valid).max(1) };
         ScenarioParameter { stops: [&below[first..], &rest[..kept]].concat(), ..parameter }

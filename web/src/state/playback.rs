@@ -1,4 +1,6 @@
-//! Playback. It unfolds a run from slide to slide; in the game and in a comparison, it plays straight through.
+//! Playback, which moves the cursor to the next slide and pauses there. A slide is a moment of a run with its text.
+//!
+//! The game and a comparison of runs have no slides, so their playback continues to the end.
 
 use std::rc::Rc;
 
@@ -9,7 +11,7 @@ use super::{Cursor, Deck, Move, Position, Slide, SlideKind, State, TRACK_LENGTH,
 /// The time that the cursor takes to cross the whole axis between slides, at normal speed.
 const CROSSING_MILLIS: i64 = 10_000;
 
-/// The longest time from one slide to the next, at normal speed. The cursor goes faster to keep it.
+/// The longest time from one slide to the next, at normal speed. The cursor speeds up to stay within it.
 const MAX_TRANSITION_MILLIS: i64 = 2_000;
 
 /// A deck that is being presented. During playback, the cursor is on its way to the next slide.
@@ -136,7 +138,8 @@ impl State {
         let restart = !self.cursor_moved || self.cursor.is_at_end(&self.loaded);
         let cursor = if restart { Cursor::default() } else { self.cursor.clone() };
         let has_slides = self.view != View::Game && self.compared.is_empty();
-        let state = match has_slides.then(|| Deck::of_run(&self.loaded)).flatten() {
+        let deck = if has_slides { Deck::of_run(&self.loaded) } else { None };
+        let state = match deck {
             Some(deck) => State { cursor, ..self.present(deck, 0) }.follow_cursor(),
             None => State { cursor: if restart { cursor.apply(&self.loaded, Move::First) } else { cursor }, ..self },
         };
@@ -154,6 +157,7 @@ impl State {
         let until = self.linear_end();
         let index = shown.index;
         let distance = next.cursor().position(until) - shown.slide().cursor().position(until);
+        // In track units per millisecond.
         let speed = (i64::from(TRACK_LENGTH) / CROSSING_MILLIS).max(distance / MAX_TRANSITION_MILLIS);
         let position = self.cursor_on_axis() + i64::from(millis) * speed;
         let cursor = match millis {

@@ -12,12 +12,12 @@ pub struct SavedSession {
     is_simple: bool,
     /// The slide's index. The URL of a run has only a position, which several slides can share.
     slide: usize,
-    /// The digest of the run that has this slide. The tab may load another URL next.
+    /// The digest of the run that `slide` belongs to. If the tab next loads another run, `slide` is ignored.
     run: Option<String>,
 }
 
 impl State {
-    /// Returns the picture on the projector. A slide can have another one in place of the timeline.
+    /// Returns the picture of presentation mode. If the timeline is selected, the current slide's own choice is used.
     pub fn projected_picture(&self) -> Option<Picture> {
         Some(match (self.projected?, &self.presentation) {
             (Picture::Timeline, Some(shown)) => shown.slide().picture,
@@ -57,8 +57,8 @@ impl State {
         if state.view == View::Run { state.end_presentation() } else { state }
     }
 
-    /// In presentation mode, gives a run without slides its deck, open at `index`. Leaves the mode if the view has
-    /// nothing to present, or has an error to show.
+    /// In presentation mode, builds the run's slides if it has none, and opens the one at `index`. Leaves the mode if
+    /// the view has nothing to present, or has an error to show.
     pub(super) fn ensure_slides(self, index: usize) -> State {
         if self.projected.is_none() || self.is_in_lesson() {
             return self;

@@ -15,7 +15,7 @@ use crate::worker::{JobProgress, JobRequest, WorkerMessage};
 /// The form and the result of a review.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ReviewState {
-    /// A built-in lock or a definition.
+    /// The lock to review: a built-in lock or a definition.
     pub subject: ReviewedLock,
     /// The lease as typed. Empty for the default.
     pub ttl: String,
@@ -23,7 +23,8 @@ pub struct ReviewState {
     pub work: String,
     /// The progress, or a computed or imported report.
     pub status: JobStatus<ReviewReport>,
-    /// Whether the definition is an edit of the one in the report. An imported report can be about another lock.
+    /// Whether the user has edited the definition that the report is about. This tells an outdated report from an
+    /// imported one about another lock.
     pub is_edited: bool,
 }
 
@@ -93,7 +94,7 @@ impl ReviewState {
 
     /// Returns the job that should be running, if any.
     pub fn job(&self) -> Option<JobRequest> {
-        self.status.is_running().then(|| self.request().ok().map(JobRequest::Review))?
+        if self.status.is_running() { self.request().ok().map(JobRequest::Review) } else { None }
     }
 
     /// Returns the part of the URL fragment after `review`: the fields that are filled in, and `start`.
@@ -108,7 +109,9 @@ impl ReviewState {
         let fields = [(field, text), ("ttl", &self.ttl), ("work", &self.work)];
         let fields = fields.into_iter().filter(|(_, value)| !value.is_empty());
         let mut fields: Vec<String> = fields.map(|(field, value)| format!("{field}={}", escape(value))).collect();
-        fields.extend((self.status != JobStatus::Idle && !self.is_stale()).then(|| "start".to_owned()));
+        if self.status != JobStatus::Idle && !self.is_stale() {
+            fields.push("start".to_owned());
+        }
         format!("/{}", fields.join("&"))
     }
 
@@ -143,7 +146,10 @@ impl ReviewState {
     }
 
     fn apply_fix(&mut self, index: usize) {
-        let (JobStatus::Done(report), false) = (&self.status, self.is_stale()) else { return };
+        let JobStatus::Done(report) = &self.status else { return };
+        if self.is_stale() {
+            return;
+        }
         let Some(text) = report.findings.get(index).and_then(|finding| finding.patched.clone()) else { return };
         // The fix was verified with these times, which a built-in lock or an imported report may have chosen.
         (self.ttl, self.work) = (report.settings.ttl.to_string(), report.settings.work.to_string());
@@ -167,6 +173,7 @@ impl ReviewState {
 impl State {
     pub(super) fn apply_review_action(mut self, action: ReviewAction) -> State {
         let review = Rc::make_mut(&mut self.review);
+        // All other actions cancel a running review and discard the report.
         match (&action, &review.status) {
             (ReviewAction::ApplyFix(_) | ReviewAction::LoadFinding(_) | ReviewAction::Worker(_), _)
             | (ReviewAction::EditDefinition(_), JobStatus::Done(_)) => {}

@@ -27,7 +27,7 @@ pub struct SearchState {
     pub status: JobStatus<ExploreReport>,
 }
 
-/// An action in the search form. Changing a setting cancels and clears the search and the analyses that use it.
+/// An action in the search form. Changing a setting cancels the search and clears its result.
 #[derive(Clone, Debug, PartialEq)]
 pub enum SearchAction {
     /// Sets the maximum number of faults of one class.
@@ -65,7 +65,9 @@ impl State {
     /// # Errors
     /// Fails if the run is imported or the lock is not applicable.
     pub fn search_request(&self) -> Result<ExploreRequest, Error> {
-        self.loaded.run().map_err(|reason| Error::new(reason.clone()))?;
+        if let Err(reason) = self.loaded.run() {
+            return Err(Error::new(reason.clone()));
+        }
         let spec = self.loaded.source.spec().ok_or_else(messages::nothing_to_search)?;
         let SearchState { faults, arrivals, property, .. } = self.search();
         Ok(ExploreRequest {

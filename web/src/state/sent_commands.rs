@@ -16,7 +16,7 @@ pub(super) struct SentCommands<'r> {
     sendings: Vec<Sending>,
 }
 
-/// A command that a client sends.
+/// A command that a client sends, with the index of its event and its line number in the definition.
 struct Sending {
     event: usize,
     client: ClientId,
@@ -26,7 +26,8 @@ struct Sending {
 impl<'r> SentCommands<'r> {
     /// Ranks the commands for a slide that is about the events in `focus`, after the first `events` events.
     ///
-    /// Those in focus come first, then the latest of the past, and then those that the same client sends next.
+    /// Past commands come first: those in focus, then the others, latest first. Future commands follow, starting with
+    /// those of the client that sent the top-ranked command.
     pub fn new(run: &'r ShownRun, events: usize, focus: &[u32]) -> SentCommands<'r> {
         let all = run.history.events.iter().enumerate().filter_map(|(index, event)| match &event.kind {
             EventKind::Sent { client, location: Some(location), .. } => {
@@ -37,7 +38,8 @@ impl<'r> SentCommands<'r> {
         let (mut sendings, mut future): (Vec<_>, Vec<_>) = all.partition(|sending| sending.event < events);
         let focus = Focus::new(&run.scene, focus);
         sendings.reverse();
-        sendings.sort_by_key(|sending| focus.exchanges().all(|named| named.sent.event as usize != sending.event));
+        let is_in_focus = |event: usize| focus.exchanges().any(|exchange| exchange.sent.event as usize == event);
+        sendings.sort_by_key(|sending| !is_in_focus(sending.event));
         let client = sendings.first().or(future.first()).map(|sending| sending.client);
         future.sort_by_key(|sending| Some(sending.client) != client);
         sendings.extend(future);
@@ -52,8 +54,8 @@ impl<'r> SentCommands<'r> {
         };
         let EventKind::Sent { command, location, .. } = &history.events[sending.event].kind else { return None };
         let command = names::command(&history.header, command, *location);
-        let mut fanned = scene.exchanges.iter().filter(|exchange| exchange.fan.is_some());
-        Some(match fanned.any(|exchange| self.line_of(exchange.sent.event as usize) == Some(number)) {
+        let mut broadcasts = scene.exchanges.iter().filter(|exchange| exchange.fan.is_some());
+        Some(match broadcasts.any(|exchange| self.line_of(exchange.sent.event as usize) == Some(number)) {
             true => format!("{command} # {}", tr!("to every node").in_language(language)),
             false => command,
         })
@@ -64,7 +66,9 @@ impl<'r> SentCommands<'r> {
     }
 }
 
-/// Returns a command that no client gets to, such as the `EXPIRE` after a crash, if it needs only the key and the TTL.
+/// Fills in the placeholders of a line that no client executes, such as the `EXPIRE` after a crash.
+///
+/// Returns `None` if the line is not a command, or has placeholders other than the key and the TTL.
 fn unsent_command(history: &History, source: &str) -> Option<String> {
     let template = source.split(" -> ").next()?.trim();
     let mut command = template.replace("{key}", &history.header.locks.first()?.key);

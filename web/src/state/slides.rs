@@ -1,4 +1,7 @@
 //! Turns a run or a lesson into slides: the moments at which playback stops, each with its sentence.
+//!
+//! A lesson consists of [`Demo`]s, which are runs with commentary. The first (`reveal`) answers the lesson's question,
+//! and the others (`variations`) each change something. A [`Cue`] names the events at which a slide stops.
 
 use std::rc::Rc;
 
@@ -18,7 +21,7 @@ pub struct Deck {
     pub slides: Vec<Slide>,
     /// Each answer, and whether it is correct.
     pub answers: Vec<(Text, bool)>,
-    /// The last run of the previous stop, if the deck is part of the tour.
+    /// The last run of the tour's previous lesson. The first slides show how their code differs from it.
     pub preceding_run: Option<Rc<LoadedRun>>,
 }
 
@@ -88,6 +91,7 @@ impl Slide {
         Slide { focus, ..Slide::new(loaded, position, text) }
     }
 
+    /// Creates a slide that stops after the cue's events, or just before its `before` event if it has one.
     fn cued(loaded: &Rc<LoadedRun>, cue: &Cue, text: Text) -> Result<Slide, Error> {
         let run = checked(loaded)?;
         let find = |name: &String| Cue::find(&run.history, name).ok_or_else(|| unknown_name(name));
@@ -112,7 +116,7 @@ impl Deck {
     pub(super) fn of_run(loaded: &Rc<LoadedRun>) -> Option<Deck> {
         let run = loaded.run().ok()?;
         let mut deck = Deck { answers: verdict_answers(run), ..Deck::default() };
-        // A change may make the question false.
+        // The scenario's question may not apply once the user has changed the scenario.
         let question = Some(loaded.scenario.question.clone());
         let question = question.filter(|question| !question.english().is_empty() && !loaded.is_changed());
         deck.slides.push(Slide::new(loaded, Position::Start, question.unwrap_or_else(|| tr!("The run begins."))));
@@ -151,7 +155,7 @@ impl Deck {
         }
         let after_question = deck.slides.len();
         deck.play_out(chapter, &first, |lesson| &lesson.reveal)?;
-        // Only a sentence that was written for it is sure to be the answer.
+        // The first narrated slide after the question gives the answer. Without narration, the verdict slide does.
         let answer = if lesson.reveal.narration.is_empty() { deck.slides.len() - 1 } else { after_question };
         deck.slides[answer].gives_answer = true;
 
@@ -168,7 +172,8 @@ impl Deck {
         Ok(deck)
     }
 
-    /// Moves each slide on a little if a bar has only just begun, but never up to the events of a later slide.
+    /// Moves a slide slightly later if a timeline bar begins at its position, so that the bar is visible. It never
+    /// reaches the position of a later slide.
     fn let_intervals_grow(&mut self) {
         for slides in self.slides.chunk_by_mut(|slide, next| Rc::ptr_eq(&slide.loaded, &next.loaded)) {
             let positions: Vec<Position> = slides.iter().map(|slide| slide.position).collect();
@@ -237,8 +242,9 @@ fn conclusion(loaded: &LoadedRun, run: &ShownRun) -> Text {
     run.report.data_summary(&run.history).unwrap_or_else(violations)
 }
 
-/// Returns the possible results of a run, or nothing if it has no verdict to predict.
+/// Returns the answers to "How will this run end?", each with whether it is correct. Empty if there is no verdict.
 fn verdict_answers(run: &ShownRun) -> Vec<(Text, bool)> {
+    // An index into `answers` below.
     let correct = match run.report.run_verdict {
         RunVerdict::NoViolations => 0,
         RunVerdict::RunsMissed | RunVerdict::DataSafe | RunVerdict::LockViolated => 1,
@@ -255,6 +261,7 @@ fn verdict_answers(run: &ShownRun) -> Vec<(Text, bool)> {
     answers.into_iter().enumerate().map(|(index, answer)| (answer, index == correct)).collect()
 }
 
+/// Runs a demo for a lesson about the properties in `focus`.
 pub(super) fn run_demo(demo: &Demo, focus: &[Property]) -> Result<Rc<LoadedRun>, Error> {
     let source = RunSource::built_in(&demo.scenario)?.with_lock(&demo.lock);
     let source = parse_overrides(&demo.settings)?.into_iter().fold(source, |source, each| source.with_override(each));

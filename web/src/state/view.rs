@@ -124,7 +124,8 @@ impl State {
         format!("{} · Locklab", self.subject())
     }
 
-    /// Returns the title of a picture that stands alone. It names the user's changes, which may contradict the rest.
+    /// Returns the title of an exported or projected picture. It lists the changes made to the scenario, because its
+    /// own title may no longer be true.
     pub fn picture_title(&self) -> String {
         let changes = match &self.presentation {
             _ if !self.loaded.is_lesson => self.loaded.changes.as_ref(),
@@ -182,7 +183,7 @@ impl State {
     /// Opens a URL fragment.
     pub(super) fn navigate(mut self, route: &str) -> State {
         if self.loaded.is_lesson {
-            // The other views show the whole run.
+            // A lesson's run is simplified and read-only, so reload it as an ordinary run.
             let source = self.loaded.source.clone();
             self = self.load_without_undo(Ok(source));
         }
@@ -225,7 +226,8 @@ impl State {
         let before = self.loaded.clone();
         let is_shown = before.replay_code().as_deref() == Some(replay_code);
         let state = if is_shown { self.reset_playback() } else { self.open_replay_code(replay_code) };
-        if !is_shown && Rc::ptr_eq(&before, &state.loaded) {
+        let has_failed = !is_shown && Rc::ptr_eq(&before, &state.loaded);
+        if has_failed {
             return state;
         }
         // The `with` option replaces the current comparison.

@@ -1,4 +1,6 @@
 //! Zooming and panning of the time axis.
+//!
+//! The whole axis is called the track. It is [`TRACK_LENGTH`] track units long at every zoom level.
 
 use locklab_core::view::svg::Zoom;
 
@@ -82,8 +84,9 @@ impl Viewport {
 
     /// Chooses the viewport to render. A rendering extends one viewport width beyond each edge.
     ///
-    /// After zooming, or once movement has settled, this is `self`. During panning, `last` is reused while it covers
-    /// `self`; the next rendering is then placed ahead in the direction of travel.
+    /// `last` is the viewport that was rendered last, and `settled` the one at which the user last came to rest. After
+    /// zooming, or at rest, the result is `self`. During panning, `last` is reused while it covers `self`; the next
+    /// rendering is then placed ahead in the direction of travel.
     pub fn render_range(self, last: Viewport, settled: Viewport) -> Viewport {
         if self == settled || self.length != last.length {
             return self;

@@ -14,7 +14,7 @@ pub struct AuditPage {
     pub article: Text,
     /// The report as a self-contained HTML file.
     pub file: Text,
-    /// The definition of each lock family.
+    /// A lock definition for each family, which is a group of lock keys with the same pattern.
     pub drafts: Vec<FamilyDraft>,
 }
 

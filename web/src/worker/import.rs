@@ -17,9 +17,9 @@ pub const MAX_LANES: usize = 200;
 /// The most findings, trials and notes of a review report.
 pub const MAX_REPORT_ENTRIES: usize = 2_000;
 
-/// Processes a history or a review report as the page will if this succeeds.
+/// Parses and lays out a history or a review report, to prove that the page can safely do the same.
 pub fn validate(text: &str) -> Result<WorkerMessage, Error> {
-    // The first line of a history is its whole header.
+    // A history starts with its header on one line. A report is either indented JSON or one line with its findings.
     let is_report =
         text.trim_start().lines().next().is_some_and(|line| line.trim() == "{" || line.contains("\"findings\":"));
     if !is_report {
@@ -31,6 +31,7 @@ pub fn validate(text: &str) -> Result<WorkerMessage, Error> {
         return Err(JobError::ReportTooLarge.into());
     }
     report.findings.iter().try_for_each(|finding| validate_history(finding.history.clone()))?;
+    // Render the report only to see that rendering finishes.
     std::hint::black_box(report.html(Language::English));
     Ok(WorkerMessage::Review(report.into()))
 }

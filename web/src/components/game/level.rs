@@ -95,7 +95,7 @@ pub fn LevelView(properties: &LevelProperties) -> Html {
                     </p>
                     { hints(properties) }
                 </section>
-                // The summary of a lock names its weakness.
+                // The lock's summary would give away its weakness.
                 <Code {language} loaded={loaded.clone()} {cursor} hides_summary={!is_solved} />
             </div>
             <Explanation {language} {loaded} dispatch={dispatch.clone()} />
@@ -108,7 +108,9 @@ fn score(properties: &LevelProperties, attempt: &Result<Attempt, AttemptError>) 
     let LevelProperties { state, level, .. } = properties;
     let messages = messages(state.language);
     let violates_goal = attempt.as_ref().is_ok_and(|attempt| attempt.violates_goal);
-    let status = match (attempt, state.game.solution().map(|solution| &**solution), state.game.declared_unbreakable) {
+    // `None` while the worker is still searching the level.
+    let solution = state.game.solution().map(|solution| &**solution);
+    let status = match (attempt, solution, state.game.declared_unbreakable) {
         (Err(_), ..) => messages.over_budget,
         (Ok(_), Some(Solution::Unbreakable { .. }), true) => messages.unbreakable_correct,
         (Ok(_), Some(Solution::Breakable { .. }), true) if !violates_goal => messages.unbreakable_incorrect,
@@ -116,10 +118,9 @@ fn score(properties: &LevelProperties, attempt: &Result<Attempt, AttemptError>) 
         (Ok(attempt), ..) if attempt.violates_goal => messages.you_broke_it,
         _ => messages.not_broken_yet,
     };
-    let is_unbreakable =
-        matches!(state.game.solution().map(|solution| &**solution), Some(Solution::Unbreakable { .. }));
+    let is_unbreakable = matches!(solution, Some(Solution::Unbreakable { .. }));
     let is_won = violates_goal || (is_unbreakable && state.game.declared_unbreakable);
-    let minimum = match state.game.solution().map(|solution| &**solution) {
+    let minimum = match solution {
         None => messages.still_searching.to_owned(),
         Some(Solution::Breakable { faults, .. }) => format!("{}: {faults}", messages.minimum_faults),
         // Do not reveal that the level is unbreakable.

@@ -34,7 +34,7 @@ pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
     };
     let rows = matrix.rows();
     let is_brief = state.lessons.is_tour;
-    // The tour's introduction says the same in simpler words.
+    // The note says where fencing tokens come from. During the tour, the introduction says that in simpler words.
     let has_counter = !state.lessons.is_tour && rows.iter().any(|row| row.fencing_counter().is_some());
     let counter = has_counter.then(counter_note);
     let notes = matrix

@@ -20,7 +20,7 @@ pub struct RowProperties {
     pub mechanism: Mechanism<'static>,
     /// Shown in place of the mechanism's title.
     pub label: Option<&'static str>,
-    /// Whether a cell shows only its word, and leaves the figures to its details.
+    /// Whether a cell shows only its verdict, without run counts and thresholds.
     pub is_brief: bool,
     /// Index among the visible rows.
     pub index: usize,
@@ -114,7 +114,7 @@ fn cell(properties: &RowProperties, column: usize, failure_mode: FailureMode, en
     }
 }
 
-/// Returns the symbol and the word for a result. In a full cell, an asterisk means that critical sections overlapped.
+/// Returns a verdict's symbol and name. Unless `is_brief`, an asterisk is added if critical sections overlapped.
 fn word(result: &CellResult, is_brief: bool, language: Language) -> String {
     let symbol = match result.verdict {
         CellVerdict::Safe => "✓",

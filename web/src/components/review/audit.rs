@@ -1,4 +1,6 @@
-//! The audit of a log. The report and its wording come from core.
+//! The audit of a `MONITOR` log. The report and its wording come from core.
+//!
+//! The audit groups keys with the same pattern into a family, and drafts a lock definition for each to be reviewed.
 
 use std::rc::Rc;
 

@@ -27,6 +27,7 @@ pub fn editor(review: &ReviewState, language: Language, update: &Callback<Review
     code_field(text, tokenize_lock, &marks(review, language), input)
 }
 
+/// Returns the lines with errors, or else the lines with defects and warnings that are unchanged since the report.
 fn marks(review: &ReviewState, language: Language) -> Vec<MarkedLine> {
     if let JobStatus::Failed(error) = &review.status {
         return error_marks(error);

@@ -75,8 +75,9 @@ pub fn SuggestionList(properties: &SuggestionListProperties) -> Html {
     use_effect_with(suggestions.position, {
         let list = list.clone();
         move |(line, column)| {
-            let list = list.cast::<web_sys::HtmlElement>();
-            list.into_iter().for_each(|list| browser::input::position_suggestions(&list, *line, *column));
+            if let Some(list) = list.cast() {
+                browser::input::position_suggestions(&list, *line, *column);
+            }
         }
     });
     html! {

@@ -1,4 +1,4 @@
-//! The code in the workbench and on a slide, with a marker on the line that each client last executed.
+//! The lock's code in the run view and on a slide, with a marker on the line that each client last executed.
 
 use std::rc::Rc;
 

@@ -78,7 +78,7 @@ fn stage(state: &State, dispatch: &Callback<Action>) -> Html {
                 } else {
                     <LockPicker {language} loaded={loaded.clone()} compared={state.compared.clone()}
                         dispatch={dispatch.clone()} />
-                    // A change may make the question false. It then stays as a spacer, so that no slider moves.
+                    // After a change, the question may not apply. It keeps its space, so that no slider moves.
                     <div class="narration">
                         <p class={classes!("question", loaded.is_changed().then_some("is-stale"))}>
                             { typeset(loaded.scenario.question.in_language(language)) }

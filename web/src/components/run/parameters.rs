@@ -67,8 +67,9 @@ fn slider(parameter: &ScenarioParameter, language: Language, dispatch: &Callback
     let on_type = {
         let (parameter, dispatch) = (parameter.clone(), dispatch.clone());
         Callback::from(move |event: Event| {
-            let entered = browser::input::value(&event).map(|value| parameter.override_with(&value));
-            entered.into_iter().for_each(|change| dispatch.emit(Action::Override(change)));
+            if let Some(value) = browser::input::value(&event) {
+                dispatch.emit(Action::Override(parameter.override_with(&value)));
+            }
         })
     };
     // Revert the inputs if their value was rejected.

@@ -69,9 +69,10 @@ pub fn ScenarioPicker(properties: &ScenarioPickerProperties) -> Html {
         true => ENTRIES.iter().filter(|entry| entry.matches(&query)).collect(),
         false => Vec::new(),
     };
-    let first = entries.first().map(|entry| entry.name).filter(|_| !query.is_empty());
+    let first_match = if query.is_empty() { None } else { entries.first().map(|entry| entry.name) };
     let onkeydown = dispatch.filter_reform(move |event: KeyboardEvent| {
-        first.filter(|_| event.key() == "Enter" && !event.is_composing()).map(Action::SelectScenario)
+        let is_enter = event.key() == "Enter" && !event.is_composing();
+        if is_enter { first_match.map(Action::SelectScenario) } else { None }
     });
     let onkeydown = Callback::from(move |event| _ = onkeydown.emit(event));
     html! {

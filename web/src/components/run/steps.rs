@@ -33,8 +33,9 @@ pub fn Steps(properties: &StepsProperties) -> Html {
     use_effect_with((cursor.step, *is_open), {
         let list = list.clone();
         move |(step, _)| {
-            let list = list.cast::<web_sys::HtmlElement>();
-            list.into_iter().for_each(|list| browser::dom::reveal_list_item(&list, &step_id(*step)));
+            if let Some(list) = list.cast() {
+                browser::dom::reveal_list_item(&list, &step_id(*step));
+            }
         }
     });
     let Ok(run) = loaded.run() else { return Html::default() };

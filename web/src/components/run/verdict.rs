@@ -101,7 +101,7 @@ fn violations(run: &ShownRun, language: Language) -> Html {
     }
 }
 
-/// Renders the properties that have a verdict.
+/// Renders the properties whose verdict is `verdict`, if there are any.
 fn row(label: &str, class: &'static str, run: &ShownRun, language: Language, verdict: &Verdict) -> Html {
     let matching = run.report.properties_with(verdict);
     if matching.is_empty() {

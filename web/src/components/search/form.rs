@@ -78,8 +78,9 @@ fn budget_select(properties: &FormProperties, class: FaultClass) -> Html {
     let on_change = {
         let dispatch = dispatch.clone();
         Callback::from(move |event: Event| {
-            let count = browser::input::value(&event).and_then(|count| count.parse().ok());
-            count.into_iter().for_each(|count| dispatch.emit(Action::Search(SearchAction::SetBudget(class, count))));
+            if let Some(count) = browser::input::value(&event).and_then(|count| count.parse().ok()) {
+                dispatch.emit(Action::Search(SearchAction::SetBudget(class, count)));
+            }
         })
     };
     html! {

@@ -85,7 +85,9 @@ fn scenario_and_lock(properties: &SearchViewProperties) -> Html {
     let on_change = {
         let dispatch = dispatch.clone();
         Callback::from(move |event: Event| {
-            browser::input::value(&event).into_iter().for_each(|lock| dispatch.emit(Action::SelectLock(lock)));
+            if let Some(lock) = browser::input::value(&event) {
+                dispatch.emit(Action::SelectLock(lock));
+            }
         })
     };
     html! {

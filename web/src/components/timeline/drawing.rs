@@ -1,4 +1,6 @@
 //! The rendered SVG of a timeline, and conversions between pixels, track units and time.
+//!
+//! Track units measure the whole time axis, from 0 to [`TRACK_LENGTH`] at every zoom level.
 
 use locklab_core::time::{Span, Time};
 use locklab_core::view::svg::{Options, plot_of};

@@ -38,7 +38,9 @@ impl FaultDrag {
         let run = loaded.run().ok()?.clone();
         let faults = || elements.iter().filter_map(|element| Some((*element, loaded.fault_of(*element)?)));
         let resize_handle = |(element, timing): (Element, FaultTiming)| {
-            let end = scale.x_of_point(timing.until.and(end_point(&run, element))?, &run);
+            // Only a bar with an editable duration can be resized.
+            let (Some(_), Some(end)) = (timing.until, end_point(&run, element)) else { return None };
+            let end = scale.x_of_point(end, &run);
             // Shrink the resize handle on short bars so that they can still be moved.
             let before = ((end - scale.x_of(timing.at, &run)) / 3).clamp(2, RESIZE_HANDLE_PIXELS);
             (-before..=RESIZE_HANDLE_PIXELS).contains(&(x - end)).then_some((timing, DragHandle::End, end))

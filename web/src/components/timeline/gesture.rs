@@ -29,6 +29,7 @@ impl Gesture {
         self.pointers.retain(|(other, _)| *other != id);
         self.pointers.push((id, x));
         if self.pointers.len() > 1 {
+            // A gesture with a second finger is never a click.
             self.max_distance = i64::MAX;
             return None;
         }
@@ -74,9 +75,8 @@ impl Gesture {
     /// Handles `pointerup`. Returns whether the gesture was a click.
     pub fn on_up(&mut self, id: i32) -> bool {
         let was_alone = self.pointers.len() == 1;
-        let count = self.pointers.len();
         self.pointers.retain(|(other, _)| *other != id);
-        was_alone && self.pointers.len() < count && self.max_distance < DRAG_THRESHOLD
+        was_alone && self.pointers.is_empty() && self.max_distance < DRAG_THRESHOLD
     }
 
     /// Returns whether any pointer is pressed.

@@ -40,8 +40,9 @@ pub fn use_wheel(container: &NodeRef, scale: Scale, dispatch: &Callback<Action>)
     use_effect_with((), move |()| {
         let listener = container.cast::<web_sys::Element>().map(|container| {
             browser::timeline::on_wheel(&container, move |x, delta, ctrl| {
-                let recognized = wheel_action(x, delta, ctrl, &latest.borrow());
-                recognized.map(|action| dispatch.emit(action)).is_some()
+                let Some(action) = wheel_action(x, delta, ctrl, &latest.borrow()) else { return false };
+                dispatch.emit(action);
+                true
             })
         });
         move || drop(listener)
@@ -99,19 +100,26 @@ pub fn use_pointers(
                         return;
                     }
                 }
-                let recognized = gesture.on_down(event.pointer_id(), x, &scale);
-                recognized.filter(|_| !is_touch).into_iter().for_each(|action| dispatch.emit(action));
+                // A touch does not move the cursor yet, because it may turn out to be a page scroll.
+                if let Some(action) = gesture.on_down(event.pointer_id(), x, &scale)
+                    && !is_touch
+                {
+                    dispatch.emit(action);
+                }
             }
             "pointermove" if touch_start.is_some_and(|from| may_be_scroll(from, (x, y))) => {}
             "pointermove" if drag.is_some() => {
                 *touch_start = None;
                 let x = x * *drag_width.borrow() / i64::from(container.client_width().max(1));
-                let update = drag.as_mut().and_then(|drag| drag.on_move(&loaded, x));
-                update.into_iter().for_each(|(number, edit)| dispatch.emit(Action::EditFault(number, edit)));
+                if let Some((number, edit)) = drag.as_mut().and_then(|drag| drag.on_move(&loaded, x)) {
+                    dispatch.emit(Action::EditFault(number, edit));
+                }
             }
             "pointermove" if gesture.is_active() => {
                 *touch_start = None;
-                gesture.on_move(event.pointer_id(), x, &scale).into_iter().for_each(|action| dispatch.emit(action));
+                if let Some(action) = gesture.on_move(event.pointer_id(), x, &scale) {
+                    dispatch.emit(action);
+                }
             }
             // Only a mouse can hover. Touch users tap to open a tooltip.
             "pointermove" if event.pointer_type() == "mouse" && !browser::timeline::is_on_tooltip(&event) => {
@@ -125,16 +133,12 @@ pub fn use_pointers(
                     dispatch.emit(Action::Hover(selection));
                 }
             }
-            "pointerup" if drag.is_some() => {
-                let is_click = drag.take().is_some_and(|drag| !drag.is_moving());
-                if is_click {
-                    dispatch.emit(Action::MoveCursor(scale.move_to(x)));
-                    dispatch.emit(Action::Pin(selection()));
-                }
-            }
             "pointerup" => {
-                let is_tap = gesture.on_up(event.pointer_id());
-                if is_tap {
+                let is_click = match drag.take() {
+                    Some(drag) => !drag.is_moving(),
+                    None => gesture.on_up(event.pointer_id()),
+                };
+                if is_click {
                     dispatch.emit(Action::MoveCursor(scale.move_to(x)));
                     dispatch.emit(Action::Pin(selection()));
                 }

@@ -97,7 +97,7 @@ fn use_dom_updates(container: &yew::NodeRef, drawing: &Rc<Option<Drawing>>, prop
         (container.clone(), drawing.clone(), loaded.clone(), *until, properties.index);
     let width = properties.options.width;
     let drawing_id = MarkupProperties { drawing: drawing.clone() };
-    let pinned = properties.selection.filter(|_| properties.is_pinned);
+    let pinned = if properties.is_pinned { properties.selection } else { None };
     yew::use_effect_with((drawing_id.clone(), pinned), {
         let (container, drawing) = (container.clone(), drawing.clone());
         move |(_, pinned)| {
@@ -118,9 +118,9 @@ fn use_dom_updates(container: &yew::NodeRef, drawing: &Rc<Option<Drawing>>, prop
     });
     yew::use_effect_with((drawing_id, cursor.clone()), move |(_, cursor)| {
         let (Some(container), Some(drawing)) = (container.cast::<web_sys::Element>(), &*drawing) else { return };
-        let step = loaded.run().ok().and_then(|run| run.steps.get(cursor.step));
         // The cursor's step index refers to the primary run.
-        let element = step.and_then(|step| step.element).filter(|_| index == 0).map(|element| drawing.id(element));
+        let step = if index == 0 { loaded.run().ok().and_then(|run| run.steps.get(cursor.step)) } else { None };
+        let element = step.and_then(|step| step.element).map(|element| drawing.id(element));
         browser::timeline::show_cursor(
             &container,
             drawing.x(cursor.position(until)) - drawing.left,

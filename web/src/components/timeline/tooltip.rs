@@ -42,8 +42,9 @@ pub fn Tooltip(properties: &TooltipProperties) -> Html {
     use_effect_with((selection.target, *is_pinned), {
         let card = card.clone();
         move |(_, is_pinned)| {
-            let card = card.cast::<web_sys::HtmlElement>().filter(|_| *is_pinned);
-            card.into_iter().for_each(|card| drop(card.focus()));
+            if *is_pinned && let Some(card) = card.cast::<web_sys::HtmlElement>() {
+                let _ = card.focus();
+            }
         }
     });
     let Ok(run) = loaded.run() else { return Html::default() };
