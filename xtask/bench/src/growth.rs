@@ -31,7 +31,7 @@ pub const FAULTS: [&str; 3] = ["pause=1", "pause=1,crash=1", "pause=2,crash=1"];
 /// The numbers of Redis nodes. One node uses `token-lua`; more use `redlock`.
 pub const NODES: [u32; 4] = [1, 3, 5, 7];
 
-/// The result for one configuration.
+/// The result for one configuration, which is a cell of a table in `docs/performance.md`.
 #[derive(Clone, Debug, Serialize)]
 pub struct Cell {
     pub clients: u32,
@@ -46,7 +46,7 @@ pub struct Cell {
     pub bytes: usize,
     /// Whether the search finished within the limits.
     pub is_complete: bool,
-    /// All runs with fewer faults, or as many faults and fewer choices, were explored.
+    /// How far the search got. It explored all runs with fewer faults, or with as many faults and fewer choices.
     pub reached: Depth,
 }
 

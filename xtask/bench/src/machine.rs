@@ -27,6 +27,7 @@ impl Machine {
         Machine {
             processor: field(&read("/proc/cpuinfo"), "model name").unwrap_or_else(|| std::env::consts::ARCH.into()),
             cores: std::thread::available_parallelism().map_or(1, usize::from),
+            // Rounded to the nearest GiB.
             memory_gb: (kilobytes + (1 << 19)) >> 20,
             system: std::env::consts::OS,
         }

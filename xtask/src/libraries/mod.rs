@@ -17,14 +17,14 @@ use crate::workspace;
 /// The folder with the recorded outcomes.
 const RECORDS: &str = "core/tests/it/data/libraries";
 
-/// One review.
+/// A library, and the arguments of its review.
 struct Library {
     name: &'static str,
     /// The folder in `examples`.
     example: &'static str,
     /// Further arguments of its `review.sh`.
     arguments: &'static [&'static str],
-    /// The trials to run, unless they are all.
+    /// The value of `--only`, or `None` to run all trials.
     only: Option<&'static str>,
     /// The file that pins the versions, and the packages to look up in it.
     pins: (&'static str, &'static [&'static str]),
@@ -50,6 +50,7 @@ const REDISSON: Library = Library::new("redisson", "pom.xml", &["redisson"]);
 /// The path and the fixed text of the page in each language.
 const PAGES: &str = include_str!("pages.json");
 
+/// The entry of `pages.json` for one language.
 type Page = BTreeMap<String, String>;
 
 /// Reviews the selected libraries and known bugs, or all of them, and rewrites their pages in both languages.
@@ -115,7 +116,7 @@ impl Library {
         let words = |list: &Value| items(list).iter().filter_map(Value::as_str).collect::<Vec<_>>().join(" ");
         let defects = items(&report["findings"]).iter().filter(|finding| finding["class"] == "defect").map(key);
         let mut text = format!("{}\n{}\n", self.versions(shell)?, defects.collect::<Vec<_>>().join(" "));
-        // The further trials depend on each run's timing, so a model has no exact counterparts.
+        // Record only the planned trials ("sweep"). Follow-up trials depend on timing, so a model cannot match them.
         let is_comparable = |trial: &&Value| trial["status"] == "checked" && trial["extent"] == "sweep";
         for trial in items(&report["trials"]).iter().filter(is_comparable) {
             let id = trial["id"].as_str().context("a trial has no id")?;
@@ -137,6 +138,7 @@ impl Library {
         Ok(packages.iter().map(pinned).collect::<anyhow::Result<Vec<_>>>()?.join(", "))
     }
 
+    /// Renders this library's section of the page from the JSON report of its review.
     fn section(&self, versions: &str, report: &Value, page: &Page) -> String {
         let [version_label, servers, trials, trigger, repeats, limits] =
             ["versions", "servers", "trials", "trigger", "repeats", "limits"].map(|label| &page[label]);
@@ -153,7 +155,9 @@ impl Library {
             inherent.join(", ")
         );
         section.extend(items(&report["notes"]).iter().map(|note| format!("- {}\n", text(note))));
-        section.extend(of_class("defect").next().is_none().then(|| format!("\n{}\n", page["no_defects"])));
+        if of_class("defect").next().is_none() {
+            section += &format!("\n{}\n", page["no_defects"]);
+        }
         for finding in of_class("defect").chain(of_class("warning")) {
             let [title, cause, trial] = ["title", "cause", "trial"].map(|key| text(&finding[key]));
             let (class, id) = (&page[&text(&finding["class"])], key(finding));

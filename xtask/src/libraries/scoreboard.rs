@@ -1,6 +1,6 @@
 //! Reviews releases with known bugs and the releases that fixed them, and generates the page with the score.
 //!
-//! All of them take more than an hour, so the results are kept in the repository.
+//! Reviewing them all takes more than an hour, so the results are kept in the repository.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -10,6 +10,7 @@ use xshell::Shell;
 
 use super::{Page, items, key, review};
 
+/// Each bug has a `library`, its `buggy` and `fixed` versions, and the `finding` that a review should report.
 const BUGS: &str = "examples/bugs/bugs.json";
 const RESULTS: &str = "examples/bugs/results.json";
 
@@ -48,7 +49,9 @@ pub fn update(
     Ok(())
 }
 
-/// Returns the class of the bug's finding. If the fix was partial, the bug names the trial that must show it.
+/// Returns the class (such as `defect`) of the bug's finding, or `None` if the report does not have that finding.
+///
+/// If the library's fix was only partial, the bug also has a `trial`, and the finding counts only in that trial.
 fn class(bug: &Value, report: &Value) -> Option<String> {
     let finding = items(&report["findings"]).iter().find(|finding| bug["finding"] == key(finding))?;
     let shows_it = |trial: &Value| trial["id"] == bug["trial"] && items(&trial["findings"]).contains(&finding["id"]);
@@ -57,6 +60,7 @@ fn class(bug: &Value, report: &Value) -> Option<String> {
 
 fn row(bug: &Value, results: &Results, page: &Page) -> String {
     let [id, library, finding, source] = ["id", "library", "finding", "source"].map(|field| text(bug, field));
+    // `present` and `absent` are the keys in `page` of the labels for a reported and an unreported finding.
     let cell = |release: &str, [present, absent]: [&str; 2]| {
         let Some(version) = bug[release].as_str() else { return page["no_fix"].clone() };
         match results.get(&format!("{id} {version}")) {

@@ -38,12 +38,15 @@ impl Source {
         Ok(source)
     }
 
-    /// Lists the comments of a lock definition or, for pseudocode, every line but scripts and bare section names.
+    /// Extracts the translatable lines of a built-in lock's code: its comments and, in pseudocode, also every line of
+    /// several words that is not part of a script.
     pub fn of_lock_code(text: &str, is_pseudocode: bool) -> Source {
         let mut source = Source::default();
         let mut is_script = false;
         for (line, text) in (1..).zip(text.lines()) {
-            is_script = if text.starts_with(' ') { is_script } else { text.starts_with("script ") };
+            if !text.starts_with(' ') {
+                is_script = text.starts_with("script ");
+            }
             let english = text.split_whitespace().collect::<Vec<_>>().join(" ");
             if english.starts_with('#') || (is_pseudocode && !is_script && english.contains(' ')) {
                 let key = Key { context: Some("lock code".to_owned()), english, plural: None };

@@ -54,6 +54,7 @@ fn check_crate(path: &str, catalog: &Catalog, sources: &[(&str, Source)]) -> Vec
     violations
 }
 
+/// Describes a missing translation, or placeholders that do not match the call's arguments.
 fn problem(call: &Call, catalog: &Catalog, path: &str) -> Option<String> {
     let Key { english, plural, .. } = &call.key;
     let Some(chinese) = find(catalog, &call.key).filter(|message| !message.is_fuzzy()).and_then(translation) else {
@@ -64,14 +65,12 @@ fn problem(call: &Call, catalog: &Catalog, path: &str) -> Option<String> {
     if plural.is_some() && !placeholders(english).is_subset(arguments) {
         return Some(format!("{english:?} has a placeholder that is not among the arguments {arguments:?}"));
     }
-    // So may a plural, as in "lines 4, 6", if its translation does too.
-    let in_plural = plural.as_deref().map(placeholders);
-    let expected = in_plural
-        .as_ref()
-        .filter(|used| used.is_subset(arguments) && used.len() + 1 == arguments.len() && !used.is_empty());
-    let mismatch = [plural.as_ref().unwrap_or(english), chinese]
-        .into_iter()
-        .find(|text| placeholders(text) != *expected.unwrap_or(arguments))?;
+    // A plural may also leave out one argument, the count, as in "lines 4, 6". Its translation must then do the same.
+    let in_plural = plural.as_deref().map(placeholders).unwrap_or_default();
+    let omits_count = !in_plural.is_empty() && in_plural.is_subset(arguments) && in_plural.len() + 1 == arguments.len();
+    let expected = if omits_count { &in_plural } else { arguments };
+    let templates = [plural.as_ref().unwrap_or(english), chinese];
+    let mismatch = templates.into_iter().find(|text| placeholders(text) != *expected)?;
     Some(format!("the placeholders of {mismatch:?} differ from the arguments {arguments:?}"))
 }
 

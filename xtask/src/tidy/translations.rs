@@ -72,6 +72,7 @@ fn starts_next_entry(rest: &str, key: &str) -> bool {
     !dotted && rest.starts_with(|character: char| character.is_alphanumeric() || "[#\n".contains(character))
 }
 
+/// Returns whether `value` assigns to the key `language`, as in `{ en = "..." }` or `title.en = "..."`.
 fn has_language(value: &str, language: &str) -> bool {
     value.match_indices(language).any(|(at, _)| {
         let whole = !value[..at].ends_with(|before: char| before.is_alphanumeric());

@@ -78,6 +78,8 @@ impl Model for Adapter {
         if state.is_terminal {
             return;
         }
+        // Enumerate every combination of choices in one step. A prefix fixes the first choices, and the rest take their
+        // default (index 0). Each alternative at a later choice point yields a new prefix.
         let mut prefixes = vec![Vec::new()];
         while let Some(prefix) = prefixes.pop() {
             let mut world = state.world.clone();

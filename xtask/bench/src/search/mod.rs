@@ -1,5 +1,8 @@
 //! Measures search throughput on one and two threads, against stateright and the undivided search.
 //!
+//! `locklab explore` divides each round of a search into lanes, which can run in parallel. The undivided search runs on
+//! one thread without lanes.
+//!
 //! The workload is `token-lua` with two clients, one pause and one crash. The checked property holds, so no search
 //! stops early. Locklab's reductions are off, and stateright must find the same number of states in the same model.
 //! The gain from threads is measured on a larger search, with a second pause and with reductions.
