@@ -107,7 +107,7 @@ impl Decimal {
     pub(super) fn parse(arg: &[u8]) -> Option<Decimal> {
         let text = std::str::from_utf8(arg).ok()?;
         let (number, exponent) = match text.split_once(['e', 'E']) {
-            Some((number, exponent)) => (number, exponent.parse::<i32>().ok()?),
+            Some((number, exponent)) => (number, i32::from(exponent.parse::<i16>().ok()?)),
             None => (text, 0),
         };
         let (negative, number) = match number.strip_prefix('-') {
@@ -180,6 +180,12 @@ mod tests {
         ] {
             assert_eq!(parse_integer(arg.as_bytes()), value, "{arg}");
         }
+    }
+
+    #[test]
+    fn a_decimal_with_a_huge_exponent_is_invalid() {
+        assert!(Decimal::parse(b"1e2147483647").is_none());
+        assert!(Decimal::parse(b"0.1e-2147483648").is_none());
     }
 
     #[test]
