@@ -156,7 +156,7 @@ impl Family {
         if self.connections.get(connection).is_some_and(|token| *token != hold.token) {
             self.count(Count::ChangedTokens);
         }
-        if self.connections.len() < MAX_CONNECTIONS {
+        if self.connections.len() < MAX_CONNECTIONS || self.connections.contains_key(connection) {
             self.connections.insert(connection.clone(), hold.token.clone());
         }
     }
