@@ -1,12 +1,13 @@
 //! Sets aside the findings that may only be consequences of a defect, to be checked again once that defect is fixed.
 //!
-//! A finding F may follow from a defect D in two cases:
+//! A defect or warning F may follow from a defect D in two cases:
 //!
-//! - F is a defect too, and disappears when the verified fix for D is applied.
-//! - In every run that shows F, D occurs first.
+//! - F disappears when the verified fix for D is applied.
+//! - F blames the code, and in every run that shows F, D occurs first.
 //!
-//! F stays a finding if it has a verified fix of its own. D explains nothing if it occurs even in ordinary fault-free
-//! runs, because then no run could show F without it. Findings are identified by their keys, `id:operation`.
+//! F stays a finding if it has a verified fix of its own. If D occurs even in ordinary fault-free runs, no run could
+//! show F without it. Then the order says nothing, and only the first case applies, and only to a warning.
+//! Findings are identified by their keys, `id:operation`.
 
 use locklab_explain::{CauseClass, RootCause};
 
@@ -28,13 +29,13 @@ struct Occurrence<'a> {
 pub(super) fn set_aside(review: &Review, fixes: &[Fix], report: &mut ReviewReport) {
     let mut earlier_defects: Vec<String> = Vec::new();
     // The defects come first, in the order in which they first occur, so a finding can follow only from an earlier one.
-    for finding in report.findings.iter().filter(|finding| blames_the_code(finding)) {
+    for finding in report.findings.iter().filter(|finding| matches!(finding.class, FindingClass::Defect | FindingClass::Warning)) {
         let key = finding.key();
         let has_edit = fixes.iter().any(|fix| fix.fixed_findings.contains(&key));
         let after = if has_edit { Vec::new() } else { explaining_defects(review, fixes, finding, &earlier_defects) };
         if !after.is_empty() {
             report.recheck.push(Recheck { key, after });
-        } else if finding.class == FindingClass::Defect && !occurs_in_every_run(review, &key) {
+        } else if finding.class == FindingClass::Defect {
             earlier_defects.push(key);
         }
     }
@@ -44,28 +45,38 @@ pub(super) fn set_aside(review: &Review, fixes: &[Fix], report: &mut ReviewRepor
     report.verdict = verdict(review, &report.findings, &report.incomplete);
 }
 
-fn blames_the_code(finding: &Finding) -> bool {
-    finding.class == FindingClass::Defect || (finding.class == FindingClass::Warning && finding.rule.is_some())
-}
-
 /// Returns those of the `defects` from which `finding` may follow.
 fn explaining_defects(review: &Review, fixes: &[Fix], finding: &Finding, defects: &[String]) -> Vec<String> {
     let occurrences = occurrences(review, finding);
+    let is_defect = finding.class == FindingClass::Defect;
     let mut defects = defects.to_vec();
+    if is_defect {
+        defects.retain(|defect| !occurs_in_every_run(review, defect));
+    }
     // A fix says something about `finding` only if its verification repeated a trial that had shown `finding`.
-    let retests_finding = |fix: &&Fix| {
-        finding.class == FindingClass::Defect && occurrences.iter().any(|run| run.entry.trial.extent <= fix.extent)
-    };
+    let retests_finding = |fix: &&Fix| occurrences.iter().any(|run| run.entry.trial.extent <= fix.extent);
     for fix in fixes.iter().filter(retests_finding) {
         let (fixed, rest): (Vec<String>, _) = defects.into_iter().partition(|key| fix.fixed_findings.contains(key));
-        if !fixed.is_empty() && !fix.remaining_defects.contains(&finding.key()) {
+        if !fixed.is_empty() && !survives(finding, fix) {
             return fixed;
         }
         // The finding has survived this fix, so the defects that it fixed do not explain it.
         defects = rest;
     }
-    defects.retain(|defect| !occurrences.is_empty() && occurrences.iter().all(|run| run.follows(review, defect)));
+    let blames_the_code = is_defect || finding.rule.is_some();
+    if !blames_the_code || occurrences.is_empty() {
+        return Vec::new();
+    }
+    defects.retain(|defect| !occurs_in_every_run(review, defect));
+    defects.retain(|defect| occurrences.iter().all(|run| run.follows(review, defect)));
     defects
+}
+
+/// Returns whether the edited lock still has `finding`, in its class or a worse one.
+fn survives(finding: &Finding, fix: &Fix) -> bool {
+    let key = finding.key();
+    let is_still_warning = finding.class == FindingClass::Warning && fix.remaining_warnings.contains(&key);
+    is_still_warning || fix.remaining_defects.contains(&key)
 }
 
 /// Returns the runs that show `finding`. For a defect, those in which it is only a warning do not count.

@@ -58,6 +58,19 @@ fn a_warning_that_only_follows_a_defect_is_to_be_checked_again() {
 
 #[test]
 #[ignore = "slow; run by cargo xtask test --all"]
+fn a_warning_is_to_be_checked_again_only_if_the_edit_for_a_defect_removes_it() {
+    let renewed = include_str!("../data/locks/wrong-unit-with-renewal.lock");
+    let report = with_edits(renewed);
+    assert_eq!(report.recheck[0].key, "work-outlasts-lease:renew");
+    assert!(keys(&report, FindingClass::Warning).is_empty());
+
+    let unrenewed: Vec<&str> = renewed.lines().take_while(|line| !line.starts_with("renew")).collect();
+    let report = with_edits(&unrenewed.join("\n"));
+    assert!(keys(&report, FindingClass::Warning).contains("work-outlasts-lease:renew"));
+}
+
+#[test]
+#[ignore = "slow; run by cargo xtask test --all"]
 fn a_defect_that_all_long_work_shows_does_not_explain_a_later_one() {
     let request = ReviewRequest::new(ReviewedLock::BuiltIn("python-redis-lock-auto".to_owned()));
     let report = review(&ReviewRequest { only: vec!["renew-1".to_owned()], ..request }, ReviewExtent::Sweep);

@@ -51,6 +51,8 @@ pub(super) struct Fix {
     pub fixed_findings: Vec<String>,
     /// The keys of the defects in any run of the edited lock.
     pub remaining_defects: Vec<String>,
+    /// The keys of the warnings in the review of the edited lock.
+    pub remaining_warnings: Vec<String>,
     /// How far the review of the edited lock went.
     pub extent: ReviewExtent,
 }
@@ -80,6 +82,8 @@ impl Fix {
             FixTarget::All => original.without_all(review, reviewer),
         };
         let remaining = fixed.failing_findings().map(Finding::key).collect();
+        let warnings = fixed.report.findings.iter().filter(|finding| finding.class == FindingClass::Warning);
+        let remaining_warnings = warnings.map(Finding::key).collect();
         let is_replaced = |old: &String| fixed.stored_value().is_some_and(|new| new != *old);
         Some(Fix {
             target,
@@ -88,6 +92,7 @@ impl Fix {
             patched: Patched { definition: fixed.text, remaining },
             fixed_findings: fixed.fixed_findings,
             remaining_defects: fixed.defects,
+            remaining_warnings,
             extent: fixed.extent,
         })
     }
