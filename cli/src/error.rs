@@ -89,11 +89,15 @@ impl CliError {
 /// An error may quote such a URL, for example if it was given without `--redis`.
 pub fn hide_password(argument: &str) -> String {
     let Some((scheme, rest)) = argument.split_once("://") else { return argument.into() };
-    let login = rest.rsplit_once('@').and_then(|(login, address)| Some((login.split_once(':')?.0, address)));
-    match (login, rest.split_once("pass=")) {
-        (Some((user, address)), _) if !user.contains("pass=") => format!("{scheme}://{user}:PASSWORD@{address}"),
-        (_, Some((start, _))) => format!("{scheme}://{start}pass=PASSWORD"),
-        _ => argument.into(),
+    // Everything after the parameter may belong to the password, also a `:` or an `@`.
+    let parameter = ["?pass=", "&pass="].into_iter().find_map(|name| Some((rest.split_once(name)?.0, name)));
+    let (location, masked) = match parameter {
+        Some((location, name)) => (location, format!("{name}PASSWORD")),
+        None => (rest, String::new()),
+    };
+    match location.rsplit_once('@').and_then(|(login, address)| Some((login.split_once(':')?.0, address))) {
+        Some((user, address)) => format!("{scheme}://{user}:PASSWORD@{address}{masked}"),
+        None => format!("{scheme}://{location}{masked}"),
     }
 }
 
@@ -109,8 +113,13 @@ impl From<jobs::Error> for CliError {
 
 /// Collects results like [`Iterator::collect`], but reports every error instead of only the first.
 pub fn collect_all<T>(results: impl Iterator<Item = Result<T, CliError>>) -> Result<Vec<T>, CliError> {
-    let mut errors = Vec::new();
-    let values = results.filter_map(|result| result.map_err(|error| errors.push(error)).ok()).collect();
+    let (mut values, mut errors) = (Vec::new(), Vec::new());
+    for result in results {
+        match result {
+            Ok(value) => values.push(value),
+            Err(error) => errors.push(error),
+        }
+    }
     if errors.is_empty() { Ok(values) } else { Err(CliError::Multiple(errors)) }
 }
 
@@ -123,5 +132,17 @@ pub fn describe_io_error(error: &io::Error) -> Text {
         ErrorKind::StorageFull => tr!("the disk is full"),
         ErrorKind::ReadOnlyFilesystem => tr!("the file system is read-only"),
         _ => Text::same(error.to_string()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn no_part_of_a_password_is_shown() {
+        assert_eq!(hide_password("redis://ann:a@b@host:1/0"), "redis://ann:PASSWORD@host:1/0");
+        assert_eq!(hide_password("redis://host:1/?pass=a@b"), "redis://host:1/?pass=PASSWORD");
+        assert_eq!(hide_password("unix:///path?db=1&pass=a:b@c"), "unix:///path?db=1&pass=PASSWORD");
     }
 }
