@@ -1,4 +1,4 @@
-//! Finds what Locklab needs to log in to a database, in the variables that the application uses for that.
+//! Finds what Locklab needs to log in to a database, in the application's environment variables.
 
 use percent_encoding::percent_decode_str;
 
@@ -9,7 +9,7 @@ const USER: [&str; 4] = ["user", "username", "uid", "user id"];
 const PASSWORD: [&str; 4] = ["password", "pass", "pwd", "passwd"];
 const DATABASE: [&str; 4] = ["dbname", "database", "name", "db"];
 
-/// The endings of a variable with an address. The rest of its name, such as `DB_`, also starts the related variables.
+/// How the name of a variable with an address can end. Replacing the ending finds the log-in: `DB_URL` gives `DB_USER`.
 const ADDRESS_ENDINGS: [&str; 4] = ["URL", "URI", "DSN", "PORT"];
 
 /// The parts of a log-in that were found. A client has its own defaults for the others.
@@ -35,16 +35,18 @@ impl Login {
         let value = lookup(variable)?;
         let stated = match value.split_once("://") {
             Some(("http" | "https", _)) => return None,
-            Some((scheme, rest)) => Login { dialect: dialect_of(scheme), ..Login::in_url(rest) },
-            None if value.contains("tcp(") => Login::in_go_dsn(&value),
-            None => Login::in_keywords(value.split(if value.contains(';') { ';' } else { ' ' }), |text| {
+            Some((scheme, rest)) => Login { dialect: dialect_of(scheme), ..Login::parse_url(rest) },
+            None if value.contains("tcp(") => Login::parse_go_dsn(&value),
+            // ADO.NET and PDO separate keywords with `;`, and libpq with spaces: `host=db password='pw'`.
+            None => Login::parse_keywords(value.split(if value.contains(';') { ';' } else { ' ' }), |text| {
                 text.trim_matches('\'').to_owned()
             }),
         };
-        let stem = ADDRESS_ENDINGS.iter().find_map(|ending| variable.strip_suffix(ending));
-        let stem = stem.map_or_else(|| format!("{variable}_"), str::to_owned);
+        let prefix = ADDRESS_ENDINGS.iter().find_map(|ending| variable.strip_suffix(ending));
+        // With an empty prefix, the shell's `USER` and `PWD` would be taken for a login.
+        let prefix = prefix.filter(|prefix| !prefix.is_empty()).map_or_else(|| format!("{variable}_"), str::to_owned);
         let related =
-            |endings: [&str; 4]| endings.iter().find_map(|ending| lookup(&(stem.clone() + &ending.to_uppercase())));
+            |endings: [&str; 4]| endings.iter().find_map(|ending| lookup(&(prefix.clone() + &ending.to_uppercase())));
         Some(stated.or(Login {
             dialect: None,
             user: related(USER),
@@ -54,29 +56,29 @@ impl Login {
     }
 
     /// Reads `user:password@host/database?name=value`.
-    fn in_url(url: &str) -> Login {
+    fn parse_url(url: &str) -> Login {
         let decode = |text: &str| percent_decode_str(text).decode_utf8_lossy().into_owned();
         let (location, query) = url.split_once('?').unwrap_or((url, ""));
         let (authority, database) = location.split_once('/').unwrap_or((location, ""));
         let account = authority.rsplit_once('@').map_or("", |(account, _)| account);
-        Login::of_account(account, database, decode).or(Login::in_keywords(query.split('&'), decode))
+        Login::from_account(account, database, decode).or(Login::parse_keywords(query.split('&'), decode))
     }
 
     /// Reads `user:password@tcp(host)/database?name=value`, in which nothing is encoded.
-    fn in_go_dsn(dsn: &str) -> Login {
+    fn parse_go_dsn(dsn: &str) -> Login {
         let account = dsn.rsplit_once("@tcp(").map_or("", |(account, _)| account);
         let database = dsn.rsplit_once(")/").and_then(|(_, rest)| rest.split('?').next()).unwrap_or_default();
-        Login { dialect: Some(Dialect::MySql), ..Login::of_account(account, database, str::to_owned) }
+        Login { dialect: Some(Dialect::MySql), ..Login::from_account(account, database, str::to_owned) }
     }
 
-    fn of_account(account: &str, database: &str, decode: impl Fn(&str) -> String) -> Login {
+    fn from_account(account: &str, database: &str, decode: impl Fn(&str) -> String) -> Login {
         let (user, password) = account.split_once(':').unwrap_or((account, ""));
         let [user, password, database] =
             [user, password, database].map(|part| (!part.is_empty()).then(|| decode(part)));
         Login { dialect: None, user, password, database }
     }
 
-    fn in_keywords<'a>(pairs: impl Iterator<Item = &'a str>, decode: impl Fn(&str) -> String) -> Login {
+    fn parse_keywords<'a>(pairs: impl Iterator<Item = &'a str>, decode: impl Fn(&str) -> String) -> Login {
         let pairs = pairs.filter_map(|pair| pair.split_once('='));
         // PHP's PDO writes its driver before the first keyword: `mysql:dbname=...`.
         let pairs: Vec<(String, &str)> =
@@ -98,6 +100,7 @@ impl Login {
 }
 
 fn dialect_of(scheme: &str) -> Option<Dialect> {
+    // `postg` covers `postgres`, `postgresql` and `postgis`.
     let names = [("postg", Dialect::Postgres), ("mysql", Dialect::MySql), ("mariadb", Dialect::MySql)];
     names.into_iter().find(|(name, _)| scheme.contains(name)).map(|(_, dialect)| dialect)
 }
@@ -132,5 +135,10 @@ mod tests {
         let spring = [("SOURCE_URL", "jdbc:mysql://db/shop"), ("SOURCE_USERNAME", "ann"), ("SOURCE_PASSWORD", "pw")];
         assert_eq!(find(&spring).unwrap(), "Some(MySql) ann pw shop");
         assert_eq!(find(&[("PGPORT", "1"), ("PGUSER", "ann"), ("PGDATABASE", "shop")]).unwrap(), "None ann  shop");
+    }
+
+    #[test]
+    fn the_variables_of_the_shell_are_no_login() {
+        assert_eq!(find(&[("URL", "mysql://db/shop"), ("USER", "root"), ("PWD", "/")]).unwrap(), "Some(MySql)   shop");
     }
 }
