@@ -62,7 +62,8 @@ impl Symbols {
         self.intern_with(string, || string.clone())
     }
 
-    /// Converts a string produced by the script. One that has no symbol must be a constant.
+    /// Converts a string that the script produced, without allocating a symbol. A string that has no symbol does not
+    /// come from the inputs or the replies, so it is stored as a concrete string.
     pub(super) fn lookup(&self, string: &[u8]) -> Term {
         match self.find(string) {
             Some(symbol) if !self.is_concrete => Term::Symbol(symbol),
@@ -133,10 +134,13 @@ impl Symbols {
     }
 
     fn intern_with(&mut self, string: &[u8], to_owned: impl FnOnce() -> Bytes) -> Term {
-        // Far more than any lock script needs. Further strings stay concrete.
+        // Far more than any lock script needs. Further new strings stay concrete.
         const MAX_SYMBOLS: usize = 1_000;
-        if self.is_concrete || self.strings.len() >= MAX_SYMBOLS {
+        if self.is_concrete {
             return Term::Concrete(to_owned());
+        }
+        if self.strings.len() >= MAX_SYMBOLS {
+            return self.lookup(string);
         }
         Term::Symbol(self.find(string).unwrap_or_else(|| {
             self.strings.push(to_owned());
@@ -148,7 +152,7 @@ impl Symbols {
 /// Returns the script's literals if it is equality-only, and `None` otherwise.
 pub(super) fn literals(source: &[u8]) -> Option<Vec<Bytes>> {
     let source = std::str::from_utf8(source).ok()?;
-    let tokens = tokens(source)?;
+    let tokens = tokenize(source)?;
     let mut locals: Vec<&str> = Vec::new();
     let mut literals: Vec<Bytes> = Vec::new();
     for (index, token) in tokens.iter().enumerate() {
@@ -162,22 +166,23 @@ pub(super) fn literals(source: &[u8]) -> Option<Vec<Bytes>> {
                 "redis" if next == Some(&Token::Punct(".")) => {}
                 "call" | "pcall" if previous == Some(&Token::Punct(".")) && next == Some(&Token::Punct("(")) => {}
                 "KEYS" | "ARGV" if next == Some(&Token::Punct("[")) => {}
+                // The declaration of a local variable, or a later use of it.
                 name if previous == Some(&Token::Name("local")) => locals.push(name),
                 name if previous != Some(&Token::Punct(".")) && locals.contains(&name) => {}
                 _ => return None,
             },
             Token::Punct("[") if !matches!(previous, Some(Token::Name("KEYS" | "ARGV"))) => return None,
-            // A computed index depends on the value of a number, not only on equality.
+            // An index must be a literal. `ARGV[n]` would depend on the value of `n`, not only on equality.
             Token::Punct("[") if !matches!(tokens[index + 1..], [Token::Literal(_), Token::Punct("]"), ..]) => {
                 return None;
             }
             Token::Punct(".") if previous != Some(&Token::Name("redis")) => return None,
-            // Calls through a local variable are not analyzed.
+            // A local variable could hold any function, so a call through one is rejected.
             Token::Punct("(") if matches!(previous, Some(Token::Name(name)) if locals.contains(name)) => return None,
             Token::Punct(_) => {}
         }
     }
-    // Redis converts a returned `true` to 1, so every script can produce this constant.
+    // Redis converts a returned `true` to 1, so every script is treated as if it contained the literal 1.
     if !tokens.contains(&Token::Literal("1")) {
         literals.push("1".into());
     }
@@ -193,12 +198,13 @@ enum Token<'a> {
 }
 
 /// Tokenizes a script. Returns `None` on any token that an equality-only script cannot contain.
-fn tokens(source: &str) -> Option<Vec<Token<'_>>> {
+fn tokenize(source: &str) -> Option<Vec<Token<'_>>> {
     const PUNCTUATION: [&str; 10] = ["==", "~=", "=", "(", ")", "[", "]", ",", ";", "."];
     let mut tokens: Vec<Token> = Vec::new();
     let mut rest = source.trim_start();
     while let Some(first) = rest.chars().next() {
         let (token, length) = if let Some(comment) = rest.strip_prefix("--") {
+            // This may be a block comment, `--[[ ... ]]`, whose end this tokenizer cannot find.
             if comment.starts_with('[') {
                 return None;
             }
@@ -210,7 +216,8 @@ fn tokens(source: &str) -> Option<Vec<Token<'_>>> {
         } else if first.is_ascii_digit() {
             let length = rest.find(|char: char| !char.is_ascii_alphanumeric() && char != '.').unwrap_or(rest.len());
             let digits = &rest[..length];
-            // Accept only numbers that Lua formats exactly as written.
+            // Accept only numbers that reach Redis exactly as written: integers that a float holds exactly (15 digits),
+            // with no leading zero.
             if digits.len() > 15
                 || digits.contains(|char: char| !char.is_ascii_digit())
                 || (digits.starts_with('0') && length > 1)
