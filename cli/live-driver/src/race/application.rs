@@ -1,7 +1,8 @@
 //! The application under test: its Redis, its proxies, and the commands that act on it.
 //!
 //! The commands are the user's: `server`, `reset`, `done`, `check` or `state`, and the *actions* A and B, each of which
-//! sends one request. An action's exit code and output are its *answer*.
+//! sends one request. An action's exit code and output are its *answer*. The proxies record the *steps* of a request,
+//! its messages to services, while the request has the *turn*.
 
 use std::env;
 use std::fs;
@@ -61,7 +62,7 @@ pub struct Application<'a> {
     pub databases: Databases,
     keyspace: Arc<Mutex<KeyspaceClient>>,
     snapshot: KeyspaceSnapshot,
-    /// The steps that `state` makes the servers send, which must not be taken for those of a request.
+    /// The steps that the servers send when `state` queries them. They must not be recorded as steps of a request.
     state_labels: Vec<Label>,
     last_keep_alive: Option<Instant>,
     _redis: RedisServer,
@@ -72,7 +73,7 @@ struct Action {
     process: Process,
     /// Whether its exit has been recorded in the trace.
     is_recorded: bool,
-    /// Whether the check gets to see its output.
+    /// Whether its exit code and output become the action's answer, which `check` sees. False for a repetition.
     is_visible: bool,
 }
 
@@ -247,7 +248,7 @@ impl<'a> Application<'a> {
         let name = format!("action {actor}");
         let process = &self.actions[actor].as_ref().expect("the action has been started").process;
         if !has_ended {
-            return Err(self.hung(&name, limit, process));
+            return Err(self.timeout_error(&name, limit, process));
         }
         self.expect_executable(&name, process)
     }
@@ -259,6 +260,7 @@ impl<'a> Application<'a> {
         let process = self.run(if judge.is_state() { "state" } else { "check" }, command)?;
         let is_success = process.has_succeeded();
         let state = judge.is_state().then(|| process.stdout());
+        // A `state` that failed without any output is reported by its error message, as a check is.
         let text = match state {
             Some(state) if is_success || !state.is_empty() => state,
             _ => process.message(),
@@ -268,6 +270,7 @@ impl<'a> Application<'a> {
 
     /// Returns what `state` prints before any request, and learns which steps it causes.
     pub fn read_initial_state(&mut self) -> Result<Option<String>, Stop> {
+        // Steps are recorded only while some request has the turn.
         self.recorder.update(|run| run.give_turn(Actor::A));
         let state = self.read_state()?;
         self.state_labels = self.recorder.next_run().steps.into_iter().map(|step| step.label).collect();
@@ -304,7 +307,7 @@ impl<'a> Application<'a> {
         let process = self.shell.spawn(name, command, &variables)?;
         let limit = self.options.command_limit();
         if !self.wait_until(limit, |_| Ok(process.exit().is_some()))? {
-            return Err(self.hung(name, limit, &process));
+            return Err(self.timeout_error(name, limit, &process));
         }
         self.expect_executable(name, &process)?;
         Ok(process)
@@ -364,7 +367,7 @@ impl<'a> Application<'a> {
         let Some(exit) = action.process.exit() else { return };
         action.is_recorded = true;
         if action.is_visible {
-            // Without a failure, standard error has only logs and progress.
+            // Standard error is used only for a failure without other output. Otherwise it has just logs and progress.
             let stdout = action.process.stdout();
             let output = if stdout.is_empty() && exit.code != 0 { action.process.message() } else { stdout };
             self.answers[actor] = Some(Answer { status: exit.code, output });
@@ -409,7 +412,7 @@ impl<'a> Application<'a> {
     }
 
     /// Returns the error for a command that did not finish within `limit`.
-    pub fn hung(&self, name: &str, limit: Span, process: &Process) -> Stop {
+    pub fn timeout_error(&self, name: &str, limit: Span, process: &Process) -> Stop {
         let problem = tr!("`{name}` did not finish within {limit}", name, limit);
         Stop::could_not_run(
             self.with_output(problem, process),
@@ -427,7 +430,7 @@ impl<'a> Application<'a> {
 
 impl Drop for Application<'_> {
     fn drop(&mut self) {
-        // The threads of a paused connection end only once it is released.
+        // Starting a new run releases all held messages. Otherwise the threads of a paused connection would never end.
         self.recorder.next_run();
     }
 }

@@ -1,7 +1,8 @@
 //! Reads the outcome of each run for the [`Comparison`], and runs the experiments that it asks for.
 //!
 //! The *outcome* is what a run has changed: rows, Redis keys, API calls and answers, or else the output of the user's
-//! `state` command. An *experiment* is a further serial run, which may show that a difference is only noise.
+//! `state` command. A trial's outcome must match that of a *serial run*, in which the two requests do not overlap. An
+//! *experiment* is a further serial run, which may show that a difference is only noise, such as a timestamp.
 
 use std::time::{Instant, SystemTime, UNIX_EPOCH};
 
@@ -18,10 +19,10 @@ use super::pace::Pace;
 use super::protocol::parse_call;
 use super::stop::Stop;
 
-/// An experiment starts at least this long after the first serial runs, so that a time in whole seconds differs.
+/// An experiment starts at least this long after the first serial runs, so that timestamps in whole seconds differ too.
 const CLOCK_TICK: Span = Span::from_millis(1_100);
 
-/// The comparison, with what it needs to know about the current run. With a `check`, it reads nothing.
+/// Feeds the data of each run to the [`Comparison`]. It reads no data if the user's `check` judges the runs instead.
 #[derive(Debug)]
 pub struct Comparer {
     pub comparison: Comparison,
@@ -46,12 +47,12 @@ impl Comparer {
     /// Resets the data, and records its contents before the run.
     pub fn reset(&mut self, application: &mut Application) -> Result<(), Stop> {
         application.reset()?;
-        self.note_start(application)
+        self.read_contents_before(application)
     }
 
     /// Adds the serial run that has just ended. `state` is the output of the user's `state` command.
     pub fn add_serial(&mut self, application: &Application, first: Actor, state: Option<String>) -> Result<(), Stop> {
-        let changes = self.changes(application, state)?;
+        let changes = self.changes_since_reset(application, state)?;
         self.comparison.add_serial(first, changes);
         self.rehearsed_at = Instant::now();
         Ok(())
@@ -60,7 +61,7 @@ impl Comparer {
     /// Returns how the outcome of the current run differs from the serial orders, if it does.
     pub fn compare(&mut self, application: &mut Application, baseline: &Baseline) -> Result<Option<Problem>, Stop> {
         self.last = self.read_changes(application)?;
-        Ok(self.problem(application, baseline))
+        Ok(self.problem_in_last_run(application, baseline))
     }
 
     /// Runs experiments, and returns `problem` without the differences that also occur in them. This overwrites the
@@ -80,7 +81,7 @@ impl Comparer {
         for experiment in experiments {
             self.run(application, &mut pace.clone(), &experiment)?;
         }
-        let problem = self.problem(application, baseline);
+        let problem = self.problem_in_last_run(application, baseline);
         if let Some(problem) = &problem {
             self.comparison.confirm(problem.differences());
         }
@@ -89,25 +90,25 @@ impl Comparer {
 
     fn run(&mut self, application: &mut Application, pace: &mut Pace, experiment: &Experiment) -> Result<(), Stop> {
         application.reset()?;
-        // Skipping ids reveals which values are generated ids, or refer to them.
+        // Advancing a sequence or counter changes the generated ids, which reveals the values that are or contain ids.
         match &experiment.skips {
             Some(Generator::Sequences) => application.databases.skip_ids(),
             Some(Generator::Counter(counter)) => application.keyspace().increase(&counter.key, SKIPPED_IDS)?,
             None => {}
         }
-        self.note_start(application)?;
+        self.read_contents_before(application)?;
         pace.run_both(application, experiment.first)?;
         let changes = self.read_changes(application)?;
         self.comparison.record(experiment, changes);
         Ok(())
     }
 
-    fn note_start(&mut self, application: &mut Application) -> Result<(), Stop> {
+    fn read_contents_before(&mut self, application: &mut Application) -> Result<(), Stop> {
         self.before = Contents { time: unix_time(), ..Contents::default() };
         if application.spec.judge == Judge::Outcome {
             self.before.tables = application.databases.read_before(application.spec.reset.is_some())?;
             self.before.entries = application.keyspace().entries()?;
-            // The time of a trace counts from here.
+            // Restart the run's clock, so that the trace does not include the time spent on reading.
             application.recorder.next_run();
         }
         Ok(())
@@ -116,10 +117,10 @@ impl Comparer {
     /// Runs `state`, if there is one, and returns what the current run has changed.
     fn read_changes(&mut self, application: &mut Application) -> Result<Changes, Stop> {
         let state = application.run_judge()?.map(|reading| reading.text);
-        self.changes(application, state)
+        self.changes_since_reset(application, state)
     }
 
-    fn changes(&mut self, application: &Application, state: Option<String>) -> Result<Changes, Stop> {
+    fn changes_since_reset(&mut self, application: &Application, state: Option<String>) -> Result<Changes, Stop> {
         let mut after = Contents { state, ..Contents::default() };
         if application.spec.judge == Judge::Outcome {
             after.tables = application.databases.read_after()?;
@@ -132,7 +133,7 @@ impl Comparer {
         Ok(self.comparison.changes(&self.before, &after))
     }
 
-    fn problem(&self, application: &Application, baseline: &Baseline) -> Option<Problem> {
+    fn problem_in_last_run(&self, application: &Application, baseline: &Baseline) -> Option<Problem> {
         let secrets = application.recorder.state().secrets.clone();
         Problem::of_differences(self.comparison.differences(&self.last, baseline, &secrets))
     }
@@ -144,13 +145,14 @@ impl Comparer {
         let steps = Actor::BOTH.into_iter().flat_map(|actor| baseline.profiles[actor].known_steps());
         for step in steps.filter(has_written_rows) {
             let service = step.label.service;
+            // Each touch names a table that the step uses. The name is empty if the SQL does not show it.
             let is_known = step.touches.iter().any(|touch| {
                 let table = touch.object.as_str();
                 table.is_empty()
                     || application.databases.has_relation(service, table)
                     || self.comparison.ignores_table(table)
             });
-            // The label is tried too, because a quoted table name can have a space in it.
+            // Also try the object in the step's label, which covers a quoted table name with a space in it.
             if !is_known && !application.databases.has_relation(service, &step.label.object) {
                 let variable = &application.environment.services[service].variable;
                 return Err(Stop::bad_input(

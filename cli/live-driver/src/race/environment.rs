@@ -1,7 +1,8 @@
 //! Opens the proxies, and builds the environment variables of the user's commands.
 //!
-//! Each action and server gets the addresses of its own proxies, so the port that a connection arrives at tells which
-//! process opened it. Other commands, such as `reset`, get the *direct* addresses, whose traffic is not recorded.
+//! Each server, and each *action* (the command that sends a request), gets the addresses of its own proxies. So the
+//! port that a connection arrives at tells its [`Origin`]: the process that opened it. Other commands, such as `reset`,
+//! get the *direct* addresses, whose traffic is not recorded. `[env]` is the table of variables in the user's file.
 
 use std::collections::BTreeMap;
 use std::env;
@@ -32,7 +33,7 @@ pub struct CommandEnvironment {
     pub direct: Variables,
     /// The port of each `server` command.
     pub ports: Vec<u16>,
-    /// The proxied services, by their index in labels.
+    /// The proxied services. Other modules refer to a service by its index here, and Redis is 0.
     pub services: Vec<ProxyTarget>,
     /// The proxied variables that may name a database.
     pub accounts: Vec<Account>,
@@ -94,7 +95,9 @@ impl CommandEnvironment {
         base.insert(REDIS_URL.to_owned(), format!("redis://{LOOPBACK}:{redis_port}"));
         base.insert("REDIS_HOST".to_owned(), LOOPBACK.to_owned());
         base.insert(REDIS_PORT.to_owned(), redis_port.to_string());
-        let sources = find_sources(spec, &expand(spec, &base, &Variables::new(), Undefined::IsEmpty)?, allows_remote)?;
+        // `[env]` may use variables that are set only below, such as `DB_PORT`, so this first pass lets them be empty.
+        let values = expand(spec, &base, &Variables::new(), Undefined::IsEmpty)?;
+        let sources = find_sources(spec, &values, allows_remote)?;
 
         let mut listeners = vec![direct_redis];
         let mut services = vec![ProxyTarget { variable: REDIS_URL.to_owned(), address: redis.target }];
@@ -115,6 +118,7 @@ impl CommandEnvironment {
             let keyspace = if is_redis { redis.keyspace.clone() } else { None };
             let proxy = ServiceProxy { service: Some(service), target: address, keyspace, ..redis.clone() };
             listeners.extend(source.open_proxies(spec, &proxy, &mut proxied)?);
+            // The direct variables keep a real service's address, but the user's Redis is replaced there too.
             match source.target {
                 Some(target) => source.set_host_and_port(target, spec, &mut direct),
                 None => source.point_at((Ipv4Addr::LOCALHOST, redis_port).into(), spec, &mut direct),
@@ -123,7 +127,7 @@ impl CommandEnvironment {
         let direct = expand(spec, &base, &direct, Undefined::IsError)?;
         for variables in proxied.values_mut() {
             *variables = expand(spec, &base, variables, Undefined::IsError)?;
-            // libpq and its imitators use TLS wherever it is offered, which would hide the statements.
+            // By default, PostgreSQL clients use TLS if it is offered, which would hide the statements from the proxy.
             if env::var_os("PGSSLMODE").is_none() && !allows_remote {
                 variables.entry("PGSSLMODE".to_owned()).or_insert_with(|| "disable".to_owned());
             }
@@ -236,7 +240,7 @@ fn read_source(variable: &str, values: &Variables, allows_remote: bool) -> Resul
         .with_hint(tr!("run the application on PostgreSQL or MySQL for this test")));
     }
     if names_socket(&value) {
-        return Err(unix_socket(variable));
+        return Err(unix_socket_error(variable));
     }
     let (form, host, port) = match (ServiceAddress::find(&value), value.parse::<u16>()) {
         (Some(address), _) => (Form::Whole(address.clone()), address.host, address.port),
@@ -244,7 +248,7 @@ fn read_source(variable: &str, values: &Variables, allows_remote: bool) -> Resul
             let host_variable = variable.replace("PORT", "HOST");
             let host = lookup(values, &host_variable).unwrap_or_else(|| LOOPBACK.to_owned());
             if names_socket(&host) {
-                return Err(unix_socket(&host_variable));
+                return Err(unix_socket_error(&host_variable));
             }
             (Form::Port { host_variable }, host, port)
         }
@@ -262,7 +266,7 @@ fn read_source(variable: &str, values: &Variables, allows_remote: bool) -> Resul
         ))
         .with_hint(tr!("use redis:// instead of rediss://")));
     }
-    // Locklab erases and rewrites Redis before every trial, so it never uses the user's.
+    // Locklab erases Redis before every trial, so any address of a Redis is redirected to the temporary one.
     let is_redis = value.starts_with("redis://") || variable.contains("REDIS") || port == DEFAULT_REDIS_PORT;
     let target = if is_redis { None } else { Some(resolve(variable, &host, port, allows_remote)?) };
     Ok(Source { variable: variable.to_owned(), form, target })
@@ -274,7 +278,7 @@ fn names_socket(value: &str) -> bool {
     value.starts_with('/') || markers.iter().any(|marker| value.to_lowercase().contains(marker))
 }
 
-fn unix_socket(variable: &str) -> LiveError {
+fn unix_socket_error(variable: &str) -> LiveError {
     LiveError::invalid_input(tr!("{variable} names a Unix socket, and Locklab can proxy only TCP", variable))
         .with_hint(tr!("make the service listen on 127.0.0.1, and use that address"))
 }
@@ -283,7 +287,7 @@ fn resolve(variable: &str, host: &str, port: u16, allows_remote: bool) -> Result
     let mut addresses: Vec<SocketAddr> = (host, port).to_socket_addrs().into_iter().flatten().collect();
     // Most servers that are configured for `localhost` listen on its IPv4 address.
     addresses.sort_by_key(SocketAddr::is_ipv6);
-    // Only an address of this machine can be bound.
+    // Binding succeeds only for an address of this machine, so it tests whether the address is local.
     let is_local = |address: &SocketAddr| address.ip().is_loopback() || UdpSocket::bind((address.ip(), 0)).is_ok();
     match addresses.first() {
         Some(address) if allows_remote || is_local(address) => Ok(*address),
@@ -310,11 +314,11 @@ fn expand(spec: &Spec, base: &Variables, fixed: &Variables, undefined: Undefined
     variables.extend(fixed.clone());
     for (name, value) in spec.env.iter().filter(|(name, _)| !fixed.contains_key(name)) {
         let expanded = shellexpand::env_with_context(value, |used| match lookup(&variables, used) {
-            // After an error, `shellexpand` uses the default of `${NAME:-default}`, if there is one.
+            // For `${NAME:-default}`, an error makes `shellexpand` use the default, which an empty value would not.
             None if undefined == Undefined::IsError || value.contains(":-") => Err(()),
             found => Ok(Some(found.unwrap_or_default())),
         });
-        // The undefined name is not quoted, because it may be the rest of a password.
+        // The message omits the undefined name, because it may be part of a password that contains a `$`.
         let expanded = expanded.map_err(|_| {
             LiveError::invalid_input(tr!("the value of {name} in `env` uses a variable that is not set", name))
                 .with_hint(tr!("define that variable first, or write `$$` for a dollar sign"))

@@ -45,7 +45,7 @@ impl KeyspaceClient {
         let entries = records.iter().map(|[database, name, ttl, kind, value]| RedisEntry {
             key: Key { database: database.integer().unwrap_or(0) as u32, name: bytes(name).to_vec() },
             expires: ttl.integer().is_some_and(|ttl| ttl >= 0),
-            value: stored(&text(kind), items(value)),
+            value: parse_value(&text(kind), items(value)),
         });
         Ok(entries.collect())
     }
@@ -61,7 +61,8 @@ impl KeyspaceClient {
         self.call("restore", snapshot.0.iter().cloned()).map(drop)
     }
 
-    /// Extends every TTL that is about to run out. Longer ones are left alone, so `WATCH` and watchdogs notice nothing.
+    /// Extends every TTL that is about to run out, so that no lease expires during a pause. Longer TTLs are left alone,
+    /// because a change would abort a `WATCH` on the key or mislead a watchdog.
     pub fn keep_alive(&mut self) -> Result<(), LiveError> {
         self.call("keep_alive", []).map(drop)
     }
@@ -78,7 +79,7 @@ impl KeyspaceClient {
     }
 
     /// Returns those of `keys` that exist.
-    pub fn existing(&mut self, keys: Vec<Key>) -> Result<Vec<Key>, LiveError> {
+    pub fn existing_keys(&mut self, keys: Vec<Key>) -> Result<Vec<Key>, LiveError> {
         let observations = self.observe(&keys)?;
         Ok(keys.into_iter().zip(observations).filter(|(_, seen)| seen.digest.is_some()).map(|(key, _)| key).collect())
     }
@@ -111,7 +112,7 @@ pub fn changes(keys: Vec<Key>, before: Vec<KeyObservation>, after: Vec<KeyObserv
 }
 
 /// Reads the value of a key whose type is `kind`. Pairs, such as the fields of a hash, are sorted.
-fn stored(kind: &str, values: &[Reply]) -> Stored {
+fn parse_value(kind: &str, values: &[Reply]) -> Stored {
     let pairs = |values: &[Reply]| {
         let mut pairs: Vec<(String, String)> =
             values.chunks_exact(2).map(|pair| (text(&pair[0]), text(&pair[1]))).collect();

@@ -1,8 +1,11 @@
-//! One proxied connection. Its two gates, one for each direction, report every step and reply to the
-//! [`TrafficRecorder`], and wait for as long as the current run holds them back.
+//! One proxied connection, with a [`Gate`] for each direction that decides when data is passed on.
 //!
-//! A [`Ticket`] identifies a step within the run. A Redis step is *observed*: it runs alone, and its keys are read just
-//! before and after it. That shows what it did, even if it is a script.
+//! The client's bytes are split into [`Chunk`]s. A chunk that a trial can pause, such as `SET` but not `PING`, is a
+//! *step*. The gates report each step and its reply to the [`TrafficRecorder`], and wait for as long as the schedule of
+//! the current run holds that message back. A [`Ticket`] identifies the step in these calls.
+//!
+//! A Redis step with keys is *observed*: its keys are read just before and after it, while no other such step runs.
+//! That shows what the step did, even if it is a script.
 
 use std::collections::VecDeque;
 use std::io::{self, Write};
@@ -84,7 +87,7 @@ struct Link {
     answered: Condvar,
     /// The sockets, so that the driver can close them for as long as the link exists.
     connection: Arc<OnceLock<ProxiedConnection>>,
-    /// The HTTP request that is being sent, unless it only reads.
+    /// The bytes so far of the current HTTP request. `None` for a read-only method such as `GET`.
     call: Mutex<Option<PartialMessage>>,
 }
 
@@ -111,7 +114,7 @@ struct Request {
     part: Part,
     has_reply: bool,
     keys: Vec<Key>,
-    /// Whether it is an `EXEC`, which no other command can replace.
+    /// Whether it is an `EXEC`. Replacing that by [`FAILING_COMMAND`] would leave the `MULTI` block open.
     ends_block: bool,
 }
 
@@ -132,7 +135,9 @@ enum Part {
     Other,
 }
 
+/// The gate from the client to the server.
 struct Requests(Arc<Link>);
+/// The gate from the server to the client.
 struct Replies(Arc<Link>);
 
 impl Gate for Requests {
@@ -140,7 +145,8 @@ impl Gate for Requests {
 
     fn receive(&self, bytes: &[u8]) -> Vec<Request> {
         let link = &self.0;
-        if bytes.is_empty() {
+        let has_client_closed = bytes.is_empty();
+        if has_client_closed {
             link.proxy.recorder.update(|run| run.close(link.number));
         }
         let mut conversation = lock(&link.conversation);
@@ -151,15 +157,17 @@ impl Gate for Requests {
     fn deliver(&self, mut request: Request, server: &TcpStream) -> io::Result<()> {
         let link = &self.0;
         let recorder = &link.proxy.recorder;
-        // A frozen run also holds back the traffic that is not a step.
-        if matches!(request.part, Part::Other | Part::BlockingRead) && link.proxy.service.is_some() {
+        // A run is frozen while nothing may overtake its paused step, so even chunks that are not steps must wait.
+        let is_recorded_service = link.proxy.service.is_some();
+        if is_recorded_service && matches!(request.part, Part::Other | Part::BlockingRead) {
             drop(recorder.wait_while(|run| run.is_frozen));
         }
         if let Part::Start(ticket) = request.part {
             let fate = recorder.wait_while(|run| run.holds(ticket, Direction::Request)).run.fate(ticket);
+            let is_redis = link.proxy.keyspace.is_some();
             match fate {
                 Fate::Deliver => {}
-                Fate::Fail if link.proxy.keyspace.is_some() && !request.ends_block => {
+                Fate::Fail if is_redis && !request.ends_block => {
                     request.bytes = encode_command(&Command::new([FAILING_COMMAND]));
                     request.keys.clear();
                 }
@@ -182,7 +190,7 @@ impl Gate for Replies {
         let recorder = Arc::clone(&link.proxy.recorder);
         let mut tickets = Vec::new();
         if bytes.is_empty() {
-            // The server has closed the connection, so no more replies will come.
+            // The server has closed the connection, so settle the steps: the run must stop waiting for their replies.
             let unanswered = std::mem::take(&mut lock(&link.in_flight).unanswered);
             let run = &mut recorder.state().run;
             unanswered.into_iter().filter_map(|request| request.ticket).for_each(|ticket| run.settle(ticket));
@@ -191,6 +199,7 @@ impl Gate for Replies {
             // Bytes that complete no reply still belong to the oldest unanswered request.
             let count = replies.len().max(1);
             tickets.extend(lock(&link.in_flight).unanswered.iter().take(count).filter_map(|request| request.ticket));
+            // Until the `Response` is dropped, the run counts the clients of these steps as still waiting.
             tickets.iter().for_each(|ticket| recorder.state().run.begin_return(*ticket));
             replies.into_iter().for_each(|reply| link.answer(reply));
         }
@@ -213,6 +222,7 @@ impl Drop for Response {
 }
 
 impl Link {
+    /// Reports a chunk to the recorder, which issues a ticket if it records the chunk as a step.
     fn admit(&self, chunk: Chunk, protocol: Option<Protocol>) -> Request {
         let Chunk { bytes, role, has_reply, keys, password, ends_block } = chunk;
         let mut state = self.proxy.recorder.state();
@@ -251,6 +261,7 @@ impl Link {
     /// Passes a request on, and observes it if it is a Redis step with keys.
     fn send(&self, request: Request, server: &TcpStream) -> io::Result<()> {
         let ticket = if let Part::Start(ticket) = request.part { Some(ticket) } else { None };
+        // Behind a `BLPOP`, the step does not run until that returns, so there would be no effect to observe yet.
         let is_behind_blocking_read = lock(&self.in_flight).unanswered.iter().any(|earlier| earlier.is_blocking);
         let is_observable = !request.keys.is_empty() && !is_behind_blocking_read;
         let (Some(step), Some(keyspace), true) = (ticket, &self.proxy.keyspace, is_observable) else {
@@ -291,7 +302,7 @@ impl Link {
         let mut in_flight = lock(&self.in_flight);
         let run = &mut self.proxy.recorder.state().run;
         let Some(request) = in_flight.unanswered.pop_front() else {
-            // MySQL can report an error after the first rows.
+            // MySQL can report an error after the first rows. That error replaces the reply to the last answered step.
             if let (ReplyKind::Error | ReplyKind::Duplicate | ReplyKind::Deadlock, Some(ticket)) =
                 (reply, in_flight.last_answered)
             {
@@ -299,6 +310,7 @@ impl Link {
             }
             return;
         };
+        // A blocking read that returns data is a worker receiving a job, presumably from the request that has the turn.
         let has_worker_got_job = request.is_blocking && reply == ReplyKind::Data;
         if has_worker_got_job && let Some(actor) = run.turn {
             run.record(actor, RequestEventKind::HandedOff);
@@ -306,6 +318,7 @@ impl Link {
         in_flight.last_answered = request.ticket;
         if let Some(ticket) = request.ticket {
             run.answer(ticket, reply);
+            // `send` settles an observed step, after it has read the keys again.
             if !request.is_observed {
                 run.settle(ticket);
             }

@@ -14,8 +14,8 @@
 //! 3. Each `trial` runs them under a schedule, by passing `turns`. Unless the user has a check, the `comparer` then
 //!    reads the outcome from the `keyspace` of Redis and from each `database`.
 //!
-//! A `link` is one proxied connection. It has `protocol` split its bytes into steps, and reports each to the
-//! `recorder`, where the step waits if it is not its request's turn.
+//! A `link` is one proxied connection. `protocol` splits its bytes into *steps*, such as Redis commands. The link
+//! reports each step to the `recorder`, where the step waits until its request has the turn.
 
 mod application;
 mod comparer;
@@ -83,8 +83,9 @@ fn search(application: &mut Application) -> Result<RaceReport, Stop> {
     let mut search = RaceSearch::new(&rehearsal.baseline);
     let mut trials = Trials::new(application, &mut comparer, &rehearsal);
     let result = match &options.trial {
+        // A serial run has already shown a race, so no trial is needed.
         _ if rehearsal.serial_failure.is_some() => Ok(()),
-        Some(id) => search.replay(id, &mut trials, |trials| trials.stops = options.stops),
+        Some(id) => search.replay(id, &mut trials, |trials| trials.waits_for_user = options.stops),
         None => search.run(&mut trials),
     };
     let result = result.map_err(|stop| or_interrupt(stop, application.console));

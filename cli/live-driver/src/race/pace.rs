@@ -1,8 +1,11 @@
 //! Runs a request alone, and waits for the end of its work, which can come well after its response.
 //!
-//! The first run is *watched*: the driver keeps recording after the response, to tell such work from background traffic
-//! such as a worker's polling. Later runs wait only as long as [`Finishing`] says. `done` and `state` are the user's
-//! commands that tell whether the work has finished, and that print the data.
+//! The first run is *watched*: the driver keeps recording after the response. The request's own *steps* (messages to
+//! services) stop at some point, whereas *background traffic*, such as a worker's polling, goes on. Later runs wait
+//! only as long as [`Finishing`] has learned from that.
+//!
+//! The user supplies the commands. An *action* sends a request, the optional `done` succeeds once the request's work
+//! has finished, and the optional `state` prints the data.
 
 use locklab_core::race::schedule::{Finishing, QUIET, SHORT_WATCH, WATCH, watch_time};
 use locklab_core::race::{Actor, Noise, RunTrace, SerialRun, Step};
@@ -51,36 +54,36 @@ impl Pace {
         Ok(())
     }
 
-    /// Watches what follows the response to `actor`, and tells its work, which stops, from background traffic, which
-    /// goes on. `initial` is what `state` printed before the requests.
+    /// Watches the traffic after the response to `actor`, to learn how long its work takes and what is background
+    /// traffic. `initial` is what `state` printed before the requests.
     pub fn watch(&mut self, application: &mut Application, actor: Actor, initial: Option<&str>) -> Result<(), Stop> {
         await_done(application, actor)?;
         let ended = application.recorder.state().run.now();
-        // The last process of an action takes a moment to be reaped.
+        // Without any process, there is nothing to watch. An action's last process takes a moment to disappear.
         if application.wait_until(QUIET + QUIET, |application| Ok(!application.has_processes()))? {
             return Ok(());
         }
         let state_at_end = application.read_state()?;
         let is_state_unchanged = initial.is_some() && state_at_end.as_deref() == initial;
-        let watch = match application.spec.done {
+        let period = match application.spec.done {
             Some(_) => SHORT_WATCH,
             None => watch_time(&application.recorder.state().run.trace, actor, is_state_unchanged),
         };
-        let work = remove_background(application, watch)?;
-        let last = work.steps_of(actor).next_back().map_or(Time::START, Step::last_time);
-        // The data has changed since the action ended, and no step of the request explains that.
-        if last <= ended && application.read_state()? != state_at_end {
-            return Err(still_working());
+        let work = remove_background(application, period)?;
+        let last_step_at = work.steps_of(actor).next_back().map_or(Time::START, Step::last_time);
+        // If the data changes after the action without any later step, the proxies cannot see when the work ends.
+        if last_step_at <= ended && application.read_state()? != state_at_end {
+            return Err(still_working_error());
         }
         self.finishing.learn(&work, actor, ended);
         if application.spec.done.is_none() {
-            self.watched_for = Some(self.watched_for.map_or(watch, |earlier| earlier.min(watch)));
+            self.watched_for = Some(self.watched_for.map_or(period, |earlier| earlier.min(period)));
         }
         Ok(())
     }
 }
 
-pub fn still_working() -> Stop {
+pub fn still_working_error() -> Stop {
     Stop::bad_input(
         tr!("the application is still working after the action has ended"),
         tr!("add `done`, a command that exits with 0 once that work has finished"),
@@ -110,37 +113,41 @@ fn await_done(application: &mut Application, actor: Actor) -> Result<(), Stop> {
 }
 
 /// Learns the background traffic, and returns the current trace without it.
-fn remove_background(application: &mut Application, watch: Span) -> Result<RunTrace, Stop> {
-    if await_no_new_label(application, watch)? {
-        // Whatever arrives from now on is background traffic, including what `done` causes.
+fn remove_background(application: &mut Application, period: Span) -> Result<RunTrace, Stop> {
+    let has_background_traffic = await_no_new_label(application, period)?;
+    if has_background_traffic {
+        // The request's work is over, so record a sample of the background traffic, including what `done` causes.
+        let sample_time = period.min(WATCH);
         let start = application.recorder.state().run.trace.steps.len();
-        application.wait_until(watch.min(WATCH), |application| application.is_done().map(|_| false))?;
+        application.wait_until(sample_time, |application| application.is_done().map(|_| false))?;
         let state = &mut *application.recorder.state();
-        state.noise.watched_for += watch.min(WATCH);
+        state.noise.watched_for += sample_time;
         state.run.trace.steps[start..].iter().for_each(|step| _ = state.noise.add(step));
     }
     let state = application.recorder.state();
     Ok(state.noise.remove_from(&state.run.trace))
 }
 
-/// Waits until no new label has come for `watch`. Returns whether known labels were still repeating after the last new
-/// one, which shows that there is background traffic. A label is a step without its values, such as `GET stock`.
-fn await_no_new_label(application: &mut Application, watch: Span) -> Result<bool, Stop> {
+/// Waits until no step with a new label, such as `GET stock`, has come for `period`. Returns whether steps with known
+/// labels were still arriving after the last new label, which shows that there is background traffic.
+fn await_no_new_label(application: &mut Application, period: Span) -> Result<bool, Stop> {
     let mut seen = Noise::default();
-    let mut count = 0;
-    let mut last_new = application.recorder.state().run.now();
+    let mut examined = 0;
+    let mut last_new_at = application.recorder.state().run.now();
     let mut has_repeats = false;
     application.wait_until(application.options.command_limit(), |application| {
         // `done` may call the application. Running it here makes that traffic count as background too.
         application.is_done()?;
         let run = &application.recorder.state().run;
-        for step in &run.trace.steps[count..] {
+        for step in &run.trace.steps[examined..] {
             let is_new = seen.add(step);
-            has_repeats = !is_new && step.sent > last_new;
-            last_new = if is_new { last_new.max(step.sent) } else { last_new };
+            has_repeats = !is_new && step.sent > last_new_at;
+            if is_new {
+                last_new_at = last_new_at.max(step.sent);
+            }
         }
-        count = run.trace.steps.len();
-        Ok(run.now().since(last_new) >= watch)
+        examined = run.trace.steps.len();
+        Ok(run.now().since(last_new_at) >= period)
     })?;
     Ok(has_repeats)
 }

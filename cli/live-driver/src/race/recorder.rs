@@ -1,5 +1,8 @@
 //! The state that the driver shares with the threads of all proxies: the current [`ScheduledRun`] and its clock,
 //! under one lock.
+//!
+//! A *run* is one execution of the application's two requests. A *step* is a message that one of them sends to a
+//! service, and its [`Label`] is a short form such as `GET stock`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, OnceLock, PoisonError, Weak};
@@ -33,7 +36,8 @@ pub struct Traffic {
     /// The labels that are not recorded at the moment: those that the user's `state` command causes, while it runs.
     pub muted: Vec<Label>,
     pub secrets: Secrets,
-    /// The protocol of each service, by its index. If its connections differ, the greatest [`Protocol`] is kept.
+    /// The protocol of each service, by its index. If its connections differ, the last in the order of [`Protocol`] is
+    /// kept: `Encrypted` overrides a known protocol, which overrides `Unknown`.
     pub protocols: BTreeMap<usize, Protocol>,
     /// The services that a proxy could not connect to.
     pub unreachable: BTreeSet<usize>,
@@ -118,7 +122,7 @@ impl Traffic {
     /// Records a message as a step, unless it is background traffic or no request is running.
     pub fn admit(&mut self, channel: Channel, message: ProtocolMessage) -> Option<Ticket> {
         let turn = self.run.turn?;
-        let step = self.describe(turn, channel, message);
+        let step = self.build_step(turn, channel, message);
         if self.muted.contains(&step.label) {
             return None;
         }
@@ -136,8 +140,9 @@ impl Traffic {
     }
 
     /// Builds the step for a message. Its `actor` and `occurrence` are provisional: [`schedule::admit`] corrects them.
-    fn describe(&self, actor: Actor, channel: Channel, message: ProtocolMessage) -> Step {
+    fn build_step(&self, actor: Actor, channel: Channel, message: ProtocolMessage) -> Step {
         let ProtocolMessage { verb, object, variant, access, touches, is_conditional } = message;
+        // Masking replaces the random part of a name, as in `job:*`. The serial runs show which parts are random.
         let unmasked = Names::default();
         let names = self.baseline.as_ref().map_or(&unmasked, |baseline| &baseline.names);
         let label = Label { service: channel.service, verb, object: self.secrets.hide_in_name(&object), variant };

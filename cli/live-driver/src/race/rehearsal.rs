@@ -1,10 +1,10 @@
 //! Runs the requests one after the other, to learn their steps and the correct outcomes.
 //!
-//! After a warm-up, each order runs twice, so that whatever differs between identical runs can be masked. Most mistakes
-//! in the user's commands show here, such as a `reset` that misses a table, and each gets its own message.
+//! After a warm-up, each order runs twice, so that values that vary anyway, such as random ids, can be ignored. Most
+//! mistakes in the user's commands show here, such as a `reset` that misses a table, and each gets its own message.
 //!
 //! `reset`, `check`, `state` and `done` are those commands. An *action* is the command that sends a request, and its
-//! exit code and output are the request's *answer*.
+//! exit code and output are the request's *answer*. A *step* is a message from a request to a proxied service.
 
 use locklab_core::i18n::Text;
 use locklab_core::race::schedule::{SHORT_WATCH, WATCH};
@@ -15,7 +15,7 @@ use locklab_core::tr;
 
 use super::application::{Application, Reading, quote};
 use super::comparer::{Comparer, expect_readable_services};
-use super::pace::{Pace, still_working};
+use super::pace::{Pace, still_working_error};
 use super::servers;
 use super::stop::Stop;
 
@@ -25,13 +25,14 @@ const ORDERS: [Actor; 4] = [Actor::A, Actor::B, Actor::A, Actor::B];
 /// What the serial runs have shown.
 #[derive(Debug)]
 pub struct Rehearsal {
+    /// The usual steps, timing and answers of each request.
     pub baseline: Baseline,
     /// What `check` or `state` prints after each serial order.
     pub states: Vec<String>,
     /// Whether `state` prints the same after every serial order as before the requests.
     pub is_state_constant: bool,
     pub pace: Pace,
-    /// The race that a serial run has already shown, if any has.
+    /// A race within a single request, such as between two workers, if a serial run has shown one.
     pub serial_failure: Option<SerialFailure>,
 }
 
@@ -55,9 +56,9 @@ pub fn rehearse(application: &mut Application, comparer: &mut Comparer) -> Resul
     let mut serial_failure = None;
     for (number, first) in ORDERS.into_iter().enumerate() {
         comparer.reset(application)?;
-        let databases = application.sqlite_databases();
+        let sqlite_files = application.sqlite_databases();
         runs.push(pace.run_both(application, first)?);
-        sqlite = sqlite.or(databases.changed());
+        sqlite = sqlite.or(sqlite_files.changed_file());
         expect_steps(application, &runs[number], sqlite.as_deref())?;
         let has_tried_both_orders = number == 1;
         if has_tried_both_orders {
@@ -86,16 +87,17 @@ pub fn rehearse(application: &mut Application, comparer: &mut Comparer) -> Resul
         );
         return Err(Stop::bad_input(problem, tr!("it must print the data that the requests change")));
     }
+    // Remove background traffic, such as a worker's polling, from the runs.
     application.recorder.state().noise.separate(&mut runs);
     let mut baseline = Baseline::learn(&warm_up, &runs, application.spec.has_identical_actions());
     if let Some(file) = sqlite {
-        // The SQLite file is a more specific explanation of the work that the proxies did not see.
+        // `unreached` lists signs of state that no proxy sees. The SQLite file replaces the vaguer `BypassesProxies`.
         baseline.unreached.retain(|sign| !matches!(sign, Unreached::BypassesProxies(_)));
         baseline.unreached.insert(0, Unreached::SqliteFile(file));
     }
     let has_no_steps = |actor: &Actor| baseline.profiles[*actor].steps().is_empty() && serial_failure.is_none();
     if let Some(actor) = Actor::BOTH.into_iter().find(has_no_steps) {
-        return Err(nothing_sent(application, actor, runs[0].trace.answer(actor)));
+        return Err(nothing_sent_error(application, actor, runs[0].trace.answer(actor)));
     }
     if is_outcome_compared {
         expect_readable_services(application)?;
@@ -115,6 +117,7 @@ fn warm_up(application: &mut Application, pace: &mut Pace, initial: Option<&str>
     }
     pace.watch(application, Actor::A, initial)?;
     if application.spec.has_one_action() {
+        // B is the same command as A, so it need not be watched again.
         pace.run_alone(application, Actor::B)?;
     } else {
         application.start_action(Actor::B)?;
@@ -125,7 +128,8 @@ fn warm_up(application: &mut Application, pace: &mut Pace, initial: Option<&str>
     Ok(application.recorder.state().noise.remove_from(&trace))
 }
 
-/// Runs A, and repeats it while it fails because a server on a port that Locklab does not know may still be starting.
+/// Runs action A. If it fails and no server listens on the port that Locklab assigned, a server may still be starting
+/// on a local port that the action hard-codes, so the action is retried.
 pub fn await_first_answer(application: &mut Application) -> Result<(), Stop> {
     let has_answered = |application: &mut Application| {
         application.recorder.next_run();
@@ -143,9 +147,8 @@ pub fn await_first_answer(application: &mut Application) -> Result<(), Stop> {
 
 /// Finds out why `check` or `state` failed after a serial run.
 ///
-/// # Errors
-/// Almost always, with the explanation. The exception is a race within one request: two workers made the same write,
-/// and the check passes without one of them.
+/// Returns `Ok` only for a race within one request: two workers made the same write, and the check passes without one
+/// of them. Any other cause is a mistake in the user's commands, and is returned as an error.
 fn explain_failure(
     application: &mut Application,
     pace: &mut Pace,
@@ -159,12 +162,12 @@ fn explain_failure(
     if application.has_processes() {
         application.wait(WATCH)?;
         if application.run_judge()?.is_some_and(|reading| reading.is_success) {
-            return Err(still_working());
+            return Err(still_working_error());
         }
     }
     let mut hint = tr!(
         "it must pass when the requests run one after the other, and `reset` must undo all that they do ({answers})",
-        answers = answers(&run.trace, run.first)
+        answers = describe_answers(&run.trace, run.first)
     );
     if let Some(indexes) = run.trace.write_by_two_workers() {
         let [write, duplicate] = indexes.map(|index| &run.trace.steps[index]);
@@ -198,7 +201,7 @@ fn passes_without(
     Ok(statuses(&again) == statuses(run) && application.run_judge()?.is_some_and(|reading| reading.is_success))
 }
 
-fn answers(trace: &RunTrace, first: Actor) -> Text {
+fn describe_answers(trace: &RunTrace, first: Actor) -> Text {
     let describe =
         |actor| tr!("{actor}: {answer}", actor, answer = trace.answer(actor).map(Answer::describe).unwrap_or_default());
     Text::join_clauses([first, first.other()].map(describe))
@@ -215,7 +218,7 @@ fn expect_steps(application: &Application, run: &SerialRun, sqlite: Option<&str>
     }
     match (run.trace.steps_of(run.first).next(), sqlite) {
         (Some(_), _) => Ok(()),
-        (None, None) => Err(nothing_sent(application, run.first, answer)),
+        (None, None) => Err(nothing_sent_error(application, run.first, answer)),
         (None, Some(file)) => Err(Stop::bad_input(
             tr!(
                 "the application keeps its data in the SQLite database {file}, which has no network traffic to pause",
@@ -246,7 +249,7 @@ fn expect_a_success(runs: &[SerialRun]) -> Result<(), Stop> {
     }
 }
 
-fn nothing_sent(application: &Application, actor: Actor, answer: Option<&Answer>) -> Stop {
+fn nothing_sent_error(application: &Application, actor: Actor, answer: Option<&Answer>) -> Stop {
     let code = answer.map(|answer| answer.status.to_string()).unwrap_or_default();
     let output = answer.map_or("", |answer| &answer.output);
     let mut problem =
@@ -271,7 +274,8 @@ fn nothing_sent(application: &Application, actor: Actor, answer: Option<&Answer>
     Stop::bad_input(problem, hint)
 }
 
-/// Fails if `state` cannot tell a race from noise. `states` are its outputs after the serial runs.
+/// Fails if the output of `state` varies too much between identical runs to show a race. `states` are its outputs
+/// after the serial runs.
 fn expect_stable_state(
     application: &mut Application,
     comparer: &Comparer,
@@ -305,6 +309,7 @@ fn expect_restored_rows(application: &Application, comparer: &Comparer) -> Resul
     if !is_restored && let Some(table) = comparison.changed_table() {
         return Err(not_restored(tr!("the requests change `{table}`, and nothing restores it", table)));
     }
+    // A survivor is a column whose value carries over from one serial run to the next.
     if let Some(name) = comparison.survivor() {
         return Err(not_restored(tr!("`reset` does not restore `{name}`", name)));
     }

@@ -83,7 +83,7 @@ fn run_setup(application: &mut Application, command: &str) -> Result<(), Stop> {
         application.wait_until(limit, |_| Ok(setup.exit().is_some()))?;
     }
     if setup.exit().is_none() {
-        return Err(application.hung("setup", limit, &setup));
+        return Err(application.timeout_error("setup", limit, &setup));
     }
     application.expect_success("setup", setup)?;
     if is_needed_now { Ok(()) } else { start(application) }

@@ -28,7 +28,7 @@ impl SqliteFiles {
     }
 
     /// Returns the file name of a database that has been written since [`find`](Self::find).
-    pub fn changed(&self) -> Option<String> {
+    pub fn changed_file(&self) -> Option<String> {
         let (path, _) = self.0.iter().find(|(path, written)| last_write(path) != **written)?;
         Some(path.file_name()?.to_string_lossy().into_owned())
     }

@@ -4,7 +4,9 @@
 //! starts the first request, which runs until a trap holds one of its steps, and then gives the turn to the other. Once
 //! both have finished, the user's check or the comparison with the serial runs gives the outcome.
 //!
-//! [`locklab_core::race`] defines the other terms, such as *action* and *answer*.
+//! A *step* is a message from a request to a service. An *action* is the shell command that sends a request, and its
+//! exit code and output are the request's *answer*. The [`Baseline`] has the usual steps and timing of each request,
+//! from which [`patience`] derives how long a request may be silent and still be working.
 
 use std::time::Instant;
 
@@ -42,10 +44,10 @@ pub struct Trials<'a, 'r> {
     comparer: &'r mut Comparer,
     rehearsal: &'r Rehearsal,
     baseline: &'r Baseline,
-    start: Instant,
+    budget_start: Instant,
     /// Whether the next trial waits for the user during its pause.
-    pub stops: bool,
-    /// Whether the last trial was *hostile*: it did more than a short pause, so a server may crash because of it.
+    pub waits_for_user: bool,
+    /// Whether the last trial was *hostile*: anything but a plain, short pause. Such a trial may crash a server.
     was_hostile: bool,
     /// What `check` last printed in the current trial.
     reading: Option<String>,
@@ -62,13 +64,13 @@ impl Lab for Trials<'_, '_> {
     type Error = Stop;
 
     fn run(&mut self, plan: &TrialPlan) -> Result<Trial, Stop> {
-        let is_hostile = plan.kind != Kind::Pause || self.stops;
+        let is_hostile = plan.kind != Kind::Pause || self.waits_for_user;
         let mut trial = self.run_fresh(plan, is_hostile, |trials| match plan.kind {
             Kind::Error => trials.fail_step(plan),
             Kind::Pause | Kind::LongPause | Kind::Expiry => trials.interleave(plan, Span::ZERO, trials.long_pause()),
         })?;
         // Only the requested trial waits for the user, not the repetitions that confirm it.
-        self.stops = false;
+        self.waits_for_user = false;
         if let (Kind::LongPause, TrialOutcome::GaveUp, Some(pause)) =
             (plan.kind, &trial.outcome, trial.trace.pauses().pop())
         {
@@ -79,6 +81,7 @@ impl Lab for Trials<'_, '_> {
         Ok(trial)
     }
 
+    /// Repeats a failed trial with one possible cause removed, as in a control experiment.
     fn run_control(&mut self, trial: &Trial, control: Control) -> Result<Trial, Stop> {
         self.run_fresh(&trial.plan, /* is_hostile */ true, |trials| match control {
             Control::Alone => trials.pause_alone(trial, TrapEffect::Pause),
@@ -91,7 +94,7 @@ impl Lab for Trials<'_, '_> {
     }
 
     fn time_left(&self) -> Span {
-        Span(self.application.options.budget.micros().saturating_sub(elapsed(self.start).micros()))
+        Span(self.application.options.budget.micros().saturating_sub(elapsed(self.budget_start).micros()))
     }
 
     fn long_pause(&self) -> Span {
@@ -115,14 +118,15 @@ impl<'a, 'r> Trials<'a, 'r> {
             comparer,
             rehearsal,
             baseline: &rehearsal.baseline,
-            start: Instant::now(),
-            stops: false,
+            budget_start: Instant::now(),
+            waits_for_user: false,
             was_hostile: false,
             reading: None,
         }
     }
 
-    /// Runs a trial on reset data. A server that a fault makes exit is restarted; any other exit ends the search.
+    /// Runs a trial on reset data. If a server exits because of a hostile trial, it is restarted. Any other exit of a
+    /// server ends the search.
     fn run_fresh(
         &mut self,
         plan: &TrialPlan,
@@ -130,7 +134,7 @@ impl<'a, 'r> Trials<'a, 'r> {
         run: impl FnOnce(&mut Self) -> Result<Report, Stop>,
     ) -> Result<Trial, Stop> {
         let start = Instant::now();
-        // A server may exit only now because of the previous trial.
+        // A crash that the previous trial caused may not show until this reset.
         match self.comparer.reset(self.application).and_then(|()| self.application.poll()) {
             Err(Stop::ServerExited(_)) if self.was_hostile => {
                 self.restart()?;
@@ -160,18 +164,19 @@ impl<'a, 'r> Trials<'a, 'r> {
     /// Runs both requests under the schedule of `plan`. Each pause starts with `delay`, in which neither request moves.
     /// The pause of a `LongPause` trial lasts at most `long_pause`.
     fn interleave(&mut self, plan: &TrialPlan, delay: Span, long_pause: Span) -> Result<Report, Stop> {
-        self.start(&plan.preemptions, TrapEffect::Pause, plan.first().actor)?;
+        self.start_with_traps(&plan.preemptions, TrapEffect::Pause, plan.first().actor)?;
         for (index, preemption) in plan.preemptions.iter().enumerate() {
-            match self.run_to_trap(Participants::Both, plan.preemptions.len() - index - 1)? {
+            let later_traps = plan.preemptions.len() - index - 1;
+            match self.run_to_trap(Participants::Both, later_traps)? {
                 Ending::Reached => self.prepare_pause(plan, preemption)?,
-                ending => return self.conclude(ending, /* has_waited */ false).map(Report::missed),
+                ending => return self.conclude(ending, /* was_blocked */ false).map(Report::with_missed_preemption),
             }
             if self.holds_background_traffic(preemption.actor)? {
                 return self.abandon(TrialOutcome::Missed);
             }
             self.application.wait(delay)?;
             let Preemption { actor, name, .. } = preemption;
-            self.stop_for_user(&tr!(
+            self.wait_for_user(&tr!(
                 "{actor} is paused at `{step}`, and {other} is next.",
                 actor,
                 step = name.label.to_string(),
@@ -182,30 +187,32 @@ impl<'a, 'r> Trials<'a, 'r> {
         let actor = plan.last().actor;
         let other = actor.other();
         let limit = self.application.options.command_limit();
+        // The last pause lasts until the other request has finished or is blocked.
         let mut status = self.turns().await_status(other, limit, |status| *status != RequestStatus::Working)?;
-        // The last pause lasts until the other request has finished or is blocked. A long pause outlasts the blocking.
-        let has_waited = matches!(status, RequestStatus::Blocked(_));
+        let was_blocked = matches!(status, RequestStatus::Blocked(_));
         if plan.kind == Kind::LongPause && status != RequestStatus::Finished {
+            // A long pause goes on while the other request is blocked, to see what it does when it stops waiting.
             let elapsed = self.with_run(|run| run.now().since(run.turn_start));
             let rest = Span(long_pause.micros().saturating_sub(elapsed.micros()));
-            // An action that has exited while its request was waiting has given up.
+            // `Idle` means that the action has exited. After being blocked, that shows that it has stopped waiting.
             let is_over = |status: &RequestStatus| {
-                *status == RequestStatus::Finished || (has_waited && *status == RequestStatus::Idle)
+                *status == RequestStatus::Finished || (was_blocked && *status == RequestStatus::Idle)
             };
             status = self.turns().await_status(other, rest, is_over)?;
         }
-        self.stop_for_user(&tr!("{other} has run as far as it can, and {actor} is still paused.", actor, other))?;
+        self.wait_for_user(&tr!("{other} has run as far as it can, and {actor} is still paused.", actor, other))?;
+        // How to report the other request if it turns out to be waiting, although none of its steps shows for what.
         let silently_blocked = self.with_run(|run| blocked_after_last_step(run, other));
         let sent_before = self.with_run(|run| run.trace.steps_of(other).count());
         if !self.turns().has_given_up() {
             self.turns().switch(other, &status)?;
         }
         let ending = self.finish(plan.kind)?;
-        let report = self.conclude(ending, has_waited)?;
+        let report = self.conclude(ending, was_blocked)?;
         let blocked = match status {
             RequestStatus::Blocked(blocked) => Some(blocked),
             RequestStatus::Working | RequestStatus::Held => Some(silently_blocked),
-            // If it sent more steps after the pause, its job was waiting, as when the only worker was paused.
+            // An idle request that sent more steps after the pause was blocked: its job waited for the paused worker.
             RequestStatus::Idle => (report.trace.steps_of(other).count() > sent_before).then_some(silently_blocked),
             RequestStatus::Finished => None,
         };
@@ -219,11 +226,11 @@ impl<'a, 'r> Trials<'a, 'r> {
         for actor in [plan.first().actor, plan.first().actor.other()] {
             let is_own = |preemption: &&Preemption| preemption.actor == actor;
             let traps: Vec<Preemption> = plan.preemptions.iter().filter(is_own).cloned().collect();
-            self.start(&traps, effect, actor)?;
+            self.start_with_traps(&traps, effect, actor)?;
             for (index, pause) in trial.trace.pauses().iter().filter(|pause| pause.actor == actor).enumerate() {
                 if self.run_to_trap(Participants::Started, traps.len() - index - 1)? == Ending::Reached {
                     self.expire_leases(plan)?;
-                    // A pause that waited for the user need not be as long again.
+                    // The original pause may have lasted minutes if it waited for the user, so its length is capped.
                     let limit = self.long_pause() + self.application.options.command_limit();
                     self.turns().await_status(actor, pause.length().min(limit), |_| false)?;
                     self.resume_first(actor)?;
@@ -234,26 +241,27 @@ impl<'a, 'r> Trials<'a, 'r> {
                 break;
             }
         }
-        self.conclude(ending, /* has_waited */ false)
+        self.conclude(ending, /* was_blocked */ false)
     }
 
     /// Makes a step fail. If that leaves a lock behind, tests whether the lock is what keeps the other request out.
     ///
-    /// The check alone would not do: a correct program also loses the work of a request that fails.
+    /// A failed check alone proves nothing here, because a correct program also loses the work of a request that fails.
     fn fail_step(&mut self, plan: &TrialPlan) -> Result<Report, Stop> {
         let actor = plan.first().actor;
         let other = actor.other();
         let baseline = self.baseline;
-        self.start(&plan.preemptions, TrapEffect::Fail, actor)?;
+        self.start_with_traps(&plan.preemptions, TrapEffect::Fail, actor)?;
         if self.run_to_trap(Participants::Started, 0)? != Ending::Reached {
             return self.abandon(TrialOutcome::Missed);
         }
-        // A request that still runs may be about to retry the step.
+        // Wait for the action to exit: until then, the request may retry the step and release its lock.
         let limit = DEADLOCK + patience(baseline, actor);
         let has_exited = self.application.wait_until(limit, |application| Ok(!application.is_running(actor)))?;
         if !has_exited {
             return self.abandon(TrialOutcome::GaveUp);
         }
+        // Give the request time to release its locks, and more time if its work may continue after its answer.
         let may_work_on = self.with_run(|run| baseline.profiles[actor].may_work_after(run.trace.answer(actor)));
         let grace = if may_work_on { DEADLOCK } else { patience(baseline, actor) };
         let has_released =
@@ -267,6 +275,7 @@ impl<'a, 'r> Trials<'a, 'r> {
         let ending = self.finish(Kind::Error)?;
         let leaked = held_locks(self.application, baseline, actor, |_| true)?;
         let trace = self.with_run(|run| run.trace.clone());
+        // The lock did no harm if it has gone by now, or if the other request acquired it anyway.
         if leaked.is_empty() || baseline.lock_use(&trace).has_acquired_any(other, &leaked) {
             return self.abandon(TrialOutcome::Passed);
         }
@@ -289,7 +298,7 @@ impl<'a, 'r> Trials<'a, 'r> {
     }
 
     /// Sets the traps, and starts the action of `actor`.
-    fn start(&mut self, traps: &[Preemption], effect: TrapEffect, actor: Actor) -> Result<(), Stop> {
+    fn start_with_traps(&mut self, traps: &[Preemption], effect: TrapEffect, actor: Actor) -> Result<(), Stop> {
         self.application.recorder.update(|run| {
             run.traps = traps.iter().cloned().collect();
             run.effect = effect;
@@ -297,16 +306,17 @@ impl<'a, 'r> Trials<'a, 'r> {
         self.application.start_action(actor)
     }
 
-    /// Lets the requests take turns until the next trap holds a step, so that `left` traps remain.
-    fn run_to_trap(&mut self, participants: Participants, left: usize) -> Result<Ending, Stop> {
+    /// Lets the requests take turns until the next trap holds a step, which leaves only the `later_traps`.
+    fn run_to_trap(&mut self, participants: Participants, later_traps: usize) -> Result<Ending, Stop> {
         let limit = silence_limit(Kind::Pause, self.application.options);
-        self.turns().take(participants, limit, |run| run.traps.len() <= left)
+        self.turns().run_until(participants, limit, |run| run.traps.len() <= later_traps)
     }
 
     /// Lets the rest of a request's work go as far as it can while one of its messages is held.
     fn prepare_pause(&mut self, plan: &TrialPlan, preemption: &Preemption) -> Result<(), Stop> {
         let profile = &self.baseline.profiles[preemption.actor];
-        // The steps of a serial run from the held one on. Concurrent work gets 1.5 times their usual time to send them.
+        // A request that does several things at once may still send the steps that usually follow the held one. Wait
+        // for them, for at most 1.5 times as long as they take in a serial run.
         let mut rest = profile.steps().iter().skip_while(|step| step.name != preemption.name).peekable();
         let usual_time = rest.peek().zip(profile.steps().last()).map(|(held, last)| last.sent.since(held.sent));
         if profile.has_background_work
@@ -326,12 +336,13 @@ impl<'a, 'r> Trials<'a, 'r> {
         self.expire_leases(plan)
     }
 
-    /// Returns whether the held step looks like background traffic, and the request answers without it.
+    /// Returns whether the trap has caught background traffic, such as polling, instead of a step of the request. That
+    /// is so if the held step looks like such traffic, and the action exits although the step is still held.
     fn holds_background_traffic(&mut self, actor: Actor) -> Result<bool, Stop> {
-        let is_doubtful =
+        let may_be_background =
             self.with_run(|run| run.held(actor).is_some_and(|held| run.trace.steps[held.index].is_like_background));
         let limit = patience(self.baseline, actor);
-        Ok(is_doubtful && self.application.wait_until(limit, |application| Ok(!application.is_running(actor)))?)
+        Ok(may_be_background && self.application.wait_until(limit, |application| Ok(!application.is_running(actor)))?)
     }
 
     /// Deletes the leases of the paused request, if `plan` asks for that.
@@ -347,7 +358,7 @@ impl<'a, 'r> Trials<'a, 'r> {
         Ok(())
     }
 
-    /// Releases the held message of `actor`, waits for its reply, and only then releases any other frozen traffic.
+    /// Releases the held message of `actor`, waits for its reply, and only then ends any [`TrapEffect::Freeze`].
     fn resume_first(&mut self, actor: Actor) -> Result<(), Stop> {
         let held = self.with_run(|run| run.held(actor)).map(|held| held.index);
         if !self.turns().has_given_up() {
@@ -363,19 +374,19 @@ impl<'a, 'r> Trials<'a, 'r> {
     /// Lets the requests that have been started take turns until all their work is over.
     fn finish(&mut self, kind: Kind) -> Result<Ending, Stop> {
         let limit = silence_limit(kind, self.application.options);
-        let ending = self.turns().take(Participants::Started, limit, |_| false)?;
-        // A worker whose release fails after an expiry may never report that it is done.
-        let is_waiting_for_done = !Actor::BOTH.iter().any(|actor| self.application.is_running(*actor));
-        let is_over = kind == Kind::Expiry && is_waiting_for_done && matches!(ending, Ending::Silent(_));
+        let ending = self.turns().run_until(Participants::Started, limit, |_| false)?;
+        // After an expiry, a worker whose release fails may never report that it is done. So silence counts as the end.
+        let have_actions_exited = !Actor::BOTH.iter().any(|actor| self.application.is_running(*actor));
+        let is_over = kind == Kind::Expiry && have_actions_exited && matches!(ending, Ending::Silent(_));
         Ok(if is_over { Ending::Finished } else { ending })
     }
 
-    /// Judges a run that has ended. `has_waited` is whether a request was blocked during the pause.
-    fn conclude(&mut self, ending: Ending, has_waited: bool) -> Result<Report, Stop> {
+    /// Judges a run that has ended. `was_blocked` is whether the other request was blocked during the pause.
+    fn conclude(&mut self, ending: Ending, was_blocked: bool) -> Result<Report, Stop> {
         match ending {
             Ending::Finished | Ending::Reached => {
                 let trace = self.application.recorder.next_run();
-                let outcome = match self.judge(&trace, has_waited)? {
+                let outcome = match self.judge(&trace, was_blocked)? {
                     TrialOutcome::Failed(problem) => self
                         .comparer
                         .rule_out_noise(self.application, self.baseline, &self.rehearsal.pace, problem)?
@@ -392,17 +403,19 @@ impl<'a, 'r> Trials<'a, 'r> {
 
     /// Judges the data. Before a failure counts, late work gets time to finish, and a request that was *turned away*
     /// (it found the lock busy and answered 503, say) is sent again, as its user would do.
-    fn judge(&mut self, trace: &RunTrace, has_waited: bool) -> Result<TrialOutcome, Stop> {
+    fn judge(&mut self, trace: &RunTrace, was_blocked: bool) -> Result<TrialOutcome, Stop> {
         let Some(mut problem) = self.find_problem()? else { return Ok(TrialOutcome::Passed) };
         let is_compared = !self.application.spec.judge.is_check();
         let turned_away = self.baseline.turned_away(trace, is_compared);
-        if (turned_away.is_empty() || has_waited) && self.application.has_processes() {
-            // The action may have timed out while its server went on.
+        // A request that was refused at once has no late work. One that was blocked may only look turned away: its
+        // action may have timed out while its server went on.
+        let may_have_late_work = turned_away.is_empty() || was_blocked;
+        if may_have_late_work && self.application.has_processes() {
             self.application.wait(if turned_away.is_empty() { SETTLE_TIME } else { DRAIN_TIME })?;
             let Some(lasting) = self.find_problem()? else { return Ok(TrialOutcome::Passed) };
             problem = lasting;
         }
-        // A worker may retry a job later. With `done`, that has already been waited for.
+        // A worker may retry its job later, so keep checking. A `done` command would already have waited for the retry.
         if self.application.spec.done.is_none() && self.baseline.has_unfinished_job(trace) {
             let limit = self.long_pause();
             let start = Instant::now();
@@ -414,7 +427,7 @@ impl<'a, 'r> Trials<'a, 'r> {
             }
         }
         for &actor in &turned_away {
-            // An outcome that includes the answers can match a serial one only with the new answer.
+            // A comparison includes the answers, so it needs the new answer. A check keeps seeing the original answer.
             if is_compared {
                 self.application.start_action(actor)?
             } else {
@@ -458,7 +471,8 @@ impl<'a, 'r> Trials<'a, 'r> {
         Ok(Report { outcome, trace, blocked: None })
     }
 
-    /// Lets both requests finish, and deletes their locks if they are slow to. If they still run, restarts the servers.
+    /// Lets both requests finish. After [`SETTLE_TIME`], deletes their locks to unblock them. If they do not finish
+    /// even then, restarts the servers.
     fn recover(&mut self) -> Result<(), Stop> {
         self.application.recorder.update(ScheduledRun::release_all);
         let baseline = self.baseline;
@@ -500,8 +514,8 @@ impl<'a, 'r> Trials<'a, 'r> {
     }
 
     /// Says where the trial stands and where the data is, and waits for the user.
-    fn stop_for_user(&mut self, situation: &Text) -> Result<(), Stop> {
-        if !self.stops {
+    fn wait_for_user(&mut self, situation: &Text) -> Result<(), Stop> {
+        if !self.waits_for_user {
             return Ok(());
         }
         let addresses = Text::list(self.application.environment.addresses());
@@ -511,8 +525,8 @@ impl<'a, 'r> Trials<'a, 'r> {
 }
 
 impl Report {
-    /// Notes that a preemption never happened.
-    fn missed(self) -> Report {
+    /// Corrects the outcome if the requests ended before a preemption: the planned order was not tested.
+    fn with_missed_preemption(self) -> Report {
         Report { outcome: self.outcome.with_missed_preemption(&self.trace), ..self }
     }
 }
@@ -533,5 +547,5 @@ fn held_locks(
         let locks = baseline.lock_use(&run.trace);
         locks.held_by(actor, run.now()).filter(|hold| is_chosen(hold)).map(|hold| hold.key.clone()).collect()
     };
-    Ok(application.keyspace().existing(keys)?)
+    Ok(application.keyspace().existing_keys(keys)?)
 }

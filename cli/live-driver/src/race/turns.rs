@@ -1,6 +1,7 @@
 //! Passes the turn between the requests, so that only one of them moves at a time.
 //!
-//! Only the steps of the request that has the *turn* reach their services. A *silent* request makes no progress.
+//! A *step* is a message from a request to a service. Only the steps of the request that has the *turn* are passed on.
+//! A request is *silent* while it sends nothing but retries, and has *given up* if its client has timed out.
 
 use locklab_core::race::schedule::{
     DEADLOCK, Ending, Participants, RequestStatus, RunSituation, ScheduledRun, Standing, UserCommands, has_given_up,
@@ -16,18 +17,20 @@ use super::stop::Stop;
 /// Lets the requests of the current run take turns.
 pub struct Turns<'a, 'r> {
     pub application: &'r mut Application<'a>,
+    /// The usual steps and timing of each request, learned from serial runs.
     pub baseline: &'r Baseline,
 }
 
 impl Turns<'_, '_> {
     /// Lets the requests take turns until `is_reached` holds, they finish or give up, or they are silent for `limit`.
-    pub fn take(
+    pub fn run_until(
         &mut self,
         participants: Participants,
         limit: Span,
         is_reached: impl Fn(&ScheduledRun) -> bool,
     ) -> Result<Ending, Stop> {
         let baseline = self.baseline;
+        // The limits are extended by the longest silence that is normal for either request.
         let slack = patience_with_both(baseline);
         let mut ending = None;
         // A request that keeps sending new steps is never silent, so the total time has a limit too.
@@ -47,7 +50,7 @@ impl Turns<'_, '_> {
         Ok(())
     }
 
-    /// Returns the status of `actor` once `is_final` accepts it, a client has given up, or `limit` has passed.
+    /// Waits until `is_final` accepts the status of `actor`, a client gives up, or `limit` passes. Returns that status.
     pub fn await_status(
         &mut self,
         actor: Actor,
@@ -67,12 +70,14 @@ impl Turns<'_, '_> {
     /// Takes the turn away from `actor`, whose status is `status`, and gives it to the other request.
     pub fn switch(&mut self, actor: Actor, status: &RequestStatus) -> Result<(), Stop> {
         // One update changes both requests, so that no step arrives while neither request may move.
-        let has_started = self.application.recorder.update(|run| run.switch(actor, *status == RequestStatus::Finished));
-        if has_started { Ok(()) } else { self.application.start_action(actor.other()) }
+        let has_finished = *status == RequestStatus::Finished;
+        let has_other_started = self.application.recorder.update(|run| run.switch(actor, has_finished));
+        if has_other_started { Ok(()) } else { self.application.start_action(actor.other()) }
     }
 
     /// Returns whether the requests that have been started have no more work, as far as their steps show.
     pub fn is_over(&self) -> bool {
+        // `is_over` depends on neither the limit nor the condition.
         self.situation(Participants::Started, DEADLOCK, |_| false).is_over
     }
 
@@ -80,14 +85,14 @@ impl Turns<'_, '_> {
         has_given_up(self.baseline, &self.application.recorder.state().run)
     }
 
-    /// Passes the turn if the request that has it cannot move, and returns the ending once there is one.
+    /// Passes the turn on if the current request cannot move. Returns why the turns should stop, or `None` to go on.
     fn advance(
         &mut self,
         participants: Participants,
         limit: Span,
         is_reached: impl Fn(&ScheduledRun) -> bool,
     ) -> Result<Option<Ending>, Stop> {
-        // Reaching the condition and giving up both take precedence over finishing.
+        // A run without more work counts as finished, unless `is_reached` holds or a client has given up.
         let seems_finished =
             |now: &RunSituation| now.is_over && !matches!(now.ending, Some(Ending::Reached | Ending::GaveUp));
         let situation = self.situation(participants, limit, &is_reached);
@@ -102,7 +107,7 @@ impl Turns<'_, '_> {
             }
             self.application.wait(DONE_INTERVAL)?;
         } else if ending.is_none() && status == RequestStatus::Held {
-            // There is no other request to give the turn to.
+            // The other request cannot use the turn, so release this request's held message.
             self.pass_to(actor)?;
         }
         Ok(ending)

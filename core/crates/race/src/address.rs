@@ -48,15 +48,15 @@ impl ServiceAddress {
             let authority = rest.split(['/', '?', '#', ';']).next()?;
             let offset = text.len() - rest.len();
             let start = authority.rfind('@').map_or(0, |at| at + 1);
-            return ServiceAddress::together(text, offset + start..offset + authority.len(), default_port(scheme));
+            return ServiceAddress::parse_range(text, offset + start..offset + authority.len(), default_port(scheme));
         }
         if let Some(at) = text.rfind("tcp(") {
             let start = at + "tcp(".len();
-            return ServiceAddress::together(text, start..start + text[start..].find(')')?, None);
+            return ServiceAddress::parse_range(text, start..start + text[start..].find(')')?, None);
         }
         if text.contains('=') {
-            let host = keyword(text, "host").or_else(|| keyword(text, "server"))?;
-            let port = keyword(text, "port")?;
+            let host = keyword_value(text, "host").or_else(|| keyword_value(text, "server"))?;
+            let port = keyword_value(text, "port")?;
             return Some(ServiceAddress {
                 host: text[host.clone()].to_owned(),
                 port: text[port.clone()].parse().ok()?,
@@ -64,7 +64,7 @@ impl ServiceAddress {
                 position: Position::Apart { host, port },
             });
         }
-        ServiceAddress::together(text, 0..text.len(), None)
+        ServiceAddress::parse_range(text, 0..text.len(), None)
     }
 
     /// Returns the connection string with another address.
@@ -83,7 +83,7 @@ impl ServiceAddress {
     }
 
     /// Parses `host:port` or `host` at `range` of `text`. The host may be an IPv6 address, as in `[::1]`.
-    fn together(text: &str, range: Range<usize>, default_port: Option<u16>) -> Option<ServiceAddress> {
+    fn parse_range(text: &str, range: Range<usize>, default_port: Option<u16>) -> Option<ServiceAddress> {
         let address = &text[range.clone()];
         let (host, port) = match address.rsplit_once(':') {
             Some((host, port)) if !address.ends_with(']') => (host, port.parse().ok()?),
@@ -97,14 +97,14 @@ impl ServiceAddress {
     }
 }
 
-/// Looks up the last known word of a scheme, which may have several, as `jdbc:mysql` and `postgresql+psycopg` do.
+/// Returns the default port of `scheme`. In `jdbc:mysql` or `postgresql+psycopg`, the last known word decides.
 fn default_port(scheme: &str) -> Option<u16> {
     let mut words = scheme.rsplit([':', '+']);
     words.find_map(|word| DEFAULT_PORTS.iter().find(|(name, _)| *name == word)).map(|(_, port)| *port)
 }
 
 /// Returns where the value of `name=value` is, in a list that spaces or semicolons separate.
-fn keyword(text: &str, name: &str) -> Option<Range<usize>> {
+fn keyword_value(text: &str, name: &str) -> Option<Range<usize>> {
     let mut start = 0;
     for item in text.split([' ', ';']) {
         // PHP's PDO writes its driver before the first keyword: `mysql:host=...`.

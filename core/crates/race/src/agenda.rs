@@ -3,8 +3,9 @@
 //! A trial runs both requests and pauses one of them at a step, which is a message to a service. A [`Requirement`] is
 //! something that must be tested before the search may pass, such as a pause at one particular write.
 //!
-//! The agenda starts with a pause at each conflicting step of the serial runs. Every trial can add to it: further
-//! preemptions, a long pause where a request was blocked, and faults for a key that has turned out to be a lock.
+//! The agenda starts with a pause at each conflicting step of the [`Baseline`], which records what the requests do in
+//! serial runs (one after the other). A trial's result can add more trials: one with a further *preemption* (a switch
+//! to the other request), a long pause where a request was blocked, or faults under a key that has proved to be a lock.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -32,12 +33,13 @@ pub(crate) enum Rank {
     Write,
     /// An error or an expiry, and the second attempt at a trial that was inconclusive.
     Fault,
-    /// A further preemption in a trial in which a request took a branch that it does not take alone.
+    /// A further preemption, after a trial in which a request sent a conflicting step that it does not send alone.
     Branch,
-    /// A conflicting read, or another trial for a requirement that has been met.
+    /// A conflicting read, or a trial whose requirement another trial has already met.
     Extra,
     /// Any other schedule with this many preemptions.
     Schedule(usize),
+    /// A pause that lasts until the blocked request stops waiting. These are slow, so they run last.
     LongPause,
 }
 
@@ -48,7 +50,7 @@ pub(crate) struct Candidate {
     pub rank: Rank,
     /// The requirement that the trial meets if it is conclusive.
     pub requirement: Option<Requirement>,
-    /// Whether this is its second attempt.
+    /// Whether the plan has run once already, without a conclusive result.
     is_retry: bool,
 }
 
@@ -56,7 +58,7 @@ pub(crate) struct Candidate {
 pub(crate) struct Agenda<'a> {
     baseline: &'a Baseline,
     /// The requests whose writes must be tested: only A if B sends the same steps.
-    paused: &'a [Actor],
+    tested_actors: &'a [Actor],
     pending: Vec<Candidate>,
     /// Every plan that was ever queued or run, so that none is added twice.
     planned: BTreeSet<TrialPlan>,
@@ -66,7 +68,7 @@ pub(crate) struct Agenda<'a> {
     pub vanished: BTreeSet<Requirement>,
     /// The number of long pauses that each requirement has had.
     long_pauses: BTreeMap<Requirement, usize>,
-    /// Whether a request has queued behind the other on a connection that both use.
+    /// Whether both requests have been seen to use one connection. Fewer schedules can then be skipped as equivalent.
     shares_connection: bool,
 }
 
@@ -74,7 +76,7 @@ impl<'a> Agenda<'a> {
     pub fn new(baseline: &'a Baseline) -> Agenda<'a> {
         let mut agenda = Agenda {
             baseline,
-            paused: baseline.paused(),
+            tested_actors: baseline.paused(),
             pending: Vec::new(),
             planned: BTreeSet::new(),
             requirements: BTreeMap::new(),
@@ -82,8 +84,8 @@ impl<'a> Agenda<'a> {
             long_pauses: BTreeMap::new(),
             shares_connection: false,
         };
-        agenda.paused.iter().for_each(|actor| agenda.add_pauses(*actor));
-        if !agenda.paused.contains(&Actor::B) {
+        agenda.tested_actors.iter().for_each(|actor| agenda.add_pauses(*actor));
+        if !agenda.tested_actors.contains(&Actor::B) {
             agenda.add_mirror_pauses();
         }
         agenda
@@ -111,7 +113,7 @@ impl<'a> Agenda<'a> {
         let candidate = self.pending.remove(position);
         self.shares_connection |= trial.blocked == Some(Blocked::Queued);
         if let Some(requirement) = &candidate.requirement {
-            self.settle(requirement, &candidate, trial, is_conclusive);
+            self.meet_or_retry(requirement, &candidate, trial, is_conclusive);
         }
         // If holding the step blocked both requests or caused a time-out, hold the reply to the previous step instead.
         if trial.calls_for_held_reply()
@@ -121,8 +123,9 @@ impl<'a> Agenda<'a> {
             let unmet = if is_conclusive { None } else { candidate.requirement.clone() };
             self.add(plan, candidate.rank, unmet);
         }
-        let has_passed = trial.outcome.has_passed();
-        if trial.plan.kind == Kind::Pause && has_passed && self.paused.contains(&trial.plan.first().actor) {
+        let is_passed_pause = trial.plan.kind == Kind::Pause && trial.outcome.has_passed();
+        // If B sends the same steps as A, its follow-up trials would repeat those of A.
+        if is_passed_pause && self.tested_actors.contains(&trial.plan.first().actor) {
             self.add_long_pause(trial);
             self.add_continuations(trial);
         }
@@ -130,7 +133,7 @@ impl<'a> Agenda<'a> {
 
     /// Adds an error and an expiry at each step that is sent under the lock with this name.
     pub fn add_faults(&mut self, lock: &str) {
-        for &actor in self.paused {
+        for &actor in self.tested_actors {
             let profile = &self.baseline.profiles[actor];
             let mut order: Vec<usize> = (0..profile.steps().len()).collect();
             order.sort_by_key(|index| rank(profile, *index));
@@ -140,8 +143,9 @@ impl<'a> Agenda<'a> {
                     [Requirement::Error(actor, lock.to_owned()), Requirement::Expiry(actor, lock.to_owned())];
                 for requirement in requirements {
                     let kind = requirement.kind();
-                    let is_useful = kind == Kind::Error || self.baseline.can_conflict(step);
-                    if is_useful && faulty_holds(profile, kind, index).any(|hold| hold.name == lock) {
+                    // An error at any step can skip the release, but an expiry matters only at a conflicting step.
+                    let can_harm = kind == Kind::Error || self.baseline.can_conflict(step);
+                    if can_harm && faulty_holds(profile, kind, index).any(|hold| hold.name == lock) {
                         self.add(TrialPlan::new(kind, Preemption::before(step, index)), Rank::Fault, Some(requirement));
                     }
                 }
@@ -165,11 +169,12 @@ impl<'a> Agenda<'a> {
         let usual = profile.steps();
         let steps = usual.iter().chain(&profile.occasional_steps).enumerate();
         let conflicting = steps.filter(|(_, step)| baseline.can_conflict(step));
+        // Background work, or state that no proxy sees, can conflict even before the first conflicting step.
         let has_hidden_conflicts = profile.has_background_work || !baseline.unreached.is_empty();
         for (earlier_conflicts, (index, step)) in conflicting.enumerate() {
             let plan = TrialPlan::new(Kind::Pause, Preemption::before(step, index));
             if index >= usual.len() {
-                // Only some serial runs sent this step.
+                // Only some serial runs sent this step. Test it if it is a write unlike any of the usual steps.
                 if step.took_effect() && usual.iter().all(|other| other.name.label != step.name.label) {
                     self.add(plan, Rank::Write, Some(Requirement::write(actor, step)));
                 }
@@ -187,15 +192,16 @@ impl<'a> Agenda<'a> {
         let baseline = self.baseline;
         let profile = &baseline.profiles[Actor::B];
         for (index, step) in profile.steps().iter().enumerate() {
-            let is_likely = rank(profile, index) <= Rank::Commit && first_in_loop(profile, index).name == step.name;
-            if is_likely && baseline.can_conflict(step) {
+            let is_promising = matches!(rank(profile, index), Rank::WriteAfterRead | Rank::Commit);
+            let is_first_iteration = first_in_loop(profile, index).name == step.name;
+            if is_promising && is_first_iteration && baseline.can_conflict(step) {
                 self.add(TrialPlan::new(Kind::Pause, Preemption::before(step, index)), Rank::Write, None);
             }
         }
     }
 
     /// Notes whether `trial` has met the requirement of `candidate`, and plans another attempt if that may help.
-    fn settle(&mut self, requirement: &Requirement, candidate: &Candidate, trial: &Trial, is_conclusive: bool) {
+    fn meet_or_retry(&mut self, requirement: &Requirement, candidate: &Candidate, trial: &Trial, is_conclusive: bool) {
         if is_conclusive {
             self.requirements.insert(requirement.clone(), true);
             self.vanished.remove(requirement);
@@ -213,10 +219,12 @@ impl<'a> Agenda<'a> {
         // Whether the only preemption is at a step that the request sent in every serial run in which it ran first.
         let is_usual = trial.plan.preemptions.len() == 1 && last.index < steps.len();
         let is_serial = is_usual && !steps[..last.position()].iter().any(|step| self.baseline.can_conflict(step));
+        // A step may rightly fail to come if the request does not always send it, or if it may be background traffic.
         let is_optional_step = !is_usual || steps[last.index].is_like_background;
         let is_last_chance = self.pending.iter().all(|other| other.requirement != candidate.requirement);
         match trial.outcome {
-            // No conflicting step precedes the pause, so the trial would only have repeated a serial order.
+            // A client timed out, but no conflicting step precedes the pause. The trial would only have repeated a
+            // serial order, so the requirement counts as met.
             TrialOutcome::GaveUp if is_serial => _ = self.requirements.insert(requirement.clone(), true),
             TrialOutcome::Missed | TrialOutcome::GaveUp | TrialOutcome::Failed(_) if !candidate.is_retry => {
                 self.pending.push(Candidate {
@@ -256,8 +264,8 @@ impl<'a> Agenda<'a> {
     fn limit_long_pauses(&mut self, requirement: &Requirement, trial: &Trial) {
         let locks = self.baseline.lock_use(&trial.trace);
         let mut steps = locks.steps_of(&trial.trace, trial.plan.first().actor.other());
-        let has_written = steps.any(|(step, event)| event.is_none() && step.may_have_written());
-        let has_gone_on = trial.outcome == TrialOutcome::Passed && trial.blocked.is_none() && has_written;
+        let has_written_data = steps.any(|(step, lock_action)| lock_action.is_none() && step.may_have_written());
+        let has_gone_on = trial.outcome == TrialOutcome::Passed && trial.blocked.is_none() && has_written_data;
         let count = self.long_pauses.entry(requirement.clone()).or_default();
         *count += 1;
         if !has_gone_on || *count == MAX_LONG_PAUSES {
@@ -265,7 +273,7 @@ impl<'a> Agenda<'a> {
         }
     }
 
-    /// Adds the schedules with one more preemption than `trial`. A write that only this trial has shown is required.
+    /// Adds the plans that extend `trial` by one preemption. One at a write that is not a usual step is required.
     fn add_continuations(&mut self, trial: &Trial) {
         let baseline = self.baseline;
         let is_new =
@@ -275,8 +283,8 @@ impl<'a> Agenda<'a> {
         continuations.sort_by_key(|continuation| !continuation.step.may_write());
         for Continuation { plan, step } in continuations {
             if is_new(step) && step.may_write() {
-                // If B sends the same steps as A, a write of B is required in A's name.
-                let actor = if self.paused.contains(&step.actor) { step.actor } else { step.actor.other() };
+                // If B sends the same steps as A, record the requirement under A, so that it is not listed twice.
+                let actor = if self.tested_actors.contains(&step.actor) { step.actor } else { step.actor.other() };
                 self.add(plan, Rank::Write, Some(Requirement::write(actor, step)));
             } else {
                 let rank = if has_branched { Rank::Branch } else { Rank::Schedule(plan.preemptions.len()) };
@@ -286,14 +294,14 @@ impl<'a> Agenda<'a> {
     }
 }
 
-/// Returns the locks that are held at the step at `index`, and that an error or an expiry there would test.
+/// Returns the locks that the request holds at step `index`, and that a fault of this `kind` there would test.
 pub(crate) fn faulty_holds(profile: &Profile, kind: Kind, index: usize) -> impl Iterator<Item = &RequestHold> {
     let step = &profile.steps()[index];
-    let event = profile.locks.events[index].as_ref();
+    let lock_action = profile.locks.events[index].as_ref();
     profile.locks.held_by(step.actor, step.sent).filter(move |hold| match kind {
         // No program can release a lock if the release itself fails.
-        Kind::Error => matches!(event, None | Some(LockAction::Acquired(_))),
-        Kind::Expiry => event.is_none() && hold.ttl.is_some(),
+        Kind::Error => matches!(lock_action, None | Some(LockAction::Acquired(_))),
+        Kind::Expiry => lock_action.is_none() && hold.ttl.is_some(),
         Kind::Pause | Kind::LongPause => false,
     })
 }
@@ -302,6 +310,7 @@ pub(crate) fn faulty_holds(profile: &Profile, kind: Kind, index: usize) -> impl 
 fn rank(profile: &Profile, index: usize) -> Rank {
     let step = &profile.steps()[index];
     let is_read = |earlier: &Step| matches!(earlier.access, Access::Read | Access::Lock | Access::Begin);
+    // Whether the request's previous use of a table or key that this step writes was a read.
     let writes_after_read = step.touches.iter().filter(|touch| touch.is_write).any(|touch| {
         let uses_object = |earlier: &&Step| earlier.touch_of(step.label.service, &touch.object).is_some();
         profile.steps()[..index].iter().rfind(uses_object).is_some_and(is_read)

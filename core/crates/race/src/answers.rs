@@ -9,7 +9,7 @@ use crate::actor::Actor;
 use crate::trace::{Answer, SerialRun};
 use crate::words;
 
-/// A varying word of at least this length is taken for a token, which reports hide. A shorter one is shown.
+/// A varying word of at least this length may be a secret token, so reports hide it.
 const MIN_TOKEN_LENGTH: usize = 8;
 
 /// An equivalence relation on answers: equality, apart from the words that differ between identical serial runs.
@@ -47,8 +47,7 @@ impl Likeness {
         varying.map(|index| words[index]).filter(|word| word.len() >= MIN_TOKEN_LENGTH).collect()
     }
 
-    /// Returns whether the relation holds between two answers: they have the same exit code, and their outputs differ
-    /// only in words that are known to vary.
+    /// Returns whether two answers have the same exit code, and outputs that differ only in words known to vary.
     pub fn are_equivalent(&self, first: &Answer, second: &Answer) -> bool {
         let [left, right] = [first, second].map(words);
         let is_same_word = |index: usize| left[index] == right[index] || self.varying.contains(&(left.len(), index));

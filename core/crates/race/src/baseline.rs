@@ -1,6 +1,8 @@
 //! What the requests A and B do in serial runs, in which one ends before the other starts.
 //!
-//! Trials, which interleave the requests' steps (their messages to services), are planned from this baseline.
+//! Trials, which interleave the requests' steps (their messages to services), are planned from this baseline. Two
+//! steps *conflict*, or are *rivals*, if their order can matter, as with a read and a write of one key. An *answer* is
+//! the exit code and output of the shell command that sends a request.
 
 use std::collections::BTreeSet;
 
@@ -18,7 +20,7 @@ use crate::unreached::{self, Unreached};
 /// What the serial runs showed.
 #[derive(Clone, Debug)]
 pub struct Baseline {
-    /// The masks for random keys and paths.
+    /// The patterns that replace random keys and paths, such as `cart:*` for `cart:7f3a`.
     pub names: Names,
     /// The steps, timing and answers of each request in the serial runs.
     pub profiles: PerActor<Profile>,
@@ -89,7 +91,7 @@ impl Baseline {
         self.has_conflicts
     }
 
-    /// Returns `text` with `*` for the tokens in `answers` that differ from run to run.
+    /// Returns `text` with `*` for each token: a long word of `answers` that differs from run to run.
     pub(crate) fn mask_tokens<'a>(&self, text: &str, answers: impl IntoIterator<Item = &'a Answer>) -> String {
         let tokens = answers.into_iter().flat_map(|answer| self.profiles[Actor::A].likeness.tokens(answer));
         without_tokens(&tokens.fold(text.to_owned(), |text, token| text.replace(token, "*")))
@@ -109,14 +111,14 @@ impl Baseline {
     /// Returns whether either request is seen to change anything other than the `locks` with these names.
     pub(crate) fn has_writes(&self, locks: &BTreeSet<String>) -> bool {
         Actor::BOTH.iter().map(|actor| &self.profiles[*actor]).any(|profile| {
-            let events = profile.locks.clone().only(locks).events;
-            let mut on_data = profile.steps().iter().zip(events).filter(|(_, event)| event.is_none());
-            // Any call of an API may have an effect, whatever its method.
-            on_data.any(|(step, _)| step.may_have_written() || matches!(step.reply, Some(ReplyKind::Status(_))))
+            let lock_actions = profile.locks.clone().only(locks).events;
+            let mut data_steps = profile.steps().iter().zip(lock_actions).filter(|(_, action)| action.is_none());
+            // A status means an HTTP call, which may have an effect whatever its method.
+            data_steps.any(|(step, _)| step.may_have_written() || matches!(step.reply, Some(ReplyKind::Status(_))))
         })
     }
 
-    /// Returns whether `trace` lacks a usual write of a request that keeps working after its response.
+    /// Returns whether a request is known to keep working after its answer, and `trace` lacks one of its usual writes.
     pub fn has_unfinished_job(&self, trace: &RunTrace) -> bool {
         let mut profiles = Actor::BOTH.into_iter().map(|actor| &self.profiles[actor]);
         profiles.any(|profile| profile.has_late_steps && profile.has_missing_write(trace))
@@ -124,8 +126,8 @@ impl Baseline {
 
     /// Returns the requests of `trace` that were refused, and that a user would send again.
     ///
-    /// A typical one finds the lock busy, writes nothing, and prints `503`, which it never does in a serial run. A
-    /// scheduled job may instead skip its work and print nothing. It is included only if `counts_silence` is set.
+    /// A typical refused request finds the lock busy, writes nothing, and prints `503`, unlike in any serial run. A
+    /// scheduled job may instead skip its work and print nothing, which counts only if `counts_silence` is set.
     ///
     /// No request was turned away if both made all their writes, or if they were in a deadlock.
     pub fn turned_away(&self, trace: &RunTrace, counts_silence: bool) -> Vec<Actor> {

@@ -1,5 +1,6 @@
 //! What the report needs to know about a search for races besides its trials: the settings and the environment.
-//! `check`, `state` and `done` are shell commands from the user's file.
+//! The user's file can have three shell commands: `check` fails if the data is wrong, `state` prints the data to
+//! compare, and `done` tells when the work that follows a response has ended.
 
 use locklab_history::time::Span;
 use serde::Serialize;
@@ -32,13 +33,13 @@ pub struct Conditions {
     pub serial_readings: Vec<String>,
     /// The time limit for all trials together.
     pub budget: Span,
-    /// How long a long pause lasts at most.
+    /// The longest time for which a request is paused while the other waits for a lock.
     pub long_pause: Span,
     /// Whether a failure that needs a lease to expire is a race.
     pub denies_expiry: bool,
     /// Whether the user stopped the search.
     pub is_interrupted: bool,
-    /// The failure that made trials unnecessary, if there was one.
+    /// A failure that already showed in a serial run, which makes trials unnecessary.
     pub serial_failure: Option<SerialFailure>,
 }
 
@@ -54,9 +55,9 @@ pub struct SerialFailure {
 /// A proxied service.
 #[derive(Clone, Debug, Serialize)]
 pub struct ProxiedService {
-    /// The variable that holds its address.
+    /// The environment variable that holds its address.
     pub variable: String,
-    /// The protocol of its clients, or `None` if no client sent a step.
+    /// The protocol of its clients, or `None` if no request sent anything to the service.
     pub protocol: Option<Protocol>,
 }
 

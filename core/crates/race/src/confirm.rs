@@ -1,7 +1,8 @@
 //! Decides by experiment whether a failure is a race.
 //!
-//! The failed trial is repeated. Then it is run as two [`Control`] experiments, which keep its pause but each take away
-//! a possible cause. In `Alone`, the requests do not overlap. In `InOrder`, nothing at all overtakes the paused step.
+//! A *trial* pauses one request at a *step* (a message to a service) while the other request runs. A failed trial is
+//! repeated. Then it is run as two [`Control`] experiments, which keep its pause but each take away a possible cause.
+//! In `Alone`, the requests do not overlap. In `InOrder`, nothing at all overtakes the paused step.
 //!
 //! | Fails again | Fails in `Alone` | Fails in `InOrder` | Conclusion |
 //! | --- | --- | --- | --- |
@@ -23,23 +24,24 @@ use crate::trial::{Trial, TrialOutcome};
 const MAX_REPETITIONS: usize = 3;
 
 impl RaceSearch<'_> {
-    /// Returns whether the last trial failed and experiments confirm that. Corrects its outcome by what they show.
+    /// Returns whether the last trial failed and the experiments confirm the failure. Updates the trial's outcome.
     pub(crate) fn confirm<L: Lab>(&mut self, lab: &mut L) -> Result<bool, L::Error> {
         let index = self.trials.len() - 1;
         let mut trial = self.trials[index].clone();
         let (Some(class), Some(problem)) = (self.class(&trial), trial.outcome.problem().cloned()) else {
             return Ok(false);
         };
-        // This outcome stays if the search is interrupted now.
+        // If an experiment is interrupted, `?` returns early, and the report must show the failure as unconfirmed.
         self.trials[index].outcome = TrialOutcome::Unconfirmed(problem.clone());
         trial.outcome = self.repeat(&trial, class, problem, lab)?;
-        // An error trial is its own experiment: it removes the lock and tries again.
+        // A trial that injects an error has its own control: it deletes the leaked lock and sends the request again.
         if trial.plan.kind != Kind::Error
             && let Some(problem) = trial.outcome.problem().cloned()
         {
             trial = self.run_controls(trial, problem, lab)?;
         }
         let is_confirmed = trial.outcome.problem().is_some();
+        // The long pause may only have outlasted a deadline such as `locked_until`, which is an expiry and not a race.
         if is_confirmed && class == Kind::LongPause && trial.trace.has_overlap() {
             self.test_deadline(&trial, lab)?;
         }
@@ -47,7 +49,8 @@ impl RaceSearch<'_> {
         Ok(is_confirmed)
     }
 
-    /// Repeats `trial` until it fails in the same `class`. The outcome keeps only the part of `problem` that recurs.
+    /// Repeats `trial` until it fails again. The outcome keeps only the part of `problem` that recurs.
+    /// The failure must have the same `class`: the kind of the trial, or [`Kind::Expiry`] if a lease ran out in it.
     fn repeat<L: Lab>(
         &mut self,
         trial: &Trial,
@@ -55,21 +58,22 @@ impl RaceSearch<'_> {
         problem: Problem,
         lab: &mut L,
     ) -> Result<TrialOutcome, L::Error> {
-        let mut last = TrialOutcome::NotRepeated(problem.clone());
+        let mut last_outcome = TrialOutcome::NotRepeated(problem.clone());
         for _ in 0..MAX_REPETITIONS {
             let again = lab.run(&trial.plan)?;
             let repeated = if self.class(&again) == Some(class) { again.outcome.problem() } else { None };
             if let Some(shared) = problem.split_by(repeated).shared {
                 return Ok(TrialOutcome::Failed(shared));
             }
-            last = again.outcome;
+            last_outcome = again.outcome;
         }
         // Now and then, an application cleans up or fetches a new block of ids, whatever the schedule is. So a one-time
         // difference is excused if it is in data that the serial runs never change.
         let differences = problem.differences();
-        if last.has_passed() && !differences.is_empty() && differences.iter().all(|one| !one.is_in_usual_place) {
+        let is_sporadic = !differences.is_empty() && differences.iter().all(|difference| !difference.is_in_usual_place);
+        if last_outcome.has_passed() && is_sporadic {
             self.excuse(&problem, Reason::Sporadic);
-            return Ok(last);
+            return Ok(last_outcome);
         }
         Ok(TrialOutcome::NotRepeated(problem))
     }
@@ -81,7 +85,9 @@ impl RaceSearch<'_> {
         if !alone.outcome.is_conclusive() {
             return Ok(Trial { outcome: TrialOutcome::Unconfirmed(problem), ..trial });
         }
-        if problem.split_by(alone.outcome.problem()).shared.is_none() {
+        // `split_by` divides a problem into the differences that another run has too (`shared`), and the `rest`.
+        let also_fails_alone = problem.split_by(alone.outcome.problem()).shared.is_some();
+        if !also_fails_alone {
             return Ok(trial);
         }
         let in_order = lab.run_control(&trial, Control::InOrder)?;
@@ -93,7 +99,7 @@ impl RaceSearch<'_> {
             self.excuse(caused_by_delay, Reason::Delay);
         }
         let Some(unexplained) = by_delay.rest else {
-            let outcome = if self.is_only_slower(&in_order, &problem) {
+            let outcome = if self.is_delay_harmless(&in_order, &problem) {
                 TrialOutcome::Passed
             } else {
                 TrialOutcome::FailsByDelay(problem)
@@ -107,7 +113,7 @@ impl RaceSearch<'_> {
             Some(part) if !is_delay_ruled_out => Trial { outcome: TrialOutcome::Failed(part), ..trial },
             None if !is_delay_ruled_out => Trial { outcome: TrialOutcome::Unconfirmed(unexplained), ..trial },
             Some(_) => Trial { outcome: TrialOutcome::Failed(unexplained), ..trial },
-            // All of it also fails in `Alone`, so the request races with its own background work.
+            // Every unexplained difference also shows in `Alone`, so the request races with its own background work.
             None => {
                 let own = alone.outcome.problem().and_then(|own| own.split_by(Some(&unexplained)).shared);
                 Trial { outcome: TrialOutcome::Failed(own.unwrap_or(unexplained)), ..alone }
@@ -115,9 +121,10 @@ impl RaceSearch<'_> {
         })
     }
 
-    /// Returns whether the requests did their usual work in `control`, and the delay changed only values that they
-    /// record, such as a duration, or what a timer writes. Those cannot hide a race.
-    fn is_only_slower(&self, control: &Trial, problem: &Problem) -> bool {
+    /// Returns whether the delay was harmless: the paused request made all its usual writes in `control`, and each
+    /// difference is in a value that is never read, such as a duration, or in data that the serial runs never change,
+    /// such as a timer's. Such differences cannot hide a race, so the trial can pass.
+    fn is_delay_harmless(&self, control: &Trial, problem: &Problem) -> bool {
         let profile = &self.baseline.profiles[control.plan.first().actor];
         let differences = problem.differences();
         !differences.is_empty()
@@ -125,6 +132,7 @@ impl RaceSearch<'_> {
             && !profile.has_missing_write(&control.trace)
     }
 
+    /// Lists the differences of `problem` as harmless, except for one in the output of the user's `state` command.
     fn excuse(&mut self, problem: &Problem, reason: Reason) {
         let differences = problem.differences().iter().filter(|difference| !difference.is_state());
         self.excused.extend(differences.map(|difference| (reason, difference.name.clone())));

@@ -1,6 +1,8 @@
 //! What a search for races tested, and whether that is enough for a pass.
 //!
-//! A pass needs a conclusive trial for each [`Requirement`], such as a pause at each conflicting write.
+//! A *trial* runs both requests, and pauses one at a *step* (a message to a service). A pass needs a conclusive trial
+//! for each [`Requirement`], such as a pause at each write that conflicts with a step of the other request. The
+//! *baseline* is what the requests do in serial runs, and a request's *answer* is its exit code and output.
 
 use locklab_history::time::Span;
 use locklab_i18n::{Text, tr};
@@ -14,7 +16,7 @@ use crate::requirement::Requirement;
 use crate::search::RaceSearch;
 use crate::step::{Access, ReplyKind, Step};
 use crate::trace::RunTrace;
-use crate::trial::TrialOutcome;
+use crate::trial::{Trial, TrialOutcome};
 
 /// An estimate of the budget is rounded up to a multiple of this.
 const BUDGET_STEP: Span = Span::from_secs(10);
@@ -26,7 +28,7 @@ pub struct ScheduleCoverage {
     pub writes: u64,
     /// How many of them were tested.
     pub tested_writes: u64,
-    /// The names of the Redis keys that kept a request out.
+    /// The names of the Redis keys that proved to be locks, by keeping a request out.
     pub locks: Vec<String>,
     /// The writes, commits, long waits and errors that were not tested.
     pub untested: Vec<Text>,
@@ -55,6 +57,7 @@ pub struct Tally {
 impl ScheduleCoverage {
     pub(crate) fn new(search: &RaceSearch, conditions: &Conditions) -> ScheduleCoverage {
         let requirements = search.agenda.requirements.iter();
+        // A replay of one trial has no requirements. Expiries must be tested only if they count as races.
         let is_required = |kind: Kind| !search.is_replay && (kind != Kind::Expiry || conditions.denies_expiry);
         let required: Vec<(&Requirement, &bool)> =
             requirements.filter(|(requirement, _)| is_required(requirement.kind())).collect();
@@ -83,16 +86,16 @@ impl ScheduleCoverage {
             let inconclusive = search.trials.iter().find(|trial| !trial.outcome.is_conclusive());
             return inconclusive.map(|trial| search.describe(trial));
         }
-        let mut counted =
-            search.trials.iter().filter(|trial| trial.plan.kind != Kind::Expiry || conditions.denies_expiry);
-        if let Some(trial) = counted.find(|trial| trial.outcome.is_unexplained() || search.is_unreported_failure(trial))
-        {
+        let affects_verdict = |trial: &&Trial| trial.plan.kind != Kind::Expiry || conditions.denies_expiry;
+        let has_open_failure = |trial: &&Trial| trial.outcome.is_unexplained() || search.is_unreported_failure(trial);
+        if let Some(trial) = search.trials.iter().filter(affects_verdict).find(has_open_failure) {
             let id = trial.plan.id().to_string();
             return Some(tr!("trial {id}: {outcome}", id, outcome = search.describe(trial)));
         }
-        if rejection(search, conditions).is_some() {
+        if doubtful_retry(search, conditions).is_some() {
             return Some(tr!("a trial fails unless a request is sent again"));
         }
+        // The application seems to keep state that the proxies or `reset` do not reach.
         if let Some(unreached) = baseline.unreached.first() {
             return Some(unreached.summary());
         }
@@ -155,18 +158,20 @@ pub(crate) fn tallies(search: &RaceSearch) -> Vec<Tally> {
 /// Say that B fails on a duplicate key. That is a deliberate refusal in one application, and an unhandled error in the
 /// next. The same goes for an unusual exit code or output that no lock explains. Sending B again hides both, and only
 /// the user can tell whether they are bugs, so the search has no result.
-pub(crate) fn rejection(search: &RaceSearch, conditions: &Conditions) -> Option<Text> {
+pub(crate) fn doubtful_retry(search: &RaceSearch, conditions: &Conditions) -> Option<Text> {
     let mut passed_on_retry = search
         .trials
         .iter()
         .filter(|trial| trial.outcome == TrialOutcome::TurnedAway && trial.plan.kind != Kind::Expiry);
     passed_on_retry.find_map(|trial| {
         let trace = &trial.trace;
+        // Without a `check`, a request that skipped its work silently was also sent again.
         let counts_silence = !conditions.judge.is_check();
         let compares_answers = conditions.judges_answers && !conditions.judge.is_check();
         let actor = search.baseline.turned_away(trace, counts_silence).into_iter().find(|actor| {
             let has_duplicate = trace.steps_of(*actor).any(|step| is_unexpected_duplicate(search, step));
             let is_answer_unexplained = trial.blocked.is_none() && !was_refused(search, trace, *actor);
+            // If the user gave a `state` command, only its output is judged, so a duplicate key alone does not count.
             (has_duplicate && !conditions.judge.is_state()) || (is_answer_unexplained && compares_answers)
         })?;
         Some(tr!(
@@ -183,15 +188,17 @@ pub(crate) fn rejection(search: &RaceSearch, conditions: &Conditions) -> Option<
 /// Returns whether `step` hit a duplicate key. A table from which the request also deletes does not count, because its
 /// rows may be locks.
 fn is_unexpected_duplicate(search: &RaceSearch, step: &Step) -> bool {
-    let mut usual = search.baseline.profiles[step.actor].steps().iter();
+    let mut usual_steps = search.baseline.profiles[step.actor].steps().iter();
     step.reply == Some(ReplyKind::Duplicate)
-        && !usual.any(|usual| usual.label.verb == "DELETE" && usual.writes_object_of(step))
+        && !usual_steps.any(|usual| usual.label.verb == "DELETE" && usual.writes_object_of(step))
 }
 
-/// Returns whether `actor` found a lock taken, or a service declined one of its writes.
+/// Returns whether `actor` may have found a lock taken, or a service declined one of its writes, as with an `UPDATE`
+/// that matches no row. A `Touched` lock counts, because the request may have read the key and seen another owner.
 fn was_refused(search: &RaceSearch, trace: &RunTrace, actor: Actor) -> bool {
     let locks = search.baseline.lock_use(trace);
     locks.steps_of(trace, actor).any(|(step, event)| {
+        // Only Redis steps have `keys`. Redis declines with a null or a 0, so an error from it is not a refusal.
         let is_redis_error = step.reply == Some(ReplyKind::Error) && !step.keys.is_empty();
         let is_declined = step.may_write() && !step.took_effect() && step.access != Access::Unknown && !is_redis_error;
         is_declined || matches!(event, Some(LockAction::Refused(_) | LockAction::Touched(_)))

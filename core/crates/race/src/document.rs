@@ -1,7 +1,8 @@
 //! Lays out a [`RaceReport`] as a [`Document`].
 //!
 //! A finding is either a race or a *limit*: a failure that happens only when a lease expires. Its *window* is the range
-//! of steps of one request at which a pause triggers it.
+//! of steps (messages to a service) of one request at which a pause triggers the failure. Its *differences* are the
+//! data that is not as after a serial run.
 
 use locklab_i18n::{Text, tr};
 use locklab_view::document::{Document, Extent, FindingHeading, Inline, Medium, Priority, Table, TextTone};
@@ -13,10 +14,10 @@ use crate::report::{RaceReport, RaceVerdict, RequestSummary, TrialSummary};
 use crate::step::list_labels;
 use crate::trace::{Answer, EXCERPT_CHARS, excerpt};
 
-/// The length of a shortened list of steps, compared names or diff lines.
+/// How many steps, compared names or diff lines a shortened list shows.
 const LISTED_ITEMS: usize = 8;
 
-/// The length of a shortened list of a finding's differences.
+/// How many of a finding's further differences a shortened list shows.
 const LISTED_DIFFERENCES: usize = 3;
 
 impl RaceReport {
@@ -41,7 +42,7 @@ impl RaceReport {
         doc
     }
 
-    /// Adds `race` in full, and then the other races and the limits, each headed by its first difference that is new.
+    /// Adds `race` in full, and then the other races and limits, each headed by its first difference not yet shown.
     fn write_races(&self, doc: &mut Document, race: &RaceFinding, others: &[RaceFinding]) {
         doc.gap();
         write_finding(doc, race, tr!("Add `--stop` to look at the data, or attach a debugger, during the pause."));
@@ -51,8 +52,8 @@ impl RaceReport {
         doc.gap();
         let mut shown: Vec<&Difference> = race.differences.iter().collect();
         for other in others.iter().chain(&self.limits) {
-            let new = other.differences.iter().find(|new| shown.iter().all(|known| known.name != new.name));
-            let (heading, summary) = match new {
+            let new_difference = other.differences.iter().find(|new| shown.iter().all(|known| known.name != new.name));
+            let (heading, summary) = match new_difference {
                 Some(new) if other.is_expiry() => {
                     let heading = tr!("If a lease expires: {message}", message = new.description);
                     (heading.clone(), heading)
@@ -113,6 +114,7 @@ impl RaceReport {
             let listed = if doc.is_full() { usize::MAX } else { LISTED_ITEMS };
             doc.field(tr!("Compared"), list_labels(&scope.compared, listed));
         }
+        // If there is a race, `write_races` has already listed this.
         if self.races.is_empty() {
             self.write_left_out(doc);
         }
@@ -177,7 +179,7 @@ fn write_finding(doc: &mut Document, finding: &RaceFinding, hint: Text) {
     });
 }
 
-/// Adds the diff of the `state` command's output, if any, and every difference but the worst, which is the message.
+/// Adds the diff of the `state` command's output, if any, and every difference but the worst, which heads the finding.
 fn write_differences(doc: &mut Document, differences: &[Difference]) {
     let Some((worst, others)) = differences.split_first() else { return };
     if let Some(diff) = &worst.diff {

@@ -1,6 +1,7 @@
 //! Tells a lock from a cached value or a marker: a key is a lock if it has kept a request out.
 //!
 //! The candidates are the keys that a request creates and later deletes. A [`RequestHold`] is the time in between.
+//! A *step* is a message to a service, and a request's [`Profile`] has the steps that it sends in a serial run.
 
 use crate::baseline::Baseline;
 use crate::locks::{LockAction, RequestHold};
@@ -15,17 +16,18 @@ use crate::trace::RunTrace;
 pub(crate) fn locks_shown_by(baseline: &Baseline, trace: &RunTrace) -> Vec<String> {
     let usage = baseline.lock_use(trace);
     let keeps_out = |hold: &&RequestHold| {
-        let actor = hold.actor.other();
-        let profile = &baseline.profiles[actor];
-        let steps: Vec<(&Step, Option<&LockAction>)> = usage.steps_of(trace, actor).collect();
+        let rival = hold.actor.other();
+        let profile = &baseline.profiles[rival];
+        let steps: Vec<(&Step, Option<&LockAction>)> = usage.steps_of(trace, rival).collect();
         let Some(index) = steps.iter().position(|(step, event)| finds_taken(step, *event, hold)) else { return false };
         let (attempt, _) = steps[index];
         let later = || steps[index + 1..].iter().map(|(step, _)| *step);
         let has_tried_again = later().any(|step| step.label == attempt.label);
         let mut until_next_attempt = later().take_while(|step| step.label != attempt.label);
-        let goes_on = next_work(profile, hold)
+        let works_without_key = first_work_under(profile, hold)
             .is_some_and(|next| until_next_attempt.any(|step| step.name.label == next.name.label));
-        !goes_on && (has_tried_again || trace.ending(actor).is_some())
+        let has_ended = trace.ending(rival).is_some();
+        !works_without_key && (has_tried_again || has_ended)
     };
     usage.holds.iter().filter(keeps_out).map(|hold| hold.name.clone()).collect()
 }
@@ -39,7 +41,7 @@ fn finds_taken(step: &Step, event: Option<&LockAction>, hold: &RequestHold) -> b
 
 /// Returns what the request does in a serial run after it has taken the key of `hold`: its next step on other data, or
 /// else the release.
-fn next_work<'a>(profile: &'a Profile, hold: &RequestHold) -> Option<&'a Step> {
+fn first_work_under<'a>(profile: &'a Profile, hold: &RequestHold) -> Option<&'a Step> {
     let usual = profile.locks.holds.iter().find(|usual| usual.name == hold.name)?;
     let mut later = profile.steps()[usual.acquire + 1..].iter();
     let work = later.find(|step| step.touches.iter().any(|touch| touch.name != hold.name));

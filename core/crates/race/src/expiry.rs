@@ -4,6 +4,8 @@
 //! value or in a row, such as `locked_until`. A long pause then lets the other request in. Every lease has this limit,
 //! so the failure is not reported as a race. Since that turns the exit code into 0, the expiry must be observed, or
 //! shown by an experiment.
+//!
+//! A *trial* pauses one request, the *holder*, at a *step* (a message to a service). The other request is the *waiter*.
 
 use locklab_history::time::Span;
 
@@ -25,8 +27,9 @@ impl RaceSearch<'_> {
 
     /// Tests whether a long pause failed because of the holder's deadline, and not because the waiter lost patience.
     ///
-    /// Say that B got in after waiting for 5 s. The control starts B only after A has been paused for that long. If B
-    /// now gets in at once, A's deadline has passed. If B waits for 5 s again, it was B's own time-out.
+    /// Say that B got in after waiting for 5 s. A control experiment starts B only after A has been paused for that
+    /// long. If B now gets in at once, A's deadline has passed, and the lease is recorded in `deadlines`. If B waits
+    /// for 5 s again, B got in because of its own time-out, and the failure stays a race.
     pub(crate) fn test_deadline<L: Lab>(&mut self, trial: &Trial, lab: &mut L) -> Result<(), L::Error> {
         let Some(lease) = contended_object(&trial.trace) else { return Ok(()) };
         let late = lab.run_control(trial, Control::LateStart)?;
@@ -37,17 +40,18 @@ impl RaceSearch<'_> {
     }
 }
 
-/// Returns whether the other request waited less in `late` than in `original`.
+/// Returns whether the waiter waited less in `late` than in `original`.
 ///
 /// A waiter that makes a fixed number of attempts is also a little quicker on an idle machine. So the wait must also
 /// have had fewer attempts, or have taken less than half the time.
 fn gets_in_sooner(late: &RunTrace, original: &RunTrace) -> bool {
-    let time = time_in_pause(late);
+    let late_wait = time_in_pause(late);
+    let original_wait = time_in_pause(original);
     let has_fewer_steps = steps_in_pause(late).len() < steps_in_pause(original).len();
-    time + MIN_SAVING < time_in_pause(original) && (has_fewer_steps || time + time < time_in_pause(original))
+    late_wait + MIN_SAVING < original_wait && (has_fewer_steps || late_wait + late_wait < original_wait)
 }
 
-/// Returns the steps that the other request sent during the first pause.
+/// Returns the steps that the waiter sent before the holder's first pause ended.
 fn steps_in_pause(trace: &RunTrace) -> Vec<&Step> {
     let Some(pause) = trace.pauses().first().copied() else { return Vec::new() };
     trace.steps_of(pause.actor.other()).filter(|step| step.sent < pause.until && !step.is_like_background).collect()
@@ -59,7 +63,8 @@ fn time_in_pause(trace: &RunTrace) -> Span {
     steps.first().zip(steps.last()).map_or(Span::ZERO, |(first, last)| last.sent.since(first.sent))
 }
 
-/// Returns the key or table that the paused request had written, and that the other then used most often.
+/// Returns the key or table that probably holds the lease: the holder wrote it before its pause, and the waiter polled
+/// it, which means used it more than once. Of several such keys or tables, returns the one that was polled most often.
 fn contended_object(trace: &RunTrace) -> Option<String> {
     let pause = trace.pauses().first().copied()?;
     let attempts = steps_in_pause(trace);
@@ -77,13 +82,13 @@ fn contended_object(trace: &RunTrace) -> Option<String> {
 /// A lease that also runs out in a serial run is simply too short. It is not returned, so the failure stays a race.
 fn expired_key(baseline: &Baseline, trial: &Trial) -> Option<String> {
     let holds = baseline.lock_use(&trial.trace).holds;
-    let has_run_out = |first: &RequestHold, second: &RequestHold| {
-        let usual = &baseline.profiles[first.actor].locks.holds;
-        let is_too_short = usual.iter().any(|usual| usual.name == first.name && usual.has_expired);
-        first.has_expired && !is_too_short && first.ttl.is_some_and(|ttl| first.from + ttl <= second.from)
+    let ran_out_before = |hold: &RequestHold, next: &RequestHold| {
+        let serial_holds = &baseline.profiles[hold.actor].locks.holds;
+        let is_too_short = serial_holds.iter().any(|serial| serial.name == hold.name && serial.has_expired);
+        hold.has_expired && !is_too_short && hold.ttl.is_some_and(|ttl| hold.from + ttl <= next.from)
     };
-    let taken = holds.iter().find(|second| {
-        holds.iter().any(|first| first.actor != second.actor && first.key == second.key && has_run_out(first, second))
+    let taken = holds.iter().find(|next| {
+        holds.iter().any(|hold| hold.actor != next.actor && hold.key == next.key && ran_out_before(hold, next))
     })?;
     Some(taken.text())
 }

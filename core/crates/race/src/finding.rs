@@ -1,5 +1,8 @@
 //! Describes a confirmed failure for the report: what was wrong, at which steps it happens, and why.
 //!
+//! A *trial* runs both requests. At each of its *preemptions*, it holds a *step* (a message to a service) of one
+//! request, and lets the other request run.
+//!
 //! A failure's [`Window`] is the range of consecutive steps of one request at which a trial triggers it. If A reads in
 //! step 2 and writes in step 5, a pause before step 3, 4 or 5 loses the update. The window is then steps 3 to 5, which
 //! the report words as "after `GET n`, before `SET n`".
@@ -59,7 +62,7 @@ pub struct Place {
     pub last_step: usize,
     /// The pause must come after the step with this label, which precedes `first_step`. `None` if no step does.
     pub after: Option<String>,
-    /// The pause must come before the step with this label, which is `last_step`. `None` if it follows all steps.
+    /// The pause must come before the step with this label, which is `last_step`. `None` if there is no such step.
     pub before: Option<String>,
     /// The window as a sentence.
     pub window: Text,
@@ -102,7 +105,7 @@ impl RaceFinding {
         let problem = trial.outcome.problem().expect("the trial failed");
         let expired = if window.class == Kind::Expiry { search.expired_lease(trial) } else { None };
         let finding = RaceFinding::of_run(search, &trial.trace, problem, edges, expired, conditions);
-        RaceFinding { place: Some(place), trial: describe_run(search, trial), ..finding }
+        RaceFinding { place: Some(place), trial: describe_with_retries(search, trial), ..finding }
     }
 
     /// Describes a race between two of the application's workers, which showed in a serial run.
@@ -113,7 +116,8 @@ impl RaceFinding {
         RaceFinding { trial, ..RaceFinding::of_run(search, &trace, &failure.problem, Vec::new(), None, conditions) }
     }
 
-    /// Builds a finding whose `place` and `trial` are left to the caller. `edges` are the steps that bound the window.
+    /// Builds a finding from a failed run. The caller fills in `place` and `trial`.
+    /// `edges` are the steps that bound the window. The timeline highlights them, and the steps that the cause cites.
     fn of_run(
         search: &RaceSearch,
         trace: &RunTrace,
@@ -154,10 +158,12 @@ impl<'a> WindowSteps<'a> {
         let profile: &Profile = &search.baseline.profiles[held.actor];
         let (trace, steps, range) = match &window.steps {
             Some(range) => (&profile.trace, profile.steps().iter().collect(), range.clone()),
-            // The serial runs cannot locate this failure, so its window is the one point at which the trial paused.
+            // The failure needs several pauses, or a step that the serial runs lack. The window is then just the point
+            // of the trial's last pause, among the trial's own steps.
             None => {
                 let steps = numbered_steps(search.baseline, &trial.trace, held.actor);
                 let index = steps.iter().position(|step| step.name == held.name);
+                // Holding the reply to a step amounts to a pause before the next step.
                 let position = index.map_or(steps.len(), |index| index + usize::from(held.holds_reply));
                 (&trial.trace, steps, position..=position)
             }
@@ -186,6 +192,7 @@ impl<'a> WindowSteps<'a> {
             Some(after) => tr!("after {after}, before {before}", after, before),
             None => tr!("from the start, before {before}", before),
         };
+        // No wider window is searched for in a replay, or if the window is a single point.
         if window.has_exact_edges || is_replay || window.steps.is_none() {
             tr!("{range}: {steps}", range, steps)
         } else {
@@ -240,9 +247,10 @@ pub(crate) fn describe_preemptions(search: &RaceSearch, trial: &Trial) -> Text {
 }
 
 /// Describes a trial, and names each request that was turned away: refused, as by a busy lock, and so sent again.
-fn describe_run(search: &RaceSearch, trial: &Trial) -> Text {
+fn describe_with_retries(search: &RaceSearch, trial: &Trial) -> Text {
     let description = describe_trial(search, trial);
-    // Only differences from the serial orders reflect the second attempt, and an error trial makes no such attempt.
+    // The second attempt is worth a mention only if the finding shows data from after it, which means differences from
+    // the serial orders. A trial that injects an error never sends a request again before it compares the data.
     if trial.outcome.differences().is_empty() || trial.plan.kind == Kind::Error {
         return description;
     }

@@ -14,7 +14,8 @@ use crate::secrets::without_tokens;
 use crate::step::{Key, Label, ObservedKeyChange, ReplyKind, Step};
 use crate::trace::{RequestEventKind, RunTrace};
 
-/// The locks of an application, and the labels of the steps that take and release them. Random parts of names are `*`.
+/// The keys that are used like locks, and the labels (such as `DEL k`) of the steps that take and release them. The
+/// random parts of a key are masked with `*`, as in `lock:*`.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Locks {
     keys: BTreeSet<String>,
@@ -93,14 +94,14 @@ pub struct LockUse {
 }
 
 impl Locks {
-    /// Learns from a run in which the requests did not overlap.
+    /// Records the keys that a serial run uses like locks, with the steps that create and remove them.
     pub fn learn(&mut self, trace: &RunTrace, names: &Names) {
         let changes: Vec<(&Step, &ObservedKeyChange)> =
             trace.steps.iter().flat_map(|step| step.keys.iter().map(move |change| (step, change))).collect();
         for (index, (creator, creation)) in changes.iter().enumerate() {
-            // What a release leaves behind for a moment, such as a signal for waiters, is not a lock.
+            // A step that also deletes a key is a release. What it creates, such as a signal for waiters, is no lock.
             let is_release = creator.keys.iter().any(|change| change.existed && !change.exists);
-            // `GET k` and then `SET k` is meant as a lock too, although it is not atomic.
+            // `GET k` and then `SET k` is meant as a lock too, although it is not atomic. That holds only for strings.
             let has_looked =
                 changes[..index].iter().any(|(step, change)| step.actor == creator.actor && change.key == creation.key);
             let checks_absence = creator.is_conditional || (has_looked && !creation.is_collection);
@@ -113,7 +114,8 @@ impl Locks {
                 .filter(|(step, change)| step.actor == creator.actor && change.key == creation.key)
                 .collect();
             let is_set_if_absent = creator.is_conditional && creator.keys.len() == 1 && creator.label.verb != "EVAL";
-            // A list that is pushed to and emptied also comes and goes. Unlike a lock in a hash, it never has a TTL.
+            // A queue is also created and removed, so a collection counts as a lock only if a plain command such as
+            // `HSETNX` created it, or if it gets a TTL, as a lock that a script keeps in a hash does.
             let is_queue =
                 creation.is_collection && !is_set_if_absent && later.iter().all(|(_, change)| change.ttl.is_none());
             let is_gone = later.last().is_some_and(|(_, change)| !change.exists);
@@ -135,7 +137,7 @@ impl Locks {
             let step = &trace.steps[index];
             let Some(at) = step.delivered else { continue };
             usage.apply_expiries(trace, at);
-            // A script can take several locks at once. In reverse order, its first key is left as the step's event.
+            // A script can take several locks at once. Going backwards makes its first key the step's event.
             for change in step.keys.iter().rev() {
                 let name = names.mask(&change.key.text());
                 if self.keys.contains(&name) {
@@ -166,6 +168,7 @@ impl Locks {
             hold.until = Some(now);
             hold.release = Some(step_index);
         };
+        // If the key is missing although no step released it, any hold that is still open has expired.
         if !change.existed {
             usage.expire(&key, now);
         }
@@ -173,10 +176,12 @@ impl Locks {
             usage.open_holds(&key).for_each(release);
             return LockAction::Released(key);
         }
+        // A `SET` that stores the same value again changes nothing, but its `OK` shows that it wrote.
         let is_written = change.is_changed || (step.took_effect() && step.reply == Some(ReplyKind::Confirmed));
         let is_release = self.releases.contains(&step.name.label);
         let is_shared = usage.open_holds(&key).count() > 1;
         if let Some(own) = usage.open_holds(&change.key).find(|hold| hold.actor == step.actor) {
+            // The TTL can come from a later step, as in `SETNX` and then `EXPIRE`.
             own.ttl = own.ttl.or(change.ttl);
             // With several holders, as in a read lock, a release changes the key but does not delete it.
             if is_shared && is_written && is_release {
@@ -185,6 +190,7 @@ impl Locks {
             }
             return LockAction::Touched(key);
         }
+        // The sender does not hold the lock. So a write takes it, and an acquire that wrote nothing was refused.
         if change.exists && is_written && !is_release {
             usage.holds.push(attempt);
             return LockAction::Acquired(key);
@@ -207,7 +213,7 @@ impl LockUse {
         self.holds.iter().any(|hold| hold.actor == actor && keys.contains(&hold.key))
     }
 
-    /// Leaves out every key whose name is not in `locks`.
+    /// Keeps only the holds and events of the keys whose masked name is in `locks`.
     pub(crate) fn only(mut self, locks: &BTreeSet<String>) -> LockUse {
         self.holds.retain(|hold| locks.contains(&hold.name));
         for event in &mut self.events {
@@ -237,7 +243,7 @@ impl LockUse {
         matches!(last, LockAction::Refused(_)).then(|| last.key())
     }
 
-    /// Returns the hold that A waited for and the one that B waited for, if they were in a deadlock.
+    /// Returns A's hold and B's hold, if the requests were in a deadlock in which each waited for the other's.
     pub fn cycle(&self, trace: &RunTrace) -> Option<[&RequestHold; 2]> {
         for (at, wanted_by_a) in self.refusals(trace, Actor::A) {
             for (other_at, wanted_by_b) in self.refusals(trace, Actor::B) {
@@ -245,7 +251,7 @@ impl LockUse {
                 if let Some(of_b) = self.held_by(Actor::B, both_waiting).find(|hold| hold.key == *wanted_by_a)
                     && let Some(of_a) = self.held_by(Actor::A, both_waiting).find(|hold| hold.key == *wanted_by_b)
                 {
-                    return Some([of_b, of_a]);
+                    return Some([of_a, of_b]);
                 }
             }
         }
@@ -263,7 +269,7 @@ impl LockUse {
         self.holds.iter_mut().filter(move |hold| hold.key == *key && hold.until.is_none())
     }
 
-    /// Ends the holds of `key` that had begun by the time `at`.
+    /// Ends, as expired, the open holds of `key` that had begun by the time `at`.
     fn expire(&mut self, key: &Key, at: Time) {
         for hold in self.open_holds(key).filter(|hold| hold.from <= at) {
             hold.until = Some(at);

@@ -55,12 +55,13 @@ impl Names {
         if let Some(pattern) = self.patterns.iter().find(|pattern| pattern.matches(object)) {
             return pattern.to_string();
         }
-        // A key with the current minute looks stable in two runs in a row, so `rate:2906` gets the name `rate:2905`.
+        // A key with the current minute, such as `rate:2905`, looks stable in two runs in a row. So an unknown key that
+        // differs from a stable key only in numbers, such as `rate:2906`, gets the name of that stable key.
         let object_shape = shape(object);
         self.stable.iter().find(|stable| shape(stable) == object_shape).map_or(object, String::as_str).to_owned()
     }
 
-    /// Gives `touch` the masked name of its object.
+    /// Gives `touch`, which is a step's use of one table or key, the masked name of that table or key.
     pub fn mask_touch(&self, touch: Touch) -> Touch {
         Touch { name: self.mask(&touch.object), ..touch }
     }
@@ -71,7 +72,7 @@ impl Pattern {
     pub fn common(first: &str, second: &str) -> Pattern {
         let first: Vec<&str> = words(first).collect();
         let second: Vec<&str> = words(second).collect();
-        // Two random ids can start with the same number, as those that contain the time do.
+        // Two ids that contain the time can start with the same long number, so such a number never counts as fixed.
         let is_fixed = |(left, right): &(&&str, &&str)| left == right && !is_long_number(left);
         let start = first.iter().zip(&second).take_while(is_fixed).count();
         let end = first[start..].iter().rev().zip(second[start..].iter().rev()).take_while(is_fixed).count();

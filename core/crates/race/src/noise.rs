@@ -4,7 +4,8 @@
 //! *family* is the messages whose labels differ only in numbers, such as `SET beat:17` and `SET beat:18`.
 //!
 //! The hard case is a label that both a worker's poll and a request send, such as `SELECT jobs`. [`Noise::separate`]
-//! decides whether it counts as a step of the request.
+//! decides whether it counts as a *step*, which is a message of the request itself. It decides from the *serial runs*,
+//! in which one request ends before the other starts.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -22,7 +23,7 @@ pub struct Noise {
     families: BTreeMap<Label, Family>,
     /// The connections that carry only background traffic.
     dedicated: BTreeSet<u64>,
-    /// For how long the application was watched.
+    /// For how long the idle application was watched.
     pub watched_for: Span,
 }
 
@@ -45,9 +46,10 @@ impl Noise {
         family.count == 1
     }
 
-    /// Returns whether a message is background traffic. A message from the request's own command never is.
+    /// Returns whether a message is background traffic. A message from a request's shell command never is.
     ///
-    /// The label of an unknown protocol says little, so it counts only on the connections that sent it while idle.
+    /// In an unknown protocol, different messages can have the same label. Such a message is therefore background
+    /// traffic only on a connection that sent the label while the application was idle.
     pub fn contains(&self, step: &Step) -> bool {
         let Some(family) = self.families.get(&without_numbers(&step.label)) else { return false };
         let is_member = family.never_repeats() || family.objects.contains(&step.label.object);
@@ -64,20 +66,23 @@ impl Noise {
 
     /// Removes the background traffic from serial runs, except for the labels that the requests send as well.
     ///
-    /// A label that looks like background traffic is kept if it conflicts with another label, and is sent in every run
-    /// in which the request goes first. A read must also be more frequent than it is while idle. A write needs no such
-    /// test, because a trial that holds it shows whether the request waits for it.
+    /// A step that looks like background traffic is kept if all of these are true:
+    ///
+    /// - It conflicts with a step that has another label. Otherwise there is no order worth testing.
+    /// - It occurs in every run in which its request goes first. A poll falls into a run only by chance.
+    /// - If it is a read, it is more frequent than while idle, because a fast poll falls into every run. A write needs
+    ///   no such test: pausing it in a later trial shows whether the request waits for it.
     pub fn separate(&mut self, runs: &mut [SerialRun]) {
         self.remove_dedicated(runs);
         let steps = || runs.iter().flat_map(|run| &run.trace.steps);
         let is_own = |step: &Step| {
             let mut runs_as_first = runs.iter().filter(|run| run.first == step.actor);
             let can_matter = steps().any(|other| other.label != step.label && other.conflicts_with(step));
-            can_matter && runs_as_first.all(|run| self.exceeds_idle_rate(run, step))
+            can_matter && runs_as_first.all(|run| self.is_sent_often_enough(run, step))
         };
-        let doubtful = steps().filter(|step| step.is_like_background);
+        let like_background = steps().filter(|step| step.is_like_background);
         let own: BTreeSet<(Actor, Label)> =
-            doubtful.filter(|step| is_own(step)).map(|step| (step.actor, step.label.clone())).collect();
+            like_background.filter(|step| is_own(step)).map(|step| (step.actor, step.label.clone())).collect();
         for run in runs {
             run.trace.steps.retain(|step| !step.is_like_background || own.contains(&(step.actor, step.label.clone())));
         }
@@ -91,14 +96,15 @@ impl Noise {
     /// Finds the connections that only background work uses, and removes their steps.
     ///
     /// Such a connection carries all the background traffic of its service, and no step that is certainly a request's.
-    /// A connection from a pool that the requests share does not qualify.
+    /// Background traffic on several connections suggests a pool, from which a later request could get any of them.
     fn remove_dedicated(&mut self, runs: &mut [SerialRun]) {
-        let certain = || runs.iter().flat_map(|run| &run.trace.steps).filter(|step| !step.is_like_background);
-        for service in certain().map(|step| step.label.service).collect::<BTreeSet<usize>>() {
+        let request_steps = || runs.iter().flat_map(|run| &run.trace.steps).filter(|step| !step.is_like_background);
+        for service in request_steps().map(|step| step.label.service).collect::<BTreeSet<usize>>() {
             let families = self.families.iter().filter(|(label, _)| label.service == service);
             let connections: BTreeSet<u64> =
                 families.flat_map(|(_, family)| family.connections.iter().copied()).collect();
-            if connections.len() == 1 && certain().all(|step| !connections.contains(&step.connection)) {
+            let may_be_pool = connections.len() > 1;
+            if !may_be_pool && request_steps().all(|step| !connections.contains(&step.connection)) {
                 self.dedicated.extend(connections);
             }
         }
@@ -107,18 +113,18 @@ impl Noise {
         }
     }
 
-    /// Returns whether the first request of `run` sent more steps of the family of `like` than background traffic would
-    /// explain: its rate while idle, times the duration of the request. For a write, one step is enough.
-    fn exceeds_idle_rate(&self, run: &SerialRun, like: &Step) -> bool {
-        let label = &without_numbers(&like.label);
+    /// Returns whether the first request of `run` has enough steps of `sample`'s family to count as their sender. One
+    /// write is enough. Reads must outnumber the family's rate while idle, times the duration of the request.
+    fn is_sent_often_enough(&self, run: &SerialRun, sample: &Step) -> bool {
+        let label = &without_numbers(&sample.label);
         let trace = &run.trace;
         let times = trace.time_of(run.first, &RequestEventKind::Started).zip(trace.ending(run.first));
         let duration = times.map_or(Span::ZERO, |(started, (ended, _))| ended.since(started));
         // The steps of dedicated connections have been removed from the run, so none of them are expected.
-        let remaining = self.families.get(label).filter(|family| !family.connections.is_subset(&self.dedicated));
-        let idle_count = remaining.map_or(0, |family| family.count as u64);
+        let is_still_in_run = |family: &&Family| !family.connections.is_subset(&self.dedicated);
+        let idle_count = self.families.get(label).filter(is_still_in_run).map_or(0, |family| family.count as u64);
         let expected =
-            if like.may_write() { 0 } else { idle_count * duration.micros() / self.watched_for.micros().max(1) };
+            if sample.may_write() { 0 } else { idle_count * duration.micros() / self.watched_for.micros().max(1) };
         trace.steps_of(run.first).filter(|step| without_numbers(&step.label) == *label).count() as u64 > expected
     }
 

@@ -78,8 +78,9 @@ pub struct TrialPlan {
 pub struct Preemption {
     /// The request that is held.
     pub actor: Actor,
-    /// The index of the step. The first preemption counts the steps of the request's [`Profile`](crate::Profile). A
-    /// later one counts the steps that the request sends in the trial with only the earlier ones, without retries.
+    /// The index of the step. For a plan's first preemption, it refers to the steps that the request sends in a serial
+    /// run (its [`Profile`](crate::Profile)). For `B3` in `pause:A2:B3`, it refers to the steps that B sends in the
+    /// shorter trial `pause:A2`, not counting retries.
     pub index: usize,
     /// The name of that step.
     pub name: StepName,

@@ -52,7 +52,7 @@ impl Problem {
     }
 
     /// Splits the problem into the part that `other`, the problem of another run, has too, and the rest. Two lists of
-    /// differences are matched by name. Any other two problems count as the same.
+    /// differences are matched by name. Any other problem is shared as a whole if the other run failed at all.
     pub(crate) fn split_by(&self, other: Option<&Problem>) -> SplitProblem {
         match (self, other) {
             (_, None) => SplitProblem { shared: None, rest: Some(self.clone()) },

@@ -17,9 +17,9 @@ use crate::trace::{Answer, RequestEventKind, RunTrace, SerialRun};
 /// What one request does when nothing disturbs it.
 #[derive(Clone, Debug)]
 pub struct Profile {
-    /// The steps that it sent whenever it ran first, in order, and the other events of its last such run.
+    /// Its *usual* steps, which it sent in every run in which it was first, with the events of the last such run.
     pub trace: RunTrace,
-    /// The steps that it sent in only some of those runs.
+    /// The steps that it sent in only some of the runs in which it was first.
     pub occasional_steps: Vec<Step>,
     /// The steps that it sent when it last ran after the other request.
     pub second_steps: Vec<Step>,
@@ -44,9 +44,9 @@ pub struct Profile {
 impl Profile {
     pub(crate) fn learn(actor: Actor, runs: &[SerialRun], locks: &Locks, names: &Names) -> Profile {
         let firsts: Vec<&RunTrace> = runs.iter().filter(|run| run.first == actor).map(|run| &run.trace).collect();
-        let sent: Vec<BTreeSet<&StepName>> =
+        let names_per_run: Vec<BTreeSet<&StepName>> =
             firsts.iter().map(|trace| trace.steps_of(actor).map(|step| &step.name).collect()).collect();
-        let stable: Vec<RunTrace> = firsts.iter().map(|trace| common_part(trace, actor, &sent)).collect();
+        let stable: Vec<RunTrace> = firsts.iter().map(|trace| common_part(trace, actor, &names_per_run)).collect();
         let trace = stable.last().cloned().unwrap_or_default();
         let seconds = || runs.iter().filter(|run| run.first != actor).map(|run| &run.trace);
         let mut seen: BTreeSet<&StepName> = trace.steps.iter().map(|step| &step.name).collect();
@@ -92,8 +92,8 @@ impl Profile {
 
     /// Returns whether steps may still follow once the action has ended with `answer`.
     ///
-    /// Background work may have ended before the action's exit in every serial run. It is therefore ruled out only if
-    /// no late steps were seen, and the answer is not the one that the request gives when it runs first.
+    /// A request may have background work even if, in every serial run, that work ended before the action's exit. So
+    /// later steps are ruled out only if none were ever seen, and `answer` is not the one it gives when it runs first.
     pub fn may_work_after(&self, answer: Option<&Answer>) -> bool {
         self.has_late_steps || answer.is_none_or(|answer| self.is_first_answer(answer))
     }
@@ -116,8 +116,8 @@ impl Profile {
         self.known_steps().any(|own| own.conflicts_with(step))
     }
 
-    /// Returns whether `step`, which is this request's, conflicts with one of its own steps on another connection. That
-    /// step could overtake it.
+    /// Returns whether `step`, which is this request's, conflicts with one of its own steps on another connection,
+    /// which could overtake `step` during a pause.
     pub(crate) fn has_rival_on_other_connection(&self, step: &Step) -> bool {
         let Some(usual) = self.steps().iter().find(|usual| usual.name == step.name) else { return false };
         self.steps().iter().any(|own| own.connection != usual.connection && own.conflicts_with(usual))
@@ -154,12 +154,13 @@ fn has_late_steps(trace: &RunTrace, actor: Actor) -> bool {
     trace.ending(actor).is_some_and(|(ended, _)| trace.steps.iter().any(|step| step.sent > ended))
 }
 
-/// Returns whether the request handed work to a consumer, worked on after its answer, used several processes, or sent
+/// Returns whether the request queued a job for a worker, worked on after its answer, used several processes, or sent
 /// a step before the previous one had been answered.
 fn has_background_work(trace: &RunTrace, actor: Actor) -> bool {
-    let is_parallel = |two: &[Step]| {
-        let overlaps = two[0].connection != two[1].connection && two[1].sent < two[0].last_time();
-        overlaps || two[0].origin != two[1].origin
+    let is_parallel = |pair: &[Step]| {
+        let (previous, next) = (&pair[0], &pair[1]);
+        let overlaps = previous.connection != next.connection && next.sent < previous.last_time();
+        overlaps || previous.origin != next.origin
     };
     trace.time_of(actor, &RequestEventKind::HandedOff).is_some()
         || has_late_steps(trace, actor)

@@ -1,12 +1,14 @@
 //! The remarks that qualify the result of a search: what it left out, what it noticed, and what it cannot see.
 //! `check`, `state`, `ignore`, `proxy` and `done` are keys of the user's [`Spec`](crate::Spec).
+//! A *trial* runs both requests, and pauses one at a *step* (a message to a service). In a *serial run*, one request
+//! ends before the other starts. A *reading* is what `check` or `state` printed after a run.
 
 use locklab_history::time::Rounded;
 use locklab_i18n::{Text, tr};
 use locklab_view::document::Remark;
 
 use crate::conditions::{Conditions, Protocol, ProxiedService};
-use crate::coverage::{ScheduleCoverage, rejection};
+use crate::coverage::{ScheduleCoverage, doubtful_retry};
 use crate::finding::RaceFinding;
 use crate::plan::Kind;
 use crate::search::RaceSearch;
@@ -29,15 +31,15 @@ pub(crate) fn warnings(
     races: &[RaceFinding],
 ) -> Vec<Remark> {
     let mut warnings = Vec::new();
-    // State that no proxy sees explains both why no race was found, and why a race has no known cause.
+    // Mention state that no proxy sees only where it can explain the result: no race, or none with a known cause.
     if races.iter().all(|race| race.cause.is_none()) {
         warnings.extend(search.baseline.unreached.iter().map(|unreached| Remark::from(unreached.describe())));
     }
     if races.is_empty() {
         warnings.extend(unusual_check_output(search, conditions).map(Remark::from));
-        warnings.extend(rejection(search, conditions).map(Remark::from));
+        warnings.extend(doubtful_retry(search, conditions).map(Remark::from));
         warnings.extend(gaps(search, coverage, conditions));
-        warnings.extend(misconfiguration(search, conditions).map(Remark::from));
+        warnings.extend(configuration_hint(search, conditions).map(Remark::from));
     }
     if !conditions.scope.unmatched.is_empty() {
         let entries = list_labels(&conditions.scope.unmatched, usize::MAX);
@@ -76,6 +78,7 @@ fn unusual_check_output(search: &RaceSearch, conditions: &Conditions) -> Option<
         search.trials.iter().filter(|trial| trial.outcome == TrialOutcome::Passed && trial.plan.kind == Kind::Pause);
     passed.find_map(|trial| {
         let reading = trial.reading.as_ref().filter(|reading| !serial.contains(reading))?;
+        // A request that was refused, as by a busy lock, explains the unusual output, so that trial gets no warning.
         let refused_requests = search.baseline.turned_away(&trial.trace, /* counts_silence */ true);
         refused_requests.is_empty().then(|| {
             tr!(
@@ -92,7 +95,7 @@ fn unusual_check_output(search: &RaceSearch, conditions: &Conditions) -> Option<
 fn gaps(search: &RaceSearch, coverage: &ScheduleCoverage, conditions: &Conditions) -> Vec<Remark> {
     let mut gaps = Vec::new();
     if !coverage.untested.is_empty() {
-        gaps.push(tr!("Not tested: {items}.", items = sample(&coverage.untested)).into());
+        gaps.push(tr!("Not tested: {items}.", items = list_first_few(&coverage.untested)).into());
     }
     let left_out = search.remaining().len() as u64;
     let budget = conditions.budget;
@@ -112,21 +115,19 @@ fn gaps(search: &RaceSearch, coverage: &ScheduleCoverage, conditions: &Condition
     }
     let vanished: Vec<Text> = search.agenda.vanished.iter().map(|requirement| requirement.describe()).collect();
     if !vanished.is_empty() {
-        gaps.push(
-            tr!("Seen, but never sent by the request when it was to be paused: {items}.", items = sample(&vanished))
-                .into(),
-        );
+        let items = list_first_few(&vanished);
+        gaps.push(tr!("Seen, but never sent by the request when it was to be paused: {items}.", items).into());
     }
     gaps
 }
 
-fn sample(items: &[Text]) -> Text {
+fn list_first_few(items: &[Text]) -> Text {
     let rest = (items.len() > UNTESTED_SAMPLE).then(|| Text::same("…"));
     Text::join_clauses(items.iter().take(UNTESTED_SAMPLE).cloned().chain(rest))
 }
 
 /// Returns a hint if the user's commands do not seem to test what they are meant to.
-fn misconfiguration(search: &RaceSearch, conditions: &Conditions) -> Option<Text> {
+fn configuration_hint(search: &RaceSearch, conditions: &Conditions) -> Option<Text> {
     let baseline = search.baseline;
     if !baseline.unreached.is_empty() {
         // The warning about state that no proxy sees already explains the result.
@@ -209,7 +210,8 @@ fn outcome_notes(search: &RaceSearch, trials: &[&Trial]) -> Vec<Text> {
     notes
 }
 
-/// Describes the longest pause at whose end the other request was still waiting for a lock.
+/// Describes the longest pause at whose end the other request was still waiting for a lock. If that pause is below the
+/// limit, it was probably shortened because a client timed out, so raising the limit would not help.
 fn longest_wait(trials: &[&Trial], conditions: &Conditions) -> Option<Remark> {
     let still_waiting = trials.iter().filter(|trial| trial.plan.kind == Kind::LongPause && trial.blocked.is_some());
     let longest = still_waiting.flat_map(|trial| trial.trace.pauses()).map(|pause| pause.length()).max()?;

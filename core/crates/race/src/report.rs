@@ -99,18 +99,18 @@ pub struct TrialSummary {
     pub is_conclusive: bool,
     /// Whether it failed, because of a race or of an expired lease.
     pub has_failed: bool,
-    /// Whether it is a part of one of the report's races.
+    /// Whether its failure is one of the report's races, and not a limit or unreported.
     pub is_race: bool,
 }
 
 impl RaceReport {
     /// Describes a search that has finished or was stopped. `command` is the shell command that started it.
     pub fn new(search: &RaceSearch, conditions: &Conditions, command: &str) -> RaceReport {
-        let serial =
+        let serial_finding =
             conditions.serial_failure.iter().map(|failure| RaceFinding::of_serial_run(search, failure, conditions));
         let findings = search.windows.iter().map(|window| RaceFinding::new(search, window, conditions, command));
         let (mut races, limits): (Vec<RaceFinding>, Vec<RaceFinding>) =
-            serial.chain(findings).partition(|finding| conditions.denies_expiry || !finding.is_expiry());
+            serial_finding.chain(findings).partition(|finding| conditions.denies_expiry || !finding.is_expiry());
         // The most severe difference comes first, and expiries come last.
         races.sort_by_key(|race| (race.is_expiry(), race.differences.first().map(|worst| worst.rank)));
         let coverage = ScheduleCoverage::new(search, conditions);
@@ -128,7 +128,7 @@ impl RaceReport {
             races,
             limits,
             coverage,
-            comparison: (!conditions.judge.is_check()).then(|| scope(search, conditions)),
+            comparison: (!conditions.judge.is_check()).then(|| compared_scope(search, conditions)),
             requests: Actor::BOTH.into_iter().map(|actor| summarize_request(search, actor)).collect(),
             services: conditions.services.clone(),
             tallies: coverage::tallies(search),
@@ -165,7 +165,7 @@ impl RaceReport {
 }
 
 /// Returns what was compared. The differences that an experiment has shown to be harmless are listed as left out.
-fn scope(search: &RaceSearch, conditions: &Conditions) -> ComparedScope {
+fn compared_scope(search: &RaceSearch, conditions: &Conditions) -> ComparedScope {
     let mut scope = conditions.scope.clone();
     for (reason, name) in &search.excused {
         scope.left_out.entry(*reason).or_default().insert(name.clone());

@@ -15,11 +15,11 @@ use crate::step::{Access, Step, StepName};
 pub(crate) enum Requirement {
     /// A pause before a conflicting write or commit. All iterations of a loop share the requirement of the first.
     Write { actor: Actor, name: StepName, text: String },
-    /// A long pause of this request, while the other is blocked in this way.
+    /// A pause of this request that lasts until the other request, which is blocked in this way, stops waiting.
     LongPause(Actor, Wait),
     /// An error while this request holds the lock with this name.
     Error(Actor, String),
-    /// The expiry of that lock. It is required only if an expiry counts as a race.
+    /// The expiry of this request's lock with this name. It is required only if an expiry counts as a race.
     Expiry(Actor, String),
 }
 
@@ -76,18 +76,18 @@ impl Requirement {
 ///
 /// In `GET k:1, SET k:1, GET k:2, SET k:2`, the second `SET` repeats the first: they differ only in numbers, and so do
 /// their neighbors. They count as different steps, however, if only one of them still takes effect when the request
-/// runs after the other request. That happens if `k:2` is the last item in stock.
+/// runs after the other request, as when `k:2` has only one item in stock but `k:1` has many.
 pub(crate) fn first_in_loop(profile: &Profile, index: usize) -> &Step {
     let steps = profile.steps();
     let writes_when_second =
         |step: &Step| profile.second_steps.iter().any(|again| again.name == step.name && again.took_effect());
     let is_alike = |first: usize, second: usize| {
         let Some((first, second)) = steps.get(first).zip(steps.get(second)) else { return false };
-        let form = |step: &Step| {
+        let without_numbers = |step: &Step| {
             let objects: Vec<String> = step.touches.iter().map(|touch| shape(&touch.name)).collect();
             (step.label.service, step.label.verb.clone(), step.label.variant, objects)
         };
-        form(first) == form(second)
+        without_numbers(first) == without_numbers(second)
     };
     let has_alike_neighbor =
         |earlier: usize| is_alike(earlier + 1, index + 1) || (earlier > 0 && is_alike(earlier - 1, index - 1));

@@ -3,6 +3,9 @@
 //! A *trial* runs both requests, and pauses one at a *step* (a message to a service) so that the other overtakes it. It
 //! fails if the user's check fails, or if there is a [`Difference`] from running them one after the other. A confirmed
 //! failure is recorded as a [`Window`]: the range of consecutive steps at which a pause causes it.
+//!
+//! The agenda holds the planned trials. A trial is *required* if it meets an open [`Requirement`], such as a pause at
+//! a conflicting write. The [`Baseline`] says what each request does when the two do not overlap.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -82,7 +85,7 @@ pub struct RaceSearch<'a> {
     pub(crate) deadlines: BTreeMap<TrialPlan, String>,
     /// The names of the differences that an experiment has shown not to be races, each with the reason.
     pub(crate) excused: BTreeSet<(Reason, String)>,
-    /// Whether a single trial was asked for.
+    /// Whether the user asked to replay a single trial, so that the agenda is not run.
     pub(crate) is_replay: bool,
 }
 
@@ -106,7 +109,7 @@ impl<'a> RaceSearch<'a> {
     /// # Errors
     /// Returns the first error of the lab.
     pub fn run<L: Lab>(&mut self, lab: &mut L) -> Result<(), L::Error> {
-        while let Some(plan) = self.choose(lab) {
+        while let Some(plan) = self.next_plan(lab) {
             if self.try_and_confirm(&plan, lab)? {
                 self.find_edges(lab)?;
             }
@@ -114,7 +117,7 @@ impl<'a> RaceSearch<'a> {
         self.probe_locks(lab)
     }
 
-    /// Runs one trial, and confirms it if it fails. `prepare` gets the lab just before that trial.
+    /// Runs one trial, and confirms it if it fails. `prepare` is called just before that trial.
     ///
     /// # Errors
     /// Fails if the request has no such step, and returns any error of the lab.
@@ -124,14 +127,14 @@ impl<'a> RaceSearch<'a> {
         let profile = &self.baseline.profiles[first.actor];
         let steps: Vec<&Step> = profile.steps().iter().chain(&profile.occasional_steps).collect();
         let mut plan = TrialPlan::new(id.kind, resolve(id, first, &steps)?);
-        let has_lock =
-            first.index < profile.steps().len() && faulty_holds(profile, id.kind, first.index).next().is_some();
-        if matches!(id.kind, Kind::Error | Kind::Expiry) && !has_lock {
+        let is_usual_step = first.index < profile.steps().len();
+        let is_under_lock = is_usual_step && faulty_holds(profile, id.kind, first.index).next().is_some();
+        if matches!(id.kind, Kind::Error | Kind::Expiry) && !is_under_lock {
             let trial = id.to_string();
             let problem = tr!("the trial {trial} needs a step that is sent while a Redis lock is held", trial);
             return Err(Error::new(problem).into());
         }
-        // A later preemption names a step of the trial that has only the earlier ones, so that trial runs first.
+        // In `pause:A2:B3`, `B3` is B's third step in the trial `pause:A2`, so that shorter trial has to run first.
         for point in &id.points[1..] {
             let shorter = lab.run(&plan)?;
             plan.preemptions.push(resolve(id, *point, &numbered_steps(self.baseline, &shorter.trace, point.actor))?);
@@ -141,7 +144,7 @@ impl<'a> RaceSearch<'a> {
         self.probe_locks(lab)
     }
 
-    /// Returns whether a race has been confirmed. A lease that expires is not one.
+    /// Returns whether a race has been confirmed. A failure that needs a lease to expire does not count as a race.
     pub fn has_found_race(&self) -> bool {
         self.windows.iter().any(|window| window.class != Kind::Expiry)
     }
@@ -211,7 +214,7 @@ impl<'a> RaceSearch<'a> {
     }
 
     /// Returns the next trial in the agenda's order, except that the required trials go first when time is short.
-    fn choose(&self, lab: &impl Lab) -> Option<TrialPlan> {
+    fn next_plan(&self, lab: &impl Lab) -> Option<TrialPlan> {
         if lab.time_left() == Span::ZERO {
             return None;
         }
@@ -219,18 +222,22 @@ impl<'a> RaceSearch<'a> {
         let longest =
             self.trials.iter().filter(|trial| trial.plan.kind != Kind::LongPause).map(|trial| trial.duration).max();
         let is_short_of_time = lab.time_left() < self.time_needed(lab.long_pause()) + longest.unwrap_or_default();
-        let urgent = remaining.iter().find(|candidate| is_short_of_time && self.agenda.is_required(candidate));
-        urgent.or(remaining.first()).map(|candidate| candidate.plan.clone())
+        if is_short_of_time && let Some(required) = remaining.iter().find(|next| self.agenda.is_required(next)) {
+            return Some(required.plan.clone());
+        }
+        remaining.first().map(|candidate| candidate.plan.clone())
     }
 
-    /// Runs a trial, and adds a window if it fails in a new way and experiments confirm that. Returns whether it did.
+    /// Runs a trial. If it fails in a new way and experiments confirm that, adds a window and returns true.
     fn try_and_confirm<L: Lab>(&mut self, plan: &TrialPlan, lab: &mut L) -> Result<bool, L::Error> {
         self.try_once(plan, lab)?;
-        // `confirm` can rule out the only new difference, so `is_known` is checked again after it.
-        let is_confirmed = !self.is_known(self.last()) && self.confirm(lab)? && !self.is_known(self.last());
+        // `confirm` can rule out the only new difference, so `is_known_failure` is checked again afterwards.
+        let is_confirmed =
+            !self.is_known_failure(self.last()) && self.confirm(lab)? && !self.is_known_failure(self.last());
         if is_confirmed && let Some(class) = self.class(self.last()) {
             let trial = self.last();
-            // The worst new difference, or else the worst one, defines the window, unless it is in `state` output.
+            // Differences are sorted worst first, and a new one is preferred. A difference in the output of the user's
+            // `state` command names no particular data, so the window then has none.
             let worst = self.new_differences(trial).chain(trial.outcome.differences()).next();
             let difference = worst.filter(|worst| !worst.is_state()).map(|worst| worst.name.clone());
             self.windows.push(Window::new(self.baseline, plan, class, difference));
@@ -239,7 +246,7 @@ impl<'a> RaceSearch<'a> {
         Ok(is_confirmed)
     }
 
-    /// Returns the differences of `trial` that no window of its class has.
+    /// Returns the differences of `trial`, except those in the first trial of any window of the same class.
     pub(crate) fn new_differences<'t>(&self, trial: &'t Trial) -> impl Iterator<Item = &'t Difference> {
         let windows = self.windows.iter().filter(|window| Some(window.class) == self.class(trial));
         let known: BTreeSet<&str> = windows
@@ -256,7 +263,7 @@ impl<'a> RaceSearch<'a> {
     }
 
     /// Returns whether `trial` has failed within a window, and in no new way.
-    fn is_known(&self, trial: &Trial) -> bool {
+    fn is_known_failure(&self, trial: &Trial) -> bool {
         let is_within = |window: &Window| window.contains(&trial.plan) && self.fails_like(trial, window);
         self.windows.iter().any(is_within) && self.new_differences(trial).next().is_none()
     }
@@ -284,7 +291,7 @@ impl<'a> RaceSearch<'a> {
             // A lease that ran out by accident hides what the schedule would have shown.
             Kind::Pause => trial.outcome.is_conclusive() && self.class(trial) != Some(Kind::Expiry),
             Kind::LongPause => trial.outcome.is_conclusive(),
-            // The fault took place, and its effect on the application was seen.
+            // After a server's exit or a failure by delay, the fault's effect has been seen, so these count too.
             Kind::Error | Kind::Expiry => {
                 trial.outcome.is_conclusive()
                     || matches!(trial.outcome, TrialOutcome::ServerExited | TrialOutcome::FailsByDelay(_))
@@ -293,7 +300,7 @@ impl<'a> RaceSearch<'a> {
         self.agenda.record(trial, is_conclusive);
     }
 
-    /// Records the keys that kept a request out in `trial`, and plans errors and expiries under each new one.
+    /// Records as locks the keys that kept a request out in `trial`. Plans error and expiry trials for each new lock.
     fn learn_locks(&mut self, trial: &Trial) {
         // After an injected error, a request may skip its work because of the error, and not because of a lock.
         if trial.plan.kind == Kind::Error {
@@ -306,13 +313,16 @@ impl<'a> RaceSearch<'a> {
         }
     }
 
-    /// Pauses a request inside each possible lock that no trial has contended for yet, so that a finding can say which
-    /// of them are locks.
+    /// Tests the keys that are used like locks but have not yet kept a request out, by pausing a request while it holds
+    /// each key. The report can then say which of them really are locks.
     fn probe_locks<L: Lab>(&mut self, lab: &mut L) -> Result<(), L::Error> {
         let Some(actor) = self.windows.first().map(|window| window.plan.last().actor) else { return Ok(()) };
         let profile = &self.baseline.profiles[actor];
         let mut probed = BTreeSet::new();
-        for hold in profile.locks.holds.iter().filter(|hold| probed.insert(&hold.name)) {
+        for hold in &profile.locks.holds {
+            if !probed.insert(&hold.name) {
+                continue;
+            }
             // Pause at the step after the acquire, and then, if necessary, at the acquire itself. On a shared
             // connection, the other request finds the key taken only if it queues behind the acquire.
             for (index, step) in profile.steps().iter().enumerate().skip(hold.acquire).take(2).rev() {

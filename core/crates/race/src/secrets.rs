@@ -76,7 +76,7 @@ impl Secrets {
             // A login is `user:password`, either before the `@` of an address or after `-u`.
             let is_login = ["-u", "--user"].contains(previous) && !word.contains("://");
             let login = word.rsplit_once('@').map(|(login, _)| login).or(is_login.then_some(word));
-            // Hiding a password that is also the user's name would hide that name, and so give it away.
+            // Hiding a password that is also the user's name would mask that name too, and so reveal the password.
             if let Some((user, password)) = login.and_then(|login| login.rsplit("://").next()?.split_once(':'))
                 && user != password
             {
@@ -104,7 +104,7 @@ impl Secrets {
         long.fold(name.to_owned(), |name, secret| name.replace(secret, MASK))
     }
 
-    /// Like [`hide`](Self::hide), but keeps every byte offset.
+    /// Like [`hide`](Self::hide), but writes one `*` for each byte, so that offsets into `text` stay valid.
     pub(crate) fn blank(&self, text: &str) -> String {
         self.longest_first().fold(text.to_owned(), |text, secret| text.replace(secret, &"*".repeat(secret.len())))
     }

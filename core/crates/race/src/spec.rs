@@ -88,7 +88,8 @@ impl Spec {
         self.defines(name) || texts.any(|text| variables_in(text).any(|variable| variable == name))
     }
 
-    /// Returns whether both requests seem to go to one server: `servers` is not empty, and no action uses `$PORT2`.
+    /// Returns whether both requests seem to go to one server: `servers` is not empty, and no action uses `$PORT2`,
+    /// the port for a second server.
     pub fn has_one_server(&self) -> bool {
         let mut variables = Actor::BOTH.into_iter().flat_map(|actor| variables_in(&self.actions[actor]));
         !self.servers.is_empty() && !variables.any(|variable| variable == "PORT2")
@@ -105,7 +106,8 @@ impl Spec {
         self.has_one_action() && !variables_in(&self.actions[Actor::A]).any(|variable| variable == "ACTOR")
     }
 
-    /// Returns whether the verdict depends on the output or the exit codes of the actions.
+    /// Returns whether the verdict depends on the *answers*: the output and exit codes of the actions. A `check` or
+    /// `state` command sees them only through variables such as `$OUTPUT_A`.
     pub fn judges_answers(&self) -> bool {
         let Some(command) = self.judge.command() else { return self.ignore.iter().all(|entry| entry != ANSWERS) };
         variables_in(command)

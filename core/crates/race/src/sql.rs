@@ -32,7 +32,7 @@ const BUILT_IN: &str = "abs all and any array array_ as avg bool_ by case cast c
 /// Stands for all channels of `LISTEN`.
 const NOTIFICATIONS: &str = "(notifications)";
 
-/// Stands for all advisory locks, whose names are values.
+/// Stands for all advisory locks. They cannot be told apart, because their names are values, which are dropped.
 const ADVISORY_LOCKS: &str = "(advisory locks)";
 
 /// The lexical rules of a database.
@@ -97,7 +97,7 @@ pub fn most_significant(statements: impl Iterator<Item = SqlSummary>) -> Option<
     Some(SqlSummary { touches, ..first })
 }
 
-/// Summarizes one statement. Returns `None` if it is housekeeping, or if it has no verb.
+/// Classifies one statement. Returns `None` if it is housekeeping, or if it has no verb.
 fn classify(words: &[Word], query: &str) -> Option<SqlSummary> {
     let first = words.first().filter(|word| !word.is_quoted)?;
     let mut verb = first.text.to_ascii_uppercase();
@@ -113,14 +113,14 @@ fn classify(words: &[Word], query: &str) -> Option<SqlSummary> {
     }
     let (object, access) = match verb.as_str() {
         "SET" if starts_transaction(words, query) => {
-            return Some(statement("BEGIN", String::new(), Access::Begin, &[]));
+            return Some(summarize("BEGIN", String::new(), Access::Begin, &[]));
         }
-        "BEGIN" | "START" => return Some(statement("BEGIN", String::new(), Access::Begin, &[])),
-        "COMMIT" | "END" => return Some(statement("COMMIT", String::new(), Access::Commit, &[])),
+        "BEGIN" | "START" => return Some(summarize("BEGIN", String::new(), Access::Begin, &[])),
+        "COMMIT" | "END" => return Some(summarize("COMMIT", String::new(), Access::Commit, &[])),
         "ROLLBACK" if words.iter().any(|word| word.is("TO")) => ("TO SAVEPOINT".to_owned(), Access::Read),
         "ROLLBACK" | "ABORT" => (String::new(), Access::Rollback),
         _ if HOUSEKEEPING.contains(&verb.as_str()) => return None,
-        "SELECT" | "DO" if rest.len() > 1 => select(rest)?,
+        "SELECT" | "DO" if rest.len() > 1 => classify_select(rest)?,
         "SELECT" => return None,
         // `LISTEN` counts as a read, because it misses the notifications that are sent before it.
         "LISTEN" => (String::new(), Access::Read),
@@ -133,12 +133,12 @@ fn classify(words: &[Word], query: &str) -> Option<SqlSummary> {
         "ALTER" | "COPY" | "CREATE" | "DECLARE" | "DO" | "DROP" | "FETCH" | "NOTIFY" => {
             (String::new(), Access::Unknown)
         }
-        _ => return Some(statement("SQL", String::new(), Access::Unknown, &[])),
+        _ => return Some(summarize("SQL", String::new(), Access::Unknown, &[])),
     };
-    Some(statement(&verb, object, access, words))
+    Some(summarize(&verb, object, access, words))
 }
 
-fn statement(verb: &str, object: String, access: Access, words: &[Word]) -> SqlSummary {
+fn summarize(verb: &str, object: String, access: Access, words: &[Word]) -> SqlSummary {
     // Drop what varies: words with digits, such as generated aliases, and words that a list repeats for each value.
     let fixed = words.iter().filter(|word| !has_digit(word.text));
     let skeleton: BTreeSet<&str> = fixed.map(|word| word.text).collect();
@@ -151,6 +151,7 @@ fn touches(verb: &str, object: &str, access: Access, words: &[Word]) -> Vec<Touc
     let mut touches = match access {
         Access::Begin | Access::Commit | Access::Rollback => return Vec::new(),
         Access::Unknown => return vec![Touch::anything(verb)],
+        // The object is a function such as `pg_advisory_lock()`.
         Access::Lock | Access::Unlock if object.ends_with("()") => vec![Touch::write(verb, ADVISORY_LOCKS)],
         Access::Write | Access::Lock | Access::Unlock => {
             // The table is the first word of an object such as `stock FOR UPDATE`.
@@ -198,6 +199,7 @@ fn sources(words: &[Word]) -> Vec<(String, bool)> {
         // `DELETE ... USING b` names a table, but `JOIN ... USING (id)` names a column.
         let is_using_table = previous.is("USING") && previous.depth == word.depth;
         if (is_source || is_target || is_using_table) && !word.is("SELECT") {
+            // Skip the schema in `public.stock`, and the keyword in `ONLY stock`.
             let name = words[index..].iter().find(|name| name.next != '.' && !name.is("ONLY")).unwrap_or(word);
             sources.push((name.text.to_lowercase(), is_source && name.next == '('));
         }
@@ -220,7 +222,7 @@ fn starts_transaction(words: &[Word], query: &str) -> bool {
 }
 
 /// Returns the object and access of a `SELECT`, or `None` for one such as `SELECT 1`.
-fn select(words: &[Word]) -> Option<(String, Access)> {
+fn classify_select(words: &[Word]) -> Option<(String, Access)> {
     let calls = || words[1..].iter().filter(|word| word.next == '(').map(|word| word.text.to_ascii_lowercase());
     if let Some(function) =
         calls().find(|name| name.contains("advisory") || ["get_lock", "release_lock"].contains(&name.as_str()))
@@ -268,12 +270,14 @@ fn split(query: &str, dialect: Dialect) -> Vec<Vec<Word<'_>>> {
         let (token, after) = rest.split_at(token_length(rest, dialect));
         let next = after.chars().next().unwrap_or(' ');
         let is_quoted = first == '`' || (first == '"' && dialect == Dialect::Postgres);
+        // The string `E'text'` also starts with a letter.
+        let is_bare_word = (first.is_alphabetic() || first == '_') && !token.contains('\'');
         match first {
             '(' => depth += 1,
             ')' => depth = depth.saturating_sub(1),
             ';' => statements.push(std::mem::take(&mut words)),
             ',' => follows_comma = true,
-            _ if is_quoted || ((first.is_alphabetic() || first == '_') && !token.contains('\'')) => {
+            _ if is_quoted || is_bare_word => {
                 let text = if is_quoted { token.trim_matches(first) } else { token };
                 words.push(Word { text, is_quoted, depth, next, follows_comma: std::mem::take(&mut follows_comma) });
             }

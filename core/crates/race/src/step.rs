@@ -106,7 +106,7 @@ pub enum ReplyKind {
     Deadlock,
 }
 
-/// A key of the temporary Redis.
+/// A key of the Redis server that Locklab starts for the search.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Key {
     /// The database number.
@@ -146,7 +146,7 @@ pub struct Step {
     pub actor: Actor,
     /// Whether `actor` had to be inferred, because the server could have been working for either request.
     pub is_inferred: bool,
-    /// Whether the idle application sends the same label too, so that the step may not belong to the request.
+    /// Whether the application also sends this label while it is idle, so that the step may not belong to the request.
     pub is_like_background: bool,
     /// The process that sent it.
     pub origin: Origin,
@@ -211,6 +211,7 @@ impl Step {
             }
             return format!("{MULTI}({})", commands.join(", "));
         }
+        // Such a step has only its verb, so its number tells it from the others.
         if self.access == Access::Unknown && self.label.object.is_empty() {
             return format!("{} #{}", self.label.verb, self.name.occurrence);
         }

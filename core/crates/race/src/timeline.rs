@@ -3,6 +3,9 @@
 //!
 //! A *step* is a message from a request to a service, and is drawn as an [`Exchange`]. A trace has no critical
 //! sections, grants or resource, so it is drawn directly and not turned into a history first.
+//!
+//! Each [`Item`] of the trace becomes one table row and one *event* of the scene, which is a numbered [`Point`] in
+//! time. `scene.owners` has the [`Element`] (the exchange or mark) that shows each event.
 
 use std::collections::BTreeSet;
 
@@ -26,7 +29,7 @@ use crate::trace::{RequestEvent, RequestEventKind, RunTrace};
 
 const FAULT_LANE: LaneId = LaneId(0);
 
-/// The lane of the first service, which is Redis. The lanes are the faults, A, B, and then the services.
+/// The lane of the first service, which is Redis. The order of the lanes is: faults, A, B, services.
 const REDIS_LANE: u16 = 3;
 
 /// A reply that takes longer is drawn separately from its step, which was probably waiting for a lock.
@@ -60,7 +63,7 @@ enum Item<'a> {
         index: usize,
         retries: u64,
     },
-    /// The slow reply to the step with this index arrives.
+    /// The reply to the step with this index arrives late: see [`late_reply_time`].
     Reply(usize),
     /// The step with this index starts to wait behind the paused one.
     Queued(usize),
@@ -70,9 +73,9 @@ struct Builder<'a> {
     baseline: &'a Baseline,
     trace: &'a RunTrace,
     locks: &'a LockUse,
-    /// The indexes of the conflicting steps. An abridged timeline keeps them, and those that take or release a lock.
-    cited: BTreeSet<usize>,
-    /// The exact time of each item. Those of the scene are rounded to milliseconds.
+    /// The indexes of the conflicting steps. They are highlighted, and an abridged timeline keeps them.
+    conflicting: BTreeSet<usize>,
+    /// The exact time of each event. `scene.times` has the same times, rounded down to milliseconds.
     times: Vec<Time>,
     /// For each step that has been drawn, the index of its exchange in the scene.
     exchanges: Vec<Option<usize>>,
@@ -80,10 +83,10 @@ struct Builder<'a> {
     rows: Vec<Row>,
 }
 
-/// Draws a run that failed. `cited` has the indexes of the conflicting steps, and `message` says what was wrong.
+/// Draws a run that failed. `conflicting` has the indexes of the conflicting steps, and `message` says what was wrong.
 pub(crate) fn draw(
     evidence: &Evidence,
-    cited: BTreeSet<usize>,
+    conflicting: BTreeSet<usize>,
     services: &[ProxiedService],
     message: &Text,
 ) -> Timeline {
@@ -92,7 +95,7 @@ pub(crate) fn draw(
         baseline,
         trace,
         locks,
-        cited,
+        conflicting,
         times: Vec::new(),
         exchanges: vec![None; trace.steps.len()],
         scene: empty_scene(message, services),
@@ -101,7 +104,7 @@ pub(crate) fn draw(
     for (at, item) in items(baseline, trace) {
         builder.add(at, &item);
     }
-    let end = builder.next_point(builder.times.last().copied().unwrap_or_default());
+    let end = builder.add_point(builder.times.last().copied().unwrap_or_default());
     let verdict =
         builder.mark(FAULT_LANE, end, MarkKind::Failed(None), Tone::Violation, message.clone(), message.clone());
     builder.scene.owners.push(verdict);
@@ -130,7 +133,7 @@ impl Timeline {
     }
 }
 
-/// Returns everything to draw, in order. Consecutive retries of a step get no items of their own, and are counted.
+/// Returns everything to draw, in order. Consecutive retries of a step are counted in that step's item.
 fn items<'a>(baseline: &Baseline, trace: &'a RunTrace) -> Vec<(Time, Item<'a>)> {
     let events = trace.events.iter().filter(|event| event.kind != RequestEventKind::HandedOff);
     let mut items: Vec<(Time, Item)> = events.map(|event| (event.at, Item::Event(event))).collect();
@@ -154,7 +157,7 @@ fn items<'a>(baseline: &Baseline, trace: &'a RunTrace) -> Vec<(Time, Item<'a>)> 
             if step.is_queued {
                 items.push((step.sent, Item::Queued(index)));
             }
-            items.extend(late_reply(trace, step).map(|at| (at, Item::Reply(index))));
+            items.extend(late_reply_time(trace, step).map(|at| (at, Item::Reply(index))));
         }
     }
     items.sort_by_key(|(at, _)| *at);
@@ -162,7 +165,7 @@ fn items<'a>(baseline: &Baseline, trace: &'a RunTrace) -> Vec<(Time, Item<'a>)> 
 }
 
 /// Returns when `step` was answered, if that took long or came only after the other request had been resumed.
-fn late_reply(trace: &RunTrace, step: &Step) -> Option<Time> {
+fn late_reply_time(trace: &RunTrace, step: &Step) -> Option<Time> {
     let (delivered, answered) = step.delivered.zip(step.answered)?;
     let mut pauses = trace.pauses().into_iter().filter(|pause| pause.actor != step.actor);
     let has_waited = pauses.any(|pause| delivered < pause.until && pause.until < answered);
@@ -171,16 +174,16 @@ fn late_reply(trace: &RunTrace, step: &Step) -> Option<Time> {
 
 impl Builder<'_> {
     fn add(&mut self, at: Time, item: &Item) {
-        let point = self.next_point(at);
+        let point = self.add_point(at);
         let owner = match *item {
-            Item::Event(event) => self.event(event, point),
-            Item::Step { index, retries } => self.step(index, retries, point),
+            Item::Event(event) => self.add_request_event(event, point),
+            Item::Step { index, retries } => self.add_step(index, retries, point),
             Item::Reply(index) => {
                 let exchange = self.exchanges[index].expect("a step is passed on before it is answered");
                 self.scene.exchanges[exchange].received = Some(point);
                 let step = &self.trace.steps[index];
                 let reply = describe_reply(step, self.locks.events[index].as_ref()).unwrap_or_else(|| tr!("done"));
-                self.row(
+                self.add_row(
                     point,
                     step.actor,
                     tr!("{sent} → {reply}", sent = format!("`{}`", step.text()), reply),
@@ -191,7 +194,7 @@ impl Builder<'_> {
             Item::Queued(index) => {
                 let actor = self.trace.steps[index].actor;
                 let step = self.trace.steps[index].text();
-                self.row(point, actor, tr!("`{step}` waits on the shared connection", step), TextTone::Muted);
+                self.add_row(point, actor, tr!("`{step}` waits on the shared connection", step), TextTone::Muted);
                 let text = tr!("{actor}'s {step} waits behind it on the same connection", actor, step);
                 self.mark(lane(actor), point, MarkKind::Note, tone(actor), tr!("queued"), text)
             }
@@ -199,19 +202,19 @@ impl Builder<'_> {
         self.scene.owners.push(owner);
     }
 
-    fn row(&mut self, at: Point, actor: Actor, text: Text, tone: TextTone) {
+    fn add_row(&mut self, at: Point, actor: Actor, text: Text, tone: TextTone) {
         self.rows.push(Row { at: at.time, actor, text, tone });
     }
 
     /// Appends an event at the time `at` to the scene, and returns its position.
-    fn next_point(&mut self, at: Time) -> Point {
+    fn add_point(&mut self, at: Time) -> Point {
         let time = Time::START + Span::from_millis(at.since(Time::START).as_millis());
         self.times.push(at);
         self.scene.times.push(time);
         Point { time, event: self.times.len() as u32 - 1 }
     }
 
-    fn event(&mut self, event: &RequestEvent, at: Point) -> Element {
+    fn add_request_event(&mut self, event: &RequestEvent, at: Point) -> Element {
         let actor = event.actor;
         let step_text = |index: &usize| self.trace.steps[*index].text();
         let (lane, kind, label, text) = match &event.kind {
@@ -220,7 +223,8 @@ impl Builder<'_> {
             }
             RequestEventKind::Paused(index) => {
                 let step = step_text(index);
-                let text = match self.trace.steps[*index].delivered.is_some_and(|delivered| delivered <= event.at) {
+                let is_reply_held = self.trace.steps[*index].delivered.is_some_and(|delivered| delivered <= event.at);
+                let text = match is_reply_held {
                     true => tr!("{actor} is paused before the reply to {step}", actor, step),
                     false => tr!("{actor} is paused before {step}", actor, step),
                 };
@@ -247,11 +251,13 @@ impl Builder<'_> {
                 (lane(actor), MarkKind::Note, Text::default(), tr!("{actor} ends: {answer}", actor, answer))
             }
         };
+        // Everything but a request's start and end is Locklab's doing.
         let is_fault = !matches!(kind, MarkKind::Entered | MarkKind::Note);
-        self.row(at, actor, text.clone(), if is_fault { TextTone::Warning } else { TextTone::Muted });
+        self.add_row(at, actor, text.clone(), if is_fault { TextTone::Warning } else { TextTone::Muted });
         self.mark(lane, at, kind, if is_fault { Tone::Fault } else { tone(actor) }, label, text)
     }
 
+    /// Adds a mark to the scene. `label` is drawn beside it, and `description` is the full sentence.
     fn mark(&mut self, lane: LaneId, at: Point, kind: MarkKind, tone: Tone, label: Text, description: Text) -> Element {
         let prominence = if kind == MarkKind::Entered { Prominence::Normal } else { Prominence::High };
         self.scene.marks.push(Mark { lane, row: 0, at, kind, tone, prominence, label, description });
@@ -262,13 +268,13 @@ impl Builder<'_> {
         element
     }
 
-    fn step(&mut self, index: usize, retries: u64, at: Point) -> Element {
+    fn add_step(&mut self, index: usize, retries: u64, at: Point) -> Element {
         let step = &self.trace.steps[index];
         let lock_action = self.locks.events[index].as_ref();
         let request = Text::same(step.text());
         let sent = tr!("{actor}: {request}", actor = step.actor, request);
         let reply = describe_reply(step, lock_action);
-        let is_late = late_reply(self.trace, step).is_some();
+        let is_late = late_reply_time(self.trace, step).is_some();
         let with_result = |text: Text| {
             let text = reply.as_ref().map_or(text.clone(), |reply| tr!("{sent} → {reply}", sent = text, reply));
             if retries > 0 {
@@ -281,20 +287,22 @@ impl Builder<'_> {
         let changed_holder = matches!(lock_action, Some(LockAction::Acquired(_) | LockAction::Released(_)));
         let is_first_refusal = matches!(lock_action, Some(LockAction::Refused(_))) && step.name.occurrence == 1;
         let element = Element::Exchange(self.scene.exchanges.len() as u32);
-        let is_cited = self.cited.contains(&index);
-        let row_tone = if is_cited && lock_action.is_none() {
+        let is_conflicting = self.conflicting.contains(&index);
+        // A conflict on data is the race itself. A conflict on a lock, and who got the lock, are only context.
+        let row_tone = if is_conflicting && lock_action.is_none() {
             TextTone::Error
-        } else if is_cited || changed_holder || is_first_refusal {
+        } else if is_conflicting || changed_holder || is_first_refusal {
             TextTone::Strong
         } else {
             TextTone::Plain
         };
+        // An abridged timeline keeps the elements in `scene.cited`.
         if row_tone != TextTone::Plain {
             self.scene.cited.push(element);
         }
         let code = Text::same(format!("`{}`", step.text()));
         let row_text = if is_late { tr!("{step} waits for its reply", step = code) } else { with_result(code) };
-        self.row(at, step.actor, row_text, row_tone);
+        self.add_row(at, step.actor, row_text, row_tone);
         self.exchanges[index] = Some(self.scene.exchanges.len());
         self.scene.exchanges.push(Exchange {
             reply_due: None,
@@ -333,7 +341,7 @@ impl Builder<'_> {
             let bar = self.bar(*actor, *from, *until, tr!("{actor} holds {key}", actor, key = hold.text()));
             // Holds that overlap in time are stacked in rows.
             let earlier = self.locks.holds[..index].iter();
-            let row = earlier.filter(|hold| hold.until.is_none_or(|until| until > *from)).count() as u8;
+            let row = earlier.filter(|other| other.until.is_none_or(|until| until > *from)).count() as u8;
             let redis = &mut self.scene.lanes[usize::from(REDIS_LANE)];
             redis.rows = redis.rows.max(row.saturating_add(1));
             let label = Text::same(actor.to_string());
@@ -366,7 +374,7 @@ impl Builder<'_> {
         }
     }
 
-    /// Returns the position of the last item up to the time `at`.
+    /// Returns the position of the last event up to the time `at`.
     fn point_at(&self, at: Time) -> Point {
         let event = self.times.partition_point(|time| *time <= at).saturating_sub(1);
         Point { time: self.scene.times[event], event: event as u32 }

@@ -112,7 +112,7 @@ impl RunTrace {
         self.steps.iter().filter(move |step| step.actor == actor)
     }
 
-    /// Returns the name that the next step of `actor` with this label gets.
+    /// Returns the name for the next step of `actor` with this label. `names` masks the random parts of keys.
     pub fn next_name(&self, actor: Actor, label: &Label, names: &Names) -> StepName {
         let label = Label { object: names.mask(&label.object), ..label.clone() };
         let earlier = self.steps_of(actor).rev().find(|step| step.name.label == label);
@@ -153,7 +153,7 @@ impl RunTrace {
             || self.steps_of(first).any(|step| step.sent > second.at)
     }
 
-    /// Returns the indexes of two equal writes that different servers made for one request.
+    /// Returns the indexes of two writes with the same label that different worker processes made for one request.
     pub fn write_by_two_workers(&self) -> Option<[usize; 2]> {
         let is_by_worker = |step: &Step| {
             step.access == Access::Write && step.took_effect() && matches!(step.origin, Origin::Server(_))
@@ -208,7 +208,7 @@ impl RunTrace {
         (self.steps[end].access != Access::Begin).then_some(end)
     }
 
-    /// Returns the trace with the names that its steps have under `names`.
+    /// Returns the trace with each step named again, after `names` has masked the random parts of its keys.
     pub(crate) fn renamed(&self, names: &Names) -> RunTrace {
         let mut trace = RunTrace { steps: Vec::new(), events: self.events.clone() };
         for step in &self.steps {

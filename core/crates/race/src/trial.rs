@@ -21,21 +21,22 @@ pub struct Trial {
     pub trace: RunTrace,
     /// What the other request was waiting for when the last pause ended. `None` if it had finished.
     pub blocked: Option<Blocked>,
-    /// What `check` printed, if it ran.
+    /// What the user's `check` command printed, if it ran.
     pub reading: Option<String>,
     /// The time that it took, with the reset and the check.
     pub duration: Span,
 }
 
 impl Trial {
-    /// Returns the planned preemptions. For a failed trial, it returns only those that took place, but at least one.
+    /// Returns the planned preemptions. For a failed trial, returns only those that took place. The first is always
+    /// included, because an error trial has no pause.
     pub(crate) fn preemptions(&self) -> &[Preemption] {
         let planned = &self.plan.preemptions;
-        let made = self.trace.pauses().len().clamp(1, planned.len());
-        if self.outcome.problem().is_some() { &planned[..made] } else { planned }
+        let count = self.trace.pauses().len().clamp(1, planned.len());
+        if self.outcome.problem().is_some() { &planned[..count] } else { planned }
     }
 
-    /// Returns whether holding a message on its way to the service also held up the other request.
+    /// Returns whether holding a step on its way to the service also held up the other request, on a shared connection.
     pub(crate) fn has_held_both(&self) -> bool {
         self.blocked == Some(Blocked::Queued) && !self.plan.last().holds_reply
     }
@@ -86,7 +87,7 @@ pub enum TrialOutcome {
 impl TrialOutcome {
     /// Corrects the outcome of a trial whose requests ended before all its preemptions had happened.
     ///
-    /// A pass then says nothing about the plan. A failure stands if `trace` has at least one pause.
+    /// A pass becomes `Missed`, since the planned order was not tested. A failure counts only if `trace` has a pause.
     #[must_use]
     pub fn with_missed_preemption(self, trace: &RunTrace) -> TrialOutcome {
         match self {
@@ -120,7 +121,7 @@ impl TrialOutcome {
         if let TrialOutcome::Failed(problem) = self { Some(problem) } else { None }
     }
 
-    /// Returns the differences from the serial orders, if those made the trial fail.
+    /// Returns how the data differs from running the requests one after the other, if that made the trial fail.
     pub(crate) fn differences(&self) -> &[Difference] {
         self.problem().map_or(&[], Problem::differences)
     }

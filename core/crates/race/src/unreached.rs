@@ -3,7 +3,8 @@
 //! Say that B answers "sold out" when it runs after A, although it has read nothing that A wrote through a proxy. It
 //! must have learned that in some other way. Locklab cannot force a race on such state, so a search that has seen such
 //! a sign never passes. The signs come from the *serial runs*, in which one request ends before the other starts, and
-//! from the *warm-up*, which is the very first run.
+//! from the *warm-up*, which is the very first run. A request's [`Profile`] has the steps (messages to services) and
+//! the *answer* (exit code and output) that it usually has. `reset` is the user's command that restores the data.
 
 use std::collections::BTreeSet;
 
@@ -18,7 +19,7 @@ use crate::trace::{RunTrace, SerialRun};
 /// A sign of state that Locklab does not control.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Unreached {
-    /// Only the very first request made the write with this text.
+    /// This write, such as `UPDATE winners`, happened only in the warm-up, so something remembers it across `reset`.
     SurvivesReset(String),
     /// This request acts differently after the other, without having read anything that the other wrote.
     BypassesProxies(Actor),
@@ -65,9 +66,10 @@ impl Unreached {
 pub(crate) fn find(warm_up: &RunTrace, runs: &[SerialRun], profiles: &PerActor<Profile>) -> Vec<Unreached> {
     let one_time_write = write_of_first_run(warm_up, &profiles[Actor::A]);
     let survives_reset = one_time_write.map(|step| Unreached::SurvivesReset(step.text()));
+    // B is checked first, so a sign that both requests show is reported for B running after A.
     let bypassing_actor = Actor::BOTH.into_iter().rev().find(|actor| {
-        let seconds: Vec<&RunTrace> = runs.iter().filter(|run| run.first != *actor).map(|run| &run.trace).collect();
-        !seconds.is_empty() && seconds.iter().all(|trace| differs_without_reason(trace, *actor, &profiles[*actor]))
+        let as_second: Vec<&RunTrace> = runs.iter().filter(|run| run.first != *actor).map(|run| &run.trace).collect();
+        !as_second.is_empty() && as_second.iter().all(|trace| differs_without_reason(trace, *actor, &profiles[*actor]))
     });
     survives_reset.into_iter().chain(bypassing_actor.map(Unreached::BypassesProxies)).collect()
 }
@@ -84,6 +86,7 @@ fn write_of_first_run<'a>(warm_up: &'a RunTrace, profile: &Profile) -> Option<&'
         let mut reads = warm_up.steps_of(actor).filter(|read| matches!(read.access, Access::Read | Access::Lock));
         reads.any(|read| write.writes_object_of(read) && (actor == Actor::B || read.sent < write.sent))
     };
+    // `effects` is empty for a step that wrote nothing, so only writes pass this filter.
     let mut one_time_writes = warm_up.steps_of(Actor::A).filter(|step| !effects([*step]).is_subset(&later_effects));
     one_time_writes.find(|write| has_other_answer || Actor::BOTH.into_iter().all(|actor| was_read_by(write, actor)))
 }

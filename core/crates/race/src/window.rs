@@ -12,15 +12,15 @@ use crate::plan::{Kind, TrialPlan};
 /// A failure that has been confirmed, and how far it extends.
 #[derive(Clone, Debug)]
 pub(crate) struct Window {
-    /// The trial that was found first.
+    /// The trial (one run of both requests with a forced order) in which the failure was first found.
     pub plan: TrialPlan,
     /// The kind of failure, which is [`Kind::Expiry`] for any trial in which a lease ran out.
     pub class: Kind,
-    /// The name of the data that differs from the serial runs in all of the window's trials. `None` if `check` or
-    /// `state` gave the verdict, or if a request was stuck.
+    /// The name of the data that, in all of the window's trials, differs from running the requests one after the other.
+    /// `None` if the user's `check` or `state` command gave the verdict, or if a request was stuck.
     pub difference: Option<String>,
     /// The steps before which a pause causes the failure, as indexes into those that the request usually sends. `None`
-    /// if the failure needs several pauses, or a pause at any other step.
+    /// if the failure needs several pauses, or a pause at a step outside that list.
     pub steps: Option<RangeInclusive<usize>>,
     /// Whether the steps just outside the range are known not to fail. If not, the window may be wider.
     pub has_exact_edges: bool,

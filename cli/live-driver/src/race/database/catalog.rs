@@ -9,7 +9,7 @@ use locklab_core::tr;
 
 use super::client::DatabaseClient;
 
-/// The schema of the saved copy in PostgreSQL, and the start of the names of its tables in MySQL.
+/// Marks the tables in which a snapshot saves the rows: it is their schema in PostgreSQL, and their prefix in MySQL.
 pub const COPY: &str = "locklab_snapshot";
 
 /// Every trial reads all rows, so a larger database would use up the budget.
@@ -62,7 +62,7 @@ pub struct Relation {
     pub columns: Vec<String>,
     /// The SQL expression that prints each column.
     values: Vec<String>,
-    /// The table without its rows.
+    /// The table's name, columns and primary key, without any rows.
     empty: TableRows,
 }
 
@@ -81,8 +81,9 @@ impl TableCatalog {
                 catalog.has_copy = true;
             } else if is_table == "1" {
                 catalog.total_bytes += bytes.parse().unwrap_or(0);
-                // Reports add the schema if another table has the same name, or if it is the name of the answers.
-                let is_ambiguous = name == ANSWERS || rows.iter().any(|other| other[1] == name && other[0] != schema);
+                // Reports list the requests' responses under the name `ANSWERS`, so a table of that name is ambiguous.
+                let is_in_other_schema = rows.iter().any(|[other, table, ..]| *table == name && *other != schema);
+                let is_ambiguous = name == ANSWERS || is_in_other_schema;
                 let shown = if is_ambiguous { format!("{schema}.{name}") } else { name.to_owned() };
                 catalog.tables.push(Relation::new(client, shown, columns));
             }
@@ -126,8 +127,9 @@ impl TableCatalog {
 impl Relation {
     /// Builds the relation from the rows of the query for columns.
     fn new(client: &DatabaseClient, name: String, rows: &[ColumnRow]) -> Relation {
+        let [schema, table, ..] = rows[0];
         let mut relation = Relation {
-            source: format!("{}.{}", client.quote_name(rows[0][0]), client.quote_name(rows[0][1])),
+            source: format!("{}.{}", client.quote_name(schema), client.quote_name(table)),
             columns: Vec::new(),
             values: Vec::new(),
             empty: TableRows { name, ..TableRows::default() },
@@ -135,7 +137,7 @@ impl Relation {
         for (index, [.., column, is_key, data_type]) in rows.iter().enumerate() {
             let quoted = client.quote_name(column);
             relation.values.push(match *data_type {
-                // MySQL prints only six digits of a float.
+                // MySQL prints only six digits of a float. Adding `0e0` makes it a double, which is printed in full.
                 "float" => format!("{quoted} + 0e0"),
                 _ if BINARY_TYPES.iter().any(|part| data_type.contains(part)) => format!("CONCAT('0x', HEX({quoted}))"),
                 _ => quoted.clone(),

@@ -125,6 +125,7 @@ impl DatabaseClient {
         let program = self.program().ok().and_then(|path| Some(path.file_name()?.to_string_lossy().into_owned()));
         let words: Vec<String> = program.into_iter().chain(self.arguments()).map(|word| shell_word(&word)).collect();
         let client = words.join(" ");
+        // -c and -e run a statement. -r prints its result raw, without escaping.
         let option = if self.dialect == Dialect::Postgres { "-c" } else { "-re" };
         format!("{client} {option} '{query}' | {client}")
     }
@@ -174,7 +175,7 @@ impl DatabaseClient {
     }
 }
 
-/// Asks a service whether it is a database. MySQL speaks first, whatever it is sent.
+/// Detects the dialect of a service: PostgreSQL answers an `SSLRequest`, and MySQL sends its greeting regardless.
 fn probe(address: SocketAddr) -> io::Result<Option<Dialect>> {
     let mut stream = TcpStream::connect_timeout(&address, PROBE_TIMEOUT)?;
     stream.set_read_timeout(Some(PROBE_TIMEOUT))?;

@@ -116,14 +116,14 @@ impl Databases {
         Ok(self.merge(self.0.iter().map(Database::read).collect::<Result<_, _>>()?))
     }
 
-    /// Makes every sequence skip some values, as far as the privileges allow.
+    /// Makes every sequence skip some values, so that the next run reveals which values are generated ids.
     pub fn skip_ids(&self) {
         for Database { client, snapshot, .. } in &self.0 {
-            // A restore does not rewind the counters of MySQL, so its ids differ from run to run anyway.
+            // Restoring a snapshot does not rewind MySQL's counters, so its ids differ from run to run anyway.
             if client.dialect == Dialect::MySql && snapshot.is_some() {
                 continue;
             }
-            // If this fails, two requests that merely get each other's ids are reported as a difference.
+            // An error is ignored. The cost is that two requests that merely swap ids are reported as a difference.
             let _ = catalog::counter_statements(client, SKIPPED_IDS).and_then(|statements| client.run(&statements));
         }
     }

@@ -1,8 +1,8 @@
 //! Saves the rows of a database, and brings them back.
 //!
-//! The copy is a set of tables in the same database, so it needs no further privilege and survives a kill. One more
-//! table has the scripts that restore and drop it, for the user to run after a kill. Rows are deleted and inserted,
-//! because `TRUNCATE` would wait for every open transaction.
+//! The copy is a set of tables in the same database, so it needs no further privilege and survives if Locklab is
+//! killed. For that case, one more table stores two SQL scripts for the user: one restores the rows, and one drops the
+//! copy. A restore uses `DELETE` and `INSERT`, because `TRUNCATE` would wait for every open transaction.
 
 use locklab_core::i18n::Text;
 use locklab_core::race::TableRows;
@@ -54,7 +54,7 @@ pub fn expect_no_leftover(client: &DatabaseClient, catalog: &TableCatalog) -> Re
         "the database in {variable} has the saved copy of a search that was killed, or that is still running",
         variable = client.variable
     );
-    Err(Stop::bad_input(problem, recovery(client)))
+    Err(Stop::bad_input(problem, recovery_hint(client)))
 }
 
 pub fn cannot_save(client: &DatabaseClient, cause: Text) -> Stop {
@@ -72,7 +72,7 @@ impl DatabaseSnapshot {
         // The same catalog, but reading from the copied tables.
         let mut copies = catalog.clone();
         (0..).zip(&mut copies.tables).for_each(|(index, table)| table.source = copy_of(client, index));
-        // If another search has made a copy meanwhile, this fails, and that copy must stay.
+        // This fails if another search has made a copy meanwhile. That copy is not ours, so nothing is dropped here.
         client.run(&snapshot.claim_script(client)).map_err(|error| cannot_save(client, error))?;
         snapshot.tables =
             client.run(&snapshot.copy_script(client)).and_then(|_| copies.read_rows(client)).map_err(|error| {
@@ -86,7 +86,7 @@ impl DatabaseSnapshot {
     /// Restores the tables that have changed. `AUTO_INCREMENT` counters keep counting, because setting one would wait
     /// for every open transaction.
     pub fn restore(&self, client: &DatabaseClient) -> Result<(), Stop> {
-        let restored = self.changed(client).and_then(|changed| {
+        let restored = self.changed_tables(client).and_then(|changed| {
             let counters = if client.dialect == Dialect::Postgres { self.counters.as_str() } else { "" };
             client.run(&(self.restore_script(client, &changed) + counters))
         });
@@ -96,29 +96,30 @@ impl DatabaseSnapshot {
     /// Restores everything, checks that, and drops the copy. The application must be cut off from the database.
     pub fn finish(self, client: &DatabaseClient) -> Result<(), Stop> {
         self.restore_and_drop(client)
-            .map_err(|error| Stop::could_not_run(cannot_restore(client, error), Some(recovery(client))))
+            .map_err(|error| Stop::could_not_run(cannot_restore(client, error), Some(recovery_hint(client))))
     }
 
     fn restore_and_drop(&self, client: &DatabaseClient) -> Result<(), Text> {
         self.await_writers(client)?;
-        let mut changed = self.changed(client)?;
+        let mut changed = self.changed_tables(client)?;
         for _ in 0..FINAL_ATTEMPTS {
             if !changed.is_empty() {
                 client.run(&self.restore_script(client, &changed))?;
-                changed = self.changed(client)?;
+                changed = self.changed_tables(client)?;
             }
         }
         if let Some(index) = changed.first() {
             return Err(tr!("something else keeps changing `{table}`", table = self.tables[*index].name));
         }
+        // Each line sets one counter. Run the saved lines of the counters that have moved since the snapshot.
         let current = counter_statements(client, 0)?;
         let moved = self.counters.lines().filter(|saved| current.lines().all(|now| now != *saved));
-        // Without the privilege for this, later ids only have a gap.
+        // An error, such as a missing privilege, is ignored: it only leaves a gap in the ids.
         let _ = client.run(&moved.collect::<String>());
         client.run(&self.drop_script(client)).map(drop)
     }
 
-    /// Waits for the statements that are still running, although their clients have gone.
+    /// Waits for the writes that are still running although their clients have gone, by briefly locking each table.
     fn await_writers(&self, client: &DatabaseClient) -> Result<(), Text> {
         let tables = self.catalog.tables.iter().map(|table| &table.source);
         let script: String = match client.dialect {
@@ -137,6 +138,7 @@ impl DatabaseSnapshot {
     /// Returns the transaction that restores at least the tables with these indexes.
     fn restore_script(&self, client: &DatabaseClient, indexes: &[usize]) -> String {
         let method = self.method;
+        // `AllTables` leaves foreign keys in force, so if any table has changed, all must be restored together.
         let is_restored =
             |index: &usize| indexes.contains(index) || (method == Method::AllTables && !indexes.is_empty());
         let tables = self.catalog.tables.iter().enumerate().filter(|(index, _)| is_restored(index));
@@ -152,12 +154,13 @@ impl DatabaseSnapshot {
     }
 
     /// Returns the indexes of the tables whose rows are not the saved ones.
-    fn changed(&self, client: &DatabaseClient) -> Result<Vec<usize>, Text> {
+    fn changed_tables(&self, client: &DatabaseClient) -> Result<Vec<usize>, Text> {
         let current = self.catalog.read_rows(client)?;
         Ok((0..current.len()).filter(|index| current[*index] != self.tables[*index]).collect())
     }
 
-    /// Returns the SQL that creates the table of scripts. Until the copy is complete, both scripts only drop it.
+    /// Returns the SQL that creates the table of scripts, which fails if another search has one. There are no rows to
+    /// restore yet, so the drop script is stored in both columns.
     fn claim_script(&self, client: &DatabaseClient) -> String {
         let scripts = scripts_table(client);
         let drop = client.quote_text(&self.drop_script(client));
@@ -226,13 +229,14 @@ fn check_restorable(client: &DatabaseClient, catalog: &TableCatalog) -> Result<(
             ));
         }
     }
-    // Statements that change nothing still need the privileges of a real restore.
+    // Test the privileges with statements like those of a restore, but which match no rows.
     let dry_run = catalog.tables.iter().map(|Relation { source, columns, .. }| {
         let columns = columns.join(", ");
         let insert = method.insert(source, &columns);
         format!("DELETE FROM {source} WHERE false; {insert} SELECT {columns} FROM {source} WHERE false;\n")
     });
     client.run(&format!("{}{}ROLLBACK;", method.begin(), dry_run.collect::<String>()))?;
+    // Test the final cleanup too: set the sequences to their present values, or drop a table that does not exist.
     let cleanup_dry_run = match client.dialect {
         Dialect::Postgres => counter_statements(client, 0)?,
         Dialect::MySql => format!("DROP TABLE IF EXISTS {};", copy_of(client, catalog.tables.len())),
@@ -293,7 +297,7 @@ fn cannot_restore(client: &DatabaseClient, cause: Text) -> Text {
 }
 
 /// Says how to restore or drop the saved copy.
-fn recovery(client: &DatabaseClient) -> Text {
+fn recovery_hint(client: &DatabaseClient) -> Text {
     let command = |column: &str| client.command_for(&format!("SELECT {column} FROM {}", scripts_table(client)));
     tr!(
         "with any password in {password}, restore the saved rows:\n    {restore}\nor keep the present rows, and drop \

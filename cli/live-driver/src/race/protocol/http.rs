@@ -1,4 +1,5 @@
-//! HTTP/1. A step is a request, labelled by its method and its path without the query.
+//! Parses HTTP/1. Each request is a *step*, at which a trial can pause the client. It is labelled by its method and its
+//! path without the query.
 //!
 //! A client waits for each response before its next request, so a request always begins at the start of a
 //! socket read, and the proxy need not find the end of a body. [`parse_call`] reads bodies only after a run.
@@ -10,7 +11,7 @@ use super::{Chunk, ChunkRole, Parser, ProtocolMessage};
 /// The methods that RFC 9110, section 9.2.1, defines as read-only.
 const READ_ONLY_METHODS: [&str; 3] = ["GET", "HEAD", "OPTIONS"];
 
-/// A request with more headers is compared without them and without its body.
+/// If a request has more headers than this, [`parse_call`] treats its body as empty.
 const MAX_HEADERS: usize = 128;
 
 pub struct Http;
@@ -46,7 +47,7 @@ pub fn request_line(bytes: &[u8]) -> Option<ProtocolMessage> {
         verb: method.to_owned(),
         object: path.split(['?', ';']).next()?.to_owned(),
         variant: 0,
-        // Any call may have an effect, and paths do not show which data they share.
+        // Paths do not show which data they share, so any request may conflict with any other to the same service.
         touches: vec![Touch::anything(method)],
         is_conditional: false,
         access: if READ_ONLY_METHODS.contains(&method) { Access::Read } else { Access::Write },
@@ -68,7 +69,7 @@ pub fn parse_call(service: usize, bytes: &[u8]) -> Option<ApiCall> {
         method: request.method?.to_owned(),
         path: path.to_owned(),
         query: query.to_owned(),
-        body: bytes_as_text(&if header("Transfer-Encoding").is_some() { join_chunks(body) } else { body.to_vec() }),
+        body: bytes_as_text(&if header("Transfer-Encoding").is_some() { decode_body(body) } else { body.to_vec() }),
         idempotency_key: header("Idempotency-Key")
             .map(|header| bytes_as_text(header.value))
             .filter(|key| !key.is_empty()),
@@ -76,12 +77,12 @@ pub fn parse_call(service: usize, bytes: &[u8]) -> Option<ApiCall> {
 }
 
 /// Decodes a body with `Transfer-Encoding: chunked`.
-fn join_chunks(mut bytes: &[u8]) -> Vec<u8> {
+fn decode_body(mut bytes: &[u8]) -> Vec<u8> {
     let mut body = Vec::new();
     while let Ok(httparse::Status::Complete((start, length @ 1..))) = httparse::parse_chunk_size(bytes)
-        && let Some((chunk, rest)) = bytes[start..].split_at_checked(length as usize)
+        && let Some((piece, rest)) = bytes[start..].split_at_checked(length as usize)
     {
-        body.extend(chunk);
+        body.extend(piece);
         bytes = rest.strip_prefix(b"\r\n").unwrap_or(rest);
     }
     body

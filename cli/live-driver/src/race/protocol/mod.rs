@@ -1,5 +1,5 @@
-//! Splits the bytes of a connection into *chunks*, which a proxy passes on whole, and labels those that are *steps*:
-//! messages whose effect the other request could observe, such as `SET` but not `PING`.
+//! Splits the bytes of a connection into *chunks*, which a proxy passes on whole, and describes those that are *steps*:
+//! messages that can interfere with a concurrent request of the application, such as `SET` but not `PING`.
 //!
 //! The first bytes show the protocol. A parser only observes, except that it replaces Redis log-ins. Input that
 //! it does not understand is passed on unchanged, and [`Opaque`] takes over the connection.
@@ -53,14 +53,17 @@ pub enum ChunkRole {
     Housekeeping,
 }
 
-/// What a step does. The fields are documented in [`Step`](locklab_core::race::Step) and in its `Label`.
+/// What a step does, such as the `verb` `GET` on the `object` `stock`. It becomes a [`Step`](locklab_core::race::Step).
 #[derive(Debug, PartialEq, Eq)]
 pub struct ProtocolMessage {
     pub verb: String,
     pub object: String,
+    /// A hash that tells different scripts or statements on one object apart.
     pub variant: u64,
     pub access: Access,
+    /// The keys or tables that the step may read or write.
     pub touches: Vec<Touch>,
+    /// Whether the step can refuse to write a key that exists, as a script or `SET NX` can.
     pub is_conditional: bool,
 }
 
@@ -80,7 +83,8 @@ trait Parser: Send {
     /// Returns a reply for each chunk that `bytes` answer.
     fn read_replies(&mut self, bytes: &[u8]) -> Vec<ReplyKind>;
 
-    /// Returns the protocol to report from now on if this parser can no longer follow the stream, as after TLS starts.
+    /// Returns `Some` once this parser can no longer follow the stream, as after TLS starts. [`Opaque`] then takes
+    /// over, and reports the returned protocol.
     fn fallback(&self) -> Option<Protocol> {
         None
     }
@@ -148,7 +152,6 @@ fn parser_for_server(first_bytes: &[u8]) -> Box<dyn Parser> {
     if mysql::is_greeting(first_bytes) { Box::new(MySql::default()) } else { Box::new(Opaque::new(Protocol::Unknown)) }
 }
 
-/// Returns the hash that tells different scripts or statements on one object apart.
 fn variant_of(text: &str) -> u64 {
     let mut hasher = DefaultHasher::new();
     text.hash(&mut hasher);

@@ -1,7 +1,8 @@
-//! MySQL and MariaDB. A step is a query, or the execution of a prepared statement.
+//! Parses MySQL and MariaDB traffic into [`Chunk`]s, one for each packet of the client. A *step*, at which a trial can
+//! pause the client, is a query or the execution of a prepared statement, but not a setting such as `SET NAMES`.
 //!
-//! Source: "Client/Server Protocol" in the MySQL source documentation. A packet has a 3-byte length and a sequence
-//! number, which is 0 in a command and 1 in the first packet of its response.
+//! Source: "Client/Server Protocol" in the MySQL source documentation. A packet has a 3-byte length, a 1-byte
+//! sequence number and a payload. The sequence number is 0 in a command, and counts up from 1 in its response.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -27,6 +28,7 @@ const COM_STMT_BULK_EXECUTE: u8 = 0xfa;
 /// With this id, a MariaDB client executes the statement that it has just sent to be prepared.
 const LAST_PREPARED: [u8; 4] = [0xff; 4];
 
+// The first byte of an OK packet and of an error packet. In an error packet, a 2-byte error code follows.
 const OK: u8 = 0x00;
 const ERROR: u8 = 0xff;
 /// The largest integer that is encoded in one byte.
@@ -47,17 +49,19 @@ pub struct MySql {
     prepared: BTreeMap<[u8; 4], Option<SqlSummary>>,
     /// The commands whose responses have not begun.
     unanswered: VecDeque<Unanswered>,
-    /// Whether a long response has just wrapped around to the sequence number 0, so that a 1 starts no new response.
+    /// Whether the sequence number of a long response has just wrapped from 255 to 0. The next packet then has the
+    /// number 1, but does not start a new response.
     has_wrapped: bool,
 }
 
+/// The kind of a command that awaits its response, which determines how an OK packet is read.
 enum Unanswered {
     Prepare(Option<SqlSummary>),
     Write,
     Other,
 }
 
-/// Returns whether a server that starts with these bytes speaks this protocol.
+/// Returns whether `bytes` start a server's greeting: a short packet with the sequence number 0, and then the version.
 pub fn is_greeting(bytes: &[u8]) -> bool {
     matches!(bytes, [_, _, 0, 0, PROTOCOL_VERSION, ..])
 }
@@ -92,10 +96,12 @@ impl Parser for MySql {
         while let Some(length) = packet_length(rest) {
             let sequence = rest[HEADER_LENGTH - 1];
             let payload = &rest[HEADER_LENGTH..length];
-            let is_first = sequence == 1 && !self.has_wrapped;
-            // A query can also fail after it has begun to send rows.
-            if is_first || (payload.first() == Some(&ERROR) && self.unanswered.is_empty()) {
-                replies.push(self.summarize(payload));
+            let starts_response = sequence == 1 && !self.has_wrapped;
+            // A query can also fail after it has sent some rows. That error is reported only if no later command is
+            // waiting, because it would be mistaken for the response to that command.
+            let is_late_error = payload.first() == Some(&ERROR) && self.unanswered.is_empty();
+            if starts_response || is_late_error {
+                replies.push(self.read_response(payload));
             }
             self.has_wrapped = sequence == 0;
             rest = &rest[length..];
@@ -114,6 +120,7 @@ impl Parser for MySql {
 }
 
 impl MySql {
+    /// Reads the client's capability flags. Encrypted or compressed packets cannot be parsed.
     fn log_in(&mut self, capabilities: u16) {
         self.has_logged_in = true;
         if capabilities & CLIENT_SSL != 0 {
@@ -126,24 +133,26 @@ impl MySql {
     /// Sets the role of a command's chunk, and notes which response to expect.
     fn read_command(&mut self, command: u8, chunk: &mut Chunk) {
         let argument = &chunk.bytes[HEADER_LENGTH + 1..];
-        let id = argument.first_chunk::<4>().copied().unwrap_or_default();
+        let statement_id = argument.first_chunk::<4>().copied().unwrap_or_default();
+        // The next packet with the number 1 starts a response, even if the previous response ended at the number 0.
         self.has_wrapped = false;
         let executed = match command {
+            // The server does not respond to these three commands.
             COM_QUIT | COM_STMT_SEND_LONG_DATA => return,
             COM_STMT_CLOSE => {
-                self.prepared.remove(&id);
+                self.prepared.remove(&statement_id);
                 return;
             }
             COM_STMT_PREPARE => {
-                let statement = label(argument);
+                let statement = parse_sql(argument);
                 self.prepared.insert(LAST_PREPARED, statement.clone());
                 self.unanswered.push_back(Unanswered::Prepare(statement));
                 chunk.has_reply = true;
                 return;
             }
-            // Since MySQL 8.0.23, the text can follow two counts: 0 query attributes, in 1 set.
-            COM_QUERY => label(argument.strip_prefix(&[0, 1]).unwrap_or(argument)),
-            COM_STMT_EXECUTE | COM_STMT_BULK_EXECUTE => self.prepared.get(&id).cloned().flatten(),
+            // Since MySQL 8.0.23, two bytes can precede the text: the number of attributes (0) and of their sets (1).
+            COM_QUERY => parse_sql(argument.strip_prefix(&[0, 1]).unwrap_or(argument)),
+            COM_STMT_EXECUTE | COM_STMT_BULK_EXECUTE => self.prepared.get(&statement_id).cloned().flatten(),
             _ => None,
         };
         let is_write = executed.as_ref().is_some_and(|statement| statement.access == Access::Write);
@@ -152,17 +161,19 @@ impl MySql {
         chunk.role = executed.map_or(ChunkRole::Housekeeping, |statement| ChunkRole::Step(statement.into()));
     }
 
-    /// Classifies the response to the oldest unanswered command. An OK packet starts with a statement id or row count.
-    fn summarize(&mut self, payload: &[u8]) -> ReplyKind {
+    /// Removes the oldest unanswered command, and classifies the packet that answers it.
+    fn read_response(&mut self, payload: &[u8]) -> ReplyKind {
         match (self.unanswered.pop_front(), payload) {
             (_, [ERROR, low, high, ..]) if u16::from_le_bytes([*low, *high]) == ER_LOCK_DEADLOCK => ReplyKind::Deadlock,
             (_, [ERROR, low, high, ..]) if u16::from_le_bytes([*low, *high]) == ER_DUP_ENTRY => ReplyKind::Duplicate,
             (_, [ERROR, ..]) => ReplyKind::Error,
+            // The four bytes after `OK` are the id that the server has given the statement.
             (Some(Unanswered::Prepare(statement)), [OK, a, b, c, d, ..]) => {
                 self.prepared.insert([*a, *b, *c, *d], statement);
                 ReplyKind::Confirmed
             }
-            // MySQL does not count a row that an `UPDATE` leaves as it was, but it has been written all the same.
+            // After a write, `OK` is followed by the number of changed rows. An `UPDATE` that stores the same value
+            // again changes 0 rows but is still a write, so the number of matched rows is used instead.
             (Some(Unanswered::Write), [OK, 0, ..]) => ReplyKind::Rows(matched_rows(payload).unwrap_or(0)),
             (Some(Unanswered::Write), [OK, count @ 0..=MAX_ONE_BYTE_INTEGER, ..]) => ReplyKind::Rows(u64::from(*count)),
             _ => ReplyKind::Data,
@@ -175,7 +186,8 @@ fn matched_rows(payload: &[u8]) -> Option<u64> {
     String::from_utf8_lossy(payload).split_once("Rows matched: ")?.1.split(' ').next()?.parse().ok()
 }
 
-fn label(query: &[u8]) -> Option<SqlSummary> {
+/// Returns the verb and the tables of a query, or `None` if it is not a step.
+fn parse_sql(query: &[u8]) -> Option<SqlSummary> {
     sql::label(&String::from_utf8_lossy(query), Dialect::MySql)
 }
 

@@ -1,4 +1,5 @@
-//! A protocol that Locklab does not know. A step is the first data that the client sends after the server last spoke.
+//! Follows a protocol that is unknown or encrypted. A *step*, at which a trial can pause the client, is the first data
+//! that the client sends after the server last spoke.
 
 use locklab_core::race::{Access, Protocol, ReplyKind, Touch};
 

@@ -1,4 +1,5 @@
-//! PostgreSQL. A step is a simple query, or the messages up to a `Sync` if they execute a statement.
+//! Parses PostgreSQL traffic into [`Chunk`]s. A *step*, at which a trial can pause the client, is a simple query, or
+//! the messages up to a `Sync` if they execute a statement.
 //!
 //! After the start-up phase, a message has a type byte, a 4-byte length and a body. `Parse` prepares a statement,
 //! `Bind` makes a *portal* from it by adding parameters, and `Execute` runs the portal. Source: "Frontend/Backend
@@ -50,11 +51,11 @@ pub struct PostgresDecoder {
     has_started: bool,
     /// See [`Parser::fallback`].
     fallback: Option<Protocol>,
-    /// The prepared statements by name, or `None` for one that is not a step. Drivers send the text only once.
+    /// The prepared statements by name, or `None` for one that is not a step. Later messages have only the name.
     prepared: BTreeMap<Vec<u8>, Option<SqlSummary>>,
     /// The statement of each portal, by the portal's name.
     portals: BTreeMap<Vec<u8>, Option<SqlSummary>>,
-    /// The statements that the messages before `parsed` execute.
+    /// The statements that the first `parsed` bytes of `requests` execute.
     executed: Vec<SqlSummary>,
     /// The answer so far to the oldest unanswered chunk.
     reply: Option<ReplyKind>,
@@ -153,8 +154,8 @@ impl PostgresDecoder {
     fn track_statements(&mut self, kind: u8, body: &[u8]) {
         let mut fields = fields(body);
         match (kind, fields.next().unwrap_or_default(), fields.next().unwrap_or_default()) {
-            (QUERY, query, _) => self.executed.extend(label(query)),
-            (PARSE, name, query) => _ = self.prepared.insert(name.to_vec(), label(query)),
+            (QUERY, query, _) => self.executed.extend(parse_sql(query)),
+            (PARSE, name, query) => _ = self.prepared.insert(name.to_vec(), parse_sql(query)),
             (BIND, portal, name) => {
                 self.portals.insert(portal.to_vec(), self.prepared.get(name).cloned().flatten());
             }
@@ -164,7 +165,8 @@ impl PostgresDecoder {
     }
 }
 
-fn label(query: &[u8]) -> Option<SqlSummary> {
+/// Returns the verb and the tables of a query, or `None` if it is not a step.
+fn parse_sql(query: &[u8]) -> Option<SqlSummary> {
     sql::label(&String::from_utf8_lossy(query), Dialect::Postgres)
 }
 
@@ -191,7 +193,8 @@ fn error_kind(body: &[u8]) -> ReplyKind {
     }
 }
 
-/// Reads the row count in a command tag such as `UPDATE 1`. A `COMMIT` of a failed transaction has the tag `ROLLBACK`.
+/// Reads the row count in a command tag such as `UPDATE 1`. The tag `ROLLBACK` counts as 0 rows, which shows that the
+/// `COMMIT` of a failed transaction had no effect.
 fn changed_rows(body: &[u8]) -> Option<ReplyKind> {
     let tag = str::from_utf8(fields(body).next()?).ok()?;
     match tag.split(' ').next()? {

@@ -1,6 +1,8 @@
-//! RESP. A step is a command, or the `EXEC` that runs a whole `MULTI` block.
+//! Parses Redis traffic into [`Chunk`]s, one for each command. A *step*, at which a trial can pause the client, is a
+//! command such as `GET` or `SET`, or the `EXEC` that runs a whole `MULTI` block.
 //!
-//! The temporary Redis has no password, so any log-in is replaced by a command with the same reply.
+//! The application talks to a temporary Redis without a password. That server would reject `AUTH`, so the command is
+//! replaced by a `SELECT` of the current database, which also replies `OK`.
 
 use std::collections::BTreeSet;
 
@@ -10,7 +12,7 @@ use locklab_core::wire::{self, Command, key_positions};
 use super::{Chunk, ChunkRole, Parser, ProtocolMessage, variant_of};
 use crate::resp::{Decoder, Frame, HOUSEKEEPING, encode_command};
 
-/// The commands that no other request can observe, in addition to [`HOUSEKEEPING`].
+/// Like [`HOUSEKEEPING`], these commands are not steps, because no other client can observe their effect.
 const UNOBSERVABLE: &str = "ACL DISCARD FUNCTION MULTI RESET SCRIPT TIME UNWATCH WAIT WAITAOF";
 
 /// The commands that change nothing. Source: the flag `readonly` in `COMMAND INFO`. Any other one may write.
@@ -53,7 +55,7 @@ impl Parser for RedisDecoder {
         let mut chunks = Vec::new();
         loop {
             match self.requests.frame() {
-                Ok(Some(frame)) => chunks.push(self.chunk(frame)),
+                Ok(Some(frame)) => chunks.push(self.read_command(frame)),
                 Ok(None) => return chunks,
                 Err(_) => {
                     self.has_parse_error = true;
@@ -71,7 +73,7 @@ impl Parser for RedisDecoder {
         while !self.has_parse_error {
             match self.replies.frame() {
                 Ok(Some(frame)) if self.is_push(&frame) => {}
-                Ok(Some(frame)) => replies.push(summarize(&frame.value)),
+                Ok(Some(frame)) => replies.push(reply_kind(&frame.value)),
                 Ok(None) => break,
                 Err(_) => {
                     self.has_parse_error = true;
@@ -92,7 +94,7 @@ impl Parser for RedisDecoder {
 }
 
 impl RedisDecoder {
-    fn chunk(&mut self, frame: Frame) -> Chunk {
+    fn read_command(&mut self, frame: Frame) -> Chunk {
         let command = frame.command().unwrap_or_else(|_| Command::new([""; 0]));
         let name = command.name();
         // Redis ignores an empty command.
@@ -105,7 +107,7 @@ impl RedisDecoder {
             "DISCARD" => self.transaction = None,
             "EXEC" => {
                 let Transaction { commands, keys } = self.transaction.take().unwrap_or_default();
-                chunk.role = combine(commands).map_or(ChunkRole::Housekeeping, ChunkRole::Step);
+                chunk.role = block_as_step(commands).map_or(ChunkRole::Housekeeping, ChunkRole::Step);
                 chunk.keys = keys;
                 chunk.ends_block = true;
             }
@@ -113,14 +115,16 @@ impl RedisDecoder {
                 // Subscribing is a step, because a message that is published before it is missed.
                 let is_unsubscribe = name.contains("UN");
                 if !is_unsubscribe {
-                    self.label(&command, &mut chunk);
+                    self.assign_role(&command, &mut chunk);
+                    // The arguments are channels, so there are no keys to observe.
                     chunk.keys.clear();
                 }
                 self.has_subscribed = true;
+                // `is_push` skips the server's confirmation, so no reply is expected.
                 chunk.has_reply = false;
             }
             _ if HOUSEKEEPING.split(' ').chain(UNOBSERVABLE.split(' ')).any(|known| known == name) => {}
-            _ => self.label(&command, &mut chunk),
+            _ => self.assign_role(&command, &mut chunk),
         }
         let mut seen = BTreeSet::new();
         chunk.keys.retain(|key| seen.insert(key.clone()));
@@ -128,22 +132,24 @@ impl RedisDecoder {
     }
 
     /// Makes `chunk` a step or a blocking read, or adds its command to the open `MULTI` block.
-    fn label(&mut self, command: &Command, chunk: &mut Chunk) {
+    fn assign_role(&mut self, command: &Command, chunk: &mut Chunk) {
         let name = command.name();
         let keys = self.keys(command);
         let digest = command.script_digest();
         let is_script = digest.is_some() || name.starts_with("FCALL");
+        // A conditional command can refuse to write, as an attempt to take a lock does.
         let is_conditional = is_script || name.ends_with("NX") || argument_position(command, "NX").is_some();
         let verb = if digest.is_some() { "EVAL".to_owned() } else { name.clone() };
         let message = ProtocolMessage {
             object: keys.first().map(Key::text).unwrap_or_default(),
+            // Tells different scripts on one key apart, and `SET NX` from a plain `SET`.
             variant: variant_of(digest.as_deref().unwrap_or(if is_conditional { "NX" } else { "" })),
             touches: touches(command, &verb, &keys),
             access: match name.as_str() {
                 "WATCH" => Access::Begin,
                 "PUBLISH" | "SPUBLISH" => Access::Write,
                 _ if is_script && keys.is_empty() => Access::Unknown,
-                // This becomes `Write` later if the keys are seen to change.
+                // Even `SET` starts as a read. It becomes `Write` once its reply or its keys show that it has written.
                 _ => Access::Read,
             },
             is_conditional,
@@ -200,7 +206,7 @@ impl RedisDecoder {
     }
 }
 
-/// Returns what a command may read or write. A script is taken to use only the keys that it is given.
+/// Returns a [`Touch`] for each key that a command may read or write. A script is assumed to use only its `KEYS`.
 fn touches(command: &Command, verb: &str, keys: &[Key]) -> Vec<Touch> {
     let name = command.name();
     let is_among = |names: &str| names.split(' ').any(|known| known == name);
@@ -215,7 +221,7 @@ fn touches(command: &Command, verb: &str, keys: &[Key]) -> Vec<Touch> {
 }
 
 /// Returns the step that runs the commands of a `MULTI` block, unless there are none.
-fn combine(mut commands: Vec<ProtocolMessage>) -> Option<ProtocolMessage> {
+fn block_as_step(mut commands: Vec<ProtocolMessage>) -> Option<ProtocolMessage> {
     if commands.len() <= 1 {
         return commands.pop();
     }
@@ -234,7 +240,7 @@ fn is_blocking(command: &Command) -> bool {
     Command::is_blocking_pop(&name) || (name.starts_with("XREAD") && argument_position(command, "BLOCK").is_some())
 }
 
-fn summarize(reply: &wire::Reply) -> ReplyKind {
+fn reply_kind(reply: &wire::Reply) -> ReplyKind {
     match reply {
         wire::Reply::Error(_) => ReplyKind::Error,
         wire::Reply::Nil | wire::Reply::NilArray => ReplyKind::Nil,

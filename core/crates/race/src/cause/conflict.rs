@@ -1,15 +1,15 @@
 //! Finds the conflict that makes a trace differ from both serial orders.
 //!
-//! One request has two steps, and the other request comes between them. In a lost update, for example:
+//! One request sends two steps (messages to services), and the other request comes between them. In a lost update:
 //!
 //! ```text
 //! A: GET n (first)                                   SET n (last)
 //! B:                 SET n (intruder and overtaker)
 //! ```
 //!
-//! A must come before B because of `first`, and after B because of `last`, so no serial order fits. The two steps can
-//! also be about different tables or keys. This is a cycle in the serialization graph (Bernstein, Hadzilacos and
-//! Goodman, "Concurrency control and recovery in database systems", 1987).
+//! A must come before B because `first` precedes `intruder`, and after B because `overtaker` precedes `last`, so no
+//! serial order fits. A's two steps can also use different *objects* (tables or keys). This is a cycle in the
+//! serialization graph (Bernstein et al., "Concurrency control and recovery in database systems", 1987).
 
 use std::cmp::Reverse;
 
@@ -29,8 +29,9 @@ pub(super) struct Use<'a> {
     /// The index of the step.
     pub index: usize,
     pub step: &'a Step,
+    /// The part of the step that names this table or key. A step may use several.
     pub touch: &'a Touch,
-    /// Whether it changed the data.
+    /// Whether the write took place, whereas `touch.is_write` says only that the step may write.
     pub is_write: bool,
     pub at: Time,
 }
@@ -45,19 +46,19 @@ struct Dependency<'a> {
 /// A request that was interrupted by the other.
 #[derive(Debug)]
 pub(super) struct Conflict<'a> {
-    /// The interrupted request's use before the other came in.
+    /// The interrupted request's use before the interruption.
     pub first: Use<'a>,
     /// The other request's use that conflicts with `first`.
     pub intruder: Use<'a>,
     /// The other request's use that conflicts with `last`. It may be `intruder`.
     pub overtaker: Use<'a>,
-    /// The interrupted request's use afterwards.
+    /// The interrupted request's use after the interruption.
     pub last: Use<'a>,
 }
 
 impl<'a> Conflict<'a> {
-    /// Returns the conflict that best explains the failure. It prefers one whose steps bound the window, which is the
-    /// range of steps at which a pause fails, and one that looks like a lost update.
+    /// Returns the conflict that best explains the failure. The *window* is the range of steps at which a pause causes
+    /// the failure. A conflict is preferred if its steps are the window's edges, or if it looks like a lost update.
     pub fn find(evidence: &Evidence<'a>) -> Option<Conflict<'a>> {
         let dependencies = dependencies(&uses(evidence));
         // `into` leads from the interrupted request to the other, and `back` returns to a later step of the first.
@@ -77,11 +78,11 @@ impl<'a> Conflict<'a> {
         intervening.max_by_key(|conflict| {
             let is_edge = |step: &Step| evidence.edges.iter().any(|edge| edge.name == step.name);
             let opens_window = is_edge(conflict.first.step);
-            // Only the request that was held was stopped at the window's last step.
+            // Both requests may have a step of that name, but the window belongs to the request that was paused.
             let closes_window = is_edge(conflict.last.step) && evidence.edges[0].actor == conflict.actor();
             let is_lost_update = conflict.is_on_one_object() && conflict.is_check_then_act();
-            // Arrays compare in order, so the first sign weighs most. Ties go to the latest and shortest conflict.
-            let signs = [
+            // Arrays compare in order, so the first criterion weighs most. Ties go to the latest, shortest conflict.
+            let criteria = [
                 is_lost_update && (opens_window || closes_window),
                 opens_window,
                 conflict.is_on_one_object(),
@@ -89,7 +90,7 @@ impl<'a> Conflict<'a> {
                 conflict.intruder.index == conflict.overtaker.index,
                 closes_window,
             ];
-            (signs, conflict.first.at, Reverse(conflict.last.at))
+            (criteria, conflict.first.at, Reverse(conflict.last.at))
         })
     }
 
@@ -123,7 +124,7 @@ impl<'a> Conflict<'a> {
             )
         };
         let is_by_other = |index: &usize| trace.steps[*index].actor == other;
-        // The other request's own read shows that both acted on the same value.
+        // Also show the other request's step with the name of `first`, to make clear that both read the same value.
         let same_read =
             (0..trace.steps.len()).filter(is_by_other).find(|index| trace.steps[*index].name == self.first.step.name);
         Fact::new(
@@ -183,13 +184,14 @@ fn uses<'a>(evidence: &Evidence<'a>) -> Vec<Use<'a>> {
                     && earlier.is_on_object_of(&used)
                     && trace.transaction_end(earlier.index) == Some(index)
             };
-            let counts = match step.access {
+            let is_redis = !step.keys.is_empty();
+            let is_relevant = match step.access {
                 Access::Commit => is_write && uses.iter().any(is_write_committed_here),
-                // A write without effect counts as a read only in Redis, where a refused `SET NX` has seen the key.
-                Access::Write => is_write || !touch.is_write || !step.keys.is_empty(),
+                // Skip a write that had no effect, except in Redis, where a refused `SET NX` amounts to a read.
+                Access::Write => is_write || !touch.is_write || is_redis,
                 _ => true,
             };
-            if counts {
+            if is_relevant {
                 uses.push(used);
             }
         }
@@ -206,13 +208,14 @@ fn has_written(step: &Step, touch: &Touch) -> bool {
     }
 }
 
+/// Pairs each use with the other request's earlier uses that conflict with it.
 fn dependencies<'a>(uses: &[Use<'a>]) -> Vec<Dependency<'a>> {
     let mut dependencies = Vec::new();
     for (position, later) in uses.iter().enumerate() {
         let rivals = uses[..position]
             .iter()
             .filter(|earlier| earlier.step.actor != later.step.actor && earlier.is_on_object_of(later));
-        // To keep loops and polls small, take only the last write, and the last read with each label.
+        // A loop would give very many pairs, so take only the last write, and the last read with each label (`GET n`).
         let last_write = rivals.clone().rfind(|earlier| earlier.is_write);
         let reads = rivals.rev().filter(|earlier| !earlier.is_write && later.is_write);
         let mut labels = Vec::new();

@@ -1,8 +1,11 @@
 //! Explains why no lock prevented a conflict, by comparing the times of each lock with those of the conflict's steps.
 //!
 //! For example, if A unlocks between its `UPDATE` and its `COMMIT`, and B reads the row just then, the fact is "A
-//! released the lock before `COMMIT`". A *guard* is a lock of either kind: a Redis key, or a lock of the database.
-//! [`Conflict`] defines the steps `first`, `intruder`, `overtaker` and `last`.
+//! released the lock before `COMMIT`". A [`Fact`] is one such sentence of the report.
+//!
+//! In a [`Conflict`], one request is interrupted between its steps `first` and `last`. The other request's `intruder`
+//! conflicts with `first`, and its `overtaker` with `last`. A *hold* is a period in which a request had a Redis lock. A
+//! [`Guard`] is such a period for a lock of either Redis or the database.
 
 use locklab_history::time::{Rounded, Time};
 use locklab_i18n::{Text, tr};
@@ -19,6 +22,7 @@ use crate::trace::RequestEventKind;
 struct Guard {
     actor: Actor,
     text: String,
+    /// The index of the step that took the lock.
     acquire: usize,
     /// The index of the step with which the holder released it, if it did.
     release: Option<usize>,
@@ -29,22 +33,23 @@ struct Guard {
 /// Returns why the locks did not prevent `conflict`.
 pub(super) fn explain(evidence: &Evidence, conflict: &Conflict) -> Vec<Fact> {
     let guards = guards(evidence, conflict);
-    let own = || guards.iter().filter(|guard| guard.actor == conflict.actor());
-    let mut facts: Vec<Fact> = own().filter_map(|guard| misplaced(evidence, conflict, guard)).collect();
-    // One early release is enough, so look at the other request only if this one has none.
-    if facts.iter().all(|fact| fact.kind == Some(CauseKind::ReadBeforeLock)) {
+    let own_guards = || guards.iter().filter(|guard| guard.actor == conflict.actor());
+    let mut facts: Vec<Fact> = own_guards().filter_map(|guard| misplaced_lock(evidence, conflict, guard)).collect();
+    // One early release explains the conflict, so look for the other request's only if none has been found yet.
+    let has_early_release = facts.iter().any(|fact| fact.kind != Some(CauseKind::ReadBeforeLock));
+    if !has_early_release {
         facts.extend(intruder_released_early(&guards, conflict));
     }
     facts.extend(broken_locks(evidence));
     facts.extend(short_lease(evidence, conflict));
-    facts.extend(not_obtained(evidence, conflict));
+    facts.extend(lock_not_obtained(evidence, conflict));
     facts.extend(lock_outside_transaction(evidence, conflict));
-    // Without a particular mistake, say whether any lock covers the steps. That cannot be known if Locklab could not
-    // read some message, which may have taken one.
+    // If no specific mistake was found, say whether any lock covers the steps. Say nothing if some message could not
+    // be parsed, because that message may have taken a lock.
     if facts.is_empty() && evidence.trace.steps.iter().all(|step| step.access != Access::Unknown) {
-        let previous = own().filter(|guard| guard.from <= conflict.first.at).max_by_key(|guard| guard.until);
-        facts.push(match previous {
-            Some(guard) if conflict.last.at <= guard.until => ineffective(evidence, guard),
+        let earlier = own_guards().filter(|guard| guard.from <= conflict.first.at).max_by_key(|guard| guard.until);
+        facts.push(match earlier {
+            Some(guard) if conflict.last.at <= guard.until => ineffective_lock(evidence, guard),
             Some(guard) if conflict.last.is_write && guard.release.is_some() => released_early(guard, &conflict.last),
             _ => unshared_key(evidence, conflict).unwrap_or_else(|| no_lock(evidence, conflict)),
         });
@@ -75,7 +80,7 @@ pub(super) fn broken_locks(evidence: &Evidence) -> Vec<Fact> {
             let fix = tr!("Release only a lock that you have obtained, with a script that compares the owner token.");
             facts.push(Fact::new(text, [release]).mistake(CauseKind::ForeignRelease, fix));
         }
-        facts.extend(not_exclusive(evidence, hold));
+        facts.extend(non_exclusive_acquire(evidence, hold));
     }
     facts.dedup_by(|second, first| second.kind == first.kind);
     facts
@@ -119,9 +124,10 @@ fn guards(evidence: &Evidence, conflict: &Conflict) -> Vec<Guard> {
 }
 
 /// Returns the fact that `guard` began after the first step of the conflict, or ended before its last.
-fn misplaced(evidence: &Evidence, conflict: &Conflict, guard: &Guard) -> Option<Fact> {
+fn misplaced_lock(evidence: &Evidence, conflict: &Conflict, guard: &Guard) -> Option<Fact> {
     let Conflict { first, last, .. } = conflict;
-    if guard.until < first.at || last.at < guard.from {
+    let is_outside_conflict = guard.until < first.at || last.at < guard.from;
+    if is_outside_conflict {
         return None;
     }
     if first.at < guard.from && !first.is_write {
@@ -145,7 +151,8 @@ fn taken_late(evidence: &Evidence, guard: &Guard, read: &Use) -> Fact {
     Fact::new(text, [guard.acquire]).mistake(CauseKind::ReadBeforeLock, tr!("Read the data after taking the lock."))
 }
 
-fn ineffective(evidence: &Evidence, guard: &Guard) -> Fact {
+/// Returns the fact that `guard` covered the whole conflict, and still did not keep the other request out.
+fn ineffective_lock(evidence: &Evidence, guard: &Guard) -> Fact {
     let actor = guard.actor;
     let step = evidence.step_text(guard.acquire);
     let text = tr!(
@@ -157,15 +164,16 @@ fn ineffective(evidence: &Evidence, guard: &Guard) -> Fact {
     Fact::new(text, [guard.acquire])
 }
 
-/// Returns the fact that the interrupted request read under a lock, which the other released before its own write.
+/// Returns the fact that the other request released a lock before its write, while `first` ran under that same lock.
 fn intruder_released_early(guards: &[Guard], conflict: &Conflict) -> Option<Fact> {
     let Conflict { first, intruder, .. } = conflict;
     let covers =
         |guard: &Guard, used: &Use| guard.actor == used.step.actor && guard.from <= used.at && used.at <= guard.until;
     let lock = guards.iter().find(|guard| covers(guard, first))?;
-    let others = || guards.iter().filter(|guard| guard.actor == intruder.step.actor && guard.text == lock.text);
-    let released = others().rfind(|guard| guard.release.is_some() && guard.until < intruder.at)?;
-    (intruder.is_write && !others().any(|guard| covers(guard, intruder))).then(|| released_early(released, intruder))
+    let rival_guards = || guards.iter().filter(|guard| guard.actor == intruder.step.actor && guard.text == lock.text);
+    let released = rival_guards().rfind(|guard| guard.release.is_some() && guard.until < intruder.at)?;
+    let is_unlocked_write = intruder.is_write && !rival_guards().any(|guard| covers(guard, intruder));
+    is_unlocked_write.then(|| released_early(released, intruder))
 }
 
 fn released_early(guard: &Guard, last: &Use) -> Fact {
@@ -184,6 +192,7 @@ fn released_early(guard: &Guard, last: &Use) -> Fact {
     }
 }
 
+/// Returns whether the step at index `release`, which ended `hold`, came from a request that did not hold the lock.
 fn is_foreign_release(evidence: &Evidence, hold: &RequestHold, release: usize) -> bool {
     let remover = evidence.trace.steps[release].actor;
     // If both held the lock at once, the remover ended its own hold too, and the mistake is in the acquire.
@@ -192,7 +201,7 @@ fn is_foreign_release(evidence: &Evidence, hold: &RequestHold, release: usize) -
 }
 
 /// Returns the fact that `hold` began with a command that cannot fail, or while the other request had the lock.
-fn not_exclusive(evidence: &Evidence, hold: &RequestHold) -> Option<Fact> {
+fn non_exclusive_acquire(evidence: &Evidence, hold: &RequestHold) -> Option<Fact> {
     let key = hold.text();
     let other = hold.actor.other();
     let text = if !evidence.trace.steps[hold.acquire].is_conditional {
@@ -207,8 +216,8 @@ fn not_exclusive(evidence: &Evidence, hold: &RequestHold) -> Option<Fact> {
     Some(Fact::new(text, [hold.acquire]).mistake(CauseKind::TwoHolders, fix))
 }
 
-/// Returns the request's hold of the same key in a serial run, if it expired there too.
-fn usual_expiry<'a>(evidence: &Evidence<'a>, hold: &RequestHold) -> Option<&'a RequestHold> {
+/// Returns the same request's hold of the same key in a serial run, if that hold expired too.
+fn expired_serial_hold<'a>(evidence: &Evidence<'a>, hold: &RequestHold) -> Option<&'a RequestHold> {
     let usual = &evidence.baseline.profiles[hold.actor].locks.holds;
     usual.iter().find(|usual| usual.name == hold.name && usual.has_expired)
 }
@@ -219,7 +228,7 @@ fn short_lease(evidence: &Evidence, conflict: &Conflict) -> Option<Fact> {
     let holds = evidence.baseline.lock_use(evidence.trace).holds;
     let mut expired =
         holds.iter().filter(|hold| hold.actor == actor && hold.has_expired && hold.from <= conflict.first.at);
-    let (hold, usual) = expired.find_map(|hold| Some((hold, usual_expiry(evidence, hold)?)))?;
+    let (hold, usual) = expired.find_map(|hold| Some((hold, expired_serial_hold(evidence, hold)?)))?;
     let text = tr!(
         "`{key}` has a TTL of {ttl}, but {actor} needs it for {time} even when nothing disturbs it.",
         key = hold.text(),
@@ -232,7 +241,7 @@ fn short_lease(evidence: &Evidence, conflict: &Conflict) -> Option<Fact> {
 }
 
 /// Returns the fact that a request was refused a lock, and wrote the data of the conflict without it.
-fn not_obtained(evidence: &Evidence, conflict: &Conflict) -> Option<Fact> {
+fn lock_not_obtained(evidence: &Evidence, conflict: &Conflict) -> Option<Fact> {
     [conflict.intruder, conflict.overtaker, conflict.last].into_iter().filter(|used| used.is_write).find_map(|write| {
         let actor = write.step.actor;
         let is_attempt = |index: &usize| {
@@ -263,7 +272,8 @@ fn lock_outside_transaction(evidence: &Evidence, conflict: &Conflict) -> Option<
 /// Returns the fact that one request used a key like a lock around its steps, and that the other never touched it.
 fn unshared_key(evidence: &Evidence, conflict: &Conflict) -> Option<Fact> {
     let holds = evidence.baseline.lock_use(evidence.trace).holds;
-    let around = |from: &Use, until: &Use| {
+    // Finds a hold that covers both uses, was taken atomically, and is on a key that the other request never names.
+    let hold_around = |from: &Use, until: &Use| {
         let actor = from.step.actor;
         let is_unshared = |hold: &&RequestHold| {
             let mut keys = evidence.trace.steps_of(actor.other()).flat_map(|step| &step.keys);
@@ -274,7 +284,7 @@ fn unshared_key(evidence: &Evidence, conflict: &Conflict) -> Option<Fact> {
             .filter(is_unshared)
             .find(|hold| hold.actor == actor && hold.covers(from.at) && hold.covers(until.at))
     };
-    match [around(&conflict.first, &conflict.last), around(&conflict.intruder, &conflict.overtaker)] {
+    match [hold_around(&conflict.first, &conflict.last), hold_around(&conflict.intruder, &conflict.overtaker)] {
         [Some(own), Some(others)] => {
             let text = tr!(
                 "The requests set different keys around these steps, so neither keeps the other out: {actor} sets \
@@ -319,10 +329,10 @@ fn no_lock(evidence: &Evidence, conflict: &Conflict) -> Fact {
     } else {
         tr!("No lock is seen to cover {actor}'s `{first}` and `{last}`.", actor, first, last)
     };
-    Fact::new(text, end).mistake(CauseKind::NoLock, conflict.is_check_then_act().then(make_atomic))
+    Fact::new(text, end).mistake(CauseKind::NoLock, conflict.is_check_then_act().then(atomicity_fix))
 }
 
-fn make_atomic() -> Text {
+fn atomicity_fix() -> Text {
     tr!("Make the decision and the write one atomic operation (a conditional `UPDATE`, a unique key or a script), or \
          hold one shared lock around both.")
 }

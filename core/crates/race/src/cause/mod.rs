@@ -73,7 +73,8 @@ pub(crate) struct Evidence<'a> {
     pub trace: &'a RunTrace,
     /// How the trace uses the keys that have proved to be locks, by keeping a request out.
     pub locks: &'a LockUse,
-    /// The step before the window and its last step. The window is the range of steps at which a pause fails.
+    /// The edges of the *window*, which is the range of steps at which a pause causes the failure: the step just
+    /// before the window, and the window's last step.
     pub edges: Vec<&'a Step>,
     /// The key or table of a lease that ran out by itself.
     pub expired_lease: Option<String>,
@@ -100,7 +101,7 @@ impl Fact {
 }
 
 impl Evidence<'_> {
-    /// Returns the cause, if the steps show one.
+    /// Returns the cause, if the steps show one. A conflict is sought only if `waiting` and `own_work` find nothing.
     pub fn cause(&self) -> Option<Cause> {
         let mut facts = waiting::unavailable_locks(self);
         facts.extend(own_work::race_with_itself(self));

@@ -15,11 +15,11 @@ pub(super) fn race_with_itself(evidence: &Evidence) -> Option<Fact> {
     if trace.has_overlap() {
         return None;
     }
-    done_twice(trace).or_else(|| overtaken(trace))
+    explain_job_run_twice(trace).or_else(|| explain_overtaken_step(trace))
 }
 
 /// Explains a job that two workers both ran.
-fn done_twice(trace: &RunTrace) -> Option<Fact> {
+fn explain_job_run_twice(trace: &RunTrace) -> Option<Fact> {
     let [first, second] = trace.write_by_two_workers()?;
     let Step { actor, .. } = trace.steps[first];
     let text =
@@ -29,7 +29,7 @@ fn done_twice(trace: &RunTrace) -> Option<Fact> {
 }
 
 /// Explains a held step that a conflicting step of the same request overtook.
-fn overtaken(trace: &RunTrace) -> Option<Fact> {
+fn explain_overtaken_step(trace: &RunTrace) -> Option<Fact> {
     trace.pauses().into_iter().find_map(|pause| {
         let held = &trace.steps[pause.step];
         let ran_in_pause = |step: &Step| step.delivered.is_some_and(|at| pause.from < at && at < pause.until);
@@ -65,7 +65,7 @@ fn overtaken(trace: &RunTrace) -> Option<Fact> {
     })
 }
 
-/// Returns the text of `step`. Of a Redis step, such as a `MULTI`, it is only the command on a key that `other` names.
+/// Returns the text of `step`. A Redis step, such as a `MULTI`, is cut down to its command on a key that `other` uses.
 fn relevant_text(step: &Step, other: &Step) -> String {
     let shared = step.touches.iter().find(|touch| other.touch_of(step.label.service, &touch.object).is_some());
     let is_redis = !step.keys.is_empty();

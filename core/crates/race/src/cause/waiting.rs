@@ -15,7 +15,7 @@ pub(super) fn unavailable_locks(evidence: &Evidence) -> Vec<Fact> {
 fn deadlock(evidence: &Evidence) -> Option<Fact> {
     let trace = evidence.trace;
     let fact = match evidence.baseline.lock_use(trace).cycle(trace) {
-        Some([held_by_b, held_by_a]) => {
+        Some([held_by_a, held_by_b]) => {
             let text = tr!(
                 "Deadlock: A holds `{first}` and waits for `{second}`, while B holds `{second}` and waits for `{first}`.",
                 first = held_by_a.text(),
@@ -34,7 +34,7 @@ fn deadlock(evidence: &Evidence) -> Option<Fact> {
     Some(fact.mistake(CauseKind::LockOrder, tr!("Take the locks in one order, such as sorted by key.")))
 }
 
-/// Returns the fact that a request ended without releasing a lock, and that the other was refused it afterwards.
+/// Explains a lock that a request still held when it ended, and that the other request then failed to acquire.
 fn left_behind(evidence: &Evidence) -> Option<Fact> {
     let trace = evidence.trace;
     let locks = evidence.baseline.lock_use(trace);

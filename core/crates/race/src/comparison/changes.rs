@@ -1,4 +1,6 @@
 //! Turns the contents before and after a run into an [`Item`] for each row, key, call and answer that it changed.
+//!
+//! An item belongs to a [`Subject`], such as its table, and has a *cell* for each changed value, such as a column.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,17 +19,17 @@ pub fn between(before: &Contents, after: &Contents, ignore: &mut Ignore) -> Chan
     }
     items.extend(changed_keys(&before.entries, &after.entries, ignore));
     // Calls with the same idempotency key count once.
-    let mut keys = BTreeSet::new();
+    let mut seen = BTreeSet::new();
     let is_first =
-        |call: &&ApiCall| call.idempotency_key.as_ref().is_none_or(|key| keys.insert((call.service, key.clone())));
+        |call: &&ApiCall| call.idempotency_key.as_ref().is_none_or(|key| seen.insert((call.service, key.clone())));
     items.extend(after.calls.iter().filter(is_first).map(call_item));
     items.extend(Actor::BOTH.into_iter().filter_map(|actor| Some(answer_item(actor, after.answers[actor].as_ref()?))));
     items.extend(after.state.as_deref().map(state_item));
-    items.retain_mut(|item| ignore.filter(item));
+    items.retain_mut(|item| ignore.strip(item));
     Changes { from: before.time, until: after.time, items }
 }
 
-/// Describes what became of a row or a key.
+/// Builds the item for a row or key with these `old` and `new` values. `None` means that it did not exist.
 fn item(subject: &Subject, id: Option<String>, old: Option<Values>, new: Option<Values>) -> Item {
     let (fate, cells) = match (old, new) {
         (_, None) => (ItemFate::Deleted, Vec::new()),
@@ -38,27 +40,29 @@ fn item(subject: &Subject, id: Option<String>, old: Option<Values>, new: Option<
     Item { subject: subject.clone(), id, fate, expires: false, cells }
 }
 
-/// Compares the rows. An old and a new row with the same primary key, or with none, are paired as an update.
+/// Returns an item for each changed row. An old and a new row with the same primary key are paired as an update. In a
+/// table without a primary key, the most similar rows are paired.
 fn changed_rows(old_rows: &[String], table: &TableRows, ignore: &mut Ignore) -> Vec<Item> {
     let subject = Subject { source: SubjectSource::Table, name: table.name.clone() };
     let is_ignored: Vec<bool> =
         table.columns.iter().map(|column| ignore.matches(&subject.field(&[Segment::Name(column.clone())]))).collect();
     let is_key_ignored = table.primary_key.iter().any(|index| is_ignored[*index]);
-    let key = |row: &str| {
+    let primary_key = |row: &str| {
         let values: Vec<&str> = row.split('\t').collect();
         let parts: Option<Vec<&str>> = table.primary_key.iter().map(|index| values.get(*index).copied()).collect();
         parts.filter(|parts| !parts.is_empty()).map(|parts| parts.join("\t"))
     };
     let mut added: BTreeMap<Option<String>, Vec<&str>> = BTreeMap::new();
-    without(&table.rows, old_rows).for_each(|row| added.entry(key(row)).or_default().push(row));
+    without(&table.rows, old_rows).for_each(|row| added.entry(primary_key(row)).or_default().push(row));
     let mut items = Vec::new();
     for old in without(old_rows, &table.rows) {
-        let new = added.get_mut(&key(old)).and_then(|candidates| take_most_similar(candidates, old));
+        let new = added.get_mut(&primary_key(old)).and_then(|candidates| take_most_similar(candidates, old));
         // Without a primary key, a row is identified by all its old values.
-        let id = key(old).unwrap_or_else(|| old.to_owned());
+        let id = primary_key(old).unwrap_or_else(|| old.to_owned());
         items.push(item(&subject, Some(id), Some(row_values(table, old)), new.map(|new| row_values(table, new))));
     }
     for (id, rows) in added {
+        // The id would otherwise bring an ignored column back into the comparison.
         let id = if is_key_ignored { None } else { id };
         items.extend(rows.into_iter().map(|row| item(&subject, id.clone(), None, Some(row_values(table, row)))));
     }

@@ -17,7 +17,7 @@ pub struct Contents {
     pub entries: Vec<RedisEntry>,
     /// The calls to HTTP APIs since the last reset, other than those that only read.
     pub calls: Vec<ApiCall>,
-    /// How each action ended, with its whole output.
+    /// The exit code and whole output of the shell command that sent each request.
     pub answers: PerActor<Option<Answer>>,
     /// What the user's `state` command printed.
     pub state: Option<String>,

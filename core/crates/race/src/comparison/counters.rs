@@ -1,7 +1,8 @@
 //! Finds the Redis keys that may generate ids, as with `INCR next-order`.
 //!
-//! That is only a guess: a stock count also goes up by one. It is tested by a serial run in which the counter has
-//! skipped some values. If the names of new keys or rows skip by the same amount, they are generated ids.
+//! That is only a guess, because real data such as a count of sales also goes up by one. An *experiment* tests the
+//! guess: it advances the counter by [`SKIPPED_IDS`] and then runs the requests one after the other. If the new key is
+//! now `order:101` instead of `order:1`, the counter generates ids.
 
 use super::item::{Changes, Item, ItemFate, SubjectSource};
 use super::usage::Usage;
@@ -16,14 +17,14 @@ pub const SKIPPED_IDS: i64 = 100;
 pub struct Counter {
     /// The key.
     pub key: Key,
-    /// The values that it went through.
+    /// The values that it handed out: `4..=5` if the run raised it from 3 to 5.
     values: std::ops::RangeInclusive<i64>,
 }
 
 impl Counter {
     /// Returns the counters whose values the run has used in the name of a new key or row.
     ///
-    /// A key that a request reads does not count, because an update of it can be lost.
+    /// A key that a request reads is left out: a `GET` and `SET` can lose an update, so its value must be compared.
     pub(super) fn find(changes: &Changes, baseline: &Baseline) -> Vec<Counter> {
         let unread = changes.items.iter().filter(|item| Usage::of(&item.subject, baseline).reads == 0);
         unread.filter_map(Counter::from_item).filter(|counter| counter.is_in_new_name(changes, 0)).collect()
@@ -43,11 +44,12 @@ impl Counter {
         numbers.any(|number| self.values.contains(&(number - offset)))
     }
 
-    /// Reads a change to a Redis string that holds an integer. The id of a key's item is its database number.
+    /// Returns a counter if `item` is a Redis string that holds an integer. The id of such an item is its database.
     fn from_item(item: &Item) -> Option<Counter> {
         if item.subject.source != SubjectSource::Key {
             return None;
         }
+        // The value of a string has an empty path, unlike the fields of a hash.
         let cell = item.cells.iter().find(|cell| cell.path.is_empty())?;
         let old: i64 = cell.old.as_deref().unwrap_or("0").parse().ok()?;
         Some(Counter {

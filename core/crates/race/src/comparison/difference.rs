@@ -1,7 +1,10 @@
 //! Ranks and describes how the outcome of a trial differs from the serial orders.
 //!
-//! Each [`Mismatch`] with the nearer order becomes a [`Difference`], such as "`stock.on_hand`: 7, but 4 in either
-//! serial order". Text may be private, so by default only *plain* values are shown, such as amounts and nulls.
+//! There are two serial orders, A then B and B then A. The *nearer* order is the one from which the trial differs in
+//! fewer ways. Each [`Mismatch`] with it has the trial's values (`found`) and the serial run's (`expected`), and
+//! becomes a [`Difference`], such as "`stock.on_hand`: 7, but 4 in either serial order".
+//!
+//! Text may be private, so by default only *plain* values are shown, such as amounts and nulls.
 
 use std::cmp::Reverse;
 
@@ -29,14 +32,14 @@ const AMOUNT_DIGITS: usize = 12;
 /// The words besides numbers that reveal nothing: the ways in which a null and a boolean are written.
 const PLAIN_WORDS: [&str; 6] = [NULL, "t", "f", "true", "false", MASK];
 
-/// A table, column, key, API path or answer that is not as after a serial order.
+/// A table, column, key, API path or answer (a request's exit code and output) that differs from a serial order.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Difference {
     /// Its name, which is also the entry of `ignore` that accepts it.
     pub name: String,
     /// The difference as a sentence.
     pub description: Text,
-    /// For `state`: a unified diff from the nearest serial run to the trial.
+    /// For the output of the user's `state` command: a unified diff from the nearest serial run to the trial.
     pub diff: Option<String>,
     #[serde(skip)]
     pub(crate) rank: Rank,
@@ -51,10 +54,10 @@ pub struct Difference {
 /// Orders differences, the worst first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Rank {
-    /// Whether the other serial order agrees with the trial on this field.
+    /// Whether the other serial order agrees with the trial on this field, which makes the difference less serious.
     is_order_dependent: bool,
     harm: Harm,
-    /// The number of steps that use its table or key.
+    /// The number of steps that use its table or key. The most used comes first.
     uses: Reverse<usize>,
 }
 
@@ -71,7 +74,7 @@ enum Harm {
 
 /// Puts differences into words.
 pub(super) struct Writer<'a> {
-    /// The mismatches with the nearest run of each order.
+    /// The mismatches with the nearest run of each order, indexed by the request that runs first in that order.
     pub orders: &'a PerActor<Vec<Mismatch>>,
     /// The first request of the nearer order, with which the descriptions compare the trial.
     pub first: Actor,
@@ -104,13 +107,13 @@ impl Writer<'_> {
             _ if is_plain(mismatch) => Harm::Number,
             _ => Harm::Text,
         };
-        Rank { is_order_dependent: self.counterpart(mismatch).is_none(), harm, uses: Reverse(uses) }
+        Rank { is_order_dependent: self.in_other_order(mismatch).is_none(), harm, uses: Reverse(uses) }
     }
 
     /// Describes a mismatch with the nearer order.
     pub fn describe(&self, mismatch: &Mismatch) -> Text {
         let name = self.name(&mismatch.field);
-        let other = self.counterpart(mismatch);
+        let other = self.in_other_order(mismatch);
         let when = match other {
             Some(_) => tr!("in either serial order"),
             None => tr!("after {first} and then {second}", first = self.first, second = self.first.other()),
@@ -119,7 +122,9 @@ impl Writer<'_> {
             Aspect::Arrangement => tr!("the same values as {when}, but in another order or in other rows", when),
             Aspect::Created | Aspect::Deleted if is_one_key(mismatch) && other.is_none_or(is_one_key) => {
                 // The trial has the key if it created more keys than the serial run, or deleted fewer.
-                match (mismatch.aspect == Aspect::Created) == (mismatch.found > mismatch.expected) {
+                let is_trial_count_higher = mismatch.found > mismatch.expected;
+                let exists_in_trial = is_trial_count_higher == (mismatch.aspect == Aspect::Created);
+                match exists_in_trial {
                     true => tr!("the key exists, but not {when}", when),
                     false => tr!("the key is missing, but exists {when}", when),
                 }
@@ -129,12 +134,12 @@ impl Writer<'_> {
             }
             _ => {
                 let found = self.describe_found(mismatch);
-                let expected = self.values(mismatch, &mismatch.expected);
+                let expected = self.list_values(mismatch, &mismatch.expected);
                 // If the two orders expect different values, name both where they are comparable.
                 match other.filter(|other| other.expected != mismatch.expected) {
                     None => tr!("{found}, but {expected} {when}", found, expected, when),
                     Some(other) if other.found == mismatch.found && other.aspect == mismatch.aspect => {
-                        let other = self.values(other, &other.expected);
+                        let other = self.list_values(other, &other.expected);
                         tr!("{found}, but {expected} or {other} in a serial order", found, expected, other)
                     }
                     Some(_) => {
@@ -147,9 +152,10 @@ impl Writer<'_> {
         tr!("`{name}`: {difference}", name, difference)
     }
 
-    /// Names a field in which the other order differs. `None` if some field differs from both orders.
+    /// Explains why the trial does not match the other order either, by naming a field that differs there. Returns
+    /// `None` if some field differs from both orders, which is explanation enough.
     pub fn describe_other_order(&self) -> Option<Text> {
-        if self.orders[self.first].iter().any(|mismatch| self.counterpart(mismatch).is_some()) {
+        if self.orders[self.first].iter().any(|mismatch| self.in_other_order(mismatch).is_some()) {
             return None;
         }
         let name = self.name(&self.orders[self.first.other()].first()?.field);
@@ -177,8 +183,8 @@ impl Writer<'_> {
         self.secrets.hide_in_name(&field.name())
     }
 
-    /// Returns the mismatch with the other order in the same field.
-    fn counterpart(&self, mismatch: &Mismatch) -> Option<&Mismatch> {
+    /// Returns the trial's mismatch with the other order in the same field, preferably of the same aspect.
+    fn in_other_order(&self, mismatch: &Mismatch) -> Option<&Mismatch> {
         let others = self.orders[self.first.other()].iter().filter(|other| other.field == mismatch.field);
         others.min_by_key(|other| other.aspect != mismatch.aspect)
     }
@@ -191,7 +197,7 @@ impl Writer<'_> {
     }
 
     fn describe_found(&self, mismatch: &Mismatch) -> Text {
-        let values = self.values(mismatch, &mismatch.found);
+        let values = self.list_values(mismatch, &mismatch.found);
         let count: u64 = match mismatch.found.as_slice() {
             [Some(count)] => count.parse().unwrap_or(0),
             _ => 0,
@@ -209,8 +215,8 @@ impl Writer<'_> {
         }
     }
 
-    fn values(&self, mismatch: &Mismatch, values: &[Option<String>]) -> Text {
-        let mut listed: Vec<Text> = values.iter().map(|value| self.value(mismatch, value.as_deref())).collect();
+    fn list_values(&self, mismatch: &Mismatch, values: &[Option<String>]) -> Text {
+        let mut listed: Vec<Text> = values.iter().map(|value| self.show_value(mismatch, value.as_deref())).collect();
         if mismatch.field.subject.source == SubjectSource::Answers && listed.len() == Actor::BOTH.len() {
             return tr!("(A {first}, B {second})", first = listed[0], second = listed[1]);
         }
@@ -226,7 +232,8 @@ impl Writer<'_> {
         }
     }
 
-    fn value(&self, mismatch: &Mismatch, value: Option<&str>) -> Text {
+    /// Describes one value. A value that varies between runs has been masked as `*`, or as `*×2` if it occurs twice.
+    fn show_value(&self, mismatch: &Mismatch, value: Option<&str>) -> Text {
         let aspect = mismatch.aspect;
         match value {
             None => tr!("nothing"),
@@ -267,6 +274,7 @@ fn is_plain_text(text: &str) -> bool {
     is_plain_word && words(text).len() == 1
 }
 
+/// Rebuilds the output of `state` from its cells, of which one holds the line count and each other holds a line.
 fn state_text(changes: &Changes) -> String {
     let mut lines: Vec<_> = changes.items.iter().flat_map(|item| &item.cells).collect();
     lines.retain(|cell| cell.path != [Segment::Size]);

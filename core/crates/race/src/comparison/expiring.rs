@@ -21,6 +21,7 @@ pub fn mismatches(trial: &Changes, serial: &Changes, all_serial: &[Changes]) -> 
     let (mut adjusted_trial, mut adjusted_serial) = (trial.clone(), serial.clone());
     adjusted_trial.items.retain(|item| !subjects.contains(&item.subject));
     adjusted_serial.items.retain(|item| !subjects.contains(&item.subject));
+    // The first subject whose keys only another serial run has written, and the trial's number of those keys.
     let mut matched_in_other_run = None;
     for subject in subjects {
         let trial_keys: Vec<&Item> = written_keys(trial, subject).collect();
@@ -28,14 +29,15 @@ pub fn mismatches(trial: &Changes, serial: &Changes, all_serial: &[Changes]) -> 
         let serial_keys: Vec<&Item> = if let Some(key) = written_keys(serial, subject).next() {
             // If the trial has kept a value that the serial run replaced, the key is stale and not merely missing.
             let is_stale = is_untouched && key.fate == ItemFate::Updated;
-            if is_stale { written_keys(serial, subject).collect() } else { closest(serial, subject, &trial_keys) }
-        } else if let Some(keys) = closest_in_any(all_serial, subject, &trial_keys) {
+            if is_stale { written_keys(serial, subject).collect() } else { closest_keys(serial, subject, &trial_keys) }
+        } else if let Some(keys) = closest_keys_of_any(all_serial, subject, &trial_keys) {
             matched_in_other_run.get_or_insert((subject, trial_keys.len()));
             keys
         } else if is_always_deleted(all_serial, subject) && (is_untouched || !trial_keys.is_empty()) {
             // Every serial run invalidates the key, but the trial has kept or rewritten it.
             changed_keys(serial, subject).collect()
         } else {
+            // No serial run has a value that the trial's keys could contradict.
             continue;
         };
         adjusted_trial.items.extend(trial_keys.into_iter().cloned());
@@ -62,17 +64,18 @@ fn written_keys<'a>(run: &'a Changes, subject: &'a Subject) -> impl Iterator<Ite
     changed_keys(run, subject).filter(|item| item.fate != ItemFate::Deleted)
 }
 
-/// Returns the written keys of `serial`, but no more than the trial has. Those equal to a trial key come first.
-fn closest<'a>(serial: &'a Changes, subject: &'a Subject, trial_keys: &[&Item]) -> Vec<&'a Item> {
+/// Returns the keys that `serial` wrote, those equal to a trial key first. The list is cut to the trial's number of
+/// keys, so that a key that the trial lacks causes no mismatch.
+fn closest_keys<'a>(serial: &'a Changes, subject: &'a Subject, trial_keys: &[&Item]) -> Vec<&'a Item> {
     let mut keys: Vec<&Item> = written_keys(serial, subject).collect();
     keys.sort_by_key(|key| !is_among(key, trial_keys));
     keys.truncate(trial_keys.len());
     keys
 }
 
-/// Returns the [`closest`] keys of the serial run that agrees best with the trial, if any run has some.
-fn closest_in_any<'a>(all_serial: &'a [Changes], subject: &'a Subject, trial_keys: &[&Item]) -> Option<Vec<&'a Item>> {
-    let candidates = all_serial.iter().map(|run| closest(run, subject, trial_keys)).filter(|keys| !keys.is_empty());
+/// Returns the [`closest_keys`] of the serial run that agrees best with the trial, if any run has some.
+fn closest_keys_of_any<'a>(runs: &'a [Changes], subject: &'a Subject, trial_keys: &[&Item]) -> Option<Vec<&'a Item>> {
+    let candidates = runs.iter().map(|run| closest_keys(run, subject, trial_keys)).filter(|keys| !keys.is_empty());
     candidates.max_by_key(|keys| keys.iter().filter(|key| is_among(key, trial_keys)).count())
 }
 
@@ -84,7 +87,7 @@ fn is_always_deleted(all_serial: &[Changes], subject: &Subject) -> bool {
     all_serial.iter().all(|run| changed_keys(run, subject).any(|item| item.fate == ItemFate::Deleted))
 }
 
-/// Returns whether `trial` creates more keys with a TTL than any serial run. A key that none writes does not count.
+/// Returns whether `trial` creates more TTL keys than any serial run, ignoring keys that no serial run writes.
 fn creates_more_than_any(trial: &Changes, all_serial: &[Changes]) -> bool {
     let is_new = |item: &&Item| item.expires && item.fate == ItemFate::Created;
     let is_known = |item: &&Item| all_serial.iter().any(|run| written_keys(run, &item.subject).next().is_some());

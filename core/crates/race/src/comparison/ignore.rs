@@ -1,4 +1,6 @@
 //! The `ignore` setting: patterns for the differences that the user accepts, such as `orders.note` or `session:*`.
+//!
+//! A pattern is matched against the name of a [`Field`]: a table, key or API path, or a column or JSON field within it.
 
 use glob::Pattern;
 
@@ -36,7 +38,7 @@ impl Ignore {
         let enclosing = |length| Field { subject: field.subject.clone(), names: field.names[..length].to_vec() };
         let mut names: Vec<String> = (0..=field.names.len()).map(|length| enclosing(length).full_name()).collect();
         if field.subject.source == SubjectSource::Calls {
-            // A path stands for the calls with any method.
+            // A call is named `POST /charges`. Also try `/charges`, so that an entry may leave out the method.
             let paths: Vec<String> = names.iter().filter_map(|name| Some(name.split_once(' ')?.1.to_owned())).collect();
             names.extend(paths);
         }
@@ -49,9 +51,10 @@ impl Ignore {
     }
 
     /// Removes the ignored values of `item`, and returns whether anything is left to compare.
-    pub fn filter(&mut self, item: &mut Item) -> bool {
+    pub fn strip(&mut self, item: &mut Item) -> bool {
         item.cells.retain(|cell| !self.matches(&item.subject.field(&cell.path)));
-        !self.matches(&item.subject.field(&[])) && (item.fate != ItemFate::Updated || !item.cells.is_empty())
+        let is_empty_update = item.fate == ItemFate::Updated && item.cells.is_empty();
+        !self.matches(&item.subject.field(&[])) && !is_empty_update
     }
 
     /// Returns the entries that have matched something, or those that have not.

@@ -12,7 +12,7 @@ use crate::secrets::with_stars_for_tokens;
 /// The value of an SQL or JSON null.
 pub const NULL: &str = "NULL";
 
-/// The name of the actions' answers in reports and in `ignore`.
+/// The name of the answers (each request's exit code and output) in reports and in the `ignore` setting.
 pub const ANSWERS: &str = "answers";
 
 /// What a run changed.
@@ -122,12 +122,12 @@ impl Subject {
 }
 
 impl Field {
-    /// Returns the name as it is, such as `stock.on_hand`.
+    /// Returns the name without anything hidden, such as `stock.on_hand`.
     pub fn full_name(&self) -> String {
         self.names.iter().fold(self.subject.name.clone(), |text, name| format!("{text}.{name}"))
     }
 
-    /// Returns the name for reports, which is also a pattern for `ignore`.
+    /// Returns the name for reports, with `*` for each token in it. That is also a pattern for `ignore`.
     pub fn name(&self) -> String {
         with_stars_for_tokens(&self.full_name())
     }

@@ -8,6 +8,9 @@
 //! | `paid 9f3c71aa` | `paid *` | Another status |
 //! | The same token in two rows | `*×2` | A duplicate |
 //! | A time 30 days after the run | `now+30d` | A subscription that was extended once and not twice |
+//!
+//! An [`Item`] is a changed row, key or API call, its [`Subject`] is its table, key name or API path, and its *cells*
+//! are its single values. [`Samples`] are what each run had in one cell. They *agree* if identical runs had the same.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -23,10 +26,10 @@ pub const MASK: &str = "*";
 /// What replaces an id that occurs several times, followed by how many.
 pub const REPEATED: &str = "*×";
 
-/// Words that vary are tokens if none is shorter than this.
+/// The least length of a token, which is a random word such as a UUID.
 const TOKEN_LENGTH: usize = 8;
 
-/// A word of this length does not occur in two fields by chance.
+/// A word of at least this length does not occur in two fields by chance, so it is counted across all fields.
 const UNIQUE_LENGTH: usize = 16;
 
 /// A word that varies is encoded data if it always starts with the same text of this length.
@@ -38,13 +41,14 @@ const MAX_TOKEN_LENGTH: usize = 128;
 /// A token can end with a counter of up to this many digits, as `9f3c…-2` does.
 const COUNTER_DIGITS: usize = 3;
 
-/// A clock can be read just before a run or rounded up just after it, by this many seconds.
+/// A time this many seconds outside a run still counts as within it, because applications round or cache the time.
 const CLOCK_SLACK: i64 = 1;
 
-/// The noise of the serial runs.
+/// The masks for the *noise*, which is whatever differs between identical runs.
 #[derive(Debug, Default)]
 pub struct Masks {
     naming: Naming,
+    /// The mask of each cell that varies, by its item and its path within that item.
     values: BTreeMap<(Owner, Path), ValueMask>,
     /// The groups of items whose number varies, such as the new rows of a log table. They are not compared.
     pub uncountable: BTreeSet<(Subject, ItemFate)>,
@@ -66,7 +70,7 @@ pub enum Hidden {
 
 #[derive(Debug)]
 enum ValueMask {
-    /// The mask of each word that varies, by the number of words in the value and its position.
+    /// The mask of each word that varies, by `(word count of the value, word index)`.
     Words(BTreeMap<(usize, usize), WordMask>),
     /// Masks the whole value unless it is null, because even its number of words varies.
     Whole,
@@ -88,7 +92,7 @@ enum WordMask {
     Encoded,
 }
 
-/// The words that a mask applies to. Any other, such as `busy` in the place of an id, is compared.
+/// The words that a mask applies to. A word outside the class, such as `busy` in the place of an id, stays unmasked.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Class {
     Number,
@@ -122,7 +126,7 @@ impl Masks {
         }
         masks.learn_values(&runs);
         runs.iter_mut().for_each(|run| masks.mask_values(&mut run.changes));
-        // A key with a TTL may be missing at any time, which the comparison allows for.
+        // Find the groups whose size varies. Keys with a TTL are skipped, as `expiring` already lets them be missing.
         let groups = by_place(&runs, |changes| {
             changes.items.iter().filter(|item| !item.expires).map(|item| ((item.subject.clone(), item.fate), ()))
         });
@@ -174,7 +178,8 @@ impl Masks {
                 for value in [&mut cell.old, &mut cell.new].into_iter().flatten() {
                     *value = mask.apply(value, changes.from, |word| occurrences.get(&field, word));
                 }
-                !matches!(mask, ValueMask::Dropped) && (item.fate != ItemFate::Updated || cell.old != cell.new)
+                let is_unchanged_once_masked = item.fate == ItemFate::Updated && cell.old == cell.new;
+                !matches!(mask, ValueMask::Dropped) && !is_unchanged_once_masked
             });
         }
         changes.items.retain(is_change);
@@ -236,8 +241,9 @@ impl WordMask {
         let is_class = |class: &Class| !varying.is_empty() && varying.iter().all(|text| class.contains(text));
         let class = [Class::Number, Class::Token].into_iter().find(is_class).unwrap_or(Class::Word);
         let is_long = varying.iter().all(|text| text.len() >= TOKEN_LENGTH);
+        // A short number is an id only if it counts up. Otherwise two rows could have the same number by chance.
         let can_be_id = class != Class::Word && (is_long || is_counting(&texts));
-        // The first of these under which the runs agree is chosen.
+        // From the mask that hides least to the one that hides most. The first under which the runs agree is chosen.
         let candidates = [
             Some(WordMask::Time),
             (class == Class::Token).then_some(WordMask::BeforeCounter),
@@ -281,7 +287,8 @@ impl Class {
 impl Occurrences {
     fn count(changes: &Changes) -> Occurrences {
         let mut counts = BTreeMap::new();
-        // The lines of `state` are all one field, so equal words there say nothing. A cache entry may be missing.
+        // Skip the `state` command's output: all its lines are one field, so a repeated word there is no duplicate.
+        // Skip keys with a TTL, which may be missing and would make the counts vary.
         for item in changes.items.iter().filter(|item| item.subject.source != SubjectSource::State && !item.expires) {
             for ItemValue { path, new, .. } in &item.cells {
                 for word in BTreeSet::from_iter(words(new.as_deref().unwrap_or_default())) {
@@ -308,11 +315,12 @@ pub fn is_masked(word: &str) -> bool {
 
 fn is_encoded(words: &BTreeSet<&&str>) -> bool {
     let prefixes: BTreeSet<Option<&[u8]>> = words.iter().map(|word| word.as_bytes().get(..ENCODED_PREFIX)).collect();
-    (prefixes.len() == 1 && !prefixes.contains(&None)) || words.iter().all(|word| word.len() > MAX_TOKEN_LENGTH)
+    let share_prefix = prefixes.len() == 1 && !prefixes.contains(&None);
+    share_prefix || words.iter().all(|word| word.len() > MAX_TOKEN_LENGTH)
 }
 
-/// Returns whether the words are integers that go up from run to run, as generated ids do. They may also go back by
-/// what an experiment has skipped.
+/// Returns whether the words are integers that never go down from run to run, like generated ids. A drop of exactly
+/// [`SKIPPED_IDS`] is allowed: it follows a run for which Locklab had advanced the id generator by that much.
 fn is_counting(words: &Samples<&str>) -> bool {
     let integers = words.flat_map(|word| word.parse::<i64>().ok().map(i128::from));
     let counts_on = |(first, second): (&[i128], &[i128])| {
@@ -322,7 +330,7 @@ fn is_counting(words: &Samples<&str>) -> bool {
     integers.values().next().is_some() && integers.pairs().all(counts_on)
 }
 
-/// Replaces each time that lies within the run, and returns the fields that had one. This needs no learning.
+/// Replaces each timestamp that lies within the run by `now`, and returns the fields that had such a timestamp.
 fn mask_current_times(changes: &mut Changes) -> Vec<Field> {
     let during = changes.from - CLOCK_SLACK..=changes.until + CLOCK_SLACK;
     let mask = |_, word: &str| unix_time(word).filter(|time| during.contains(time)).map(|_| NOW.to_owned());
@@ -335,7 +343,8 @@ fn mask_current_times(changes: &mut Changes) -> Vec<Field> {
                 fields.push(item.subject.field(&cell.path));
             }
             *new = masked;
-            // Drop a time that was only set to now. In whole seconds, it changes in some runs and not in others.
+            // Drop a timestamp that was merely refreshed. In whole seconds, it would count as changed in some runs
+            // and not in others.
             let was_time = cell.old.as_deref().and_then(unix_time).is_some();
             !(item.fate == ItemFate::Updated && was_time && new == NOW)
         });
@@ -344,11 +353,12 @@ fn mask_current_times(changes: &mut Changes) -> Vec<Field> {
     fields
 }
 
+/// Returns `false` for an updated item that has no changed cell left.
 fn is_change(item: &Item) -> bool {
     item.fate != ItemFate::Updated || !item.cells.is_empty()
 }
 
-/// Replaces the words for which `replace` returns something. It gets the number of words and the position of each.
+/// Replaces the words for which `replace` returns something. It gets `(word count, word index)` and the word.
 fn replace_words(value: &str, replace: impl Fn((usize, usize), &str) -> Option<String>) -> String {
     let spans = spans(value);
     let mut replaced = value.to_owned();

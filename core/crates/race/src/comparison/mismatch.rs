@@ -1,4 +1,5 @@
-//! Compares the changes of a trial (`found`) with those of one serial run (`expected`). Both are already masked.
+//! Compares the changes of a trial (`found`) with those of one serial run (`expected`).
+//! In both, the values that vary from run to run have already been masked.
 //!
 //! For each [`Subject`], such as a table, it first counts the created and deleted [`Item`]s, such as rows. It then
 //! compares their *cells*, the single values.
@@ -17,7 +18,7 @@ pub struct Mismatch {
     pub found: Vec<Option<String>>,
     /// The same for the serial run.
     pub expected: Vec<Option<String>>,
-    /// Whether it is in something that existed before the run.
+    /// Whether the mismatch is in a row or key that existed before the run.
     pub is_update: bool,
 }
 
@@ -53,17 +54,16 @@ struct Place<'a> {
 }
 
 impl Place<'_> {
-    /// Returns whether a difference here makes one at `other` redundant. If a list has another length, its elements
-    /// need no mention, and neither does the output of an action with another exit code.
+    /// Returns whether a difference here makes one at `other` redundant. If a list's length differs, its elements
+    /// need no mention. If a request's exit code differs, its output needs none.
     fn implies(self, other: Place) -> bool {
         let aspect = aspect_of(self.path);
         let is_summary =
             aspect == Aspect::ExitCode || (aspect == Aspect::Size && aspect_of(other.path) != Aspect::ExitCode);
         let is_same_item = self.fate == other.fate && self.id == other.id;
-        is_summary
-            && is_same_item
-            && self.path != other.path
-            && other.path.starts_with(&self.path[..self.path.len() - 1])
+        // The length of the list at `a.b` has the path `a.b.Size`, and sums up everything else under `a.b`.
+        let is_under_same_parent = || other.path.starts_with(&self.path[..self.path.len() - 1]);
+        is_summary && is_same_item && self.path != other.path && is_under_same_parent()
     }
 }
 
@@ -107,7 +107,7 @@ fn compare_items<'a>(subject: &Subject, mut found: Vec<&'a Item>, mut expected: 
             [&mut found, &mut expected].into_iter().for_each(|items| items.retain(|item| item.fate != fate));
         }
     }
-    // Both answers are shown, even if only one differs.
+    // For the answers (each request's exit code and output), both requests' are shown even if only one differs.
     let shows_all_values = subject.source == SubjectSource::Answers;
     let [all_found, all_expected] = [found.clone(), expected.clone()];
     remove_common(&mut found, &mut expected, |first, second| is_same(first, second));
@@ -137,16 +137,16 @@ fn compare_cells(subject: &Subject, found: &[&Item], expected: &[&Item]) -> Vec<
     });
     let is_summary = |place: &Place| matches!(aspect_of(place.path), Aspect::Size | Aspect::ExitCode);
     let summaries: Vec<Place> = places.keys().copied().filter(is_summary).collect();
-    let is_implied = |place: Place| summaries.iter().any(|summary| summary.implies(place));
+    // The lines that the user's `state` command prints are compared even if their number differs.
+    let is_redundant =
+        |place: Place| subject.source != SubjectSource::State && summaries.iter().any(|summary| summary.implies(place));
     let mut mismatches: BTreeMap<(Field, Aspect), Mismatch> = BTreeMap::new();
-    for (place, sides) in
-        places.iter().filter(|(place, _)| subject.source == SubjectSource::State || !is_implied(**place))
-    {
+    for (place, sides) in places.iter().filter(|(place, _)| !is_redundant(**place)) {
         let (field, aspect) = (subject.field(place.path), aspect_of(place.path));
         let empty = Mismatch { field: field.clone(), aspect, found: vec![], expected: vec![], is_update: false };
         let mismatch = mismatches.entry((field, aspect)).or_insert(empty);
-        mismatch.found.extend(values(&sides.found, &sides.expected));
-        mismatch.expected.extend(values(&sides.expected, &sides.found));
+        mismatch.found.extend(final_values(&sides.found, &sides.expected));
+        mismatch.expected.extend(final_values(&sides.expected, &sides.found));
         mismatch.is_update |= place.fate == ItemFate::Updated;
     }
     mismatches.into_values().map(note_arrangement).collect()
@@ -161,7 +161,7 @@ fn cells<'a>(items: &[&'a Item]) -> impl Iterator<Item = (Place<'a>, &'a ItemVal
 }
 
 /// Returns the new values of `cells`. Where only the other run made a change, the value is still the old one.
-fn values(cells: &[&ItemValue], others: &[&ItemValue]) -> Vec<Option<String>> {
+fn final_values(cells: &[&ItemValue], others: &[&ItemValue]) -> Vec<Option<String>> {
     let unchanged = others.iter().skip(cells.len()).map(|other| other.old.clone());
     cells.iter().map(|cell| cell.new.clone()).chain(unchanged).collect()
 }
@@ -201,6 +201,8 @@ fn with_all_values(mismatch: Mismatch, found: &[&Item], expected: &[&Item]) -> M
 /// Removes from both lists what they have in common.
 fn remove_common<T>(first: &mut Vec<T>, second: &mut Vec<T>, is_same: impl Fn(&T, &T) -> bool) {
     first.retain(|left| {
-        second.iter().position(|right| is_same(left, right)).map(|index| second.remove(index)).is_none()
+        let Some(index) = second.iter().position(|right| is_same(left, right)) else { return true };
+        second.remove(index);
+        false
     });
 }

@@ -1,4 +1,5 @@
-//! Judges a trial without a check: its outcome must be that of A and then B, or of B and then A.
+//! Judges a trial, which interleaves the requests A and B, when the user has given no `check` command. The trial's
+//! outcome must be that of a *serial run*: A and then B, or B and then A.
 //!
 //! ```text
 //! Contents before, Contents after --> Changes --> Masks --> Mismatch with each serial run --> Difference
@@ -6,9 +7,10 @@
 //!                                   learned from identical serial runs
 //! ```
 //!
-//! Rows, keys, calls, answers and the output of `state` all become `item`s. Whatever differs between two serial runs of
-//! the same order is noise: `naming` hides such names, and `masks` such values. A name such as `updated_at` plays no
-//! part in that. A difference counts only if it remains after some more serial runs, the [`Experiment`]s.
+//! Rows, keys, API calls, the requests' output and that of the user's `state` command all become `item`s. Whatever
+//! differs between two serial runs of the same order is *noise*: `naming` hides noisy names, and `masks` noisy values.
+//! Noise is only ever observed, and never guessed from a column name such as `updated_at`. A difference counts only if
+//! it remains after some more serial runs, the [`Experiment`]s.
 
 mod changes;
 mod contents;
@@ -58,8 +60,9 @@ pub struct Comparison {
     masks: Masks,
     /// The changes of `runs`, without their noise.
     serial: Vec<Changes>,
-    /// The names of the differences that fresh serial runs did not show.
+    /// The names of the differences that have remained after experiments, and so need no more of them.
     confirmed: BTreeSet<String>,
+    /// Whether the experiments that skip ids have been handed out. They run only once.
     has_skipped_ids: bool,
 }
 
@@ -82,7 +85,7 @@ pub enum Generator {
 }
 
 impl Comparison {
-    /// Starts without serial runs. Descriptions quote text values only if `shows_text`, and numbers always.
+    /// Starts without serial runs. Descriptions always show numbers, but text only if `shows_text` is set.
     pub fn new(ignore: &[String], shows_text: bool) -> Comparison {
         Comparison {
             ignore: Ignore::new(ignore),
@@ -134,25 +137,27 @@ impl Comparison {
         differences
     }
 
-    /// Returns the runs that must follow a trial with these differences before they count. Pass the changes of each
-    /// to [`record`](Self::record), and what then remains of the differences to [`confirm`](Self::confirm).
+    /// Returns the experiments to run before `differences` count. Pass each experiment's changes to
+    /// [`record`](Self::record), then compare the trial again and pass its differences to [`confirm`](Self::confirm).
     pub fn experiments(&mut self, differences: &[Difference], baseline: &Baseline) -> Vec<Experiment> {
         if differences.iter().all(|difference| self.confirmed.contains(&difference.name)) {
             return Vec::new();
         }
+        // `None` stands for a plain serial run, which skips no ids.
         let mut generators = vec![None];
-        if !std::mem::replace(&mut self.has_skipped_ids, true) {
+        if !self.has_skipped_ids {
+            self.has_skipped_ids = true;
             generators.push(Some(Generator::Sequences));
             generators
                 .extend(Counter::find(&self.runs[0].changes, baseline).into_iter().map(Generator::Counter).map(Some));
         }
-        let both = |skips: Option<Generator>| Actor::BOTH.map(|first| Experiment { first, skips: skips.clone() });
-        generators.into_iter().flat_map(both).collect()
+        let each_order = |skips: Option<Generator>| Actor::BOTH.map(|first| Experiment { first, skips: skips.clone() });
+        generators.into_iter().flat_map(each_order).collect()
     }
 
     /// Adds the run of an experiment to the serial runs.
     ///
-    /// It is discarded if skipping changed more than ids, such as an exit code. The skipped value was then real
+    /// The run is discarded if skipping changed more than ids, such as an exit code. The skipped value was then real
     /// data, such as a stock count, and not a generator of ids.
     pub fn record(&mut self, experiment: &Experiment, changes: Changes) {
         let (_, mismatches) = self.nearest(&self.masks.apply(&changes), experiment.first);
@@ -170,7 +175,7 @@ impl Comparison {
         }
     }
 
-    /// Notes that the experiments did not show these differences.
+    /// Notes that these differences have remained after the experiments, so they are not noise.
     pub fn confirm(&mut self, differences: &[Difference]) {
         self.confirmed.extend(differences.iter().map(|difference| difference.name.clone()));
     }
@@ -185,6 +190,7 @@ impl Comparison {
     fn difference(&self, mismatch: &Mismatch, writer: &Writer, baseline: &Baseline) -> Difference {
         let subject = &mismatch.field.subject;
         let usage = Usage::of(subject, baseline);
+        // Whether the application may act on the value, as on a balance, and does not merely record it, as in a log.
         let may_be_read_back = match subject.source {
             SubjectSource::Table => mismatch.is_update && usage.reads > 0,
             SubjectSource::Key => usage.reads > 0,

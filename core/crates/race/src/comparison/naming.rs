@@ -36,8 +36,9 @@ impl Naming {
         naming.learn_subjects(runs);
         items(runs).for_each(|item| naming.rename_subject(&mut item.subject));
         naming.learn_ids(runs);
-        items(runs).for_each(|item| naming.rename_id(item));
+        items(runs).for_each(|item| naming.drop_unstable_id(item));
         let depth = items(runs).flat_map(|item| &item.cells).map(|cell| cell.path.len()).max().unwrap_or(0);
+        // Go from the outside in, because the path of a nested field contains the renamed names of its parents.
         for index in 0..depth {
             naming.learn_names(runs, index);
             items(runs).for_each(|item| naming.rename_cells(item));
@@ -49,12 +50,13 @@ impl Naming {
     pub fn apply(&self, changes: &mut Changes) {
         for item in &mut changes.items {
             self.rename_subject(&mut item.subject);
-            self.rename_id(item);
+            self.drop_unstable_id(item);
             self.rename_cells(item);
         }
     }
 
-    /// Pairs each name that only one of two identical runs has with the most similar name that only the other has.
+    /// Learns the patterns of keys and API paths. A name that only one of two identical runs has is paired with the
+    /// most similar name that only the other run has, and their common prefix and suffix become a pattern.
     fn learn_subjects(&mut self, runs: &[Serial]) {
         let subjects = by_place(runs, |changes| changes.items.iter().map(|item| (item.subject.source, &item.subject)));
         for (source, samples) in
@@ -91,19 +93,19 @@ impl Naming {
             rows.map(|item| ((item.subject.clone(), item.fate), item.id.clone()))
         });
         for ((table, fate), samples) in ids.into_iter().filter(|(_, samples)| !samples.unstable().is_empty()) {
-            // If the ids of new rows are generated, one that every run had is a coincidence.
+            // The ids of these new rows are generated. An id that every run had is a coincidence, so keep none.
             let stable = if fate == ItemFate::Created { BTreeSet::new() } else { samples.stable() };
             self.stable_ids.insert((table, fate), stable.into_iter().cloned().collect());
         }
     }
 
-    fn rename_id(&self, item: &mut Item) {
+    fn drop_unstable_id(&self, item: &mut Item) {
         if self.stable_ids.get(&(item.subject.clone(), item.fate)).is_some_and(|stable| !stable.contains(&item.id)) {
             item.id = None;
         }
     }
 
-    /// Learns the segments at `index` of all paths.
+    /// Learns which field names are stable at depth `index` of the cells' paths.
     fn learn_names(&mut self, runs: &[Serial], index: usize) {
         let names: BTreeMap<(Owner, Path), Samples<&Segment>> = by_place(runs, |changes| {
             let cells = changes.items.iter().flat_map(|item| item.cells.iter().map(move |cell| (item, cell)));
@@ -138,7 +140,8 @@ fn items(runs: &mut [Serial]) -> impl Iterator<Item = &mut Item> {
     runs.iter_mut().flat_map(|run| &mut run.changes.items)
 }
 
-/// Returns whether the segment at `index` of a cell's path is a name that the run may have made up.
+/// Returns whether the segment at `index` of a cell's path is a name that the run may have generated. An SQL
+/// column cannot be generated, and neither can the name of a value that existed before the run.
 fn can_vary(item: &Item, cell: &ItemValue, index: usize) -> bool {
     let is_column = item.subject.source == SubjectSource::Table && index == 0;
     !is_column && cell.old.is_none() && matches!(cell.path.get(index), Some(Segment::Name(_) | Segment::Member(_)))

@@ -1,7 +1,8 @@
 //! What a comparison covers, what it leaves out, and when it leaves out too much for a pass.
 //!
 //! A *mask* hides the part of a value that varies between serial runs of the same order. A [`Subject`] is a table, key
-//! or API path, and a [`Field`] is a subject or one of its columns.
+//! or API path, and a [`Field`] is a subject or one of its columns. An *item* is a row, key or call that a run changed,
+//! and its *cells* are the single values.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -19,13 +20,13 @@ use crate::words::words;
 /// What a comparison has covered.
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct ComparedScope {
-    /// The tables, keys and API paths that the requests change, and the answers.
+    /// The tables, keys and API paths that the requests change, and `answers` for their exit codes and output.
     pub compared: Vec<String>,
     /// The names of what was left out, by the reason.
     pub left_out: BTreeMap<Reason, BTreeSet<String>>,
     /// The entries of `ignore` that match nothing.
     pub unmatched: Vec<String>,
-    /// The data that the requests read and write, but that varies too much between runs to be compared.
+    /// The data that the requests read and write, but that varies too much to be compared. It prevents a pass.
     pub blurred: Vec<String>,
     /// All entries of `ignore`.
     #[serde(skip)]
@@ -90,18 +91,20 @@ impl Comparison {
             compared: subjects.into_iter().map(|subject| name(&subject.field(&[]))).collect(),
             left_out,
             unmatched: self.ignore.entries(/* has_matched */ false),
-            blurred: self.blurred(baseline).iter().map(name).collect(),
+            blurred: self.blurred_fields(baseline).iter().map(name).collect(),
             ignore: [true, false].into_iter().flat_map(|has_matched| self.ignore.entries(has_matched)).collect(),
         }
     }
 
-    /// Returns whether the output of `state` is too noisy to use: its number of lines varies, or all of it is masked.
+    /// Returns whether the output of the user's `state` command is too noisy to use: its number of lines varies, or
+    /// every word is masked.
     pub fn is_state_unstable(&self) -> bool {
         let has_noise = self.masks.fields.iter().any(|(field, _)| field.subject.source == SubjectSource::State);
         let cells = || self.serial.iter().flat_map(|run| &run.items).flat_map(|item| &item.cells);
         let has_unmasked_word = |value: &Option<String>| {
             words(value.as_deref().unwrap_or_default()).into_iter().any(|word| !is_masked(word))
         };
+        // One cell of each run holds the number of lines. If that number is masked, it varies.
         let (sizes, lines): (Vec<_>, Vec<_>) = cells().partition(|cell| cell.path == [Segment::Size]);
         let does_length_vary = sizes.iter().any(|size| !has_unmasked_word(&size.new));
         has_noise && (does_length_vary || lines.iter().all(|line| !has_unmasked_word(&line.new)))
@@ -109,10 +112,10 @@ impl Comparison {
 
     /// Returns the fields that the requests read and write, and in which a mask could hide a lost update.
     ///
-    /// An example is a serialized object that contains a timestamp: it differs in every run, so all of it is masked,
-    /// including the count within it. Others are a table whose number of rows varies, and a random number that is all
-    /// that a key holds.
-    fn blurred(&self, baseline: &Baseline) -> Vec<Field> {
+    /// For example, a serialized object that contains a timestamp differs in every run, so all of it is masked,
+    /// including a counter within it. Other cases are a table whose number of rows varies, and a key that holds
+    /// nothing but a varying number.
+    fn blurred_fields(&self, baseline: &Baseline) -> Vec<Field> {
         let has_compared_value = |subject: &Subject| {
             let mut items = self.serial.iter().flat_map(|run| &run.items).filter(|item| item.subject == *subject);
             items.any(|item| {
@@ -123,20 +126,21 @@ impl Comparison {
                 is_counted || values.any(|value| words(value).into_iter().any(|word| !is_masked(word)))
             })
         };
-        let is_replaced = |field: &Field| {
+        let is_overwritten = |field: &Field| {
             let mut items = self.serial.iter().flat_map(|run| &run.items);
             items.any(|item| {
                 item.cells.iter().any(|cell| cell.old.is_some() && item.subject.field(&cell.path) == *field)
             })
         };
-        let data = self.masks.fields.iter().filter(|(field, hidden)| match hidden {
-            // Overwritten encoded data can hide a lost update. A new key counts too, as the second request replaces it.
-            Hidden::Encoded if field.subject.source == SubjectSource::Key || is_replaced(field) => true,
+        let masked = self.masks.fields.iter().filter(|(field, hidden)| match hidden {
+            // Overwritten encoded data can hide a lost update. Even a new key may have been written by both requests.
+            Hidden::Encoded if field.subject.source == SubjectSource::Key || is_overwritten(field) => true,
+            // Otherwise the mask is acceptable, as long as something else in the subject is still compared.
             Hidden::Encoded | Hidden::Number => !has_compared_value(&field.subject),
             Hidden::Time | Hidden::Id | Hidden::Other => false,
         });
         let uncountable = self.masks.uncountable.iter().filter(|(_, fate)| *fate != ItemFate::Updated);
-        let fields = data.map(|(field, _)| field.clone()).chain(uncountable.map(|(subject, _)| subject.field(&[])));
+        let fields = masked.map(|(field, _)| field.clone()).chain(uncountable.map(|(subject, _)| subject.field(&[])));
         let fields: BTreeSet<Field> =
             fields.filter(|field| Usage::of(&field.subject, baseline).is_read_and_written()).collect();
         fields.into_iter().collect()

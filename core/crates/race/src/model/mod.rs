@@ -18,8 +18,8 @@ use crate::{
 /// The instructions of both requests, each a verb and a key.
 ///
 /// `get` adds a key's value to the request's register, `put` stores a value made from that register, and `add` is an
-/// atomic increment. `lock` waits for a key and `unlock` deletes it. `if` and `unless` skip the next instruction if the
-/// register is zero, or is not.
+/// atomic increment. `lock` waits for a key and `unlock` deletes it. `if` skips the next instruction if the register
+/// is zero, and `unless` skips it if the register is not zero.
 #[derive(Clone, Debug)]
 pub struct ModelProgram(PerActor<Vec<(String, String)>>);
 
@@ -39,7 +39,7 @@ struct Machine<'a> {
     program: &'a ModelProgram,
     recording: Recording,
     /// The index of each request's next instruction.
-    counters: PerActor<usize>,
+    next_index: PerActor<usize>,
     registers: PerActor<u64>,
 }
 
@@ -48,7 +48,7 @@ impl<'a> Machine<'a> {
         Machine {
             program,
             recording: Recording::default(),
-            counters: PerActor::default(),
+            next_index: PerActor::default(),
             registers: PerActor::default(),
         }
     }
@@ -56,7 +56,7 @@ impl<'a> Machine<'a> {
     /// Returns the command and the key that `actor` sends next, unless it has finished.
     fn next(&mut self, actor: Actor) -> Option<(&'static str, &'a str)> {
         loop {
-            let (verb, key) = self.program.0[actor].get(self.counters[actor])?;
+            let (verb, key) = self.program.0[actor].get(self.next_index[actor])?;
             let command = match verb.as_str() {
                 "get" => "GET",
                 "put" => "SET",
@@ -65,7 +65,7 @@ impl<'a> Machine<'a> {
                 "unlock" => "DEL",
                 condition => {
                     let skips = (condition == "if") == (self.registers[actor] == 0);
-                    self.counters[actor] += 1 + usize::from(skips);
+                    self.next_index[actor] += 1 + usize::from(skips);
                     continue;
                 }
             };
@@ -84,7 +84,7 @@ impl<'a> Machine<'a> {
         if command == "GET" {
             self.registers[actor] += before.unwrap_or_default();
         }
-        self.counters[actor] += 1;
+        self.next_index[actor] += 1;
         true
     }
 
@@ -128,7 +128,8 @@ impl ModelLab {
         Baseline::learn(&runs[0].trace, &runs, self.program.0[Actor::A] == self.program.0[Actor::B])
     }
 
-    /// Follows the schedule of `plan`. Errors and expiries are not modelled: they are plain pauses.
+    /// Runs one request at a time. The turn passes when a request ends, is refused a lock, or reaches the next
+    /// preemption of `plan`. Errors and expiries are not modelled: they are plain pauses, and never fail.
     fn follow(&self, plan: &TrialPlan) -> Trial {
         let mut machine = Machine::new(&self.program);
         let mut preemptions = plan.preemptions.iter().peekable();

@@ -1,11 +1,14 @@
 //! Tells from the trace whether a request is working, blocked or finished.
 //!
-//! Silence is the main evidence, and the serial runs give its scale. Say that a request's steps are usually at most 20
-//! ms apart. If its last step was a refused `SET lock NX`, it counts as blocked after 80 ms. With no such sign of
-//! waiting, it gets at least 310 ms.
+//! A request's *steps* are its messages to services, and its *action* is the shell command that sends it. The
+//! [`Baseline`] has a profile of each request: the *usual* steps and timing when the requests do not overlap.
+//!
+//! The main evidence is *silence*: the time since the request last did anything but retry a step. Say that its steps
+//! are usually at most 20 ms apart. If it shows a *sign of waiting*, such as a refused `SET lock NX`, it counts as
+//! blocked after 80 ms of silence. Without such a sign, that takes at least 310 ms.
 //!
 //! Calling a request blocked too early does little harm: the trial runs another interleaving, which could also happen
-//! in production. And before a search passes, it tries a long pause wherever a request was blocked.
+//! in production. A race that needs a longer wait is left to the long pauses, which a search tries before it passes.
 
 use std::collections::BTreeSet;
 
@@ -20,7 +23,7 @@ use crate::trace::RequestEventKind;
 use crate::trial::Blocked;
 
 /// After this much silence, a request is no longer in the middle of a burst of steps.
-const QUIET: Span = Span::from_millis(15);
+const BURST_GAP: Span = Span::from_millis(15);
 
 /// A request with a sign of waiting counts as blocked after twice its longest gap between steps, plus this margin.
 const MARGIN_WITH_SIGN: Span = Span::from_millis(40);
@@ -54,9 +57,9 @@ pub fn status(baseline: &Baseline, run: &ScheduledRun, actor: Actor, since: Time
     let awaited = || run.awaited().filter(|index| trace.steps[*index].actor == actor);
     // Its step is behind a held message of the other request, on a connection that they share.
     if awaited().any(|index| run.is_queued(index)) {
-        return if silence < QUIET { RequestStatus::Working } else { RequestStatus::Blocked(Blocked::Queued) };
+        return if silence < BURST_GAP { RequestStatus::Working } else { RequestStatus::Blocked(Blocked::Queued) };
     }
-    // A delivered message of an unknown protocol does not count, because it may have no reply.
+    // A delivered message of an unknown protocol does not count as unanswered, because it may never get a reply.
     let unanswered = awaited()
         .map(|index| &trace.steps[index])
         .find(|step| step.delivered.is_none() || step.access != Access::Unknown);
@@ -64,7 +67,8 @@ pub fn status(baseline: &Baseline, run: &ScheduledRun, actor: Actor, since: Time
     if has_exited && unanswered.is_none() {
         let sent: BTreeSet<&StepName> = trace.steps_of(actor).map(|step| &step.name).collect();
         let has_sent_all = profile.steps().iter().all(|usual| sent.contains(&usual.name));
-        let has_ended_early = !profile.may_work_after(trace.answer(actor)) && silence >= QUIET;
+        // An answer such as "sold out" shows that the request has skipped its remaining steps.
+        let has_ended_early = !profile.may_work_after(trace.answer(actor)) && silence >= BURST_GAP;
         if has_sent_all || has_ended_early {
             return RequestStatus::Finished;
         }
@@ -85,12 +89,12 @@ pub fn blocked_after_last_step(run: &ScheduledRun, actor: Actor) -> Blocked {
     Blocked::After(run.trace.steps_of(actor).next_back().map(|step| step.name.label.clone()))
 }
 
-/// Returns the silence that is too long for an undisturbed request.
+/// Returns the silence after which `actor` no longer counts as working, even without a sign of waiting.
 pub fn patience(baseline: &Baseline, actor: Actor) -> Span {
     Span(baseline.profiles[actor].longest_gap.micros() * 3) + MARGIN_WITHOUT_SIGN
 }
 
-/// Returns the silence that is too long for either request.
+/// Returns the longer [`patience`] of the two requests.
 pub fn patience_with_both(baseline: &Baseline) -> Span {
     patience(baseline, Actor::A).max(patience(baseline, Actor::B))
 }
@@ -110,7 +114,7 @@ fn last_progress(baseline: &Baseline, run: &ScheduledRun, actor: Actor) -> Time 
 
 /// Returns whether a client has stopped waiting for a message that Locklab delays.
 pub fn has_given_up(baseline: &Baseline, run: &ScheduledRun) -> bool {
-    // An action that does not wait for its step exits during the pause too, but answers as usual.
+    // An action that does not wait for its step also exits during the pause, so only an unusual answer is a time-out.
     let has_exited_unusually = |actor: Actor| {
         let (Some(held), Some((ended, answer))) = (run.held(actor), run.trace.ending(actor)) else { return false };
         let has_waited = ended.since(run.trace.steps[held.index].sent) > MARGIN_WITH_SIGN;
@@ -127,11 +131,11 @@ pub fn waits_for_other(baseline: &Baseline, run: &ScheduledRun, actor: Actor) ->
         return locks.held_by(actor.other(), run.now()).any(|hold| hold.key == *key);
     }
     // In a database, its statement is unanswered, and conflicts with a write or lock in the other's open transaction.
-    let mut in_service = run.awaited().map(|index| &trace.steps[index]).filter(|step| step.delivered.is_some());
-    in_service.any(|step| {
-        let is_open = |lock: &Step| trace.open_transaction(lock.connection).any(|open| open == lock);
-        step.actor == actor
-            && trace.steps_of(actor.other()).any(|lock| lock.may_write() && lock.conflicts_with(step) && is_open(lock))
+    let is_uncommitted = |step: &Step| trace.open_transaction(step.connection).any(|open| open == step);
+    let mut unanswered = run.awaited().map(|index| &trace.steps[index]).filter(|step| step.delivered.is_some());
+    unanswered.any(|step| {
+        let blocks_step = |other: &Step| other.may_write() && other.conflicts_with(step) && is_uncommitted(other);
+        step.actor == actor && trace.steps_of(actor.other()).any(blocks_step)
     })
 }
 
@@ -142,19 +146,20 @@ fn sign_of_waiting(
     actor: Actor,
     unanswered: Option<&Step>,
 ) -> Option<Blocked> {
-    // A step that was sent a moment ago is not stuck in its service. It is one more attempt of a polling loop.
-    if let Some(step) = unanswered.filter(|step| run.now().since(step.sent) >= QUIET) {
+    // A step that was sent a moment ago is only the latest attempt of a polling loop, so it does not count as stuck.
+    if let Some(step) = unanswered.filter(|step| run.now().since(step.sent) >= BURST_GAP) {
         return Some(Blocked::At(step.name.label.clone()));
     }
     let profile = &baseline.profiles[actor];
     let locks = baseline.lock_use(&run.trace);
+    // Between its attempts, a waiter may look at the lock's key, begin or end a transaction, or subscribe to the
+    // release. Those steps do not show that it waits, so skip them to find its last attempt.
     let mut steps =
-        locks.steps_of(&run.trace, actor).rev().filter(|(_, event)| !matches!(event, Some(LockAction::Touched(_))));
-    // A waiter may poll in a transaction, or subscribe to the release. Neither says what it is waiting for.
+        locks.steps_of(&run.trace, actor).rev().filter(|(_, action)| !matches!(action, Some(LockAction::Touched(_))));
     let is_attempt = |step: &Step| !step.access.is_transaction_boundary() && !step.label.verb.ends_with("SUBSCRIBE");
-    let (last, event) = steps.find(|(step, _)| is_attempt(step))?;
+    let (last, lock_action) = steps.find(|(step, _)| is_attempt(step))?;
     // A request that exited after its last attempt has stopped waiting, unless it usually works on after its response.
     let has_stopped = run.trace.ending(actor).is_some_and(|(ended, _)| last.sent < ended) && !profile.has_late_steps;
-    let is_waiting = !profile.is_progress(last) || matches!(event, Some(LockAction::Refused(_)));
+    let is_waiting = !profile.is_progress(last) || matches!(lock_action, Some(LockAction::Refused(_)));
     (is_waiting && !has_stopped).then(|| Blocked::After(Some(last.name.label.clone())))
 }

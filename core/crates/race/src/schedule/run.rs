@@ -1,9 +1,11 @@
 //! One run of the requests: its trace, whose turn it is, and which message is held back.
 //!
-//! A proxy gets a [`Ticket`] for each step. With it, the proxy waits while the run [`holds`](ScheduledRun::holds) the
-//! step, asks for its [`fate`](ScheduledRun::fate), and then reports the delivery and the reply.
+//! A *step* is a message from a request to a service. A proxy gets a [`Ticket`] for each step. With the ticket, the
+//! proxy waits while the run [`holds`](ScheduledRun::holds) the step, asks for its [`fate`](ScheduledRun::fate), and
+//! then reports the delivery and the reply.
 //!
-//! A *trap* is a planned [`Preemption`] that has not happened yet. It *springs* when its step reaches a proxy.
+//! A *trap* is a planned [`Preemption`], such as "hold A's third step and let B run", that has not happened yet. It
+//! *springs* when its step reaches a proxy.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -24,15 +26,15 @@ pub struct ScheduledRun {
     pub trace: RunTrace,
     /// The request that may move. Nothing is recorded while there is none.
     pub turn: Option<Actor>,
-    /// When it got the turn.
+    /// When that request got the turn.
     pub turn_start: Time,
-    /// Where each request stands.
+    /// What the schedule has done to each request.
     pub standing: PerActor<Standing>,
     /// The preemptions that have not happened yet, in order. Only the first can spring.
     pub traps: VecDeque<Preemption>,
     /// What a trap does to its step.
     pub effect: TrapEffect,
-    /// Whether every message but the held one has to wait.
+    /// Whether a [`TrapEffect::Freeze`] is in force, so that the steps sent after the paused one wait too.
     pub is_frozen: bool,
     /// Whether a client has closed its connection while it was waiting for a step.
     pub has_client_given_up: bool,
@@ -50,7 +52,7 @@ pub struct ScheduledRun {
 /// Where a request stands in the schedule.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Standing {
-    /// Its action has not been started.
+    /// Its action, the shell command that sends it, has not been started.
     #[default]
     NotStarted,
     /// Its messages pass.
@@ -89,7 +91,7 @@ pub enum TrapEffect {
     /// It is held back.
     #[default]
     Pause,
-    /// It is paused, and so is all other traffic.
+    /// It is held back, and so is every later step, so that nothing can overtake it.
     Freeze,
     /// It is made to fail.
     Fail,
@@ -109,7 +111,7 @@ pub enum Fate {
     Deliver,
     /// Its client gets an error.
     Fail,
-    /// It is never passed on. Its client has given up, and may have sent it again.
+    /// It is never passed on, because its client has given up and may already have sent it again.
     Drop,
 }
 
@@ -147,7 +149,7 @@ impl ScheduledRun {
 
     /// Takes the turn away from `actor`, which has finished or is blocked, and gives it to the other request.
     ///
-    /// Returns `false` if that request has not been started. It then gets the turn when it starts.
+    /// Returns `false` if the other request has not been started. That request then gets the turn when it starts.
     pub fn switch(&mut self, actor: Actor, has_finished: bool) -> bool {
         if self.standing[actor] == Standing::Moving && !has_finished {
             self.standing[actor] = Standing::Parked;
@@ -205,6 +207,7 @@ impl ScheduledRun {
     /// the message is next on its connection, and again until the result is `false`.
     pub fn holds(&mut self, ticket: Ticket, direction: Direction) -> bool {
         let index = ticket.index;
+        // A step that is to fail or be dropped never reaches its service, so it has nothing to wait for.
         if ticket.run != self.number || self.fates.contains_key(&index) {
             return false;
         }
@@ -237,10 +240,10 @@ impl ScheduledRun {
         }
     }
 
-    /// Notes that a step has been passed on. Unless `is_awaited`, no reply will come, and it is settled at once.
+    /// Notes that a step has been passed on. `is_awaited` is false if no reply will come.
     pub fn deliver(&mut self, ticket: Ticket, is_awaited: bool) {
         let now = self.now;
-        let Some(step) = self.step(ticket) else { return };
+        let Some(step) = self.step_mut(ticket) else { return };
         step.delivered = Some(now);
         if !is_awaited {
             self.settle(ticket);
@@ -250,7 +253,7 @@ impl ScheduledRun {
     /// Notes the reply to a step.
     pub fn answer(&mut self, ticket: Ticket, reply: ReplyKind) {
         let now = self.now;
-        if let Some(step) = self.step(ticket) {
+        if let Some(step) = self.step_mut(ticket) {
             step.answered = Some(now);
             step.reply = Some(reply);
         }
@@ -258,8 +261,8 @@ impl ScheduledRun {
 
     /// Notes what a Redis step did to its keys, which also shows whether it was a write.
     pub fn observe(&mut self, ticket: Ticket, keys: Vec<ObservedKeyChange>) {
-        let Some(step) = self.step(ticket) else { return };
-        // A command that is answered with `OK` counts as a write even if it stored the same value again.
+        let Some(step) = self.step_mut(ticket) else { return };
+        // Most Redis commands start as `Read`. An `OK` shows a write even if it stored the same value again.
         let is_confirmed_write = step.access == Access::Read && step.reply == Some(ReplyKind::Confirmed);
         if is_confirmed_write || keys.iter().any(|change| change.is_changed) {
             step.access = Access::Write;
@@ -267,7 +270,7 @@ impl ScheduledRun {
         step.keys = keys;
     }
 
-    /// Notes that nothing more will happen to a step at its service.
+    /// Notes that the service is done with a step, so that the step no longer counts as unanswered.
     pub fn settle(&mut self, ticket: Ticket) {
         if ticket.run == self.number {
             self.unanswered.remove(&ticket.index);
@@ -293,14 +296,14 @@ impl ScheduledRun {
     /// Notes that the client has closed `connection`. The steps that it was still waiting for are dropped.
     pub fn close(&mut self, connection: u64) {
         let now = self.now;
-        let is_abandoned = |step: &Step| {
-            // A message of an unknown protocol may have no reply.
-            let expects_reply = step.delivered.is_none() || step.answered.is_some() || step.access != Access::Unknown;
-            step.connection == connection && expects_reply && now.since(step.sent) > FIRE_AND_FORGET
+        let is_abandoned = |index: &usize| {
+            let step = &self.trace.steps[*index];
+            let lacks_reply = step.answered.is_none() || self.is_reply_held(*index);
+            // A delivered message of an unknown protocol may never get a reply, so its client may not be waiting.
+            let may_be_one_way = step.access == Access::Unknown && step.delivered.is_some() && step.answered.is_none();
+            step.connection == connection && lacks_reply && !may_be_one_way && now.since(step.sent) > FIRE_AND_FORGET
         };
-        let is_waiting = |index: &usize| self.trace.steps[*index].answered.is_none() || self.is_reply_held(*index);
-        let abandoned: Vec<usize> =
-            self.awaited().filter(is_waiting).filter(|index| is_abandoned(&self.trace.steps[*index])).collect();
+        let abandoned: Vec<usize> = self.awaited().filter(is_abandoned).collect();
         for index in abandoned {
             self.has_client_given_up = true;
             self.fates.insert(index, Fate::Drop);
@@ -315,6 +318,7 @@ impl ScheduledRun {
         self.standing[actor] = Standing::Moving;
     }
 
+    /// Returns whether the reply to the answered step at `index` is held back, or is queued behind a held message.
     fn is_reply_held(&self, index: usize) -> bool {
         let held = self.held(self.trace.steps[index].actor);
         self.is_queued(index) || held.is_some_and(|held| held.index == index)
@@ -334,7 +338,7 @@ impl ScheduledRun {
         true
     }
 
-    fn step(&mut self, ticket: Ticket) -> Option<&mut Step> {
+    fn step_mut(&mut self, ticket: Ticket) -> Option<&mut Step> {
         if ticket.run == self.number { self.trace.steps.get_mut(ticket.index) } else { None }
     }
 }

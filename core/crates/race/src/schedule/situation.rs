@@ -2,7 +2,8 @@
 //!
 //! A request's [`Standing`] is what the schedule has done to it. It is *held* while a proxy keeps back one of its
 //! messages. It is *parked* if it lost the turn while it was blocked, as on a lock, and has had no message since. Its
-//! [`RequestStatus`] is what its steps show. *Silence* is the time since either request last made progress.
+//! [`RequestStatus`] is what its *steps*, its messages to services, show. *Silence* is the time since either request
+//! last made progress. An *action* is the shell command that sends a request.
 
 use locklab_history::time::Span;
 
@@ -26,7 +27,7 @@ const LONGEST_BACKOFF: Span = Span::from_secs(30);
 /// Why the requests stopped taking turns.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Ending {
-    /// The condition `is_reached` of [`RunSituation::of`] holds.
+    /// The run has reached the point that the driver was waiting for: see `is_reached` in [`RunSituation::of`].
     Reached,
     /// Every request that is to run has finished its work.
     Finished,
@@ -41,7 +42,7 @@ pub enum Ending {
 /// Which requests take turns.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Participants {
-    /// Both: one that has not started does so when it gets the turn.
+    /// Both requests. A request that has not been started starts when it gets the turn.
     Both,
     /// Only those that have been started.
     Started,
@@ -72,7 +73,7 @@ pub struct RunSituation {
 }
 
 impl RunSituation {
-    /// Assesses a run that is to go on until `is_reached`, and in which the requests may be silent for `limit`.
+    /// Assesses `run`. The turns are to end once `is_reached` returns true, or after a silence of `limit`.
     ///
     /// # Panics
     /// Panics if no action has been started.
@@ -86,8 +87,8 @@ impl RunSituation {
     ) -> RunSituation {
         let actor = run.turn.expect("an action has been started");
         let other = actor.other();
-        let progress = last_progress_of_both(baseline, run);
-        let silence = run.now().since(progress);
+        let last_progress = last_progress_of_both(baseline, run);
+        let silence = run.now().since(last_progress);
         let own = status(baseline, run, actor, run.turn_start);
         // A worker that was refused a lock looks blocked, but may have dropped its job. If there is a `done` command,
         // the driver runs it to find out, so there is no need to wait for the silence.
@@ -103,11 +104,12 @@ impl RunSituation {
         let has_other_ended = match run.standing[other] {
             Standing::NotStarted => participants == Participants::Started,
             Standing::Finished => true,
-            _ => has_ended(other, &status(baseline, run, other, progress)),
+            _ => has_ended(other, &status(baseline, run, other, last_progress)),
         };
         let can_other_move = match run.standing[other] {
             Standing::NotStarted => participants == Participants::Both,
-            // A parked request is probably waiting for this one, so it gets the turn only when this one has ended.
+            // A parked request is probably waiting for `actor`, so it gets the turn only when `actor` has ended. An
+            // idle `actor` may still send steps, so it keeps the turn if the parked request has no work left.
             Standing::Parked => own == RequestStatus::Finished || (own == RequestStatus::Idle && !has_other_ended),
             Standing::Held(_) => true,
             Standing::Moving | Standing::Finished => false,
