@@ -5,7 +5,7 @@ use super::entry::Entry;
 use super::request::Request;
 use super::syntax::Verb;
 
-/// A command with more arguments works on keys in bulk, and is no operation of a lock.
+/// A command with more arguments than this is a bulk operation, which no lock uses.
 const MAX_ARGUMENTS: usize = 32;
 
 /// How the commands of a request use one entry.
@@ -15,15 +15,15 @@ pub(super) enum Access {
     Read,
     /// A write that fails if the entry exists, such as `SET NX`. The log does not show whether it failed.
     Conditional,
-    /// A script has read the entry and then written it, which shows that its test passed.
+    /// A script has read the entry and then written it, which shows that its condition was true.
     Checked,
-    /// A write without a test.
+    /// An unconditional write, such as a plain `SET` or `DEL`.
     Blind,
     /// A command names many keys or fields at once, and nothing is written.
     BulkRead,
     /// A command names many keys or fields at once, and something is written.
     BulkWrite,
-    /// A command whose effect the model does not know.
+    /// A command that the model of Redis does not implement.
     Unknown,
 }
 

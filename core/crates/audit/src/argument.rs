@@ -1,6 +1,6 @@
 //! What each argument of a lock's request means: in `SET order:7 9f86d081 NX PX 30000`, the key, the token and the TTL.
 //!
-//! Output is built from these meanings, so that it never has a token or a stored value. The request's [`Hold`], which
+//! Output is built from these meanings, so it never reveals a token or a stored value. The request's [`Hold`], which
 //! is its sender's use of the lock, supplies the key, token and TTL to compare with.
 
 use locklab_history::time::Span;
@@ -70,9 +70,10 @@ fn meaning(hold: &Hold, request: &Request, index: usize) -> Argument {
     let argument = &request.command.args()[index];
     let text = argument.to_string_lossy();
     let as_number = text.parse().map_or(Argument::Unknown, |number| number_meaning(number, hold, request));
+    // Whether this argument is the TTL, even if it equals the token or the key.
     let is_expiry = match request.syntax() {
         Some(syntax) => syntax.expiry_index == Some(index),
-        // A script's token can equal its TTL. Of two equal arguments, the second is then taken for the TTL.
+        // A script has no known syntax. If its token and its TTL are equal, take the second of the two for the TTL.
         None => {
             let mut earlier_values = request.command.args()[..index].iter().skip(request.first_value_index());
             matches!(as_number, Argument::Time { .. }) && earlier_values.any(|value| value == argument)
@@ -107,7 +108,7 @@ fn number_meaning(number: i64, hold: &Hold, request: &Request) -> Argument {
     let placeholders = [
         TimePlaceholder { name: "ttl_ms", unit: MICROS_PER_MILLI, expected: ttl, tolerance: 0 },
         TimePlaceholder { name: "ttl_s", unit: MICROS_PER_SECOND, expected: ttl, tolerance: 0 },
-        // With a short TTL, the full tolerance would also match the current time.
+        // The tolerance is at most half the TTL. Otherwise the current time could be taken for the end of the lease.
         TimePlaceholder { name: "until_ms", unit: MICROS_PER_MILLI, expected: until, tolerance: error.min(ttl / 2) },
         TimePlaceholder { name: "until_s", unit: MICROS_PER_SECOND, expected: until, tolerance: error },
         TimePlaceholder { name: "now_ms", unit: MICROS_PER_MILLI, expected: now, tolerance: error },

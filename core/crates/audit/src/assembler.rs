@@ -11,28 +11,29 @@ use locklab_history::time::{Span, Time};
 use super::line::Line;
 use super::request::Request;
 
-/// The limit on open transactions. A filtered log can lack their ends.
+/// The limit on open transactions. A filtered log can lack their `EXEC` lines, so they could pile up without bound.
 const MAX_TRANSACTIONS: usize = 10_000;
 
 /// The limits on the commands of one script. Further ones count as unreadable.
 const MAX_SCRIPT_COMMANDS: usize = 10_000;
 const MAX_SCRIPT_BYTES: usize = 16 << 20;
 
-/// The longest time between two lines of one script. They are microseconds apart unless the server is descheduled. The
-/// stricter limit applies once the log is known to lack `EVAL` lines.
+/// The longest time between two lines of one script. They are microseconds apart unless the server is descheduled.
 const MAX_SCRIPT_PAUSE: Span = Span::from_millis(50);
+
+/// The same limit for a log that lacks `EVAL` lines. It is stricter, so that two scripts are not joined into one.
 const MAX_FILTERED_SCRIPT_PAUSE: Span = Span::from_millis(2);
 
-/// The state between two lines.
+/// Collects lines until a request is complete.
 #[derive(Debug, Default)]
 pub(super) struct Assembler {
     /// The last request, to which further commands of its script may be added.
     open: Option<Request>,
-    /// The size of the commands that have been added to it.
+    /// The size of the commands that have been added to `open`.
     script_bytes: usize,
     /// The time of the last line.
-    last: Option<Time>,
-    /// Whether the log is known to lack `EVAL` lines: a `[0 lua]` line came when no called script was running.
+    last_line_at: Option<Time>,
+    /// Whether the log is known to lack `EVAL` lines: a `[0 lua]` line came that belongs to no `EVAL` line.
     is_filtered: bool,
     /// Whether a line of the current script may have been unreadable.
     is_interrupted: bool,
@@ -47,7 +48,7 @@ pub(super) struct StrayScriptCommand;
 impl Assembler {
     /// Adds a line, and returns the previous request if the line begins a new one.
     pub fn push(&mut self, line: Line) -> Result<Option<Request>, StrayScriptCommand> {
-        let pause = self.last.replace(line.at).map_or(Span::ZERO, |last| line.at.since(last));
+        let pause = self.last_line_at.replace(line.at).map_or(Span::ZERO, |last| line.at.since(last));
         let mut is_in_transaction = false;
         // Only a client's own command has a connection. The other branches handle a `[0 lua]` line.
         if let Some(connection) = &line.connection {
@@ -65,6 +66,8 @@ impl Assembler {
                 open.add_call(line.command);
                 return Ok(None);
             }
+            // This line begins a script without an `EVAL` line. After a script that has one, it may instead be a very
+            // slow command of that script, so only the other cases show that the log is filtered.
             self.is_filtered |= !open.is_script || open.lacks_eval_line();
         }
         self.is_interrupted = false;
@@ -72,12 +75,12 @@ impl Assembler {
         Ok(self.open.replace(Request::new(line, is_in_transaction)))
     }
 
-    /// Returns the open request after a line that could not be read.
+    /// Handles a line that could not be read, and returns the request that was open.
     ///
-    /// That line may have been part of its script, so the commands of the script are dropped as incomplete.
+    /// If that request is a script, the line may have been one of its commands, so they are all dropped as incomplete.
     pub fn interrupt(&mut self) -> Option<Request> {
         self.is_interrupted = true;
-        self.last = None;
+        self.last_line_at = None;
         self.open.take().map(Request::without_script_commands)
     }
 
@@ -86,7 +89,7 @@ impl Assembler {
         self.open.take()
     }
 
-    /// Returns whether the connection is in a transaction after this command.
+    /// Notes the start or end of a transaction, and returns whether the connection is in one after this command.
     fn track_transaction(&mut self, command_name: &str, connection: &Arc<str>) -> bool {
         match command_name {
             "WATCH" | "MULTI" if self.transactions.len() < MAX_TRANSACTIONS => {

@@ -1,5 +1,8 @@
 //! Decides whether a request may have taken or renewed a lock, so that the audit starts to follow its [`Entry`]: the
-//! key, or the member of it, that stores the lock. The [`Hold`] constructors test this on a model of Redis.
+//! key, or the member of it, that stores the lock.
+//!
+//! A [`Hold`] is one client's use of a lock. `Hold::from_acquire` and the like run a request on a model of Redis, and
+//! return `Some` if it leaves a lease. [`Access`] says whether a write is conditional, checked by a script, or blind.
 
 use std::sync::Arc;
 
@@ -14,7 +17,7 @@ use super::syntax::Verb;
 /// An entry on which a request may have taken or renewed a lease.
 pub(super) struct Candidate {
     pub entry: Entry,
-    /// Whether a client read it and then wrote it, in separate commands. Nearly all such entries are cached values.
+    /// Whether a client read and then wrote the entry, in separate commands. Nearly all such entries are cached values.
     pub is_read_then_set: bool,
 }
 
@@ -42,17 +45,20 @@ impl KeyUse<'_> {
         let may_be_lease = match access {
             // Every `SADD` is conditional, so it suggests a lock only if the user has selected the key.
             Access::Conditional => self.is_named || entry.member.is_none() || write.command.name() != "SADD",
+            // A lone `EXPIRE` may be a renewal, but caches send it too, so it also counts only for a selected key.
             Access::Blind if write.syntax.verb == Verb::Expire => self.is_named,
-            Access::Blind => self.follows_test(&entry) && Hold::from_acquire(&entry, self.request).is_some(),
+            Access::Blind => self.follows_read(&entry) && Hold::from_acquire(&entry, self.request).is_some(),
             Access::Read | Access::Checked | Access::BulkRead | Access::BulkWrite | Access::Unknown => false,
         };
-        may_be_lease.then_some(Candidate { entry, is_read_then_set: access == Access::Blind && !self.is_named })
+        // A key that the user has selected is a lock, so it must not be grouped with the caches.
+        let is_read_then_set = access == Access::Blind && !self.is_named;
+        may_be_lease.then_some(Candidate { entry, is_read_then_set })
     }
 
     /// Returns what a script locks: the whole key, or the `member` that its first write names. `None` if neither.
     fn script_entry(&self, member: Option<Bytes>) -> Option<Entry> {
         let whole = Entry::whole(self.key);
-        // If the script tests only the member that it was given, each member of the key is a separate lock.
+        // If the script reads only the member that the client passed in, each member of the key is a separate lock.
         let locks_one_member = member.as_ref().is_some_and(|member| {
             let mut tests = self.request.calls_on(&whole).take_while(|call| !call.syntax.writes());
             self.request.presents(member) && tests.all(|test| test.syntax.members.contains(member))
@@ -66,6 +72,7 @@ impl KeyUse<'_> {
         self.script_acquires(&entry).then_some(entry)
     }
 
+    /// Returns whether the script would take a lease on `entry` if that were free.
     fn script_acquires(&self, entry: &Entry) -> bool {
         match Access::classify(self.request, entry) {
             Some(Access::Conditional | Access::Checked) => {
@@ -80,8 +87,9 @@ impl KeyUse<'_> {
         }
     }
 
-    /// Returns whether the writer has read the entry. For a named key, it may have used another connection of a pool.
-    fn follows_test(&self, entry: &Entry) -> bool {
+    /// Returns whether the sender read the whole key earlier on the same connection, as in `GET` and then `SET`.
+    /// For a key selected with `--key`, any read of the entry counts, because the sender may use a connection pool.
+    fn follows_read(&self, entry: &Entry) -> bool {
         let mut reads = self.earlier.iter().filter(|read| Access::classify(read, entry) == Some(Access::Read));
         reads.any(|read| self.is_named || (entry.member.is_none() && read.shares_connection(self.request)))
     }

@@ -23,7 +23,7 @@ pub(super) fn time_within(value: &[u8], now: Time) -> Option<Time> {
     value.split(|byte| !byte.is_ascii_digit()).filter_map(|number| as_time(number, now)).max()
 }
 
-/// Returns a Unix time as the reading of a server's clock.
+/// Converts a Unix time to the clock reading that the model of Redis takes.
 pub(super) fn local(at: Time) -> LocalTime {
     LocalTime { wall: at.0.cast_signed(), monotonic: at.0.cast_signed() }
 }

@@ -26,7 +26,7 @@ pub(super) enum Count {
     ReacquiredOnOtherConnection,
     /// Acquires of a released entry that stored another value than its last holder's.
     ReacquiredWithOtherValue,
-    /// Acquires whose token differs from the previous one on their connection. Tokens are then not fixed client ids.
+    /// Acquires with another token than the previous acquire on their connection, so tokens are not fixed client ids.
     ChangedTokens,
 
     // How clients wait.
@@ -40,11 +40,11 @@ pub(super) enum Count {
     RefusedOnHolderConnection,
     /// Attempts and reads that found a lease which was acquired on another connection.
     FoundHeldByOther,
-    /// Attempts with the token of a refused one.
+    /// Attempts that reuse the token of an earlier, refused attempt.
     RetriesWithSameToken,
-    /// Acquires that came too long after a refusal on their connection to tell a retry from a new request.
+    /// Acquires so long after a refusal on their connection that they can be either a retry or a new request.
     SlowRetries,
-    /// Waiters that were dropped because the list was full, or that paused so long that they may have given up.
+    /// Waiters that were dropped because there were too many, or that paused so long that they may have given up.
     ForgottenWaiters,
     /// Waiters that got the key after its release.
     Handovers,
@@ -78,9 +78,9 @@ pub(super) enum Count {
     Cleared,
 
     // Signs that the entries are data, such as a cache.
-    /// Reads of the value that were no owner check.
+    /// Reads of the value other than owner checks.
     Reads,
-    /// Reads on the holder's connection that were no owner check.
+    /// Reads on the holder's connection other than owner checks.
     OwnReads,
     /// Reads that found nothing and led to an attempt, as in a cache.
     CacheMisses,

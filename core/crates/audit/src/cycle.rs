@@ -8,7 +8,7 @@ use super::hold::{Change, Hold, Start, Step};
 /// The number of steps in an acquire such as `SETNX` followed by `EXPIRE`.
 const ATTEMPT_AND_EXPIRE: usize = 2;
 
-/// One use of an operation of a lock.
+/// One acquire, renewal or release.
 pub(super) struct Operation<'a> {
     pub phase: Phase,
     /// Its requests, such as the `GET` and the `DEL` of a release. Empty if the hold does not show the operation.
@@ -20,16 +20,18 @@ pub(super) fn cycle(hold: &Hold) -> [Operation<'_>; 3] {
     let steps = &hold.steps;
     let renewal = steps.iter().position(|step| step.phase == Phase::Renew && step.change != Change::None);
     let release = steps.iter().rposition(|step| step.phase == Phase::Release);
+    // `Unseen` means that the acquire came before the log began.
     let acquire = if hold.start == Start::Unseen { &[] } else { acquire_steps(steps) };
     let steps_at = |index| with_owner_check(steps, index);
     [
+        // `test` is the read of an acquire that is not atomic: `GET`, then `SET`.
         Operation { phase: Phase::Acquire, steps: hold.test.iter().chain(acquire).collect() },
         Operation { phase: Phase::Renew, steps: renewal.map(steps_at).unwrap_or_default() },
         Operation { phase: Phase::Release, steps: release.map(steps_at).unwrap_or_default() },
     ]
 }
 
-/// Returns the successful attempt and, if that set no expiry, the command that then set it.
+/// Returns the successful attempt and, if that set no expiry, the `EXPIRE` that followed.
 fn acquire_steps(steps: &[Step]) -> &[Step] {
     let Some((attempt, later)) = steps.split_first() else { return steps };
     let lacks_expiry = attempt.change == Change::Expiry(None);
@@ -37,7 +39,8 @@ fn acquire_steps(steps: &[Step]) -> &[Step] {
     if lacks_expiry && next_sets_expiry { &steps[..ATTEMPT_AND_EXPIRE] } else { std::slice::from_ref(attempt) }
 }
 
-/// Returns the step at `index`, preceded by the read that checked the owner for it, if any. A script checks by itself.
+/// Returns the step at `index`, preceded by its owner check if any, such as the `GET` before a `DEL`. A script checks
+/// the owner itself, so a read before a script is not included.
 fn with_owner_check(steps: &[Step], index: usize) -> Vec<&Step> {
     let step = &steps[index];
     let is_owner_check = |previous: &Step| previous.phase == step.phase && previous.change == Change::None;

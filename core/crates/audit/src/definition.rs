@@ -61,7 +61,7 @@ impl Definition {
             gaps: Vec::new(),
         };
         for operation in cycle(hold) {
-            writer.section(&operation);
+            writer.add_section(&operation);
         }
         writer.note_limits();
         let mut seen = BTreeSet::new();
@@ -75,9 +75,9 @@ struct Writer<'a> {
     family: &'a Family,
     hold: &'a Hold,
     sources: &'a BTreeMap<String, String>,
-    /// Whether two clients have used the same value, which is then a constant and no token.
+    /// Whether two clients have stored the same value. The draft then has the constant `locked` in place of a token.
     is_value_shared: bool,
-    /// Runs the cycle, to learn the replies that the log does not have.
+    /// A model of Redis that runs the cycle, to learn the replies that the log does not have.
     server: Redis,
     lines: Vec<Line>,
     scripts: Vec<Script<'a>>,
@@ -136,7 +136,7 @@ impl Role {
 
 impl Writer<'_> {
     /// Adds the heading and the commands of an operation.
-    fn section(&mut self, operation: &Operation) {
+    fn add_section(&mut self, operation: &Operation) {
         let repeats_acquire_script =
             |step: &&Step| step.request.is_script && self.hold.may_be_acquired_with(&step.request.shape());
         match operation.phase {
@@ -159,11 +159,11 @@ impl Writer<'_> {
             self.gaps.push(tr!("The log shows no release.").into());
         }
         for (index, step) in operation.steps.iter().enumerate() {
-            self.command(step, Role::for_step(step, index));
+            self.add_command(step, Role::for_step(step, index));
         }
     }
 
-    fn command(&mut self, step: &Step, role: Role) {
+    fn add_command(&mut self, step: &Step, role: Role) {
         let request = &step.request;
         let name = role.script_name();
         let mut words: Vec<String> =
@@ -171,7 +171,7 @@ impl Writer<'_> {
         let mut runnable = request.command.args().to_vec();
         if request.is_script {
             words[NAME_INDEX] = "EVAL".to_owned();
-            // The shape of a script is its digest.
+            // For a script, `shape` returns the digest.
             let Some(source) = self.sources.get(&request.shape()) else {
                 self.gaps.push(missing_source(self.hold, request, name));
                 return self.add_command_line(&words, None);
@@ -221,7 +221,7 @@ impl Writer<'_> {
         }
     }
 
-    /// Runs a command on the model. If it tests something, returns the outcomes that follow from the reply.
+    /// Runs a command on the model, and returns outcomes such as `1: next, *: lost`. `None` if the reply is ignored.
     fn outcomes(&mut self, step: &Step, role: Role, command: &Command) -> Option<String> {
         let reply = self.server.execute(local(self.hold.acquire().at), None, command).reply().cloned();
         if reply.as_ref().is_none_or(|reply| reply.error_code().is_some()) {
@@ -256,7 +256,8 @@ impl Writer<'_> {
         }
     }
 
-    /// Returns the outcomes of an attempt that has just succeeded. Repeating it with another token shows a refusal.
+    /// Returns the outcomes of an attempt that has just succeeded on the model. To learn the reply that means
+    /// "refused", it runs the attempt again with another client's token.
     fn attempt_outcomes(&self, attempt: &Command, success: Option<String>) -> String {
         let rival_attempt: Command = attempt
             .args()
@@ -268,7 +269,7 @@ impl Writer<'_> {
         match refusal.reply() {
             Some(Reply::Nil) => "nil: retry, *: next".to_owned(),
             Some(Reply::Integer(0)) => retry_on_zero(),
-            // Otherwise retry on any reply but the successful one. If no pattern matches that, assume that 0 refuses.
+            // Retry on any reply but the successful one. If success has no pattern, assume that 0 means "refused".
             _ => success.map_or_else(retry_on_zero, |success| format!("{success}: next, *: retry")),
         }
     }
@@ -279,7 +280,9 @@ impl Writer<'_> {
         if hold.steps.iter().any(|step| step.request.is_in_transaction) {
             self.gaps.push(tr!("Add the lock's transaction, which the draft lacks.").into());
         }
-        if hold.access() == Some(Access::Blind) && hold.test.is_none() && hold.start != Start::Unseen {
+        let writes_without_reading = hold.access() == Some(Access::Blind) && hold.test.is_none();
+        let is_acquire_logged = hold.start != Start::Unseen;
+        if is_acquire_logged && writes_without_reading {
             self.gaps
                 .push(tr!("The acquire does not test the key. Add to the draft whatever makes it exclusive.").into());
         }
@@ -337,7 +340,7 @@ fn other_key_name(key: &Bytes, lock_key: &Bytes) -> String {
     let rest = name.replace(&lock_name, "");
     // Keeping only letters drops the separators and the `*` of each id.
     let suffix: String = rest.chars().filter(char::is_ascii_alphabetic).take(MAX_KEY_SUFFIX_LETTERS).collect();
-    // A name with more ids than the lock's is new for each call.
+    // A name with more ids than the lock's is assumed to be new for each call, so it gets the token as a suffix.
     let is_per_call = name.matches('*').count() > lock_name.matches('*').count();
     if is_per_call { format!("{{key}}:{suffix}:{{token}}") } else { format!("{{key}}:{suffix}") }
 }

@@ -26,7 +26,7 @@ const MAX_NAMED: usize = 5;
 /// The number of locks for which the short report says why they were not understood.
 const MAX_NOT_UNDERSTOOD: usize = 3;
 
-/// The most families, findings and reasons for doubt in the short report. Each takes about two lines.
+/// The limit on families, findings and "Not examined" reasons in the short report. Each takes about two lines.
 const MAX_SCREEN_ITEMS: usize = 8;
 
 impl AuditReport {
@@ -216,7 +216,7 @@ impl FamilyReport {
         doc.if_room(Priority::Low, |doc| self.write_measurements(doc));
         self.write_unexamined(doc);
         for (index, finding) in self.findings.iter().enumerate() {
-            // When space is short, first drop the details of accepted findings, and of further merely possible ones.
+            // To save space, first drop the details of accepted findings, and of `Possible` ones after the first.
             let is_background = finding.accepted || (index > 0 && finding.status == Certainty::Possible);
             let tone = if finding.class == FindingClass::Defect && !finding.accepted {
                 TextTone::Error
@@ -224,6 +224,7 @@ impl FamilyReport {
                 TextTone::Warning
             };
             let heading = finding.heading(tone);
+            // The first closure writes the short form, and the second the full form.
             doc.shortenable(
                 if is_background { Priority::Low } else { Priority::High },
                 |doc| {
@@ -331,7 +332,7 @@ impl Statistics {
         clauses([Some(ttl), margin, open])
     }
 
-    /// Draws the histogram of hold times, with a line at the TTL. There is none if it would lack the longest holds.
+    /// Draws the histogram of hold times, with a line at the TTL. `None` if the longest holds are unknown.
     fn plot(&self) -> Option<Histogram> {
         if self.margin == Margin::Unknown {
             return None;
@@ -372,7 +373,7 @@ impl Certainty {
 
 impl AuditFinding {
     fn title(&self) -> Text {
-        // The usual titles claim that the holder crashed or that an operator acted, which a log may not show.
+        // Use neutral titles: the usual ones blame a crash or an operator, which a log may not show.
         let is_ambiguous = self.class == FindingClass::Warning && self.status == Certainty::Probable;
         match self.id {
             CauseKind::Abandoned => tr!("A lease ran out unreleased"),
@@ -406,7 +407,7 @@ impl AuditFinding {
         if self.status != Certainty::Possible {
             self.write_origin(doc);
         }
-        // Of a run of equal commands, such as renewals, the short report has only the last.
+        // If a client repeats a command, such as a renewal, the short report shows only the last repetition.
         let runs = self
             .lines
             .chunk_by(|line, next| !doc.is_full() && line.client == next.client && line.command == next.command);

@@ -33,13 +33,13 @@ impl DraftDefinition {
     pub(super) fn new(
         family: &Family,
         hold: &Hold,
-        longest: Longest,
+        longest_hold: Longest,
         sources: &BTreeMap<String, String>,
     ) -> DraftDefinition {
         let Definition { text, gaps } = Definition::write(family, hold, sources);
-        let work = match longest {
+        let work = match longest_hold {
             Longest::Exactly(time) | Longest::AtLeast(time) => Some(time),
-            // Use the longest hold that outlasted its lease, if any. It is a lower bound, but already too long.
+            // Fall back on the longest hold that outlasted its lease. It is a lower bound, but shows the overrun.
             Longest::Unknown => family.late_holders().hold_times.maximum(),
         };
         let work = work.map(|time| Span::from_millis(time.as_millis().max(1)));

@@ -2,6 +2,8 @@
 //!
 //! An *entry* is the key or member that would store one lock, and a [`Hold`] is one client's use of it. A *change* is a
 //! renewal or a release. Each heuristic below looks for one kind of lock, and the strongest result wins.
+//! An *owner check* is the `GET` before a holder's `DEL` or `EXPIRE`. A token is *unique* if it is long enough to tell
+//! clients apart, unlike `1` or `locked`. [`Count`] defines each counter that the heuristics read.
 
 use serde::Serialize;
 
@@ -15,7 +17,7 @@ use super::lapse::{Lapse, LateHolders};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum LockEvidence {
-    /// The user has named the keys.
+    /// The user has selected the keys with `--key`.
     Named,
     /// Holders present their owner token in order to renew or release.
     OwnerToken,
@@ -33,8 +35,13 @@ impl LockEvidence {
     /// Returns the strongest evidence in a family, or `None` if nothing suggests a lock.
     pub(super) fn strongest(family: &Family) -> Option<LockEvidence> {
         let usage = Usage { family, sample: family.sample.as_ref()?, late_holders: family.late_holders() };
-        let signs =
-            [usage.tokens(), usage.exclusive_writes(), usage.removal_by_writer(), usage.renewals(), usage.polling()];
+        let signs = [
+            usage.token_evidence(),
+            usage.set_nx_evidence(),
+            usage.read_then_set_evidence(),
+            usage.renewal_evidence(),
+            usage.polling_evidence(),
+        ];
         signs.into_iter().flatten().min()
     }
 
@@ -59,8 +66,8 @@ struct Usage<'a> {
 
 impl Usage<'_> {
     /// Looks for holders that present their token to renew or release.
-    fn tokens(&self) -> Option<LockEvidence> {
-        // Every use of a collection names a member, so an item of a cart or a queue would pass for a token.
+    fn token_evidence(&self) -> Option<LockEvidence> {
+        // A member of a collection can be an item of a cart or a queue, and not a token, unless attempts are refused.
         let may_be_item = self.sample.is_in_collection && !self.family.has(Count::Refused);
         if !self.family.has_tokens() || (may_be_item && self.is_used_as_data()) {
             return None;
@@ -72,22 +79,23 @@ impl Usage<'_> {
     }
 
     /// Looks for a `SET NX` lock: only one client can write the entry, few read its value, and it is released.
-    fn exclusive_writes(&self) -> Option<LockEvidence> {
+    fn set_nx_evidence(&self) -> Option<LockEvidence> {
         let family = self.family;
-        // A deduplication key is left to expire.
+        // A deduplication key is left to expire, so require at least as many releases as abandoned leases.
         let is_released = self.releases() > 0 && self.releases() >= family.abandoned(&self.late_holders);
         let may_be_released = is_released || (self.sample.has_unique_token() && self.may_have_overlapped());
         if !family.has(Count::ConditionalWrites) || !may_be_released || self.is_used_as_data() {
             return None;
         }
         if self.sample.entry().member.is_some() {
-            return self.exclusive_member();
+            return self.member_evidence();
         }
         // A lock is removed by its owner, whereas any client may invalidate a cache entry.
         let has_owner = family.has(Count::ChangesOnSameConnection) || self.sample.has_unique_token();
+        // Contention shows as a waiter that gets the lock, as refusals on an entry that is reused, or as an overlap.
         let is_reused = has_owner && family.has(Count::Refused) && self.is_usual(family.total(Count::Reacquired));
         let is_contended = family.has(Count::Handovers) || is_reused || self.has_lock_like_overlap();
-        // A one-time code is also read and then deleted. But it is short, and some reads lead to no deletion.
+        // Rule out a one-time code. It is also read and then deleted, but it is short, and some reads delete nothing.
         let may_be_code = !self.sample.has_unique_token() && family.has(Count::OwnerChecks) && family.has(Count::Reads);
         if is_contended && self.is_usual(self.releases()) && !may_be_code {
             return Some(LockEvidence::Contention);
@@ -97,9 +105,9 @@ impl Usage<'_> {
 
     /// Looks for a lock in a member of a collection. Any collection has additions and removals, so the same member must
     /// also be acquired repeatedly.
-    fn exclusive_member(&self) -> Option<LockEvidence> {
+    fn member_evidence(&self) -> Option<LockEvidence> {
         let family = self.family;
-        // A queue's items are removed by their consumers.
+        // A queue's items are removed by their consumers, so require that most removals are the writer's.
         let is_removed_by_writer =
             family.total(Count::ChangesOnSameConnection) > family.total(Count::ChangesOnOtherConnection);
         if !is_removed_by_writer || !self.is_usual(family.total(Count::Reacquired)) {
@@ -129,7 +137,7 @@ impl Usage<'_> {
     }
 
     /// Looks for a lock that is read before it is written, like a cached value, but that only its writer removes.
-    fn removal_by_writer(&self) -> Option<LockEvidence> {
+    fn read_then_set_evidence(&self) -> Option<LockEvidence> {
         let Usage { family, sample, .. } = *self;
         let is_string = !sample.is_in_collection && sample.entry().member.is_none();
         if !is_string || !self.is_usual(self.releases()) || !family.has(Count::FoundHeldByOther) {
@@ -139,7 +147,7 @@ impl Usage<'_> {
         let is_watched =
             sample.test.as_ref().is_some_and(|test| test.request.is_in_transaction && !test.returns_value());
         let is_watched_flag = is_watched && !sample.has_unique_token() && !self.is_used_as_data();
-        // A job's key may be used only once, so clients need not take turns. An overlap still shows contention.
+        // A job's lock may be used only once, so accept an overlap as contention without requiring several releases.
         if is_watched_flag && self.has_lock_like_overlap() {
             return Some(if self.may_be_invalidated() { LockEvidence::Released } else { LockEvidence::Contention });
         }
@@ -147,46 +155,49 @@ impl Usage<'_> {
             return (is_watched_flag && self.may_have_overlapped()).then_some(LockEvidence::Released);
         }
         if family.looks_like_cache() {
-            // A connection pool can make a lock look like a cache, because any connection may remove it.
+            // With a connection pool, any connection may remove a lock, as with a cache. So `WATCH` still counts.
             return is_watched_flag.then_some(LockEvidence::Released);
         }
         // A short constant value can be a lock or a cached flag, so it shows contention only with an overlap.
         let is_short_constant = !family.has(Count::ReacquiredWithOtherValue) && !sample.has_unique_token();
         let is_flag = is_short_constant && !family.has(Count::OwnerChecks);
         let is_atomic = sample.access() == Some(Access::Checked) || sample.acquire().is_in_transaction;
-        let takes_turns = family.has(Count::ReacquiredOnOtherConnection)
-            && ((is_flag && self.late_holders.overlaps > 0) || is_atomic || family.has(Count::RefusedWithOtherToken));
+        let is_overlapped_flag = is_flag && self.late_holders.overlaps > 0;
+        let excludes_others = is_overlapped_flag || is_atomic || family.has(Count::RefusedWithOtherToken);
+        let takes_turns = excludes_others && family.has(Count::ReacquiredOnOtherConnection);
         Some(if takes_turns { LockEvidence::Contention } else { LockEvidence::Released })
     }
 
     /// Returns whether the removals do not pair up with the holds, as when any writer invalidates a cache.
     fn may_be_invalidated(&self) -> bool {
         let family = self.family;
-        // A release on another connection can be a pool's, but only if every holder is known to release.
+        // A connection pool explains releases on other connections, but only if no lease was left to expire.
         let has_other_removers = family.total(Count::ChangesOnSameConnection) < self.releases();
         let has_unpaired_holds = has_other_removers && family.abandoned(&self.late_holders) > 0;
         has_unpaired_holds || family.has(Count::ChangesWithoutHolder) || family.has(Count::RemovedByRival)
     }
 
     /// Looks for a leader, which renews its entry and may never release it.
-    fn renewals(&self) -> Option<LockEvidence> {
+    fn renewal_evidence(&self) -> Option<LockEvidence> {
         let family = self.family;
-        let is_tested = self.sample.access() == Some(Access::Checked) && self.sample.has_unique_token();
+        let is_checked_by_script = self.sample.access() == Some(Access::Checked) && self.sample.has_unique_token();
+        // With a connection pool, an attempt on another connection may be the holder's own, so it shows no rival.
         let is_pooled = family.has(Count::ChangesOnOtherConnection);
         let has_rivals = family.has(Count::FoundHeldByOther) && family.has(Count::Refused) && !is_pooled;
         let is_steady = !family.has(Count::Overwritten) && !family.has(Count::Contradicted);
         let is_renewed = family.total(Count::Renewals) >= MIN_REPETITIONS && is_steady && !self.is_used_as_data();
+        // A value that is read and then written is probably cached, and a leader's entry has only one owner.
         if !is_renewed || family.acquires_by_reading() || family.has(Count::SecondOwners) {
             return None;
         }
-        if has_rivals && (is_tested || self.late_holders.overlaps > 0) {
+        if has_rivals && (is_checked_by_script || self.late_holders.overlaps > 0) {
             return Some(LockEvidence::Contention);
         }
-        (is_tested || has_rivals).then_some(LockEvidence::Renewed)
+        (is_checked_by_script || has_rivals).then_some(LockEvidence::Renewed)
     }
 
     /// Looks for many refused attempts, as on a lock that is stuck or that its holders leave to expire.
-    fn polling(&self) -> Option<LockEvidence> {
+    fn polling_evidence(&self) -> Option<LockEvidence> {
         let is_polled = self.family.total(Count::RefusedWithOtherToken) >= MIN_REPETITIONS.max(self.family.holds());
         (is_polled && !self.is_used_as_data()).then_some(LockEvidence::Polled)
     }
@@ -196,7 +207,7 @@ impl Usage<'_> {
         self.family.total(Count::Released) + self.late_holders.hold_times.count()
     }
 
-    /// Returns whether something happened for at least half of the holds.
+    /// Returns whether `count` is at least half of the holds, including the entries that the audit did not follow.
     fn is_usual(&self, count: u64) -> bool {
         2 * count >= self.family.holds() + self.family.unfollowed()
     }

@@ -33,18 +33,18 @@ pub struct LogLine {
 }
 
 impl LogLine {
-    /// Cites a request of the client that has the hold at `index`.
+    /// Cites a request of the client with `holds[index]`. Index 0 is client A, 1 is B and 2 is C.
     pub(super) fn new(holds: &[&Hold], index: usize, request: &Request) -> LogLine {
         let hold = holds[index];
         // The sender is unknown if the request lacks this client's token, and came on another client's connection.
-        let is_unlinked =
+        let lacks_proof =
             request.line > hold.acquire().line && !request.presents(&hold.token) && !hold.shares_connection(request);
-        let is_contradicted = is_unlinked && holds.iter().any(|other| other.shares_connection(request));
+        let is_sender_unknown = lacks_proof && holds.iter().any(|other| other.shares_connection(request));
         LogLine {
             number: request.line,
             at: request.at,
             time: date_and_time(request.at),
-            client: if is_contradicted { UNKNOWN_CLIENT } else { NAMES[index] },
+            client: if is_sender_unknown { UNKNOWN_CLIENT } else { NAMES[index] },
             address: request.connection.as_ref().map(|connection| connection.replace(char::is_control, "?")),
             command: describe(hold, request, &hold.entry().key.to_string_lossy(), &token_name(holds, index)),
         }

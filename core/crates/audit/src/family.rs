@@ -3,6 +3,8 @@
 //! - An *entry* is the key or member that stores one lock, and a [`Hold`] is one client's use of it.
 //! - A [`Lapse`] is a hold whose lease ended before its release. If its client sends another request, it is a *late
 //!   holder*. The log rarely proves who sent a request, so the [`Basis`] says what suggests it, such as the token.
+//!   An [`Attribution`] adds whether the connection was new, and is *credible* if the rest of the log supports it.
+//! - A *change* is a renewal or a release. An *owner check* is the read before a change, as in `GET` and then `DEL`.
 //! - A *shape* identifies a script or a kind of command: a digest, or a name such as `DEL`. See [`Request::shape`].
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -36,7 +38,7 @@ pub(super) struct FamilyId {
     pub database: u32,
     /// A pattern for the keys, such as `order:*`.
     pub name: String,
-    /// Whether the entries are taken with `GET` and then `SET`. Most are caches, which must not hide a similar lock.
+    /// Whether entries are taken with `GET`, then `SET`. Most are caches, so they are kept apart from similar locks.
     pub is_read_then_set: bool,
 }
 
@@ -44,7 +46,7 @@ pub(super) struct FamilyId {
 #[derive(Debug, Default)]
 pub(super) struct Family {
     counts: BTreeMap<Count, u64>,
-    /// Whether each shape renews or releases, if it has done either.
+    /// For each shape that has renewed or released a lease, which of the two it did.
     phases: BTreeMap<String, Phase>,
     /// The shapes of the scripts that have acquired a lease.
     acquires: BTreeSet<String>,
@@ -67,8 +69,8 @@ pub(super) struct Family {
     late_holders: BTreeMap<Attribution, LateHolders>,
     /// The hold that shows most of the lock's commands.
     pub sample: Option<Hold>,
-    /// For each attribution, the first lapse that may have overlapped the next holder. `None` is for clients that were
-    /// not seen again.
+    /// For each attribution, the first lapse that may have overlapped the next holder. The key `None` is for clients
+    /// that were not seen again.
     possible_overlaps: BTreeMap<Option<Attribution>, Lapse>,
     /// A hold without any expiry, if possible one whose acquire is known to have succeeded.
     pub without_expiry: Option<Hold>,
@@ -142,10 +144,12 @@ impl Family {
     /// Returns whether the request that deleted a lease without its token may have been the holder's own release.
     fn may_be_own_release(&self, lapse: &Lapse) -> bool {
         let Some(removal) = lapse.cleared_by.as_deref() else { return false };
+        // `FLUSHDB` and `FLUSHALL` name no key, and are never a release.
         let is_flush = removal.calls_on(lapse.hold.entry()).next().is_none();
         let is_release = |step: &Step| self.phase(&step.request.shape()).unwrap_or(step.phase) == Phase::Release;
         let releases_need_token =
             self.has(Count::TokenReleases) && self.total(Count::TokenlessRemovals) < MIN_REPETITIONS;
+        // Another client probably sent the removal if releases have a token, or if the holder released later.
         let suggests_other_sender = releases_need_token || lapse.late_steps().any(is_release);
         !is_flush && (lapse.hold.shares_connection(removal) || !suggests_other_sender)
     }
@@ -168,6 +172,7 @@ impl Family {
         is_unknown && hold.acquire().connection.is_some() && !hold.shares_connection(request)
     }
 
+    /// Records whether requests with this shape renew or release.
     pub fn add_purpose(&mut self, shape: String, phase: Phase) {
         if self.phases.len() < MAX_SHAPES {
             self.phases.insert(shape, phase);
@@ -179,14 +184,13 @@ impl Family {
         self.command_names.extend(names.into_iter().take(room));
     }
 
-    /// Returns the purpose of a command or script, if it has renewed or released a lease.
+    /// Returns whether requests with this shape renew or release. `None` if they have done neither.
     pub fn phase(&self, shape: &str) -> Option<Phase> {
         self.phases.get(shape).copied()
     }
 
-    /// Records a step with which the holder changed its lease, of which `left` remained.
-    ///
-    /// `shape` is that of the step's request, and `check` is the read of the owner that came before it, if any.
+    /// Records a request with which the holder changed its lease. `left` is the time that the lease had left.
+    /// `shape` is that of the request, and `check` is the owner check before it, if any.
     pub fn add_step(&mut self, hold: &Hold, step: &Step, shape: String, left: Option<Span>, check: Option<&Step>) {
         if let Some(left) = left {
             self.margins.add(left);
@@ -203,8 +207,8 @@ impl Family {
             self.add_acquire(shape.clone());
         }
         self.add_purpose(shape, step.phase);
-        // Two things only resemble a comparison of the token: a cache that gets the same value twice, and an argument
-        // that equals a counter's value by chance.
+        // Count the request as presenting the token, except in two cases that only look like it: a cache that is given
+        // the same value twice (`repeats_acquire`), and an argument that equals a counter's value by chance.
         let frees_but_keeps_key = step.change == Change::Deleted && hold.store.value().is_some();
         let may_be_counter = !hold.has_unique_token() && (has_acquire_shape || frees_but_keeps_key);
         if hold.is_compared_by(request) && !repeats_acquire && !may_be_counter {
@@ -213,6 +217,7 @@ impl Family {
                 self.count(Count::TokenReleases);
             }
         }
+        // If the log lacks a script's arguments, no token is visible, so assume that the script checked the owner.
         if check.is_some() || request.lacks_eval_line() {
             self.count(Count::OwnerChecks);
         }
@@ -245,7 +250,7 @@ impl Family {
         self.measure_released(hold);
     }
 
-    /// Undoes the counts for the release of `hold`, because another client may have sent it. Its times were not added.
+    /// Undoes the counts for the release of `hold`, which another client may have sent. No times were recorded yet.
     pub fn withdraw_release(&mut self, hold: &Hold) {
         let release = hold.last();
         let connection = connection_count(hold, release);
@@ -258,6 +263,7 @@ impl Family {
 
     /// Records the times of a hold whose release has been counted.
     pub fn measure_released(&mut self, mut hold: Hold) {
+        // The client released the lock, so its acquire is taken to have succeeded.
         hold.is_doubtful = false;
         if hold.never_expires() {
             self.count(Count::ReleasedWithoutTtl);
@@ -283,6 +289,7 @@ impl Family {
         if lapse.basis == Some(Basis::Token) && lapse.hold.has_unique_token() {
             self.count(Count::ChangesWithToken);
         }
+        // If the holder had already released, its late request proves no overrun, so weaken the basis.
         if lapse.basis == Some(Basis::Token) && self.may_be_own_release(&lapse) {
             lapse.basis = Some(Basis::TokenAfterRemoval);
         }
@@ -293,6 +300,7 @@ impl Family {
         let has_token = matches!(lapse.basis, Some(Basis::Token | Basis::TokenAfterRemoval));
         let may_have_overlapped = match lapse.ending {
             Ending::Expired => lapse.has_rival(),
+            // The deletion may have been the release, so require a later request with the holder's token.
             Ending::Cleared => has_token && lapse.is_seen_after_successor(),
             Ending::Removed | Ending::Overtaken => false,
         };
@@ -304,7 +312,7 @@ impl Family {
         }
         self.label_late_checks(&mut lapse);
         if let Some(attribution) = attribution {
-            // The holder's last request is one of these two, if the order of two releases is unknown.
+            // The requests that can be the holder's last: two if it is unknown which of two releases was its own.
             let mut releases = lapse.later_release.as_deref().into_iter().chain([lapse.hold.last()]);
             if releases.clone().any(|release| lapse.hold.shares_connection(release)) {
                 self.count(Count::ChangesOnSameConnection);
@@ -326,7 +334,7 @@ impl Family {
         let is_new = |request: &Request| self.is_on_new_connection(&lapse.hold, request);
         let is_on_new_connection = match (basis, &lapse.later_release) {
             (Basis::Elimination, Some(later_release)) => is_new(lapse.hold.last()) || is_new(later_release),
-            // A new connection casts doubt only on harmless requests: changing another's lease is bad from any sender.
+            // Ignore a new connection if a request changed another client's lease: that is harmful whoever sent it.
             (Basis::Token | Basis::Elimination | Basis::Read, _) => {
                 lapse.late_steps().all(|step| step.change == Change::None && is_new(&step.request))
             }
@@ -335,7 +343,7 @@ impl Family {
         Some(Attribution { basis, is_on_new_connection })
     }
 
-    /// Labels each failed late step as a renewal or a release, by what its shape does when it succeeds.
+    /// Labels each late request that changed nothing (`Phase::Check`) as a renewal or a release, by its shape.
     fn label_late_checks(&self, lapse: &mut Lapse) {
         for step in &mut lapse.hold.steps {
             if step.request.at >= lapse.ended && step.phase == Phase::Check {
@@ -367,7 +375,7 @@ impl Family {
         self.offer_sample(hold);
     }
 
-    /// Keeps the last hold without an expiry, which is the one that may be stuck.
+    /// Keeps the last hold without an expiry, which may be stuck. One whose acquire may have failed replaces no other.
     fn offer_without_expiry(&mut self, hold: &Hold) {
         if hold.never_expires() && (self.without_expiry.is_none() || !hold.is_doubtful) {
             self.without_expiry = Some(hold.clone());
@@ -393,16 +401,16 @@ impl Family {
         }
     }
 
-    /// Returns whether `basis` can identify a sender, as far as the log has been read.
+    /// Returns whether `basis` can identify a sender. It can until the log so far shows a counterexample.
     pub fn may_trust(&self, basis: Basis) -> bool {
         match basis {
             Basis::Token | Basis::Race => true,
             Basis::ConnectionAndElimination => self.may_trust(Basis::Connection) || self.may_trust(Basis::Elimination),
-            // Pools and multiplexers give a connection to several clients.
+            // A change on another connection suggests a pool, in which a connection does not identify a client.
             Basis::Connection => self.total(Count::ChangesOnOtherConnection) == 0,
-            // Some code also releases after a failed acquire.
+            // Some code also releases after a failed acquire. Then a release of a free key need not be a late holder's.
             Basis::Elimination => self.total(Count::ChangesWithoutHolder) == 0,
-            // A read may be a use of the value, or the start of the next attempt.
+            // A read is an owner check only if clients neither use the value nor begin their attempts with a read.
             Basis::Read => !self.has(Count::Reads) && !self.acquires_by_reading(),
             Basis::ReadOnConnection => {
                 self.may_trust(Basis::Read) || (self.may_trust(Basis::Connection) && !self.has(Count::CacheMisses))
@@ -439,7 +447,7 @@ impl Family {
         }
         let are_checks_usual =
             self.has(Count::OwnerChecks) && 2 * self.total(Count::OwnerChecks) >= self.total(Count::Released);
-        // Without a connection pool, a request on another connection may as well be a third client's.
+        // `Elimination` and `Read` need a pool. Without one, the holder would have used its own connection.
         let is_pooled = self.has(Count::ChangesOnOtherConnection);
         let is_supported = match basis {
             // Requests in time, and not only the late ones, must show that clients keep their connections.
@@ -460,7 +468,7 @@ impl Family {
     fn explains_new_connection(&self, basis: Basis) -> bool {
         let changes = self.total(Count::Released) + self.total(Count::Renewals);
         let is_usual = 2 * self.total(Count::ChangesOnNewConnection) > changes;
-        // If each acquire has a new token, a restarted client cannot know the old one.
+        // If each acquire has a new token, a restarted client cannot know the old token, so the holder sent it.
         is_usual || (basis == Basis::Token && self.has(Count::ChangedTokens))
     }
 

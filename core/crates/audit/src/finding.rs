@@ -1,8 +1,11 @@
 //! The findings for one [`Family`] of similar keys, such as `order:*`.
 //!
-//! Most come from a [`Lapse`]: a use of the lock whose lease ended before its release. Its client is called A, and the
-//! next holder B. Others come from a review of the *draft*, the lock definition that the audit writes from the log. A
-//! family is *doubtful* if its keys may be ordinary data, and all its findings are then warnings.
+//! A [`Hold`] is one client's use of the lock. Most findings come from a [`Lapse`]: a hold whose lease ended before its
+//! release. Its client is called A, and the next holder B. If A sends another request, it is a *late holder*. The log
+//! rarely proves who sent a request, so a [`Basis`] names the evidence that A did, such as its token or its connection.
+//!
+//! Other findings come from a review of the *draft*, the lock definition that the audit writes from the log.
+//! `may_be_data` is true if the family's keys may be ordinary data and not locks. All its findings are then warnings.
 
 use locklab_checker::{Property, check};
 use locklab_explain::{CauseKind, Rule};
@@ -24,31 +27,34 @@ use super::statistics::Statistics;
 /// The rules that a lock keeps or breaks by its commands alone, whatever its client does with the replies.
 const COMMAND_RULES: [Rule; 3] = [Rule::ExclusiveAcquire, Rule::OwnerOnly, Rule::BoundedLease];
 
-/// A broken rule or a harmful circumstance.
+/// The index of client A among the holds that are passed to [`LogLine::new`].
+const CLIENT_A: usize = 0;
+
+/// A problem that the audit reports: a broken rule of the lock contract, or an event such as an overrun lease.
 #[derive(Clone, Debug, Serialize)]
 pub struct AuditFinding {
-    /// The same id as in a review.
+    /// The kind of problem. `locklab review` uses the same ids.
     pub id: CauseKind,
     /// The operation at fault.
     pub operation: Phase,
     /// A defect or a warning.
     pub class: FindingClass,
-    /// Whether the user has accepted it, so that it does not fail the audit.
+    /// Whether the user has accepted the finding, so that it does not fail the audit.
     pub accepted: bool,
-    /// How well the log supports it.
+    /// How certain it is that the problem occurred. The JSON report calls this the status.
     pub status: Certainty,
-    /// What happened or, if nothing did, what happens in a simulation of the draft.
+    /// What happened in the log or, for a [`Certainty::Possible`] finding, in a simulation of the draft.
     pub cause: Text,
     /// The remedy.
     pub fix: Text,
-    /// The log lines of an example or, if nothing happened, of the operation at fault.
+    /// The log lines of an example or, for a `Possible` finding, of the operation at fault.
     pub lines: Vec<LogLine>,
-    /// The history of that example.
+    /// The example as a history, if the checker found the problem in it.
     pub history: Option<History>,
-    /// If nothing happened, the simulated run that shows what can.
+    /// For a `Possible` finding, the simulated run in which the problem occurs.
     #[serde(skip)]
     pub(super) simulation: Option<History>,
-    /// The indices of the commands at fault, in either history.
+    /// The indices of the commands at fault, in `history` or `simulation`.
     #[serde(skip)]
     pub(super) commands: Vec<usize>,
 }
@@ -77,19 +83,21 @@ impl AuditFinding {
         finding_key(self.id, self.operation)
     }
 
-    /// Converts a defect from the review of a draft. In a doubtful family, it is only a warning.
-    pub(super) fn possible(defect: &Finding, sample: &Hold, is_doubtful: bool) -> AuditFinding {
-        let operation = cycle(sample).into_iter().filter(|operation| operation.phase == defect.operation);
-        let steps = operation.flat_map(|operation| operation.steps);
+    /// Creates a [`Certainty::Possible`] finding from a defect that the review of the draft found.
+    /// `sample` is the hold from which the draft was written. The finding cites its lines for the operation at fault.
+    pub(super) fn from_draft_defect(defect: &Finding, sample: &Hold, may_be_data: bool) -> AuditFinding {
+        let acquire_renew_release = cycle(sample);
+        let at_fault = acquire_renew_release.into_iter().filter(|operation| operation.phase == defect.operation);
+        let steps = at_fault.flat_map(|operation| operation.steps);
         AuditFinding {
             id: defect.id,
             operation: defect.operation,
-            class: if is_doubtful { FindingClass::Warning } else { FindingClass::Defect },
+            class: if may_be_data { FindingClass::Warning } else { FindingClass::Defect },
             accepted: false,
             status: Certainty::Possible,
             cause: tr!("In a simulation of the draft: {cause}", cause = defect.cause),
             fix: defect.fix.clone(),
-            lines: steps.map(|step| LogLine::new(&[sample], 0, &step.request)).collect(),
+            lines: steps.map(|step| LogLine::new(&[sample], CLIENT_A, &step.request)).collect(),
             history: None,
             simulation: Some(defect.history.clone()),
             commands: defect.commands.clone(),
@@ -99,7 +107,7 @@ impl AuditFinding {
 
 /// Returns whether a defect of a draft follows from the logged commands, and not from what the draft assumes.
 pub(super) fn follows_from_commands(defect: &Finding) -> bool {
-    // A log does not show which TTL the application meant.
+    // A log does not show which TTL the application meant, so it cannot show that the TTL is wrong.
     defect.rule.is_some_and(|rule| COMMAND_RULES.contains(&rule)) && defect.id != CauseKind::WrongTtl
 }
 
@@ -108,27 +116,28 @@ pub(super) fn observed_findings(
     family: &Family,
     late_holders: &LateHolders,
     statistics: &Statistics,
-    is_doubtful: bool,
+    may_be_data: bool,
 ) -> Vec<AuditFinding> {
     let mut findings: Vec<AuditFinding> =
-        late_holders.examples.values().flat_map(|lapse| check_example(lapse, family, is_doubtful)).collect();
-    findings.extend(no_expiry(family, is_doubtful));
-    findings.extend(family.ambiguous_lapses().filter_map(|lapse| ambiguous(lapse, statistics)));
-    // Of those with one key, the first is kept: defects sort first, then certain ones, then short examples.
+        late_holders.examples.values().flat_map(|lapse| lapse_findings(lapse, family, may_be_data)).collect();
+    findings.extend(no_expiry_finding(family, may_be_data));
+    findings.extend(family.ambiguous_lapses().filter_map(|lapse| possible_overlap_warning(lapse, statistics)));
+    // Keep one finding for each `id:operation`. Prefer a defect, then the most certain, then the shortest example.
     findings.sort_by_key(|finding| (finding.key(), finding.class, finding.status, finding.lines.len()));
     findings.dedup_by_key(|finding| finding.key());
     findings.sort_by_key(|finding| (finding.class, finding.status));
     findings
 }
 
-/// Reports leases without a TTL. The commands that ran show this, so it needs no draft and no script's source.
-fn no_expiry(family: &Family, is_doubtful: bool) -> Option<AuditFinding> {
+/// Returns a finding if a lease had no TTL. The log shows this directly, so no review of the draft is needed.
+fn no_expiry_finding(family: &Family, may_be_data: bool) -> Option<AuditFinding> {
     let hold = family.without_expiry.as_ref()?;
-    // Where other leases have a TTL, a single one without it can be a line that the log lacks.
+    // If other leases have a TTL, ignore a single exception: the log may just lack its `EXPIRE` line.
     if family.ttls.count() > 0 && family.total(Count::ReleasedWithoutTtl) <= 1 {
         return None;
     }
-    let cause = if hold.is_doubtful {
+    let may_have_been_refused = hold.is_doubtful;
+    let cause = if may_have_been_refused {
         tr!("No command gave the lock a TTL. If A's attempt was refused, the log lacks what a successful one does.")
     } else {
         tr!("A took the lock, and no command gave it a TTL. If a holder crashes, the lock is never free again.")
@@ -136,30 +145,32 @@ fn no_expiry(family: &Family, is_doubtful: bool) -> Option<AuditFinding> {
     Some(AuditFinding {
         id: CauseKind::NoExpiry,
         operation: Phase::Acquire,
-        class: if is_doubtful || hold.is_doubtful { FindingClass::Warning } else { FindingClass::Defect },
+        class: if may_be_data || may_have_been_refused { FindingClass::Warning } else { FindingClass::Defect },
         accepted: false,
-        status: if hold.is_doubtful { Certainty::Probable } else { Certainty::Certain },
+        status: if may_have_been_refused { Certainty::Probable } else { Certainty::Certain },
         cause,
         fix: CauseKind::NoExpiry.remedy(),
-        lines: vec![LogLine::new(&[hold], 0, hold.acquire())],
+        lines: vec![LogLine::new(&[hold], CLIENT_A, hold.acquire())],
         history: None,
         simulation: None,
         commands: Vec::new(),
     })
 }
 
-/// Warns of a lease that went to the next client while its holder may still have been working, and gives both readings.
-fn ambiguous(lapse: &Lapse, statistics: &Statistics) -> Option<AuditFinding> {
+/// Returns a warning that B got the lock while A may still have been working. `None` if there was no next holder.
+/// The log cannot decide whether they overlapped, so the text gives both explanations, called `readings`.
+fn possible_overlap_warning(lapse: &Lapse, statistics: &Statistics) -> Option<AuditFinding> {
     let holds = [&lapse.hold, lapse.rivals.first()?];
     let mut lines: Vec<_> = (0..holds.len()).map(|index| LogLine::new(&holds, index, holds[index].acquire())).collect();
+    // The last request that may be A's. `later_release` is the second of two releases, if either can be A's.
     let late = lapse.later_release.as_deref().unwrap_or(lapse.hold.last());
     let line = late.line.to_string();
-    // What suggests that A sent a request after B had got the lock, if anything does.
+    // The evidence that A sent a request after B had got the lock. `None` if there is no such request.
     let overlap_basis = if lapse.is_seen_after_successor() { lapse.basis } else { None };
     let readings = match overlap_basis {
         None => tr!("The log cannot tell a crash from an overrun: if A was still working, both were holders."),
         Some(Basis::Token) => {
-            lines.push(LogLine::new(&holds, 0, late));
+            lines.push(LogLine::new(&holds, CLIENT_A, late));
             tr!(
                 "Line {line} has A's token, but came on a new connection. Either A was still working and both were \
                  holders, or A has a fixed id and sent it after a restart.",
@@ -167,7 +178,7 @@ fn ambiguous(lapse: &Lapse, statistics: &Statistics) -> Option<AuditFinding> {
             )
         }
         Some(Basis::TokenInAttempt) => {
-            lines.push(LogLine::new(&holds, 0, late));
+            lines.push(LogLine::new(&holds, CLIENT_A, late));
             tr!(
                 "Line {line} has A's token, in a request that also acquires the lock. Either A was still working and \
                  both were holders, or this is a new attempt, such as after a restart.",
@@ -175,13 +186,14 @@ fn ambiguous(lapse: &Lapse, statistics: &Statistics) -> Option<AuditFinding> {
             )
         }
         Some(Basis::TokenAfterRemoval) => {
-            lines.push(LogLine::new(&holds, 0, late));
+            lines.push(LogLine::new(&holds, CLIENT_A, late));
             tr!(
                 "Either a third client sent it and both were holders, or it was A's own release and line {line} came \
                  after A had finished.",
                 line
             )
         }
+        // No token identifies the sender, so the requests are cited without a client's name.
         Some(_) => {
             let candidates = [lapse.hold.last()].into_iter().chain(lapse.later_release.as_deref());
             lines.extend(candidates.map(|request| LogLine::anonymous(&lapse.hold, request)));
@@ -233,10 +245,10 @@ fn ambiguous(lapse: &Lapse, statistics: &Statistics) -> Option<AuditFinding> {
     })
 }
 
-/// Runs the checker and the contract on the history of one late holder.
-fn check_example(lapse: &Lapse, family: &Family, is_doubtful: bool) -> Vec<AuditFinding> {
+/// Returns the findings for one late holder, by running the checker and the lock contract on its history.
+fn lapse_findings(lapse: &Lapse, family: &Family, may_be_data: bool) -> Vec<AuditFinding> {
     if let Some(request) = &lapse.cleared_by {
-        return vec![cleared(lapse, request, family, is_doubtful)];
+        return vec![interference_finding(lapse, request, family, may_be_data)];
     }
     let Incident { history, lines } = Incident::new(lapse);
     let report = check(&history);
@@ -245,18 +257,19 @@ fn check_example(lapse: &Lapse, family: &Family, is_doubtful: bool) -> Vec<Audit
     for cause in locklab_explain::findings(&history, &report) {
         let breaks_rule = cause.rule.is_some();
         // If it is unknown which of two releases was A's, it is also unknown whether A's release broke a rule.
-        if cause.kind == CauseKind::Unexplained || (breaks_rule && lapse.later_release.is_some()) {
+        let is_release_unknown = lapse.later_release.is_some();
+        if cause.kind == CauseKind::Unexplained || (breaks_rule && is_release_unknown) {
             continue;
         }
         // A holder that is merely late, breaks no rule and overlaps nobody is only a warning.
-        let is_defect = (breaks_rule || overlaps) && !is_doubtful;
+        let is_defect = (breaks_rule || overlaps) && !may_be_data;
         findings.push(AuditFinding {
             id: cause.kind,
             operation: cause.operation,
             class: if is_defect { FindingClass::Defect } else { FindingClass::Warning },
             accepted: false,
             status: Certainty::for_lapse(lapse),
-            cause: if overlaps { with_overlap(&cause.summary, lapse, family) } else { cause.summary },
+            cause: if overlaps { append_overlap(&cause.summary, lapse, family) } else { cause.summary },
             fix: cause.fix,
             lines: lines.clone(),
             history: Some(history.clone()),
@@ -267,11 +280,11 @@ fn check_example(lapse: &Lapse, family: &Family, is_doubtful: bool) -> Vec<Audit
     findings
 }
 
-/// Reports a holder that came back after `request` had deleted its lease, or cut it short.
-fn cleared(lapse: &Lapse, request: &Request, family: &Family, is_doubtful: bool) -> AuditFinding {
+/// Returns the finding that `request`, which lacked A's token, deleted or shortened A's lease while A kept working.
+fn interference_finding(lapse: &Lapse, request: &Request, family: &Family, may_be_data: bool) -> AuditFinding {
     let command = request.command.name().escape_debug().to_string();
     let line = request.line.to_string();
-    // A lease that was only cut short has still ended by expiring.
+    // A deleted lease ends as `Cleared`, so if this one expired, `request` only shortened it.
     let is_shortening = lapse.ending == Ending::Expired;
     let cause = if is_shortening {
         tr!(
@@ -293,10 +306,10 @@ fn cleared(lapse: &Lapse, request: &Request, family: &Family, is_doubtful: bool)
     AuditFinding {
         id: CauseKind::Operator,
         operation: Phase::Release,
-        class: if lapse.has_rival() && !is_doubtful { FindingClass::Defect } else { FindingClass::Warning },
+        class: if lapse.has_rival() && !may_be_data { FindingClass::Defect } else { FindingClass::Warning },
         accepted: false,
         status: if is_shortening { Certainty::Probable } else { Certainty::for_lapse(lapse) },
-        cause: if lapse.has_rival() { with_overlap(&cause, lapse, family) } else { cause },
+        cause: if lapse.has_rival() { append_overlap(&cause, lapse, family) } else { cause },
         fix,
         lines,
         history: None,
@@ -305,8 +318,8 @@ fn cleared(lapse: &Lapse, request: &Request, family: &Family, is_doubtful: bool)
     }
 }
 
-/// Adds to a cause what the log shows about the two holders.
-fn with_overlap(cause: &Text, lapse: &Lapse, family: &Family) -> Text {
+/// Returns `cause`, followed by what the log shows about the overlap of A and B.
+fn append_overlap(cause: &Text, lapse: &Lapse, family: &Family) -> Text {
     if lapse.ending == Ending::Overtaken {
         return tr!("{cause} A and B had both found the lock free, so both were holders.", cause);
     }
@@ -318,7 +331,8 @@ fn with_overlap(cause: &Text, lapse: &Lapse, family: &Family) -> Text {
             line = release.line.to_string()
         );
     }
-    // `Elimination` means that a release was attributed to A only because nobody held the key.
+    // `Elimination` means that a release was attributed to A only because nobody held the key. That it also came on A's
+    // connection adds nothing if clients share their connections.
     let is_sender_unknown = lapse.basis == Some(Basis::Elimination)
         || (lapse.basis == Some(Basis::ConnectionAndElimination) && !family.may_trust(Basis::Connection));
     if is_sender_unknown {

@@ -1,7 +1,8 @@
 //! A *hold*: one client's use of a lock from acquire to release, as far as the log shows it.
 //!
 //! The lock is stored in an [`Entry`], which is a key or one of its members. The log has no replies, so each hold runs
-//! the requests on its own model of that entry, a [`Store`].
+//! the requests on its own model of that entry, a [`Store`]. The entry's *owners* are the tokens in it: the value of a
+//! string, or the members of a collection.
 
 use std::sync::Arc;
 
@@ -38,9 +39,9 @@ pub(super) struct Hold {
     pub token: Bytes,
     /// Whether the token is a member of a collection.
     pub is_in_collection: bool,
-    /// Whether a time was stored with the lease, by which clients may decide that it has ended.
+    /// Whether the stored value or score contains a timestamp, which clients may use in place of a TTL.
     pub has_time: bool,
-    /// Whether the lease is a member of a sorted set whose score is its end, and not the time of its last renewal.
+    /// Whether the lease is a member of a sorted set, and its score is the time at which the lease ends.
     pub has_deadline: bool,
     pub start: Start,
     /// The separate read with which the client found the entry free, as in `GET` followed by `SET`.
@@ -53,11 +54,11 @@ pub(super) struct Hold {
     pub ttl: Option<Span>,
     /// The time of the client's first attempt.
     pub waiting_since: Time,
-    /// Whether the attempt may have failed: the key's earlier state was unknown, or another lease was just expiring.
+    /// Whether the acquire may have failed: the key's earlier state was unknown, or another lease was just expiring.
     pub is_doubtful: bool,
     /// Whether the log may hide a renewal or release: a script's commands are missing, or a line was unreadable.
     pub is_unobserved: bool,
-    /// Another client's change of the expiry, unless the holder has renewed the lease since.
+    /// Set if another client has shortened the lease, and the holder has not renewed it since.
     pub shortening: Option<Shortening>,
     pub store: Store,
 }
@@ -91,7 +92,7 @@ pub(super) struct Step {
 }
 
 impl Step {
-    /// Returns whether a read asks for the value. An integer answers a waiter's `EXISTS` or `PTTL` instead.
+    /// Returns whether a read returns the value, as `GET` does, and not an integer, as `EXISTS` and `PTTL` do.
     pub fn returns_value(&self) -> bool {
         !matches!(self.reply, Some(Reply::Integer(_)))
     }
@@ -115,13 +116,13 @@ pub(super) enum Change {
 }
 
 impl Hold {
-    /// Returns the hold that `request` begins if the entry is free. There is none if it does not store one owner token.
+    /// Returns the hold that `request` begins if the entry is free. `None` unless it stores exactly one owner token.
     pub fn from_acquire(entry: &Entry, request: &Arc<Request>) -> Option<Hold> {
         let mut store = Store::empty(entry);
         let reply = store.execute(request);
         let mut owners = store.owners();
         if store.is_collection() {
-            // A member that the client has not sent, such as `mode`, belongs to the lock's bookkeeping.
+            // A member that the client has not sent, such as `mode`, is the lock's bookkeeping and not an owner.
             owners.retain(|member| request.may_be_token(member) && request.presents(member));
         }
         let [token] = owners.try_into().ok()?;
@@ -213,7 +214,7 @@ impl Hold {
         self.acquire().shares_connection(request)
     }
 
-    /// Returns whether the acquire used the script or command that `shape` identifies. See [`Request::shape`].
+    /// Returns whether the acquire used this script digest or command name. See [`Request::shape`].
     pub fn may_be_acquired_with(&self, shape: &str) -> bool {
         self.start != Start::Unseen && self.acquire().shape() == shape
     }
@@ -232,11 +233,14 @@ impl Hold {
     pub fn is_compared_by(&self, request: &Arc<Request>) -> bool {
         let entry = self.entry();
         let mut reads = request.calls_on(entry).filter(|call| call.syntax.verb == Verb::Read);
+        // If the entry is one member, a read of the whole key, such as `EXISTS`, does not show its owner.
         let reads_owner = reads.any(|read| entry.member.is_none() || !read.syntax.members.is_empty());
+        // The log lacks the script's arguments, so assume that a script which reads a token also compares it.
         if request.lacks_eval_line() {
             return reads_owner && self.has_unique_token();
         }
-        // `DELEX key IFEQ token` and `ZREM key token` need no read. A `SET` with the token only stores it again.
+        // `DELEX key IFEQ token` and `ZREM key token` compare the token without a read. `SET XX`, or any request that
+        // could also acquire, only stores the token again.
         let may_compare_itself = (!request.is_script || self.is_in_collection) && !request.is(Verb::Update);
         let compares_itself = || may_compare_itself && Hold::from_acquire(entry, request).is_none();
         request.presents(&self.token) && (reads_owner || compares_itself())
@@ -257,9 +261,9 @@ impl Hold {
         self.steps.last().is_some_and(|step| step.phase == Phase::Release && step.request.is(Verb::Update))
     }
 
-    /// Runs a request of any client on the lease.
+    /// Runs a request of any client on the lease, and returns what it did.
     ///
-    /// The log has shown the lease to be valid, so the request finds it even if it has expired in the model.
+    /// The caller has decided that the lease is still valid, so it is kept alive even if it has expired in the model.
     pub fn apply(&mut self, request: &Arc<Request>) -> Step {
         let old_expiry = self.expires_at;
         self.store.keep_until(request.at, self.acquire().at);
@@ -279,6 +283,7 @@ impl Hold {
             Change::None => Phase::Check,
             // The first expiry completes the acquire, as in `SETNX` followed by `EXPIRE`.
             Change::Expiry(_) if self.ttl.is_none() => Phase::Acquire,
+            // Some locks release with a `SET XX` that leaves only a short TTL. See `is_left_to_expire`.
             Change::Expiry(_) if is_shortened && request.is(Verb::Update) => Phase::Release,
             Change::Expiry(_) | Change::Replaced => Phase::Renew,
         };
@@ -314,7 +319,7 @@ impl Hold {
         if self.is_in_collection || owners.iter().all(|value| VACANT_VALUES.contains(&value.as_slice())) {
             return Some(Change::Deleted);
         }
-        // `SET XX` cannot acquire, so it is the holder replacing its own token. `SET NX` leaves a held entry alone.
+        // The owner is the same after `SET XX`, with which the holder replaces its token, and after a refused `SET NX`.
         let keeps_owner = (request.is(Verb::Update) && self.has_unique_token()) || request.is(Verb::Create);
         if keeps_owner { None } else { Some(Change::Replaced) }
     }
@@ -325,7 +330,8 @@ impl Hold {
         Step { request: request.clone(), phase, change: Change::None, reply: store.execute(request) }
     }
 
-    /// Adds a step. If an old one has to be dropped, the one before it gets its change, so the lease has no gap.
+    /// Adds a step. If the hold is full, drops an old step and moves its new expiry to the step before it, so that the
+    /// lease does not seem to have expired in between.
     pub fn add(&mut self, step: Step) {
         if self.steps.len() == MAX_STEPS {
             let forgotten = self.steps.remove(FORGOTTEN_STEP);
@@ -333,16 +339,17 @@ impl Hold {
                 self.steps[FORGOTTEN_STEP - 1].change = forgotten.change;
             }
         }
+        // The holder has been seen again, so an earlier hidden request no longer matters.
         self.is_unobserved = false;
         self.steps.push(step);
     }
 }
 
-/// Returns the argument that a script may have compared with the owner before it wrote: a member that it looked up, as
-/// with `HEXISTS`, or else its longest argument, if it ran `GET`.
+/// Returns the token that a script may have checked before its first write. That is a member which it looked up, as
+/// with `HEXISTS`. Failing that, if the script ran `GET`, it is the script's longest argument.
 fn compared_token(entry: &Entry, request: &Request) -> Option<Bytes> {
     let tests: Vec<_> = request.calls_on(entry).take_while(|call| !call.syntax.writes()).collect();
-    // A script that wants the value of a field is reading data.
+    // `HGET` and `HMGET` read data, so the fields that they name are not tokens.
     let lookups = tests.iter().filter(|test| !matches!(test.command.name().as_str(), "HGET" | "HMGET"));
     let mut members = lookups.flat_map(|test| &test.syntax.members);
     let member = members.find(|member| request.may_be_token(member) && request.presents(member));
@@ -356,7 +363,7 @@ fn compared_token(entry: &Entry, request: &Request) -> Option<Bytes> {
 
 /// Returns the TTL, in whole milliseconds, that `request` has asked for if its lease is gone at `end`.
 fn time_to_live(end: Time, request: &Request) -> Span {
-    // `end` is a millisecond after the stored expiry, so the count starts a millisecond later too.
+    // `end` is a millisecond after the stored expiry, so measure from the millisecond after the request.
     let next_millisecond = Time((request.at.0 / MICROS_PER_MILLI + 1) * MICROS_PER_MILLI);
     let measured = end.since(next_millisecond);
     // A script that computes `TIME` + TTL is off by a few milliseconds, so prefer an argument that is that close.

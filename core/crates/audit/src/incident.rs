@@ -31,7 +31,7 @@ const NODE: NodeId = NodeId(0);
 /// The number of a client's critical section. They count from 1, and each client has only one.
 const ONLY_HOLD: u32 = 1;
 
-/// A liveness timeout that never passes, because an excerpt says nothing about liveness. Sums with it do not overflow.
+/// A timeout that never passes, because an excerpt says nothing about liveness. The division avoids overflow in sums.
 const NO_TIMEOUT: Span = Span(u64::MAX / 4);
 
 /// A lapse as a history.
@@ -56,7 +56,7 @@ impl Incident {
         let mut builder =
             Builder { holds: &holds, start, now: start, events: Vec::new(), lines: Vec::new(), lease: None, ttl };
         for LoggedStep { client, step } in steps {
-            builder.step(client, step);
+            builder.add_step(client, step);
         }
         builder.add(EventKind::End(EndReason::TimeLimit));
         Incident {
@@ -131,7 +131,7 @@ struct Lease {
 
 impl<'a> Builder<'a> {
     /// Adds the events of one request, with the client's own events before and after it.
-    fn step(&mut self, client: ClientId, step: &Step) {
+    fn add_step(&mut self, client: ClientId, step: &Step) {
         let hold = self.hold(client);
         let request = &step.request;
         let is_acquire = request.line == hold.acquire().line;
@@ -153,7 +153,7 @@ impl<'a> Builder<'a> {
         if was_holder && client == LATE_HOLDER {
             self.note_new_ttl(step);
         }
-        self.command(client, step, is_acquire);
+        self.add_command(client, step, is_acquire);
         let ends_release = request.line == hold.last().line && step.phase == Phase::Release;
         if is_acquire {
             self.add_lock_event(client, LockEvent::Acquired { token: None, valid_for: None });
@@ -166,7 +166,7 @@ impl<'a> Builder<'a> {
         }
     }
 
-    /// Adds an `extend` step if a renewal asks for another TTL. Otherwise a shorter lease looks like a slow reply.
+    /// Adds an `Extend` event if a renewal asks for a new TTL, so that a shorter lease is not blamed on a slow reply.
     fn note_new_ttl(&mut self, step: &Step) {
         let (Phase::Renew, Change::Expiry(Some(end))) = (step.phase, step.change) else { return };
         let ttl = Span::from_millis(end.since(step.request.at).as_millis());
@@ -177,7 +177,7 @@ impl<'a> Builder<'a> {
         }
     }
 
-    /// Ends the lease if it has expired by `now`, as it must have if an atomic acquire has succeeded.
+    /// Ends the lease if it has expired by `now`. A successful atomic acquire proves that it has, whatever the time.
     fn expire(&mut self, now: Time, is_atomic_acquire: bool) {
         let Some(Lease { holder, end }) = self.lease else { return };
         let has_expired = is_atomic_acquire || end.is_some_and(|end| end <= now);
@@ -199,7 +199,7 @@ impl<'a> Builder<'a> {
     }
 
     /// Adds the log line of a request, and the events from its sending to its reply.
-    fn command(&mut self, client: ClientId, step: &Step, is_acquire: bool) {
+    fn add_command(&mut self, client: ClientId, step: &Step, is_acquire: bool) {
         let hold = self.hold(client);
         // The first renewal of a hold from before the log stands in for its acquire.
         let phase = if is_acquire { Phase::Acquire } else { step.phase };
@@ -218,7 +218,7 @@ impl<'a> Builder<'a> {
             command,
             reply: Some(reply.clone()),
         });
-        self.change(client, step.change, is_acquire);
+        self.apply_change(client, step.change, is_acquire);
         self.add(EventKind::Received { client, node: NODE, request, phase, reply });
     }
 
@@ -233,27 +233,27 @@ impl<'a> Builder<'a> {
     }
 
     /// Applies what a client's request did to the lease.
-    fn change(&mut self, client: ClientId, change: Change, is_acquire: bool) {
+    fn apply_change(&mut self, client: ClientId, change: Change, is_acquire: bool) {
         let by = Some(client);
         match change {
             Change::None => {}
             Change::Expiry(end) if is_acquire => {
                 // End the previous lease, if this acquire has overwritten one.
-                self.change(client, Change::Replaced, false);
+                self.apply_change(client, Change::Replaced, false);
                 self.lease = Some(Lease { holder: client, end });
                 self.add_key_event(KeyChange::Created, by);
                 self.add_grant_event(GrantEvent::Granted {
                     grant: grant_id(client),
                     holder: client,
                     mode: Mode::Exclusive,
-                    expires_at: end.map(|end| self.time(end)),
+                    expires_at: end.map(|end| self.history_time(end)),
                 });
             }
             Change::Expiry(end) => {
                 let Some(Lease { holder, .. }) = self.lease else { return };
                 self.lease = Some(Lease { holder, end });
                 self.add_key_event(KeyChange::Changed, by);
-                let expires_at = end.map(|end| self.time(end));
+                let expires_at = end.map(|end| self.history_time(end));
                 self.add_grant_event(GrantEvent::ExpiryChanged { grant: grant_id(holder), expires_at, by });
             }
             Change::Deleted | Change::Replaced => {
@@ -275,7 +275,7 @@ impl<'a> Builder<'a> {
     fn add_key_event(&mut self, change: KeyChange, by: Option<ClientId>) {
         let record = self.lease.map(|Lease { holder, end }| Record {
             value: RecordValue::Text(self.token(holder)),
-            expires_at: end.map(|end| self.time(end)),
+            expires_at: end.map(|end| self.history_time(end)),
             created_by: Some(holder),
             generation: holder.0.into(),
         });
@@ -296,11 +296,11 @@ impl<'a> Builder<'a> {
     }
 
     fn add(&mut self, kind: EventKind) {
-        self.events.push(Event { at: self.time(self.now), kind });
+        self.events.push(Event { at: self.history_time(self.now), kind });
     }
 
     /// Converts a Unix time to whole milliseconds of the history.
-    fn time(&self, unix: Time) -> Time {
+    fn history_time(&self, unix: Time) -> Time {
         Time::START + Span::from_millis(unix.since(self.start).as_millis())
     }
 }

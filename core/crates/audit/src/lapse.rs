@@ -1,7 +1,8 @@
 //! A *lapse* is a [`Hold`] (one client's use of a lock) whose lease ended before its release.
 //!
 //! Its client is then a *former holder*. One that sends another request has *come back*, and is a *late holder*. A
-//! *rival* is a client that got the lock meanwhile, and the first rival is the *successor*.
+//! *rival* is a client that got the lock meanwhile, and the first rival is the *successor*. A lease is *cleared*
+//! if a request without its token deletes it. A [`Basis`] is the evidence for who sent a late request.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -16,20 +17,20 @@ use super::request::Request;
 /// A hold whose lease ended before its release.
 #[derive(Clone, Debug)]
 pub(super) struct Lapse {
-    /// The hold, with its requests after the end.
+    /// The hold, including the requests that came after the lease had ended.
     pub hold: Hold,
     /// When the lease ended.
     pub ended: Time,
     pub ending: Ending,
     /// The request that has cleared the lease, or cut it short.
     pub cleared_by: Option<Arc<Request>>,
-    /// Set if it is unknown which of two releases is this holder's and which its successor's. `hold` has the first.
+    /// The second of two releases, if either can be this holder's and the other its successor's. `hold` has the first.
     pub later_release: Option<Arc<Request>>,
-    /// Why the holder is thought to have come back, if it is.
+    /// The evidence that the holder came back. `None` if it was not seen again.
     pub basis: Option<Basis>,
     /// Whether a new attempt has come on the holder's connection, so that a read on it says nothing about this hold.
     pub is_connection_reused: bool,
-    /// At most two other holds: the next one, then the one whose lease a late request changed.
+    /// At most two other holds: the successor, then the hold whose lease a late request changed.
     pub rivals: Vec<Hold>,
 }
 
@@ -48,23 +49,23 @@ pub(super) enum Ending {
 /// The evidence that a request came from a former holder, strongest first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Basis {
-    /// It has that holder's token.
+    /// The request has that holder's token.
     Token,
     /// No late request is needed: two clients found the entry free, and both wrote it.
     Race,
     /// Both `Connection` and `Elimination` apply.
     ConnectionAndElimination,
-    /// It came on that holder's connection.
+    /// The request came on that holder's connection.
     Connection,
-    /// It changes a key that nobody holds, so only a former holder has a reason to send it.
+    /// The request changes a key that nobody holds, so only a former holder has a reason to send it.
     Elimination,
-    /// It is a read of the value on that holder's connection.
+    /// The request is a read of the value on that holder's connection.
     ReadOnConnection,
-    /// It is a read that no write followed, as when a client checks the owner and finds its lock gone.
+    /// The request is a read that no write followed, as when a client checks the owner and finds its lock gone.
     Read,
-    /// It has that holder's token, but may be a new attempt, as that of a restarted client with a fixed id is.
+    /// The request has that holder's token, but may be a new attempt, such as by a restarted client with a fixed id.
     TokenInAttempt,
-    /// It has that holder's token, but came after a removal that may have been the holder's own release.
+    /// The request has that holder's token, but came after a removal that may have been the holder's own release.
     TokenAfterRemoval,
 }
 
@@ -72,7 +73,7 @@ pub(super) enum Basis {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Attribution {
     pub basis: Basis,
-    /// Whether they came on a connection that has acquired nothing, as an operator's or a restarted client's would.
+    /// Whether the requests came on a connection that never acquired, such as an operator's or a restarted client's.
     pub is_on_new_connection: bool,
 }
 
@@ -132,13 +133,13 @@ impl Lapse {
         self.ended < time && !self.has_come_back()
     }
 
-    /// Returns the last line of the incident: the holder's last request, or the acquire that overtook it.
+    /// Returns the number of the last relevant log line: the holder's last request, or the acquire that overtook it.
     pub fn last_line(&self) -> u64 {
         let overtaker = if self.ending == Ending::Overtaken { self.rivals.first() } else { None };
         self.hold.last().line.max(overtaker.map_or(0, |rival| rival.acquire().line))
     }
 
-    /// Returns whether another client is noted as a holder after the end of this lease.
+    /// Returns whether another client got the lock after this lease had ended.
     pub fn has_rival(&self) -> bool {
         !self.rivals.is_empty()
     }
@@ -165,12 +166,14 @@ impl Lapse {
 
     /// Handles two releases of which either can be this holder's: the successor's last request, and then `second`.
     ///
-    /// Removes the first from the successor and returns it, because it gives a lower bound on this holder's overrun.
+    /// Removes the first release from the successor and returns it. Taking it for this holder's gives a lower bound on
+    /// the overrun. `is_pooled` says that clients share connections, so that a connection identifies nobody.
     /// Returns `None` if the connections, a read of the owner or a token show that the successor did send the first.
     pub fn take_first_release(&mut self, second: &Arc<Request>, is_pooled: bool) -> Option<Step> {
         let successor = self.rivals.first_mut()?;
         let first = successor.last();
-        // For each assignment, count the releases that came on the connection of their supposed sender.
+        // Either the successor sent `first` and this holder `second`, or the reverse. For each of the two, count the
+        // releases that came on their supposed sender's connection.
         let as_assumed = u8::from(successor.shares_connection(first)) + u8::from(self.hold.shares_connection(second));
         let swapped = u8::from(self.hold.shares_connection(first)) + u8::from(successor.shares_connection(second));
         let has_owner_check = successor.steps.iter().any(|step| step.change == Change::None);
@@ -181,8 +184,8 @@ impl Lapse {
         successor.steps.pop()
     }
 
-    /// Blames a request that shortened the lease, if the full lease would have lasted until the next acquire. Without
-    /// a rival, it only had to last until the holder's last request.
+    /// Sets `cleared_by` to the request that shortened the lease, if the full lease would have been long enough: until
+    /// the successor's acquire or, without a successor, until the holder's last request.
     fn blame_shortening(&mut self) {
         let Some(shortening) = &self.hold.shortening else { return };
         let needed_until = self.rivals.first().map_or(self.hold.last(), Hold::acquire).at;
@@ -206,6 +209,7 @@ impl LateHolders {
         let last = lapse.hold.last();
         let change = lapse.late_steps().find(|step| step.change != Change::None);
         let is_unordered = lapse.later_release.is_some();
+        // This holder's lease was gone, so a late change hit another client's, unless the two releases are in doubt.
         let foreign_change = if is_unordered { None } else { change.map(|step| step.phase) };
         self.unordered_releases += u64::from(is_unordered);
         if lapse.has_come_back() {
@@ -216,8 +220,8 @@ impl LateHolders {
         if lapse.ending == Ending::Expired {
             self.overruns.add(last.at.since(lapse.ended));
         }
-        // Two kinds of lapse are no example. A removed lease is part of the example of the late holder that removed it.
-        // A cleared lease counts only if a request with its token proves that the holder kept working.
+        // Skip a `Removed` lease, because it appears in the example of the late holder that removed it. Skip a
+        // `Cleared` lease too, unless a request with its token proves that the holder kept working.
         let is_certain = lapse.ending != Ending::Cleared || lapse.basis == Some(Basis::Token);
         if lapse.ending != Ending::Removed && is_certain {
             let has_rival = lapse.has_rival();

@@ -4,7 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-/// What separates the parts of a key, and a key from a member.
+/// A colon separates the parts of a key. A space comes before a hash field or set member that is a lock: `locks job`.
 const SEPARATORS: [char; 2] = [':', ' '];
 
 /// The number of values that a part can take before it becomes `*`. The first part of a key can take more.

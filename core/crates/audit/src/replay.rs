@@ -51,7 +51,7 @@ struct Tracked {
     tracker: Tracker,
 }
 
-/// How much a key is worth keeping. Greater is worth more, and the fields are in order of importance.
+/// How much an entry is worth keeping. Greater is worth more, and the fields are in order of importance.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Importance {
     is_in_use: bool,
@@ -131,7 +131,7 @@ impl Replay {
         now
     }
 
-    /// Passes a request to the trackers of one of its keys, after adding one if it may have taken a new lease.
+    /// Passes a request to the trackers of one of its keys. Adds a tracker first if the request may take a new lock.
     fn apply_to_key(&mut self, id: KeyId, request: &Arc<Request>, tally: &mut Tally) {
         let named = tally.named_family(id.database, &id.key);
         match &named {
@@ -140,7 +140,7 @@ impl Replay {
             None => {}
         }
         let entries = self.keys.get(&id).map(Vec::as_slice).unwrap_or_default();
-        if !entries.iter().any(|tracked| tracked.is_named_by(request)) {
+        if !entries.iter().any(|tracked| tracked.covers(request)) {
             self.admit(&id, request, named, tally);
         }
         for Tracked { family, tracker } in self.keys.get_mut(&id).into_iter().flatten() {
@@ -157,6 +157,7 @@ impl Replay {
         let is_named = named.is_some();
         let key_use = KeyUse { key: &id.key, request: deferred.unwrap_or(request), earlier: &earlier, is_named };
         let Some(candidate) = key_use.candidate() else {
+            // This takes no lock. But a `GET` or `EXPIRE` may belong to an acquire that comes next, so remember it.
             if request.is(Verb::Read) || request.is(Verb::Expire) {
                 self.recent.put(id.clone(), earlier, request);
             } else if let Some(family) = named
@@ -166,16 +167,20 @@ impl Replay {
             }
             return;
         };
-        let family_id = named.unwrap_or_else(|| tally.family_of(id.database, &candidate));
+        let family_id = named.unwrap_or_else(|| tally.derived_family(id.database, &candidate));
         let family = tally.family(&family_id);
         let Candidate { entry, is_read_then_set } = candidate;
+        // `GET` and then `SET` usually fills a cache, and is then not followed. A transaction suggests a lock instead.
         let is_cache = (family.looks_like_cache() && !request.is_in_transaction) || family.is_write_only();
+        // Keys that are set with `SET NX` and hardly ever used again probably serve for deduplication.
+        let is_deduplication_key =
+            !is_named && entry.member.is_none() && request.is(Verb::Create) && family.is_write_only();
         if deferred.is_some() {
             family.count(Count::ResumedEntries);
         } else if is_read_then_set && is_cache {
             return;
-        } else if !is_named && entry.member.is_none() && request.is(Verb::Create) && family.is_write_only() {
-            // This is probably a deduplication key, so it gets a tracker only if it is used again.
+        } else if is_deduplication_key {
+            // To save memory, the key gets a tracker only if it is used again.
             family.count(Count::SkippedEntries);
             return self.recent.put(id.clone(), earlier, request);
         }
@@ -204,22 +209,23 @@ impl Replay {
         entries.push(tracked);
     }
 
-    /// Forgets half of the keys: idle ones first, then those of families without a release, then the oldest.
+    /// Forgets half of the entries: idle ones first, then those of families without a release, then the oldest.
     fn make_room(&mut self, tally: &mut Tally) {
         let with_releases: BTreeSet<FamilyId> =
             tally.families.iter().filter(|(_, family)| family.has(Count::Released)).map(|(id, _)| id.clone()).collect();
-        let mut importances: Vec<_> = self.keys.values().flatten().map(|key| key.importance(&with_releases)).collect();
+        let importance = |tracked: &Tracked| tracked.importance(&with_releases);
+        let mut importances: Vec<_> = self.keys.values().flatten().map(importance).collect();
         let (_lesser, &mut median, _greater) = importances.select_nth_unstable(MAX_ENTRIES / 2);
-        self.forget(tally, |_, key| key.importance(&with_releases) <= median);
+        self.forget(tally, |_, tracked| importance(tracked) <= median);
     }
 
-    /// Ends the leases on some keys. Only a holder with a token of its own can still be recognized afterwards.
+    /// Ends the leases on flushed keys. Keeps only entries whose holder can be recognized later by a unique token.
     fn flush(&mut self, request: &Arc<Request>, tally: &mut Tally, is_affected: impl Fn(&KeyId) -> bool) {
         self.recent = Recent::default();
         self.forget(tally, |id, tracked| is_affected(id) && !tracked.tracker.has_identified_holder());
         for (_, entries) in self.keys.iter_mut().filter(|(id, _)| is_affected(id)) {
             for Tracked { family, tracker } in entries {
-                tracker.clear(request, tally.family(family));
+                tracker.end_by_flush(request, tally.family(family));
             }
         }
     }
@@ -229,7 +235,7 @@ impl Replay {
         self.forget(tally, |_, _| true);
     }
 
-    /// Stops following some keys, and adds their state to their families.
+    /// Stops following some entries, and adds their state to their families.
     fn forget(&mut self, tally: &mut Tally, is_affected: impl Fn(&KeyId, &Tracked) -> bool) {
         self.keys.retain(|id, entries| {
             for tracked in entries.extract_if(.., |tracked| is_affected(id, tracked)) {
@@ -242,8 +248,8 @@ impl Replay {
 }
 
 impl Tracked {
-    /// Returns whether this entry covers a request for its key: it is the whole key, or a member that is named.
-    fn is_named_by(&self, request: &Request) -> bool {
+    /// Returns whether this entry covers a request for its key: it is the whole key, or a member in the request.
+    fn covers(&self, request: &Request) -> bool {
         let entry = &self.tracker.entry;
         entry.member.is_none() || request.calls_on(entry).any(|call| !call.syntax.members.is_empty())
     }

@@ -188,7 +188,7 @@ impl FamilyReport {
         for defect in review.findings_of(FindingClass::Defect) {
             let is_new = self.findings.iter().all(|known| known.key() != defect.key());
             if is_new && follows_from_commands(defect) {
-                self.findings.push(AuditFinding::possible(defect, &self.sample, self.evidence.is_doubtful()));
+                self.findings.push(AuditFinding::from_draft_defect(defect, &self.sample, self.evidence.is_doubtful()));
             }
         }
     }

@@ -142,12 +142,12 @@ impl Request {
         self.calls_on(entry).map(|call| call.command.name()).collect()
     }
 
-    /// Returns the parts of the command, unless it is a script.
+    /// Returns the parsed form of the command, unless it is a script.
     pub fn syntax(&self) -> Option<&Syntax> {
         if self.is_script { None } else { self.calls.first().map(|call| &call.syntax) }
     }
 
-    /// Returns whether this is a plain command with that verb.
+    /// Returns whether this is no script, but a command of that kind. `SET NX`, for example, is [`Verb::Create`].
     pub fn is(&self, verb: Verb) -> bool {
         self.syntax().is_some_and(|syntax| syntax.verb == verb)
     }

@@ -120,7 +120,7 @@ impl Margin {
         if let Some(overrun) = late_holders.overruns.maximum() {
             return Margin::Exceeded(overrun);
         }
-        // The margin is known only if every lease was released in time or is still held. Any other may have overrun.
+        // This is known only if every lease was released in time or is still held. Other holders may have overrun.
         let kept_leases = family.total(Count::Released) + family.open_times.count();
         match family.margins.minimum() {
             Some(left) if kept_leases == family.holds() && !has_lost_track(family) => {

@@ -51,7 +51,7 @@ impl Store {
         reply
     }
 
-    /// Postpones the key's expiry so that it still exists at `time`. `before_expiry` is any time at which it was valid.
+    /// Postpones the key's expiry until `time`, with a `PEXPIREAT` that runs at the earlier time `before_expiry`.
     pub fn keep_until(&mut self, time: Time, before_expiry: Time) {
         if self.key_expiry().is_some_and(|end| end <= time) {
             let millis = (time.0 / MICROS_PER_MILLI).to_string();
@@ -92,7 +92,7 @@ impl Store {
         }
     }
 
-    /// Returns the first time at which the key is gone. Redis keeps a key through the millisecond of its expiry.
+    /// Returns the first time at which the key is gone. Redis deletes a key one millisecond after its expiry.
     pub fn key_expiry(&self) -> Option<Time> {
         let millis = self.server.entry(&self.entry.key)?.expires_at?.saturating_add(1);
         let micros = millis.saturating_mul(MICROS_PER_MILLI.cast_signed());
@@ -101,24 +101,24 @@ impl Store {
 
     /// Returns when a lease in a sorted set is gone, if its score is a Unix time well after `now`.
     pub fn score_expiry(&self, token: &Bytes, now: Time) -> Option<Time> {
-        let deadline = self.score(token, now).filter(|time| *time >= now + MIN_DEADLINE)?;
+        let deadline = self.score_as_time(token, now).filter(|time| *time >= now + MIN_DEADLINE)?;
         Some(deadline + Span::from_millis(1))
     }
 
-    fn score(&self, token: &Bytes, now: Time) -> Option<Time> {
+    fn score_as_time(&self, token: &Bytes, now: Time) -> Option<Time> {
         let RedisValue::SortedSet(members) = self.value()? else { return None };
         let name = self.entry.member.as_ref().unwrap_or(token);
         let (score, _) = members.iter().find(|(_, member)| member == name)?;
         as_time(score.to_string().as_bytes(), now)
     }
 
-    /// Returns whether the lease has a time in it, by which clients may decide that it has ended.
+    /// Returns whether a hash field, the token or its score has a Unix time, from which clients may compute the expiry.
     pub fn has_time(&self, token: &Bytes, now: Time) -> bool {
         if let Some(RedisValue::Hash(fields)) = self.value()
             && fields.iter().filter_map(|(_, value)| time_within(value, now)).any(|time| time >= now + MIN_DEADLINE)
         {
             return true;
         }
-        time_within(token, now).is_some() || self.score(token, now).is_some()
+        time_within(token, now).is_some() || self.score_as_time(token, now).is_some()
     }
 }

@@ -26,7 +26,8 @@ const MAX_SCRIPT_BYTES: usize = 64 << 10;
 pub(super) struct Tally {
     /// The key patterns that the user has named as locks.
     pub patterns: Vec<String>,
-    /// The derived patterns. Keys taken with `GET` and then `SET`, mostly caches, have their own under `true`.
+    /// The derived patterns, by `is_read_then_set`. Keys that are written with `GET` and then `SET` are mostly caches,
+    /// so they are grouped separately, where they cannot hide a lock with a similar name.
     names: BTreeMap<bool, Names>,
     pub families: BTreeMap<FamilyId, Family>,
     /// The source of each script, by digest.
@@ -69,7 +70,7 @@ impl Tally {
     }
 
     /// Returns the family of a possible lock, if the user has given no patterns.
-    pub fn family_of(&mut self, database: u32, candidate: &Candidate) -> FamilyId {
+    pub fn derived_family(&mut self, database: u32, candidate: &Candidate) -> FamilyId {
         let is_read_then_set = candidate.is_read_then_set;
         let name = self.names.entry(is_read_then_set).or_default().family(&candidate.entry.name());
         FamilyId { database, name, is_read_then_set }
@@ -90,7 +91,8 @@ impl Tally {
             }
             self.families.entry(id).or_default().merge(family);
         }
-        // If the log has any `[0 lua]` line, no filter removed them. A script without any has failed with `NOSCRIPT`.
+        // This count warns that a filter has removed the `[0 lua]` lines, which show the commands of scripts. If the
+        // log has any such line, there was no filter, and the counted scripts just failed with `NOSCRIPT`.
         if self.has_script_lines {
             self.log.scripts_without_lines = 0;
         }

@@ -1,6 +1,8 @@
 //! The clients whose attempts on one key were refused. Linking each client's attempts gives its wait time.
 //!
-//! A success begins a [`Hold`]. Doubts about the links are counted in the [`Family`] of similar keys.
+//! Two attempts are linked if they have the same token, or come on one connection in quick succession. A success begins
+//! a [`Hold`], one client's use of the lock. Uncertain links are counted in the [`Family`], the statistics of all
+//! similar keys, so that the report can omit wait times that would be too short.
 
 use std::sync::Arc;
 
@@ -16,7 +18,7 @@ use super::request::Request;
 /// The number of waiters that one key remembers.
 const MAX_WAITERS: usize = 64;
 
-/// The longest pause between two attempts of a polling client. One that blocks may also sleep for a whole lease.
+/// The longest pause between two attempts of a polling client. A blocking client may wait one TTL longer.
 const MAX_POLL_INTERVAL: Span = Span::from_secs(1);
 
 /// The waiters of one key.
@@ -57,6 +59,7 @@ impl Waiters {
         let keeps_token = earlier.as_ref().is_some_and(|waiter| waiter.has_token_of(request));
         let since = earlier.map_or(request.at, |waiter| waiter.since);
         if self.queue.len() == MAX_WAITERS {
+            // Prefer to drop a superseded record, because a newer record continues its wait.
             let index = self.queue.iter().position(|waiter| waiter.link == Link::Superseded).unwrap_or(0);
             let forgotten = self.queue.remove(index);
             if forgotten.link != Link::Superseded && forgotten.is_polling_at(request.at) {
@@ -93,13 +96,14 @@ impl Waiters {
                 return Some(waiter.since);
             }
             family.count(Count::ForgottenWaiters);
-        } else if self.queue.iter().any(|waiter| waiter.is_followed_by(acquire) && is_recent(waiter)) {
+        } else if self.queue.iter().any(|waiter| waiter.is_linked_by_connection(acquire) && is_recent(waiter)) {
+            // The pause was too long for polling, so this may be a blocked client's retry or an unrelated acquire.
             family.count(Count::SlowRetries);
         }
         None
     }
 
-    /// Returns the hold of the waiter whose last attempt has succeeded after all, as its later `request` shows.
+    /// Turns a waiter into a hold. Its `request` has passed a token check, so its last attempt succeeded after all.
     pub fn promote(&mut self, entry: &Entry, request: &Request) -> Option<Hold> {
         let index = self.queue.iter().rposition(|waiter| waiter.has_token_of(request))?;
         let waiter = self.queue.remove(index);
@@ -112,9 +116,10 @@ impl Waiters {
         if let Some(index) = self.queue.iter().rposition(|waiter| waiter.has_token_of(request)) {
             family.count(Count::RetriesWithSameToken);
             let waiter = self.queue.remove(index);
+            // This client keeps its token, so earlier attempts with other tokens were not part of its wait.
             return Some(Waiter { since: waiter.token_since, ..waiter });
         }
-        let index = self.queue.iter().rposition(|waiter| waiter.is_followed_by(request))?;
+        let index = self.queue.iter().rposition(|waiter| waiter.is_linked_by_connection(request))?;
         let waiter = &mut self.queue[index];
         if !waiter.is_polling_at(request.at) {
             return None;
@@ -134,7 +139,7 @@ impl Waiter {
     }
 
     /// Returns whether `request` may be the next attempt of a client that does not keep its token.
-    fn is_followed_by(&self, request: &Request) -> bool {
+    fn is_linked_by_connection(&self, request: &Request) -> bool {
         self.link == Link::Connection && self.last.shares_connection(request)
     }
 

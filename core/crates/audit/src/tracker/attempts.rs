@@ -1,7 +1,8 @@
 //! Attempts to get the lock, and scripts whose condition was false. The log has no replies, so the outcome is inferred.
 //!
-//! A successful attempt begins a [`Hold`]. A *former holder*, listed in `lapses`, lost its lease before it released.
-//! The [`Family`] counts events for all similar keys, and knows each script by its [*shape*](Request::shape).
+//! A successful attempt begins a [`Hold`], one client's use of the lock. The hold is *doubtful* if the real server may
+//! have refused the attempt, although our *model* of Redis accepted it. A *former holder*, listed in `lapses`, lost its
+//! lease before it released. The [`Family`] counts events for similar keys, and knows scripts by *shape* (digest).
 
 use std::sync::Arc;
 
@@ -26,14 +27,15 @@ impl Tracker {
         self.classify_reads_before(request, family);
         let Some(holder) = &mut self.holder else {
             // A release that stored a value such as `0` has left the key in place, so the write fails.
-            if self.last_release.as_ref().and_then(|release| release.vacant_until).is_some_and(|end| request.at < end) {
+            let vacant_until = self.last_release.as_ref().and_then(|release| release.vacant_until);
+            if vacant_until.is_some_and(|end| request.at < end) {
                 return;
             }
             candidate.is_doubtful = self.may_have_failed(&candidate, gaps);
             return self.grant(candidate, family);
         };
         family.count(Count::Refused);
-        // The rest of a script runs even if its conditional write fails.
+        // The rest of a script runs even if its conditional write fails, so the request can still change the lease.
         let step = holder.apply(request);
         if step.change == Change::Replaced {
             family.count(Count::Overwritten);
@@ -53,6 +55,7 @@ impl Tracker {
         if has_same_value && !candidate.has_unique_token() {
             family.count(Count::RefusedWithSameValue);
         }
+        // A value that the holder has too cannot identify this waiter.
         let distinct_token = if has_same_value { None } else { request.token() };
         self.waiters.add(request, distinct_token, family);
         self.close_lapse_on_attempt(request, family);
@@ -65,7 +68,7 @@ impl Tracker {
             && self.holder.as_ref().is_some_and(|hold| hold.dry_run(request).phase == Phase::Renew)
     }
 
-    /// Handles an unconditional write. It is an acquire if its sender has found the key free: `GET`, then `SET`.
+    /// Handles an unconditional write. It is an acquire if it follows a *test*, a `GET` that found the key free.
     pub(super) fn blind_write(&mut self, request: &Arc<Request>, family: &mut Family) {
         // Two clients can both find the key free and both write it, unless `WATCH` aborts the second write.
         let may_overtake = family.acquires_by_reading() && !request.is_in_transaction;
@@ -78,6 +81,7 @@ impl Tracker {
         {
             family.count(Count::ReadThenWriteAcquires);
             self.mark_connection_reused(request);
+            // If the key has a holder, both clients found it free, and this write replaces the first one's lease.
             self.end_as_lapse(request.at, Ending::Overtaken, family);
             return self.grant(Hold { test: Some(Step { phase: Phase::Acquire, ..test }), ..hold }, family);
         }
@@ -88,21 +92,22 @@ impl Tracker {
     fn may_have_failed(&self, hold: &Hold, gaps: Gaps) -> bool {
         let at = hold.acquire().at;
         let is_near_expiry = self.lapses.last().is_some_and(|lapse| at <= lapse.ended + EXPIRY_ERROR);
-        // A lease from before the log has expired after one TTL, unless its holder renews it with a token.
+        // A lease from before the log can block attempts for one TTL, or for longer if its holder has a token to renew.
         let may_have_old_lease = hold.has_unique_token() || hold.ttl.is_none_or(|ttl| at < gaps.start + ttl);
-        (!self.is_state_known && may_have_old_lease) || is_near_expiry
+        (self.may_have_unknown_holder && may_have_old_lease) || is_near_expiry
     }
 
     /// Handles a request that read the key and did not write it: a refused attempt, or a failed renewal or release.
     pub(super) fn failed_condition(&mut self, request: &Arc<Request>, family: &mut Family) {
         let shape = request.shape();
         let phase = family.phase(&shape);
+        // The family knows the phase only of scripts that have renewed or released before.
         let is_renewal_or_release = phase.is_some();
         let has_former_token = self.has_former_token(request);
         // If one script both acquires and renews, a former holder's call of it may be a new attempt.
         let is_late_operation = has_former_token && !family.acquires_with(&shape);
-        let is_own_operation = is_renewal_or_release && (is_late_operation || self.has_holder_token(request));
-        if !is_own_operation && self.is_attempt(request, &shape, family) {
+        let targets_own_lease = is_renewal_or_release && (is_late_operation || self.has_holder_token(request));
+        if !targets_own_lease && self.is_attempt(request, &shape, family) {
             family.count(Count::Refused);
             if let Some(holder) = &self.holder {
                 family.count(refusal_count(holder, request));
@@ -122,7 +127,7 @@ impl Tracker {
         } else if !self.has_holder_token(request) && self.has_unknown_token(request) {
             family.count(Count::UnknownTokens);
         } else if !self.has_holder_token(request) && self.holder_start() == Some(Start::Unseen) {
-            // No acquire has been seen, so this may be an attempt. It was one if its token gets the lock later.
+            // The holder's acquire is not in the log, so this script may be the acquire. Treat its sender as a waiter.
             self.waiters.add(request, request.token(), family);
         }
     }
@@ -134,7 +139,7 @@ impl Tracker {
     /// Returns whether a request has a token that belongs neither to a waiter nor to the client that released last.
     fn has_unknown_token(&self, request: &Request) -> bool {
         let is_repeated = self.last_token.as_ref().is_some_and(|token| request.presents(token));
-        // Until the log has shown an acquire, a refused attempt can look the same.
+        // Until the log has shown the acquire script, the request may be just a refused attempt.
         let knows_acquire = self.holder_start() == Some(Start::Seen);
         knows_acquire && request.token().is_some() && !is_repeated && !self.waiters.has_token_of(request)
     }
@@ -147,14 +152,14 @@ impl Tracker {
         }
         // If the holder's acquire came before the log, the acquire script is unknown. Assume that any unknown script
         // with a new token is an attempt.
-        let has_old_holder = self.holder_start() == Some(Start::Unseen);
+        let has_unseen_acquire = self.holder_start() == Some(Start::Unseen);
         let has_new_token =
             request.token().is_some() && !self.has_holder_token(request) && !self.has_former_token(request);
-        has_old_holder && has_new_token && family.phase(shape).is_none()
+        has_unseen_acquire && has_new_token && family.phase(shape).is_none()
     }
 }
 
-/// Returns what a refused attempt counts as, by its connection.
+/// Returns the counter for a refused attempt, which depends on whether it came on the holder's connection.
 fn refusal_count(holder: &Hold, attempt: &Request) -> Count {
     if holder.shares_connection(attempt) { Count::RefusedOnHolderConnection } else { Count::FoundHeldByOther }
 }

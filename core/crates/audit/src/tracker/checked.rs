@@ -1,8 +1,9 @@
 //! Scripts that read the key and then write it. The write proves that the script's condition was true on the real
-//! server, so it corrects the model where the two disagree.
+//! server, so it corrects our *model* of Redis, which only infers replies and expiries, where the two disagree.
 //!
 //! A [`Hold`] is one client's use of the lock. A *former holder*, listed in `lapses`, is a client whose lease has
-//! ended in the model. The [`Family`] counts events for all similar keys.
+//! ended in the model. A hold is *doubtful* if the real server may have refused its acquire. The [`Family`] counts
+//! events for all similar keys.
 
 use std::sync::Arc;
 
@@ -29,7 +30,7 @@ impl Tracker {
             // An attempt that the model refused had succeeded.
             self.reinstate(hold, request, family);
         } else if request.token().is_some() {
-            self.unseen_holder(request, family);
+            self.write_by_unknown_holder(request, family);
         } else if request.lacks_eval_line() {
             // The log lacks the script's arguments, but only the holder can have passed its check.
             self.holder_write(request, family);
@@ -41,6 +42,7 @@ impl Tracker {
     /// Handles a script that has stored a new token, and so has acquired the lock.
     fn checked_acquire(&mut self, mut hold: Hold, gaps: Gaps, family: &mut Family) {
         let now = hold.acquire().at;
+        // A collection that gets another member while the holder's lease is surely valid is a semaphore or the like.
         if let Some(holder) = &self.holder
             && holder.is_in_collection
             && !holder.is_unobserved
@@ -51,21 +53,24 @@ impl Tracker {
         self.classify_reads_before(hold.acquire(), family);
         let follows_release = self.holder.is_none() && self.last_release.is_some();
         if !follows_release {
+            // No release explains why the key was free. This ends the model's lease, or allows for an unknown holder.
             self.end_early(now, family);
         }
-        // If an unseen client may have held the key, the same commands can be its renewal.
-        if !self.is_state_known && (self.has_had_holder || gaps.may_hide_start_of(&hold)) {
+        // A renewal can run the same commands as an acquire. The script may be an unknown holder's renewal if the model
+        // has lost track of an earlier holder, or if the real acquire may be in a gap of the log.
+        if self.may_have_unknown_holder && (self.has_had_holder || gaps.may_hide_start_of(&hold)) {
             hold.start = Start::Ambiguous;
         }
         self.grant(hold, family);
     }
 
-    /// Handles a renewal or release by a holder whose acquire is not in the log. Attempts in doubt must have failed.
-    fn unseen_holder(&mut self, request: &Arc<Request>, family: &mut Family) {
+    /// Handles a renewal or release by a holder whose acquire is not in the log.
+    fn write_by_unknown_holder(&mut self, request: &Arc<Request>, family: &mut Family) {
+        // That client had the lock all along, so the acquires of all doubtful holds were refused.
         if self.holder.as_ref().is_some_and(|hold| hold.is_doubtful) {
             family.count(Count::Refused);
         }
-        self.discard_doubtful(family);
+        self.discard_doubtful_lapses(family);
         self.discard_holder(family);
         if let Some(hold) = Hold::from_renewal(&self.entry, request) {
             family.add_purpose(request.shape(), Phase::Renew);
@@ -82,7 +87,7 @@ impl Tracker {
         Some(self.lapses.remove(index).hold)
     }
 
-    /// Makes `hold` the holder in place of the model's, because its `request` has succeeded.
+    /// Makes `hold` the holder in place of the model's holder, because the success of `request` proves its lease.
     fn reinstate(&mut self, hold: Hold, request: &Arc<Request>, family: &mut Family) {
         // If the model's holder has only sent an attempt, and later than `hold` did, that attempt was refused.
         let is_later_attempt =

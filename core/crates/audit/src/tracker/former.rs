@@ -2,6 +2,9 @@
 //!
 //! A *former holder* is a client whose lease ended before its release. It stays in [`Tracker::lapses`] while it may
 //! *come back* with a late request, and is then added to the [`Family`], which has the statistics of all similar keys.
+//!
+//! The log rarely proves who sent a request. A [`Basis`] names the evidence: the token, the connection, or
+//! *elimination* (nobody holds the key, so only a former holder has a reason to write to it).
 
 use std::sync::Arc;
 
@@ -29,7 +32,7 @@ impl Tracker {
     pub(super) fn former_holder(&self, request: &Request, family: &Family) -> Option<FormerHolder> {
         let by_token = self.lapses.iter().rposition(|lapse| request.presents(&lapse.hold.token));
         if self.has_holder_token(request) {
-            // A value that the holder shares with a former one identifies neither.
+            // If a former holder stored the same value as the holder, the value identifies neither of them.
             let is_value_shared = by_token.is_some();
             return if is_value_shared { self.former_holder_without_token(request, family) } else { None };
         }
@@ -42,7 +45,7 @@ impl Tracker {
     }
 
     /// Recognizes a former holder by its connection. Failing that, and if the key is free, the sender is taken to be
-    /// the latest one that has not come back yet.
+    /// the latest former holder that has not come back yet.
     fn former_holder_without_token(&self, request: &Request, family: &Family) -> Option<FormerHolder> {
         if self.holder.as_ref().is_some_and(|holder| holder.shares_connection(request)) {
             return None;
@@ -65,6 +68,7 @@ impl Tracker {
     pub(super) fn add_late_step(&mut self, sender: FormerHolder, step: Step, family: &mut Family) {
         let is_last = step.phase == Phase::Release || matches!(step.change, Change::Deleted | Change::Replaced);
         let lapse = &mut self.lapses[sender.index];
+        // `Basis` sorts from the strongest evidence to the weakest, so `min` picks the stronger.
         let strongest = lapse.basis.map_or(sender.basis, |earlier| earlier.min(sender.basis));
         lapse.basis = Some(strongest);
         lapse.hold.add(step);
@@ -73,7 +77,8 @@ impl Tracker {
         }
     }
 
-    /// Stops following a former holder whose token is in a refused attempt. A later release may be just a cleanup.
+    /// Stops following a former holder whose token is in a refused attempt. A later release with that token may only
+    /// clean up after the attempt, so it must not count as a late request.
     pub(super) fn close_lapse_on_attempt(&mut self, attempt: &Arc<Request>, family: &mut Family) {
         if self.has_holder_token(attempt) {
             return;
@@ -81,6 +86,7 @@ impl Tracker {
         let Some(index) = self.lapses.iter().rposition(|lapse| attempt.presents(&lapse.hold.token)) else { return };
         let lapse = &mut self.lapses[index];
         if !lapse.has_come_back() {
+            // Keep the attempt as weak evidence that the former holder was still working.
             lapse.basis = Some(Basis::TokenInAttempt);
             lapse.hold.add(Hold::observe(None, &self.entry, attempt, Phase::Check));
         }
@@ -89,10 +95,11 @@ impl Tracker {
 
     /// Adds a former holder to the statistics. It can no longer come back.
     ///
-    /// If its acquire may have failed, it is kept in `unconfirmed` instead. That has room for only one former holder,
-    /// so the previous one is added now.
+    /// If its acquire may have failed, its hold is *doubtful* and is kept in `unconfirmed` instead. That field has room
+    /// for only one former holder, so the previous one is added now.
     pub(super) fn close_lapse(&mut self, index: usize, family: &mut Family) {
         let mut lapse = self.lapses.remove(index);
+        // Note who got the lock next, because the two clients may have overlapped.
         if let Some(holder) = &self.holder {
             lapse.offer_successor(holder);
         }
@@ -106,8 +113,8 @@ impl Tracker {
 
     /// Assumes from now on that the acquires of all former holders succeeded, and adds `unconfirmed` to the statistics.
     ///
-    /// Called on `close`, and when the holder renews or releases, which suggests that no unseen client has the key.
-    pub(super) fn confirm_doubtful(&mut self, family: &mut Family) {
+    /// Called on `close`, and when the holder renews or releases, which suggests that no unknown client has the key.
+    pub(super) fn confirm_doubtful_lapses(&mut self, family: &mut Family) {
         for lapse in &mut self.lapses {
             lapse.hold.is_doubtful = false;
         }
@@ -116,8 +123,8 @@ impl Tracker {
         }
     }
 
-    /// Forgets the former holders whose attempts may have failed.
-    pub(super) fn discard_doubtful(&mut self, family: &mut Family) {
+    /// Forgets the former holders whose acquires may have failed, because another client turns out to hold the key.
+    pub(super) fn discard_doubtful_lapses(&mut self, family: &mut Family) {
         for _ in self.lapses.extract_if(.., |lapse| lapse.hold.is_doubtful) {
             family.count(Count::Contradicted);
         }

@@ -1,7 +1,8 @@
 //! How the current [`Hold`], which is one client's use of the lock, begins and ends.
 //!
 //! If the lease ends before the release, the hold becomes a [`Lapse`]. Its client is then a *former holder*, which may
-//! still *come back* with a late request. Finished holds are added to the [`Family`] of similar keys.
+//! still *come back* with a late request. The next client to get the lock is its *successor*. Finished holds are added
+//! to the [`Family`], which has the statistics of all similar keys.
 
 use std::sync::Arc;
 
@@ -26,6 +27,7 @@ impl Tracker {
         {
             self.close_lapse(index, family);
         }
+        // How a key is reused after a release helps to tell a lock from a cache.
         if let Some(release) = self.last_release.take() {
             family.count(Count::Reacquired);
             if release.connection != hold.acquire().connection {
@@ -36,12 +38,13 @@ impl Tracker {
             }
         }
         family.add_connection(&hold);
+        // Remember the acquire script, to recognize its refused calls later.
         if hold.start == Start::Seen && hold.acquire().is_script {
             family.add_acquire(hold.acquire().shape());
         }
         if let Some(waiting_since) = self.waiters.remove(&hold, family) {
             hold.waiting_since = waiting_since;
-            // A handover needs a release. If nobody has held the key since the last lapse, there was none.
+            // A handover is a waiter getting the key after a release, and not as the successor of a lapse.
             let follows_lapse = self.lapses.last().is_some_and(|lapse| !lapse.has_rival());
             if !follows_lapse {
                 family.count(Count::Handovers);
@@ -52,7 +55,7 @@ impl Tracker {
 
     pub(super) fn set_holder(&mut self, hold: Hold) {
         self.holder = Some(hold);
-        self.is_state_known = true;
+        self.may_have_unknown_holder = false;
         self.has_had_holder = true;
     }
 
@@ -61,9 +64,10 @@ impl Tracker {
         let Some(hold) = &self.holder else { return };
         let Some(end) = hold.expires_at.filter(|end| *end <= now) else { return };
         if hold.is_left_to_expire() {
+            // The holder has already released, by shortening the TTL instead of deleting the key.
             self.release(family);
         } else if hold.is_unobserved {
-            // The lease may have been renewed or released unseen, so the expiry is no evidence.
+            // The log may lack a renewal or release, so the lease may not really have expired.
             self.discard_holder(family);
         } else {
             self.end_as_lapse(end, Ending::Expired, family);
@@ -80,7 +84,7 @@ impl Tracker {
     /// Removes and returns the current hold, and remembers its release.
     pub(super) fn take_released(&mut self) -> Option<Hold> {
         let hold = self.take_holder()?;
-        // A release can store a value such as `0` instead of deleting the key.
+        // A release can store a value such as `0` instead of deleting the key. `SET NX` fails until that expires.
         let has_value = !hold.is_in_collection && !hold.store.owners().is_empty();
         let vacant_until = has_value.then(|| hold.store.key_expiry().unwrap_or(Time::NEVER));
         let (line, connection) = (hold.last().line, hold.acquire().connection.clone());
@@ -88,7 +92,8 @@ impl Tracker {
         Some(hold)
     }
 
-    /// Ends a lease that the log has shown to be gone at `now`. It counts as expired if it was about to expire.
+    /// Ends a lease that the log has shown to be gone at `now`, before its computed expiry. If that expiry was near,
+    /// the lease counts as expired. Otherwise the audit was wrong about the holder, and discards the hold.
     pub(super) fn end_early(&mut self, now: Time, family: &mut Family) {
         let was_about_to_expire =
             |hold: &Hold| !hold.is_unobserved && hold.expires_at.is_some_and(|end| end <= now + EXPIRY_ERROR);
@@ -114,20 +119,21 @@ impl Tracker {
         self.lapses.insert(index, lapse);
     }
 
-    /// Returns whether the entry has a holder that its token will identify if it comes back.
+    /// Returns whether the entry has a holder with a unique token, by which its late requests can be recognized.
     pub fn has_identified_holder(&self) -> bool {
         self.holder.as_ref().is_some_and(Hold::has_unique_token)
     }
 
     /// Ends the current lease because of `FLUSHDB` or `FLUSHALL`.
-    pub fn clear(&mut self, request: &Arc<Request>, family: &mut Family) {
+    pub fn end_by_flush(&mut self, request: &Arc<Request>, family: &mut Family) {
         self.expire(request.at, family);
         if let Some(hold) = self.take_holder() {
             self.add_lapse(Lapse::cleared(hold, request), family);
         }
     }
 
-    /// Removes and returns the current hold. It becomes the successor of each lapse that has none yet.
+    /// Removes and returns the current hold. It becomes the successor of each lapse that has none yet, and of each
+    /// presumed release (a deletion without a token), which may still turn out to be a lapse.
     pub(super) fn take_holder(&mut self) -> Option<Hold> {
         let hold = self.holder.take()?;
         let presumed = self.presumed_releases.iter_mut().map(|release| &mut release.as_lapse);
@@ -137,13 +143,14 @@ impl Tracker {
         Some(hold)
     }
 
-    /// Forgets the holder because the log contradicts the model. This is counted, unless its acquire was in doubt.
+    /// Forgets the holder because the log contradicts or hides what happened to its lease, so the owner is unknown.
+    /// This counts as a contradiction, unless the acquire was already suspected to have failed.
     pub(super) fn discard_holder(&mut self, family: &mut Family) {
         if let Some(hold) = self.holder.take()
             && !hold.is_doubtful
         {
             family.count(Count::Contradicted);
         }
-        self.is_state_known = false;
+        self.may_have_unknown_holder = true;
     }
 }

@@ -1,5 +1,6 @@
-//! Writes of a *former holder*: a client whose lease ended before its release. Its record in `lapses` also has its
-//! *successor*, the next client that got the lock, as the first of its `rivals`.
+//! Writes of a *former holder*: a client whose lease ended before its release. The *successor* is the next
+//! client that got the lock, and is the first of the `rivals` in the former holder's record in `lapses`. The *victim*
+//! is the current holder, whose lease the late write changes.
 
 use std::sync::Arc;
 
@@ -23,6 +24,7 @@ impl Tracker {
         } else if phase == Phase::Release
             && let Some(release) = self.take_unordered_release(sender, request, family)
         {
+            // The key is already deleted. Give the sender the earlier of the two releases, which overruns less.
             return self.add_late_step(sender, release, family);
         }
         let step = match &mut self.holder {
@@ -37,11 +39,12 @@ impl Tracker {
         }
         self.add_late_step(sender, step, family);
         if matches!(change, Change::Deleted | Change::Replaced) {
+            // The victim has lost its lease, and becomes a former holder too.
             self.end_as_lapse(request.at, Ending::Removed, family);
         }
         if phase != Phase::Release {
-            // Unlike a release, this write may have left a value that the model does not have.
-            self.is_state_known = false;
+            // Unlike a release, this write may have left a value in the key that belongs to no known holder.
+            self.may_have_unknown_holder = true;
         }
     }
 
@@ -56,9 +59,10 @@ impl Tracker {
     ) -> Option<Step> {
         let lapse = &mut self.lapses[sender.index];
         let successor = lapse.rivals.first()?;
-        let follows_successor = successor.last().line == self.last_release.as_ref()?.line;
-        let is_anonymous = !lapse.has_come_back() && !request.presents(&lapse.hold.token);
+        let successor_released_last = successor.last().line == self.last_release.as_ref()?.line;
+        let is_sender_unproven = !lapse.has_come_back() && !request.presents(&lapse.hold.token);
+        // If clients share a pool of connections, the connections cannot tell the two releases apart.
         let is_pooled = !family.may_trust(Basis::Connection);
-        if follows_successor && is_anonymous { lapse.take_first_release(request, is_pooled) } else { None }
+        if successor_released_last && is_sender_unproven { lapse.take_first_release(request, is_pooled) } else { None }
     }
 }

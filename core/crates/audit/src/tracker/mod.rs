@@ -5,7 +5,7 @@
 //!
 //! The log has no replies and no expiries, so a model of the server supplies them. The model can be wrong, because a
 //! timestamp is a few milliseconds late and the log can lack lines. A script that writes after a read shows what the
-//! server really had. A hold that this contradicts is discarded, and never reported as a violation.
+//! server really had. A hold that such a script contradicts is discarded, and never reported as a violation.
 
 mod attempts;
 mod checked;
@@ -57,13 +57,13 @@ impl Gaps {
 pub(super) struct Tracker {
     pub entry: Entry,
     holder: Option<Hold>,
-    /// Whether the key is really free when `holder` is `None`. If not, a client that the log has not shown may hold it.
-    is_state_known: bool,
+    /// Whether some client may hold the key although `holder` is `None`, as at the start of the log.
+    may_have_unknown_holder: bool,
     has_had_holder: bool,
     /// The holds that ended without a release, oldest first.
     lapses: Vec<Lapse>,
-    /// A former holder that can no longer come back, but whose acquire may have failed (`Hold::is_doubtful`). It is
-    /// kept out of the statistics for now, because the log may still show that an unseen client held the key.
+    /// A lapse that expects no more requests, but whose acquire may have failed (`Hold::is_doubtful`). It is kept out
+    /// of the statistics for now, because the log may still show that an unknown client held the key all along.
     unconfirmed: Option<Lapse>,
     /// The deletions without a token that count as releases, unless the log later shows otherwise. Oldest first.
     presumed_releases: Vec<PresumedRelease>,
@@ -72,7 +72,7 @@ pub(super) struct Tracker {
     reads: Vec<Read>,
     /// The last hold that was released in time.
     last_release: Option<Release>,
-    /// The last token that a release has presented.
+    /// The last token that a release has presented. It identifies a client that repeats its release.
     last_token: Option<Bytes>,
     pub last_used: Time,
 }
@@ -92,7 +92,7 @@ impl Tracker {
         Tracker {
             entry,
             holder: None,
-            is_state_known: false,
+            may_have_unknown_holder: true,
             has_had_holder: false,
             lapses: Vec::new(),
             unconfirmed: None,
@@ -105,7 +105,7 @@ impl Tracker {
         }
     }
 
-    /// Returns whether nobody holds the key or may come back to it.
+    /// Returns whether the key has neither a holder nor a former holder that may still send a late request.
     pub fn is_idle(&self) -> bool {
         self.holder.is_none() && self.lapses.is_empty()
     }
@@ -117,7 +117,8 @@ impl Tracker {
             return;
         }
         self.last_used = request.at;
-        // An unreadable line may have been a renewal, and without tokens no later script would show that.
+        // An unreadable line may have been a renewal. If the lock has no owner tokens, no later script would reveal
+        // that, so mark the hold: its expiry in the model must not be reported.
         if let Some(hold) = &mut self.holder
             && gaps.has_unreadable_line_since(hold.last().at)
             && !family.has_tokens()
@@ -125,20 +126,21 @@ impl Tracker {
             hold.is_unobserved = true;
         }
         self.expire(request.at, family);
-        let Some(access) = access else { return self.script_without_commands(request) };
+        let Some(access) = access else { return self.note_script_without_commands(request) };
         if self.follow_presumed_release(request, access, family) {
             return;
         }
         match access {
-            // A script that only reads has found its condition false. A read with an old token counts as the same.
+            // A script that only reads has found its condition false. Its `EVAL` line is needed to tell who sent it.
             Access::Read if request.is_script && !request.lacks_eval_line() => self.failed_condition(request, family),
+            // A read with a former holder's token, such as `ZSCORE key token`, is a failed check of that lease.
             Access::Read if self.has_former_token(request) => self.failed_condition(request, family),
             Access::Read => self.plain_read(request, family),
             Access::Conditional => self.attempt(request, gaps, family),
             Access::Checked => self.checked_write(request, gaps, family),
             Access::Blind => self.blind_write(request, family),
             Access::Unknown if self.holder.is_some() => family.count(Count::UnknownCommands),
-            Access::Unknown => self.is_state_known = false,
+            Access::Unknown => self.may_have_unknown_holder = true,
             Access::BulkWrite => self.discard_holder(family),
             Access::BulkRead => family.count(Count::Reads),
         }
@@ -149,7 +151,7 @@ impl Tracker {
         self.expire(now, family);
         self.classify_reads(family, |_| true);
         self.presumed_releases.drain(..).for_each(|release| release.record(family));
-        self.confirm_doubtful(family);
+        self.confirm_doubtful_lapses(family);
         while !self.lapses.is_empty() {
             self.close_lapse(0, family);
         }
@@ -162,8 +164,8 @@ impl Tracker {
 
     /// Handles a script that names the key, but for which the log has no command on it.
     ///
-    /// If the holder sent it and the log has none of its commands at all, it may have renewed or released the lease.
-    fn script_without_commands(&mut self, request: &Request) {
+    /// If the holder sent the script and the log has none of its commands, it may have renewed or released the lease.
+    fn note_script_without_commands(&mut self, request: &Request) {
         if let Some(hold) = &mut self.holder
             && request.presents(&hold.token)
         {

@@ -17,7 +17,7 @@ use crate::hold::{Change, Hold, Step};
 use crate::lapse::{Basis, Lapse};
 use crate::request::Request;
 
-/// The number of releases of one entry that can be in doubt.
+/// The maximum number of undecided releases of one lock. Beyond it, the oldest is decided.
 const MAX_PRESUMED_RELEASES: usize = 4;
 
 /// A deletion that is counted as a release for now. Its hold time is not recorded yet.
@@ -29,13 +29,14 @@ pub(super) struct PresumedRelease {
 }
 
 impl PresumedRelease {
-    /// Returns whether the log gives no reason to doubt that the holder sent the removal.
-    fn is_release(&self, family: &Family) -> bool {
+    /// Returns whether the holder probably sent the deletion: it came on the holder's connection, or this lock's
+    /// clients never present a token, so that a plain `DEL` is their usual release.
+    fn looks_like_own_release(&self, family: &Family) -> bool {
         let uses_tokens = family.has_tokens() || self.as_lapse.has_come_back();
         !uses_tokens || self.released.shares_connection(self.released.last())
     }
 
-    /// Takes back the release, and returns the lease as one that was cleared.
+    /// Takes the release out of the statistics, and returns the hold as a lapse that a third client caused.
     fn withdraw(self, family: &mut Family) -> Lapse {
         family.withdraw_release(&self.released);
         self.as_lapse
@@ -43,7 +44,8 @@ impl PresumedRelease {
 
     /// Adds the hold to the statistics, as a released hold or as a lapse.
     pub(super) fn record(self, family: &mut Family) {
-        if self.is_release(family) && !self.as_lapse.is_seen_after_successor() {
+        // A client that still used its token after the next client's acquire had not released.
+        if self.looks_like_own_release(family) && !self.as_lapse.is_seen_after_successor() {
             return family.measure_released(self.released);
         }
         let lapse = self.withdraw(family);
@@ -58,6 +60,7 @@ impl Tracker {
         if may_be_foreign_shortening(request, hold, check.as_ref(), family) {
             return hold.shorten(request);
         }
+        // Copy the hold before the write changes it, in case the write turns out to be a third client's.
         let as_lapse = Lapse::cleared(hold.clone(), request);
         if self.apply_as_holder(request, check, family) == Change::Deleted {
             self.presume_release(as_lapse, family);
@@ -93,12 +96,13 @@ impl Tracker {
             self.presumed_releases.remove(index).record(family);
             return false;
         }
-        // The client still uses its token after the deletion, so it may not have sent that.
+        // The client still uses its token after the deletion, so a third client may have sent the deletion.
         as_lapse.basis = Some(Basis::Token);
         if let Some(holder) = &self.holder {
             as_lapse.offer_successor(holder);
         }
         if access == Access::Read {
+            // A read does not settle who sent the deletion, so only keep it as evidence.
             as_lapse.hold.add(Hold::observe(None, &self.entry, request, Phase::Check));
             return true;
         }
@@ -116,7 +120,8 @@ fn may_be_foreign_shortening(request: &Arc<Request>, hold: &Hold, check: Option<
     }
     let trial = hold.dry_run(request);
     let shortens = matches!(trial.change, Change::Expiry(Some(end)) if Some(end) < hold.expires_at);
-    // If no release has presented a token, the holder itself may shorten its lease, after a read or as its release.
+    // If releases never present a token, the holder's own write has none either. Assume that the holder sent this one
+    // if it follows a read of the owner, or if it is a release by `SET XX` with a short TTL.
     let looks_like_holder = (check.is_some() || trial.phase == Phase::Release) && !family.has(Count::TokenReleases);
     shortens && !looks_like_holder
 }

@@ -4,7 +4,8 @@
 //! - an *owner check* comes before a renewal or a release: `GET`, then `DEL`;
 //! - any other read uses the value, which suggests that the [`Family`] of similar keys is a cache.
 //!
-//! A *former holder*, listed in `lapses`, lost its lease before it released. No write follows its owner check.
+//! A *former holder*, listed in `lapses`, lost its lease before it released. Its owner check fails, so no write
+//! follows, and the read is the only sign that it was still working. A [`Basis`] names the evidence for who sent it.
 
 use std::sync::Arc;
 
@@ -18,7 +19,7 @@ use crate::hold::{Hold, Step};
 use crate::lapse::Basis;
 use crate::request::Request;
 
-/// The longest time between two commands of one operation, unless they are linked in another way.
+/// The longest time between two commands of one operation, unless they share a connection.
 const MAX_COMMAND_GAP: Span = Span::from_millis(100);
 
 /// The maximum number of unclassified reads for one lock.
@@ -49,14 +50,14 @@ impl Read {
 }
 
 impl Tracker {
-    /// Handles a read that presents no token.
+    /// Stores a read that presents no former holder's token, until later requests show its purpose.
     pub(super) fn plain_read(&mut self, request: &Arc<Request>, family: &mut Family) {
         let found = match &self.holder {
             None => Found::Nothing,
             Some(hold) if hold.shares_connection(request) => Found::OwnLease,
             Some(_) => Found::OtherLease,
         };
-        // It is labelled as the owner check of a release until a change follows it.
+        // Label the read as a part of a release for now. If a write follows, the read gets the phase of that write.
         let step = Hold::observe(self.holder.as_ref(), &self.entry, request, Phase::Release);
         self.classify_reads(family, |read| {
             // A repeated read replaces the earlier one, unless two clients on one connection may be racing to acquire.
@@ -73,7 +74,7 @@ impl Tracker {
         self.reads.push(Read { step, found, follows_refusal });
     }
 
-    /// Classifies the reads that came before an attempt on its connection. Its client has given up any earlier lease.
+    /// Classifies the reads on `attempt`'s connection. Its client has begun a new acquire, so no write will follow.
     pub(super) fn classify_reads_before(&mut self, attempt: &Request, family: &mut Family) {
         // A read that finds nothing before an attempt is a cache miss, unless it is a former holder's owner check.
         let may_be_check = family.has(Count::OwnerChecks) && !family.has(Count::CacheMisses) && !self.lapses.is_empty();
@@ -85,6 +86,7 @@ impl Tracker {
         self.mark_connection_reused(attempt);
     }
 
+    /// Notes that later reads on the connection of `attempt` belong to the new acquire, and not to a former holder.
     pub(super) fn mark_connection_reused(&mut self, attempt: &Request) {
         for lapse in self.lapses.iter_mut().filter(|lapse| lapse.hold.shares_connection(attempt)) {
             lapse.is_connection_reused = true;
@@ -106,6 +108,7 @@ impl Tracker {
             if family.has(Count::OwnerChecks) && self.attribute_read(&step, found, family) {
                 return;
             }
+            // Every acquire of this lock is `GET` and then `SET`, so a read that found a lease is a refused attempt.
             match found {
                 Found::OtherLease => {
                     family.count(Count::Refused);
@@ -117,7 +120,9 @@ impl Tracker {
             }
             return;
         }
-        if follows_refusal || !step.returns_value() || self.attribute_read(&step, found, family) {
+        // A waiter may ask who has the lock, or poll with `EXISTS` or `PTTL`. Neither is a sign of a cache.
+        let is_from_waiter = follows_refusal || !step.returns_value();
+        if is_from_waiter || self.attribute_read(&step, found, family) {
             return;
         }
         family.count(Count::Reads);
@@ -146,7 +151,7 @@ impl Tracker {
         true
     }
 
-    /// Returns whether `request` came on another connection than the holder's, which has read the current lease.
+    /// Returns whether an earlier read on the connection of `request` found the current lease, held by another client.
     pub(super) fn is_from_rival(&self, request: &Request) -> bool {
         let Some(hold) = &self.holder else { return false };
         self.reads.iter().any(|Read { step, found, .. }| {
@@ -160,6 +165,7 @@ impl Tracker {
         let is_free = self.holder.is_none();
         self.take_read(request, |read| {
             let is_waiter = read.follows_refusal && !read.step.request.shares_connection(request);
+            // A read that found nothing cannot have checked the lease that the key has now.
             read.step.returns_value() && !is_waiter && (is_free || read.found != Found::Nothing)
         })
     }

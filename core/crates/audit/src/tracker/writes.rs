@@ -1,7 +1,8 @@
 //! Writes to the key: who sent them, and what they do to the current [`Hold`], which is one client's use of the lock.
 //!
-//! A *former holder* is a client whose lease ended before its release, and a [`Lapse`] records it. Its writes are
-//! handled in `late`, and writes without the holder's token in `presumed`. The [`Family`] of similar keys counts them.
+//! A *former holder* is a client whose lease ended before its release, and a [`Lapse`] records it. The module `late`
+//! handles its writes, and `presumed` those without the holder's token. The [`Family`] has the statistics of all
+//! similar keys. The log has no replies or expiries, so a *model* of Redis computes the effect of each write.
 
 use std::sync::Arc;
 
@@ -24,6 +25,7 @@ impl Tracker {
             // Ignore a write that would not have changed the former holder's lease, such as one to another hash field.
             Some(sender) if self.lapses[sender.index].hold.dry_run(request).change == Change::None => {}
             Some(sender) if self.may_still_be_valid(&self.lapses[sender.index], request.at) => {
+                // The model probably expired the lease too early, so the sender becomes the holder again.
                 self.holder = Some(self.lapses.remove(sender.index).hold);
                 self.holder_write(request, family);
             }
@@ -49,7 +51,9 @@ impl Tracker {
         }
     }
 
-    /// Applies a write as the holder's. `check` is the read of the owner before it. The caller ends a deleted lease.
+    /// Applies a write as the holder's. `check` is the read of the owner before the write, as in `GET` and then `DEL`.
+    ///
+    /// If this returns [`Change::Deleted`], the caller must end the hold, for example with `release`.
     pub(super) fn apply_as_holder(
         &mut self,
         request: &Arc<Request>,
@@ -57,29 +61,32 @@ impl Tracker {
         family: &mut Family,
     ) -> Change {
         let hold = self.holder.as_mut().expect("the key has a holder");
-        let left = hold.expires_at.map(|end| end.since(request.at));
+        let lease_left = hold.expires_at.map(|end| end.since(request.at));
         let step = hold.apply(request);
         let change = step.change;
         match change {
             Change::None => {}
             Change::Replaced => {
+                // The key has a new value that no recognized acquire stored, so its owner is unknown.
                 family.count(Count::Overwritten);
                 self.holder = None;
-                self.is_state_known = false;
+                self.may_have_unknown_holder = true;
             }
             Change::Expiry(_) | Change::Deleted => {
-                record_step(hold, step, check, left, family);
-                self.confirm_doubtful(family);
+                record_step(hold, step, check, lease_left, family);
+                // A renewal or release suggests that the model is right, so the uncertain earlier holds were real too.
+                self.confirm_doubtful_lapses(family);
             }
         }
         if change == Change::Deleted {
-            self.note_remover(request, family);
+            self.record_deletion(request, family);
         }
         change
     }
 
-    /// Remembers the token with which `request` removes the lease. Counts it if its sender had found the key taken.
-    fn note_remover(&mut self, request: &Request, family: &mut Family) {
+    /// Remembers the token with which `request` deletes the lease, to recognize a repeated release. If the sender had
+    /// read the key and found another client's lease, counts the deletion as a removal by a rival.
+    fn record_deletion(&mut self, request: &Request, family: &mut Family) {
         if self.has_holder_token(request) {
             self.last_token = self.holder.as_ref().map(|hold| hold.token.clone());
         }
@@ -88,12 +95,14 @@ impl Tracker {
         }
     }
 
-    /// Handles an unconditional write to a key that nobody holds.
+    /// Handles a write to a key that is free in the model. The write is not a usual acquire, such as `SET NX`.
     fn write_to_free_key(&mut self, request: &Arc<Request>, family: &mut Family) {
+        // A script can grant a lease without testing the key, as a queue does for the job that it pops.
         if let Some(hold) = Hold::from_blind_write(&self.entry, request) {
             return self.grant(hold, family);
         }
-        if !self.is_state_known
+        // A renewal that no former holder can have sent reveals a holder whose acquire is not in the log.
+        if self.may_have_unknown_holder
             && self.lapses.is_empty()
             && let Some(hold) = Hold::from_renewal(&self.entry, request)
         {
@@ -103,9 +112,11 @@ impl Tracker {
         if self.entry.member.is_some() && request.calls_on(&self.entry).all(|call| call.syntax.members.is_empty()) {
             return;
         }
+        // Nothing explains this write, so the last release no longer describes the key. If the write stores a value,
+        // an unknown client may now hold the key. Otherwise the key is taken to be free.
         self.last_release = None;
         let stores_value = Hold::from_acquire(&self.entry, request).is_some();
-        self.is_state_known = !stores_value;
+        self.may_have_unknown_holder = stores_value;
         family.count(if stores_value { Count::Overwritten } else { Count::ChangesWithoutHolder });
     }
 }
@@ -116,27 +127,29 @@ fn omits_token(request: &Request, hold: &Hold, family: &Family) -> bool {
     has_token && !request.lacks_eval_line() && !request.presents(&hold.token)
 }
 
-/// Adds a step to the hold and to the statistics. `left` is what remained of the lease before it.
-fn record_step(hold: &mut Hold, mut step: Step, check: Option<Step>, left: Option<Span>, family: &mut Family) {
+/// Adds a step to the hold and to the statistics. `lease_left` is what remained of the lease before the step.
+fn record_step(hold: &mut Hold, mut step: Step, check: Option<Step>, lease_left: Option<Span>, family: &mut Family) {
     let shape = step.request.shape();
-    step.phase = purpose(&step, &shape, hold, family);
-    family.add_step(hold, &step, shape, left, check.as_ref());
-    // A request that compares the token needs no separate owner check.
+    step.phase = corrected_phase(&step, &shape, hold, family);
+    family.add_step(hold, &step, shape, lease_left, check.as_ref());
+    // Keep the earlier read as a part of this operation, unless the write compares the token itself.
     if let Some(check) = check
         && !hold.is_compared_by(&step.request)
     {
         hold.add(Step { phase: step.phase, ..check });
     }
     hold.add(step);
+    // The holder has set a new expiry or released, so another client's earlier cut of the TTL no longer matters.
     hold.shortening = None;
 }
 
-/// Returns the operation that a holder's step belongs to. With a reentrant lock, its effect can mislead.
-fn purpose(step: &Step, shape: &str, hold: &Hold, family: &Family) -> Phase {
-    // An inner release only extends the lease, so recognize its script by the digest, which is its `shape`.
+/// Returns the phase of a holder's step. In a reentrant lock, a nested acquire or release only resets the TTL, so it
+/// looks like a renewal. The `shape` of the request, which is its script's digest, tells the three apart.
+fn corrected_phase(step: &Step, shape: &str, hold: &Hold, family: &Family) -> Phase {
     if step.request.is_script && family.phase(shape) == Some(Phase::Release) {
         return Phase::Release;
     }
+    // A reentrant lock stores a hash that maps the token to the nesting depth.
     let has_hold_count = hold.is_in_collection && matches!(hold.store.value(), Some(RedisValue::Hash(_)));
     let is_nested_acquire = step.phase == Phase::Renew && has_hold_count && hold.may_be_acquired_with(shape);
     if is_nested_acquire { Phase::Acquire } else { step.phase }
