@@ -73,9 +73,9 @@ fn summarize_violations(header: &Header, all: &[Violation], metrics: &Metrics, s
     let forever = violation.until == Time::NEVER;
     let is_paused = violation.clients.first().is_some_and(|client| state.is_paused(*client));
     Some(match violation.property {
-        Property::MutualExclusion => overlaps(header, all, metrics)?,
-        Property::NoOverrun => overrun(&first, all, metrics),
-        Property::NoLeak => leak(&first, violation, metrics, state.now),
+        Property::MutualExclusion => describe_overlaps(header, all, metrics)?,
+        Property::NoOverrun => describe_overrun(&first, all, metrics),
+        Property::NoLeak => describe_leak(&first, violation, metrics, state.now),
         // The narrative covers the first lost update.
         Property::NoLostUpdate => return other_lost_updates(header, &all[1..]),
         // Fully covered by the narrative.
@@ -91,7 +91,7 @@ fn summarize_violations(header: &Header, all: &[Violation], metrics: &Metrics, s
             from = violation.from,
             until = violation.until
         ),
-        // A deadlock with a grant is an abandoned lease. Any other involves one client, or a cycle of several.
+        // A deadlock that names a grant is an abandoned lease. Any other is one blocked client, or a cycle of several.
         Property::NoDeadlock if violation.grant.is_some() && forever => {
             tr!("The lock is held forever: {first} will never release it, and it has no TTL.", first)
         }
@@ -188,11 +188,12 @@ fn other_lost_updates(header: &Header, more: &[Violation]) -> Option<Text> {
     Some(tr!("Also lost: {list}{rest}.", list, rest))
 }
 
-/// Describes the first lease overrun, and the total across clients.
-fn overrun(name: &str, all: &[Violation], metrics: &Metrics) -> Text {
+/// Describes the first overrun (time in the critical section without a lease), and the total across clients.
+fn describe_overrun(name: &str, all: &[Violation], metrics: &Metrics) -> Text {
     let first = &all[0];
     let own: Vec<&Violation> = all.iter().filter(|violation| violation.clients == first.clients).collect();
     let is_only_client = own.len() == all.len();
+    // The client's own total is left out if it equals the overall total, or cannot be summed because it has no end.
     if is_only_client || own.iter().any(|violation| violation.until == Time::NEVER) {
         return tr!(
             "{name} was in the critical section without a lease from {from} (total overrun: {overrun}).",
@@ -211,7 +212,7 @@ fn overrun(name: &str, all: &[Violation], metrics: &Metrics) -> Text {
 }
 
 /// Lists the overlaps, and the largest group of clients if that is more than two.
-fn overlaps(header: &Header, all: &[Violation], metrics: &Metrics) -> Option<Text> {
+fn describe_overlaps(header: &Header, all: &[Violation], metrics: &Metrics) -> Option<Text> {
     const MAX_LISTED: usize = 3;
     const MAX_SEARCHED: usize = 256;
     let listed = all.iter().take(MAX_LISTED).map(|overlap| {
@@ -246,7 +247,7 @@ fn overlaps(header: &Header, all: &[Violation], metrics: &Metrics) -> Option<Tex
 }
 
 /// Describes a leaked lease and how long it kept clients waiting.
-fn leak(name: &str, leak: &Violation, metrics: &Metrics, end: Time) -> Text {
+fn describe_leak(name: &str, leak: &Violation, metrics: &Metrics, end: Time) -> Text {
     let waits =
         metrics.idle_intervals.iter().map(|(from, until)| end.min(*until).min(leak.until).since(leak.from.max(*from)));
     let cost = match waits.fold(Span::ZERO, |sum, wait| sum + wait) {

@@ -76,6 +76,7 @@ fn describe_accepted(
     result: &VersionedValue,
     opening: Text,
 ) -> Text {
+    // When and how the client learned the value that a write is based on.
     let base =
         explainer.context(effect.client).known.get(&result.base).filter(|_| effect.operation == Operation::Write);
     let lost = explainer.scope.violation(position, Property::NoLostUpdate);

@@ -39,12 +39,18 @@ pub enum ValueSource {
 /// Something that a retry or renewal loop repeats, and that is described only the first time.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum RepeatedTopic {
-    Contention { own: bool },
+    /// An attempt on a lock that is held, by the client's `own` earlier lease or by another client.
+    Contention {
+        own: bool,
+    },
+    /// A grant that leads to no critical section.
     UnusedGrant,
     UnusedGrantEnd,
+    /// A change of a lease's expiry, with the client and the operation that made it.
     Change(LockId, Option<ClientId>, Option<Phase>),
     AcquireFailure(LockFailure),
     RenewFailure,
+    /// A renewal that reports success without a lease.
     FalseRenewal,
 }
 
@@ -104,7 +110,7 @@ impl<'a> Explainer<'a> {
     }
 
     /// Marks a topic as described, and returns whether this is the first time.
-    pub fn is_new(&mut self, client: ClientId, topic: RepeatedTopic) -> bool {
+    pub fn mention_once(&mut self, client: ClientId, topic: RepeatedTopic) -> bool {
         self.clients[usize::from(client.0)].described.insert(topic)
     }
 

@@ -13,6 +13,7 @@ use super::names;
 pub fn describe(explainer: &mut Explainer, position: usize, fault: &FaultEvent) -> Option<Text> {
     let at = explainer.trace.time(position);
     let mut fault = fault.clone();
+    // A sentence that also says what the fault meant for the lock. Without one, the fault's plain wording is used.
     let in_context = match &mut fault {
         FaultEvent::Resumed { .. } => return None,
         FaultEvent::Paused { client, .. } | FaultEvent::Crashed { client } | FaultEvent::Restarted { client }
@@ -54,10 +55,10 @@ fn describe_pause(
     let name = names::client(explainer.header, client);
     let in_section = explainer.state.client(client).is_some_and(|client| !client.sections.is_empty());
     let resumes = duration.is_some();
-    let has_lease = explainer.header.guarantees.exclusion;
+    let uses_lock = explainer.header.guarantees.exclusion;
     let duration = pause_duration(duration);
     Some(match (in_section, worker_only) {
-        (true, false) if !has_lease => {
+        (true, false) if !uses_lock => {
             tr!("At {at}, {name} was paused {duration} in the middle of its work.", at, name, duration)
         }
         (true, false) if resumes => tr!(

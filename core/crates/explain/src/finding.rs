@@ -21,13 +21,13 @@ pub struct RootCause {
     pub kind: CauseKind,
     /// The broken rule, or `None` if the lock did nothing wrong.
     pub rule: Option<Rule>,
-    /// The operation at fault. For a circumstance, it is the renewal if one would have helped, and else the acquire.
+    /// The operation at fault. For a circumstance: `Renew` if a renewal would have helped, and otherwise `Acquire`.
     pub operation: Phase,
     /// What has to change.
     pub class: CauseClass,
     /// Whether the effect was too short to matter, such as a leftover that was gone within a few round trips.
     pub is_negligible: bool,
-    /// Whether another broken rule of the same run led to it.
+    /// Whether another broken rule of the same run led to this cause.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_consequence: bool,
     /// The properties whose violations lead back to this cause.
@@ -88,7 +88,7 @@ pub struct TracedCause<'a> {
     pub event: usize,
     /// The client that broke the rule.
     pub client: Option<ClientId>,
-    /// The start of the lease that was affected.
+    /// The affected lease, identified by the position of its grant in the history.
     pub lease: Option<usize>,
     /// One sentence that states the cause.
     pub claim: Text,
@@ -166,7 +166,7 @@ impl<'a> TracedCause<'a> {
         TracedCause { fix: Some(fix), ..self }
     }
 
-    /// Returns whether the client of `operation` broke the rule in the course of it.
+    /// Returns whether the rule was broken during `operation`, by the client that ran it.
     pub fn is_during(&self, operation: &LockOperation) -> bool {
         self.client == Some(operation.client) && (operation.start..=operation.end).contains(&self.event)
     }
@@ -175,7 +175,7 @@ impl<'a> TracedCause<'a> {
     pub fn is_wrong_admission(&self) -> bool {
         match self.rule {
             Some(Rule::ExclusiveAcquire | Rule::SuccessNeedsLease) => true,
-            // The expiry was so early that the client never had a lease.
+            // No lease is affected only if the expiry was so early that the client never had one.
             Some(Rule::BoundedLease) => self.lease.is_none(),
             _ => false,
         }

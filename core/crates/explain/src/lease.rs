@@ -15,26 +15,29 @@ pub fn describe(explainer: &mut Explainer, position: usize, lock: LockId, event:
     let trace = explainer.trace;
     let lease = trace.leases.find(lock, event.grant()).filter(|lease| explainer.is_in_scope(lease.holder))?;
     let (clause, call) = match *event {
-        GrantEvent::Granted { mode, .. } => (start(explainer, lease, mode)?, trace.creator(lease)),
+        GrantEvent::Granted { mode, .. } => (describe_start(explainer, lease, mode)?, trace.creator(lease)),
         GrantEvent::ExpiryChanged { by, .. } => {
-            let term = lease.terms.binary_search_by_key(&position, |term| term.position).ok()?;
-            (change(explainer, lease, lease.terms[term])?, by.and(trace.origin(position)))
+            let index = lease.terms.binary_search_by_key(&position, |term| term.position).ok()?;
+            (describe_change(explainer, lease, lease.terms[index])?, by.and(trace.call_behind(position)))
         }
-        GrantEvent::Ended { reason, by, .. } => (end(explainer, lease, reason, by)?, trace.origin(position)),
+        GrantEvent::Ended { reason, by, .. } => {
+            (describe_end(explainer, lease, reason, by)?, trace.call_behind(position))
+        }
     };
     Some(explainer.sentence(position, &clause, call))
 }
 
-fn start(explainer: &mut Explainer, lease: &Lease, mode: Mode) -> Option<Text> {
+/// Describes the grant of `lease`, and names the clients that were still in the critical section.
+fn describe_start(explainer: &mut Explainer, lease: &Lease, mode: Mode) -> Option<Text> {
     let trace = explainer.trace;
     let later = &trace.holds[trace.holds.partition_point(|hold| hold.entered < lease.start)..];
     let mut during = later.iter().take_while(|hold| hold.entered < lease.end);
     let hold = during.find(|hold| hold.client == lease.holder && hold.lock == lease.lock && hold.acquired);
     // A grant that leads to no critical section can recur with every retry, so only the first is described.
-    if hold.is_none() && !explainer.is_new(lease.holder, RepeatedTopic::UnusedGrant) {
+    if hold.is_none() && !explainer.mention_once(lease.holder, RepeatedTopic::UnusedGrant) {
         return None;
     }
-    let mut terms = match trace.length(&lease.terms[0]) {
+    let mut terms = match trace.term_length(&lease.terms[0]) {
         Some(length) => tr!("a lease of {length}", length),
         None => tr!("no TTL"),
     };
@@ -78,18 +81,19 @@ fn is_leaving(explainer: &Explainer, client: ClientId, lease: &Lease, new: Optio
 
 /// Returns the phase of the command that set `term`.
 fn phase_of(trace: &Trace, term: &Term) -> Option<Phase> {
-    trace.origin(term.position).map(|call| call.phase)
+    trace.call_behind(term.position).map(|call| call.phase)
 }
 
-/// Describes the first change that each client makes to a lease, and says when it made the last.
-fn change(explainer: &mut Explainer, lease: &Lease, term: Term) -> Option<Text> {
+/// Describes a change of the expiry. Repeated changes, such as renewals, get one sentence that also dates the last.
+fn describe_change(explainer: &mut Explainer, lease: &Lease, term: Term) -> Option<Text> {
     let trace = explainer.trace;
     let phase = phase_of(trace, &term);
     // On a quorum, the expiry moves with each node that an acquire or a release reaches. That is not worth a sentence.
     let is_vote = trace.header.uses_quorum() && term.by == Some(lease.holder) && phase != Some(Phase::Renew);
     // A stopped server has no expiry times until it restarts.
     let is_suspended = term.by.is_none() && term.expires_at.is_none();
-    if is_vote || is_suspended || !explainer.is_new(lease.holder, RepeatedTopic::Change(lease.lock, term.by, phase)) {
+    let topic = RepeatedTopic::Change(lease.lock, term.by, phase);
+    if is_vote || is_suspended || !explainer.mention_once(lease.holder, topic) {
         return None;
     }
     let holder = trace.name(lease.holder);
@@ -117,16 +121,17 @@ fn change(explainer: &mut Explainer, lease: &Lease, term: Term) -> Option<Text> 
     ))
 }
 
-fn end(explainer: &mut Explainer, lease: &Lease, reason: GrantEnd, by: Option<ClientId>) -> Option<Text> {
+fn describe_end(explainer: &mut Explainer, lease: &Lease, reason: GrantEnd, by: Option<ClientId>) -> Option<Text> {
     let trace = explainer.trace;
     let holder = trace.name(lease.holder);
     let key = names::key_suffix(trace.header, lease.lock);
     let is_waiting = explainer.state.client(lease.holder)?.waiting.is_some();
     let is_inside = explainer.state.section(lease.holder, lease.lock).is_some();
-    if is_waiting && !is_inside && !explainer.is_new(lease.holder, RepeatedTopic::UnusedGrantEnd) {
+    // A client that is still acquiring can gain and lose a grant with every retry, so only the first end is described.
+    if is_waiting && !is_inside && !explainer.mention_once(lease.holder, RepeatedTopic::UnusedGrantEnd) {
         return None;
     }
-    let clause = match (reason, by.and(trace.origin(lease.end))) {
+    let clause = match (reason, by.and(trace.call_behind(lease.end))) {
         (GrantEnd::Expired, _) => tr!("{holder}'s lease{key} expired", holder, key),
         (GrantEnd::Lost, _) => tr!("{holder}'s lock{key} was lost", holder, key),
         (GrantEnd::Removed, None) => tr!("{holder}'s lock{key} was removed", holder, key),

@@ -71,7 +71,7 @@ impl Explanation {
 /// `report` must be the result of checking `history`.
 pub fn explain(history: &History, report: &Report) -> Explanation {
     let trace = Trace::new(history);
-    let causes = cause::notable(&trace, report);
+    let causes = cause::notable_causes(&trace, report);
     let scope = Scope::new(&trace, report, &causes);
     let explainer = narrative::narrate(&trace, &scope);
     let conclusion = conclusion::summarize(history, report, &scope, &explainer.state);
@@ -89,12 +89,12 @@ pub fn explain(history: &History, report: &Report) -> Explanation {
 ///
 /// Every violated property belongs to at least one cause. A defect is listed even if it did no harm in this run.
 pub fn root_causes(history: &History, report: &Report) -> Vec<RootCause> {
-    cause::notable(&Trace::new(history), report)
+    cause::notable_causes(&Trace::new(history), report)
 }
 
 /// Like [`root_causes`], but also lists the warnings that did no harm in this run.
 pub fn findings(history: &History, report: &Report) -> Vec<RootCause> {
-    cause::find(&Trace::new(history), report)
+    cause::all_causes(&Trace::new(history), report)
 }
 
 /// Drops the middle of a narrative longer than [`MAX_SENTENCES`], or all of it if the run has no violations.

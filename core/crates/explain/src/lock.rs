@@ -1,4 +1,7 @@
 //! Sentences about a client's commands and the results of its lock operations.
+//!
+//! Retries and renewals would repeat a sentence. `Explainer::mention_once` records a topic, and returns true only the
+//! first time.
 
 use locklab_history::time::Span;
 use locklab_history::wire::{ClientId, LockId, Reply};
@@ -15,14 +18,15 @@ const LATE_REPLY: Span = Span::from_millis(250);
 /// What a client did or was told.
 struct Action {
     clause: Text,
-    /// The operation whose last command led to it, if a command did.
+    /// The operation whose last command is quoted as the reason, or `None` to quote no command.
     phase: Option<Phase>,
 }
 
-/// Describes a command that changed no lease: the first attempt on a held lock, or one that a root cause cites.
+/// Describes a command that changed no lease. Only two kinds get a sentence: a client's first attempt to take a lock
+/// that is held, and a command that a root cause cites as evidence.
 pub fn describe_command(explainer: &mut Explainer, call: Call) -> Option<Text> {
     let name = explainer.trace.name(call.client);
-    let clause = match contention(explainer, call) {
+    let clause = match describe_contention(explainer, call) {
         Some(clause) => clause,
         None if explainer.scope.commands.contains(&call.executed) => {
             tr!("{name}'s {operation} ran a command", name, operation = names::phase(call.phase))
@@ -33,7 +37,7 @@ pub fn describe_command(explainer: &mut Explainer, call: Call) -> Option<Text> {
 }
 
 /// Describes a client's first attempt on a lock that is held, either by others or by its `own` earlier lease.
-fn contention(explainer: &mut Explainer, call: Call) -> Option<Text> {
+fn describe_contention(explainer: &mut Explainer, call: Call) -> Option<Text> {
     if call.phase != Phase::Acquire {
         return None;
     }
@@ -44,18 +48,18 @@ fn contention(explainer: &mut Explainer, call: Call) -> Option<Text> {
     let own = leases.iter().find(|lease| lease.holder == client).and_then(|own| trace.leases.find(lock, own.grant));
     let mut holders: Vec<ClientId> = leases.iter().map(|lease| lease.holder).collect();
     holders.dedup();
-    let key = trace.header.locks.get(usize::from(lock.0))?.key.as_str();
-    // An attempt repeats the command that created the client's own lease, or else names the lock's key.
+    let lock_key = trace.header.locks.get(usize::from(lock.0))?.key.as_str();
+    // Not every command of an acquire tries to take the lock: one may open a session. If the client has a lease, an
+    // attempt is a repeat of the command that created it. Otherwise, it is any command that names the lock's key.
     let is_attempt = match own {
         Some(own) => {
             trace.creator(own).is_some_and(|first| first.node == call.node && first.command.is_like(call.command))
         }
-        None => {
-            !holders.is_empty() && call.command.str_args()?.iter().any(|arg| arg.contains(key) && !arg.starts_with('-'))
-        }
+        None => !holders.is_empty() && call.command.str_args()?.iter().any(|arg| names_key(arg, lock_key)),
     };
+    // A write from inside the critical section is a successful re-entry, not contention.
     let is_reentry = call.wrote && explainer.state.section(client, lock).is_some();
-    if !is_attempt || is_reentry || !explainer.is_new(client, RepeatedTopic::Contention { own: own.is_some() }) {
+    if !is_attempt || is_reentry || !explainer.mention_once(client, RepeatedTopic::Contention { own: own.is_some() }) {
         return None;
     }
     let name = trace.name(client);
@@ -69,6 +73,11 @@ fn contention(explainer: &mut Explainer, call: Call) -> Option<Text> {
             holders = names::clients(trace.header, &holders)
         ),
     })
+}
+
+/// Returns whether `arg` mentions `key`. Options do not count: etcd's `--lease=7` would match a key named `lease`.
+fn names_key(arg: &str, key: &str) -> bool {
+    arg.contains(key) && !arg.starts_with('-')
 }
 
 /// Describes a client event.
@@ -93,12 +102,13 @@ pub fn describe(explainer: &mut Explainer, position: usize, client: ClientId, ev
     };
     let since = explainer.context(client).requested;
     let call = phase.and_then(|phase| trace.last_attempt(client, phase, since..position).pop());
-    // One node's reply does not explain a quorum's result, and a final `OK` does not explain a failed release.
-    let quoted = if trace.header.uses_quorum() { None } else { call.filter(|call| !is_clean_up(call)) };
+    // Omit a quote that would mislead. One node's reply does not decide a quorum's result, and an `OK` would make a
+    // failed release look successful.
+    let quoted = if trace.header.uses_quorum() { None } else { call.filter(|call| !is_ok_in_release(call)) };
     Some(explainer.sentence(position, &clause, quoted))
 }
 
-fn is_clean_up(call: &Call) -> bool {
+fn is_ok_in_release(call: &Call) -> bool {
     call.phase == Phase::Release && call.reply == Some(&Reply::ok())
 }
 
@@ -117,14 +127,14 @@ fn describe_lock_event(explainer: &mut Explainer, client: ClientId, lock: LockId
             (tr!("{name} re-entered the lock (hold count {count})", name, count), Phase::Acquire)
         }
         LockEvent::AcquireFailed { reason }
-            if explainer.is_new(client, RepeatedTopic::AcquireFailure(reason.clone())) =>
+            if explainer.mention_once(client, RepeatedTopic::AcquireFailure(reason.clone())) =>
         {
             (failure(&name, Phase::Acquire, reason), Phase::Acquire)
         }
-        LockEvent::RenewFailed { reason } if explainer.is_new(client, RepeatedTopic::RenewFailure) => {
+        LockEvent::RenewFailed { reason } if explainer.mention_once(client, RepeatedTopic::RenewFailure) => {
             (failure(&name, Phase::Renew, reason), Phase::Renew)
         }
-        LockEvent::Renewed { .. } if lacks_lease && explainer.is_new(client, RepeatedTopic::FalseRenewal) => {
+        LockEvent::Renewed { .. } if lacks_lease && explainer.mention_once(client, RepeatedTopic::FalseRenewal) => {
             (tr!("{name}'s renewal reported success, although it had no lease", name), Phase::Renew)
         }
         LockEvent::OwnershipChecked { is_owner } => {
@@ -152,6 +162,8 @@ fn describe_lock_event(explainer: &mut Explainer, client: ClientId, lock: LockId
 /// Describes a successful acquire, unless the sentence about its grant has done so.
 fn describe_success(explainer: &mut Explainer, client: ClientId, lock: LockId) -> Option<Text> {
     let name = explainer.trace.name(client);
+    // Forget any pause during the acquire. Otherwise the client's next write could be described as "resumed and wrote",
+    // as if the pause had been in the critical section.
     explainer.clients[usize::from(client.0)].resumed_at = None;
     Some(match explainer.state.valid_lease(client, lock).map(|lease| explainer.state.now.since(lease.since)) {
         Some(delay) if delay <= LATE_REPLY => return None,

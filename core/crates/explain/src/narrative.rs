@@ -29,13 +29,13 @@ fn describe(explainer: &mut Explainer, position: usize, event: &Event) -> Option
         EventKind::Fault(fault) if position >= explainer.scope.faults_from && position < explainer.scope.events.end => {
             fault::describe(explainer, position, fault)
         }
-        // Later offsets come from faults, which have their own sentences.
+        // Describe only the initial clock offsets. Later ones come from faults, which have their own sentences.
         EventKind::Clock { machine, offset } if explainer.state.faults.last_change().is_none() => {
             Some(fault::describe_clock(explainer.header, *machine, *offset))
         }
         _ if !explainer.scope.events.contains(&position) => None,
         EventKind::Executed { client: Some(client), .. } if explainer.is_in_scope(*client) => {
-            let call = explainer.trace.origin(position)?;
+            let call = explainer.trace.call_behind(position)?;
             // A command that changed a lease is quoted in the sentence about that change.
             if call.wrote && is_followed_by_grant(explainer.trace, position) {
                 return None;

@@ -15,7 +15,7 @@ const MAX_FAULTS: usize = 12;
 
 /// The part of a history that an explanation covers.
 pub struct Scope {
-    /// The first violation of each property, plus any overlap caused by a foreign release.
+    /// The first violation of each property, plus any overlap caused by a release of another client's lock.
     pub primary: Vec<Violation>,
     /// The clients whose actions are described.
     pub clients: Vec<ClientId>,
@@ -69,9 +69,10 @@ impl Scope {
 /// Returns the first [`MAX_CLIENTS`] clients that have a part in the violations or in the cited `commands`.
 fn relevant_clients(trace: &Trace, report: &Report, primary: &[Violation], commands: &[usize]) -> Vec<ClientId> {
     let mut candidates: Vec<ClientId> = primary.iter().flat_map(|violation| &violation.clients).copied().collect();
-    candidates.extend(commands.iter().filter_map(|position| trace.origin(*position)).map(|call| call.client));
+    candidates.extend(commands.iter().filter_map(|position| trace.call_behind(*position)).map(|call| call.client));
     let overlaps = report.verdict(Property::MutualExclusion).violations();
     candidates.extend(overlaps.iter().flat_map(|overlap| &overlap.clients));
+    // This also holds if there are no violations.
     if primary.iter().all(involves_all_clients) {
         candidates.extend((0..).map(ClientId).take(trace.header.clients.len()));
     }

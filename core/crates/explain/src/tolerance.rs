@@ -7,13 +7,13 @@ use locklab_history::time::Span;
 /// Redis rounds a TTL and its own clock to milliseconds, and keeps a key through the millisecond of its expiry.
 pub const SERVER_ROUNDING: Span = Span::from_millis(3);
 
-/// Many clients count in whole seconds. They round a TTL up, or take a lease in its last second for expired.
+/// Many clients count in whole seconds. They round a TTL up, or treat a lease in its last second as expired.
 pub const CLIENT_ROUNDING: Span = Span::from_secs(1);
 
 /// The commands of one step, such as a renewal on several nodes, are sent within this time.
 pub const SAME_MOMENT_PERCENT: u64 = 1;
 
-/// A node that takes longer holds up a quorum. "Distributed Locks with Redis" suggests timeouts of up to 0.5%.
+/// A reply slower than this holds up a quorum. "Distributed Locks with Redis" suggests timeouts of up to 0.5%.
 pub const SLOW_REPLY_PERCENT: u64 = 4;
 
 /// A few round trips: enough to undo a grant or to report a loss, and too short for a leftover to matter.
@@ -47,7 +47,8 @@ pub const WATCHDOG_DUE_PERCENT: u64 = 100 - JITTER_PERCENT;
 /// an extension by the application can add one more.
 pub const LONG_BLOCK_PERCENT: u64 = 200;
 
-/// How many TTLs a timestamp can be from its sender's clock. A deadline in the wrong unit is 1,000 TTLs away.
+/// How many TTLs a timestamp can be from its sender's clock. This includes a deadline in the wrong unit, which is
+/// 1,000 TTLs away.
 pub const TIMESTAMP_TTLS: u64 = 2_000;
 
 /// Added to [`TIMESTAMP_TTLS`], to allow for a hard-coded duration, or for a date whose time of day is ignored.

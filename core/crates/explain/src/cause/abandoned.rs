@@ -19,21 +19,21 @@ struct Departure {
 }
 
 impl<'a> Analysis<'_, 'a> {
-    /// Explains why a lease outlived its use.
-    pub fn abandoned(&self, lease: &Lease) -> TracedCause<'a> {
+    /// Explains why a lease outlived its use. A breach that kept it in place takes precedence over how its holder left.
+    pub fn explain_abandoned(&self, lease: &Lease) -> TracedCause<'a> {
         let trace = self.trace;
         let departure = departure(trace, lease);
-        self.on_last_term(lease)
+        self.breach_on_last_term(lease)
             .filter(|breach| has_prolonged(trace, breach, lease, &departure))
-            .or_else(|| self.on_lease(lease, &[Rule::NoLeftovers]))
-            .or_else(|| self.unheard_grant(lease))
+            .or_else(|| self.breach_on_lease(lease, &[Rule::NoLeftovers]))
+            .or_else(|| self.breach_awaiting_grant(lease))
             .unwrap_or_else(|| describe(trace, lease, &departure))
     }
 
     /// Returns the breach in which the holder kept waiting for the reply that granted `lease`.
-    fn unheard_grant(&self, lease: &Lease) -> Option<TracedCause<'a>> {
+    fn breach_awaiting_grant(&self, lease: &Lease) -> Option<TracedCause<'a>> {
         let creator = self.trace.creator(lease)?;
-        self.first(|breach| {
+        self.first_breach(|breach| {
             breach.kind == CauseKind::NoTimeout && breach.calls.iter().any(|call| call.sent == creator.sent)
         })
     }
@@ -49,7 +49,7 @@ fn has_prolonged(trace: &Trace, breach: &TracedCause, lease: &Lease, departure: 
     match breach.rule {
         Some(Rule::OwnerOnly) => true,
         Some(Rule::BoundedLease) => {
-            term.expires_at.is_none() || trace.length(term) > trace.requested_ttl(lease.holder, term.position)
+            term.expires_at.is_none() || trace.term_length(term) > trace.requested_ttl(lease.holder, term.position)
         }
         _ => false,
     }
@@ -59,7 +59,7 @@ fn has_prolonged(trace: &Trace, breach: &TracedCause, lease: &Lease, departure: 
 fn describe<'a>(trace: &Trace<'a>, lease: &Lease, departure: &Departure) -> TracedCause<'a> {
     let term = lease.last_term();
     let ending = &departure.clause;
-    // The last expiry says little if a watchdog kept moving it.
+    // If a watchdog kept moving the expiry, its last value says little, so the sentence leaves it out.
     let was_kept_alive = departure.kind == CauseKind::NoUnlock && lease.terms.len() > 1;
     let claim = match term.expires_at {
         Some(at) if !was_kept_alive => {
@@ -67,13 +67,14 @@ fn describe<'a>(trace: &Trace<'a>, lease: &Lease, departure: &Departure) -> Trac
         }
         _ => tr!("{ending}, and its lease stayed in place.", ending),
     };
-    departure.kind.at(term.position, claim).citing(trace.origin(term.position))
+    departure.kind.at(term.position, claim).citing(trace.call_behind(term.position))
 }
 
 /// Finds the first event by which the holder stopped using `lease`.
 fn departure(trace: &Trace, lease: &Lease) -> Departure {
     let name = trace.name(lease.holder);
-    // A failover can bring back a lease that its holder has already released.
+    // A failover can bring back a lease that its holder has already released. If the holder has not acquired since its
+    // last critical section began, search from there, to find that release.
     let earlier_hold = trace.hold_at(lease.holder, Some(lease.lock), lease.start).filter(|hold| {
         trace.lock_events(lease.holder, hold.entered..lease.start).all(|(_, event)| *event != LockEvent::Acquiring)
     });

@@ -22,23 +22,23 @@ impl<'t, 'a> Analysis<'t, 'a> {
     }
 
     /// Returns the first breach that satisfies `predicate`.
-    pub fn first(&self, predicate: impl Fn(&TracedCause) -> bool) -> Option<TracedCause<'a>> {
+    pub fn first_breach(&self, predicate: impl Fn(&TracedCause) -> bool) -> Option<TracedCause<'a>> {
         self.breaches.iter().filter(|breach| predicate(breach)).min_by_key(|breach| breach.event).cloned()
     }
 
     /// Returns the breach at the event at `position`, or at the command that caused it.
-    pub fn at_event(&self, position: usize) -> Option<TracedCause<'a>> {
-        let command = self.trace.origin(position).map(|call| call.executed);
-        self.first(|breach| breach.event == position || Some(breach.event) == command)
+    pub fn breach_at(&self, position: usize) -> Option<TracedCause<'a>> {
+        let command = self.trace.call_behind(position).map(|call| call.executed);
+        self.first_breach(|breach| breach.event == position || Some(breach.event) == command)
     }
 
     /// Returns the first breach of one of `rules` that affected a lease.
-    pub fn on_lease(&self, lease: &Lease, rules: &[Rule]) -> Option<TracedCause<'a>> {
-        self.first(|breach| breach.affects(lease) && breach.rule.is_some_and(|rule| rules.contains(&rule)))
+    pub fn breach_on_lease(&self, lease: &Lease, rules: &[Rule]) -> Option<TracedCause<'a>> {
+        self.first_breach(|breach| breach.affects(lease) && breach.rule.is_some_and(|rule| rules.contains(&rule)))
     }
 
-    /// Returns the breach by the command that set the last expiry of `lease`, or else its first wrong expiry.
-    pub fn on_last_term(&self, lease: &Lease) -> Option<TracedCause<'a>> {
-        self.at_event(lease.last_term().position).or_else(|| self.on_lease(lease, &[Rule::BoundedLease]))
+    /// Returns the breach by the command that set the last expiry of `lease`, or else the lease's first wrong expiry.
+    pub fn breach_on_last_term(&self, lease: &Lease) -> Option<TracedCause<'a>> {
+        self.breach_at(lease.last_term().position).or_else(|| self.breach_on_lease(lease, &[Rule::BoundedLease]))
     }
 }

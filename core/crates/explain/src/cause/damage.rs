@@ -1,6 +1,7 @@
 //! Traces damaged data back to a request that no lease covered.
 //!
 //! The `write` is the request that damaged the data, and its `rival` is the earlier request that it conflicts with.
+//! A [`Hold`] is a critical section, and an [`Effect`] is a request to the resource with its outcome.
 
 use locklab_checker::{Property, Violation};
 use locklab_history::{Effect, EventKind, FaultEvent, Guard, Mode, NEVER, Operation, Outcome};
@@ -19,24 +20,25 @@ struct Request<'a> {
 }
 
 impl<'a> Analysis<'_, 'a> {
-    /// Explains a write that damaged the data, from how it and the request that it conflicts with were protected.
-    pub fn damage(&self, violation: &Violation) -> Option<TracedCause<'a>> {
+    /// Explains a write that damaged the data. Either the write or its rival lacked a lease, or their critical sections
+    /// overlapped, or the lock worked but does not keep such requests apart.
+    pub fn explain_damage(&self, violation: &Violation) -> Option<TracedCause<'a>> {
         let trace = self.trace;
         // If an update was lost, that is also why the stock was oversold.
         if violation.property == Property::NoOversell
             && let Some(lost) = self.report.verdict(Property::NoLostUpdate).violations().first()
         {
-            return self.damage(lost);
+            return self.explain_damage(lost);
         }
         let mut earlier =
-            accepted(trace, violation.event + 1).filter(|request| Some(request.effect.cell) == violation.cell);
+            accepted_requests(trace, violation.event + 1).filter(|request| Some(request.effect.cell) == violation.cell);
         let write = earlier.next()?;
         if let Some(finding) = sales_lost_in_failover(trace, violation, write) {
             return Some(finding);
         }
         let rival = earlier.find(|request| is_conflicting(request.effect, violation))?;
         if trace.header.guarantees.exclusion {
-            if let Some(finding) = self.uncovered(write).or_else(|| self.uncovered(rival)) {
+            if let Some(finding) = self.explain_uncovered(write).or_else(|| self.explain_uncovered(rival)) {
                 return Some(finding);
             }
             let overlaps = self.report.verdict(Property::MutualExclusion).violations();
@@ -46,14 +48,14 @@ impl<'a> Analysis<'_, 'a> {
                     && overlap.clients.contains(&rival.effect.client)
             });
             if let Some(together) = together {
-                return self.overlap(together);
+                return self.explain_overlap(together);
             }
         }
-        unserialized(trace, violation, write, rival)
+        explain_unserialized(trace, violation, write, rival)
     }
 
-    /// Explains why no single lease covered a request and the read that it was based on, if none did.
-    fn uncovered(&self, request: Request) -> Option<TracedCause<'a>> {
+    /// Explains why no single lease covered both a request and the read that it was based on. `None` if one lease did.
+    fn explain_uncovered(&self, request: Request) -> Option<TracedCause<'a>> {
         let trace = self.trace;
         let Request { position, effect } = request;
         let name = trace.name(effect.client);
@@ -64,9 +66,11 @@ impl<'a> Analysis<'_, 'a> {
         };
         let mut own =
             trace.leases.during(hold.lock, hold.entered..position).filter(|lease| lease.holder == hold.client);
-        // Also look at the end of the first lease, which a later one may have replaced by the time of the request.
+        // The client may have lost its first lease and got another before the request, so check the end of the first.
         let first_end = own.next().map_or(NEVER, |lease| lease.end);
-        let gap = self.unprotected(hold, position).or_else(|| self.unprotected(hold, position.min(first_end)));
+        let gap = self
+            .explain_missing_lease(hold, position)
+            .or_else(|| self.explain_missing_lease(hold, position.min(first_end)));
         if gap.is_some() {
             return gap;
         }
@@ -79,7 +83,7 @@ impl<'a> Analysis<'_, 'a> {
             return Some(CauseKind::Delay.at(position, claim));
         }
         // The client's previous request gave it the value that this one is based on.
-        let base = accepted(trace, position)
+        let base = accepted_requests(trace, position)
             .find(|base| base.effect.client == effect.client && base.effect.operation != Operation::Call)?;
         if effect.operation != Operation::Write || base.position >= hold.entered {
             return None;
@@ -101,17 +105,18 @@ impl<'a> Analysis<'_, 'a> {
 
 /// Returns whether the write behind `violation` can conflict with the earlier request `effect`.
 fn is_conflicting(effect: &Effect, violation: &Violation) -> bool {
-    let counts = match effect.operation {
+    let can_conflict = match effect.operation {
         Operation::Write | Operation::Atomic => true,
         Operation::Read => violation.property == Property::NoStaleWrite,
         Operation::Call => matches!(violation.property, Property::NoStaleWrite | Property::ExactlyOnce),
     };
+    // A violation lists the offender first, and then the victim if there is one.
     let is_by_victim = violation.clients.get(1).is_none_or(|victim| effect.client == *victim);
-    counts && is_by_victim
+    can_conflict && is_by_victim
 }
 
 /// Explains damage that no failure of the lock accounts for.
-fn unserialized<'a>(
+fn explain_unserialized<'a>(
     trace: &Trace<'a>,
     violation: &Violation,
     write: Request,
@@ -127,7 +132,8 @@ fn unserialized<'a>(
             other,
             at
         );
-        // After a fault, a call to a third party may have happened without the job being recorded as done.
+        // After a fault, a call to a third party may have happened without the job being recorded as done. Checking
+        // that record would then not help.
         let is_recorded = rival.effect.operation != Operation::Call || trace.faults(0..NEVER).next().is_none();
         let fix = if is_recorded && write.effect.client != rival.effect.client {
             tr!("Record the finished job, read that record under the lock, and skip a job that is done \
@@ -185,7 +191,7 @@ fn hold_of<'t, 'a>(trace: &'t Trace<'a>, effect: &Effect) -> Option<&'t Hold<'a>
 }
 
 /// Returns the requests that the resource accepted before `end`, latest first.
-fn accepted<'a>(trace: &Trace<'a>, end: usize) -> impl Iterator<Item = Request<'a>> {
+fn accepted_requests<'a>(trace: &Trace<'a>, end: usize) -> impl Iterator<Item = Request<'a>> {
     trace.events(0..end).rev().filter_map(|(position, kind)| match kind {
         EventKind::Effect(effect) if matches!(effect.outcome, Outcome::Accepted(_)) => {
             Some(Request { position, effect })

@@ -19,29 +19,33 @@ impl<'a> Analysis<'_, 'a> {
     fn trace_back(&self, violation: &Violation) -> Option<TracedCause<'a>> {
         let lease = self.trace.lease_of(violation);
         match violation.property {
-            Property::MutualExclusion | Property::NoOverrun => self.overlap(violation),
-            Property::NoFalseSuccess => self.false_success(violation),
-            Property::Continuity => self.at_event(violation.event).or_else(|| self.lease_end(lease?)),
-            Property::FencingMonotonic => self.at_event(violation.event).or_else(|| self.token_order(violation)),
+            Property::MutualExclusion | Property::NoOverrun => self.explain_overlap(violation),
+            Property::NoFalseSuccess => self.explain_false_success(violation),
+            Property::Continuity => self.breach_at(violation.event).or_else(|| self.explain_lease_end(lease?)),
+            Property::FencingMonotonic => {
+                self.breach_at(violation.event).or_else(|| self.explain_token_order(violation))
+            }
             Property::NoForeignRelease => {
-                self.at_event(violation.event).or_else(|| circumstance::operator(self.trace, violation.event))
+                self.breach_at(violation.event).or_else(|| circumstance::blame_operator(self.trace, violation.event))
             }
-            Property::NoMissedRun => self.missed_job(),
+            Property::NoMissedRun => self.explain_missed_job(),
             Property::NoStaleWrite | Property::NoLostUpdate | Property::NoOversell | Property::ExactlyOnce => {
-                self.damage(violation)
+                self.explain_damage(violation)
             }
-            Property::NoLeak => self.on_lease(lease?, &[Rule::NoLeftovers]).or_else(|| Some(self.abandoned(lease?))),
+            Property::NoLeak => {
+                self.breach_on_lease(lease?, &[Rule::NoLeftovers]).or_else(|| Some(self.explain_abandoned(lease?)))
+            }
             Property::NoDeadlock => match lease {
-                Some(lease) => Some(self.abandoned(lease)),
-                None => self.cycle(violation),
+                Some(lease) => Some(self.explain_abandoned(lease)),
+                None => self.explain_cycle(violation),
             },
-            Property::Progress | Property::Available => self.stall(violation),
+            Property::Progress | Property::Available => self.explain_stall(violation),
             Property::Fairness => liveness::overtaking(self.trace, violation),
         }
     }
 }
 
-/// Cites how the clients of `violation` got the lock and what else their acquires wrote, and names no cause.
+/// Returns a finding that names no cause, and only cites how the clients of `violation` got the lock.
 fn unexplained<'a>(trace: &Trace<'a>, violation: &Violation) -> TracedCause<'a> {
     let claim = tr!(
         "The history does not show what caused the violation at {at} ({name}).",
@@ -53,6 +57,7 @@ fn unexplained<'a>(trace: &Trace<'a>, violation: &Violation) -> TracedCause<'a> 
         let Some(hold) = trace.hold_at(client, violation.lock, violation.event) else { continue };
         let acquire = hold.requested..hold.entered;
         let mut writes = trace.calls(client, Phase::Acquire, acquire.clone()).filter(|call| call.wrote).rev();
+        // An acquire that wrote more than once may have made room for itself, so cite the previous write too.
         if let Some(second_to_last) = writes.nth(1) {
             let up_to_that_write = acquire.start..second_to_last.sent + 1;
             finding = finding.citing(trace.last_attempt(client, Phase::Acquire, up_to_that_write));

@@ -19,18 +19,19 @@ use crate::{CauseKind, Rule, names};
 
 impl<'a> Analysis<'_, 'a> {
     /// Explains a cycle in the wait-for graph.
-    pub fn cycle(&self, violation: &Violation) -> Option<TracedCause<'a>> {
+    pub fn explain_cycle(&self, violation: &Violation) -> Option<TracedCause<'a>> {
         let trace = self.trace;
         let client = *violation.clients.first()?;
         let end = violation.event;
         if trace.holds.iter().any(|hold| hold.client == client && hold.contains(end)) {
             return Some(circular_wait(trace, &violation.clients, end));
         }
+        // The client is in no critical section, so what blocks it is a lease that it has left behind.
         let mut leases = trace.leases.during(violation.lock?, end.saturating_sub(1)..end);
-        Some(self.abandoned(leases.find(|lease| lease.holder == client)?))
+        Some(self.explain_abandoned(leases.find(|lease| lease.holder == client)?))
     }
 
-    /// Finds that a holder was waiting in a cycle when its lease expired.
+    /// Finds that `lease` expired while its holder was in the critical section and deadlocked on a further acquire.
     pub fn circular_wait_inside(&self, lease: &Lease) -> Option<TracedCause<'a>> {
         let state = state_before(self.trace, lease.end);
         if state.section(lease.holder, lease.lock).is_none() || state.is_paused(lease.holder) {
@@ -43,7 +44,7 @@ impl<'a> Analysis<'_, 'a> {
     }
 
     /// Explains why no client acquired an unused lock in time.
-    pub fn stall(&self, violation: &Violation) -> Option<TracedCause<'a>> {
+    pub fn explain_stall(&self, violation: &Violation) -> Option<TracedCause<'a>> {
         let trace = self.trace;
         let range = trace.position(violation.from)..trace.position(violation.until);
         let client = match violation.clients.first() {
@@ -53,22 +54,23 @@ impl<'a> Analysis<'_, 'a> {
                 acquires.rfind(|acquire| acquire.start < range.end)?.client
             }
         };
-        self.obstacle(client, violation.lock?, range)
+        self.find_obstacle(client, violation.lock?, range)
     }
 
     /// Finds what kept `client` from the lock during `range`: a lease, its own way of acquiring, or the servers.
-    fn obstacle(&self, client: ClientId, lock: LockId, range: Range<usize>) -> Option<TracedCause<'a>> {
+    fn find_obstacle(&self, client: ClientId, lock: LockId, range: Range<usize>) -> Option<TracedCause<'a>> {
         let trace = self.trace;
         let leftover = longest_leftover(trace, lock, &range);
         let last = trace.calls(client, Phase::Acquire, 0..range.end).rfind(|call| call.end() < range.end);
-        let is_refused = last.is_some_and(|call| trace.is_refused(&call)) && !trace.header.uses_quorum();
+        let is_server_failing = last.is_some_and(|call| trace.has_failed_fast(&call)) && !trace.header.uses_quorum();
         let wait = trace.span(range.clone());
-        // A lease that covers at least half of the wait takes precedence, unless the server refused the client anyway.
+        // A lease that covers at least half of the wait takes precedence, unless the only server was failing anyway.
         if let Some(lease) = leftover
             && !is_most_of(wait - time_within(trace, lease, &range), wait)
-            && !is_refused
+            && !is_server_failing
         {
-            let cause = self.abandoned(lease);
+            let cause = self.explain_abandoned(lease);
+            // Prefer a broken rule to a circumstance: first the holder's, then the waiter's.
             if cause.rule.is_some() {
                 return Some(cause);
             }
@@ -77,14 +79,16 @@ impl<'a> Analysis<'_, 'a> {
         self.leak_within(&range)
             .or_else(|| self.slow_acquire(client, &range))
             .or_else(|| outage(trace, client, &range, last))
-            .or_else(|| circumstance::operator(trace, range.end))
-            .or_else(|| self.first(|breach| breach.rule == Some(Rule::PromptAcquire) && breach.event <= range.end))
-            .or_else(|| Some(self.abandoned(leftover?)))
+            .or_else(|| circumstance::blame_operator(trace, range.end))
+            .or_else(|| {
+                self.first_breach(|breach| breach.rule == Some(Rule::PromptAcquire) && breach.event <= range.end)
+            })
+            .or_else(|| Some(self.explain_abandoned(leftover?)))
     }
 
     /// Returns the first breach of `no-leftovers` within `range` that is not negligible.
     fn leak_within(&self, range: &Range<usize>) -> Option<TracedCause<'a>> {
-        self.first(|breach| {
+        self.first_breach(|breach| {
             breach.rule == Some(Rule::NoLeftovers) && !breach.is_negligible && range.contains(&breach.event)
         })
     }
@@ -92,7 +96,7 @@ impl<'a> Analysis<'_, 'a> {
     /// Returns the first breach of `prompt-acquire` by `client`, from the start of its operation to the end of `range`.
     fn slow_acquire(&self, client: ClientId, range: &Range<usize>) -> Option<TracedCause<'a>> {
         let start = self.trace.operation_at(client, range.start).map_or(range.start, |acquire| acquire.start);
-        self.first(|breach| {
+        self.first_breach(|breach| {
             breach.rule == Some(Rule::PromptAcquire)
                 && breach.client == Some(client)
                 && (start..=range.end).contains(&breach.event)
@@ -100,12 +104,12 @@ impl<'a> Analysis<'_, 'a> {
     }
 
     /// Explains a job that never took effect, from the last client that failed to run it.
-    pub fn missed_job(&self) -> Option<TracedCause<'a>> {
+    pub fn explain_missed_job(&self) -> Option<TracedCause<'a>> {
         let trace = self.trace;
         // Blame what blocked an acquire, if that was an outage or nobody was in the critical section.
         if let Some(acquire) = unsuccessful_acquire(trace)
             && let end = acquire.end.min(trace.history.events.len())
-            && let Some(finding) = self.obstacle(acquire.client, acquire.lock, end..end)
+            && let Some(finding) = self.find_obstacle(acquire.client, acquire.lock, end..end)
             && (finding.kind == CauseKind::Outage || !state_before(trace, end).is_occupied(acquire.lock))
         {
             return Some(finding);
@@ -115,7 +119,7 @@ impl<'a> Analysis<'_, 'a> {
                 return Some(gave_up(trace, client, fault.position, &tr!("crashed")));
             }
         }
-        // Without a crash, take the first of the clients that did the least.
+        // Without a crash, blame the client that completed the least work and, on a tie, finished first.
         let ends = trace.events(0..NEVER).filter_map(|(position, kind)| match *kind {
             EventKind::Client { client, event: ClientEvent::Finished { done } } => Some((done, position, client)),
             _ => None,

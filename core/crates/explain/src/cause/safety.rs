@@ -1,7 +1,7 @@
 //! Traces overlapping critical sections and false results back to a missing lease.
 //!
 //! A [`Hold`] is a critical section. A *breach* is a broken rule of the contract, and a *circumstance* is a fault or a
-//! workload that does harm although no rule is broken.
+//! workload that does harm although no rule is broken. A *term* is one expiry that a lease was given.
 
 use std::ops::Range;
 
@@ -19,7 +19,7 @@ use crate::{CauseClass, CauseKind, Rule};
 
 impl<'a> Analysis<'_, 'a> {
     /// Explains why clients were in the critical section together, or one without a lease.
-    pub fn overlap(&self, violation: &Violation) -> Option<TracedCause<'a>> {
+    pub fn explain_overlap(&self, violation: &Violation) -> Option<TracedCause<'a>> {
         let trace = self.trace;
         let position = violation.event;
         let mut holds: Vec<&Hold> =
@@ -28,21 +28,24 @@ impl<'a> Analysis<'_, 'a> {
         if violation.property == Property::MutualExclusion {
             holds.extend(trace.open_holds(violation));
         }
-        if let Some(finding) = holds.iter().find_map(|hold| self.unprotected(hold, position)) {
+        if let Some(finding) = holds.iter().find_map(|hold| self.explain_missing_lease(hold, position)) {
             return Some(finding);
         }
+        // No client is known to have lacked a lease, so look at the lease of the client that entered first.
         let first = holds.iter().min_by_key(|hold| hold.entered)?;
         match trace.last_lease(first.client, first.lock, first.requested..position) {
-            // On the wall clock, the end of a lease is recorded a little after its expiry.
-            Some(lease) if violation.property == Property::NoOverrun => self.lease_end(lease),
-            Some(_) => holds.iter().find_map(|hold| self.admission(hold)),
+            // In a run on the wall clock, an expiry is recorded a little late, so the lease only seems to be valid.
+            Some(lease) if violation.property == Property::NoOverrun => self.explain_lease_end(lease),
+            // The leases were valid together, so one of them should not have been granted.
+            Some(_) => holds.iter().find_map(|hold| self.admitting_breach(hold)),
+            // The leases are unknown, so only the TTL is left to go by.
             None if holds.len() > 1 => circumstance::outlasted_ttl(trace, first, position),
             None => None,
         }
     }
 
     /// Explains why a critical section had no lease at `position`. Returns `None` if it had one, or if that is unknown.
-    pub fn unprotected(&self, hold: &Hold, position: usize) -> Option<TracedCause<'a>> {
+    pub fn explain_missing_lease(&self, hold: &Hold, position: usize) -> Option<TracedCause<'a>> {
         let trace = self.trace;
         if !hold.acquired {
             return Some(entered_without_lock(trace, hold));
@@ -52,8 +55,8 @@ impl<'a> Analysis<'_, 'a> {
         let acquire = hold.requested..hold.entered;
         let Some(lease) = trace.last_lease(client, hold.lock, hold.requested..position) else {
             return self
-                .in_acquire(client, acquire.clone())
-                .or_else(|| circumstance::lost_write(trace, client, acquire));
+                .breach_in_acquire(client, acquire.clone())
+                .or_else(|| circumstance::explain_lost_write(trace, client, acquire));
         };
         if lease.end > position {
             return None;
@@ -61,30 +64,30 @@ impl<'a> Analysis<'_, 'a> {
         // If a nested acquire took and released this lease, the real loss is the earlier end of the outer lease.
         let is_nested = lease.start > hold.entered && lease.ended_by == Some((GrantEnd::Removed, Some(client)));
         let outer = if is_nested { trace.last_lease(client, hold.lock, acquire.clone()) } else { None };
-        let cause = self.lease_end(outer.unwrap_or(lease));
+        let cause = self.explain_lease_end(outer.unwrap_or(lease));
         if cause.as_ref().is_some_and(|cause| cause.rule.is_some()) {
             return cause;
         }
         // A later breach, which hid the end of the lease, takes precedence over the circumstance that ended it.
         if lease.end < hold.entered
-            && let Some(breach) = self.in_acquire(client, acquire)
+            && let Some(breach) = self.breach_in_acquire(client, acquire)
         {
             return Some(breach);
         }
-        self.first(|breach| is_hidden_loss(breach, client, hold.entered..position)).or(cause)
+        self.first_breach(|breach| is_hidden_loss(breach, client, hold.entered..position)).or(cause)
     }
 
-    /// Returns the breach by which a critical section got its lease: its own acquire's, or another that made room.
-    fn admission(&self, hold: &Hold) -> Option<TracedCause<'a>> {
-        self.in_acquire(hold.client, hold.requested..hold.entered).or_else(|| {
+    /// Returns the breach that let `hold` begin: one in its own acquire, or an earlier one that made room for it.
+    fn admitting_breach(&self, hold: &Hold) -> Option<TracedCause<'a>> {
+        self.breach_in_acquire(hold.client, hold.requested..hold.entered).or_else(|| {
             let lease = self.trace.last_lease(hold.client, hold.lock, hold.requested..hold.entered)?;
-            self.first(|breach| breach.affects(lease) && breach.event < hold.entered)
+            self.first_breach(|breach| breach.affects(lease) && breach.event < hold.entered)
         })
     }
 
     /// Returns the first breach by which an acquire let its client in.
-    fn in_acquire(&self, client: ClientId, acquire: Range<usize>) -> Option<TracedCause<'a>> {
-        self.first(|breach| {
+    fn breach_in_acquire(&self, client: ClientId, acquire: Range<usize>) -> Option<TracedCause<'a>> {
+        self.first_breach(|breach| {
             breach.is_wrong_admission()
                 && breach.client == Some(client)
                 && (acquire.start..=acquire.end).contains(&breach.event)
@@ -92,35 +95,35 @@ impl<'a> Analysis<'_, 'a> {
     }
 
     /// Explains why a lease ended before its holder was done.
-    pub fn lease_end(&self, lease: &Lease) -> Option<TracedCause<'a>> {
+    pub fn explain_lease_end(&self, lease: &Lease) -> Option<TracedCause<'a>> {
         let trace = self.trace;
         match lease.ended_by {
-            // No client removed it.
-            Some((GrantEnd::Removed, None)) => {
-                circumstance::operator(trace, lease.end).or_else(|| Some(circumstance::lost(trace, lease)))
-            }
+            // The lease was removed, but not by a client.
+            Some((GrantEnd::Removed, None)) => circumstance::blame_operator(trace, lease.end)
+                .or_else(|| Some(circumstance::explain_loss(trace, lease))),
+            // A client may clear a lease that a fault has left without an expiry. The fault is then the cause.
             Some((GrantEnd::Removed, Some(_))) if has_lost_expiry(trace, lease) => {
-                self.at_event(lease.end).or_else(|| Some(circumstance::lost(trace, lease)))
+                self.breach_at(lease.end).or_else(|| Some(circumstance::explain_loss(trace, lease)))
             }
-            // A takeover within the rounding of the expiry breaks no rule.
-            Some((GrantEnd::Removed, Some(_))) => self.at_event(lease.end).or_else(|| self.expiry(lease)),
-            Some((GrantEnd::Lost, _)) => Some(circumstance::lost(trace, lease)),
+            // If the removal broke no rule, it came within the rounding of the expiry, so treat it as an expiry.
+            Some((GrantEnd::Removed, Some(_))) => self.breach_at(lease.end).or_else(|| self.explain_expiry(lease)),
+            Some((GrantEnd::Lost, _)) => Some(circumstance::explain_loss(trace, lease)),
             Some((GrantEnd::Expired, _)) | None => {
-                let shortening = self.on_last_term(lease).filter(|breach| has_shortened(trace, breach, lease));
-                shortening.or_else(|| self.expiry(lease))
+                let shortening = self.breach_on_last_term(lease).filter(|breach| has_shortened(trace, breach, lease));
+                shortening.or_else(|| self.explain_expiry(lease))
             }
         }
     }
 
     /// Explains why a lease ran out instead of being renewed or released in time.
-    fn expiry(&self, lease: &Lease) -> Option<TracedCause<'a>> {
-        self.on_lease(lease, &[Rule::ReliableRenewal])
+    fn explain_expiry(&self, lease: &Lease) -> Option<TracedCause<'a>> {
+        self.breach_on_lease(lease, &[Rule::ReliableRenewal])
             .or_else(|| self.circular_wait_inside(lease))
-            .or_else(|| circumstance::expired(self.trace, lease))
+            .or_else(|| circumstance::explain_expiry(self.trace, lease))
     }
 
     /// Explains a success that was either never true or no longer true when it was reported.
-    pub fn false_success(&self, violation: &Violation) -> Option<TracedCause<'a>> {
+    pub fn explain_false_success(&self, violation: &Violation) -> Option<TracedCause<'a>> {
         let trace = self.trace;
         let client = *violation.clients.first()?;
         let lock = violation.lock?;
@@ -131,19 +134,20 @@ impl<'a> Analysis<'_, 'a> {
         let is_result_of_acquire = operation.end == end;
         if is_result_of_acquire {
             return self
-                .in_acquire(client, range.clone())
-                .or_else(|| self.lease_end(lease?))
-                .or_else(|| circumstance::lost_write(trace, client, range));
+                .breach_in_acquire(client, range.clone())
+                .or_else(|| self.explain_lease_end(lease?))
+                .or_else(|| circumstance::explain_lost_write(trace, client, range));
         }
-        self.in_renewal(client, range)
-            .or_else(|| self.lease_end(lease?))
-            .or_else(|| self.unprotected(trace.hold_at(client, Some(lock), end)?, end))
+        // Otherwise a renewal or an ownership check reported the success.
+        self.breach_in_renewal(client, range)
+            .or_else(|| self.explain_lease_end(lease?))
+            .or_else(|| self.explain_missing_lease(trace.hold_at(client, Some(lock), end)?, end))
     }
 
-    /// Returns the first breach by the last renewal before the end of `range`, or that hid a loss within `range`.
-    fn in_renewal(&self, client: ClientId, range: Range<usize>) -> Option<TracedCause<'a>> {
+    /// Returns the first breach that was committed by the client's last renewal, or that hid a loss within `range`.
+    fn breach_in_renewal(&self, client: ClientId, range: Range<usize>) -> Option<TracedCause<'a>> {
         let renewal = self.trace.last_attempt(client, Phase::Renew, 0..range.end);
-        self.first(|breach| {
+        self.first_breach(|breach| {
             let is_by_renewal =
                 breach.client == Some(client) && renewal.iter().any(|call| call.executed == breach.event);
             is_by_renewal || is_hidden_loss(breach, client, range.clone())
@@ -151,7 +155,7 @@ impl<'a> Analysis<'_, 'a> {
     }
 
     /// Explains a violation of `fencing-monotonic` that breaks no rule.
-    pub fn token_order(&self, violation: &Violation) -> Option<TracedCause<'a>> {
+    pub fn explain_token_order(&self, violation: &Violation) -> Option<TracedCause<'a>> {
         let trace = self.trace;
         let MisorderedAcquires { earlier, later } = trace.misordered_acquires(violation)?;
         let (Some(new), Some(old)) = (later.fencing_token(), earlier.fencing_token()) else {
@@ -160,7 +164,7 @@ impl<'a> Analysis<'_, 'a> {
             return Some(CauseKind::Unprotected.at(later.end, claim).with_fix(fix));
         };
         let kind =
-            circumstance::data_loss(trace, earlier.client, earlier.start.min(later.start)..violation.event)?.kind;
+            circumstance::blame_data_loss(trace, earlier.client, earlier.start.min(later.start)..violation.event)?.kind;
         let claim = tr!(
             "{title}: {later} received fencing token {new}, although the earlier holder, {earlier}, had {old}.",
             title = kind.title(),
@@ -191,7 +195,7 @@ fn is_hidden_loss(breach: &TracedCause, client: ClientId, range: Range<usize>) -
 fn has_shortened(trace: &Trace, breach: &TracedCause, lease: &Lease) -> bool {
     if breach.rule == Some(Rule::BoundedLease) {
         let term = lease.last_term();
-        let is_short = trace.length(term) < trace.requested_ttl(lease.holder, term.position);
+        let is_short = trace.term_length(term) < trace.requested_ttl(lease.holder, term.position);
         // A wrong TTL is rated a warning if the full TTL would have run out too. It is then not the cause.
         return is_short && (breach.kind != CauseKind::WrongTtl || breach.class == CauseClass::Defect);
     }

@@ -32,7 +32,7 @@ struct Preference {
 }
 
 impl Preference {
-    fn of(candidate: &Candidate) -> Preference {
+    fn new(candidate: &Candidate) -> Preference {
         let TracedCause { class, is_negligible, event, .. } = candidate.finding;
         Preference { class, is_negligible, is_harmless: candidate.property.is_none(), event }
     }
@@ -48,7 +48,7 @@ struct ListOrder {
 }
 
 impl ListOrder {
-    fn of(cause: &RootCause) -> ListOrder {
+    fn new(cause: &RootCause) -> ListOrder {
         ListOrder {
             is_harmless: cause.properties.is_empty(),
             is_unexplained: cause.kind == CauseKind::Unexplained,
@@ -59,21 +59,21 @@ impl ListOrder {
 }
 
 /// See [`root_causes`](crate::root_causes).
-pub fn notable(trace: &Trace, report: &Report) -> Vec<RootCause> {
-    let mut causes = find(trace, report);
+pub fn notable_causes(trace: &Trace, report: &Report) -> Vec<RootCause> {
+    let mut causes = all_causes(trace, report);
     causes.retain(|cause| !cause.properties.is_empty() || cause.class != CauseClass::Warning);
     causes
 }
 
 /// See [`findings`](crate::findings).
-pub fn find(trace: &Trace, report: &Report) -> Vec<RootCause> {
+pub fn all_causes(trace: &Trace, report: &Report) -> Vec<RootCause> {
     let mut groups: BTreeMap<(CauseKind, Phase), Vec<Candidate>> = BTreeMap::new();
     let analysis = Analysis::new(trace, report);
     for candidate in candidates(&analysis) {
         groups.entry((candidate.finding.kind, candidate.finding.operation)).or_default().push(candidate);
     }
     let mut causes: Vec<RootCause> = groups.into_values().filter_map(|group| merge(&analysis, group)).collect();
-    causes.sort_by_key(ListOrder::of);
+    causes.sort_by_key(ListOrder::new);
     causes
 }
 
@@ -94,11 +94,12 @@ fn candidates<'a>(analysis: &Analysis<'_, 'a>) -> Vec<Candidate<'a>> {
 /// Merges a group into one root cause: its preferred candidate, with the violated properties of the whole group.
 fn merge(analysis: &Analysis, group: Vec<Candidate>) -> Option<RootCause> {
     let Analysis { trace, report, breaches } = analysis;
+    // The cause is a mere consequence if each of its first findings follows from some breach.
     let mut traced = group.iter().take(MAX_TRACED);
     let is_consequence = traced.all(|effect| breaches.iter().any(|cause| follows_from(trace, &effect.finding, cause)));
     let properties: BTreeSet<Property> = group.iter().filter_map(|candidate| candidate.property).collect();
     let first_event = group.iter().map(|candidate| candidate.finding.event).min()?;
-    let best = group.into_iter().min_by_key(Preference::of)?;
+    let best = group.into_iter().min_by_key(Preference::new)?;
     Some(RootCause {
         is_consequence,
         first_event,

@@ -1,7 +1,8 @@
 //! Rule 3: after every command, a lease has an end, close to the one requested.
 //!
 //! A [`Term`] is one expiry that a lease was given, by its grant or by a later change. A *deadline* is an absolute time
-//! that a client computes and sends, as with `PEXPIREAT`. A [`Hold`] is a client's critical section.
+//! that a client computes and sends, as with `PEXPIREAT`. A [`Hold`] is a client's critical section, and a
+//! [`Call`] is a command. Values such as `lease.end` and `call.sent` are positions in the history, or [`NEVER`].
 
 use std::collections::BTreeSet;
 
@@ -16,7 +17,8 @@ use crate::tolerance::{CLIENT_ROUNDING, JITTER_PERCENT, LONG_BLOCK_PERCENT, MIN_
 use crate::trace::{Call, Hold, Influence, LockOperation, Trace};
 use crate::{CauseKind, names};
 
-/// How many later expiries are searched for the one that completes a write. A waiter may have set one first.
+/// How many later terms are searched for the `EXPIRE` that belongs to a write without a TTL. It need not be the next
+/// term, because a waiter may have set an expiry first.
 const MAX_FOLLOW_UPS: usize = 2;
 
 /// Finds the expiries that are missing, too early or too late: the first of each kind, for each lease and operation.
@@ -43,8 +45,9 @@ pub fn check<'a>(trace: &Trace<'a>, report: &Report) -> Vec<TracedCause<'a>> {
 /// `is_abandoned` says that the lease violated `no-deadlock`.
 fn is_stuck_without_ttl(trace: &Trace, lease: &Lease, is_abandoned: bool) -> bool {
     if trace.has_crashed(lease.holder, lease.start..lease.end) {
+        let ending = trace.call_behind(lease.end);
         let is_released_by_other =
-            trace.origin(lease.end).is_some_and(|call| call.phase == Phase::Release && call.client != lease.holder);
+            ending.is_some_and(|call| call.phase == Phase::Release && call.client != lease.holder);
         return is_abandoned || lease.end == NEVER || is_released_by_other;
     }
     // A database lock may end with its session, so only a crash shows that it has no end.
@@ -60,6 +63,7 @@ fn inherited_expiry<'a>(trace: &Trace<'a>, acquire: &LockOperation) -> Option<Tr
         return None;
     }
     let lease = trace.last_lease(client, lock, start..end).filter(|lease| lease.end > end)?;
+    // The expiry that was in force when the acquire returned must have been set before the acquire began.
     let term = lease.terms.iter().rfind(|term| term.position < end).filter(|term| term.position < start)?;
     let left = term.expires_at?.since(trace.time(start));
     let ttl = trace.requested_ttl(client, end)?;
@@ -70,7 +74,7 @@ fn inherited_expiry<'a>(trace: &Trace<'a>, acquire: &LockOperation) -> Option<Tr
     let owner_check = calls.clone().filter(Call::is_answered).rfind(|call| {
         flow::reads_own_token(trace, call) || (call.is_script() && flow::sends_token_of(trace, lease, *call))
     });
-    // An acquire that reports success after a fault, without looking at the owner, breaks rule 4 instead.
+    // An acquire that reports success after a fault, without looking at the owner, breaks `success-needs-lease`.
     if owner_check.is_none() && trace.is_influenced(client, term.position..end) {
         return None;
     }
@@ -83,7 +87,7 @@ fn inherited_expiry<'a>(trace: &Trace<'a>, acquire: &LockOperation) -> Option<Tr
     );
     let fix = tr!("Set the TTL again when the acquire finds the caller's own token.");
     let finding = CauseKind::WrongTtl.at_call(call, claim).defect_if(ends_too_soon(trace, lease, start, ttl));
-    Some(finding.citing(trace.origin(term.position)).affecting(lease).with_fix(fix))
+    Some(finding.citing(trace.call_behind(term.position)).affecting(lease).with_fix(fix))
 }
 
 /// Finds that an acquire got a short lease or none, because it stored the deadline of an attempt that was refused.
@@ -93,7 +97,7 @@ fn stale_deadline<'a>(trace: &Trace<'a>, acquire: &LockOperation) -> Option<Trac
     let min = trace.minus_margin(percent_of(ttl, MIN_LEASE_PERCENT));
     let lease = trace.last_lease(client, lock, start..end);
     let term = lease.and_then(|lease| lease.terms.iter().rfind(|term| term.position < end));
-    let is_long_enough = term.is_some_and(|term| trace.length(term).is_none_or(|length| length >= min));
+    let is_long_enough = term.is_some_and(|term| trace.term_length(term).is_none_or(|length| length >= min));
     if is_long_enough || trace.header.uses_quorum() {
         return None;
     }
@@ -101,6 +105,7 @@ fn stale_deadline<'a>(trace: &Trace<'a>, acquire: &LockOperation) -> Option<Trac
     // Storing the value that is already there does not count as a write, so fall back on the last command.
     let write = calls.clone().rfind(|call| call.wrote).or(calls.clone().next_back())?;
     let arguments = write.command.str_args()?;
+    // Find the first answered command that had already carried the same deadline.
     let deadline = arguments.iter().filter(|argument| flow::has_timestamp(trace, &write, argument)).max()?;
     let first = calls
         .find(|call| call.is_answered() && call.command.args().iter().any(|sent| **sent == *deadline.as_bytes()))?;
@@ -114,7 +119,7 @@ fn stale_deadline<'a>(trace: &Trace<'a>, acquire: &LockOperation) -> Option<Trac
         name = trace.name(client),
         command = trace.command(&write),
         age,
-        left = term.and_then(|term| trace.length(term)).unwrap_or(Span::ZERO)
+        left = term.and_then(|term| trace.term_length(term)).unwrap_or(Span::ZERO)
     );
     let does_harm = lease.is_none_or(|lease| ends_too_soon(trace, lease, write.executed, ttl));
     let finding = CauseKind::WrongTtl.at_call(write, claim).citing([first]).defect_if(does_harm);
@@ -131,7 +136,7 @@ fn expired_at_once<'a>(trace: &Trace<'a>, lease: &Lease) -> Option<TracedCause<'
     if let Some(finding) = flow::expiry_by_client_clock(trace, call, too_short_by_whole_ttl) {
         return Some(finding);
     }
-    // A deadline can pass while the command is on its way.
+    // A correct deadline can pass while a fault holds up the command. That is not the lock's mistake.
     let start = trace.operation_at(call.client, call.sent)?.start;
     let has_deadline = call.command.str_args()?.iter().any(|argument| flow::has_timestamp(trace, &call, argument));
     let may_be_outdated = has_deadline || trace.lost_time(call.client, start..call.sent) > Span::ZERO;
@@ -150,7 +155,7 @@ fn expired_at_once<'a>(trace: &Trace<'a>, lease: &Lease) -> Option<TracedCause<'
 /// Returns the command behind the event at `position`, if it belongs to the holder's acquire or renewal.
 fn holders_call<'a>(trace: &Trace<'a>, lease: &Lease, position: usize) -> Option<Call<'a>> {
     trace
-        .origin(position)
+        .call_behind(position)
         .filter(|call| call.client == lease.holder && matches!(call.phase, Phase::Acquire | Phase::Renew))
 }
 
@@ -164,36 +169,37 @@ fn wrong_terms<'a>(trace: &Trace<'a>, lease: &Lease, needs_end: bool) -> impl It
         }
         let later_terms = &lease.terms[index + 1..];
         match term.expires_at {
-            None if needs_end => endless(trace, lease, later_terms, call),
+            None if needs_end => judge_no_ttl(trace, lease, later_terms, call),
             None => None,
-            // A renewal that creates a lease breaks rule 8 instead. It may have reused a key with any expiry.
+            // A renewal that creates a lease breaks `reported-loss` instead, so its expiry is not judged.
             Some(_) if call.phase == Phase::Renew && is_initial => None,
             Some(_) => wrong_length(trace, lease, term, call),
         }
     })
 }
 
-/// Returns whether `call` gave its client a second lease, whose expiry is then the one that it asked for.
+/// Returns whether `call` gave its client a second lease. The requested TTL then applies to that lease, not to `lease`.
 fn creates_another_lease(trace: &Trace, lease: &Lease, call: Call) -> bool {
     trace.leases_of_sender(lease.lock, call).any(|other| other.start > call.executed)
 }
 
 /// Judges a `call` that left `lease` without a TTL. Either a later command set one, or the operation finished without
 /// setting one, or it was interrupted first.
-fn endless<'a>(trace: &Trace<'a>, lease: &Lease, later_terms: &[Term], call: Call<'a>) -> Option<TracedCause<'a>> {
+fn judge_no_ttl<'a>(trace: &Trace<'a>, lease: &Lease, later: &[Term], call: Call<'a>) -> Option<TracedCause<'a>> {
     let name = trace.name(call.client);
     let operation = names::phase(call.phase);
-    if let Some(follow_up) = follow_up(trace, lease, later_terms, call) {
+    if let Some(follow_up) = find_follow_up(trace, lease, later, call) {
         let claim =
             tr!("{name}'s {operation} left the lock without a TTL until a later command set one.", name, operation);
         return Some(CauseKind::SeparateExpiry.at_call(call, claim).citing([follow_up]).warning());
     }
-    let repair = later_terms.iter().find(|term| term.expires_at.is_some());
+    let repair = later.iter().find(|term| term.expires_at.is_some());
     let endless_until = repair.map_or(lease.end, |term| term.position);
     let acquire = if call.phase == Phase::Acquire { trace.operation_at(call.client, call.sent) } else { None };
+    // `acquire` is `None` for a renewal. If the operation ran to its end, the lock never meant to set a TTL.
     let has_returned = acquire.is_none_or(|acquire| acquire.has_succeeded() && acquire.end < endless_until);
     let end = acquire.map_or(lease.end, |acquire| acquire.end);
-    let is_answered = trace.calls(call.client, call.phase, call.sent..end).all(|later| later.is_answered());
+    let is_answered = trace.calls(call.client, call.phase, call.sent..end).all(|sent| sent.is_answered());
     if (has_returned && is_answered) || trace.header.ttl.is_none() {
         let claim = tr!(
             "{name}'s {operation} left the lock without a TTL, so nothing frees it if {name} fails.",
@@ -207,7 +213,8 @@ fn endless<'a>(trace: &Trace<'a>, lease: &Lease, later_terms: &[Term], call: Cal
     }
     let rest = call.sent..acquire.map_or(lease.end, |acquire| acquire.end.saturating_add(1));
     if is_answered && !trace.has_crashed(call.client, rest.clone()) && !trace.is_influenced(call.client, rest) {
-        // Without a fault, either a rival came first, or the acquire did not know that it had the lock.
+        // No fault interrupted the acquire: a rival came first, or the client did not know that it had the lock.
+        // Neither shows a missing TTL.
         return None;
     }
     let claim = tr!(
@@ -219,13 +226,13 @@ fn endless<'a>(trace: &Trace<'a>, lease: &Lease, later_terms: &[Term], call: Cal
 }
 
 /// Returns the later command of the same attempt that set the expiry which `call` had left out.
-fn follow_up<'a>(trace: &Trace<'a>, lease: &Lease, later_terms: &[Term], call: Call<'a>) -> Option<Call<'a>> {
+fn find_follow_up<'a>(trace: &Trace<'a>, lease: &Lease, later_terms: &[Term], call: Call<'a>) -> Option<Call<'a>> {
     later_terms
         .iter()
         .filter(|term| term.expires_at.is_some())
         .take(MAX_FOLLOW_UPS)
-        .filter_map(|term| trace.origin(term.position))
-        .chain(trace.origin(lease.end).filter(Call::only_sets_expiry))
+        .filter_map(|term| trace.call_behind(term.position))
+        .chain(trace.call_behind(lease.end).filter(Call::only_sets_expiry))
         .find(|later| flow::preceding_calls(trace, *later).iter().any(|earlier| earlier.sent == call.sent))
 }
 
@@ -245,9 +252,10 @@ fn blocks_waiter(trace: &Trace, call: Call, own: Option<&LockOperation>, until: 
 /// Finds that a term is too long or too short for the requested TTL.
 fn wrong_length<'a>(trace: &Trace<'a>, lease: &Lease, term: &Term, call: Call<'a>) -> Option<TracedCause<'a>> {
     let ttl = trace.requested_ttl(call.client, term.position)?;
-    let length = trace.length(term)?;
+    let length = trace.term_length(term)?;
     let min = trace.minus_margin(percent_of(ttl, MIN_LEASE_PERCENT));
     let is_too_short = length < min && requested_length(trace, lease, term, call).is_some_and(|length| length < min);
+    // The application may extend a lease beyond the TTL on purpose, but not so far that it blocks others for long.
     let is_too_long =
         length > ttl + percent_of(ttl, JITTER_PERCENT) + CLIENT_ROUNDING && !is_manual_extension(trace, &call);
     let is_far_too_long = length > percent_of(ttl, LONG_BLOCK_PERCENT) + CLIENT_ROUNDING;
@@ -282,7 +290,7 @@ fn wrong_length<'a>(trace: &Trace<'a>, lease: &Lease, term: &Term, call: Call<'a
 /// lasted until the release or the next renewal. That `ttl` counts from `since` or the last term, whichever is later.
 fn ends_too_soon(trace: &Trace, lease: &Lease, since: usize, ttl: Span) -> bool {
     let holds = trace.holds.iter().filter(|hold| hold.client == lease.holder && hold.lock == lease.lock);
-    // A leftover that expires while its client waits for a new lease is not the one that the client enters with.
+    // A hold relied on `lease` if the lease ended during the hold, or if the hold's acquire had returned that lease.
     let relies_on_it = |hold: &&Hold| {
         let acquired = trace.last_lease(hold.client, hold.lock, hold.requested..hold.entered);
         lease.end < hold.left && (hold.entered < lease.end || acquired.is_some_and(|last| last.start == lease.start))
@@ -290,7 +298,7 @@ fn ends_too_soon(trace: &Trace, lease: &Lease, since: usize, ttl: Span) -> bool 
     holds.filter(relies_on_it).any(|hold| {
         let renewal = trace.calls(hold.client, Phase::Renew, lease.end..hold.left).find(Call::is_answered);
         let needed_until = renewal.map_or(hold.left, |renewal| renewal.position());
-        // A rival removes a lease whose stored deadline has passed. Any other early end has another cause.
+        // Compare times, because a rival's removal after a stored deadline also counts as running out.
         let has_run_out =
             lease.last_term().expires_at.is_some_and(|end| end <= trace.time(lease.end) + SERVER_ROUNDING);
         has_run_out && trace.span(since.max(lease.last_term().position)..needed_until) <= ttl
@@ -311,7 +319,8 @@ fn is_manual_extension(trace: &Trace, call: &Call) -> bool {
     call.phase == Phase::Renew && trace.is_manual(call)
 }
 
-/// Returns the time from the start of the attempt to the term's expiry, which no delay can shorten.
+/// Returns the time from the start of the attempt to the term's expiry. Unlike the term's own length, this is not
+/// shortened by a delay, so it shows what the client asked for.
 ///
 /// Returns `None` if the expiry can stem from an earlier request: a session's, or one on another node or key.
 fn requested_length(trace: &Trace, lease: &Lease, term: &Term, call: Call) -> Option<Span> {
@@ -339,6 +348,7 @@ fn may_stem_from_earlier_renewal(trace: &Trace, lease: &Lease, term: &Term, call
     !has_shortened && (trace.header.uses_quorum() || stores_later_expiry(trace, term, call))
 }
 
+/// Returns whether `call` stored a record that outlasts `term`, in which case another key or node limits the lease.
 fn stores_later_expiry(trace: &Trace, term: &Term, call: Call) -> bool {
     let term_end = term.expires_at.map(|end| end + SERVER_ROUNDING);
     trace.changes(call).filter_map(|change| change.record).any(|record| record.expires_at > term_end)

@@ -1,4 +1,4 @@
-//! The causal chain between the breaches of one run. A breach that another one led to is not a mistake of its own.
+//! Decides whether one *breach* (a case of a broken rule) is only the consequence of another in the same run.
 
 use locklab_history::Phase;
 
@@ -17,6 +17,7 @@ pub fn follows_from(trace: &Trace, effect: &TracedCause, cause: &TracedCause) ->
     match effect.rule {
         // Once an acquire has written its token into another client's lease, no owner check can tell the two apart.
         Some(Rule::OwnerOnly) if is_earlier && has_replaced_owner(trace, effect, cause) => true,
+        // Otherwise, a second breach of the same kind is the same mistake again, and not a consequence.
         _ if cause.kind == effect.kind => false,
         // An acquire that wrongly believes that it has won goes on to change the real holder's lease.
         Some(Rule::OwnerOnly) => {
@@ -46,5 +47,5 @@ fn has_replaced_owner(trace: &Trace, effect: &TracedCause, cause: &TracedCause) 
     is_same_lease
         && is_after_acquire
         && cause.rule == Some(Rule::OwnerOnly)
-        && trace.origin(cause.event).is_some_and(|call| trace.has_changed_value(call))
+        && trace.call_behind(cause.event).is_some_and(|call| trace.has_changed_value(call))
 }

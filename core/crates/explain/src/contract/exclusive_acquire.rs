@@ -1,6 +1,7 @@
 //! Rule 1: an acquire creates a lease only if no conflicting lease is valid.
 //!
-//! A *takeover* is an acquire that removes or overwrites another client's lease. A [`Hold`] is a critical section.
+//! A *takeover* is an acquire that removes or overwrites another client's lease. A [`Hold`] is a critical section, and
+//! a *term* is one expiry that a lease was given. A *permit* is one of the places in a semaphore.
 
 use locklab_checker::{Property, Report, Violation};
 use locklab_history::time::{Span, Time};
@@ -20,19 +21,19 @@ use crate::trace::{Call, CommandChange, Hold, Influence, Trace};
 pub fn check<'a>(trace: &Trace<'a>, report: &Report) -> Vec<TracedCause<'a>> {
     if trace.header.untracked().is_some() {
         let overlaps = report.verdict(Property::MutualExclusion).violations().iter();
-        return overlaps.filter_map(|overlap| without_leases(trace, overlap)).collect();
+        return overlaps.filter_map(|overlap| judge_without_leases(trace, overlap)).collect();
     }
     let mut breaches = Vec::new();
     let mut open: Vec<&Lease> = Vec::new();
     for lease in trace.leases.iter() {
-        breaches.extend(takeovers(trace, report, lease).into_iter().filter_map(|call| breach(trace, lease, call)));
+        breaches.extend(takeovers(trace, report, lease).into_iter().filter_map(|call| judge_call(trace, lease, call)));
 
         // Leases come by lock and then by age, so this keeps those of the same lock that exist when `lease` starts.
         open.retain(|other| other.lock == lease.lock && other.end > lease.start);
         if let Some(creator) = trace.creator(lease)
             && creator.phase == Phase::Acquire
-            && let Some(other) = conflict(trace, lease, &open)
-            && let Some(finding) = breach(trace, other, creator)
+            && let Some(other) = conflicting_lease(trace, lease, &open)
+            && let Some(finding) = judge_call(trace, other, creator)
         {
             breaches.push(extra_permit(trace, creator).unwrap_or(finding).affecting(lease));
         }
@@ -41,10 +42,11 @@ pub fn check<'a>(trace: &Trace<'a>, report: &Report) -> Vec<TracedCause<'a>> {
     breaches
 }
 
-/// Finds that `acquire` took a permit which another release had returned after its own lease had ended.
+/// Finds that `acquire` took a surplus permit: one that a client had released although its lease had already ended.
 ///
 /// The acquire then did nothing wrong: the release has broken [`Rule::OwnerOnly`].
 fn extra_permit<'a>(trace: &Trace<'a>, acquire: Call<'a>) -> Option<TracedCause<'a>> {
+    // The permits are in the keys from which the acquire took something. Find a release that added to those keys.
     let takings = trace.changes(acquire).filter(|change| takes_from(trace.record_before(&acquire, change.key), change));
     let taken: Vec<&str> = takings.map(|change| change.key).collect();
     let mut releases =
@@ -83,7 +85,7 @@ fn had_own_lease(trace: &Trace, call: &Call) -> bool {
     leases.any(|lease| lease.holder == call.client && (is_valid(lease) || was_removed_by_holder(lease)))
 }
 
-/// Returns the acquire commands of other clients that overwrote `lease` with its own token, or removed it.
+/// Returns the acquire commands of other clients that removed `lease`, or overwrote it with the holder's token.
 fn takeovers<'a>(trace: &Trace<'a>, report: &Report, lease: &Lease) -> Vec<Call<'a>> {
     let changed_terms = &lease.terms[1..];
     let mut calls: Vec<Call> = changed_terms
@@ -101,7 +103,7 @@ fn takeovers<'a>(trace: &Trace<'a>, report: &Report, lease: &Lease) -> Vec<Call<
 
 /// Returns the command behind the event at `position`, if it belongs to an acquire by a rival of the lease's holder.
 fn rival_acquire_at<'a>(trace: &Trace<'a>, lease: &Lease, position: usize) -> Option<Call<'a>> {
-    trace.origin(position).filter(|call| call.client != lease.holder && call.phase == Phase::Acquire)
+    trace.call_behind(position).filter(|call| call.client != lease.holder && call.phase == Phase::Acquire)
 }
 
 /// Returns whether the acquire that sent `call` violated `no-false-success`.
@@ -112,15 +114,16 @@ fn is_false_success(trace: &Trace, report: &Report, call: &Call) -> bool {
 }
 
 /// Returns the newest of the `open` leases that leaves no room for `lease`.
-fn conflict<'l>(trace: &Trace, lease: &Lease, open: &[&'l Lease]) -> Option<&'l Lease> {
+fn conflicting_lease<'l>(trace: &Trace, lease: &Lease, open: &[&'l Lease]) -> Option<&'l Lease> {
     let permits = trace.header.locks.get(usize::from(lease.lock.0))?.permits.unwrap_or(1) as usize;
     let others: Vec<&Lease> = open.iter().copied().filter(|other| other.holder != lease.holder).collect();
     let is_full = lease.mode == Mode::Exclusive && others.len() >= permits;
+    // If all permits are taken, any lease conflicts. Otherwise only a reader and a writer do.
     others.into_iter().rfind(|other| is_full || other.mode != lease.mode)
 }
 
 /// Judges a `call` that disregarded `lease`. A takeover within the rounding of the expiry is allowed.
-fn breach<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>) -> Option<TracedCause<'a>> {
+fn judge_call<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>) -> Option<TracedCause<'a>> {
     let term = lease.terms.iter().rfind(|term| term.position < call.executed)?;
     let remaining = term.expires_at.unwrap_or(Time::NEVER).since(trace.time(call.executed));
     if trace.minus_margin(remaining) <= SERVER_ROUNDING {
@@ -131,7 +134,7 @@ fn breach<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>) -> Option<Traced
     if may_have_checked && has_lost_expiry(trace, lease) {
         return None;
     }
-    // To clear the lease of a client that has crashed harms nobody.
+    // Clearing the lease of a crashed client harms nobody, so it is negligible.
     let has_holder_crashed = trace.has_crashed(lease.holder, lease.start..call.executed);
     Some(diagnose(trace, lease, call, remaining).affecting(lease).negligible_if(has_holder_crashed))
 }
@@ -143,8 +146,9 @@ fn diagnose<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>, remaining: Spa
     // How far the sender's clock was ahead of the holder's. Zero if it was behind, or the attempt used no timestamp.
     let skew = Span(flow::clock_skew(trace, call, Machine::Client(lease.holder)).max(0).unsigned_abs());
     let race = flow::race(trace, lease, call);
-    // A script or a statement may have compared the time again, in which case an earlier read is beside the point.
+    // A script or an SQL statement may check the expiry again itself, so an earlier read does not prove a race.
     let is_certain_race = race.is_some() && !call.is_script() && !call.command.is_sql();
+    // If the skew covers the rest of the lease, the lease looked expired to the sender.
     if skew + SERVER_ROUNDING >= remaining && !is_certain_race {
         let claim = tr!(
             "{name}'s clock was {skew} ahead of {holder}'s, so {name} treated {holder}'s valid lease as expired and \
@@ -177,7 +181,7 @@ fn diagnose<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>, remaining: Spa
 /// Judges the acquire of the last client to enter an `overlap` of critical sections, when the leases are unknown.
 ///
 /// An earlier client is assumed to have a valid lease if it asked for the lock less than one TTL ago.
-fn without_leases<'a>(trace: &Trace<'a>, overlap: &Violation) -> Option<TracedCause<'a>> {
+fn judge_without_leases<'a>(trace: &Trace<'a>, overlap: &Violation) -> Option<TracedCause<'a>> {
     let mut holds: Vec<&Hold> = trace.open_holds(overlap).collect();
     let newest = holds.pop()?;
     let call = last_write(trace, newest)?;
@@ -195,7 +199,7 @@ fn without_leases<'a>(trace: &Trace<'a>, overlap: &Violation) -> Option<TracedCa
         return Some(race);
     }
     let [creator] = creators[..] else { return None };
-    flow::shared_token_with(trace, creator, call).or_else(|| overwrite(trace, creator, call))
+    flow::shared_token_with(trace, creator, call).or_else(|| judge_overwrite(trace, creator, call))
 }
 
 /// Returns the last write of the acquire that led to `hold`.
@@ -204,7 +208,7 @@ fn last_write<'a>(trace: &Trace<'a>, hold: &Hold) -> Option<Call<'a>> {
 }
 
 /// Finds that `call` overwrote what `creator` had stored, if no other write, clock or fault can account for it.
-fn overwrite<'a>(trace: &Trace<'a>, creator: Call<'a>, call: Call<'a>) -> Option<TracedCause<'a>> {
+fn judge_overwrite<'a>(trace: &Trace<'a>, creator: Call<'a>, call: Call<'a>) -> Option<TracedCause<'a>> {
     let mut between = trace.calls.iter().filter(|other| (creator.executed..call.executed).contains(&other.executed));
     let has_other_write = between.any(|other| other.wrote && other.client != creator.client);
     let is_skewed = flow::clock_skew(trace, call, Machine::Client(creator.client)) != 0;

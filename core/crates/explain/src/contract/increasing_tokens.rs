@@ -9,7 +9,8 @@ use crate::CauseKind;
 use crate::finding::TracedCause;
 use crate::trace::{LockOperation, MisorderedAcquires, Trace};
 
-/// Finds the violations of `fencing-monotonic` that no server's loss of data accounts for.
+/// Finds the tokens that are out of order (violations of `fencing-monotonic`) through the lock's own mistake. If a
+/// server may have lost the counter in a failover, crash or eviction, that fault is the cause, and no rule is broken.
 pub fn check<'a>(trace: &Trace<'a>, report: &Report) -> Vec<TracedCause<'a>> {
     report.verdict(Property::FencingMonotonic).violations().iter().filter_map(|found| breach(trace, found)).collect()
 }
@@ -32,6 +33,7 @@ fn breach<'a>(trace: &Trace<'a>, violation: &Violation) -> Option<TracedCause<'a
     let before = last.map(|last| flow::preceding_calls(trace, last)).unwrap_or_default();
     let finding =
         CauseKind::TokenOrder.at(violation.event, claim).by(later.client, Phase::Acquire).citing(before).citing(last);
+    // An acquire that outlived its lease may have taken its token after the next holder did.
     if outlived_its_lease(trace, &earlier) || outlived_its_lease(trace, &later) {
         return Some(finding.with_fix(tr!("Take the token in the same atomic step as the grant.")));
     }

@@ -1,7 +1,8 @@
 //! Rule 6: a lease does not outlive its use.
 //!
 //! A *leak* is a lease that a running client leaves behind. A *rollback* removes what a failed acquire has stored. On a
-//! quorum, a *vote* is the lock's key on one node, and a majority of the votes is a lease.
+//! quorum, a *vote* is the lock's key on one node, and a majority of the votes is a lease. A *creator* is the
+//! command that created a lease. Values such as `call.sent` are positions in the history, or [`NEVER`].
 
 use locklab_checker::{Manner, Property, Report, Violation};
 use locklab_history::time::Span;
@@ -62,7 +63,7 @@ impl<'a> Leak<'_, 'a> {
         let (name, until) = (trace.name(lease.holder), names::until(violation));
         let claim = tr!("{name} held the lock, but its release left the lease in place {until}.", name, until);
         let attempt = self.last_attempt(Phase::Release);
-        // A program that cannot connect sends nothing, and may not say so.
+        // A real program that cannot connect sends nothing and may report no error, so an empty attempt is excused.
         let could_not_connect = attempt.is_empty() && was_cut_off(trace, release);
         let is_unavoidable = could_not_connect || has_lost_token(trace, lease, release);
         let created = trace.creator(lease).map_or(lease.start, |call| call.executed);
@@ -103,7 +104,7 @@ impl<'a> Leak<'_, 'a> {
             let fix = tr!("Check how the acquire reads its replies: after this command, it has the lock.");
             return finding.adding(flow::describe_outcome(&creator)).with_fix(fix);
         }
-        // No lock can recall a request of an earlier acquire that reaches the server after its timeout.
+        // No lock can recall a request of an earlier acquire that arrives after its timeout, so that is negligible.
         let arrived_after_timeout = creator.failed < creator.executed;
         finding.negligible_if(arrived_after_timeout && creator.sent < acquire.start)
     }
@@ -158,7 +159,7 @@ impl<'a> Leak<'_, 'a> {
             .by(lease.holder, phase)
             .citing(self.last_attempt(phase))
             .citing(creator);
-        classify(trace, finding, lease, violation.until.since(unused_since))
+        rate_leftover(trace, finding, lease, violation.until.since(unused_since))
     }
 
     fn last_attempt(&self, phase: Phase) -> Vec<Call<'a>> {
@@ -174,6 +175,7 @@ fn stale_vote<'a>(trace: &Trace<'a>, lease: &Lease, acquire: &LockOperation) -> 
     let creator = trace.creator(lease)?;
     let calls: Vec<Call> = trace.calls_of(lease.holder, acquire.start..creator.sent).collect();
     let previous_try = calls.iter().rfind(|call| call.node == creator.node && call.is_repeat_of(&creator))?;
+    // The earlier attempts end where the previous try on the creator's node finished.
     let mut votes = calls.iter().filter(|call| trace.time(call.sent) <= trace.time(previous_try.end()));
     votes.rfind(|call| call.is_answered() && trace.has_stored(**call) && !may_be_undone(trace, call, &calls)).copied()
 }
@@ -187,7 +189,7 @@ fn has_lost_token(trace: &Trace, lease: &Lease, release: &LockOperation) -> bool
 fn was_overwritten_late(trace: &Trace, lease: &Lease, release: &LockOperation) -> bool {
     let Some(hold) = trace.hold_at(release.client, Some(release.lock), release.start) else { return false };
     let own = trace.calls(hold.client, Phase::Acquire, hold.requested..hold.entered);
-    let mut writes = lease.terms.iter().filter_map(|term| trace.origin(term.position));
+    let mut writes = lease.terms.iter().filter_map(|term| trace.call_behind(term.position));
     writes.any(|write| {
         let is_late = write.failed < hold.requested && write.executed > hold.requested;
         is_late && write.client == hold.client && own.clone().all(|call| call.command != write.command)
@@ -211,8 +213,8 @@ fn was_cut_off(trace: &Trace, operation: &LockOperation) -> bool {
 }
 
 /// Rates a leftover `lease` as negligible if it was `unused` only briefly. Otherwise it is a defect if it needed no
-/// fault or if renewals kept it for long, and else a warning. A missing or overlong TTL breaks rule 3 instead.
-fn classify<'a>(trace: &Trace, finding: TracedCause<'a>, lease: &Lease, unused: Span) -> TracedCause<'a> {
+/// fault or if renewals kept it for long, and else a warning. A wrong TTL is left to `bounded-lease`.
+fn rate_leftover<'a>(trace: &Trace, finding: TracedCause<'a>, lease: &Lease, unused: Span) -> TracedCause<'a> {
     let is_blocking = finding.operation == Phase::Renew && trace.is_long_block(unused);
     let needed_fault = trace.is_influenced(lease.holder, flow::requested_at(trace, lease)..finding.event);
     let is_brief = trace.minus_margin(unused) < trace.percent_of_ttl(BRIEF_PERCENT);
@@ -236,11 +238,11 @@ fn no_rollback<'a>(trace: &Trace<'a>, acquire: &LockOperation) -> Option<TracedC
     // A queue can also grant the lock after the failure, in the course of another client's command.
     let leftover = trace.leases.during(lock, end..next).find(|lease| lease.holder == client && lease.start < next);
     match leftover {
-        // The acquire has only extended what an earlier one had left.
+        // The lease was left by an earlier acquire. This one only extended it, and so has nothing to roll back.
         Some(lease) if lease.start < start && !trace.has_changed_value(write) => None,
         Some(lease) => {
             let unused = trace.end_time(lease).since(trace.time(end.max(lease.start)));
-            Some(classify(trace, finding, lease, unused))
+            Some(rate_leftover(trace, finding, lease, unused))
         }
         // Votes on a minority of the nodes are no lease, but can still keep others from a majority.
         None if trace.header.uses_quorum() && write.wrote => Some(finding.warning()),
@@ -260,7 +262,7 @@ fn may_be_undone(trace: &Trace, write: &Call, calls: &[Call]) -> bool {
 /// Finds that a Redis lock's watchdog went on after the release. Other services keep a session alive between holds.
 fn late_renewal<'a>(trace: &Trace<'a>, release: &LockOperation) -> Option<TracedCause<'a>> {
     let LockOperation { client, end, .. } = *release;
-    // One renewal can race with the release.
+    // One renewal can race with the release, so only a second one shows that the watchdog is still running.
     let mut renewals = trace.calls(client, Phase::Renew, end..next_operation_start(trace, release));
     let first = renewals.next()?;
     let second = renewals.find(|call| call.node == first.node && call.is_repeat_of(&first))?;

@@ -1,6 +1,7 @@
 //! Rule 2: an operation changes or ends only its caller's lease.
 //!
-//! A [`Term`] is one expiry that a lease was given. On a quorum, a *vote* is the lock's key on one node.
+//! A [`Term`] is one expiry that a lease was given. On a quorum, a *vote* is the lock's key on one node. A
+//! *position* is an index into the history's events. `earlier` holds the breaches of the rules that were checked first.
 
 use std::collections::BTreeSet;
 
@@ -24,11 +25,11 @@ struct ForeignChange<'t> {
 /// Finds the commands that violate `no-foreign-release`, and two cases that this property allows: shortening another
 /// client's lease without a right to, and deleting one of its votes.
 pub fn check<'a>(trace: &Trace<'a>, report: &Report, earlier: &[TracedCause]) -> Vec<TracedCause<'a>> {
-    // These commands have already been reported under rule 1.
+    // These commands have already been reported under `exclusive-acquire`.
     let takeovers: BTreeSet<usize> = earlier.iter().map(|breach| breach.event).collect();
     let mut breaches = Vec::new();
     for ForeignChange { lease, position } in foreign_changes(trace, report) {
-        if let Some(call) = trace.origin(position)
+        if let Some(call) = trace.call_behind(position)
             && !takeovers.contains(&call.executed)
         {
             let breach = diagnose(trace, lease, call, position).affecting(lease);
@@ -59,13 +60,14 @@ fn foreign_changes<'t>(trace: &'t Trace, report: &Report) -> Vec<ForeignChange<'
     changes
 }
 
-/// Returns the first command that deleted one of the votes for `lease`, and left it a majority.
+/// Returns the first command by which another client deleted one of the votes for `lease`, without ending the lease.
 fn vote_removal<'a>(trace: &Trace<'a>, lease: &Lease) -> Option<Call<'a>> {
     if !trace.header.uses_quorum() || can_be_shared(trace, lease) || trace.header.locks.len() > 1 {
         return None;
     }
-    let ended_by = trace.origin(lease.end).map(|call| call.client);
-    let calls = trace.events(lease.start..lease.end).filter_map(|(position, _)| trace.origin(position));
+    // The client that ended the lease is judged for that, so its earlier deletions are skipped.
+    let ended_by = trace.call_behind(lease.end).map(|call| call.client);
+    let calls = trace.events(lease.start..lease.end).filter_map(|(position, _)| trace.call_behind(position));
     let mut others = calls.filter(|call| call.client != lease.holder && Some(call.client) != ended_by);
     others.find(|call| deletes_key_of(trace, *call, lease))
 }
@@ -79,7 +81,7 @@ fn can_be_shared(trace: &Trace, lease: &Lease) -> bool {
 fn deletes_key_of(trace: &Trace, call: Call, lease: &Lease) -> bool {
     let deletions = trace.changes(call).filter(|change| change.record.is_none());
     let mut deleted = deletions.filter_map(|change| trace.record_before(&call, change.key));
-    // An acquire may clear a vote that has no TTL, once the deadline in its value has passed.
+    // A vote without a TTL may have a deadline in its value, and an acquire may clear it. That does not count.
     deleted.any(|record| {
         record.created_by == Some(lease.holder) && (call.phase != Phase::Acquire || record.expires_at.is_some())
     })
@@ -90,10 +92,10 @@ fn is_shortening(old: &Term, new: &Term) -> bool {
     matches!((old.expires_at, new.expires_at), (Some(old), Some(new)) if new < old)
 }
 
-/// Returns whether the shorter `term` was set by a refused acquire, or by a release that took more off the lease than
-/// others had added to it.
+/// Returns whether another client had no right to set the shorter `term`: its acquire got no lease, or its release
+/// moved the expiry to before the one that the holder itself had set.
 fn is_unauthorized(trace: &Trace, lease: &Lease, term: &Term) -> bool {
-    let Some(call) = trace.origin(term.position).filter(|call| call.client != lease.holder) else { return false };
+    let Some(call) = trace.call_behind(term.position).filter(|call| call.client != lease.holder) else { return false };
     match call.phase {
         Phase::Acquire => trace.leases_of_sender(lease.lock, call).next().is_none(),
         Phase::Release => own_expiry(lease, term.position).since(expiry(term)) > SERVER_ROUNDING,
@@ -101,7 +103,8 @@ fn is_unauthorized(trace: &Trace, lease: &Lease, term: &Term) -> bool {
     }
 }
 
-/// Returns whether a rival's acquire extended `lease` only briefly, or after a fault and not for long.
+/// Returns whether a rival's acquire extended `lease` by so little that it is only a warning: by a few round trips or,
+/// if a fault had reached the rival, by less than a long block (see `Trace::is_long_block`).
 ///
 /// An acquire that then reported success without a lease of its own is never mild.
 fn is_mild_extension(trace: &Trace, lease: &Lease, call: Call, position: usize) -> bool {

@@ -1,4 +1,7 @@
 //! Rule 8: a loss that the lock has seen is reported, not hidden.
+//!
+//! A [`Hold`] is a critical section, and a *watchdog* is the lock's renewal timer. `earlier` holds the breaches of the
+//! rules that were checked first.
 
 use locklab_checker::{Property, Report, Violation};
 use locklab_history::{Lease, LockEvent, Phase};
@@ -19,6 +22,7 @@ pub fn check<'a>(trace: &Trace<'a>, report: &Report, earlier: &[TracedCause]) ->
     let mut breaches: Vec<TracedCause> = gaps.iter().filter_map(|gap| recreation(trace, gap, earlier)).collect();
     for hold in trace.holds.iter().filter(|hold| hold.acquired) {
         let Some(lease) = trace.last_lease(hold.client, hold.lock, hold.requested..hold.left) else { continue };
+        // Only a lease that ended during the hold, without the holder being told, can be a hidden loss.
         if lease.end >= hold.left || trace.loss_report(hold.client, hold.entered..hold.left).is_some() {
             continue;
         }
@@ -42,7 +46,7 @@ fn breaks_owner_only(call: &Call, earlier: &[TracedCause]) -> bool {
 
 /// Finds that a renewal re-created a lease that had ended. `gap` is the violation of `continuity` in between.
 fn recreation<'a>(trace: &Trace<'a>, gap: &Violation, earlier: &[TracedCause]) -> Option<TracedCause<'a>> {
-    let call = trace.origin(gap.event)?;
+    let call = trace.call_behind(gap.event)?;
     let is_own_renewal = call.phase == Phase::Renew && gap.clients == [call.client];
     if !is_own_renewal || breaks_owner_only(&call, earlier) {
         return None;
@@ -66,7 +70,7 @@ fn silent_renewal<'a>(trace: &Trace<'a>, hold: &Hold, lease: &Lease) -> Option<T
     let healthy_time = trace.healthy_time(client, renewal.received..left);
     let had_time = trace.minus_margin(healthy_time) >= trace.percent_of_ttl(BRIEF_PERCENT);
     let was_interrupted = trace.calls(client, Phase::Renew, renewal.sent..left).any(|call| !call.is_answered());
-    // The application gets the result of a renewal that it asked for.
+    // If the application itself asked for the renewal, a failure that is returned to it counts as a report.
     let mut results = trace.lock_events(client, renewal.received..left);
     let was_returned =
         trace.is_manual(&renewal) && results.any(|(_, event)| matches!(event, LockEvent::RenewFailed { .. }));

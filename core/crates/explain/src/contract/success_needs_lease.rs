@@ -1,6 +1,7 @@
 //! Rule 4: an acquire reports success only with a valid lease.
 //!
 //! An *attempt* is one round of an acquire's retry loop. On a quorum, a *vote* is a successful write on one node.
+//! A *rival* is another client's lease, and a *deadline* is an absolute expiry time that the client computes and sends.
 
 use std::collections::BTreeMap;
 
@@ -65,6 +66,7 @@ impl<'t, 'a> FalseSuccess<'t, 'a> {
         let rival = self.rival();
         let is_quorum = trace.header.uses_quorum();
         // The acquire never had a lease. The servers may still have accepted it, and then expired or lost its writes.
+        // A quorum accepted it if a majority stored a vote. A single server did if no rival was in the way.
         let was_granted = if is_quorum { self.last_writes.len() >= majority(trace) } else { rival.is_none() };
         if was_granted && let Some(finding) = self.grant_expired() {
             return Some(finding);
@@ -73,7 +75,7 @@ impl<'t, 'a> FalseSuccess<'t, 'a> {
         if had_enough_writes && self.may_have_lost_write(rival) {
             return None;
         }
-        self.without_grant(rival)
+        self.misread_refusal(rival)
     }
 
     /// Returns the other lease that existed when the acquire's last command ran.
@@ -104,14 +106,16 @@ impl<'t, 'a> FalseSuccess<'t, 'a> {
             return None;
         }
         let write = self.first_vote().or(self.trace.creator(own)).or(self.attempt.first().copied())?;
-        Some(self.too_late(write)?.affecting(own))
+        Some(self.missed_validity_check(write)?.affecting(own))
     }
 
-    /// Finds that the acquire itself deleted its `own` lease. Doing so with an expiry breaks rule 3.
+    /// Finds that the acquire itself deleted its `own` lease. Doing so with `EXPIRE` is left to `bounded-lease`.
     fn lease_removed(&self, own: &Lease) -> Option<TracedCause<'a>> {
         let trace = self.trace;
-        let removal =
-            self.attempt.iter().find(|call| trace.origin(own.end).is_some_and(|origin| origin.sent == call.sent))?;
+        let removal = self
+            .attempt
+            .iter()
+            .find(|call| trace.call_behind(own.end).is_some_and(|origin| origin.sent == call.sent))?;
         if removal.only_sets_expiry() || trace.is_influenced(own.holder, self.acquire.start..self.acquire.end) {
             return None;
         }
@@ -127,7 +131,7 @@ impl<'t, 'a> FalseSuccess<'t, 'a> {
     fn grant_expired(&self) -> Option<TracedCause<'a>> {
         let trace = self.trace;
         let write = self.first_vote().or(self.attempt.first().copied())?;
-        if let Some(finding) = self.too_late(write) {
+        if let Some(finding) = self.missed_validity_check(write) {
             return Some(finding);
         }
         // A lease that is expired from the start is too short by a whole TTL.
@@ -135,7 +139,7 @@ impl<'t, 'a> FalseSuccess<'t, 'a> {
         if let Some(finding) = self.attempt.iter().find_map(|call| flow::expiry_by_client_clock(trace, *call, error)) {
             return Some(finding);
         }
-        // A deadline that has passed can be accepted without leaving anything behind.
+        // A server accepts a deadline that has passed without storing anything, so sending one counts like a write.
         let sent_deadline = self
             .attempt
             .iter()
@@ -143,9 +147,9 @@ impl<'t, 'a> FalseSuccess<'t, 'a> {
         if trace.header.uses_quorum() || !(self.has_confirmed_write() || sent_deadline) {
             return None;
         }
-        // A deadline, or the first of several keys, can date from the start of the acquire.
+        // A deadline, or the first of several keys, can be as old as the acquire, so measure from its first command.
         let LockOperation { client, start, end, .. } = *self.acquire;
-        self.too_late(trace.calls(client, Phase::Acquire, start..end).next()?)
+        self.missed_validity_check(trace.calls(client, Phase::Acquire, start..end).next()?)
     }
 
     /// Returns whether a server may have lost the write, or may no longer be the master. No client can tell that.
@@ -159,8 +163,8 @@ impl<'t, 'a> FalseSuccess<'t, 'a> {
         (has_lost_data || has_failed_over) && !has_changed_rival
     }
 
-    /// Describes an acquire that took a refusal or an error for a grant.
-    fn without_grant(&self, rival: Option<&Lease>) -> Option<TracedCause<'a>> {
+    /// Describes an acquire that mistook a refusal or an error for a grant.
+    fn misread_refusal(&self, rival: Option<&Lease>) -> Option<TracedCause<'a>> {
         let trace = self.trace;
         let end = self.acquire.end;
         let name = trace.name(self.acquire.client);
@@ -178,13 +182,13 @@ impl<'t, 'a> FalseSuccess<'t, 'a> {
                 tr!("{name}'s acquire reported success although the lock still belonged to {rival}.", name, rival)
             }
         } else if self.has_confirmed_write() && trace.leases.iter().any(|lease| lease.end < end) {
-            // What the acquire stored may be a lease that Locklab cannot tell from the previous one.
+            // The write may be a new lease that Locklab cannot tell from the previous one, so nothing is proven.
             return None;
         } else {
             tr!("{name}'s acquire reported success although it left no lease on the server.", name)
         };
         let finding = CauseKind::FalseSuccess.at(end, claim).citing(self.attempt.iter().copied());
-        // If the first command on a key changed nothing, quote its reply: the client probably took it for a grant.
+        // If the first command on a key changed nothing, quote its reply: the client probably misread it.
         let first = self.attempt.iter().find(|call| call.first_key().is_some());
         Some(match first.filter(|call| !call.wrote && !call.is_queued() && !trace.header.uses_quorum()) {
             Some(first) => finding.adding(flow::describe_outcome(first)),
@@ -192,8 +196,9 @@ impl<'t, 'a> FalseSuccess<'t, 'a> {
         })
     }
 
-    /// Finds that a whole TTL had passed since `write` was sent. Redlock requires this check of a quorum lock.
-    fn too_late(&self, write: Call<'a>) -> Option<TracedCause<'a>> {
+    /// Finds that the client could have seen that a whole TTL had passed since `write` was sent. This is a defect on a
+    /// quorum, where Redlock requires that check, and otherwise a warning.
+    fn missed_validity_check(&self, write: Call<'a>) -> Option<TracedCause<'a>> {
         let trace = self.trace;
         let LockOperation { client, end, .. } = *self.acquire;
         let ttl = trace.requested_ttl(client, end)?;

@@ -1,14 +1,14 @@
 //! The commands of a history, each from its sending to its reply.
 //!
 //! A *position* is an index into the history's events. A *side key*, such as a fencing counter, has no part in who
-//! holds the lock.
+//! holds the lock. A step that never happened has the position [`NEVER`], which compares as later than any other.
 
 use std::collections::BTreeMap;
 
 use locklab_history::wire::{ClientId, Command, NodeId, Reply, RequestId};
 use locklab_history::{CodeLocation, EventKind, GrantEvent, History, LossReason, NEVER, Phase};
 
-/// One delivery of a client's command. The position of a step that did not happen is [`NEVER`].
+/// One delivery of a client's command. `sent`, `executed`, `received` and `failed` are the positions of its steps.
 #[derive(Clone, Copy, Debug)]
 pub struct Call<'a> {
     pub client: ClientId,
@@ -47,7 +47,7 @@ impl Call<'_> {
         }
     }
 
-    /// Returns whether the command is one of the `EXPIRE` family, which delete a key if the time is not in the future.
+    /// Returns whether the command is `EXPIRE` or a variant of it. Given a time that has passed, these delete the key.
     pub fn only_sets_expiry(&self) -> bool {
         self.command.name().contains("EXPIRE")
     }
@@ -82,7 +82,7 @@ impl Call<'_> {
         self.received.min(self.failed)
     }
 
-    /// Returns whether both are the same step of a lock, as in two attempts.
+    /// Returns whether both calls come from the same line and have the same name and first argument, as retries do.
     pub fn is_repeat_of(&self, other: &Call) -> bool {
         self.location == other.location && self.command.is_like(other.command)
     }
@@ -143,11 +143,12 @@ impl<'a> CallIndex<'a> {
                 EventKind::Key { by: None, .. }
                 | EventKind::Grant { event: GrantEvent::Ended { by: None, .. }, .. } => {
                     // A key that expires on access can come between a command and its effects, at the same instant.
+                    // The expiry belongs to no call, but the events after it still belong to the current one.
                     executing = previous.filter(|index| history.events[calls[*index].executed].at == event.at);
                     continue;
                 }
                 EventKind::Key { ref key, .. } if history.header.is_side_key(key) => executing = previous,
-                // Another client's request can reach the resource at the same instant.
+                // Another client's request can reach the resource at the same instant. It is not this call's effect.
                 EventKind::Effect(ref effect) if previous.is_some_and(|index| calls[index].client != effect.client) => {
                 }
                 EventKind::Key { .. } | EventKind::Grant { .. } | EventKind::Effect(_) => {
@@ -184,14 +185,14 @@ fn new_call(client: ClientId, node: NodeId, phase: Phase, command: &Command, sen
     }
 }
 
-/// Merges `execution` into the call at the index `sent`, or adds it as a new call. Returns its index.
+/// Merges `execution` into the call that sent it, `calls[sent]`, or else adds it as a new call. Returns its index.
 fn record_execution<'a>(calls: &mut Vec<Call<'a>>, sent: Option<usize>, mut execution: Call<'a>) -> usize {
     if let Some(index) = sent
         && calls[index].command == execution.command
     {
         let original = calls[index];
         execution.location = original.location;
-        // A second delivery is a call of its own.
+        // Only the first execution is merged. That of a duplicated request becomes a call of its own.
         if original.executed == NEVER {
             calls[index] = Call { sent: original.sent, failed: original.failed, ..execution };
             return index;

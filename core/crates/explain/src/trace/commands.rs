@@ -41,14 +41,15 @@ impl<'a> Trace<'a> {
         self.calls_of(client, range).filter(move |call| call.phase == phase)
     }
 
-    /// Returns the last attempt of an operation: the last use of each different command within `range`, in order.
+    /// Returns the last attempt of an operation: the last use of each different command within `range`, in order. For
+    /// `GET`, `SET`, `GET`, `SET`, that is the second pair.
     ///
     /// Commands on side keys are left out, unless they got an error or there are no others.
     pub fn last_attempt(&self, client: ClientId, phase: Phase, range: Range<usize>) -> Vec<Call<'a>> {
         let calls = self.calls(client, phase, range).rev().take(MAX_SEARCHED);
-        let uses_lease = calls.clone().any(|call| !self.is_on_side_key(&call));
+        let only_side_keys = calls.clone().all(|call| self.is_on_side_key(&call));
         let mut attempt: Vec<Call> = Vec::new();
-        for call in calls.filter(|call| !uses_lease || !self.is_on_side_key(call) || call.has_error_reply()) {
+        for call in calls.filter(|call| only_side_keys || !self.is_on_side_key(call) || call.has_error_reply()) {
             let is_listed = attempt
                 .iter()
                 .any(|other| other.location == call.location && other.command.name() == call.command.name());
@@ -65,13 +66,13 @@ impl<'a> Trace<'a> {
     }
 
     /// Returns the command that caused the event at `position`.
-    pub fn origin(&self, position: usize) -> Option<Call<'a>> {
+    pub fn call_behind(&self, position: usize) -> Option<Call<'a>> {
         self.origins.get(&position).map(|index| self.calls[*index])
     }
 
-    /// Returns the holder's command that created a lease. A queued client is granted the lock without one.
+    /// Returns the holder's command that created a lease. `None` if a queue granted it without such a command.
     pub fn creator(&self, lease: &Lease) -> Option<Call<'a>> {
-        self.origin(lease.start).filter(|call| call.client == lease.holder)
+        self.call_behind(lease.start).filter(|call| call.client == lease.holder)
     }
 
     /// Returns the position of the last record change or grant event that a command caused.
@@ -81,7 +82,7 @@ impl<'a> Trace<'a> {
         effects.last().map_or(call.executed, |(position, _)| *position)
     }
 
-    /// Returns the leases of a lock that a command's client had when it ran, or got from it.
+    /// Returns the leases of `lock` that the sender of `call` had when the command ran, or that the command created.
     pub fn leases_of_sender(&self, lock: LockId, call: Call) -> impl Iterator<Item = &Lease> {
         let sender = call.client;
         self.leases.during(lock, call.executed..self.last_effect(call)).filter(move |lease| lease.holder == sender)
@@ -135,7 +136,7 @@ impl<'a> Trace<'a> {
     }
 
     /// Returns whether a command failed with a connection error or a transient error, rather than by silence.
-    pub fn is_refused(&self, call: &Call) -> bool {
+    pub fn has_failed_fast(&self, call: &Call) -> bool {
         let failure = self.history.events.get(call.failed).map(|event| &event.kind);
         matches!(failure, Some(EventKind::RequestFailed { reason: LossReason::Disconnected, .. })) || call.is_rejected()
     }

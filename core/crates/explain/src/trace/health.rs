@@ -9,7 +9,7 @@ use locklab_history::{ActiveFault, ActiveFaults, EventKind, FaultEvent, Machine,
 use super::index::{Trace, TracedFault};
 
 impl Trace<'_> {
-    /// Returns the longest periods within `range` in which the active faults satisfy `condition`, in order.
+    /// Returns the periods within `range` in which the active faults satisfy `condition`. Adjacent periods are merged.
     pub fn periods(&self, range: Range<Time>, condition: impl Fn(&ActiveFaults) -> bool) -> Vec<Range<Time>> {
         let first = self.fault_states.partition_point(|state| state.since <= range.start).saturating_sub(1);
         let states = self.fault_states[first..].iter().take_while(|state| state.since <= range.end);
@@ -68,6 +68,7 @@ impl Trace<'_> {
     pub fn is_cut_off(&self, faults: &ActiveFaults, client: ClientId) -> bool {
         let nodes = (0..self.header.nodes.len() as u8).map(NodeId);
         let faulty = nodes.filter(|node| is_unusable(faults, client, *node)).count();
+        // A quorum tolerates the loss of a minority of its nodes. Any other service tolerates none.
         let tolerated = self.header.independent_nodes().saturating_sub(1) / 2;
         faulty > tolerated
     }

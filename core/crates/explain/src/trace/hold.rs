@@ -10,6 +10,7 @@ use locklab_history::{ClientEvent, EventKind, FaultEvent, History, LockEvent, Mo
 pub struct Hold<'a> {
     pub client: ClientId,
     pub lock: LockId,
+    /// Tells this critical section from the client's others. Requests to the resource carry the same number.
     pub number: u32,
     pub mode: Mode,
     pub token: Option<&'a Token>,

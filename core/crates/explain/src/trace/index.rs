@@ -118,7 +118,7 @@ impl<'a> Trace<'a> {
         Span(self.ttl().0.saturating_mul(percent) / 100)
     }
 
-    /// Returns whether a breach that kept others waiting for `blocked` is a defect.
+    /// Returns whether a broken rule that kept other clients waiting for `blocked` is a defect and not just a warning.
     pub fn is_long_block(&self, blocked: Span) -> bool {
         blocked > self.percent_of_ttl(LONG_BLOCK_PERCENT)
     }
@@ -193,11 +193,11 @@ impl<'a> Trace<'a> {
     /// Enumerates a client's lock events within `range`.
     pub fn lock_events(
         &self,
-        subject: ClientId,
+        client_id: ClientId,
         range: Range<usize>,
     ) -> impl DoubleEndedIterator<Item = (usize, &'a LockEvent)> + use<'a> {
         self.events(range).filter_map(move |(position, kind)| match kind {
-            EventKind::Client { client, event: ClientEvent::Lock { event, .. } } if *client == subject => {
+            EventKind::Client { client, event: ClientEvent::Lock { event, .. } } if *client == client_id => {
                 Some((position, event))
             }
             _ => None,
@@ -214,8 +214,8 @@ impl<'a> Trace<'a> {
         self.leases.find(violation.lock?, violation.grant?)
     }
 
-    /// Returns the time from the setting of an expiry to that expiry, without the server's rounding: 10 s for 10.001 s.
-    pub fn length(&self, term: &Term) -> Option<Span> {
+    /// Returns the TTL that one grant or change of a lease set, without the server's rounding: 10 s for 10.001 s.
+    pub fn term_length(&self, term: &Term) -> Option<Span> {
         let length = term.expires_at?.since(term.since);
         let rounded = Span::from_millis(length.as_millis() / LENGTH_STEP_MILLIS * LENGTH_STEP_MILLIS);
         let mut candidates = [self.header.ttl, Some(rounded)].into_iter().flatten();
@@ -250,6 +250,7 @@ impl<'a> Trace<'a> {
     pub fn misordered_acquires(&self, violation: &Violation) -> Option<MisorderedAcquires<'a>> {
         let [later_client, earlier_client] = violation.clients[..] else { return None };
         let later = self.last_success(later_client, violation.event)?;
+        // If one client made both acquires, the earlier one is its last success before the later one began.
         let end = if later_client == earlier_client { later.start } else { violation.event };
         Some(MisorderedAcquires { earlier: self.last_success(earlier_client, end)?, later })
     }

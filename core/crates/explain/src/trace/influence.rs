@@ -1,4 +1,6 @@
 //! The ways in which faults reached a client. Only a fault that reached a client can excuse its mistake.
+//!
+//! Ranges are of positions in the history. An *operation* is one acquire or release, and a *call* is one command.
 
 use std::ops::Range;
 
@@ -13,13 +15,13 @@ use crate::tolerance::LONG_STALL_PERCENT;
 /// A path from a fault to what a client saw.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Influence {
-    /// One of its commands or connections failed.
+    /// One of the client's commands or connections failed.
     Connection,
     /// A server lost the lock's data, or an operator changed it.
     Data,
-    /// It lost enough time to miss a deadline, or a clock that it depends on was wrong.
+    /// The client lost enough time to miss a deadline, or a clock that it depends on was wrong.
     Time,
-    /// One of its scripts was missing after the cache had been flushed.
+    /// One of the client's scripts was missing after the cache had been flushed.
     ScriptCache,
     /// A fault of this or another client may have changed the order of their commands on the lock's data.
     Interleaving,
@@ -33,31 +35,33 @@ impl Trace<'_> {
 
     /// Returns the paths by which the faults before the end of `range` reached `client` within it.
     ///
-    /// A history does not show what a real program remembers, so its whole past counts.
+    /// A history does not show what a real program remembers, so for such a client the range starts with the run.
     pub fn influences(&self, client: ClientId, range: Range<usize>) -> impl Iterator<Item = Influence> {
         let range = if self.header.is_program() { 0..range.end } else { range };
         self.faults(0..range.end).filter_map(move |fault| self.influence(fault, client, range.clone()))
     }
 
+    /// Returns the path by which one `fault` reached `client` within `range`. The first path that applies wins.
     fn influence(&self, fault: TracedFault, client: ClientId, range: Range<usize>) -> Option<Influence> {
         let (first, second) = fault.event.machines();
-        let target = first.client().or(second.and_then(Machine::client));
-        let since = range.start.max(fault.position)..range.end;
-        if let Some(other) = target
+        let faulty_client = first.client().or(second.and_then(Machine::client));
+        let after_fault = range.start.max(fault.position)..range.end;
+        if let Some(other) = faulty_client
             && other != client
         {
             // Another client's fault matters only through that client's writes, from the start of the operation that
             // it interrupted.
             let interrupted =
                 self.operation_at(other, fault.position).filter(|operation| operation.end >= fault.position);
-            let start = interrupted.map_or(since.start, |operation| operation.start.max(range.start));
+            let start = interrupted.map_or(after_fault.start, |operation| operation.start.max(range.start));
             return self.has_write_by(|writer| writer == other, start..range.end).then_some(Influence::Interleaving);
         }
-        // A command that the client gave up long ago can still arrive within the range.
-        let in_flight =
+        // A delayed command can arrive within the range although it was sent before it, so search from the start of
+        // the operation that the fault hit. Keep the commands that were still outstanding at the fault or came later.
+        let search_start =
             self.operation_at(client, fault.position).map_or(0, |operation| operation.start).min(range.start);
         let mut calls = self
-            .calls_of(client, in_flight..range.end)
+            .calls_of(client, search_start..range.end)
             .filter(|call| call.end() > fault.position && call.position() >= range.start);
         match fault.event {
             FaultEvent::ScriptsFlushed { .. } => {
@@ -71,13 +75,15 @@ impl Trace<'_> {
                 self.is_long_stall(Span(error)).then_some(Influence::Time)
             }
             _ if self.has_changed_data(fault, client, range.clone()) => Some(Influence::Data),
+            // A command that was sent before the range but executed within it counts as failed, because it was late.
             _ if calls.any(|call| self.has_failed(&call) || call.sent < range.start)
                 || self.has_disconnected(fault, client, &range) =>
             {
                 Some(Influence::Connection)
             }
             _ if self.has_lost_time(client, range) => Some(Influence::Time),
-            _ if target.is_some() && self.has_write_by(|writer| writer != client, since) => {
+            // Even a brief fault of this client can let another client's write get in first.
+            _ if faulty_client.is_some() && self.has_write_by(|writer| writer != client, after_fault) => {
                 Some(Influence::Interleaving)
             }
             _ => None,
@@ -105,10 +111,12 @@ impl Trace<'_> {
             })
     }
 
+    /// Returns whether `fault` can have changed the lock's data as `client` saw it within `range`.
     fn has_changed_data(&self, fault: TracedFault, client: ClientId, range: Range<usize>) -> bool {
         let is_within = range.contains(&fault.position);
         let mut used_nodes = self.calls_of(client, range).map(|call| call.node);
         match fault.event {
+            // An earlier failover still matters if the client used another node than the new master.
             FaultEvent::Promoted { node } => is_within || used_nodes.any(|used| used != *node),
             FaultEvent::Down { node } | FaultEvent::Up { node, .. } => {
                 is_within && used_nodes.any(|used| used == *node)
@@ -126,13 +134,15 @@ impl Trace<'_> {
     /// Returns whether `fault` broke a connection that the client was using, or the client was cut off at the end of
     /// `range`.
     fn has_disconnected(&self, fault: TracedFault, client: ClientId, range: &Range<usize>) -> bool {
-        // A modelled Redis client needs its connection only during an operation. Others may keep a session on it.
+        // A modelled Redis client needs its connection only during an operation. Other clients may keep a session.
         let is_in_use = self.header.service() != ServiceKind::Redis
             || self.header.is_program()
             || self.operation_at(client, fault.position).is_some_and(|operation| operation.end > fault.position);
         let is_broken = matches!(fault.event, FaultEvent::Reset { .. } | FaultEvent::Partitioned { .. });
+        // `is_cut_off` also counts a slow server, which only costs time.
+        let is_unreachable = |faults: &ActiveFaults| self.is_cut_off(faults, client) && !has_slow_server(faults);
         (is_broken && is_in_use && range.contains(&fault.position))
-            || self.was_ever(range.end..range.end, |faults| self.is_cut_off(faults, client) && !has_slow_server(faults))
+            || self.was_ever(range.end..range.end, is_unreachable)
     }
 
     /// Returns whether a client was held up for much of a lease, or at all in an acquire that then gave up.

@@ -1,41 +1,45 @@
 //! Why a lease expired while its holder still relied on it.
 //!
-//! A [`Term`] is one expiry that a lease was given. `own` is the last one that the holder itself set.
+//! A [`Term`] is one expiry that a lease was given. `own` is the last term that the holder itself set. A [`Hold`] is a
+//! critical section.
 
 use locklab_history::time::{Span, Time};
 use locklab_history::{FaultEvent, Lease, LockEvent, Machine, NEVER, Phase, Term};
 use locklab_i18n::tr;
 
-use super::loss::{data_loss, operator};
-use super::overrun::used_up;
+use super::loss::{blame_data_loss, blame_operator};
+use super::overrun::explain_overrun;
 use crate::finding::TracedCause;
 use crate::tolerance::{RENEWAL_INTERVAL_PERCENT, is_most_of};
 use crate::trace::{Hold, Influence, Trace, TracedFault};
 use crate::{CauseKind, names};
 
 /// Explains the expiry of a lease that its holder still relied on.
-pub fn expired<'a>(trace: &Trace<'a>, lease: &Lease) -> Option<TracedCause<'a>> {
+pub fn explain_expiry<'a>(trace: &Trace<'a>, lease: &Lease) -> Option<TracedCause<'a>> {
     let mut holds = trace.holds.iter().filter(|hold| hold.client == lease.holder && hold.lock == lease.lock);
     let hold = holds.find(|hold| hold.requested < lease.end && hold.left >= lease.end);
     let section = hold.map_or(NEVER..NEVER, |hold| hold.entered..hold.left);
     let own = lease.terms.iter().rfind(|term| term.by == Some(lease.holder))?;
-    let finding = server_clock(trace, lease, own)
-        .or_else(|| cut_short(trace, lease, own))
-        .or_else(|| cut_off(trace, lease, own.position))
-        .unwrap_or_else(|| used_up(trace, lease, own.position, section));
+    let finding = blame_server_clock(trace, lease, own)
+        .or_else(|| blame_shorter_term(trace, lease, own))
+        .or_else(|| blame_failed_renewals(trace, lease, own.position))
+        .unwrap_or_else(|| explain_overrun(trace, lease, own.position, section));
+    // A finding that cites no command yet cites the one that set the expiry.
     if !finding.calls.is_empty() {
         return Some(finding);
     }
-    let set_by = trace.origin(own.position).filter(|call| call.client == lease.holder);
+    let set_by = trace.call_behind(own.position).filter(|call| call.client == lease.holder);
     Some(finding.citing(set_by))
 }
 
-/// Explains, without knowing the leases, a critical section that was older than the TTL when another began at `end`.
+/// Explains why another client entered at `end` during `hold`, in a run that could not track the leases.
+///
+/// Before a whole TTL has passed, only a loss of data explains that. Afterwards, a pause or long work can.
 pub fn outlasted_ttl<'a>(trace: &Trace<'a>, hold: &Hold, end: usize) -> Option<TracedCause<'a>> {
     let ttl = trace.header.ttl?;
     let range = hold.requested..end;
     if trace.span(range.clone()) < ttl {
-        return data_loss(trace, hold.client, range);
+        return blame_data_loss(trace, hold.client, range);
     }
     let has_fault = trace.influences(hold.client, range.clone()).any(|influence| influence != Influence::Interleaving);
     let renews = trace.calls(hold.client, Phase::Renew, range.clone()).next().is_some();
@@ -63,7 +67,7 @@ fn has_ended_early(trace: &Trace, lease: &Lease, own: &Term) -> bool {
 }
 
 /// Finds that a server's clock jumped or ran fast, and so shortened the holder's `own` last term.
-fn server_clock<'a>(trace: &Trace<'a>, lease: &Lease, own: &Term) -> Option<TracedCause<'a>> {
+fn blame_server_clock<'a>(trace: &Trace<'a>, lease: &Lease, own: &Term) -> Option<TracedCause<'a>> {
     let ended_early = has_ended_early(trace, lease, own);
     let is_short = trace.requested_ttl(lease.holder, own.position) > Some(trace.span(own.position..lease.end));
     let (node, error) = trace.faults(0..lease.end).rev().find_map(|TracedFault { position, event }| match *event {
@@ -88,12 +92,12 @@ fn server_clock<'a>(trace: &Trace<'a>, lease: &Lease, own: &Term) -> Option<Trac
 }
 
 /// Finds that a server's failure or an operator replaced the holder's `own` last term with a shorter one.
-fn cut_short<'a>(trace: &Trace<'a>, lease: &Lease, own: &Term) -> Option<TracedCause<'a>> {
+fn blame_shorter_term<'a>(trace: &Trace<'a>, lease: &Lease, own: &Term) -> Option<TracedCause<'a>> {
     if !has_ended_early(trace, lease, own) {
         return None;
     }
-    let Some(failure) = data_loss(trace, lease.holder, own.position..lease.end) else {
-        return operator(trace, lease.last_term().position);
+    let Some(failure) = blame_data_loss(trace, lease.holder, own.position..lease.end) else {
+        return blame_operator(trace, lease.last_term().position);
     };
     let claim = tr!(
         "After a server failure, the remaining copy of {name}'s lock had an earlier expiry, \
@@ -105,14 +109,15 @@ fn cut_short<'a>(trace: &Trace<'a>, lease: &Lease, own: &Term) -> Option<TracedC
 }
 
 /// Finds that the renewals since the position `since` could not reach the service.
-fn cut_off<'a>(trace: &Trace<'a>, lease: &Lease, since: usize) -> Option<TracedCause<'a>> {
+fn blame_failed_renewals<'a>(trace: &Trace<'a>, lease: &Lease, since: usize) -> Option<TracedCause<'a>> {
     let holder = lease.holder;
-    let first = trace.origin(since).filter(|call| call.phase == Phase::Renew).map_or(since, |call| call.sent);
+    // If a renewal set the expiry, start where it was sent, to include its own reply.
+    let first = trace.call_behind(since).filter(|call| call.phase == Phase::Renew).map_or(since, |call| call.sent);
     let mut renewals = trace.calls(holder, Phase::Renew, first..lease.end);
     let unanswered = renewals.rfind(|call| call.received > lease.end || call.is_rejected());
     let has_failed =
         trace.lock_events(holder, since..lease.end).any(|(_, event)| matches!(event, LockEvent::RenewFailed { .. }));
-    // A real program, which has no definition, may renew over a connection that it cannot even open.
+    // A real program that cannot connect sends no renewal for the history to show, so a long isolation counts too.
     let isolated = trace.time_with(since..lease.end, |faults| trace.is_cut_off(faults, holder));
     let has_failed_unseen = trace.header.is_program() && isolated > trace.percent_of_ttl(RENEWAL_INTERVAL_PERCENT);
     if unanswered.is_none() && !has_failed && !has_failed_unseen {
@@ -120,7 +125,7 @@ fn cut_off<'a>(trace: &Trace<'a>, lease: &Lease, since: usize) -> Option<TracedC
     }
     let stopped = trace.stopped_time(holder, since..lease.end);
     let was_mostly_stopped = is_most_of(stopped, trace.span(since..lease.end));
-    // A reply that waits for a paused client has not been lost.
+    // A reply that only waited for a paused client has not been lost, so the pause is the cause.
     let is_reply_waiting =
         stopped > Span::ZERO && unanswered.is_some_and(|call| call.executed < lease.end && call.received != NEVER);
     if was_mostly_stopped || is_reply_waiting {

@@ -14,7 +14,7 @@ pub fn hung_holder<'a>(trace: &Trace<'a>) -> Option<TracedCause<'a>> {
         let hold = trace.hold_at(client, None, position).filter(|hold| hold.left == NEVER)?;
         let mut leases = trace.leases.during(hold.lock, position..NEVER);
         let lease = leases.find(|lease| lease.holder == client && lease.end == NEVER)?;
-        let last_change = trace.origin(lease.last_term().position);
+        let last_change = trace.call_behind(lease.last_term().position);
         let renewal = last_change.filter(|call| call.phase == Phase::Renew && call.sent > position)?;
         let claim = tr!(
             "{name}'s work hung at {at}, but its renewals kept the lock held until the run ended.",

@@ -12,7 +12,7 @@ use crate::trace::{Trace, TracedFault};
 use crate::{CauseKind, names};
 
 /// Blames the last command by which an operator changed the lock's data before `position`, if there was one.
-pub fn operator<'a>(trace: &Trace<'a>, position: usize) -> Option<TracedCause<'a>> {
+pub fn blame_operator<'a>(trace: &Trace<'a>, position: usize) -> Option<TracedCause<'a>> {
     let fault = trace.faults(0..position).rfind(|fault| trace.is_tampering(*fault))?;
     let FaultEvent::Operator { command, .. } = fault.event else { return None };
     let command = names::command(trace.header, command, None);
@@ -22,12 +22,12 @@ pub fn operator<'a>(trace: &Trace<'a>, position: usize) -> Option<TracedCause<'a
 }
 
 /// Explains a lease that ended without a command and before its expiry.
-pub fn lost<'a>(trace: &Trace<'a>, lease: &Lease) -> TracedCause<'a> {
+pub fn explain_loss<'a>(trace: &Trace<'a>, lease: &Lease) -> TracedCause<'a> {
     let creator = trace.creator(lease);
     // The fault can be recorded after its effect, so include all events of that instant (one microsecond).
     let end = trace.position(trace.time(lease.end) + Span(1));
     let start = creator.map_or(lease.start, |call| call.executed);
-    let finding = data_loss(trace, lease.holder, start..end).unwrap_or_else(|| {
+    let finding = blame_data_loss(trace, lease.holder, start..end).unwrap_or_else(|| {
         let claim = tr!(
             "{name}'s lock ended with its session at {at}, but {name} went on working.",
             name = trace.name(lease.holder),
@@ -38,10 +38,10 @@ pub fn lost<'a>(trace: &Trace<'a>, lease: &Lease) -> TracedCause<'a> {
     finding.citing(creator)
 }
 
-/// Explains an acquire whose writes did not count when it returned.
-pub fn lost_write<'a>(trace: &Trace<'a>, client: ClientId, acquire: Range<usize>) -> Option<TracedCause<'a>> {
+/// Explains an acquire that got no lease because a server lost its write, or was no longer the master.
+pub fn explain_lost_write<'a>(trace: &Trace<'a>, client: ClientId, acquire: Range<usize>) -> Option<TracedCause<'a>> {
     let write = trace.calls(client, Phase::Acquire, acquire.clone()).rfind(|call| call.wrote);
-    if let Some(finding) = data_loss(trace, client, acquire.clone()) {
+    if let Some(finding) = blame_data_loss(trace, client, acquire.clone()) {
         return Some(finding.citing(write));
     }
     let write = write.filter(|write| trace.was_replaced(write.node, acquire.end))?;
@@ -54,7 +54,7 @@ pub fn lost_write<'a>(trace: &Trace<'a>, client: ClientId, acquire: Range<usize>
 }
 
 /// Blames the last fault within `range` that can destroy what `client` stored.
-pub fn data_loss<'a>(trace: &Trace<'a>, client: ClientId, range: Range<usize>) -> Option<TracedCause<'a>> {
+pub fn blame_data_loss<'a>(trace: &Trace<'a>, client: ClientId, range: Range<usize>) -> Option<TracedCause<'a>> {
     let TracedFault { position, event: fault } = trace.data_loss(range.clone())?;
     let name = trace.name(client);
     let at = trace.time(position);
@@ -74,7 +74,8 @@ pub fn data_loss<'a>(trace: &Trace<'a>, client: ClientId, range: Range<usize>) -
             );
             CauseKind::Eviction.at(position, claim)
         }
-        (_, Some(FaultEvent::Promoted { node })) => failover(trace, client, *node, range.start..position),
+        // A crash that a promotion ended, rather than a restart, counts as a failover.
+        (_, Some(FaultEvent::Promoted { node })) => describe_failover(trace, client, *node, range.start..position),
         _ => {
             let (machine, _) = fault.machines();
             let node = names::machine(trace.header, machine);
@@ -91,7 +92,7 @@ pub fn data_loss<'a>(trace: &Trace<'a>, client: ClientId, range: Range<usize>) -
 }
 
 /// Says what had become of the lock on `replica`. `range` runs from the lock's creation to the failover.
-fn failover<'a>(trace: &Trace<'a>, client: ClientId, replica: NodeId, range: Range<usize>) -> TracedCause<'a> {
+fn describe_failover<'a>(trace: &Trace<'a>, client: ClientId, replica: NodeId, range: Range<usize>) -> TracedCause<'a> {
     let is_clock_ahead = trace.clock_offset(Machine::Node(replica), range.end) > 0;
     let state = match replica_copy(trace, client, replica, range.clone()) {
         ReplicaCopy::Gone { at, change: KeyChange::Expired } => tr!("had reached it but had expired there at {at}", at),

@@ -1,4 +1,7 @@
 //! What used up the time of a lease: a pause, slow replies, or the work itself.
+//!
+//! Throughout, `since` is the position in the history at which the holder last set the lease's expiry, and `section` is
+//! the range of positions of the critical section that relied on the lease.
 
 use std::ops::Range;
 
@@ -20,11 +23,11 @@ enum Consumer {
     Work,
 }
 
-/// Blames whatever consumed the lease since the position `since`. `section` is the critical section that relied on it.
-pub fn used_up<'a>(trace: &Trace<'a>, lease: &Lease, since: usize, section: Range<usize>) -> TracedCause<'a> {
+/// Blames whatever used up the lease.
+pub fn explain_overrun<'a>(trace: &Trace<'a>, lease: &Lease, since: usize, section: Range<usize>) -> TracedCause<'a> {
     let holder = lease.holder;
     let name = trace.name(holder);
-    let (kind, reason) = match consumer(trace, lease, since, &section) {
+    let (kind, reason) = match main_consumer(trace, lease, since, &section) {
         Consumer::Pause => (CauseKind::Pause, describe_pause(trace, holder, lease.end)),
         Consumer::Delay(delayed) => {
             (CauseKind::Delay, tr!("{name} spent {delayed} waiting for replies", name, delayed))
@@ -41,7 +44,7 @@ pub fn used_up<'a>(trace: &Trace<'a>, lease: &Lease, since: usize, section: Rang
     } else {
         tr!("while it was still in the critical section")
     };
-    let was_renewed = trace.origin(since).is_some_and(|call| call.phase == Phase::Renew);
+    let was_renewed = trace.call_behind(since).is_some_and(|call| call.phase == Phase::Renew);
     let renewed = if was_renewed { tr!(", last renewed at {at},", at = trace.time(since)) } else { Text::default() };
     let claim = tr!(
         "{reason}, so its {length} lease{renewed} expired at {at}, {moment}.",
@@ -51,6 +54,7 @@ pub fn used_up<'a>(trace: &Trace<'a>, lease: &Lease, since: usize, section: Rang
         moment,
         renewed
     );
+    // Long work needs a renewal, so that is the operation to change.
     let operation = if kind == CauseKind::LongWork { Phase::Renew } else { Phase::Acquire };
     let finding = kind.at(lease.end, claim).by(holder, operation);
     let starved = trace.time_with(since..lease.end, |faults| faults.contains(ActiveFault::RenewalStarved(holder)));
@@ -66,7 +70,7 @@ pub fn used_up<'a>(trace: &Trace<'a>, lease: &Lease, since: usize, section: Rang
 }
 
 /// Chooses a pause or a delay if the lease would otherwise have been enough, or else the work.
-fn consumer(trace: &Trace, lease: &Lease, since: usize, section: &Range<usize>) -> Consumer {
+fn main_consumer(trace: &Trace, lease: &Lease, since: usize, section: &Range<usize>) -> Consumer {
     let holder = lease.holder;
     let paused = trace.stopped_time(holder, since..section.end);
     let delayed = waiting_time(trace, lease, since, section);
@@ -91,13 +95,14 @@ fn consumer(trace: &Trace, lease: &Lease, since: usize, section: &Range<usize>) 
 }
 
 fn last_length(trace: &Trace, lease: &Lease) -> Span {
-    trace.length(lease.last_term()).unwrap_or(Span::ZERO)
+    trace.term_length(lease.last_term()).unwrap_or(Span::ZERO)
 }
 
 /// Returns how long the holder waited for the lock service and the resource, from `since` to the end of `section`.
 fn waiting_time(trace: &Trace, lease: &Lease, since: usize, section: &Range<usize>) -> Span {
     let holder = lease.holder;
-    // The lease of a session or a quorum starts before the grant, and so does one with an absolute expiry.
+    // With a session, a quorum or an absolute expiry, the TTL starts to run before the grant, so the lease is shorter
+    // than requested.
     let missing = trace.requested_ttl(holder, since).map_or(Span::ZERO, |ttl| ttl - last_length(trace, lease));
     // That missing time counts as waiting, up to how long the operation had been running.
     let start = trace.operation_at(holder, since).map_or(0, |operation| operation.start);

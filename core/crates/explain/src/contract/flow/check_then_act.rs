@@ -21,8 +21,8 @@ const FIRST_SCRIPT_KEY: usize = 3;
 /// Finds that the holder of `lease` wrote a key between another client's check of that key and its `call`.
 pub fn race<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>) -> Option<TracedCause<'a>> {
     let terms = lease.terms.iter().filter(|term| term.by == Some(lease.holder) && term.position < call.executed);
-    let mut writes: Vec<Call> = terms.filter_map(|term| trace.origin(term.position)).collect();
-    // The acquire may go on to store its owner in another key, which a release or a renewal checks.
+    let mut writes: Vec<Call> = terms.filter_map(|term| trace.call_behind(term.position)).collect();
+    // A release or a renewal may check another key in which the acquire stored its owner, so add those writes too.
     if call.phase != Phase::Acquire {
         let rest = trace.calls(lease.holder, Phase::Acquire, lease.start..call.executed);
         writes.extend(rest.filter(|write| write.executed < call.executed && write.wrote));
@@ -35,7 +35,7 @@ pub fn race_with<'a>(trace: &Trace<'a>, writes: &[Call<'a>], call: Call<'a>) -> 
     let latest_first = preceding_calls(trace, call);
     let attempt_start = latest_first.last()?.sent;
     for check in latest_first.into_iter().filter(|check| !check.is_queued()) {
-        // A release or a renewal that goes on after reading a free lock does not check the owner at all.
+        // A release or a renewal that goes on after reading a free lock has no owner check, so its read is no check.
         if call.phase != Phase::Acquire && !has_lease_at(trace, check.executed) && !reads_own_token(trace, &check) {
             continue;
         }

@@ -73,7 +73,7 @@ pub fn has_timestamp(trace: &Trace, call: &Call, text: &str) -> bool {
         .map(i128::from)
         .collect();
     let as_unix_times = numbers.iter().flat_map(|number| UNITS.map(|unit| number * unit / 1_000));
-    let as_dates = numbers.windows(3).filter_map(date);
+    let as_dates = numbers.windows(3).filter_map(date_to_unix_micros);
     // Even in a run on the wall clock, a modelled client can count from the simulator's `EPOCH`.
     let epochs = [EPOCH, trace.header.epoch.unwrap_or(EPOCH)];
     let mut times = as_unix_times.chain(as_dates);
@@ -81,7 +81,7 @@ pub fn has_timestamp(trace: &Trace, call: &Call, text: &str) -> bool {
 }
 
 /// Converts a year, a month and a day to a Unix time in microseconds, to within three days.
-fn date(numbers: &[i128]) -> Option<i128> {
+fn date_to_unix_micros(numbers: &[i128]) -> Option<i128> {
     let [year, month @ 1..=12, day @ 1..=31] = *numbers else { return None };
     let months = (year - 1970) * 12 + month - 1;
     let seconds = months * MONTH + (day - 1) * 86_400;

@@ -22,7 +22,7 @@ pub fn with_no_effect_reason<'a>(
     };
     let on_lease = attempt.iter().rfind(|call| !misses_lease(trace, lease, call));
     if on_lease.is_none()
-        && let Some(key) = keys(trace, lease).first()
+        && let Some(key) = lease_keys(trace, lease).first()
         && let Some(other) = last.first_key()
     {
         let command = trace.command(last);
@@ -42,13 +42,14 @@ pub fn with_no_effect_reason<'a>(
     finding.adding(reason).citing([write]).with_fix(fix)
 }
 
-/// Returns the last write to the key of `read` during `lease`, if another client sent it and `lease` was unchanged.
+/// Returns the last write to the key of `read` during `lease`, if it came from another client that never changed the
+/// lease's expiry. Such a write, for example to a separate owner key, can make the holder's own check fail.
 fn foreign_write<'a>(trace: &Trace<'a>, lease: &Lease, read: &Call) -> Option<Call<'a>> {
     if read.wrote || read.has_error_reply() || trace.header.uses_quorum() {
         return None;
     }
     let key = read.first_key()?;
-    let calls = trace.events(lease.start..read.position()).filter_map(|(position, _)| trace.origin(position));
+    let calls = trace.events(lease.start..read.position()).filter_map(|(position, _)| trace.call_behind(position));
     let write = calls.rev().find(|call| trace.changes(*call).any(|change| change.key == key))?;
     let has_changed_expiry = lease.terms.iter().any(|term| term.by == Some(write.client));
     (write.client != lease.holder && !has_changed_expiry).then_some(write)
@@ -64,16 +65,18 @@ pub fn describe_outcome(call: &Call) -> Text {
     }
 }
 
-/// Returns whether a Redis command addressed none of the keys of `lease`. One with a permanent error does not count.
+/// Returns whether a Redis command addressed none of the keys of `lease`.
+///
+/// A command that wrote something or got a permanent error never counts as a miss.
 pub fn misses_lease(trace: &Trace, lease: &Lease, call: &Call) -> bool {
-    let keys = keys(trace, lease);
+    let keys = lease_keys(trace, lease);
     let is_known = trace.header.service() == ServiceKind::Redis && !keys.is_empty() && call.first_key().is_some();
     let has_permanent_error = call.has_error_reply() && !call.is_rejected();
     is_known && !call.wrote && !has_permanent_error && !keys.iter().any(|key| may_read(call, key))
 }
 
 /// Returns the keys that the acquire of `lease` wrote, apart from side keys such as a fencing counter.
-fn keys<'a>(trace: &Trace<'a>, lease: &Lease) -> Vec<&'a str> {
+fn lease_keys<'a>(trace: &Trace<'a>, lease: &Lease) -> Vec<&'a str> {
     let Some(creator) = trace.creator(lease) else { return Vec::new() };
     let end = trace.operation_at(lease.holder, creator.sent).map_or(lease.start, |acquire| acquire.end);
     let calls = trace.calls(lease.holder, creator.phase, creator.sent..end);

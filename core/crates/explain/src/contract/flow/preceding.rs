@@ -8,8 +8,8 @@ use crate::trace::{Call, Trace};
 
 /// Returns the answered commands that the same attempt sent before `call`, latest first.
 ///
-/// An attempt reaches back to the start of its operation, or to a command that the client has since repeated. On a
-/// quorum, it includes only the commands to the same node.
+/// The search goes back to the start of the operation, and stops early at a command that the client has since repeated,
+/// because that belongs to the previous attempt. On a quorum, only the commands to the same node count.
 pub fn preceding_calls<'a>(trace: &Trace<'a>, call: Call<'a>) -> Vec<Call<'a>> {
     let start = trace.operation_at(call.client, call.sent).map_or(0, |operation| operation.start);
     let mut attempt: Vec<Call> = Vec::new();

@@ -16,7 +16,7 @@ use crate::tolerance::CLIENT_ROUNDING;
 use crate::trace::{Call, Trace};
 use crate::{CauseKind, names};
 
-/// How many of a client's latest acquire commands are searched for its token.
+/// The maximum number of acquire commands, or of leases, that are searched for a token.
 const MAX_SEARCHED: usize = 256;
 
 /// The index of the argument after the key in `SET key value`.
@@ -33,21 +33,23 @@ pub fn shared_token<'a>(trace: &Trace<'a>, lease: &Lease, call: Call<'a>) -> Opt
 /// Like [`shared_token`], given the command that created the lease.
 pub fn shared_token_with<'a>(trace: &Trace<'a>, creator: Call<'a>, call: Call<'a>) -> Option<TracedCause<'a>> {
     let mut stored = stored_tokens(trace, creator);
-    // A timestamp counts as a token only in a release, which compares it. Others may store the same one by chance.
+    // Two acquires or renewals can send the same timestamp by chance, so it counts as a token only in a release.
     if call.phase != Phase::Release {
-        stored.retain(|token| !is_time(trace, &creator, token));
+        stored.retain(|token| !is_timestamp(trace, &creator, token));
     }
     let preceding = preceding_calls(trace, call);
-    let token = *stored.iter().find(|token| compares(&call, token) || find_read(&preceding, token).is_some())?;
+    let token = *stored.iter().find(|token| presents(&call, token) || find_read(&preceding, token).is_some())?;
     let read = find_read(&preceding, token);
+    // If the creator had merely copied the token from an earlier lease, that copy is the mistake.
     if let Some(finding) = stale_write_back(trace, creator) {
         return Some(TracedCause { event: call.position(), ..finding.citing([call]) });
     }
 
-    // Threads that share a lock object present a token that they have neither stored nor read.
+    // Threads that share a lock object present a token that they have neither stored nor read, so a release or a
+    // renewal that did not read the token need not have stored it either.
     let is_borrowed = call.phase != Phase::Acquire && read.is_none();
     // An owner can consist of several values, such as a host and a thread. The sender must share all of them.
-    let mut identity = stored.iter().filter(|other| **other == token || !is_time(trace, &creator, other));
+    let mut identity = stored.iter().filter(|other| **other == token || !is_timestamp(trace, &creator, other));
     if !is_borrowed && !identity.all(|part| is_own_token(trace, &call, part)) {
         return None;
     }
@@ -69,15 +71,16 @@ pub fn stale_write_back<'a>(trace: &Trace<'a>, creator: Call<'a>) -> Option<Trac
     let preceding = preceding_calls(trace, creator);
     let read = stored_tokens(trace, creator).into_iter().find_map(|token| {
         find_read(&preceding, token)
-            .filter(|read| !is_own_token(trace, read, token) && !is_time(trace, &creator, token))
+            .filter(|read| !is_own_token(trace, read, token) && !is_timestamp(trace, &creator, token))
     })?;
+    // The lease that the read saw, and that ended before the write.
     let seen = trace
         .leases
         .iter()
         .find(|lease| lease.start < read.executed && (read.executed..creator.executed).contains(&lease.end))?;
     // If both clients have sent the same command from the same line, its value is a constant and not what was read.
-    let first = trace.creator(seen).map(|first| (first.location, first.command));
-    if preceding.iter().chain([&creator]).any(|own| Some((own.location, own.command)) == first) {
+    let seen_command = trace.creator(seen).map(|call| (call.location, call.command));
+    if preceding.iter().chain([&creator]).any(|own| Some((own.location, own.command)) == seen_command) {
         return None;
     }
     let claim = tr!(
@@ -93,23 +96,23 @@ pub fn stale_write_back<'a>(trace: &Trace<'a>, creator: Call<'a>) -> Option<Trac
 /// Returns whether `call` sent the token with which `lease` is stored.
 pub fn sends_token_of(trace: &Trace, lease: &Lease, call: Call) -> bool {
     let Some(creator) = trace.creator(lease) else { return false };
-    stored_tokens(trace, creator).iter().any(|token| !is_time(trace, &creator, token) && sends(&call, token))
+    stored_tokens(trace, creator).iter().any(|token| !is_timestamp(trace, &creator, token) && sends(&call, token))
 }
 
 /// Returns whether a Redis lease is stored with a token that the sender of `call` has never used.
 pub fn has_distinct_tokens(trace: &Trace, lease: &Lease, call: Call) -> bool {
     let Some(creator) = trace.creator(lease).filter(|creator| !creator.command.is_sql()) else { return false };
     let tokens = stored_tokens(trace, creator);
-    // In a transaction, an earlier command has the token.
+    // In a transaction, the creator is the `EXEC` and an earlier command has the token, so search the whole attempt.
     let attempt = preceding_calls(trace, creator);
     let mut sent = tokens.iter().filter(|token| attempt.iter().chain([&creator]).any(|call| sends(call, token)));
-    sent.any(|token| !is_time(trace, &creator, token) && !is_own_token(trace, &call, token))
+    sent.any(|token| !is_timestamp(trace, &creator, token) && !is_own_token(trace, &call, token))
 }
 
 /// Returns whether a `value` that `creator` stored is a timestamp, rather than a constant that looks like one.
 ///
 /// It is a constant if another lease was created with the same value at a different time.
-fn is_time(trace: &Trace, creator: &Call, value: &str) -> bool {
+fn is_timestamp(trace: &Trace, creator: &Call, value: &str) -> bool {
     let clock = |call: &Call| {
         trace.time(call.sent).0.saturating_add_signed(trace.clock_offset(Machine::Client(call.client), call.sent))
     };
@@ -126,7 +129,7 @@ pub fn reads_own_token(trace: &Trace, call: &Call) -> bool {
 }
 
 /// Returns whether `call` sends `token` for the server to compare. A plain command of an acquire only stores it.
-fn compares(call: &Call, token: &str) -> bool {
+fn presents(call: &Call, token: &str) -> bool {
     let can_compare = call.phase != Phase::Acquire || (call.wrote && call.is_script());
     can_compare && sends(call, token)
 }

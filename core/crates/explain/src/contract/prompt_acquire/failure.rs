@@ -31,6 +31,7 @@ pub fn check<'a>(trace: &Trace<'a>, acquire: &LockOperation) -> Option<TracedCau
     }
     let claim = tr!("The lock was free, but {name}'s acquire failed at {at}.", name, at);
     let finding = refusal::explain(trace, acquire, start..end, claim)?;
+    // `Stalled` blames the lock's own logic, which is not proven if any fault has reached the client.
     if finding.kind == CauseKind::Stalled && trace.is_influenced(client, 0..end) {
         return None;
     }
@@ -47,7 +48,7 @@ fn is_unexcused_error(trace: &Trace, acquire: &LockOperation, reason: &LockFailu
     if was_free_during(trace, acquire) {
         return true;
     }
-    // A database ends a wait for a held lock with an error, after a timeout or in a deadlock.
+    // A database ends a wait for a held lock with an error, after a timeout or in a deadlock, so that is normal.
     if trace.header.service() != ServiceKind::Redis {
         return false;
     }
@@ -57,7 +58,7 @@ fn is_unexcused_error(trace: &Trace, acquire: &LockOperation, reason: &LockFailu
     }
 }
 
-/// Returns whether `reason` is an error. A timeout is one if the client gave up on a command that blocks by design.
+/// Returns whether `reason` is an error. A timeout counts only if the client gave up on a blocking command.
 fn is_error(trace: &Trace, reason: &LockFailure, attempt: &[Call]) -> bool {
     match reason {
         LockFailure::Error(_) => true,

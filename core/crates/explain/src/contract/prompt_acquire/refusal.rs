@@ -76,7 +76,7 @@ fn meets_marker(trace: &Trace, call: &Call) -> bool {
         _ => None,
     });
     let Some((position, KeyChange::Created)) = last_change else { return false };
-    trace.origin(position).is_some_and(|writer| writer.phase == Phase::Release)
+    trace.call_behind(position).is_some_and(|writer| writer.phase == Phase::Release)
 }
 
 /// Names the kind of faulty node that the lock failed to tolerate. If there was none, blames the lock's own logic.
@@ -88,7 +88,7 @@ fn on_quorum<'a>(trace: &Trace<'a>, calls: &[Call<'a>], range: Range<usize>, cla
     }
     let last_held_up = calls.iter().copied().rfind(|call| is_unserved(call, &range) || is_slow(trace, call, &range));
     match last_held_up {
-        Some(call) if trace.is_refused(&call) => CauseKind::FailedNode.at(range.start, claim).citing([call]),
+        Some(call) if trace.has_failed_fast(&call) => CauseKind::FailedNode.at(range.start, claim).citing([call]),
         Some(call) => silent_node(trace, call, range, claim),
         None if trace.was_ever(range.clone(), has_failed_node) => CauseKind::FailedNode.at(range.start, claim),
         None => CauseKind::Stalled.at(range.start, claim).citing(calls.last().copied()),
@@ -97,7 +97,7 @@ fn on_quorum<'a>(trace: &Trace<'a>, calls: &[Call<'a>], range: Range<usize>, cla
 
 /// Finds a node whose first answer within `range` was a refusal because the lock's key already existed there.
 ///
-/// The acquire then lacked the vote of a node that worked, so the failure of another one proves nothing.
+/// The acquire then lacked the vote of a node that worked, so the failure of another node proves nothing.
 fn first_refusal<'a>(trace: &Trace<'a>, calls: &[Call<'a>], range: &Range<usize>) -> Option<Call<'a>> {
     let mut nodes = BTreeSet::new();
     let answered = calls.iter().filter(|call| call.is_answered() && call.executed >= range.start);
@@ -126,7 +126,7 @@ fn persistent_error<'a>(calls: &[Call<'a>], range: &Range<usize>) -> Option<Call
         calls.iter().filter(|call| call.executed >= range.start && call.received < range.end).collect();
     let last = **answered.last()?;
     let are_all_permanent_errors = answered.iter().all(|call| call.has_error_reply() && !call.is_rejected());
-    // A client that handles an error can still lose the command with which it does so.
+    // If the client reacted to the error but that command was lost, the error is not the lock's fault.
     // `failed` is where the client learned that it would get no reply, or `NEVER` (`usize::MAX`) if it did not.
     let has_lost_follow_up = calls.iter().any(|later| later.sent >= last.received && later.failed < range.end);
     if has_lost_follow_up || !are_all_permanent_errors {

@@ -17,7 +17,7 @@ pub struct Vacancy {
     pub is_unannounced: bool,
 }
 
-/// Returns the vacancies of a lock in order. A grant that is undone at once does not end one.
+/// Returns the vacancies of a lock in order. A grant that is undone at once does not end a vacancy.
 pub fn of_lock(trace: &Trace, lock: LockId) -> Vec<Vacancy> {
     if trace.header.untracked().is_some() {
         return Vec::new();

@@ -1,6 +1,7 @@
 //! A healthy client that waits for a free lock, either asleep or trying in vain.
 //!
 //! A client is *healthy* while it runs and can reach the lock service. A [`Vacancy`] is a period without a lease.
+//! A client is *asleep* if it neither sends commands nor waits for a reply that is due.
 
 use std::ops::Range;
 
@@ -30,9 +31,9 @@ pub fn check<'a>(
     if let Some(last) = wait.calls().next_back()
         && wait.is_asleep_after(&last)
     {
-        return wait.overslept(last);
+        return wait.judge_sleep(last);
     }
-    if are_keys_intact { wait.tried_in_vain() } else { None }
+    if are_keys_intact { wait.judge_attempts() } else { None }
 }
 
 /// Returns how long a waiter may take to acquire a free lock.
@@ -46,8 +47,8 @@ fn sleep_limit(trace: &Trace) -> Span {
 }
 
 /// Returns when `acquire` sent the command that ended `vacancy`. [`Time::NEVER`] if it sent none, or if that command
-/// was not answered at once.
-fn successful_try(trace: &Trace, acquire: &LockOperation, vacancy: &Vacancy) -> Time {
+/// was not answered at once, as with a blocking command.
+fn winning_send_time(trace: &Trace, acquire: &LockOperation, vacancy: &Vacancy) -> Time {
     let lease = trace.last_lease(acquire.client, acquire.lock, acquire.start..acquire.end);
     let creator =
         lease.filter(|lease| trace.time(lease.start) == vacancy.period.end).and_then(|lease| trace.creator(lease));
@@ -75,7 +76,7 @@ impl<'t, 'a> Wait<'t, 'a> {
         let is_endless = acquire.end == NEVER && trace.has_ended_idle();
         let acquire_end = if is_endless { Time::NEVER } else { trace.time(acquire.end) };
         let start = vacancy.period.start.max(trace.time(acquire.start));
-        let end = vacancy.period.end.min(acquire_end).min(successful_try(trace, acquire, vacancy));
+        let end = vacancy.period.end.min(acquire_end).min(winning_send_time(trace, acquire, vacancy));
         if end.since(start) <= sleep_limit(trace) {
             return None;
         }
@@ -96,6 +97,7 @@ impl<'t, 'a> Wait<'t, 'a> {
     /// Returns since when the client left the free lock untried, given its `last` command.
     fn idle_since(&self, last: &Call) -> Time {
         let sent = self.trace.time(last.sent);
+        // A command from the very moment at which the wait began does not count as a try on the free lock.
         let is_during_wait = sent >= self.period.start + self.trace.percent_of_ttl(SAME_MOMENT_PERCENT);
         if is_during_wait { sent } else { self.period.start }
     }
@@ -117,12 +119,14 @@ impl<'t, 'a> Wait<'t, 'a> {
         let outlasts_wait = call.end() >= self.range.end;
         let is_lost = call.received == NEVER && call.failed > self.range.start;
         let is_late = is_most_of(self.trace.span(call.sent.max(self.range.start)..call.end()), self.length);
+        // On a quorum, one node's lost or late reply holds up the attempt, even if it does not outlast the wait.
         let awaits_node = self.trace.header.uses_quorum() && (is_lost || is_late);
+        // A renewal runs in the background, and a blocking command is a way to sleep, so neither is an excuse.
         (outlasts_wait || awaits_node) && call.phase != Phase::Renew && !self.trace.is_blocked(call)
     }
 
     /// Judges a client that was asleep after its `last` command.
-    fn overslept(&self, last: Call<'a>) -> Option<TracedCause<'a>> {
+    fn judge_sleep(&self, last: Call<'a>) -> Option<TracedCause<'a>> {
         let trace = self.trace;
         // A client that fell asleep before a loss of data cannot know that the lock is free.
         let is_excused = self.vacancy.is_unannounced && trace.time(last.position()) <= self.vacancy.period.start;
@@ -149,18 +153,18 @@ impl<'t, 'a> Wait<'t, 'a> {
         let was_free = trace.time(last.position()) >= self.vacancy.period.start;
         let range = self.acquire.start..last.position();
         let is_jitter = trace.lost_time(last.client, range.clone()) <= trace.percent_of_ttl(JITTER_PERCENT);
-        // Only a release sends a signal, and only one that no fault has cut short.
+        // A signal is certain only if the holder released the last lease, and no fault disturbed that holder.
         let is_signalled = match trace.leases.during(self.acquire.lock, 0..range.end).next_back() {
             Some(lease) if !was_removed_by_holder(lease) => false,
-            Some(lease) if lease.end > range.start => is_connected(trace, lease.holder, 0..range.end),
+            Some(lease) if lease.end > range.start => is_at_most_delayed(trace, lease.holder, 0..range.end),
             // The lock was never held, or was released before this acquire began.
             _ => !trace.is_influenced(last.client, 0..range.end),
         };
-        was_free && is_jitter && is_signalled && is_connected(trace, last.client, range)
+        was_free && is_jitter && is_signalled && is_at_most_delayed(trace, last.client, range)
     }
 
     /// Judges a client that was awake, and still did not get the lock.
-    fn tried_in_vain(&self) -> Option<TracedCause<'a>> {
+    fn judge_attempts(&self) -> Option<TracedCause<'a>> {
         let trace = self.trace;
         if self.length <= wait_limit(trace) {
             return None;
@@ -175,13 +179,14 @@ impl<'t, 'a> Wait<'t, 'a> {
         if finding.kind != CauseKind::Stalled || finding.class == CauseClass::Warning {
             return Some(finding);
         }
+        // The lock's own logic is to blame. That is a defect only if no message was lost and the wait was long.
         let was_answered = self.calls().all(|call| call.received != NEVER);
         Some(finding.defect_if(was_answered && trace.is_long_block(self.length)))
     }
 }
 
 /// Returns whether faults changed nothing but the timing of a client's commands within `range`.
-fn is_connected(trace: &Trace, client: ClientId, range: Range<usize>) -> bool {
+fn is_at_most_delayed(trace: &Trace, client: ClientId, range: Range<usize>) -> bool {
     !trace.has_crashed(client, range.clone())
         && trace
             .influences(client, range)

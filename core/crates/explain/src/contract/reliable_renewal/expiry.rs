@@ -1,7 +1,8 @@
 //! A lease that expires during the critical section, although its holder could have renewed it.
 //!
 //! The *last term* is the period from the grant or the last change of the expiry until the lease expired. A [`Hold`] is
-//! the critical section that relied on the lease.
+//! the critical section that relied on the lease. Values such as `call.sent` are positions in the history, and
+//! [`NEVER`] is later than any other.
 
 use locklab_history::{Lease, NEVER, Phase};
 use locklab_i18n::tr;
@@ -14,7 +15,8 @@ use crate::tolerance::{
 };
 use crate::trace::{Call, Hold, Trace};
 
-/// Judges the renewals between the last one that worked and the expiry.
+/// Judges the renewals between the last one that worked and the expiry. The cases, in order: a renewal failed, one got
+/// no reply, one was answered but had no effect, an earlier one still waited for another node, or none was sent.
 pub fn check<'a>(trace: &Trace<'a>, lease: &Lease, hold: &Hold) -> Option<TracedCause<'a>> {
     if is_cut_short(trace, lease, hold) {
         return None;
@@ -27,29 +29,29 @@ pub fn check<'a>(trace: &Trace<'a>, lease: &Lease, hold: &Hold) -> Option<Traced
     let mut relevant =
         renewals.iter().filter(|call| call.sent >= last_on_lease || !flow::misses_lease(trace, lease, call));
     if let Some(failed) = relevant.rfind(|call| has_failed(call, lease)) {
-        return not_retried(trace, lease, hold, &renewals, *failed);
+        return judge_failed_renewal(trace, lease, hold, &renewals, *failed);
     }
     if was_disturbed(trace, lease, hold) {
         return None;
     }
     if let Some(pending) = renewals.iter().find(|call| call.end() > lease.end) {
-        return unanswered(trace, lease, *pending);
+        return judge_unanswered(trace, lease, *pending);
     }
     if renewals.last().is_some_and(|call| is_later_renewal(trace, call, lease.last_term().position)) {
-        // A holder that is told of the failure can stop in time.
+        // A holder that is told of the failure can stop in time. If it also took a fault, this is only a warning.
         let was_told = trace.loss_report(lease.holder, since..lease.end).is_some();
         let needed_fault = trace.is_influenced(lease.holder, since..lease.end);
-        return Some(ineffective(trace, lease, since).defect_if(!was_told || !needed_fault));
+        return Some(describe_ineffective(trace, lease, since).defect_if(!was_told || !needed_fault));
     }
     if let Some(pending) = pending_on_other_node(trace, lease, hold) {
-        return unanswered(trace, lease, pending);
+        return judge_unanswered(trace, lease, pending);
     }
-    too_late(trace, lease, hold)
+    judge_missing_renewal(trace, lease, hold)
 }
 
 /// Returns a request that the last successful renewal sent to another node, and for which the holder was still waiting.
 fn pending_on_other_node<'a>(trace: &Trace<'a>, lease: &Lease, hold: &Hold) -> Option<Call<'a>> {
-    let last = trace.origin(lease.last_term().position)?;
+    let last = trace.call_behind(lease.last_term().position)?;
     let earlier = trace.calls(lease.holder, Phase::Renew, hold.entered..last.sent).rev();
     let mut same_renewal = earlier.take_while(|call| call.node != last.node || !call.is_repeat_of(&last));
     same_renewal.find(|call| call.end() > lease.end)
@@ -58,7 +60,7 @@ fn pending_on_other_node<'a>(trace: &Trace<'a>, lease: &Lease, hold: &Hold) -> O
 /// Returns where the command that set the last term was sent or, if there was none, where that term began.
 fn last_term_requested(trace: &Trace, lease: &Lease) -> usize {
     let position = lease.last_term().position;
-    trace.origin(position).map_or(position, |call| call.sent)
+    trace.call_behind(position).map_or(position, |call| call.sent)
 }
 
 /// Returns whether `renewal` got a transient error, or the client gave up on its reply before `lease` ended.
@@ -75,7 +77,7 @@ fn was_only_fault(trace: &Trace, lease: &Lease, hold: &Hold, renewals: &[Call], 
 /// Returns whether the last term gave the holder no fair chance: it was short, or was not set for this hold.
 fn is_cut_short(trace: &Trace, lease: &Lease, hold: &Hold) -> bool {
     let term = lease.last_term();
-    let is_stale_write = trace.origin(term.position).is_some_and(|call| call.sent < hold.requested);
+    let is_stale_write = trace.call_behind(term.position).is_some_and(|call| call.sent < hold.requested);
     let is_short = trace.span(term.position..lease.end) < trace.percent_of_ttl(RENEWAL_INTERVAL_PERCENT);
     term.by != Some(lease.holder) || is_stale_write || is_short
 }
@@ -97,11 +99,11 @@ fn is_later_renewal(trace: &Trace, call: &Call, position: usize) -> bool {
 /// Returns whether `call` belongs to the renewal that set the expiry at `position`, as a request to another node does.
 fn is_same_renewal(trace: &Trace, call: &Call, position: usize) -> bool {
     trace.span(position..call.sent) < trace.percent_of_ttl(SAME_MOMENT_PERCENT)
-        && trace.origin(position).is_some_and(|origin| origin.phase == Phase::Renew)
+        && trace.call_behind(position).is_some_and(|origin| origin.phase == Phase::Renew)
 }
 
-/// Judges a holder for which `failed` was the last of its `renewals` to fail before the expiry.
-fn not_retried<'a>(
+/// Judges how the holder reacted to `failed`, the last of its `renewals` to fail before the expiry.
+fn judge_failed_renewal<'a>(
     trace: &Trace<'a>,
     lease: &Lease,
     hold: &Hold,
@@ -120,6 +122,7 @@ fn not_retried<'a>(
         return None;
     }
     let was_told = trace.loss_report(holder, learned..hold.left).is_some();
+    // The watchdog has stopped for good if it stayed silent for longer than any renewal interval.
     let has_stopped = !has_retried
         && !was_told
         && trace.healthy_time(holder, learned..hold.left) > trace.percent_of_ttl(WATCHDOG_DUE_PERCENT);
@@ -145,7 +148,7 @@ fn not_retried<'a>(
 }
 
 /// Finds that the holder waited for the lost reply to `pending`, although it had the time to try again.
-fn unanswered<'a>(trace: &Trace<'a>, lease: &Lease, pending: Call<'a>) -> Option<TracedCause<'a>> {
+fn judge_unanswered<'a>(trace: &Trace<'a>, lease: &Lease, pending: Call<'a>) -> Option<TracedCause<'a>> {
     if pending.received != NEVER || trace.span(pending.sent..lease.end) < trace.percent_of_ttl(RETRY_PERCENT) {
         return None;
     }
@@ -158,7 +161,7 @@ fn unanswered<'a>(trace: &Trace<'a>, lease: &Lease, pending: Call<'a>) -> Option
 }
 
 /// Describes renewals after the position `since` that were answered, but left the expiry as it was.
-fn ineffective<'a>(trace: &Trace<'a>, lease: &Lease, since: usize) -> TracedCause<'a> {
+fn describe_ineffective<'a>(trace: &Trace<'a>, lease: &Lease, since: usize) -> TracedCause<'a> {
     let claim = tr!(
         "{name}'s renewal did not extend its valid lease, which expired at {at}.",
         name = trace.name(lease.holder),
@@ -173,7 +176,7 @@ fn ineffective<'a>(trace: &Trace<'a>, lease: &Lease, since: usize) -> TracedCaus
 }
 
 /// Finds that a lock with automatic renewal sent none during the last term.
-fn too_late<'a>(trace: &Trace<'a>, lease: &Lease, hold: &Hold) -> Option<TracedCause<'a>> {
+fn judge_missing_renewal<'a>(trace: &Trace<'a>, lease: &Lease, hold: &Hold) -> Option<TracedCause<'a>> {
     let renewals = trace.calls(lease.holder, Phase::Renew, hold.entered..hold.left);
     let automatic: Vec<Call> = renewals.filter(|call| !trace.is_manual(call)).collect();
     let first_after_expiry = automatic.iter().find(|call| call.sent > lease.end);

@@ -1,4 +1,4 @@
-//! A holder that is told that it has lost a lease which is still valid.
+//! A holder that is told that it has lost a lease which is still valid. A [`Hold`] is its critical section.
 
 use locklab_history::{Lease, Phase};
 use locklab_i18n::tr;
@@ -39,6 +39,7 @@ pub fn check<'a>(trace: &Trace<'a>, lease: &Lease, hold: &Hold) -> Option<Traced
         Some(write) => {
             finding.adding(flow::describe_outcome(write)).with_fix(tr!("Treat this reply as a successful renewal."))
         }
+        // If there was no renewal, or it worked, nothing more is known. Otherwise, say why it had no effect.
         None if renewal.is_empty() || renewal.iter().any(|call| call.wrote) => finding,
         None => {
             let finding = finding.with_fix(CauseKind::IneffectiveRenewal.remedy());

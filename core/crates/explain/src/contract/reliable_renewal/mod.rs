@@ -14,7 +14,7 @@ use crate::finding::TracedCause;
 use crate::trace::{Hold, Trace};
 
 /// Finds the critical sections (*holds*) whose lease expired, was removed by the holder itself, or was wrongly reported
-/// as lost.
+/// as lost. `earlier` holds the breaches of the rules that were checked first.
 pub fn check<'a>(trace: &Trace<'a>, earlier: &[TracedCause]) -> Vec<TracedCause<'a>> {
     trace.leases.iter().filter_map(|lease| Some(breach(trace, lease, earlier)?.affecting(lease))).collect()
 }
@@ -22,7 +22,7 @@ pub fn check<'a>(trace: &Trace<'a>, earlier: &[TracedCause]) -> Vec<TracedCause<
 /// Judges the hold that relied on `lease`, if there was one.
 fn breach<'a>(trace: &Trace<'a>, lease: &Lease, earlier: &[TracedCause]) -> Option<TracedCause<'a>> {
     let hold = trace.hold_at(lease.holder, Some(lease.lock), lease.end).filter(|hold| hold.requested < lease.end)?;
-    // If the client entered with another lease that outlasts this one, this is a leftover that it need not renew.
+    // If the client entered with another lease that outlasts `lease`, `lease` is a leftover and needs no renewal.
     let mut others = trace.leases.during(lease.lock, lease.end..lease.end);
     if others.any(|other| other.holder == lease.holder && other.start < hold.entered) {
         return None;
@@ -30,6 +30,7 @@ fn breach<'a>(trace: &Trace<'a>, lease: &Lease, earlier: &[TracedCause]) -> Opti
     if let Some(finding) = false_loss::check(trace, lease, hold) {
         return Some(finding);
     }
+    // The lease outlasted the hold, so nothing was lost. The renewals may still have been useless.
     if hold.left <= lease.end {
         return wrong_key(trace, lease, hold);
     }
@@ -39,12 +40,12 @@ fn breach<'a>(trace: &Trace<'a>, lease: &Lease, earlier: &[TracedCause]) -> Opti
         return self_removal::check(trace, lease, hold);
     }
     let has_expired = end_reason(lease) == Some(GrantEnd::Expired);
-    // An earlier breach may have given the lease the wrong end.
+    // An earlier breach may have given the lease the wrong end, in which case the renewals are not to blame.
     let is_explained = earlier.iter().any(|breach| breach.affects(lease));
     if has_expired && !is_explained { expiry::check(trace, lease, hold) } else { None }
 }
 
-/// Finds renewals that never address the lock, which a lease that is too long would otherwise hide.
+/// Finds that all renewals went to the wrong key, in a hold that survived only because its lease exceeded the TTL.
 fn wrong_key<'a>(trace: &Trace<'a>, lease: &Lease, hold: &Hold) -> Option<TracedCause<'a>> {
     let during = hold.entered.max(lease.start)..hold.left;
     let mut renewals = trace.calls(hold.client, Phase::Renew, during.clone());
