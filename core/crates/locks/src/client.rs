@@ -1,4 +1,4 @@
-//! The interface between a lock client and its driver.
+//! The interface between a lock client and its driver, the code that does its I/O in a simulated or a live run.
 
 use std::sync::Arc;
 

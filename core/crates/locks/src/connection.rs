@@ -20,8 +20,8 @@ pub struct ConnectionPolicy {
     pub waits_after_reset: bool,
     /// Whether a `NOREPLICAS` error is retried like a refused connection.
     pub retries_no_replicas: bool,
-    /// Ends the retries this percentage of the TTL after a command was issued, except in an unlock. It does not
-    /// interrupt the wait for a reply.
+    /// A time limit on a command's retries, as a percentage of the TTL, from when the command was issued. It does not
+    /// apply to an unlock, and does not interrupt the wait for a reply.
     pub retry_percent: Option<u8>,
 }
 

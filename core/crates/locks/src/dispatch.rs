@@ -92,10 +92,12 @@ impl AnyLockClient {
         self.machine.as_dyn().depends_on_wall_clock()
     }
 
+    /// See [`LockInfo::waiter_renewal`](locklab_history::LockInfo::waiter_renewal).
     pub(super) fn waiter_renewal(&self) -> Option<Span> {
         self.machine.as_dyn().waiter_renewal()
     }
 
+    /// See [`LockInfo::expires_by_client_clock`](locklab_history::LockInfo::expires_by_client_clock).
     pub(super) fn expires_by_client_clock(&self) -> bool {
         self.machine.as_dyn().expires_by_client_clock()
     }
@@ -156,7 +158,7 @@ impl LockClient for AnyLockClient {
 
 impl Hash for AnyLockClient {
     fn hash<H: Hasher>(&self, hasher: &mut H) {
-        // Each input overwrites the time before it is used.
+        // Each input overwrites `now` and `wall` before they are read, so they are left out of the hash.
         let Context { now: _, wall: _, renewal_starved, request_ids, outputs } = &self.context;
         let hasher = &mut RelativeHasher { origin: HashOrigin::NextRequest, current: request_ids.next.into(), hasher };
         (renewal_starved, outputs.len()).hash(hasher);

@@ -18,7 +18,7 @@ pub struct Parameter {
     pub default: Option<LockParameter>,
     /// A one-line description.
     pub summary: Text,
-    /// Whether setting the parameter replaces a feature of the lock. [`Parameter::is_unset_by`] then applies.
+    /// Whether setting the parameter turns off a feature of the lock, as Redisson's `lease` turns off renewal.
     pub replaces_feature: bool,
 }
 
@@ -76,9 +76,10 @@ impl Parameter {
         Parameter { range: Range::Span { min: Span::ZERO, max: MAX_TTL }, ..Parameter::span(name, default, summary) }
     }
 
-    /// Returns whether `value` means the same as omitting the parameter, as -1, zero and "none" do in libraries.
+    /// Returns whether `value` means the same as omitting the parameter.
     ///
-    /// For other parameters these values are errors, because `max_renewals = 0` must not come to mean "unlimited".
+    /// Libraries use -1, zero or "none" for that, as in `lease = -1`. They have this meaning only if `replaces_feature`
+    /// is set. Otherwise `max_renewals = 0` would select the default, which is unlimited renewals.
     pub fn is_unset_by(&self, value: &LockParameter) -> bool {
         let is_nothing = match value {
             LockParameter::Integer(number) => matches!(number, -1 | 0),

@@ -76,7 +76,7 @@ impl Params {
 pub struct Identity {
     /// The prefix of the client's owner tokens: its name in the scenario, preceded by the run ID in a live run.
     pub name: Arc<str>,
-    /// The initial value of the acquisition counter. It increases with each restart, so that tokens stay unique.
+    /// The initial value of the counter in owner tokens. A restarted client starts higher, so that tokens stay unique.
     pub acquisitions: u32,
     /// The mode in which the client acquires a read/write lock. All other locks are exclusive.
     pub mode: Mode,

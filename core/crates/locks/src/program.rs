@@ -33,6 +33,7 @@ impl LockSpec {
     }
 }
 
+/// Returns the lock `none`, which sends no commands. It supplies the client and the fields that a program lacks.
 fn placeholder() -> &'static LockSpec {
     find("none").expect("the lock `none` is built in")
 }

@@ -1,4 +1,7 @@
 //! The description of a lock: its name, source, parameters and guarantees.
+//!
+//! A lock is either native, which means written in Rust, or a [`Definition`]: a text that lists the commands to send.
+//! A read/write lock has a second definition for readers, in [`Definition::shared`].
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -24,7 +27,7 @@ pub struct LockSpec {
     pub name: Arc<str>,
     /// Alternative names that [`find`](super::find) accepts.
     pub aliases: &'static [&'static str],
-    /// The names that the modelled library has for parameters, each with the key of `[lock]` that it corresponds to.
+    /// Pairs of a real library's option and the matching scenario setting, such as `("leaseTime", "lease")`.
     pub library_names: &'static [(&'static str, &'static str)],
     /// Whether this is a distinct algorithm or a preset of one.
     pub category: LockCategory,
@@ -127,7 +130,7 @@ pub enum Implementation {
 }
 
 impl LockSpec {
-    /// The parameter with which an application can ask for a lease in place of the TTL.
+    /// The name of Redisson's `leaseTime` parameter. If set, it overrides `ttl` and turns automatic renewal off.
     pub const EXPLICIT_LEASE: &str = "lease";
 
     /// Creates a spec from the text of a lock definition.
@@ -210,7 +213,8 @@ impl LockSpec {
             Implementation::Interpreted(_) if self.requires == ServerRequirement::Database => {
                 Some(HolderRule::Session { key: params.key.clone() })
             }
-            // Most built-in definitions are known to use a plain string, which saves the trial runs.
+            // Inferring a rule takes trial runs. Skip them for a built-in lock that keeps its owner token in the string
+            // `{key}`. A lock that reads the clock stores an expiry time instead, so its rule is still inferred.
             Implementation::Interpreted(definition) => {
                 let is_built_in = super::all_specs().iter().any(|spec| Arc::ptr_eq(&spec.source, &self.source));
                 let uses_plain_key =
@@ -248,22 +252,23 @@ impl LockSpec {
         lines.any(|line| line.sends(|part| *part == Part::Token))
     }
 
-    /// Returns whether the client itself waits for a lock that is taken, rather than blocking or failing at once.
+    /// Returns whether the client controls how long it waits for a lock that is taken.
+    ///
+    /// It does if it retries, awaits a message, or passes its wait limit to a blocking command such as `BLPOP`.
+    /// Otherwise an acquire fails at once, or blocks for as long as the server decides.
     pub fn waits_in_client(&self) -> bool {
         let Implementation::Interpreted(definition) = &self.implementation else { return true };
         let mut lines = definition.shared.iter().chain([definition]).flat_map(|definition| &definition.lines);
+        let is_retry = |action: CaseAction| matches!(action, CaseAction::Retry | CaseAction::ReleaseThenRetry);
+        let sends_wait_limit = definition.sends(Section::Acquire, |part| *part == Part::WaitSeconds);
+        // The Redlock client, which runs a definition on a quorum, retries on its own.
         definition.quorum
-            || definition.sends(Section::Acquire, |part| *part == Part::WaitSeconds)
-            || lines.any(|line| {
-                line.is_await()
-                    || line
-                        .cases
-                        .iter()
-                        .any(|case| matches!(case.outcome, CaseAction::Retry | CaseAction::ReleaseThenRetry))
-            })
+            || sends_wait_limit
+            || lines.any(|line| line.is_await() || line.cases.iter().any(|case| is_retry(case.outcome)))
     }
 
-    /// Returns whether, with these parameters, the lock has a watchdog that tells the application about a lost lease.
+    /// Returns whether the lock renews its lease in the background and tells the application when the lease is lost.
+    /// `extra` has the lock-specific parameters, of which invalid ones are ignored.
     pub fn reports_loss(&self, extra: &BTreeMap<String, LockParameter>) -> bool {
         let mut params = self.default_params("lock".into(), vec![NodeId(0)]);
         params.extra = extra.clone();
@@ -272,9 +277,13 @@ impl LockSpec {
         client.supports(Capability::Watchdog) && !client.ignored_params().contains(&"on_lock_lost")
     }
 
-    /// Returns the lease that the application asks for in place of the TTL, if the lock has such a parameter.
+    /// Returns the lease duration that overrides `ttl`, if [`Self::EXPLICIT_LEASE`] is set.
     pub fn explicit_lease(&self, params: &Params) -> Option<Span> {
-        params.span(LockSpec::EXPLICIT_LEASE).filter(|_| matches!(self.implementation, Implementation::Native { .. }))
+        match self.implementation {
+            Implementation::Native { .. } => params.span(LockSpec::EXPLICIT_LEASE),
+            // A definition may declare a parameter with the same name, but it has no special meaning there.
+            Implementation::Interpreted(_) => None,
+        }
     }
 
     /// Returns the number of permits if the lock is a semaphore.
@@ -283,7 +292,7 @@ impl LockSpec {
         Some(definition.permits(params)).filter(|permits| *permits > 1)
     }
 
-    /// Returns whether clients can hold the lock in shared mode.
+    /// Returns whether clients can ask for the lock in shared mode. A lock that sends no commands accepts any mode.
     pub fn has_shared_mode(&self, params: &Params) -> bool {
         match (&self.implementation, self.holder_rule(params)) {
             (Implementation::Interpreted(definition), _) => definition.shared.is_some() || self.is_no_op(),
@@ -314,10 +323,10 @@ impl LockSpec {
         if self.uses_whole_seconds() && !params.ttl.micros().is_multiple_of(1_000_000) {
             return invalid("ttl", ParamErrorKind::NotWholeSeconds);
         }
-        for (name, span, min) in
+        for (name, span, min_micros) in
             [("retry", params.retry, 1), ("backoff", params.backoff, 0), ("jitter", params.jitter, 0)]
         {
-            let range = Range::Span { min: Span(min), max: Span::from_secs(3_600) };
+            let range = Range::Span { min: Span(min_micros), max: Span::from_secs(3_600) };
             if !range.contains(&LockParameter::Span(span)) {
                 return invalid(name, ParamErrorKind::OutOfRange(range));
             }
@@ -343,7 +352,7 @@ impl LockSpec {
         })
     }
 
-    /// Returns the key for a parameter that the library calls `name`. Case and word separators do not matter.
+    /// Returns the scenario setting for the real library's option `name`. Case and word separators do not matter.
     pub fn key_for_library_name(&self, name: &str) -> Option<&'static str> {
         let letters = |name: &str| name.replace(['_', '-'], "").to_ascii_lowercase();
         self.library_names.iter().find(|(theirs, _)| letters(theirs) == letters(name)).map(|(_, ours)| *ours)
@@ -374,7 +383,7 @@ impl LockSpec {
         matches!(&self.implementation, Implementation::Interpreted(definition) if definition.is_transaction_scoped())
     }
 
-    /// Rounds a TTL up to one that the lock can ask for.
+    /// Returns the shortest valid TTL of at least `ttl`: 1.2 s becomes 2 s if the lock sets its TTL in whole seconds.
     pub fn nearest_ttl(&self, ttl: Span) -> Span {
         if self.uses_whole_seconds() { Span::from_secs(ttl.as_millis().div_ceil(1_000)) } else { ttl }
     }
@@ -403,6 +412,9 @@ pub(super) fn definition_parameters(definition: &Definition) -> Vec<Parameter> {
         let summary = tr!("Declared in the lock definition.");
         Parameter::new(name, range, Some(default.clone()), summary)
     });
+    if definition.renewal.is_none() {
+        return declared.collect();
+    }
     let renewal = [
         Parameter::span(RENEW_EVERY, None, tr!("Renewal interval. Defaults to the interval in the lock definition.")),
         Parameter::integer(
@@ -412,5 +424,5 @@ pub(super) fn definition_parameters(definition: &Definition) -> Vec<Parameter> {
             tr!("Maximum number of renewals per acquisition. Unlimited by default."),
         ),
     ];
-    declared.chain(renewal.into_iter().filter(|_| definition.renewal.is_some())).collect()
+    declared.chain(renewal).collect()
 }

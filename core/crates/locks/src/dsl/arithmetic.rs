@@ -97,6 +97,6 @@ pub(super) fn is_arithmetic(text: &str) -> bool {
 /// Returns the length of the number, `name` or `name[-1]` at the start of `text`.
 fn operand_len(text: &str) -> usize {
     let name_len = text.find(|char: char| !char.is_ascii_alphanumeric() && char != '_').unwrap_or(text.len());
-    let bracket = text.find(']').filter(|_| text[name_len..].starts_with('['));
-    bracket.map_or(name_len, |bracket| bracket + 1)
+    let has_position = text[name_len..].starts_with('[');
+    if has_position && let Some(bracket) = text.find(']') { bracket + 1 } else { name_len }
 }

@@ -1,4 +1,4 @@
-//! Parses the `pattern | pattern: outcome, ...` after a line's `->`.
+//! Parses the cases after a line's `->` in a lock definition, such as `OK: next, nil | timeout: retry`.
 
 use locklab_history::Section;
 use locklab_i18n::nearest;
@@ -12,6 +12,7 @@ use super::{Case, ComparisonOperator, Pattern};
 const MAX_ARRAYS: usize = 16;
 
 impl LineParser {
+    /// Parses the comma-separated cases in `text`, a part of the line `raw`.
     pub(super) fn cases(&self, section: Section, raw: SourceLine, text: &str) -> Result<Vec<Case>, DefinitionError> {
         let mut cases: Vec<Case> = Vec::new();
         for piece in split_unquoted(text, ",") {

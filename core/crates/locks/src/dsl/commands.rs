@@ -1,4 +1,4 @@
-//! Determines which commands a definition can send, from its parsed lines rather than its source text.
+//! Determines which commands a lock definition can send, from its parsed lines rather than its source text.
 
 use locklab_history::wire::Command;
 
@@ -51,8 +51,8 @@ fn string_literals(mut rest: &str) -> Vec<&str> {
     let mut literals = Vec::new();
     while let Some(first) = rest.chars().next() {
         if let Some(comment) = rest.strip_prefix("--") {
-            (_, rest) = long_bracket(comment).or(comment.split_once('\n')).unwrap_or_default();
-        } else if let Some((literal, after)) = long_bracket(rest).or_else(|| quoted(rest)) {
+            (_, rest) = split_long_string(comment).or(comment.split_once('\n')).unwrap_or_default();
+        } else if let Some((literal, after)) = split_long_string(rest).or_else(|| split_quoted(rest)) {
             literals.push(literal);
             rest = after;
         } else {
@@ -62,14 +62,14 @@ fn string_literals(mut rest: &str) -> Vec<&str> {
     literals
 }
 
-/// Splits `[==[content]==]rest`.
-fn long_bracket(text: &str) -> Option<(&str, &str)> {
+/// Splits a Lua long string, `[==[content]==]rest`, into its content and the rest.
+fn split_long_string(text: &str) -> Option<(&str, &str)> {
     let (level, body) = text.strip_prefix('[')?.split_once('[')?;
     if level.bytes().all(|byte| byte == b'=') { body.split_once(&format!("]{level}]")) } else { None }
 }
 
-/// Splits `'content'rest` or `"content"rest`.
-fn quoted(text: &str) -> Option<(&str, &str)> {
+/// Splits `'content'rest` or `"content"rest` into the content and the rest.
+fn split_quoted(text: &str) -> Option<(&str, &str)> {
     let body = text.strip_prefix(['\'', '"'])?;
     let mut is_escaped = false;
     body.split_once(|char: char| {

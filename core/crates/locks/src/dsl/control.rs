@@ -10,7 +10,7 @@ use super::line::{Label, LineParser, find_unquoted, is_command_name};
 use super::source::{SourceLine, is_name};
 use super::{Case, CaseAction, ComparisonOperator, DefinitionLine, Pattern};
 
-/// Returns the labels of a section whose first line has the index `from`.
+/// Returns the labels in a section's `body`. `from` is the index of its first line among all the definition's lines.
 pub(super) fn labels(body: &[SourceLine], from: usize) -> Vec<Label> {
     let label = |(raw, index): (&SourceLine, usize)| {
         Some(Label { name: label_name(*raw)?.to_owned(), number: raw.number, index: index as u16 })
@@ -32,11 +32,12 @@ fn label_name(raw: SourceLine<'_>) -> Option<&str> {
 }
 
 impl LineParser {
-    /// Returns the cases of a line that sends no command, or `None` for any other line.
+    /// Parses a label, which has no case, or an `if` or a bare outcome, which has one. Other lines give `None`.
     pub(super) fn control(&self, section: Section, raw: SourceLine) -> Result<Option<Vec<Case>>, DefinitionError> {
         let text = raw.text.trim_start();
         if let Some(name) = label_name(raw) {
-            if !is_name(name) || self.labels.iter().any(|label| label.name == name && label.number < raw.number) {
+            let is_duplicate = self.labels.iter().any(|label| label.name == name && label.number < raw.number);
+            if !is_name(name) || is_duplicate {
                 return Err(raw.error(name, ErrorKind::InvalidName { found: name.to_owned() }));
             }
             return Ok(Some(Vec::new()));
@@ -75,6 +76,7 @@ impl LineParser {
         Ok(operands.map(|(left, right)| Pattern::Test(left, comparison, right)))
     }
 
+    /// Parses the outcome in `found`, and checks that `section` allows it.
     pub(super) fn outcome(
         &self,
         section: Section,

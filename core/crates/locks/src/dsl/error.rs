@@ -31,7 +31,7 @@ pub enum ErrorKind {
     MissingSection { section: &'static str },
     /// `renew every` without a valid interval.
     InvalidInterval { found: String },
-    /// `acquire, on a quorum` in a definition that cannot run on one.
+    /// `acquire, on a quorum` in a definition that cannot run on a quorum.
     InvalidQuorum,
     /// An unknown command.
     UnknownCommand { found: String, nearest: Option<&'static str> },
@@ -59,7 +59,7 @@ pub enum ErrorKind {
     SingleQuote,
     /// An empty `renew` section.
     EmptyRenewSection,
-    /// The section with which an audit marks a draft that has gaps.
+    /// An `unfinished:` section, with which `locklab audit` marks a generated definition that the user must complete.
     Unfinished,
     /// `@name` without a script of that name.
     UnknownScript { found: String, nearest: Option<String> },
@@ -89,7 +89,7 @@ pub enum ErrorKind {
     InvalidExpression { found: String },
     /// A malformed assignment.
     InvalidAssignment,
-    /// An element of something other than a variable, or at a position that is not an integer.
+    /// A `{name[0]}` whose name is not a variable, or whose position is not an integer.
     InvalidElement { found: String },
     /// A malformed or misplaced `SUBSCRIBE`, `UNSUBSCRIBE` or `await`.
     InvalidWait,

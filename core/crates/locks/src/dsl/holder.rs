@@ -1,7 +1,8 @@
 //! The `holder:` section, which declares the number of permits and where the leases are stored.
 //!
 //! For example, `lease = {key} member {token} score {until_ms}` says that each member of a sorted set is a lease, which
-//! ends at its score.
+//! ends at its score. The right-hand side describes an *entry*: a string key, a hash field or a member. An `expiry =`
+//! line describes a separate entry that says when the lease ends.
 
 use locklab_history::wire::tagged_key;
 
@@ -15,8 +16,11 @@ use crate::{Identity, LockParameter, Params, TokenFormat};
 /// The maximum number of permits of a semaphore.
 pub const MAX_PERMITS: u32 = 100;
 
-/// Matching backtracks at each `*`, so their number is limited.
+/// Matching an entry backtracks at each wildcard, so their number is limited.
 const MAX_WILDCARDS: usize = 3;
+
+const MICROS_PER_SECOND: i64 = 1_000_000;
+const MICROS_PER_MILLI: i64 = 1_000;
 
 /// The contents of a `holder:` section.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -38,7 +42,7 @@ struct EntryTemplate {
 }
 
 impl HolderSection {
-    /// Parses one line of the section.
+    /// Parses one line of the section. `is_shared` means `shared holder:`, the readers' section, which has no permits.
     pub(super) fn add_line(
         &mut self,
         parser: &LineParser,
@@ -66,14 +70,14 @@ impl HolderSection {
         }
     }
 
-    /// Fills in the lock's parameters.
+    /// Returns the declared entries as patterns, with the lock's key and token format filled in from `params`.
     pub fn layout(&self, params: &Params) -> DeclaredLayout {
         let mut parts = self.lease.iter().chain(&self.expiry).flat_map(EntryTemplate::parts);
         // A time without the TTL in it, such as `{now_ms}`, is the start of the lease. `{until_ms}` is its end.
-        let stores_start = parts.any(|part| part.is_clock() && !part.is_lease());
+        let stores_start = parts.any(|part| part.is_clock() && !part.depends_on_ttl());
         DeclaredLayout {
-            lease: self.lease.as_ref().map(|entry| entry.bind(params)),
-            expiry: self.expiry.as_ref().map(|entry| entry.bind(params)),
+            lease: self.lease.as_ref().map(|entry| entry.to_pattern(params)),
+            expiry: self.expiry.as_ref().map(|entry| entry.to_pattern(params)),
             expiry_offset: if stores_start { params.ttl.0.cast_signed() } else { 0 },
         }
     }
@@ -99,14 +103,14 @@ impl EntryTemplate {
     fn parse(words: &[Template]) -> Option<EntryTemplate> {
         let (key, options) = words.split_first()?;
         let is_seconds = |part: &Part| matches!(part, Part::Now(Unit::Seconds) | Part::Until(Unit::Seconds));
-        let unit = if words.iter().any(|word| word.uses(is_seconds)) { 1_000_000 } else { 1_000 };
+        let unit = if words.iter().any(|word| word.uses(is_seconds)) { MICROS_PER_SECOND } else { MICROS_PER_MILLI };
         let mut entry = EntryTemplate { key: key.clone(), name: None, value: None, unit };
         for option in options.chunks(2) {
             let [keyword, operand] = option else { return None };
             match (keyword.literal()?, operand.literal()) {
                 ("field" | "member", _) if entry.name.is_none() => entry.name = Some(operand.clone()),
                 ("value" | "score", _) if entry.value.is_none() => entry.value = Some(operand.clone()),
-                ("in", Some("seconds")) => entry.unit = 1_000_000,
+                ("in", Some("seconds")) => entry.unit = MICROS_PER_SECOND,
                 ("in", Some("microseconds")) => entry.unit = 1,
                 _ => return None,
             }
@@ -114,7 +118,9 @@ impl EntryTemplate {
         let wildcards = |part: &Part| match part {
             Part::Text(text) => text.matches('*').count(),
             Part::Key | Part::KeyTag | Part::Token | Part::Client => 0,
-            _ => usize::from(!part.is_clock()),
+            _ if part.is_clock() => 0,
+            // Any other placeholder, such as a variable, can match any text.
+            _ => 1,
         };
         // Matching also backtracks at each client name, so those have the same limit.
         let owners = entry.parts().filter(|part| matches!(part, Part::Token | Part::Client)).count();
@@ -125,12 +131,13 @@ impl EntryTemplate {
         [&self.key].into_iter().chain(&self.name).chain(&self.value).flat_map(Template::parts)
     }
 
-    /// Converts the placeholders to the pieces of a pattern. Each `*` in literal text becomes a wildcard.
-    fn bind(&self, params: &Params) -> EntryPattern {
+    /// Returns the pattern that matches this entry as any client stores it. A `*` in literal text is a wildcard.
+    fn to_pattern(&self, params: &Params) -> EntryPattern {
         let pieces = |part: &Part| match (part, params.token) {
             (Part::Text(text), _) => text.split('*').flat_map(|text| [Piece::Any, Piece::text(text)]).skip(1).collect(),
             (Part::KeyTag, _) => vec![Piece::text(&*tagged_key(&params.key))],
             (Part::Key, _) => vec![Piece::text(&*params.key)],
+            // A unique token looks like `A-1`. A fixed token is the same for all clients, so it names no owner.
             (Part::Token, TokenFormat::Unique) => vec![Piece::Owner, Piece::text("-"), Piece::Number],
             (Part::Token, TokenFormat::Fixed) => vec![Piece::text(Identity::new("").token(TokenFormat::Fixed, 0))],
             (Part::Token | Part::Client, _) => vec![Piece::Owner],
@@ -146,14 +153,15 @@ impl EntryTemplate {
     }
 }
 
-/// Parses the value of `permits`: a number, or a parameter whose default is one, from 1 to [`MAX_PERMITS`].
+/// Parses the value of `permits`: a number from 1 to [`MAX_PERMITS`], or a parameter with such a default.
 fn permits(parser: &LineParser, words: &[Template]) -> Option<Part> {
     let [word] = words else { return None };
     let [part] = word.parts() else { return None };
     let is_valid = match part {
         Part::Text(number) => number.parse::<u32>().is_ok_and(|number| (1..=MAX_PERMITS).contains(&number)),
         Part::Parameter(index, _) => {
-            matches!(parser.default_value(*index), LockParameter::Integer(number) if (1..=i64::from(MAX_PERMITS)).contains(number))
+            let allowed = 1..=i64::from(MAX_PERMITS);
+            matches!(parser.default_value(*index), LockParameter::Integer(number) if allowed.contains(number))
         }
         _ => false,
     };

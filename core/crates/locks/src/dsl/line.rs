@@ -1,4 +1,6 @@
-//! Parses a command line: `[name =] COMMAND [-> pattern: outcome, ...]`.
+//! Parses one line of a lock definition: `[name =] COMMAND [-> pattern: outcome, ...]`.
+//!
+//! Each `pattern: outcome` is a *case*. Throughout, `raw` is the whole source line, which gives errors their position.
 
 use std::sync::Arc;
 
@@ -26,13 +28,13 @@ pub(super) struct LineParser {
     visible: Vec<u8>,
     /// The number of global variables, which come first in `visible`. It is 0 until `acquire` has been parsed.
     global_count: usize,
-    /// Whether commands are queued, so that their results come with `EXEC`.
+    /// Whether the line is inside `MULTI`, where a command's result comes only with the reply to `EXEC`.
     is_in_multi: bool,
     /// The labels of the current section.
     pub labels: Vec<Label>,
 }
 
-/// The target of a `goto`.
+/// A `name:` line, which a `goto` can jump to.
 pub(super) struct Label {
     pub name: String,
     /// The 1-based line number.
@@ -82,6 +84,7 @@ impl LineParser {
         self.scope
     }
 
+    /// Takes the section's local variables out of scope.
     pub(super) fn end_section(&mut self, section: Section) {
         if section == Section::Acquire {
             self.global_count = self.visible.len();
@@ -89,8 +92,10 @@ impl LineParser {
         self.visible.truncate(self.global_count);
     }
 
-    /// If `raw` is an `if` line, declares the variables it uses that `body` sets later. They have values on a retry.
-    pub(super) fn declare_tested(&mut self, raw: SourceLine, body: &[SourceLine]) {
+    /// If `raw` is an `if` line, declares the variables that it tests and that some line of `body` sets.
+    ///
+    /// An `if` may test a variable that is set further down, because the variable keeps its value on a retry.
+    pub(super) fn declare_tested_variables(&mut self, raw: SourceLine, body: &[SourceLine]) {
         if !raw.text.trim_start().starts_with("if ") {
             return;
         }
@@ -128,6 +133,7 @@ impl LineParser {
             Some(_) => Vec::new(),
             None => self.command(raw, &tokens)?,
         };
+        // An acquire must check a conditional write. Saving the reply counts, and in `MULTI` it is only `QUEUED`.
         let reply_checked = cases.is_some() || target.is_some() || section != Section::Acquire || self.is_in_multi;
         if !reply_checked && let Some((command, replies)) = conditional_write(&tokens) {
             return Err(raw.error(tokens[0].text, ErrorKind::UncheckedReply { command, replies }));
@@ -174,8 +180,8 @@ impl LineParser {
         let operand = self.argument(raw, token)?;
         let is_number = matches!(operand.parts(), [part] if part.is_number());
         let is_text = token.quoted || token.text.starts_with('{');
-        Ok((is_number || (is_text && matches!(comparison, ComparisonOperator::Equal | ComparisonOperator::NotEqual)))
-            .then_some(operand))
+        let is_equality = matches!(comparison, ComparisonOperator::Equal | ComparisonOperator::NotEqual);
+        Ok((is_number || (is_text && is_equality)).then_some(operand))
     }
 
     /// Returns the default value of a parameter.
@@ -183,9 +189,10 @@ impl LineParser {
         &self.scope.parameters[usize::from(index)].1
     }
 
+    /// Returns the index of the variable `name`, and adds the variable if it is new.
     fn declare_variable(&mut self, raw: SourceLine, name: &str) -> Result<u8, DefinitionError> {
         let invalid_name = || raw.error(name, ErrorKind::InvalidName { found: name.to_owned() });
-        // Several lines may set a variable, but the fencing token cannot change after the acquire.
+        // Several lines may set a variable, but `fence`, the fencing token, must not change after the acquire.
         let settable = if name == FENCE { &self.visible[self.global_count..] } else { &self.visible };
         if let Some(index) = settable.iter().find(|index| self.scope.variables[usize::from(**index)] == name) {
             return Ok(*index);
@@ -193,7 +200,7 @@ impl LineParser {
         if is_reserved(name) {
             return Err(raw.error(name, ErrorKind::ReservedName { found: name.to_owned() }));
         }
-        // Any other variable is local to its section, so another section can have one of the same name.
+        // Two sections may each have a local variable of the same name, but there is only one `fence`.
         let is_taken = name == FENCE && self.scope.variables.iter().any(|variable| variable == name);
         if is_taken || !is_name(name) || self.parameter(name).is_some() {
             return Err(invalid_name());
@@ -204,6 +211,7 @@ impl LineParser {
         Ok(index)
     }
 
+    /// Parses `@script`, or else text with placeholders, in which `{{` and `}}` are literal braces.
     pub(super) fn argument(&self, raw: SourceLine, token: &Token) -> Result<Template, DefinitionError> {
         if !token.quoted
             && let Some(name) = token.text.strip_prefix('@')
@@ -264,6 +272,7 @@ impl LineParser {
         Ok(Template::new(vec![Part::Script(source.clone())]))
     }
 
+    /// Resolves the name in `{name}`: an array element, a variable, a parameter or a built-in placeholder.
     fn placeholder(&self, raw: SourceLine, name: &str) -> Result<Part, DefinitionError> {
         if let Some((array, position)) = name.strip_suffix(']').and_then(|name| name.split_once('[')) {
             return match (self.placeholder(raw, array)?, position.parse()) {
@@ -290,12 +299,12 @@ impl LineParser {
         if let Some((_, part)) = Part::BUILT_IN.into_iter().find(|(built_in, _)| *built_in == name) {
             return Ok(part);
         }
-        let allowed = self.placeholders();
+        let allowed = self.placeholder_names();
         let nearest = nearest(name, allowed.iter().map(String::as_str)).map(str::to_owned);
         Err(raw.error(name, ErrorKind::UnknownPlaceholder { found: name.to_owned(), nearest, allowed }))
     }
 
-    fn placeholders(&self) -> Vec<String> {
+    fn placeholder_names(&self) -> Vec<String> {
         let built_in = Part::BUILT_IN.map(|(name, _)| name.to_owned());
         let variables = self.visible.iter().map(|index| self.scope.variables[usize::from(*index)].clone());
         let parameters = self.scope.parameters.iter().map(|(name, value)| match value {
@@ -384,13 +393,14 @@ fn tokens<'a>(raw: SourceLine<'a>, text: &'a str) -> Result<Vec<Token<'a>>, Defi
     while !rest.is_empty() {
         let sql = tokens.iter().any(|token: &Token| !token.quoted && SQL_KEYWORDS.contains(&token.text));
         let unterminated = || raw.error(rest, ErrorKind::UnterminatedString);
-        let (token, after) = if let Some(inner) = rest.strip_prefix('"').filter(|_| !sql) {
+        let (token, after) = if !sql && let Some(inner) = rest.strip_prefix('"') {
             let end = closing_quote(inner).ok_or_else(unterminated)?;
             (Token { text: &inner[..end], quoted: true }, &inner[end + 1..])
         } else {
             let end = word_len(rest, sql).ok_or_else(unterminated)?;
             (Token { text: &rest[..end], quoted: false }, &rest[end..])
         };
+        // These words suggest a mistyped `->` or case.
         if !token.quoted && !sql && ["=>", "→", ":", "-"].contains(&token.text) {
             return Err(raw.error(token.text, ErrorKind::MalformedCase { found: token.text.to_owned() }));
         }
@@ -403,8 +413,8 @@ fn tokens<'a>(raw: SourceLine<'a>, text: &'a str) -> Result<Vec<Token<'a>>, Defi
     Ok(tokens)
 }
 
-/// Returns the length of the first word, which may have spaces in placeholders and SQL strings, or `None` if such a
-/// string is unterminated.
+/// Returns the length of the first word, or `None` if it has an unterminated SQL string. Spaces inside a placeholder
+/// or an SQL string do not end a word.
 fn word_len(text: &str, is_sql: bool) -> Option<usize> {
     let (mut quoted, mut skip_to) = (false, 0);
     let end = text.char_indices().find(|&(index, char)| {

@@ -1,4 +1,4 @@
-//! Parses the lines that get a value without a command: assignments and `await`.
+//! Parses the lines of a lock definition that get a value without a command: assignments and `await`.
 
 use super::error::{DefinitionError, ErrorKind};
 use super::line::{LineParser, Target, Token};
@@ -6,7 +6,9 @@ use super::source::SourceLine;
 use super::{Assignment, Local, Part, Template};
 
 impl LineParser {
-    /// Parses the `tokens` after a line's optional `[once] name =`, its `target`. Returns `None` if they are a command.
+    /// Parses an assignment or an `await`, or returns `None` for a command.
+    ///
+    /// `target` is the line's leading `[once] name =`, if any, and `tokens` are the words after it.
     pub(super) fn local(
         &self,
         raw: SourceLine,
@@ -35,6 +37,7 @@ impl LineParser {
         Ok(Some(Local::Assign(assignment)))
     }
 
+    /// Parses the optional time limit after `await`, which must be in milliseconds.
     fn wait_limit(&self, raw: SourceLine, tokens: &[Token]) -> Result<Option<Template>, DefinitionError> {
         let Some(token) = tokens.first() else { return Ok(None) };
         let limit = self.argument(raw, token)?;

@@ -72,7 +72,7 @@ pub struct Definition {
     pub script_lines: Vec<Vec<u32>>,
     /// The declarations of the `holder` section.
     pub holder: HolderSection,
-    /// The definition that readers use, in which each `shared` section replaces the section of that name.
+    /// In a read/write lock, the readers' definition: `shared acquire:` replaces `acquire:`, and so on.
     pub shared: Option<Arc<Definition>>,
     sections: [LineRange; 4],
 }
@@ -126,7 +126,7 @@ pub struct DefinitionLine {
     pub cases: Vec<Case>,
     /// The assignment or the wait, if the line is one.
     pub local: Option<Local>,
-    /// For a `MULTI` and the lines after it, the index of their `EXEC`.
+    /// For a `MULTI` and the lines between it and its `EXEC`, the index of that `EXEC`.
     pub batch_end: Option<u16>,
 }
 
@@ -317,7 +317,7 @@ impl DefinitionLine {
         matches!(self.local, Some(Local::Await(_)))
     }
 
-    /// Returns whether the command, or the value that the line computes for one, has a part that satisfies `predicate`.
+    /// Returns whether the line's command or assigned value has a part that satisfies `predicate`.
     pub fn sends(&self, predicate: impl Fn(&Part) -> bool) -> bool {
         let value = self.assignment().map(|assignment| &assignment.value);
         self.args.iter().chain(value).any(|argument| argument.uses(&predicate))
@@ -371,10 +371,11 @@ impl Definition {
 
     /// Returns whether the lock expires, that is, whether `acquire` or `renew` uses the TTL.
     pub fn has_lease(&self) -> bool {
+        // The TTL as the time limit of an `await` sets no expiry.
         self.lines
             .iter()
             .filter(|line| !line.is_await())
-            .any(|line| matches!(line.section, Section::Acquire | Section::Renew) && line.uses(Part::is_lease))
+            .any(|line| matches!(line.section, Section::Acquire | Section::Renew) && line.uses(Part::depends_on_ttl))
     }
 
     /// Returns whether a client of this definition has a capability.

@@ -1,4 +1,7 @@
 //! Parses a [`Definition`] in three passes: split the text into sections, collect declarations, parse the commands.
+//!
+//! A read/write lock has `shared` sections, such as `shared acquire:`, for its readers. Its text is parsed twice: once
+//! for writers, without those sections, and once for readers, into [`Definition::shared`].
 
 use std::sync::Arc;
 
@@ -21,7 +24,7 @@ const MAX_BYTES: usize = 20_000;
 /// A section header and its body.
 pub(super) struct Block<'a> {
     pub header: SourceLine<'a>,
-    /// The title, without the prefix `shared`.
+    /// The header's text without the colon and the prefix `shared`, such as `renew every 2s`.
     pub title: &'a str,
     pub is_shared: bool,
     pub body: Vec<SourceLine<'a>>,
@@ -65,7 +68,7 @@ fn parse_with_recovery(text: &str, mode: Mode, errors: &mut Vec<DefinitionError>
     let mut declared = Declarations::default();
     let blocks = blocks(text, errors);
     let has_readers = blocks.iter().any(|block| block.is_shared);
-    let redis_only =
+    let redis_only_header =
         blocks.iter().find(|block| block.is_shared || block.title == "holder").map(|block| (block.header, block.title));
     for block in blocks_for(mode, blocks) {
         let section_error = declared.add_section(block, errors).err();
@@ -93,7 +96,8 @@ fn parse_with_recovery(text: &str, mode: Mode, errors: &mut Vec<DefinitionError>
 
     let script_lines = scripts.iter().map(|(block, ..)| block.body.iter().map(|raw| raw.number).collect()).collect();
     let script_sources = scripts.iter().map(|(_, name, source)| (name.clone(), source.clone())).collect();
-    // If a declaration failed to parse, suppress errors about undefined names. A `renew` header declares none.
+    // If a declaration failed to parse, errors about undefined names may only be its consequence, and are suppressed.
+    // An error in a `renew` header does not count, because that header declares no name.
     let declares_no_name = |error: &DefinitionError| {
         matches!(error.kind, ErrorKind::InvalidInterval { .. } | ErrorKind::EmptyRenewSection)
     };
@@ -111,12 +115,13 @@ fn parse_with_recovery(text: &str, mode: Mode, errors: &mut Vec<DefinitionError>
         parser.labels = labels(&block.body, from);
         for raw in &block.body {
             if section == Section::Acquire {
-                parser.declare_tested(*raw, &block.body);
+                parser.declare_tested_variables(*raw, &block.body);
             }
             match parser.line(section, *raw) {
                 Ok(line) => lines.push(line),
                 Err(error) => {
                     let may_be_cascading = match &error.kind {
+                        // A name that is close to a known one is a typo, and so an error of its own.
                         ErrorKind::UnknownPlaceholder { nearest, .. } => nearest.is_none(),
                         ErrorKind::UnknownScript { .. } => true,
                         _ => false,
@@ -134,7 +139,7 @@ fn parse_with_recovery(text: &str, mode: Mode, errors: &mut Vec<DefinitionError>
             errors.extend(missing_key(section, block, &lines[from..]));
             errors.extend(unused_labels(&block.body, &lines, from));
         }
-        link_batches(&mut lines, from);
+        link_transactions(&mut lines, from);
         parser.end_section(section);
         sections[section_index(section)] = LineRange { from: from as u16, to: lines.len() as u16 };
     }
@@ -143,7 +148,7 @@ fn parse_with_recovery(text: &str, mode: Mode, errors: &mut Vec<DefinitionError>
     if let Some(block) = holder_block {
         errors.extend(block.body.iter().filter_map(|raw| holder.add_line(&parser, *raw, block.is_shared).err()));
     }
-    if let Some((header, title)) = redis_only
+    if let Some((header, title)) = redis_only_header
         && lines.iter().any(DefinitionLine::is_sql)
     {
         errors.push(header.error(title, ErrorKind::RequiresRedis));
@@ -180,9 +185,11 @@ fn parse_with_recovery(text: &str, mode: Mode, errors: &mut Vec<DefinitionError>
         sections,
     };
     if errors.is_empty() {
+        // Every line has parsed, so `definition.lines` has one entry for each of these source lines, in order.
         let sources = commands.iter().flatten().flat_map(|block| &block.body);
         for (index, raw) in sources.enumerate() {
-            errors.extend(validate::mistake(&definition, index).map(|kind| raw.error(raw.text.trim_start(), kind)));
+            let mistake = validate::find_mistake(&definition, index);
+            errors.extend(mistake.map(|kind| raw.error(raw.text.trim_start(), kind)));
         }
     }
     if let Some(header) = quorum_header
@@ -214,7 +221,7 @@ fn calls_script(line: &DefinitionLine, source: &Arc<str>) -> bool {
 }
 
 /// Sets [`DefinitionLine::batch_end`] for each `MULTI ... EXEC` in `lines[from..]`.
-fn link_batches(lines: &mut [DefinitionLine], from: usize) {
+fn link_transactions(lines: &mut [DefinitionLine], from: usize) {
     let mut multi = None;
     for index in from..lines.len() {
         match lines[index].verb() {
@@ -240,10 +247,13 @@ fn blocks_for(mode: Mode, mut blocks: Vec<Block<'_>>) -> Vec<Block<'_>> {
     blocks
 }
 
+/// Returns the first word of a title: `release` for `release, reentrant`.
 pub(super) fn keyword(title: &str) -> &str {
     title.split([' ', ',']).next().unwrap_or_default()
 }
 
+/// Returns whether the definition uses only what the Redlock client, which runs it on each node, supports.
+/// The message of [`ErrorKind::InvalidQuorum`] lists the conditions.
 fn can_run_on_quorum(definition: &Definition) -> bool {
     [Section::Acquire, Section::Release].into_iter().all(|section| !definition.section(section).is_empty())
         && definition.lines.chunk_by(|line, next| line.section == next.section).all(|lines| lines[0].is_command())
@@ -255,14 +265,16 @@ fn can_run_on_quorum(definition: &Definition) -> bool {
         && definition.renewal_mode == RenewalMode::UntilRelease
 }
 
-/// Returns whether `line` sets a variable that must outlast a run of its section: with `once`, after an earlier use, or
-/// in several sections. On a quorum, each attempt starts without variables, and only a successful one keeps them.
+/// Returns whether `line` sets a variable whose value must outlast one run of its section.
+///
+/// A quorum lock cannot have such a variable: each attempt starts without any, and only a successful one keeps them.
 fn needs_lasting_variable(definition: &Definition, line: &DefinitionLine) -> bool {
     let Some(variable) = line.binding else { return false };
     let mut earlier = definition.lines.iter().take_while(|other| other.binding != line.binding);
-    line.assignment().is_some_and(|assignment| assignment.is_once)
-        || earlier.any(|other| other.uses(|part| *part == Part::Variable(variable)))
-        || definition.lines.iter().any(|other| other.binding == line.binding && other.section != line.section)
+    let is_read_before_set = earlier.any(|other| other.uses(|part| *part == Part::Variable(variable)));
+    let is_set_in_other_section =
+        definition.lines.iter().any(|other| other.binding == line.binding && other.section != line.section);
+    line.assignment().is_some_and(|assignment| assignment.is_once) || is_read_before_set || is_set_in_other_section
 }
 
 impl<'a> Declarations<'a> {
@@ -349,18 +361,21 @@ pub(super) fn blocks<'a>(text: &'a str, errors: &mut Vec<DefinitionError>) -> Ve
                 }
                 None => errors.push(raw.error(line, ErrorKind::OutsideSection)),
             }
+            // Before the first header, report only the first line.
             skipping |= blocks.is_empty();
             continue;
         }
-        // A stray line has neither the colon nor the keyword of a header. One error covers a run of them.
+        // A stray line has neither the colon nor the keyword of a header. Consecutive ones get a single error.
         let is_stray = title.is_none() && !has_keyword;
         let is_reported = skipping && is_stray;
-        if !is_reported && (is_indented || !line.ends_with(':')) {
+        let is_valid_header = !is_indented && line.ends_with(':');
+        if !is_reported && !is_valid_header {
             errors.push(check_full_width(raw).unwrap_or_else(|| raw.error(line, ErrorKind::OutsideSection)));
         }
         skipping = is_stray;
         if !skipping {
             let title = title.unwrap_or(line);
+            // Scripts and parameters are common to readers and writers, so they have no `shared` form.
             let shared = title
                 .strip_prefix("shared ")
                 .map(str::trim_start)
@@ -419,8 +434,8 @@ fn section(block: &Block) -> Result<Section, DefinitionError> {
     section.ok_or_else(|| {
         let found = block.title.to_owned();
         let first = block.title.split_whitespace().next().unwrap_or_default();
-        // Do not suggest "script" for a script header that only lacks its name.
-        let nearest = nearest(first, SECTION_KEYWORDS).filter(|_| first != "script" && first != "shared");
+        // After `script` or `shared`, the mistake is in the rest of the header, so there is no keyword to suggest.
+        let nearest = if matches!(first, "script" | "shared") { None } else { nearest(first, SECTION_KEYWORDS) };
         block.header.error(block.title, ErrorKind::UnknownSection { found, nearest })
     })
 }
@@ -446,7 +461,7 @@ fn parse_renew_header(block: &Block) -> Result<(RenewalInterval, RenewalMode), D
     Ok((RenewalInterval::Fixed(span), renewal_mode))
 }
 
-/// Parses the `/3` or `*2/3` after `{ttl}`.
+/// Parses the `/3` or `*2/3` after `{ttl}`. The fraction must be between 0 and 1, with a divisor of at most 1,000.
 fn parse_fraction(text: &str) -> Option<RenewalInterval> {
     let (factor, divisor) = text.split_once('/')?;
     let factor: u32 = if factor.is_empty() { 1 } else { factor.strip_prefix('*')?.parse().ok()? };

@@ -1,4 +1,4 @@
-//! The lines of a definition as they are written, for tools that quote or edit it.
+//! The lines of a lock definition as they are written, for tools that quote or edit it.
 
 use std::fmt;
 
@@ -6,7 +6,7 @@ use super::cases::split_unquoted;
 use super::line::{find_unquoted, is_command_name};
 use super::parse::{blocks, is_script, keyword, strip_comment};
 
-/// One line of a definition. It is displayed exactly as it was written until its code changes.
+/// One line of a definition. It is displayed exactly as it was written, unless its `code` has been edited.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Statement {
     /// The 1-based line number, or 0 for a new line.

@@ -1,4 +1,4 @@
-//! Strings with placeholders, such as `{key}:fence`.
+//! The strings with placeholders in a lock definition, such as `{key}:fence`.
 
 use std::sync::Arc;
 
@@ -86,7 +86,7 @@ impl Part {
     }
 
     /// Returns whether the value depends on the TTL.
-    pub(super) fn is_lease(&self) -> bool {
+    pub(super) fn depends_on_ttl(&self) -> bool {
         self.uses(|part| matches!(part, Part::TtlMillis | Part::TtlSeconds | Part::Until(_)))
     }
 

@@ -1,4 +1,4 @@
-//! Rejects lines that parse but cannot mean what they say, such as a comparison that is never true.
+//! Rejects the lines of a lock definition that parse but cannot work, such as a comparison that is never true.
 
 use locklab_history::Section;
 
@@ -18,7 +18,7 @@ enum Shape {
 }
 
 /// Returns the first mistake of the line at `index`.
-pub(super) fn mistake(definition: &Definition, index: usize) -> Option<ErrorKind> {
+pub(super) fn find_mistake(definition: &Definition, index: usize) -> Option<ErrorKind> {
     let line = &definition.lines[index];
     if line.uses_channel() && !is_valid_channel_use(definition, line) {
         return Some(ErrorKind::InvalidWait);
@@ -26,6 +26,7 @@ pub(super) fn mistake(definition: &Definition, index: usize) -> Option<ErrorKind
     if splits_tokens(definition, line) {
         return Some(ErrorKind::SeparatorInToken);
     }
+    // A batch is `MULTI ... EXEC`. Its commands only reply `QUEUED`, so they have no result to save or match.
     let is_queued = line.batch_end.is_some() && line.verb() != Some("MULTI");
     if is_queued && (line.binding.is_some() || !line.patterns().all(can_match_queued)) {
         return Some(ErrorKind::QueuedReply);
@@ -46,6 +47,7 @@ pub(super) fn mistake(definition: &Definition, index: usize) -> Option<ErrorKind
     })
 }
 
+/// Returns whether a `SUBSCRIBE`, `UNSUBSCRIBE` or `await` is in `acquire`, outside `MULTI`, and has a usable channel.
 fn is_valid_channel_use(definition: &Definition, line: &DefinitionLine) -> bool {
     // Keyspace notifications, on the channels `__keyspace@...` and `__keyevent@...`, are not modelled.
     let is_notification = |part: &Part| matches!(part, Part::Text(text) if text.starts_with("__key"));
@@ -68,7 +70,7 @@ fn can_match_queued(pattern: &Pattern) -> bool {
     }
 }
 
-/// Returns the number of replies of the `EXEC` at `index`, unless its batch has branches.
+/// Returns the number of replies of the `EXEC` at `index`, if its batch consists only of commands.
 fn batch_size(definition: &Definition, index: usize) -> Option<usize> {
     let batch: Vec<&DefinitionLine> =
         definition.lines.iter().filter(|line| line.batch_end == Some(index as u16)).collect();
@@ -94,7 +96,7 @@ fn can_hold(definition: &Definition, left: &Template, comparison: ComparisonOper
     }
 }
 
-/// Like [`template_shape`], but a variable has the shape that all of its lines give it.
+/// Like [`template_shape`], but a variable has a known shape if all the lines that set it agree on one.
 fn operand_shape(definition: &Definition, operand: &Template) -> Shape {
     let [Part::Variable(variable)] = operand.parts() else { return template_shape(operand) };
     let shapes = definition.lines.iter().filter(|line| line.binding == Some(*variable)).map(reply_shape);

@@ -76,6 +76,7 @@ pub struct EtcdConfig {
 }
 
 impl EtcdConfig {
+    /// The keep-alive interval defaults to a third of the TTL.
     pub fn new(params: &Params, identity: Identity) -> EtcdConfig {
         EtcdConfig {
             common: CommonConfig::new(params, identity, Span(params.ttl.micros() / 3)),

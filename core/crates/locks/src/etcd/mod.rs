@@ -26,7 +26,7 @@ use super::single_service::{
     SessionProtocol,
 };
 
-/// A client of the etcd lock. It creates a lease for each hold.
+/// A client of the etcd lock. It creates a lease for each hold, that is, each time that it takes the lock.
 pub type EtcdLock = ServiceClient<EtcdConfig>;
 
 /// The client's key in the queue.
@@ -107,6 +107,7 @@ impl LockProtocol for EtcdConfig {
                 client.send(cx, EtcdOperation::FindPredecessor, client.config.find_predecessor(revision));
             }
             EtcdOperation::Reread if *reply == Reply::Nil => client.fail_acquire(cx, LockFailure::Expired),
+            // The reread found the client's key.
             _ => on_queue_head(client, cx, attempt),
         }
     }
@@ -177,12 +178,12 @@ impl SessionProtocol for EtcdConfig {
         self.revoke(lease)
     }
 
-    /// With `reacquire`, the client relies on etcd to report expiry instead of timing out locally.
+    /// With the `reacquire` parameter, the client relies on etcd to report expiry instead of timing out locally.
     fn session_timeout(client: &EtcdLock) -> Option<Span> {
         (!client.config.reacquire).then_some(client.config.common.params.ttl)
     }
 
-    /// A waiter does not start over. It detects the expiry when it rereads its key.
+    /// Only a holder with `reacquire` gets a new lease. A waiter detects the expiry later, when it rereads its key.
     fn on_session_expired(client: &mut EtcdLock, cx: &mut Context) {
         if client.config.reacquire && client.holds_lock() {
             return client.send(cx, EtcdOperation::Regrant, client.config.grant());
@@ -205,7 +206,9 @@ fn on_queue_head(client: &mut EtcdLock, cx: &mut Context, attempt: AcquireAttemp
     client.finish_acquire(cx, attempt, Some(Token::Fencing(session.data.revision)), valid_for);
 }
 
-/// Continues to replace an expired lease. If the queue is empty, the application only sees a successful renewal.
+/// Handles the two replies with which `reacquire` replaces an expired lease: a new lease, then the queue position.
+///
+/// If no other client is ahead in the queue, the application only sees a successful renewal.
 fn on_reacquire_response(client: &mut EtcdLock, cx: &mut Context, operation: EtcdOperation, response: &Response) {
     let held = if client.holds_lock() { client.hold } else { None };
     let (Some(hold), Some(reply)) = (held, response.ok()) else { return client.mark_lost(cx) };

@@ -1,4 +1,4 @@
-//! Entries, the smallest pieces of Redis data that can stand for a lease.
+//! Entries, the smallest pieces of Redis data that can stand for a lease. A [`Record`] is a whole key with its entries.
 
 use std::sync::Arc;
 
@@ -47,10 +47,10 @@ impl EntryPattern {
         EntryPattern { key: StringPattern::literal(key), name: None, value: Some(StringPattern::any()) }
     }
 
-    /// Returns the matching entries of a record, each with the owner and time found in it. `names` are the clients'.
+    /// Returns the matching entries of a record, each with the owner and time found in it. `names` lists the clients.
     ///
-    /// Equal entries in the result stand for the same lease. The value is therefore kept only where it identifies the
-    /// lease, as a string key's token does. It is cleared where the name does, as in a hash of owners to hold counts.
+    /// Callers treat equal entries as the same lease. So an entry keeps its value only if the value identifies the
+    /// lease, as a string key's token does. In a hash of owners to hold counts the field does, so the value is cleared.
     pub(super) fn select<'a>(
         &self,
         key: &'a str,

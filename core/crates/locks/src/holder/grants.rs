@@ -1,4 +1,6 @@
 //! Derives grant events from changes in lock ownership.
+//!
+//! A grant is one client's lease, from when the servers' data first shows it until it expires or disappears.
 
 use locklab_history::time::Time;
 use locklab_history::wire::ClientId;
@@ -24,7 +26,8 @@ pub enum ChangeCause {
 /// [`advance`](Self::advance) when [`next_expiry`](Self::next_expiry) is reached.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct GrantTracker {
-    /// The writers of the lock's entries. A driver records each key change here before it calls `update`.
+    /// Which client wrote each of the lock's keys, fields and members. A driver records each key change here before it
+    /// calls `update`.
     pub writers: Writers,
     grant_count: u32,
     active: SmallVec<[(GrantId, Ownership); 1]>,

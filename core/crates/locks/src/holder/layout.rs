@@ -1,4 +1,4 @@
-//! The holder rule for every Redis lock: a lease is an entry that matches a layout.
+//! Reads who holds a Redis lock from the servers' data: a lease is an entry that matches a [`LeaseLayout`].
 //!
 //! An [`Entry`] is a string key, a hash field or a member. It belongs to the client that it names or, failing that, to
 //! the client that wrote it. Its lease ends when the entry disappears, when its key expires, or at a time that the lock
@@ -19,11 +19,11 @@ use super::{NodeRecords, Observation, Ownership, Writers};
 /// Describes where a Redis lock stores its leases.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct EntryRule {
-    /// The forms that a lease can take. An entry counts for the first one that it satisfies.
+    /// The forms that a lease can take. An entry counts only for the first layout that it satisfies.
     pub layouts: Vec<LeaseLayout>,
-    /// The keys that experiments have shown to matter, even if no layout reads them, such as a pool of free permits.
+    /// The keys that inference found to affect the lock, even if no layout reads them, such as a pool of free permits.
     pub related_keys: Vec<StringPattern>,
-    /// The independent nodes that store the lock, including any that are down. If empty, the current master does.
+    /// The independent nodes that store the lock, including any that are down. If empty, only the master counts.
     pub nodes: Vec<NodeId>,
     /// The number of entries, on different nodes or under different keys, that together make one lease.
     pub needed: usize,
@@ -68,7 +68,8 @@ pub enum ExpiryClock {
 struct LeasePart<'a> {
     holder: ClientId,
     mode: Mode,
-    /// The token or name, and a scope. Entries with the same holder, mode and label make up one lease.
+    /// Entries with the same holder, mode and label make up one lease. The first string is the owner token, or else the
+    /// field or member. The second is what else the entries must share: their key, their value, or nothing.
     label: [&'a str; 2],
     /// When this entry expires.
     until: Time,
@@ -104,7 +105,8 @@ impl EntryRule {
         }
         parts.sort_unstable_by_key(|part| (part.holder, part.mode, part.label, Reverse(part.until)));
         let leases = parts.chunk_by(|a, b| (a.holder, a.mode, a.label) == (b.holder, b.mode, b.label));
-        // A lease ends when fewer than `needed` of its entries remain. They are sorted latest expiry first.
+        // A lease ends when fewer than `needed` of its entries remain. They are sorted latest expiry first, so
+        // the `needed`-th entry decides the lease's expiry.
         leases.filter_map(|parts| parts.get(self.needed - 1)).map(|last| self.ownership(last)).collect()
     }
 
@@ -124,34 +126,35 @@ impl EntryRule {
                 let named = captures.owner.map(|(client, _)| client);
                 let Some(holder) = named.or_else(|| writers.writer(node.node, entry, record)) else { continue };
                 let token = captures.owner.map(|(_, token)| token);
-                let until = self.end(layout, record, captures, node, seen);
-                let until = until.min(self.separate_end(layout, holder, token.unwrap_or_default(), node, seen));
+                let until = self.own_expiry(layout, record, captures, node, seen);
+                let until = until.min(self.separate_expiry(layout, holder, token.unwrap_or_default(), node, seen));
                 queue_position += u32::from(until > seen.now);
                 let is_waiter = layout.queue.is_some_and(|holders| queue_position > holders);
                 let mode = self.modes.get(usize::from(holder.0)).copied().flatten().unwrap_or(layout.mode);
+                // An earlier layout may already have matched this entry.
                 let is_counted = parts.iter().any(|part| part.node == node.node && part.entry == entry);
                 if until <= seen.now || is_waiter || mode != layout.mode || is_counted {
                     continue;
                 }
-                // A lease of one entry is scoped by its key, so its holder may rewrite the value. In a lease of
-                // several, the values must agree if they are opaque tokens, which contain neither a name nor a time.
+                // A lease of one entry is identified by its key, so that rewriting the value does not start a new one.
+                // A lease of several needs equal values if they are opaque tokens, with neither a name nor a time.
                 let is_opaque_token = token.is_none() && captures.time.is_none();
-                let scope = if self.needed == 1 {
+                let must_share = if self.needed == 1 {
                     entry.key
                 } else if is_opaque_token {
                     entry.value
                 } else {
                     ""
                 };
-                let label =
-                    if self.has_token_per_node { ["", ""] } else { [token.or(entry.name).unwrap_or_default(), scope] };
+                let token_or_name = token.or(entry.name).unwrap_or_default();
+                let label = if self.has_token_per_node { ["", ""] } else { [token_or_name, must_share] };
                 parts.push(LeasePart { holder, mode, label, until, node: node.node, entry });
             }
         }
     }
 
     /// Returns when an entry expires: with its key, or at the time that it contains.
-    fn end(
+    fn own_expiry(
         &self,
         layout: &LeaseLayout,
         record: &Record,
@@ -161,6 +164,7 @@ impl EntryRule {
     ) -> Time {
         let key_expiry = record.expires_at.unwrap_or(Time::NEVER);
         let Some(time) = captures.time.filter(|time| *time < MAX_STORED_TIME) else { return key_expiry };
+        // The end of the lease, in microseconds since the start of the run. The bounds on `time` prevent an overflow.
         let since_start = time.max(-MAX_STORED_TIME) + layout.expiry_offset - seen.epoch;
         key_expiry.min(match self.clock {
             ExpiryClock::Server => node.clock.time_at_wall(seen.now, EPOCH + since_start),
@@ -169,7 +173,7 @@ impl EntryRule {
     }
 
     /// Returns when a lease expires according to [`LeaseLayout::expiry`].
-    fn separate_end(
+    fn separate_expiry(
         &self,
         layout: &LeaseLayout,
         holder: ClientId,
@@ -186,7 +190,7 @@ impl EntryRule {
         for (key, record) in node.records.iter() {
             for (_, captures) in pattern.select(key, record, seen.names) {
                 if captures.owner.is_none_or(is_same_owner) {
-                    latest = latest.max(Some(self.end(layout, record, captures, node, seen)));
+                    latest = latest.max(Some(self.own_expiry(layout, record, captures, node, seen)));
                 }
             }
         }

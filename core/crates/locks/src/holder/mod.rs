@@ -1,7 +1,7 @@
 //! Determines who holds a lock from the servers' records, regardless of what the clients believe.
 //!
 //! All Redis locks share one rule, in which patterns select the keys, fields or members that are leases. For a user's
-//! lock, `infer` finds those patterns. If it cannot, the checker answers "unknown" wherever it needs a holder.
+//! lock, [`infer_holder_rule`] finds those patterns. If that fails, properties that need a holder are "unknown".
 
 mod entry;
 mod grants;
@@ -95,7 +95,7 @@ pub enum HolderRule {
 }
 
 impl HolderRule {
-    /// Returns the rule for a lock that stores its owner token in the string `key`. See [`EntryRule::new`].
+    /// Returns the rule for a lock that stores its owner token in the string `key`, on a majority of `nodes`.
     pub fn string(key: &str, nodes: &[NodeId]) -> HolderRule {
         HolderRule::Entries(EntryRule::new(vec![LeaseLayout::new(EntryPattern::string(key))], nodes))
     }

@@ -5,7 +5,7 @@ use locklab_history::time::Time;
 
 use super::{NodeRecords, Ownership};
 
-/// Returns the creator of the oldest unexpired record under `prefix`.
+/// Returns the creator of the oldest unexpired record under `prefix`. `generation` numbers records as they are created.
 pub(super) fn find_holder(now: Time, prefix: &str, nodes: &[NodeRecords]) -> Option<Ownership> {
     let service = nodes.iter().find(|node| node.serves_clients)?;
     let queue = service.records.iter().filter(|(key, record)| {

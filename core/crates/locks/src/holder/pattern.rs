@@ -22,7 +22,7 @@ pub enum Piece {
     Owner,
     /// A sequence of digits.
     Number,
-    /// A decimal Unix time, in a unit of this many microseconds.
+    /// A decimal Unix time. The field is its unit in microseconds, so `Time(1_000)` matches a time in milliseconds.
     Time(i64),
 }
 
@@ -93,20 +93,22 @@ fn matches<'a>(pieces: &[Piece], text: &'a str, names: &[Arc<str>], captures: &m
         Piece::Text(literal) => text.strip_prefix(&**literal).is_some_and(|text| matches(rest, text, names, captures)),
         Piece::Any => {
             let Some(next) = rest.first() else { return true };
+            // Try each length, shortest first. The wildcard may end inside a word only if literal text follows.
             let may_end = |at: &usize| matches!(next, Piece::Text(_)) || !text[..*at].ends_with(char::is_alphanumeric);
             let mut ends = text.char_indices().map(|(at, _)| at).chain([text.len()]).filter(may_end);
             ends.any(|at| matches(rest, &text[at..], names, captures))
         }
         Piece::Owner => {
-            // Take the longest name that lets the rest match. Before `Any`, the name must be a whole word.
+            // Several names can match, such as `B` and `B-2`. Take the longest with which the remaining pieces match.
+            // If `Any` follows, the name must end at a word boundary, so that `A` is not found in `ADDED`.
             let fits = |name: &str| {
                 text.strip_prefix(name).is_some_and(|after| {
                     let splits_word = rest.first() == Some(&Piece::Any) && after.starts_with(char::is_alphanumeric);
                     !splits_word && matches(rest, after, names, &mut Captures::default())
                 })
             };
-            let named = (0..).map(ClientId).zip(names).filter(|(_, name)| fits(name));
-            let Some((client, name)) = named.max_by_key(|(_, name)| name.len()) else { return false };
+            let candidates = (0..).map(ClientId).zip(names).filter(|(_, name)| fits(name));
+            let Some((client, name)) = candidates.max_by_key(|(_, name)| name.len()) else { return false };
             let after = &text[name.len()..];
             // The owner token is the name and any `-N` after it.
             let suffix_len = after.strip_prefix('-').map_or(0, |after| 1 + digits(after));

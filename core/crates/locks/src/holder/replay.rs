@@ -1,4 +1,6 @@
-//! Derives the grants of a trial run from its key changes.
+//! Applies a holder rule to a finished run, by replaying the key changes in its history.
+//!
+//! The result is the run's grant events, which say when each client's lease began and ended.
 
 use std::sync::Arc;
 
@@ -23,6 +25,7 @@ pub(super) fn with_grants(history: &History, epoch: i64, rule: &HolderRule) -> V
     let is_one_change = |a: &Event, b: &Event| a.at == b.at && cause(a).is_some() && cause(a) == cause(b);
     for events in history.events.chunk_by(is_one_change) {
         let first = &events[0];
+        // A lease can expire without any key change, so first end the leases that expired before this event.
         while let Some(expiry) = replay.tracker.next_expiry().filter(|expiry| *expiry <= first.at) {
             replay.update(expiry, ChangeCause::Expired);
         }

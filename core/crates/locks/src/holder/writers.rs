@@ -1,7 +1,7 @@
 //! Remembers which client wrote each entry that does not name its owner.
 //!
 //! An [`Entry`] is a string key, a hash field or a member. If B overwrites A's key with a timestamp, nothing in the
-//! data shows that B now holds the lock, so the holder rule needs this record.
+//! data shows that B now holds the lock, so the holder rule looks the writer up here.
 
 use std::sync::Arc;
 
@@ -32,6 +32,7 @@ pub struct KeyWrite<'a> {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Writers(Vec<Written>);
 
+/// An exception: an entry on one node that was written by a client other than the creator of its key.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 struct Written {
     node: NodeId,
@@ -42,7 +43,8 @@ struct Written {
 }
 
 impl Writers {
-    /// Records the writer of each entry that `write` added. Call this for every change to a key.
+    /// Recomputes the exceptions for the key that `write` changed. Call this for every change to a key.
+    /// `names` has the clients' names, which identify an entry's owner.
     pub fn record(&mut self, rule: &HolderRule, write: KeyWrite<'_>, names: &[Arc<str>]) {
         let HolderRule::Entries(rule) = rule else { return };
         let KeyWrite { node, key, before, after, by } = write;
@@ -51,16 +53,18 @@ impl Writers {
             return;
         }
         let mut written = Vec::new();
+        // A layout describes one kind of entry that is a lease. A removed key has no entries.
         for (layout, after) in rule.layouts.iter().filter_map(|layout| Some((layout, after?))) {
-            // One batch of replicated commands can delete a key and create it again with the same contents. Its entries
-            // then count as new.
-            let before = before.filter(|before| by.is_some() || before.generation == after.generation);
+            // One batch of replicated commands can delete a key and create it again with the same contents. Ignore the
+            // previous record in that case, so that the entries count as new.
+            let is_recreated = |before: &Record| by.is_none() && before.generation != after.generation;
+            let before = before.filter(|before| !is_recreated(before));
             let old_entries = before.map(|before| layout.lease.select(key, before, names)).unwrap_or_default();
             for (entry, captures) in layout.lease.select(key, after, names) {
                 let is_unchanged = old_entries.iter().any(|(old, _)| *old == entry);
                 let writer = match before {
                     Some(before) if is_unchanged => self.writer(node, entry, before),
-                    // A replicated entry has the same writer as on the master.
+                    // A new entry was written by `by` or, if it was replicated, by its writer on the master.
                     _ => by.or_else(|| self.copies(entry).find(|copy| copy.node != node).map(|copy| copy.by)),
                 };
                 let is_exception = captures.owner.is_none() && writer != after.created_by;
@@ -80,7 +84,7 @@ impl Writers {
         self.copies(entry).find(|copy| copy.node == node).map(|copy| copy.by).or(record.created_by)
     }
 
-    /// Returns what is stored about `entry`, on any node.
+    /// Returns the exceptions for the copies of `entry` on all nodes.
     fn copies(&self, entry: Entry<'_>) -> impl Iterator<Item = &Written> {
         self.0
             .iter()

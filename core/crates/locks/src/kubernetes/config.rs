@@ -56,6 +56,7 @@ pub(super) const EXPIRY_BASES: &[&str] = &["observed", "renew-time"];
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct KubernetesConfig {
     pub common: CommonConfig,
+    /// How long the leader retries a renewal before it steps down.
     pub renew_deadline: Span,
     pub expiry_basis: ExpiryBasis,
     /// Overrides the Lease's `leaseDurationSeconds` when checking for expiry.
@@ -80,7 +81,7 @@ impl KubernetesConfig {
         Command::new(["get", "lease", &*self.common.params.key])
     }
 
-    /// Builds the command that creates the Lease with this candidate as its holder.
+    /// Builds the command that creates the Lease. Its holder is this candidate's token for acquisition `number`.
     pub fn create(&self, now: WallTime, number: u32) -> Command {
         let fields = self.fields(now, &self.common.token(number), 0, self.common.params.ttl);
         let args = ["create", "lease", &self.common.params.key].map(str::to_owned);
@@ -99,7 +100,7 @@ impl KubernetesConfig {
         self.conditional_update(lease, self.fields(now, &token, transitions, self.common.params.ttl))
     }
 
-    /// Builds a conditional update that clears the holder and sets a duration of one second.
+    /// Builds a conditional update that clears the holder and, like client-go, sets a duration of one second.
     pub fn release(&self, now: WallTime, lease: &ObservedLease) -> Command {
         self.conditional_update(lease, self.fields(now, "", lease.transitions, Span::from_secs(1)))
     }

@@ -37,7 +37,7 @@ pub struct ElectionState {
     term: Option<Term>,
 }
 
-/// The leader's renewal schedule.
+/// The renewal schedule of a term, the period for which a client is the leader.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 struct Term {
     next_renewal: Instant,
@@ -77,12 +77,13 @@ impl LockProtocol for KubernetesConfig {
         response: &Response,
     ) {
         let Some(reply) = response.ok() else {
-            // Another candidate won the race, or the request failed. Retry in both cases.
+            // An error reply means that another candidate wrote the Lease first. Also retry if there is no reply.
             let reason = response.reply().err().unwrap_or(LockFailure::Held);
             return client.schedule_retry(cx, attempt, reason);
         };
         let lease = ObservedLease::parse(cx.now, reply);
-        if operation != KubernetesOperation::Get {
+        let has_written_lease = operation != KubernetesOperation::Get;
+        if has_written_lease {
             return match lease {
                 Some(lease) => become_leader(client, cx, attempt, lease),
                 None => client.schedule_retry(cx, attempt, LockFailure::NotHolder),
@@ -107,8 +108,9 @@ impl LockProtocol for KubernetesConfig {
         match client.protocol_state.term {
             Some(term) if term.step_down_at <= cx.now => step_down(client, cx),
             Some(term) if term.next_renewal <= cx.now => {
-                let next = cx.now + client.config.common.params.retry.max(Span(1));
-                client.protocol_state.term = Some(Term { next_renewal: next, ..term });
+                // Schedule a retry in case this renewal fails. A successful renewal replaces the schedule.
+                let retry_at = cx.now + client.config.common.params.retry.max(Span(1));
+                client.protocol_state.term = Some(Term { next_renewal: retry_at, ..term });
                 // Renewals never overlap.
                 if !client.is_pending(|operation| operation.phase() == Phase::Renew) {
                     client.send(cx, KubernetesOperation::GetForRenew, client.config.get());
@@ -128,9 +130,9 @@ impl LockProtocol for KubernetesConfig {
         operation: KubernetesOperation,
         response: &Response,
     ) {
-        // Ignore renewal responses once a release has started.
-        let is_leader = |client: &KubernetesLock| client.protocol_state.term.is_some();
-        let Some(hold) = client.hold.filter(|hold| !hold.lost && is_leader(client)) else { return };
+        // Ignore the response if the leader has stepped down or started to release.
+        let is_leader = client.protocol_state.term.is_some();
+        let Some(hold) = client.hold.filter(|hold| !hold.lost && is_leader) else { return };
         let identity = client.config.common.token(hold.number);
         let lease = response.ok().and_then(|reply| ObservedLease::parse(cx.now, reply));
         match (operation, lease) {
@@ -200,7 +202,7 @@ impl LockProtocol for KubernetesConfig {
 
 /// Completes the acquire after the candidate has written the Lease.
 fn become_leader(client: &mut KubernetesLock, cx: &mut Context, attempt: AcquireAttempt, lease: ObservedLease) {
-    // The reply to a renewal from an earlier term says nothing about this one.
+    // The reply to a renewal from an earlier term must not affect the new term, so cancel it.
     client.cancel_where(cx, |operation| operation.phase() == Phase::Renew);
     let token = Some(Token::Opaque(lease.holder.as_str().into()));
     client.protocol_state.observed = Some(lease);

@@ -11,9 +11,10 @@ pub struct ObservedLease {
     /// The leader's identity, or empty if there is no leader.
     pub holder: String,
     pub version: u64,
+    /// The number of times that the holder has changed.
     pub transitions: u64,
     duration: Span,
-    /// On the writer's wall clock.
+    /// The Lease's `renewTime`, which its last writer read from its own wall clock.
     renew_time: WallTime,
     /// When this version was first observed.
     observed_at: Instant,

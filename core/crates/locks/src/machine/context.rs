@@ -1,4 +1,4 @@
-//! What a state machine knows about its surroundings, and how it acts on them.
+//! The context in which a lock client reads the time and queues its outputs: requests, events and choices.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -11,18 +11,18 @@ use locklab_history::{CodeLocation, LockEvent, Phase};
 use super::{Instant, WallTime};
 use crate::{LockRequestId, Output, Params};
 
-/// The time of the current input, and the outputs that the driver has not polled yet.
+/// The time of the current input, and the outputs that the client's caller has not polled yet.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Context {
     pub now: Instant,
     pub wall: WallTime,
-    /// Whether renewal timers are stopped.
+    /// Whether a fault has stopped the renewal timers, as if the renewal thread got no CPU time.
     pub renewal_starved: bool,
     pub request_ids: RequestIds,
     pub outputs: VecDeque<Output>,
 }
 
-/// A sequence of request IDs. The parts of a multi-lock use interleaved sequences.
+/// A sequence of request IDs. `step` is 1, except in a lock that combines several clients, whose IDs must not collide.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RequestIds {
     pub next: u32,
@@ -65,7 +65,7 @@ impl Context {
         self.outputs.push_back(Output::Event(event));
     }
 
-    /// Requests a choice in `0..count`. `count` must be at least 1.
+    /// Asks the caller to pick a number in `0..count`, which arrives as the next input. `count` must be at least 1.
     pub fn choose(&mut self, label: ChoiceKind, count: u32) {
         self.outputs.push_back(Output::Choose { label, count });
     }

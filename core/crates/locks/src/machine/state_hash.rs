@@ -1,9 +1,9 @@
-//! Lets lock clients derive their state hash.
+//! Lets lock clients use `#[derive(Hash)]` for the hash by which the search recognizes a state that it has seen.
 //!
-//! The search must recognize the same state at a later time and after more requests, so it hashes times and request IDs
-//! as distances from their current values. `Hash` has no argument for those. Instead, [`Instant`](super::Instant),
-//! [`WallTime`](super::WallTime) and [`LockRequestId`] write a `u128` that pairs the value with its [`HashOrigin`], and
-//! a [`RelativeHasher`] does the subtraction.
+//! "Retry at 7 s" at time 5 s is the same state as "retry at 12 s" at time 10 s. Times are therefore hashed relative to
+//! the current time, and request IDs relative to the next ID. `Hash::hash` cannot be given those current values.
+//! Instead, [`Instant`](super::Instant), [`WallTime`](super::WallTime) and [`LockRequestId`] write a `u128` that pairs
+//! the value with its [`HashOrigin`]. A chain of [`RelativeHasher`]s, one for each origin, does the subtraction.
 //!
 //! A client's state must therefore keep times and request IDs in those types, and contain no other `u128`.
 
@@ -14,7 +14,7 @@ use locklab_history::wire::HashMark;
 
 use crate::LockRequestId;
 
-/// A counter from whose current value distances are measured.
+/// The clock or counter that a hashed value is relative to.
 #[derive(Clone, Copy, Debug)]
 pub enum HashOrigin {
     MonotonicClock,
@@ -23,7 +23,7 @@ pub enum HashOrigin {
 }
 
 impl HashOrigin {
-    /// Hashes a value of this counter.
+    /// Writes `value`, tagged with this origin.
     pub(super) fn hash_value(self, value: i64, hasher: &mut impl Hasher) {
         hasher.write_u128(((self as u128) << u64::BITS) | u128::from(value.cast_unsigned()));
     }
@@ -35,14 +35,14 @@ impl Hash for LockRequestId {
     }
 }
 
-/// Subtracts `current` from the values of one counter, and passes everything else on.
+/// Subtracts `current` from the values tagged with `origin`, and passes everything else on to `hasher` unchanged.
 pub struct RelativeHasher<H> {
     pub origin: HashOrigin,
     pub current: i64,
     pub hasher: H,
 }
 
-/// Forwards integers as such, because the search's hasher makes them independent of the platform.
+/// Forwards each `write_*` method. The default methods would turn integers into bytes that depend on the platform.
 macro_rules! forward {
     ($($method:ident($type:ty)),+) => {
         $(fn $method(&mut self, value: $type) {
@@ -58,7 +58,7 @@ impl<H: Hasher> Hasher for RelativeHasher<H> {
         match self.origin {
             origin if pair >> u64::BITS != origin as u128 => self.hasher.write_u128(pair),
             HashOrigin::MonotonicClock | HashOrigin::WallClock => self.hasher.write_i64(distance),
-            // A request is hashed as its age, the number of requests since.
+            // A request is hashed as its age, the number of IDs used since it was sent.
             HashOrigin::NextRequest => HashMark::Request((-distance) as u32).hash(&mut self.hasher),
         }
     }

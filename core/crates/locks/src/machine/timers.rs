@@ -83,12 +83,13 @@ impl WaitDeadline {
     }
 }
 
-/// The delay before the next retry, which doubles up to [`Params::backoff`].
+/// The delay before the next retry. It doubles up to [`Params::backoff`], and stays at [`Params::retry`] if that is
+/// larger.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Backoff(pub Span);
 
 impl Backoff {
-    /// Returns the delay with `jitter` microseconds added, and backs off for the next time.
+    /// Returns the current delay plus `jitter` microseconds, and increases the delay for the next retry.
     pub fn advance(&mut self, params: &Params, jitter: u32) -> Span {
         let delay = self.0;
         self.0 = (delay + delay).min(params.backoff).max(params.retry);
@@ -113,7 +114,7 @@ impl<R> Renewal<R> {
         interval.map_or(Renewal::Off, |interval| Renewal::Due((previous + interval).max(now)))
     }
 
-    /// Returns when the timer fires, or else when the renewal in flight times out.
+    /// Returns when the timer fires, or else when the renewal in flight times out. A starved timer does not fire.
     pub fn deadline(&self, cx: &Context, timeout_at: impl FnOnce(&R) -> Option<Instant>) -> Option<Instant> {
         match self {
             Renewal::Off => None,

@@ -1,4 +1,7 @@
 //! The commands that Redisson's locks send, and the pseudocode that shows them to users.
+//!
+//! The lock is a hash that maps an owner, such as `A:1` for thread 1 of client A, to its hold count. [`Flavor`] selects
+//! the type of lock, and [`Role`] the side of a read/write lock.
 
 use std::sync::Arc;
 
@@ -22,7 +25,7 @@ pub(super) enum Operation {
     DeleteLatch,
     Renew,
     Check,
-    /// Replace the provisional lease of a multi-lock's child with the requested one.
+    /// Set the requested lease time on one of a multi-lock's keys, after the multi-lock has been acquired.
     Expire,
 }
 
@@ -33,7 +36,7 @@ pub(super) struct RequestContext {
     pub now_ms: i64,
     /// The number of restarts of the client.
     pub incarnation: u32,
-    /// Overrides the lease time. May be negative (`negative_lease_bug`).
+    /// Overrides the lease time. The parameter `negative_lease_bug` can make it negative.
     pub lease_ms: Option<i64>,
     /// The 1-based sequence number of the release, used in the unlock latch key.
     pub release_number: u32,
@@ -78,14 +81,14 @@ impl Config {
             Operation::Acquire => self.acquire(context),
             Operation::Release => self.release(context),
             Operation::Renew => self.renew(context),
-            Operation::Check => Command::new(["HEXISTS", key, &self.field(context.incarnation, LOCKING_THREAD)]),
+            Operation::Check => Command::new(["HEXISTS", key, &self.owner(context.incarnation, LOCKING_THREAD)]),
             Operation::Subscribe => Command::new(["SUBSCRIBE", &self.channel(context.incarnation)]),
             Operation::Unsubscribe => Command::new(["UNSUBSCRIBE", &self.channel(context.incarnation)]),
             Operation::WaitForReplicas => {
                 Command::new(["WAIT", &self.wait_replicas.to_string(), &millis(self.sync_timeout).to_string()])
             }
             Operation::LeaveQueue => {
-                let ([queue, timeouts], owner) = (self.queue_keys(), self.field(context.incarnation, LOCKING_THREAD));
+                let ([queue, timeouts], owner) = (self.queue_keys(), self.owner(context.incarnation, LOCKING_THREAD));
                 eval(&LEAVE_QUEUE, &[&queue, &timeouts], &[&owner, &millis(self.waiter_timeout).to_string()])
             }
             Operation::DeleteLatch => Command::new(["DEL", &self.latch_key(context)]),
@@ -97,14 +100,14 @@ impl Config {
     /// Returns the Pub/Sub channel on which this client waits for a release.
     pub fn channel(&self, incarnation: u32) -> String {
         match self.flavor {
-            Flavor::Fair => format!("{}:{}", self.lock_channel(), self.field(incarnation, LOCKING_THREAD)),
+            Flavor::Fair => format!("{}:{}", self.lock_channel(), self.owner(incarnation, LOCKING_THREAD)),
             _ => self.lock_channel(),
         }
     }
 
     fn acquire(&self, context: &RequestContext) -> Command {
         let key = &*self.params.key;
-        let (lease, owner) = (&*self.lease_ms(context.lease_ms), &*self.field(context.incarnation, LOCKING_THREAD));
+        let (lease, owner) = (&*self.lease_ms(context.lease_ms), &*self.owner(context.incarnation, LOCKING_THREAD));
         match (self.flavor, self.role) {
             (Flavor::Fair, _) => {
                 let [queue, timeouts] = self.queue_keys();
@@ -121,8 +124,8 @@ impl Config {
     fn release(&self, context: &RequestContext) -> Command {
         let (key, channel) = (&*self.params.key, &*self.lock_channel());
         let thread = if self.unlocks_from_other_thread { OTHER_THREAD } else { LOCKING_THREAD };
-        let owner = &*self.field(context.incarnation, thread);
-        // A nested unlock sets the TTL again.
+        let owner = &*self.owner(context.incarnation, thread);
+        // The TTL that the script sets if this is a nested unlock, which leaves the lock held.
         let ttl =
             &*self.lease_ms(if self.unlock_sets_watchdog { Some(millis(self.params.ttl)) } else { context.lease_ms });
         match (self.flavor, self.role) {
@@ -144,9 +147,9 @@ impl Config {
         }
     }
 
-    /// The watchdog always renews with its own timeout.
+    /// Builds a renewal. It sets the configured TTL, even if the acquire asked for a different lease time.
     fn renew(&self, context: &RequestContext) -> Command {
-        let (key, owner) = (&*self.params.key, &*self.field(context.incarnation, LOCKING_THREAD));
+        let (key, owner) = (&*self.params.key, &*self.owner(context.incarnation, LOCKING_THREAD));
         match self.role {
             Role::Reader => eval(&RENEW_READ, &[key, &self.reader_timeout_key(owner)], &[owner, &self.lease_ms(None)]),
             Role::Writer | Role::Plain => eval(&RENEW, &[key], &[owner, &self.lease_ms(None)]),
@@ -154,7 +157,7 @@ impl Config {
     }
 
     /// Returns the hash field that identifies this client and thread. It changes when the client restarts.
-    fn field(&self, incarnation: u32, thread: u8) -> String {
+    fn owner(&self, incarnation: u32, thread: u8) -> String {
         let (name, suffix) = (&self.identity.name, if self.role == Role::Writer { ":write" } else { "" });
         match incarnation {
             0 => format!("{name}:{thread}{suffix}"),
@@ -162,11 +165,12 @@ impl Config {
         }
     }
 
+    /// Returns the TTL argument of a command: `requested`, or else the parameter `lease`, or else `ttl`.
     fn lease_ms(&self, requested: Option<i64>) -> String {
         requested.unwrap_or_else(|| millis(self.lease.unwrap_or(self.params.ttl))).to_string()
     }
 
-    /// Returns the name of a key or channel in the same slot as the lock.
+    /// Returns `prefix:{key}`, the name of a key or channel in the same Redis Cluster slot as the lock.
     fn related(&self, prefix: &str) -> String {
         format!("{prefix}:{}", tagged_key(&self.params.key))
     }
@@ -188,7 +192,7 @@ impl Config {
         format!("{}:{}-{}", self.related("redisson_unlock_latch"), self.identity.name, context.release_number)
     }
 
-    /// Returns the line that sends an operation in this flavor's file in `pseudocode`.
+    /// Returns the line of the pseudocode that sends `operation`. Each flavor has a file in the folder `pseudocode`.
     fn source_line(&self, operation: Operation) -> CodeLocation {
         let [acquire, subscribe, release, renew, check] = match (self.flavor, self.role) {
             (Flavor::Reentrant, _) => [4, 5, 10, 13, 15],
@@ -204,7 +208,7 @@ impl Config {
             Operation::Acquire => (Section::Acquire, acquire),
             Operation::Subscribe => (Section::Acquire, subscribe),
             Operation::Unsubscribe => (Section::Acquire, subscribe + 1),
-            // Each of these is the last line of its section.
+            // Each of these is the last line of the acquire section, just above the heading `release:`.
             Operation::WaitForReplicas | Operation::LeaveQueue | Operation::Expire => (Section::Acquire, release - 2),
             Operation::Release => (Section::Release, release),
             Operation::DeleteLatch => (Section::Release, release + 1),

@@ -40,10 +40,10 @@ pub(super) enum Role {
     Plain,
 }
 
-/// The condition that stops the watchdog.
+/// The condition that stops the watchdog, the timer that renews the lock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum WatchdogStop {
-    /// Each unlock decrements the registration count, even if it fails. The watchdog stops at zero.
+    /// The watchdog stops once there have been as many unlock calls as acquires, even if an unlock fails.
     Unlock,
     /// The watchdog stops only when the server reports that the lock is free.
     Free,
@@ -61,9 +61,9 @@ pub(super) struct Config {
     /// Whether an acquire or release is resent after a timeout.
     pub resends: bool,
     pub stop_watchdog_on: WatchdogStop,
-    /// Whether a failed renewal stops the timer but leaves the lock registered with the watchdog.
+    /// Whether a failed renewal stops the watchdog for good, so that later acquisitions are not renewed either.
     pub stale_registration: bool,
-    /// Whether a nested unlock resets the TTL to the watchdog timeout, even with an explicit lease.
+    /// Whether a nested unlock resets the TTL to the watchdog timeout (`ttl`), even with an explicit lease.
     pub unlock_sets_watchdog: bool,
     /// Whether the unlocking thread differs from the locking thread.
     pub unlocks_from_other_thread: bool,

@@ -43,9 +43,10 @@ pub struct Redisson {
     config: Unhashed<Arc<Config>>,
     /// The number of restarts, which is part of the owner ID.
     incarnation: u32,
-    /// The number of releases so far. It names the latch, a key in which the server caches the result of a release.
+    /// The number of releases so far. It is part of the name of the latch, a key in which the server caches the result
+    /// of a release, so that a resent release is idempotent.
     releases: Unhashed<u32>,
-    /// A copy of `releases` for the state hash. `None` if the latch is off, because the number then has no effect.
+    /// Puts `releases` into the state hash if the latch is on. Otherwise `None`, because the number has no effect.
     latch: Option<u32>,
     state: State,
     /// The reentrancy depth as seen by the application.
@@ -56,11 +57,11 @@ pub struct Redisson {
     notified: bool,
     /// The timer that renews a lock without an explicit lease time.
     watchdog: Renewal<Request>,
-    /// Whether the watchdog stopped after a failure but is still registered, so that it never restarts.
+    /// Whether a failed renewal has stopped the watchdog for good. Models an old bug (`stale_registration`).
     is_watchdog_stale: bool,
-    /// The number of holds registered with the watchdog.
-    registered: u32,
-    /// Overrides the lease time for one acquisition, or for a multi-lock's child. The watchdog does not renew it.
+    /// The number of nested acquires that the watchdog renews. It stops when this drops to zero.
+    registered_holds: u32,
+    /// A lease time given for the current acquire, by the application or a [`MultiLock`]. Such a lease is not renewed.
     lease_ms: Option<i64>,
 }
 
@@ -82,7 +83,7 @@ impl Redisson {
             notified: false,
             watchdog: Renewal::Off,
             is_watchdog_stale: false,
-            registered: 0,
+            registered_holds: 0,
             lease_ms: None,
         }
     }
@@ -170,8 +171,9 @@ impl Redisson {
     fn finish_acquire(&mut self, cx: &mut Context, attempt: Attempt, token: Option<u64>) {
         self.unsubscribe(cx);
         self.holds += 1;
-        if self.lease_ms.is_none() && self.config.lease.is_none() {
-            self.registered += 1;
+        let has_explicit_lease = self.lease_ms.is_some() || self.config.lease.is_some();
+        if !has_explicit_lease {
+            self.registered_holds += 1;
             if self.watchdog == Renewal::Off && !self.is_watchdog_stale {
                 self.watchdog = Renewal::Due(cx.now + self.config.renew_every());
             }
@@ -201,13 +203,14 @@ impl Redisson {
         } else if std::mem::take(&mut self.notified) {
             self.start_attempt(cx, attempt);
         } else {
-            let remaining = match u64::try_from(remaining) {
-                // Avoid a busy loop.
+            let delay = match u64::try_from(remaining) {
+                // Retrying at once would be a busy loop.
                 Ok(0) => Some(self.config.params.retry),
                 Ok(remaining) => Some(Span::from_millis(remaining)),
+                // The lock never expires, so only a notification or the deadline ends the wait.
                 Err(_) => None,
             };
-            self.wait(attempt, remaining.map(|remaining| cx.now + remaining));
+            self.wait(attempt, delay.map(|delay| cx.now + delay));
         }
     }
 
@@ -217,7 +220,7 @@ impl Redisson {
 
     fn on_subscribe_response(&mut self, cx: &mut Context, attempt: Attempt, response: &Response) {
         if matches!(response, Response::Disconnected) {
-            // Redisson resubscribes after a connection error. Here, the next failed attempt does.
+            // Redisson resubscribes after a connection error. This model retries, and subscribes if that attempt fails.
             return self.wait(attempt, Some(cx.now + self.config.params.retry.max(Span(1))));
         }
         if matches!(response, Response::TimedOut) && attempt.deadline.0.is_some_and(|deadline| deadline > cx.now) {
@@ -278,22 +281,24 @@ impl Redisson {
 
     /// Unregisters a hold from the watchdog, and stops the watchdog when none remain.
     fn unregister_hold(&mut self, response: &Response) {
+        // Holds are registered by thread, so an unlock from another thread leaves the watchdog running.
         if self.config.unlocks_from_other_thread {
             return;
         }
-        self.registered = match (self.config.stop_watchdog_on, response) {
-            (WatchdogStop::Unlock, _) => self.registered.saturating_sub(1),
+        self.registered_holds = match (self.config.stop_watchdog_on, response) {
+            (WatchdogStop::Unlock, _) => self.registered_holds.saturating_sub(1),
             // The release script returns 1 once the lock is free.
             (WatchdogStop::Free, Response::Reply(Reply::Integer(1))) => 0,
-            (WatchdogStop::Free, _) => self.registered,
+            (WatchdogStop::Free, _) => self.registered_holds,
         };
-        if self.registered == 0 {
+        if self.registered_holds == 0 {
             self.watchdog = Renewal::Off;
         }
     }
 
     fn on_renew_response(&mut self, cx: &mut Context, fired_at: Instant, response: &Response) {
         self.watchdog = Renewal::after(fired_at, Some(self.config.renew_every()), cx.now);
+        // The script returns 1 if it renewed the lock, and 0 if this client is not the owner.
         let reason = match response {
             // Do not report a renewal that completes during a release.
             Response::Reply(Reply::Integer(1)) if matches!(self.state, State::Running(Step::Release, _)) => return,
@@ -302,8 +307,8 @@ impl Redisson {
                     .emit(LockEvent::Renewed { valid_for: Some(self.config.params.ttl - cx.now.since(fired_at)) });
             }
             Response::Reply(Reply::Integer(_)) => {
-                // The lock has expired or changed owner. Redisson stops renewing without reporting it as lost.
-                (self.registered, self.watchdog) = (0, Renewal::Off);
+                // The lock has expired or changed owner. Redisson stops renewing without reporting a loss.
+                (self.registered_holds, self.watchdog) = (0, Renewal::Off);
                 LockFailure::NotHolder
             }
             _ => failure_reason(response),

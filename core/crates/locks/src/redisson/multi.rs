@@ -1,9 +1,12 @@
 //! Redisson's multi-lock, which needs all of its child locks, and the deprecated RedissonRedLock, which needs a
 //! majority.
 //!
-//! Each child is an ordinary [`Redisson`] client, and the children are acquired in order. If too many fail, the rest
-//! are released and a new round starts after a delay. There is no final validity check, so the first child may have
-//! expired by the time the last one is acquired.
+//! Each child is an ordinary [`Redisson`] client. A round tries to acquire the children in order. If too many fail, the
+//! acquired children are released and a new round starts after a delay. There is no final validity check, so the first
+//! child may have expired by the time the last one is acquired.
+//!
+//! If the parameter `lease` is set, a round takes each child with a provisional lease, meant to outlast the round. Once
+//! it has enough children, `PEXPIRE` gives them the requested lease.
 
 use std::collections::VecDeque;
 use std::hash::{Hash, Hasher};
@@ -32,6 +35,7 @@ pub struct MultiLock {
     /// The `PEXPIRE` requests in flight, which the multi-lock sends itself rather than through a child.
     pending: Vec<LockRequestId>,
     state: State,
+    /// The reentrancy depth.
     holds: u32,
 }
 
@@ -39,7 +43,7 @@ pub struct MultiLock {
 struct Policy {
     /// The number of children required to hold the lock.
     needed: usize,
-    /// A red lock divides the remaining wait time among the children, and ignores their release errors.
+    /// A RedissonRedLock divides the remaining wait time among the children, and ignores their release errors.
     is_red_lock: bool,
     lease: Option<Span>,
     ttl: Span,
@@ -69,17 +73,18 @@ impl Hash for Child {
     fn hash<H: Hasher>(&self, hasher: &mut H) {
         let Child { client, request_ids, acquired } = self;
         acquired.hash(hasher);
+        // A child has its own sequence of request IDs, so its requests are hashed relative to that sequence.
         client.hash(&mut RelativeHasher { origin: HashOrigin::NextRequest, current: request_ids.next.into(), hasher });
     }
 }
 
-/// Interleaves the request IDs of all senders. `sender` is a child's index, or the number of children for the
-/// multi-lock's own requests.
+/// Returns a sender's sequence of request IDs, such that `id % step` identifies the sender. With two children, child 0
+/// uses 0, 3, 6, child 1 uses 1, 4, 7, and the multi-lock itself, as sender 2, uses 2, 5, 8.
 fn request_ids(sender: usize, children: usize) -> RequestIds {
     RequestIds { next: sender as u32, step: children as u32 + 1 }
 }
 
-/// The state of the foreground operation.
+/// The state of the acquire, release or check in progress. `outstanding` counts the children that have yet to answer.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 enum State {
     #[default]
@@ -164,7 +169,7 @@ impl MultiLock {
             None if self.policy.negative_lease_bug => -1,
             _ => (until.0 - cx.now.0) / 1_000,
         };
-        // Like Redisson, take each child for twice the wait time at first, so that it lasts until the round is over.
+        // As in Redisson, the provisional lease is twice the wait time, or the requested lease if there is no wait.
         let lease_ms = self.policy.lease.map(|lease| if wait_ms == 0 { millis(lease) } else { 2 * wait_ms });
         for child in &mut self.children {
             child.acquired = false;
@@ -176,20 +181,21 @@ impl MultiLock {
     /// Starts to acquire the child at index `child`, unless the results so far already decide the round.
     fn acquire_child(&mut self, cx: &mut Context, round: Round, child: usize) {
         let acquired = self.children.iter().filter(|child| child.acquired).count();
-        let possible = acquired + self.children.len() - child;
-        // Redisson stops at a failure once it has just enough children. Otherwise it checks the time after each child.
-        let has_failed = child > 0 && !self.children[child - 1].acquired;
-        if has_failed && acquired == self.policy.needed {
+        let untried = self.children.len() - child;
+        // Redisson skips the remaining children if one fails when exactly the needed number is acquired.
+        let previous_failed = child > 0 && !self.children[child - 1].acquired;
+        if previous_failed && acquired == self.policy.needed {
             return self.apply_lease(cx, round);
         }
         // A round without any wait time tries each child once, however long that takes.
-        if round.until > round.started_at && round.until <= cx.now {
+        let has_wait_time = round.until > round.started_at;
+        if has_wait_time && round.until <= cx.now {
             return self.fail_round(cx, round);
         }
-        if acquired >= self.policy.needed && child == self.children.len() {
+        if acquired >= self.policy.needed && untried == 0 {
             return self.apply_lease(cx, round);
         }
-        if possible < self.policy.needed {
+        if acquired + untried < self.policy.needed {
             return self.fail_round(cx, round);
         }
         let remaining = round.until.since(cx.now);
@@ -249,7 +255,7 @@ impl MultiLock {
         cx.emit(LockEvent::AcquireFailed { reason });
     }
 
-    /// Releases the children that satisfy `predicate`. Returns their number, from which `state` builds the next state.
+    /// Enters `state(count)`, starts to release the `count` children that satisfy `predicate`, and returns `count`.
     fn release_children(
         &mut self,
         cx: &mut Context,
@@ -301,7 +307,7 @@ impl MultiLock {
             LockEvent::Released | LockEvent::ReleasedNested { .. } => self.on_child_released(cx, false),
             LockEvent::ReleaseFailed { .. } => self.on_child_released(cx, true),
             LockEvent::OwnershipChecked { is_owner } => self.on_child_checked(cx, is_owner),
-            // A child's watchdog already runs while the others are being acquired.
+            // A child renews itself while the others are still being acquired. Hide that from the application.
             LockEvent::Renewed { .. } | LockEvent::RenewFailed { .. } if self.holds == 0 => {}
             event @ (LockEvent::Renewed { .. } | LockEvent::RenewFailed { .. }) => cx.emit(event),
             LockEvent::Acquiring
@@ -403,7 +409,8 @@ impl StateMachine for MultiLock {
 
     fn on_push(&mut self, cx: &mut Context, from: NodeId, message: &Reply) {
         let node = |child: &Child| child.client.config.params.node();
-        // Behind one address, a message can come from any shard or from a promoted replica.
+        // If the children share one address, `from` can be any shard or a promoted replica behind that address, so
+        // every child gets the message.
         let has_one_node = self.children.windows(2).all(|pair| node(&pair[0]) == node(&pair[1]));
         for child in 0..self.children.len() {
             if has_one_node || node(&self.children[child]) == from {
@@ -455,7 +462,8 @@ impl StateMachine for MultiLock {
         request_ids(self.children.len(), self.children.len())
     }
 
-    /// Returns the multi-lock's next ID if it had sent as many requests as the busiest child.
+    /// Returns an upper bound on all senders' IDs: the ID that the multi-lock would use next if it had sent as many
+    /// requests as the busiest sender.
     fn requests_sent(&self, cx: &Context) -> u32 {
         let RequestIds { next, step } = cx.request_ids;
         let highest = self.children.iter().map(|child| child.request_ids.next).fold(next, u32::max);

@@ -13,7 +13,7 @@ use crate::{
     ServerRequirement, TokenFormat,
 };
 
-/// Returns the spec of a lock of this flavor, or of the multi-lock whose children have it.
+/// Returns the spec of one type of Redisson lock. The two `Child` flavors stand for the multi-locks built from them.
 pub(crate) fn spec(flavor: Flavor) -> LockSpec {
     let build: fn(&Params, Identity) -> AnyLockClient = match flavor {
         Flavor::Reentrant => |params, identity| AnyLockClient::new(Redisson::new(Flavor::Reentrant, params, identity)),
@@ -27,6 +27,7 @@ pub(crate) fn spec(flavor: Flavor) -> LockSpec {
     let holder_rule: fn(&Params) -> HolderRule = match flavor {
         Flavor::ReadWrite => read_write_rule,
         Flavor::MultiLockChild => |params| {
+            // The holder must have a field in every child's hash.
             let layouts: Vec<LeaseLayout> = multi::keys(params).map(|key| field(&key, StringPattern::any())).collect();
             HolderRule::Entries(EntryRule { needed: layouts.len(), ..EntryRule::new(layouts, &[]) })
         },
@@ -50,8 +51,8 @@ pub(crate) fn spec(flavor: Flavor) -> LockSpec {
 
 /// Returns Redisson's defaults. `ttl` is the watchdog timeout, and `retry` applies when the server returns a TTL of 0.
 fn defaults(flavor: Flavor) -> Defaults {
-    // While a crashed waiter blocks a fair lock's queue, the returned TTL is 0 for minutes. A multi-lock also waits for
-    // `retry` between its rounds.
+    // Two kinds of lock use `retry` repeatedly, so 1 ms would flood the server: a fair lock, which gets a TTL of 0 for
+    // minutes while a crashed waiter blocks its queue, and a multi-lock, which waits for `retry` after a failed round.
     let retries_often = flavor == Flavor::Fair || flavor.is_child();
     Defaults {
         ttl: Span::from_secs(30),
@@ -67,10 +68,14 @@ fn field(key: &str, name: StringPattern) -> LeaseLayout {
     LeaseLayout::new(EntryPattern { key: StringPattern::literal(key), name: Some(name), value: None })
 }
 
-/// The field `A:1:write` is a writer. `A:1` is a reader while one of its timeout keys exists, such as
-/// `{lock}:A:1:rwlock_timeout:1`. Otherwise it is an expired reader, or the owner of a plain lock.
+/// Returns the holder rule of the read/write lock, whose hash has a field for each client and thread.
+///
+/// The field `A:1:write` is a writer. The field `A:1` is a reader while one of its timeout keys exists, such as
+/// `{lock}:A:1:rwlock_timeout:1`. Without such a key it is an expired reader or, with `exclusive_lock = plain`, the
+/// owner of an ordinary lock on the same key.
 fn read_write_rule(params: &Params) -> HolderRule {
     let owner = |prefix: &str, suffix: &[Piece]| {
+        // Matches `A:1`, or `A-2:1` after two restarts.
         let thread = [Piece::text(prefix), Piece::Owner, Piece::Any, Piece::text(":"), Piece::Number];
         thread.iter().chain(suffix).cloned().collect::<StringPattern>()
     };
@@ -136,7 +141,7 @@ fn common_parameters() -> Vec<Parameter> {
     ]
 }
 
-/// Returns the parameters specific to `RLock`: the unlock latch and replica acknowledgment.
+/// Returns the parameters specific to `RLock`: idempotent unlocks and replica acknowledgment.
 fn rlock_parameters() -> Vec<Parameter> {
     vec![
         Parameter::flag(

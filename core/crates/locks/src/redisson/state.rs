@@ -4,7 +4,7 @@ use locklab_history::LockFailure;
 
 use crate::machine::{Instant, Request, WaitDeadline};
 
-/// The state of the foreground operation.
+/// The state of the acquire, release or check in progress. Renewal runs separately.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) enum State {
     #[default]

@@ -84,7 +84,7 @@ pub(super) enum QuorumBasis {
     Responding,
 }
 
-/// The condition that ends a round.
+/// The condition that ends a round, in which the client sends one request to each node and counts the votes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum WaitFor {
     /// All nodes have responded.
@@ -145,8 +145,9 @@ pub(super) struct Config {
     pub starts_at_random_node: bool,
     /// Whether the client checks the remaining validity after collecting the replies.
     pub checks_validity: bool,
-    /// The allowance for clock drift, as a percentage of the TTL plus a constant.
-    pub(super) drift: (i64, Span),
+    /// The allowance for clock drift is this percentage of the TTL, plus `drift_constant`.
+    pub drift_percent: i64,
+    pub drift_constant: Span,
     /// The minimum remaining validity for an acquire to succeed, as a percentage of the TTL.
     pub(super) min_validity_percent: i64,
     /// Whether validity is measured on the wall clock, which can jump.
@@ -187,7 +188,8 @@ impl Config {
             parallel: keyword("dispatch") != "sequential",
             starts_at_random_node: keyword("node_order") == "random-start",
             checks_validity: params.flag("check_validity").unwrap_or(true),
-            drift: params.span("drift").map_or((1, drift_base), |drift| (0, drift)),
+            drift_percent: if params.span("drift").is_some() { 0 } else { 1 },
+            drift_constant: params.span("drift").unwrap_or(drift_base),
             min_validity_percent: params.integer("min_validity_percent").unwrap_or(0),
             uses_wall_clock: keyword("clock") == "wall",
             from_first_attempt: keyword("validity_start") == "first-attempt",
@@ -221,7 +223,7 @@ impl Config {
         percent_of(ttl, self.min_validity_percent)
     }
 
-    /// Returns the watchdog's interval, or `None` if there is no watchdog.
+    /// Returns the interval of automatic renewal, or `None` if it is off.
     pub fn renew_every(&self, ttl: Span) -> Option<Span> {
         match &self.program {
             Some(program) => program.renew_every(ttl),
@@ -261,7 +263,7 @@ impl Config {
 
     /// Returns the remaining validity of a lease whose first command was sent at `start`.
     pub fn validity(&self, cx: &Context, ttl: Span, start: ValidityStart) -> Span {
-        let validity = ttl - (percent_of(ttl, self.drift.0) + self.drift.1);
+        let validity = ttl - (percent_of(ttl, self.drift_percent) + self.drift_constant);
         match start {
             ValidityStart::Monotonic(start) => (start + validity).since(cx.now),
             ValidityStart::Wall(start) => (start + validity).since(cx.wall),

@@ -1,4 +1,4 @@
-//! Runs the sections of a lock definition on each node of a quorum.
+//! Runs the sections of a lock definition, such as `acquire` and `release`, on each node of a quorum.
 //!
 //! Every node executes a section independently, with its own variables, and votes in favor if the section succeeds.
 
@@ -22,7 +22,7 @@ pub(super) struct Cursor {
 }
 
 impl Cursor {
-    /// Renders the current line.
+    /// Builds the command of the current line or, if a transaction must be closed first, `DISCARD` or `UNWATCH`.
     pub fn command(&self, program: &Program, lease: &Lease, cx: &Context) -> (CodeLocation, Arc<Command>) {
         let bindings = bindings(lease, cx).with(&self.variables);
         let render = || Arc::new(program.command(self.line.into(), bindings, &program.bound_token(bindings).into()));
@@ -30,7 +30,7 @@ impl Cursor {
     }
 }
 
-/// Returns the values of the placeholders, apart from the variables, which differ by node.
+/// Returns the values of placeholders such as `{ttl_ms}`. The caller adds the variables, which differ by node.
 pub(super) fn bindings<'a>(lease: &'a Lease, cx: &Context) -> Bindings<'a> {
     Bindings {
         number: lease.number,

@@ -11,16 +11,16 @@ use crate::machine::{Instant, WallTime};
 /// The values that determine the commands of one acquisition.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Lease {
-    /// The sequence number, which determines the owner token.
+    /// The client's count of acquisitions, which determines the owner token: 2 in `A-2`.
     pub number: u32,
     pub ttl: Span,
-    /// The caller's wait limit, if a lock definition uses it.
+    /// The caller's wait limit. Kept only if a lock definition puts it into a command.
     pub wait: Option<Span>,
-    /// Another thread's owner token, which replaces this acquisition's.
+    /// The token to send instead of this client's own, after a thread that shares the lock object has overwritten it.
     pub shared_token: Option<Arc<str>>,
-    /// The value of `{until_ms}`, or 0 unless a lock definition reads the clock.
+    /// The lease's end on the wall clock, for a lock definition's placeholder `{until_ms}`. 0 if no clock is read.
     pub until_ms: i64,
-    /// The replies that a lock definition saved on each node.
+    /// For each node, the replies that a lock definition saved in variables, such as a fencing token.
     pub variables: Vec<(NodeId, Variables)>,
 }
 
@@ -30,7 +30,7 @@ impl Lease {
     }
 }
 
-/// The start of a validity period, on the clock that the parameter `clock` selects.
+/// The time from which the client counts down a lease's TTL, on the clock that the parameter `clock` selects.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) enum ValidityStart {
     Monotonic(Instant),

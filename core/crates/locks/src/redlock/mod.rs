@@ -7,7 +7,8 @@
 //! Every operation is a round, which sends one request to each node and counts the replies as votes.
 //!
 //! Real libraries deviate from this algorithm. The parameters in `spec.rs` model those deviations, and each library's
-//! preset selects them. A lock definition with `acquire, on a quorum` replaces the commands.
+//! preset selects them. This client also runs lock definitions that say `acquire, on a quorum`. Their commands then
+//! replace the built-in ones, and `config.program` is set.
 //!
 //! Source: "Distributed Locks with Redis" in the Redis documentation.
 
@@ -41,9 +42,10 @@ pub struct Redlock {
     config: Unhashed<Arc<Config>>,
     acquisitions: u32,
     state: State,
-    /// A stack with the innermost hold last. Redlock is not reentrant: a nested acquire competes with the outer hold.
+    /// The successful acquires that have not been released, innermost last. Redlock is not reentrant, so a nested
+    /// acquire competes with the outer one.
     holds: Vec<Hold>,
-    /// The owner token that another thread stored since this client last acquired the lock.
+    /// The owner token with which a thread that shares the lock object has overwritten this client's, if any.
     shared_token: Option<Arc<str>>,
 }
 
@@ -106,12 +108,7 @@ impl Redlock {
         }
         cx.emit(LockEvent::Acquired { token: Some(self.token(&round.lease)), valid_for: Some(validity) });
         let renewal = self.next_renewal(cx, cx.now, ttl, Some(validity));
-        self.holds.push(Hold {
-            lease: round.lease,
-            lost: false,
-            expires_at: self.loss_deadline(cx, validity),
-            renewal,
-        });
+        self.holds.push(Hold { lease: round.lease, lost: false, lost_at: self.loss_deadline(cx, validity), renewal });
         self.shared_token = None;
     }
 
@@ -148,7 +145,8 @@ impl Redlock {
 
     fn back_off(&mut self, cx: &mut Context, mut attempt: Attempt, reason: LockFailure, jitter: u32) {
         let delay = attempt.backoff.advance(&self.config.params, jitter);
-        if attempt.deadline.allows(cx.now + delay) && attempt.delay_budget.is_none_or(|left| delay <= left) {
+        let is_within_budget = attempt.delay_budget.is_none_or(|left| delay <= left);
+        if attempt.deadline.allows(cx.now + delay) && is_within_budget {
             attempt.delay_budget = attempt.delay_budget.map(|left| left - delay);
             self.state = State::BackingOff(attempt, cx.now + delay);
         } else if self.config.rollback == Rollback::AfterLastAttempt {
@@ -159,6 +157,7 @@ impl Redlock {
         }
     }
 
+    /// Releases the innermost hold. With `renew_before`, a renewal in flight must finish first.
     fn release_hold(&mut self, cx: &mut Context) {
         if self.holds.last().is_some_and(|hold| self.awaits_renewal(hold)) {
             self.state = State::AwaitingRenewal;
@@ -172,6 +171,7 @@ impl Redlock {
         let lease = match (self.holds.pop(), self.shared_token.clone()) {
             (Some(hold), _) => hold.lease,
             (None, None) if needs_hold => return cx.emit(LockEvent::ReleaseFailed { reason: LockFailure::NotHolder }),
+            // Without a hold, send the release anyway, with the shared token or else this client's latest token.
             (None, shared_token) => Lease { shared_token, ..Lease::new(self.acquisitions, self.config.params.ttl) },
         };
         self.start_release(cx, 0, lease);
@@ -228,6 +228,7 @@ impl StateMachine for Redlock {
 
     fn check(&mut self, cx: &mut Context) {
         let Some(hold) = self.holds.last() else { return cx.emit(LockEvent::OwnershipChecked { is_owner: false }) };
+        // A definition without a `check` section cannot ask the servers, so report what the client believes.
         if self.definition().is_some_and(|definition| definition.section(Section::Check).is_empty()) {
             return cx.emit(LockEvent::OwnershipChecked { is_owner: !hold.lost });
         }
@@ -275,12 +276,12 @@ impl StateMachine for Redlock {
     }
 
     fn on_timer(&mut self, cx: &mut Context) {
-        let has_expired = match &mut self.state {
-            State::Running(_, round) => round.expire_requests(&self.config, cx),
+        let has_timed_out = match &mut self.state {
+            State::Running(_, round) => round.time_out_requests(&self.config, cx),
             _ => false,
         };
         match std::mem::take(&mut self.state) {
-            State::Running(purpose, round) if has_expired => self.advance(cx, purpose, round),
+            State::Running(purpose, round) if has_timed_out => self.advance(cx, purpose, round),
             State::BackingOff(attempt, at) if at <= cx.now => self.start_attempt(cx, attempt),
             State::RetryingRelease(retries, lease, at) if at <= cx.now => self.start_release(cx, retries, lease),
             state => self.state = state,
@@ -303,7 +304,8 @@ impl StateMachine for Redlock {
             State::Idle | State::ChoosingFirstNode(_) | State::ChoosingJitter(..) | State::AwaitingRenewal => None,
         };
         let renewal = |hold: &Hold| hold.renewal.deadline(cx, |running| running.round.timeout_at(&self.config));
-        earliest(self.holds.iter().flat_map(|hold| [self.expiry_deadline(hold), renewal(hold)]).chain([foreground]))
+        let background = self.holds.iter().flat_map(|hold| [self.active_loss_deadline(hold), renewal(hold)]);
+        earliest(background.chain([foreground]))
     }
 
     fn is_idle(&self) -> bool {
@@ -326,7 +328,8 @@ impl StateMachine for Redlock {
     }
 
     fn treats_nodes_alike(&self) -> bool {
-        // A definition's commands, like a token that all clients share, can change another client's key.
+        // The client must not change another client's key, which is possible with a definition or a fixed token. The
+        // order of the replies must not matter either, so it must send in parallel, await all and tolerate errors.
         let Config { program, parallel, wait_for, error_is_fatal, params, .. } = &**self.config;
         let keeps_to_own_keys = program.is_none() && params.token != TokenFormat::Fixed;
         keeps_to_own_keys && *parallel && *wait_for == WaitFor::All && !error_is_fatal

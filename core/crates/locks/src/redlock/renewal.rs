@@ -1,6 +1,7 @@
 //! Background renewal of a Redlock lease.
 //!
-//! A [`Hold`] is the client's record of a lock that it acquired. `index` selects one in [`Redlock::holds`].
+//! A [`Hold`] is the client's record of a lock that it acquired. `index` is its position in [`Redlock::holds`].
+//! A lease's validity is the time that the client believes it has left.
 
 use locklab_history::time::Span;
 use locklab_history::{LockEvent, LockFailure};
@@ -15,12 +16,12 @@ use crate::machine::{Context, Instant, Renewal, Response};
 
 impl Redlock {
     pub(super) fn on_renewal_timer(&mut self, cx: &mut Context, index: usize) {
-        if self.expiry_deadline(&self.holds[index]).is_some_and(|expires_at| expires_at <= cx.now) {
+        if self.active_loss_deadline(&self.holds[index]).is_some_and(|at| at <= cx.now) {
             self.mark_lost(cx, index);
         } else if self.holds[index].renewal.overdue(cx).is_some() {
             self.start_renewal(cx, index, None);
         } else if let Renewal::Running(running) = &mut self.holds[index].renewal
-            && running.round.expire_requests(&self.config, cx)
+            && running.round.time_out_requests(&self.config, cx)
         {
             self.advance_renewal(cx, index);
         }
@@ -37,17 +38,17 @@ impl Redlock {
         }
     }
 
-    /// Returns whether a renewal in flight postpones both the release and the report of an expiry.
+    /// Returns whether a release or a report of loss must wait for a renewal in flight, as with `renew_before`.
     pub(super) fn awaits_renewal(&self, hold: &Hold) -> bool {
         self.config.renew_before().is_some() && hold.renewal.running().is_some()
     }
 
-    /// Returns the hold's [loss deadline](Self::loss_deadline), unless a renewal in flight postpones it.
-    pub(super) fn expiry_deadline(&self, hold: &Hold) -> Option<Instant> {
-        if self.awaits_renewal(hold) { None } else { hold.expires_at }
+    /// Returns when to report `hold` as lost, or `None` while that report must wait for a renewal in flight.
+    pub(super) fn active_loss_deadline(&self, hold: &Hold) -> Option<Instant> {
+        if self.awaits_renewal(hold) { None } else { hold.lost_at }
     }
 
-    /// Returns when to report the lock as lost, if the renewal policy tracks expiry.
+    /// Computes [`Hold::lost_at`] for a lease with `validity` left. Only `RetryUntilExpiry` has such a deadline.
     pub(super) fn loss_deadline(&self, cx: &Context, validity: Span) -> Option<Instant> {
         (self.config.renewal?.on_failure == OnFailure::RetryUntilExpiry).then(|| cx.now + validity)
     }
@@ -65,6 +66,7 @@ impl Redlock {
         if !running.round.poll(&self.config, cx) {
             self.holds[index].renewal = Renewal::Running(running);
         } else if self.state == State::AwaitingRenewal && index + 1 == self.holds.len() {
+            // The release of the innermost hold was waiting for this renewal, whose result no longer matters.
             self.release_hold(cx);
         } else {
             self.finish_renewal(cx, index, running);
@@ -81,7 +83,7 @@ impl Redlock {
             true if self.config.checks_validity && validity == Span::ZERO => LockFailure::Expired,
             true => {
                 self.holds[index].lease.until_ms = round.lease.until_ms;
-                self.holds[index].expires_at = self.loss_deadline(cx, validity);
+                self.holds[index].lost_at = self.loss_deadline(cx, validity);
                 self.holds[index].renewal = self.next_renewal(cx, fired_at, ttl, Some(validity));
                 return cx.emit(LockEvent::Renewed { valid_for: Some(validity) });
             }
@@ -89,15 +91,16 @@ impl Redlock {
         let policy = self.config.renewal.map(|settings| settings.on_failure);
         match (policy, &reason) {
             (Some(OnFailure::RetryUntilExpiry), LockFailure::NotHolder) if self.config.release_retries > 0 => {
-                // A library that retries releases also retries a refused renewal, and only then reports the loss.
-                let retrying = Span(self.config.mean_retry_delay().0 * u64::from(self.config.release_retries));
+                // A library that retries releases (node-redlock) also retries a refused renewal. This model sends no
+                // retries, but does not report the loss before they would have ended.
+                let retry_time = Span(self.config.mean_retry_delay().0 * u64::from(self.config.release_retries));
                 let hold = &mut self.holds[index];
-                hold.expires_at = hold.expires_at.max(Some(cx.now + retrying));
+                hold.lost_at = hold.lost_at.max(Some(cx.now + retry_time));
             }
             (Some(OnFailure::ReportLost), _) | (Some(OnFailure::RetryUntilExpiry), LockFailure::NotHolder) => {
                 self.mark_lost(cx, index)
             }
-            // A lock definition has no policy, and decides with its outcomes `lost` and `stop`.
+            // With a lock definition, `policy` is `None`. Its `renew` section can end in `lost` or `stop` instead.
             (_, LockFailure::NotHolder) if round.outcome == Some(CaseAction::Lost) => self.mark_lost(cx, index),
             _ if round.outcome == Some(CaseAction::Stop) => cx.emit(LockEvent::RenewFailed { reason }),
             _ => {
@@ -107,7 +110,7 @@ impl Redlock {
         }
     }
 
-    /// Schedules the renewal that follows the acquire or renewal at `previous`. `validity` is `None` if that failed.
+    /// Schedules the renewal that follows the acquire or renewal at `previous`. `validity` is `None` after a failure.
     pub(super) fn next_renewal(
         &self,
         cx: &Context,
@@ -118,13 +121,14 @@ impl Redlock {
         let Some(before) = self.config.renew_before() else {
             return Renewal::after(previous, self.config.renew_every(ttl), cx.now);
         };
+        // Renew when `before` is left of the validity, or after the retry delay if the last renewal failed.
         let delay = validity.map_or(self.config.params.retry, |validity| validity - before);
         Renewal::Due(cx.now + delay.max(Span::from_millis(1)))
     }
 
     fn mark_lost(&mut self, cx: &mut Context, index: usize) {
         let hold = &mut self.holds[index];
-        (hold.lost, hold.expires_at) = (true, None);
+        (hold.lost, hold.lost_at) = (true, None);
         if let Some(running) = hold.renewal.stop() {
             running.round.cancel(cx);
         }

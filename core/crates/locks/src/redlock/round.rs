@@ -1,6 +1,7 @@
 //! Tallies the responses to a command that is sent to several nodes.
 //!
-//! With a lock definition, each node runs a whole section instead of one command, and votes at the end of it.
+//! With a lock definition, each node runs a whole section, such as `acquire`, and votes at the end of it.
+//! `config.program` is then the definition, and a [`Cursor`] tracks each node's current line.
 
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
@@ -34,7 +35,8 @@ pub(super) struct QuorumRound {
     /// The number of nodes that returned an error or did not reply.
     unknown: usize,
     pub first_error: Option<LockFailure>,
-    /// The outcome with which a lock definition failed, such as `retry`. If the nodes differ, the last variant wins.
+    /// The outcome with which a lock definition failed, such as `retry`. If the nodes differ, this is the greatest in
+    /// the order of [`CaseAction`], so that `refused` overrides `retry`.
     pub outcome: Option<CaseAction>,
 }
 
@@ -108,7 +110,7 @@ impl QuorumRound {
         let Some(index) = self.pending.iter().position(|pending| pending.request.id == request) else { return };
         let mut pending = self.pending.remove(index);
         let vote = match &config.program {
-            Some(program) => advance(program, self, &mut pending, response, cx),
+            Some(program) => advance_cursor(program, self, &mut pending, response, cx),
             None => Some(config.vote(self.operation, &self.lease, response)),
         };
         match vote {
@@ -117,24 +119,25 @@ impl QuorumRound {
         }
     }
 
-    /// Counts the requests that have timed out. Returns whether there were any.
-    pub fn expire_requests(&mut self, config: &Config, cx: &mut Context) -> bool {
+    /// Cancels the requests that have timed out and handles them as failures. Returns whether there were any.
+    pub fn time_out_requests(&mut self, config: &Config, cx: &mut Context) -> bool {
         let requests: Vec<Request> = self.pending.iter().map(|pending| pending.request).collect();
-        let mut has_expired = false;
+        let mut has_timed_out = false;
         for request in requests {
             if cx.cancel_if_timed_out(request, config.params.timeout) {
                 self.on_response(config, cx, request.id, &Response::TimedOut);
-                has_expired = true;
+                has_timed_out = true;
             }
         }
-        has_expired
+        has_timed_out
     }
 
     pub fn cancel(&self, cx: &mut Context) {
         self.pending.iter().for_each(|pending| cx.cancel(pending.request.id));
     }
 
-    /// Closes the connections that would stay inside a transaction, because the round is not continued.
+    /// Cancels the pending requests that would leave a Redis transaction open, which closes their connections. Call
+    /// this when the round ends early, because nothing will then send `EXEC` or `DISCARD`.
     pub fn abandon_transactions(&self, config: &Config, cx: &mut Context) {
         let Some(program) = &config.program else { return };
         for PendingRequest { request, cursor, .. } in &self.pending {
@@ -169,15 +172,16 @@ impl QuorumRound {
     /// Returns whether the round needs no further responses.
     fn is_complete(&self, config: &Config) -> bool {
         let all_responded = self.pending.is_empty() && self.sent_count == self.nodes.len();
-        let possible = config.node_count() - self.against - self.unknown;
+        let max_grants = config.node_count() - self.against - self.unknown;
         match config.wait_for {
             WaitFor::All => all_responded,
-            // This never ends on a tie. A rollback on only some nodes is exempt, since it may have no majority at all.
+            // Like node-redlock, this hangs on a tie. A rollback on only some nodes may have too few for a majority,
+            // so it takes the next arm.
             WaitFor::Majority if self.nodes.len() == config.node_count() => {
                 self.has_quorum(config) || self.against + self.unknown >= config.quorum()
             }
             WaitFor::Quorum | WaitFor::Majority => {
-                all_responded || self.has_quorum(config) || possible < config.quorum()
+                all_responded || self.has_quorum(config) || max_grants < config.quorum()
             }
         }
     }
@@ -192,9 +196,9 @@ impl QuorumRound {
 
     /// Returns why the round has no quorum: too many nodes rejected the command, or too few replied.
     pub fn failure_reason(&self, config: &Config) -> LockFailure {
-        let possible = config.node_count() - self.against;
+        let not_rejecting = config.node_count() - self.against;
         match self.operation {
-            _ if possible >= config.quorum() => LockFailure::NoQuorum,
+            _ if not_rejecting >= config.quorum() => LockFailure::NoQuorum,
             Operation::Acquire => LockFailure::Held,
             Operation::Release | Operation::Check | Operation::Renew => LockFailure::NotHolder,
         }
@@ -223,6 +227,7 @@ impl Hash for QuorumRound {
             outcome,
         } = self;
         (operation, lease, sent_count, against, unknown, first_error, outcome).hash(hasher);
+        // `hash_part` lets the search merge states that differ only in the numbering of the nodes.
         for nodes in [nodes, granted] {
             nodes.len().hash(hasher);
             nodes.iter().for_each(|node| node.hash_part(hasher, |_| {}));
@@ -235,7 +240,7 @@ impl Hash for QuorumRound {
 /// Applies a node's response to a lock definition.
 ///
 /// Returns the node's vote, or `None` after moving its cursor to the next command.
-fn advance(
+fn advance_cursor(
     program: &Program,
     round: &mut QuorumRound,
     pending: &mut PendingRequest,
@@ -252,7 +257,7 @@ fn advance(
     }
     if outcome != CaseAction::Done {
         let is_rejection = matches!(reason, LockFailure::Held | LockFailure::NotHolder);
-        // An unreachable node is outvoted, so it does not decide whether the client gives up.
+        // One unreachable node must not make the client give up, so an error's outcome counts only if it is `stop`.
         if is_rejection || outcome == CaseAction::Stop {
             round.outcome = round.outcome.max(Some(outcome));
         }

@@ -22,11 +22,13 @@ pub(crate) fn spec() -> LockSpec {
 
 /// Adapts the spec of a lock definition to run on a quorum, with Redlock's servers, defaults and parameters.
 pub(crate) fn on_quorum(mut definition: LockSpec) -> LockSpec {
-    /// The parameters for which the definition's own sections take over.
+    /// Redlock's parameters that do not apply, because the definition says how to acquire and renew.
     const REPLACED: [&str; 5] = ["acquire_with", "renew", "renew_percent", "renew_before", "on_renew_failure"];
     let LockSpec { requires, defaults, mut parameters, .. } = spec();
+    // If the definition already has a parameter of the same name, its own is kept.
     parameters
         .retain(|Parameter { name, .. }| !REPLACED.contains(&name.as_str()) && definition.parameter(name).is_err());
+    // The Redlock client cannot limit the number of renewals.
     definition.parameters.retain(|parameter| parameter.name != crate::MAX_RENEWALS);
     definition.parameters.extend(parameters);
     LockSpec { requires, defaults, ..definition }

@@ -7,7 +7,7 @@ use super::lease::{Lease, ValidityStart};
 use super::round::QuorumRound;
 use crate::machine::{Backoff, Instant, Renewal, WaitDeadline};
 
-/// The state of the foreground operation.
+/// The state of the acquire, release or check in progress. Renewals run in the background, in [`Hold::renewal`].
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 #[expect(clippy::large_enum_variant, reason = "a box would add an allocation to each copy of a search state")]
 pub(super) enum State {
@@ -15,7 +15,7 @@ pub(super) enum State {
     Idle,
     /// The driver is choosing the node to contact first.
     ChoosingFirstNode(Attempt),
-    /// A round is in progress.
+    /// A round is in progress: one request to each node, whose replies count as votes.
     Running(Purpose, QuorumRound),
     /// The attempt failed, and the driver is choosing the retry jitter.
     ChoosingJitter(Attempt, LockFailure),
@@ -23,7 +23,7 @@ pub(super) enum State {
     BackingOff(Attempt, Instant),
     /// A release is waiting for the renewal in flight (`renew_before`).
     AwaitingRenewal,
-    /// Waiting to start this retry of a release at the given time (`on_release_failure = retry`).
+    /// Waiting to repeat a release (`on_release_failure = retry`). Has the number of the retry and its start time.
     RetryingRelease(u8, Lease, Instant),
 }
 
@@ -45,9 +45,9 @@ pub(super) enum Purpose {
 pub(super) struct Attempt {
     pub lease: Lease,
     pub deadline: WaitDeadline,
-    /// What is left for retry delays, in place of a deadline (`wait_includes = retry-delays`).
+    /// The total time that retry delays may still take. Replaces `deadline` if `wait_includes = retry-delays`.
     pub delay_budget: Option<Span>,
-    /// Cleared between attempts, unless `validity_start = first-attempt`.
+    /// The start of the lease's validity. Cleared between attempts, unless `validity_start = first-attempt`.
     pub started_at: Option<ValidityStart>,
     pub backoff: Backoff,
 }
@@ -58,15 +58,17 @@ pub(super) struct Hold {
     pub lease: Lease,
     /// Whether a renewal has reported the lock as lost.
     pub lost: bool,
-    /// When to report the lock as lost, if the renewal policy tracks expiry.
-    pub expires_at: Option<Instant>,
+    /// When to report the lock as lost unless it is renewed. Set only if `on_renew_failure = retry-until-expiry`.
+    pub lost_at: Option<Instant>,
     pub renewal: Renewal<RunningRenewal>,
 }
 
 /// A renewal in flight.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct RunningRenewal {
+    /// When the renewal started, for scheduling the next one.
     pub fired_at: Instant,
+    /// The same moment on the clock that measures validity.
     pub started_at: ValidityStart,
     pub round: QuorumRound,
 }

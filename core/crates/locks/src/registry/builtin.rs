@@ -44,6 +44,7 @@ pub(super) fn build_specs() -> Vec<LockSpec> {
         metadata!("etcd", "etcd-lock", "concurrency-mutex").describe(etcd::spec()),
         metadata!("kubernetes", "k8s", "leader-election").describe(kubernetes::spec()),
     ];
+    // These are listed after the presets, but a preset may be based on one of them.
     let databases = [
         definition!("advisory-lock", "advisory", "pg-advisory-lock"),
         definition!("advisory-xact", "pg-advisory-xact-lock"),

@@ -1,4 +1,6 @@
 //! Presets that model real lock libraries. Each lock's explanation cites the library version and sources.
+//!
+//! Each preset names a base lock, such as `"watchdog"`, and lists only what differs from that lock.
 
 use super::metadata::metadata;
 use super::preset::Preset;

@@ -1,10 +1,10 @@
-//! The names that libraries have for our parameters, so that an error can lead from theirs to ours.
+//! Maps the options of real libraries to scenario settings. If a user writes `leaseTime`, the error suggests `lease`.
 
-/// Pairs of the library's name and the key of `[lock]`.
+/// Pairs of a library's option and the matching scenario setting.
 type Names = &'static [(&'static str, &'static str)];
 
-/// The names for each family of locks. A lock belongs to the first family with which its own name starts.
-const FAMILIES: &[(&str, Names)] = &[
+/// The options by prefix of the lock's name: `redisson` also covers `redisson-fair`. The first match applies.
+const BY_PREFIX: &[(&str, Names)] = &[
     (
         "redisson",
         &[
@@ -29,7 +29,7 @@ const FAMILIES: &[(&str, Names)] = &[
     ("kubernetes", &[("leaseDuration", "ttl"), ("leaseDurationSeconds", "ttl"), ("retryPeriod", "retry")]),
 ];
 
-/// Returns the library's names for the built-in lock `lock`.
+/// Returns the options of the library that the built-in lock `lock` models.
 pub(super) fn library_names(lock: &str) -> Names {
-    FAMILIES.iter().find(|(family, _)| lock.starts_with(family)).map_or(&[], |(_, names)| names)
+    BY_PREFIX.iter().find(|(prefix, _)| lock.starts_with(prefix)).map_or(&[], |(_, names)| names)
 }

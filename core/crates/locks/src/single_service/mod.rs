@@ -2,6 +2,9 @@
 //!
 //! [`ServiceClient`] handles retries, timeouts and reentrancy. Each lock supplies its commands and interprets their
 //! replies by implementing [`LockProtocol`], and also [`SessionProtocol`] if it depends on a session with heartbeats.
+//!
+//! A hold is the client's own record of a lock that it acquired. A watch is a request that the service answers only
+//! when something changes, which is how a waiter learns of a release.
 
 mod config;
 mod pending;
@@ -135,6 +138,7 @@ impl<P: LockProtocol> ServiceClient<P> {
 
 impl<P: LockProtocol> StateMachine for ServiceClient<P> {
     fn acquire(&mut self, cx: &mut Context, wait: Option<Span>, _ttl: Option<Span>) {
+        // A lost lock cannot be re-entered, so discard the hold and acquire from scratch.
         if self.hold.take_if(|hold| hold.lost).is_some() {
             P::clear_hold(&mut self.protocol_state);
         }
@@ -193,6 +197,7 @@ impl<P: LockProtocol> StateMachine for ServiceClient<P> {
             P::on_renewal_timer(self, cx);
         }
         match self.state {
+            // A watch has no request timeout, so the acquire's deadline must end it.
             OperationState::Acquiring(attempt)
                 if attempt.deadline.has_passed(cx.now) && self.is_pending(P::Operation::is_watch) =>
             {
@@ -215,7 +220,7 @@ impl<P: LockProtocol> StateMachine for ServiceClient<P> {
             OperationState::BackingOff(_, _, at) => Some(*at),
             _ => None,
         };
-        let renewal = P::renewal_deadline(self).filter(|_| !cx.renewal_starved);
+        let renewal = if cx.renewal_starved { None } else { P::renewal_deadline(self) };
         earliest(self.pending.iter().map(|pending| pending.timeout_at).chain([foreground, renewal]))
     }
 

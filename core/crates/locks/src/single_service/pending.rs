@@ -15,11 +15,11 @@ pub struct PendingRequest<Operation> {
 }
 
 impl<P: LockProtocol> ServiceClient<P> {
-    /// Sends a request. Watches are exempt from the request timeout.
+    /// Sends a request. A watch, which blocks until something changes, has no timeout.
     pub fn send(&mut self, cx: &mut Context, operation: P::Operation, command: Command) {
         let params = &self.config.common().params;
         let request = cx.send(params.node(), operation.phase(), operation.source_line(), command.into());
-        let timeout_at = request.timeout_at(params.timeout).filter(|_| !operation.is_watch());
+        let timeout_at = if operation.is_watch() { None } else { request.timeout_at(params.timeout) };
         self.pending.push(PendingRequest { id: request.id, operation, timeout_at });
     }
 

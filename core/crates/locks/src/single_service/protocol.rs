@@ -37,7 +37,7 @@ pub trait LockProtocol: Clone + Debug + Eq + Hash {
         false
     }
 
-    /// Discards the state that belongs to a lost hold.
+    /// Discards the state of a lock that was lost, before the client acquires it again.
     fn clear_hold(state: &mut Self::State) {
         *state = Self::State::default();
     }
@@ -99,7 +99,7 @@ pub trait ServiceOperation: Copy + Debug + Eq + Hash {
     /// Returns the pseudocode line that sends this request.
     fn source_line(self) -> CodeLocation;
 
-    /// Returns the phase whose handler receives the response.
+    /// Returns the phase, such as acquire or renew, whose handler receives the response.
     fn phase(self) -> Phase {
         self.source_line().section.phase()
     }

@@ -91,6 +91,7 @@ impl<P: SessionProtocol> ServiceClient<P> {
                 self.refresh_session(cx);
                 self.emit_renewal(cx);
             }
+            // An error reply means that the service no longer knows the session.
             Ok(_) => P::on_session_expired(self, cx),
             Err(reason) if self.holds_lock() => cx.emit(LockEvent::RenewFailed { reason }),
             Err(_) => {}
@@ -137,6 +138,7 @@ impl<P: SessionProtocol> ServiceClient<P> {
         earliest([next_heartbeat, self.session_timeout_at()])
     }
 
+    /// Returns when the client will assume that the session has expired. `None` if it already does, or never will.
     fn session_timeout_at(&self) -> Option<Instant> {
         let session = self.protocol_state.as_ref().filter(|session| session.next_heartbeat.is_some())?;
         Some(session.confirmed_at + P::session_timeout(self)?)

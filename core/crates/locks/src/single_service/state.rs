@@ -4,12 +4,12 @@ use locklab_history::LockFailure;
 
 use crate::machine::{Instant, WaitDeadline};
 
-/// The state of the foreground operation.
+/// The state of the acquire, release or check in progress. Renewal runs separately.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub enum OperationState {
     #[default]
     Idle,
-    /// An acquire request or a watch is in flight.
+    /// An acquire request is in flight. It may be a watch, which blocks until something changes on the service.
     Acquiring(AcquireAttempt),
     /// The attempt failed, and the driver is choosing the retry jitter.
     ChoosingJitter(AcquireAttempt, LockFailure),

@@ -21,7 +21,7 @@ pub enum ZooKeeperOperation {
     List,
     /// Wait for the preceding znode to be deleted.
     Watch,
-    /// Read the czxid of the client's znode, if the reply to `create` was lost.
+    /// Read the czxid (creation transaction ID) of the client's znode, if the reply to `create` was lost.
     ReadCzxid,
     /// Keep the session alive.
     Ping,
@@ -107,8 +107,8 @@ impl ZooKeeperConfig {
         format!("{}/{name}", self.common.params.key)
     }
 
-    /// Returns the znode name prefix for an acquisition. It lets the client find its znode if the reply to `create` is
-    /// lost.
+    /// Returns the znode name prefix for acquisition `number`, such as `A-1-`. It lets the client find its znode if the
+    /// reply to `create` is lost.
     pub fn znode_prefix(&self, number: u32) -> String {
         format!("{}-{number}-", self.common.identity.name)
     }

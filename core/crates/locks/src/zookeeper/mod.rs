@@ -4,6 +4,8 @@
 //! lock. Each waiter watches only its predecessor, which avoids a thundering herd. When a session expires, the ensemble
 //! deletes its znode. The client is not notified until it reconnects, and its critical section is not interrupted.
 //!
+//! The fencing token is the znode's czxid, the ID of the transaction that created it.
+//!
 //! Sources: "ZooKeeper Recipes and Solutions", and Curator's documentation of its mutex and connection states.
 
 mod config;
@@ -25,7 +27,8 @@ use super::single_service::{
     AcquireAttempt, CommonConfig, LockProtocol, Reentrancy, ServiceClient, Session, SessionProtocol,
 };
 
-/// A client of the ZooKeeper lock. It opens a session for each hold.
+/// A client of the ZooKeeper lock. It opens a new session each time it takes the lock, and keeps it in
+/// `protocol_state`.
 pub type ZooKeeperLock = ServiceClient<ZooKeeperConfig>;
 
 impl LockProtocol for ZooKeeperConfig {
@@ -77,6 +80,7 @@ impl LockProtocol for ZooKeeperConfig {
             ZooKeeperOperation::Create => on_created(client, cx, reply),
             ZooKeeperOperation::List => on_listed(client, cx, attempt, reply),
             ZooKeeperOperation::ReadCzxid => on_czxid(client, cx, attempt, reply),
+            // The watch fired, so the predecessor is gone. Another client may still be ahead.
             _ => list(client, cx),
         };
         if handled.is_none() {
@@ -188,8 +192,9 @@ fn on_listed(client: &mut ZooKeeperLock, cx: &mut Context, attempt: AcquireAttem
     let id = session.id;
     let path = client.config.path(&names[rank]);
     let znode = session.data.znode.get_or_insert_with(|| Znode { path: path.as_str().into(), czxid: None });
-    // A client without a predecessor holds the lock, but needs its znode's czxid, which is the fencing token.
-    match (rank.checked_sub(1), znode.czxid) {
+    // A client without a predecessor holds the lock, but must first read its czxid if the reply to `create` was lost.
+    let predecessor = rank.checked_sub(1);
+    match (predecessor, znode.czxid) {
         (None, Some(_)) => on_queue_head(client, cx, attempt),
         (None, None) => {
             client.send(cx, ZooKeeperOperation::ReadCzxid, client.config.znode_command("exists", id, &path))

@@ -2,6 +2,8 @@
 //!
 //! The response to a command selects one of its line's cases, as in `-> OK: next, nil: retry`. Labels, `if` lines and
 //! assignments need no server, so they run at once. The result is a [`Step`], which the caller acts on.
+//!
+//! A *batch* is a `MULTI` with the commands that it queues, up to their `EXEC`.
 
 use std::sync::Arc;
 
@@ -14,7 +16,7 @@ use super::values::Values;
 use crate::dsl::{Assignment, CaseAction, DefinitionLine, FENCE, Part};
 use crate::machine::{Context, Response};
 
-/// What a section needs in order to advance by one step.
+/// The definition and the values with which a section advances by one step.
 pub(crate) struct Execution<'a> {
     pub program: &'a Program,
     /// The values of all placeholders except the variables.
@@ -67,15 +69,17 @@ impl Execution<'_> {
         let line = self.program.line(index);
         let matched = self.values(line).matching_case(response)?.map(|case| case.outcome);
         let rejection = rejection(line.section);
-        // `batch_end` is the index of the `EXEC`, for a `MULTI` and the commands that it queues.
+        // `batch_end` is the index of the `EXEC`, if the line is in a batch.
         let step = match (matched, response.result(), line.batch_end) {
-            // A timeout here is not an error. By default a final `await` retries, since `next` would mean "acquired".
+            // An `await` that times out has not failed. If no case matches, the acquire retries. An `await` without
+            // cases goes on instead, unless it is the last line, where `next` would mean "acquired".
             _ if line.is_await() => {
                 let is_last = index + 1 == self.program.definition.section(line.section).end;
                 let default = if line.cases.is_empty() && !is_last { CaseAction::Next } else { CaseAction::Retry };
                 Step::new(matched.unwrap_or(default), rejection)
             }
             (Some(outcome), result, _) => Step::new(outcome, result.err().unwrap_or(rejection)),
+            // A reply needs no matching case if the line has none, or if it is only the `QUEUED` or `OK` of a batch.
             (None, Ok(_), _) if line.cases.is_empty() || line.batch_end.is_some() => {
                 Step::new(CaseAction::Next, rejection)
             }
@@ -86,7 +90,7 @@ impl Execution<'_> {
             }
             // Any other failure in a batch counts as a failure of its `EXEC`.
             (None, Err(_), Some(exec)) => return self.handle(exec, response),
-            // An acquire without a reply may have succeeded, so it is rolled back if the client can release then.
+            // An acquire without a reply may have succeeded. Roll it back, if this client releases after a failure.
             (None, Err(reason @ (LockFailure::TimedOut | LockFailure::Disconnected)), None)
                 if line.section == Section::Acquire && !self.program.definition.release_needs_hold =>
             {
@@ -94,15 +98,15 @@ impl Execution<'_> {
             }
             (None, Err(reason), None) => Step::unhandled(line.section, reason),
         };
-        let goes_on = matches!(step.outcome, CaseAction::Next | CaseAction::Ignore | CaseAction::Done);
-        if goes_on && response.reply().is_ok_and(|reply| self.is_invalid_fence(line, reply)) {
+        let is_accepted = matches!(step.outcome, CaseAction::Next | CaseAction::Ignore | CaseAction::Done);
+        if is_accepted && response.reply().is_ok_and(|reply| self.is_invalid_fence(line, reply)) {
             return Ok(Step::new(CaseAction::ReleaseThenRefused, unexpected()));
         }
-        if goes_on || matches!(step.outcome, CaseAction::Goto(_)) {
+        if is_accepted || matches!(step.outcome, CaseAction::Goto(_)) {
             self.save(line, response.reply().unwrap_or(&Reply::Nil));
         }
         let outcome = step.outcome;
-        Ok(step.after(index, outcome))
+        Ok(step.with_outcome(index, outcome))
     }
 
     /// Runs labels, `if` lines and assignments, up to the next command, `await` or end of the section.
@@ -123,17 +127,18 @@ impl Execution<'_> {
                 }
                 self.save(line, &value);
             }
-            let case = self.values(line).passed_test()?;
+            let case = self.values(line).applicable_case()?;
             // A test of `{elapsed_ms}` checks the lease's validity, so a failure means "expired" rather than "held".
-            if case.is_some() && step.reason == rejection(section) && line.uses(|part| *part == Part::ElapsedMillis) {
+            let has_default_reason = step.reason == rejection(section);
+            if case.is_some() && has_default_reason && line.uses(|part| *part == Part::ElapsedMillis) {
                 step.reason = LockFailure::Expired;
             }
-            step = step.after(index, case.map_or(CaseAction::Next, |case| case.outcome));
+            step = step.with_outcome(index, case.map_or(CaseAction::Next, |case| case.outcome));
         }
         Ok(step)
     }
 
-    /// Returns the value that an assignment gives its variable. In an `extend` step, the TTL is the requested one.
+    /// Returns the value that an assignment gives its variable. While extending a lease, it uses the requested TTL.
     fn compute(&self, line: &DefinitionLine, assignment: &Assignment) -> Result<Reply, InvalidValue> {
         let mut values = self.values(line);
         let current = line.binding.map_or(&Reply::Nil, |variable| values.bindings.variable(variable));
@@ -145,7 +150,7 @@ impl Execution<'_> {
         {
             values.bindings.ttl = ttl;
         }
-        values.assigned(assignment)
+        values.assigned_value(assignment)
     }
 
     fn values<'a>(&'a self, line: &'a DefinitionLine) -> Values<'a> {
@@ -175,7 +180,7 @@ impl Step {
         Step { outcome, reason, ignored: false, transaction: Transaction::Closed }
     }
 
-    /// Handles a response that matches no case.
+    /// Returns how `section` fails after a response that matches no case.
     fn unhandled(section: Section, reason: LockFailure) -> Step {
         let outcome = match section {
             Section::Acquire => CaseAction::Refused,
@@ -185,8 +190,8 @@ impl Step {
         Step::new(outcome, reason)
     }
 
-    /// Applies the outcome of the line at `index`.
-    fn after(self, index: u16, outcome: CaseAction) -> Step {
+    /// Applies the outcome of the line at `index`. `next` and `ignore` become a `Goto` to the following line.
+    fn with_outcome(self, index: u16, outcome: CaseAction) -> Step {
         let ignored = self.ignored || outcome == CaseAction::Ignore;
         let outcome = if matches!(outcome, CaseAction::Next | CaseAction::Ignore) {
             CaseAction::Goto(index + 1)
@@ -203,7 +208,7 @@ fn abort(cx: &mut Context, section: Section, invalid: InvalidValue) -> Step {
     Step::unhandled(section, unexpected())
 }
 
-/// Returns the reason why a section fails if no command has failed.
+/// Returns the default reason for a failure, which applies if the server answered without an error.
 fn rejection(section: Section) -> LockFailure {
     if section == Section::Acquire { LockFailure::Held } else { LockFailure::NotHolder }
 }

@@ -7,6 +7,8 @@
 //! One foreground operation (acquire, release or check) runs at a time, and each hold is renewed concurrently in the
 //! background. A release does not wait for an in-flight renewal. That renewal's reply is ignored, unless the
 //! definition renews `unconditionally`.
+//!
+//! An input handler first resets `state` to `Idle`, with `mem::take`. An operation that continues stores a new state.
 
 pub(crate) mod execution;
 pub(crate) mod program;
@@ -47,7 +49,7 @@ pub struct Interpreter {
     acquisitions: u32,
     state: State,
     /// A stack with the innermost hold last. Unless the definition is reentrant, a nested acquire competes with the
-    /// outer hold. Released holds whose timers are still running stay at the bottom.
+    /// outer hold. Released holds whose renewal timers are still running stay at the bottom.
     holds: Vec<Hold>,
     /// The owner token that another thread stored since this client last acquired the lock.
     shared_token: Option<Arc<str>>,
@@ -112,12 +114,12 @@ impl Interpreter {
         }
         let limit = WaitDeadline::after(cx.now, attempt.acquisition.wait_limit(cx, &self.program, line));
         let until = WaitDeadline(earliest([limit.0, attempt.deadline.0]));
-        // The next attempt sets this again, and until then it must not distinguish states.
+        // `finish_wait` sets this again. Until then, a stale value would make equal states hash differently.
         attempt.acquisition.lease_start = None;
         self.state = State::Awaiting { attempt, line, until };
     }
 
-    /// Continues after an `await` line. The lease has yet to be taken, so its clocks start again.
+    /// Continues after an `await` line. The lease is not taken yet, so `{until_ms}` and `{elapsed_ms}` restart.
     fn finish_wait(&mut self, cx: &mut Context, mut attempt: Attempt, line: u16, response: &Response) {
         attempt.acquisition.start_attempt(cx, &self.program);
         self.abandon_renewal_transactions(cx);
@@ -154,6 +156,7 @@ impl Interpreter {
     }
 
     fn schedule_retry(&mut self, cx: &mut Context, mut attempt: Attempt, reason: LockFailure) {
+        // The next attempt sets this again. Clearing it lets equal states hash alike.
         attempt.acquisition.lease_start = None;
         self.state = State::ChoosingJitter(attempt, reason);
         if !cx.choose_jitter(&self.program.params) {
@@ -162,6 +165,7 @@ impl Interpreter {
         }
     }
 
+    /// Runs the `release` section to clean up after a failed attempt.
     fn start_rollback(&mut self, cx: &mut Context, mut attempt: Attempt, after: AfterRollback) {
         let step = attempt.acquisition.start(cx, &self.program, Section::Release);
         self.continue_rollback(cx, attempt, after, step);
@@ -222,7 +226,7 @@ impl Interpreter {
         let SentLine { line, transaction, .. } = sent;
         match operation {
             Operation::Acquire(mut attempt, mut started_at) => {
-                // After a blocking command, the lease starts with a later one.
+                // A `BLPOP` only waits, and a later command takes the lease. So the lease is measured from now.
                 if self.program.line(line).is_blocking_pop() {
                     started_at = cx.now;
                     attempt.acquisition.start_lease(started_at, &self.program);
@@ -246,6 +250,7 @@ impl Interpreter {
         }
     }
 
+    /// Returns the token to report: the fencing token if the lock issues one, or else the owner token.
     fn token(&self, acquisition: &Acquisition) -> Option<Token> {
         if self.program.definition.issues_fencing_tokens() {
             return self.program.fence(acquisition.variables()).map(Token::Fencing);
@@ -283,6 +288,7 @@ impl StateMachine for Interpreter {
     }
 
     fn release(&mut self, cx: &mut Context) {
+        // A release interrupts a check in flight.
         if let State::Running(Operation::Check, sent) = std::mem::take(&mut self.state) {
             cx.cancel(sent.request.id);
         }
@@ -317,12 +323,12 @@ impl StateMachine for Interpreter {
 
     /// Renews the innermost hold now. The reply to a renewal that is already in flight is ignored.
     fn extend(&mut self, cx: &mut Context, ttl: Option<Span>) {
-        let Some(hold) = self.holds.iter().rposition(|hold| !hold.released) else {
+        let Some(index) = self.holds.iter().rposition(|hold| !hold.released) else {
             return cx.emit(LockEvent::RenewFailed { reason: LockFailure::NotHolder });
         };
         self.abandon_renewal_transactions(cx);
-        self.holds[hold].acquisition.extension = Some(ttl.unwrap_or(self.holds[hold].acquisition.ttl));
-        self.start_renewal(cx, hold);
+        self.holds[index].acquisition.extension = Some(ttl.unwrap_or(self.holds[index].acquisition.ttl));
+        self.start_renewal(cx, index);
     }
 
     fn cancel(&mut self, cx: &mut Context) {
@@ -355,8 +361,8 @@ impl StateMachine for Interpreter {
             state => self.state = state,
         }
         let is_waiting = |hold: &Hold| hold.renewal.running().is_some_and(|running| running.sent.request.id == request);
-        if let Some(hold) = self.holds.iter().position(is_waiting) {
-            self.on_renew_response(cx, hold, response);
+        if let Some(index) = self.holds.iter().position(is_waiting) {
+            self.on_renew_response(cx, index, response);
         }
         self.forget_released_holds();
     }
@@ -382,7 +388,7 @@ impl StateMachine for Interpreter {
             }
             state => self.state = state,
         }
-        (0..self.holds.len()).for_each(|hold| self.on_renewal_timer(cx, hold));
+        (0..self.holds.len()).for_each(|index| self.on_renewal_timer(cx, index));
         self.forget_released_holds();
     }
 

@@ -1,6 +1,7 @@
 //! Renders a definition's commands by filling in placeholders: `GET {key}` becomes `GET lock`.
 //!
-//! For speed, constant arguments are rendered once per client, and most whole commands once per acquisition.
+//! An *acquisition* is one acquire call, with its retries and renewals. For speed, constant arguments are rendered once
+//! per client, and most whole commands once per acquisition.
 
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -46,9 +47,9 @@ pub(crate) struct Bindings<'a> {
     /// Another thread's owner token, which replaces that of the acquisition.
     pub shared_token: Option<&'a str>,
     pub ttl: Span,
-    /// The TTL that a running `extend` step asks for.
+    /// The requested TTL, while the application is extending its lease.
     pub extension: Option<Span>,
-    /// See [`Program::bound_wait`].
+    /// The caller's wait limit, for `{wait_s}`.
     pub wait: Option<Span>,
     pub variables: Option<&'a [Reply]>,
     /// The client's wall clock in milliseconds.
@@ -59,7 +60,7 @@ pub(crate) struct Bindings<'a> {
     pub elapsed: Span,
 }
 
-/// The values of the variables, by index.
+/// The values of the definition's variables, by index. `None` until one is set.
 pub(crate) type Variables = Option<Arc<Vec<Reply>>>;
 
 impl<'a> Bindings<'a> {
@@ -113,11 +114,12 @@ impl Program {
             reads_elapsed,
             reads_wait,
         };
-        program.constant_args = program.definition.lines.iter().map(|line| program.constant_args(line)).collect();
+        program.constant_args =
+            program.definition.lines.iter().map(|line| program.render_constant_args(line)).collect();
         program
     }
 
-    fn constant_args(&self, line: &DefinitionLine) -> Vec<Option<Bytes>> {
+    fn render_constant_args(&self, line: &DefinitionLine) -> Vec<Option<Bytes>> {
         let varies = |part: &Part| is_dynamic(part) || matches!(part, Part::Token | Part::TtlMillis | Part::TtlSeconds);
         let constant = |argument: &Template| {
             (!argument.uses(varies)).then(|| Bytes::from(self.render(argument, Bindings::default())))
@@ -131,7 +133,7 @@ impl Program {
         self.has_lease && self.renew_every(ttl).is_some_and(|interval| now.since(due) + interval >= ttl)
     }
 
-    /// Returns the watchdog's interval for a lease of `ttl`, or `None` if there is no watchdog.
+    /// Returns the interval of the renewal timer for a lease of `ttl`, or `None` if there is no such timer.
     pub fn renew_every(&self, ttl: Span) -> Option<Span> {
         let declared = match self.definition.renewal? {
             RenewalInterval::Fixed(interval) => interval,
@@ -160,7 +162,7 @@ impl Program {
 
     /// Returns the caller's wait limit, or `None` if no line uses `{wait_s}`, so that it stays out of the state hash.
     pub fn bound_wait(&self, wait: Option<Span>) -> Option<Span> {
-        wait.filter(|_| self.reads_wait)
+        if self.reads_wait { wait } else { None }
     }
 
     pub fn line(&self, index: u16) -> &DefinitionLine {
@@ -172,7 +174,7 @@ impl Program {
         self.identity.token(self.params.token, number)
     }
 
-    /// Pre-renders the command of each line. An entry is `None` if there is none, or it [is dynamic](is_dynamic).
+    /// Pre-renders the command of each line. A line without one, or with a [dynamic](is_dynamic) one, gets `None`.
     pub fn commands(&self, bindings: Bindings) -> Arc<[Option<Arc<Command>>]> {
         let token = self.bound_token(bindings).into();
         let prerender = |(index, line): (usize, &DefinitionLine)| {
@@ -181,7 +183,7 @@ impl Program {
         self.definition.lines.iter().enumerate().map(prerender).collect()
     }
 
-    /// Renders the command of one line.
+    /// Renders the command of one line. `token` is the value of `{token}`, which the caller renders once.
     pub fn command(&self, line: usize, bindings: Bindings, token: &Bytes) -> Command {
         let argument = |(argument, constant): (&Template, &Option<Bytes>)| match (constant, argument.parts()) {
             (Some(constant), _) => constant.clone(),

@@ -1,6 +1,7 @@
-//! Runs the `renew` section, when the watchdog's timer fires or the application asks to extend its lease.
+//! Runs the `renew` section, when the renewal timer fires or the application asks to extend its lease (an *extend*).
 //!
 //! A hold is the client's record of a lock that it acquired. `index` selects one in [`Interpreter::holds`].
+//! `fired_at` is when a renewal started. Both the renewed lease and the next interval count from that time.
 
 use locklab_history::{LockEvent, LockFailure, Section};
 
@@ -11,13 +12,15 @@ use crate::dsl::{CaseAction, Part, RenewalMode};
 use crate::machine::{Context, Instant, Renewal, Response};
 
 impl Interpreter {
-    /// Returns whether renewals must wait for the foreground operation, so that the commands of one do not end up in a
-    /// transaction of the other.
+    /// Returns whether renewals must wait for a running acquire, release or check. Otherwise the commands of a renewal
+    /// could end up inside that operation's `MULTI`, or the other way round.
     pub(super) fn defers_renewals(&self) -> bool {
         self.program.uses_transactions && matches!(self.state, State::Running(..))
     }
 
     /// Closes the connection of each renewal that is inside a transaction, and makes that renewal due again.
+    ///
+    /// An operation calls this before it starts, so that its commands do not join the renewal's transaction.
     pub(super) fn abandon_renewal_transactions(&mut self, cx: &mut Context) {
         for hold in &mut self.holds {
             if let Some(RunningRenewal { sent, .. }) = hold.renewal.running()
@@ -29,6 +32,7 @@ impl Interpreter {
         }
     }
 
+    /// Starts the hold's renewal if it is due, or fails the renewal in flight if it has timed out.
     pub(super) fn on_renewal_timer(&mut self, cx: &mut Context, index: usize) {
         let may_start = !self.defers_renewals();
         let hold = &mut self.holds[index];
@@ -48,10 +52,12 @@ impl Interpreter {
 
     pub(super) fn start_renewal(&mut self, cx: &mut Context, index: usize) {
         let hold = &mut self.holds[index];
+        // Move `{until_ms}` only if the renewal stores it. Otherwise it must keep matching what the acquire stored.
         if self.program.definition.sends(Section::Renew, |part| matches!(part, Part::Until(_))) {
             hold.acquisition.expires_at =
                 cx.wall.millis_after(hold.acquisition.extension.unwrap_or(hold.acquisition.ttl));
         }
+        // Forget any renewal in flight. `continue_renewal` sets the new state.
         hold.renewal = Renewal::Off;
         let step = hold.acquisition.start(cx, &self.program, Section::Renew);
         self.continue_renewal(cx, index, cx.now, step);
@@ -69,7 +75,7 @@ impl Interpreter {
         let Step { outcome, reason, ignored, transaction } = step;
         let event = match outcome {
             CaseAction::Goto(line) => {
-                // The TTL of an `extend` step applies only to this renewal, so it is set on a copy.
+                // The TTL of an extend applies only to this renewal, so it is set on a copy.
                 let mut acquisition = hold.acquisition.clone();
                 if let Some(ttl) = hold.acquisition.extension {
                     acquisition.set_ttl(ttl, &self.program);
@@ -84,11 +90,13 @@ impl Interpreter {
                 LockEvent::Lost
             }
             CaseAction::Stop => LockEvent::RenewFailed { reason },
+            // `retry`: try again at the next interval.
             _ => {
                 hold.renewal = Renewal::after(fired_at, self.program.renew_every(hold.acquisition.ttl), cx.now);
                 LockEvent::RenewFailed { reason }
             }
         };
+        // The renewal has failed, which ends any extend. After a release, the application no longer expects events.
         hold.acquisition.extension = None;
         if !hold.released {
             cx.emit(event);
@@ -105,7 +113,7 @@ impl Interpreter {
                 hold.renewal = Renewal::Off;
             }
         }
-        // The outcome `ignore` suppresses the event, except for an `extend` step, whose caller is waiting for one.
+        // The outcome `ignore` suppresses the event, except for an extend, whose caller is waiting for one.
         if (!ignored || extension.is_some()) && !hold.released {
             hold.acquisition.start_lease(fired_at, &self.program);
             cx.emit(LockEvent::Renewed { valid_for: self.valid_for(cx, extension.unwrap_or(ttl), fired_at) });

@@ -1,4 +1,6 @@
-//! The interpreter's mutable state.
+//! The mutable state of a client that interprets a lock definition.
+//!
+//! The *foreground* operation is an acquire, a release or a check. Renewals run beside it, one for each [`Hold`].
 
 use std::sync::Arc;
 
@@ -87,12 +89,12 @@ pub(super) struct RunningRenewal {
     pub ignored: bool,
 }
 
-/// The data of one acquisition. Its sequence number determines the owner token.
+/// The data of one acquire call, shared by its attempts. Its sequence number determines the owner token.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Acquisition {
     pub number: u32,
     pub ttl: Span,
-    /// The requested TTL, while the running renewal is an `extend` step.
+    /// The requested TTL, while the running renewal is one that the application asked for.
     pub extension: Option<Span>,
     /// Another thread's owner token, which replaces this acquisition's.
     shared_token: Option<Arc<str>>,
@@ -101,7 +103,7 @@ pub(super) struct Acquisition {
     pub expires_at: i64,
     /// The time from which `{elapsed_ms}` counts. `None` if the definition does not use it, to keep it out of the hash.
     pub lease_start: Option<Instant>,
-    /// See [`Program::bound_wait`].
+    /// The caller's wait limit. `None` if the definition does not use `{wait_s}`.
     pub wait: Option<Span>,
     pub variables: Variables,
     /// Cached commands, so that retries need not render them again.
@@ -146,6 +148,7 @@ impl Acquisition {
         self.start_lease(cx.now, program);
     }
 
+    /// Sets the time from which `{elapsed_ms}` counts.
     pub fn start_lease(&mut self, at: Instant, program: &Program) {
         self.lease_start = program.reads_elapsed.then_some(at);
     }

@@ -13,7 +13,7 @@ use crate::machine::Context;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Subscriptions {
     channels: Vec<Channel>,
-    /// Equal messages count as one, so that a search has finitely many states.
+    /// The unread messages, oldest first. Duplicates are dropped, so that a search has finitely many states.
     unread: VecDeque<Reply>,
 }
 

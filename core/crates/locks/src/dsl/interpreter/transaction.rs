@@ -1,4 +1,4 @@
-//! Tracks the Redis transaction that a running section has open, so that the section can close it.
+//! Tracks the open Redis transaction of a lock definition's section, such as `acquire`, so that it can be closed.
 
 use std::sync::Arc;
 
@@ -17,7 +17,7 @@ pub(crate) enum Transaction {
     Watching,
     /// After `MULTI`.
     Queuing,
-    /// The section has stopped inside a transaction, and closes it before it goes on.
+    /// The section has stopped inside a transaction, and is sending `DISCARD` or `UNWATCH` to close it.
     Closing(Arc<Closing>),
 }
 
@@ -30,10 +30,11 @@ pub(crate) struct Closing {
 }
 
 impl Transaction {
-    /// Returns the state after the response to `line`. Without a reply, the connection is gone.
+    /// Returns the state after the response to `line`. A lost connection or a timeout ends the transaction.
     pub fn after(&self, line: &DefinitionLine, response: &Response) -> Transaction {
         match response {
             Response::TimedOut | Response::Disconnected => Transaction::Closed,
+            // A rejected command changes nothing, but `EXEC` ends the transaction even if it fails.
             Response::Reply(Reply::Error(_)) if line.verb() != Some("EXEC") => self.clone(),
             Response::Reply(_) => self.after_success(line),
         }

@@ -26,8 +26,8 @@ impl<'a> Values<'a> {
         self.line.args.iter().flat_map(Template::parts).try_for_each(|part| self.check(part))
     }
 
-    /// For a line without a command, returns its outcome's case, unless it is an `if` whose condition is false.
-    pub fn passed_test(&self) -> Result<Option<&'a Case>, InvalidValue> {
+    /// Returns the case to follow on a line without a command: a bare outcome, or an `if` whose condition is true.
+    pub fn applicable_case(&self) -> Result<Option<&'a Case>, InvalidValue> {
         let Some(case) = self.line.cases.first() else { return Ok(None) };
         let [Pattern::Test(left, comparison, right)] = &case.patterns[..] else { return Ok(Some(case)) };
         Ok(self.compare(&self.text(left)?, *comparison, right)?.then_some(case))
@@ -52,12 +52,12 @@ impl<'a> Values<'a> {
     }
 
     /// Computes the value of an assignment.
-    pub fn assigned(&self, assignment: &Assignment) -> Result<Reply, InvalidValue> {
+    pub fn assigned_value(&self, assignment: &Assignment) -> Result<Reply, InvalidValue> {
         // `a = {b}` copies the value instead of rendering it, so it also works for an array.
         if let ([part @ (Part::Variable(_) | Part::Element(..))], None) =
             (assignment.value.parts(), &assignment.separator)
         {
-            return self.stored(part).cloned();
+            return self.variable_value(part).cloned();
         }
         let text = self.text(&assignment.value)?;
         Ok(match &assignment.separator {
@@ -120,7 +120,7 @@ impl<'a> Values<'a> {
     /// Checks that a part can be rendered: it is not an array, a missing element or invalid arithmetic.
     fn check(&self, part: &Part) -> Result<(), InvalidValue> {
         let Part::Arithmetic(expression) = part else {
-            return match self.stored(part)? {
+            return match self.variable_value(part)? {
                 array @ Reply::Array(_) => Err(self.invalid(array, ValueUse::Text)),
                 _ => Ok(()),
             };
@@ -141,7 +141,7 @@ impl<'a> Values<'a> {
     }
 
     /// Returns the value of a variable or an element, and nil for any other part.
-    fn stored(&self, part: &Part) -> Result<&'a Reply, InvalidValue> {
+    fn variable_value(&self, part: &Part) -> Result<&'a Reply, InvalidValue> {
         match *part {
             Part::Variable(variable) => Ok(self.bindings.variable(variable)),
             Part::Element(variable, index) => {

@@ -1,8 +1,11 @@
-//! Proposes layouts for the entries that the experiments have shown to be the lease.
+//! Proposes ways to read a lease from the data that an unknown Redis lock stores.
 //!
 //! An [`Entry`] is a string key, a hash field or a member, as one acquire stored it. A [`LeaseLayout`] generalizes it
 //! into patterns that also match other acquires, and says when the lease ends. For a key `lock` whose value is a
 //! timestamp, one candidate lasts as long as the key, and another until that time. The caller tries them in order.
+//!
+//! The [experiments](super::experiment) have already given each entry a [`Role`]: for example, it keeps other clients
+//! out, or it is *side* data without any effect, such as a statistics counter.
 
 use std::sync::Arc;
 
@@ -26,8 +29,9 @@ pub(super) struct Sample<'a> {
     lock_key: &'a str,
     permits: u32,
     is_quorum: bool,
+    /// The names of the clients.
     names: Vec<Arc<str>>,
-    /// The Unix time of the acquire, in microseconds.
+    /// The Unix time at the start of the trial, in microseconds.
     now: i64,
 }
 
@@ -38,7 +42,7 @@ impl<'a> Sample<'a> {
         let names = client_names(header);
         let mut entries: Vec<(Role, Entry)> =
             acquisition.changes.iter().filter_map(|(role, change)| Some((*role, change.entry()?))).collect();
-        // Of two entries with the same role, the one that names its owner says more.
+        // Of two entries with the same role, prefer one that contains a client's name, since it shows the owner.
         entries.sort_by_cached_key(|(role, entry)| {
             let texts = [entry.key, entry.name.unwrap_or_default(), entry.value];
             let is_anonymous = !texts.iter().any(|text| names.iter().any(|name| text.contains(&**name)));
@@ -55,7 +59,7 @@ impl<'a> Sample<'a> {
         })
     }
 
-    /// Returns patterns for the keys that have a part in the lease.
+    /// Returns patterns for the keys that the experiments have shown to belong to the lease.
     pub fn lease_keys(&self) -> impl Iterator<Item = StringPattern> {
         let parts = self.acquisition.changes.iter().filter(|(role, _)| !matches!(role, Role::Undecided | Role::Side));
         parts.map(|(_, change)| self.shape(&change.key))
@@ -74,7 +78,7 @@ impl<'a> Sample<'a> {
         lines.collect()
     }
 
-    /// Returns the candidates that agree with the declaration, best first.
+    /// Returns the candidate layouts, best first. `declared` is what the lock's `holder:` section already says.
     pub fn layouts(&self, declared: &DeclaredLayout) -> impl Iterator<Item = LeaseLayout> {
         // A declared lease replaces the stored entries. If the acquire stored none, assume the lock's own key.
         let given = declared.lease.clone().or(self.entries.is_empty().then(|| EntryPattern::string(self.lock_key)));
@@ -89,19 +93,21 @@ impl<'a> Sample<'a> {
 
     /// Returns the layouts in which `entry` stands for the lease.
     fn layouts_of(&self, role: Role, entry: Entry<'_>, declared: &DeclaredLayout) -> Vec<LeaseLayout> {
-        let layouts = self.leases(entry).into_iter().flat_map(|lease| self.with_expiries(lease, Some(entry), declared));
+        let leases = self.lease_patterns(entry).into_iter();
+        let layouts = leases.flat_map(|lease| self.with_expiries(lease, Some(entry), declared));
         let excludes = |role: &Role| matches!(role, Role::Leftover | Role::Owner | Role::Exclusion);
         let takes_permit = self.acquisition.changes.iter().any(|(role, change)| excludes(role) && change.existed());
         match role {
             Role::Leftover | Role::Owner | Role::Exclusion | Role::OwnerInOtherKey => layouts.collect(),
-            // A permit taken from a pool says nothing about its holder, so use a side entry that says when it is due.
+            // The acquire took an existing entry, such as a permit from a pool, which does not show who has it now. A
+            // side entry with a time can stand for the lease instead.
             Role::Side if takes_permit => layouts.filter(|layout| layout.lease.has_time()).collect(),
             Role::Side | Role::Undecided => Vec::new(),
         }
     }
 
     /// Returns the ways to read `entry` as a lease.
-    fn leases(&self, entry: Entry<'_>) -> Vec<EntryPattern> {
+    fn lease_patterns(&self, entry: Entry<'_>) -> Vec<EntryPattern> {
         let named = StringPattern(vec![Piece::Any, Piece::Owner, Piece::Any]);
         // The pattern for the value decides who holds the lease.
         let mut values = vec![
@@ -136,19 +142,22 @@ impl<'a> Sample<'a> {
         if declared.expiry.is_some() || lease.has_time() {
             return layouts;
         }
+        // A time in the lease's own entry. Its pattern may replace the value's, so start only from the value `*`.
         if let Some(entry) = own
             && lease.value == Some(StringPattern::any())
         {
             layouts.extend(self.with_times(&lease, entry).map(LeaseLayout::new));
-            // A release may keep the time and clear a number in another entry. The lease then also needs that number.
+            // A release may leave the time in place and only clear a number in another entry. So also propose leases
+            // that last only while that entry holds a number.
             let others = self.entries.iter().map(|(_, other)| other).filter(|other| **other != entry);
             let numbers = others.filter(|other| other.value.parse::<u64>().is_ok());
             for place in numbers.filter_map(|other| self.places(*other).into_iter().next()) {
                 let expiry = Some(EntryPattern { value: Some(StringPattern(vec![Piece::Number])), ..place });
-                let ended = |lease| LeaseLayout { expiry: expiry.clone(), ..LeaseLayout::new(lease) };
-                layouts.extend(self.with_times(&lease, entry).map(ended));
+                let with_expiry = |lease| LeaseLayout { expiry: expiry.clone(), ..LeaseLayout::new(lease) };
+                layouts.extend(self.with_times(&lease, entry).map(with_expiry));
             }
         }
+        // A time in a separate entry.
         for (_, entry) in &self.entries {
             for place in self.places(*entry) {
                 let expiries = self.with_times(&place, *entry);
@@ -162,7 +171,7 @@ impl<'a> Sample<'a> {
 
     /// Returns a variant of `pattern` for each time in the value or name of `entry`.
     fn with_times(&self, pattern: &EntryPattern, entry: Entry<'_>) -> impl Iterator<Item = EntryPattern> {
-        let (values, names) = (self.times(entry.value), self.times(entry.name.unwrap_or_default()));
+        let (values, names) = (self.time_patterns(entry.value), self.time_patterns(entry.name.unwrap_or_default()));
         let in_value = values.into_iter().map(move |value| EntryPattern { value: Some(value), ..pattern.clone() });
         in_value.chain(names.into_iter().map(move |name| EntryPattern { name: Some(name), ..pattern.clone() }))
     }
@@ -182,7 +191,8 @@ impl<'a> Sample<'a> {
     /// the text itself, its [shape](Self::shape), `lock:by:A-*`, `lock:by:*`, `lock:*` and `*`.
     fn generalize(&self, text: &str) -> Vec<StringPattern> {
         let mut patterns = vec![StringPattern::literal(text), self.shape(text)];
-        // A random token follows a fixed prefix, which ends at a separator and has no digits after the lock's name.
+        // The text may be a fixed prefix and then a random token. Try each prefix that ends at a separator between the
+        // lock's key and the first digit after it, longest first.
         let start = text.find(self.lock_key).map_or(0, |at| at + self.lock_key.len());
         let fixed = text[start..].split(|char: char| char.is_ascii_digit()).next().unwrap_or_default();
         for (at, _) in fixed.rmatch_indices(|char: char| char.is_ascii_punctuation()) {
@@ -211,20 +221,22 @@ impl<'a> Sample<'a> {
     }
 
     /// Returns a pattern for each number in `text` that is a recent or future time, in any usual unit.
-    fn times(&self, text: &str) -> Vec<StringPattern> {
+    fn time_patterns(&self, text: &str) -> Vec<StringPattern> {
         let now = self.now as f64;
         let pattern = |(at, _): (usize, &str)| {
             let before = &text[..at];
-            if before.ends_with(|char: char| char.is_ascii_digit()) {
+            let is_inside_number = before.ends_with(|char: char| char.is_ascii_digit());
+            if is_inside_number {
                 return None;
             }
             let (number, after) = split_decimal(&text[at..])?;
             // Seconds, milliseconds and microseconds differ by a factor of 1,000, so at most one fits this wide range.
             let is_recent = |unit: &i64| (0.9 * now..100.0 * now).contains(&(number * *unit as f64));
             let unit = [1_000_000, 1_000, 1].into_iter().find(is_recent)?;
-            // Locate the time by the character before it or, in JSON, whose members have no order, by `"name":`.
-            let member = before.rfind("\":").and_then(|end| before[..end].rfind('"'));
-            let anchor = member.or(before.char_indices().next_back().map(|(at, _)| at));
+            // The pattern finds the time by the character before it. In JSON it uses the preceding `"name":` instead,
+            // because the order of an object's members can vary.
+            let json_name = before.rfind("\":").and_then(|end| before[..end].rfind('"'));
+            let anchor = json_name.or(before.char_indices().next_back().map(|(at, _)| at));
             let prefix = anchor.into_iter().flat_map(|at| [Piece::Any, Piece::text(&before[at..])]);
             let suffix = (!after.is_empty()).then_some(Piece::Any);
             Some(prefix.chain([Piece::Time(unit)]).chain(suffix).collect::<StringPattern>())

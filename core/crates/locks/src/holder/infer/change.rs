@@ -1,6 +1,7 @@
 //! What one acquire changed in Redis, and the commands that undo it.
 //!
-//! Changes are tracked for each [`Entry`]: a string key, a hash field or a member.
+//! Changes are tracked for each [`Entry`]: a string key, a hash field or a member. They are read from a *trial*, a
+//! recorded run of the lock. Undoing them one by one shows which entries are the lease.
 
 use std::sync::Arc;
 
@@ -21,7 +22,7 @@ pub(super) struct Change {
     pub key: Arc<str>,
     /// The field or member. `None` stands for a string key.
     pub name: Option<String>,
-    /// The last value that the acquire gave it, or `None` if it only removed the entry.
+    /// The last value that the acquire gave the entry, or `None` if it only removed the entry.
     pub stored: Option<String>,
     /// The whole key before the acquire.
     before: Option<Arc<Record>>,
@@ -37,7 +38,7 @@ pub(super) enum ListOrSet {
 }
 
 /// Returns the changes of the first acquire of `client`, in order. On a quorum, only the first node counts.
-pub(super) fn of_acquire(trial: &InferenceTrial, client: ClientId) -> Vec<Change> {
+pub(super) fn changes_of_acquire(trial: &InferenceTrial, client: ClientId) -> Vec<Change> {
     let events = &trial.history.events;
     let events = &events[..trial.first_entered(client).unwrap_or(events.len())];
     let mut changes: Vec<Change> = Vec::new();
@@ -60,6 +61,7 @@ pub(super) fn of_acquire(trial: &InferenceTrial, client: ClientId) -> Vec<Change
             let is_removal = new.len() < old.len();
             let stored = if is_removal { None } else { new.last().map(|value| (*value).to_owned()) };
             if let Some(known) = changes.iter_mut().find(|known| known.key == *key && known.name.as_deref() == name) {
+                // A later removal does not erase the value that the acquire stored earlier.
                 known.stored = stored.or(known.stored.take());
             } else if changes.len() < MAX_ENTRIES {
                 changes.push(Change {
@@ -107,7 +109,7 @@ impl Change {
         self.after.as_ref()?.expires_at
     }
 
-    /// Returns the whole key at the last reply of a run.
+    /// Returns the whole key at the last reply of `trial`.
     fn final_record(&self, trial: &InferenceTrial) -> Option<Arc<Record>> {
         let events = &trial.history.events;
         let last_reply = events.iter().rposition(|event| matches!(event.kind, EventKind::Received { .. }));
@@ -116,8 +118,8 @@ impl Change {
 
     /// Returns the commands that restore the entry.
     ///
-    /// A member of a list or set gets a command for each type, one of which fails with `WRONGTYPE`. If the key no
-    /// longer exists, the first command creates it, and `recreate_as` says which comes first.
+    /// A record does not tell a list from a set, so a member gets a command for each, one of which fails with
+    /// `WRONGTYPE`. If the key no longer exists, the first command decides its type, so `recreate_as` sets the order.
     pub fn undo(&self, recreate_as: ListOrSet) -> Vec<Command> {
         let old = values(&self.before, self.name.as_deref());
         let new = values(&self.after, self.name.as_deref());

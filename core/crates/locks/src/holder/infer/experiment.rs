@@ -4,16 +4,18 @@
 //! wants the lock. A change is part of the lease if undoing it alone lets the rival in, or if it keeps the rival out
 //! when all others are undone. It identifies the owner if the release fails without it. Everything else is side data,
 //! such as a statistics counter.
+//!
+//! An *experiment* is one run with some changes undone. The *control* is a run with none undone.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use locklab_history::wire::{ClientId, Command, NodeId};
 use locklab_history::{ClientEvent, LockEvent};
 
-use super::change::{self, Change, ListOrSet};
+use super::change::{Change, ListOrSet, changes_of_acquire};
 use super::trial::InferenceTrial;
 
-/// A command that an operator runs as soon as the holder has the lock.
+/// A command that undoes a change. An experiment sends it as soon as the holder has the lock.
 #[derive(Clone, Debug)]
 pub struct Undo {
     /// The server.
@@ -34,7 +36,7 @@ pub enum Probe {
 /// Performs one experiment.
 type RunExperiment<'a, E> = dyn Fn(&[Undo], Probe) -> Result<InferenceTrial, E> + 'a;
 
-/// What a change is for, best candidate for the lease first.
+/// The purpose of a change. Roles sort from the best to the worst candidate for the lease.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Role {
     /// It keeps rivals out even after the release has removed the rest of the lease.
@@ -58,9 +60,9 @@ pub struct Acquisition {
 }
 
 impl Acquisition {
-    /// Returns the acquisition of the first client of a run, if it needs no experiment: it changed at most one entry.
+    /// Returns the first client's acquisition if it made at most one change, which must then be the lease.
     pub fn if_obvious(alone: &InferenceTrial) -> Option<Acquisition> {
-        let changes = change::of_acquire(alone, ClientId(0));
+        let changes = changes_of_acquire(alone, ClientId(0));
         let changes: Vec<(Role, Change)> = changes.into_iter().map(|change| (Role::Exclusion, change)).collect();
         (changes.len() <= 1).then_some(Acquisition { changes })
     }
@@ -75,9 +77,9 @@ impl Acquisition {
         holder: ClientId,
         run: &RunExperiment<'_, E>,
     ) -> Result<Acquisition, E> {
-        let changes = change::of_acquire(control, holder);
-        let (recreate_as, known) = (ListOrSet::List, BTreeMap::new());
-        let roles = Experiments { control, holder, run, changes: &changes, recreate_as, known }.roles()?;
+        let changes = changes_of_acquire(control, holder);
+        let (recreate_as, cache) = (ListOrSet::List, BTreeMap::new());
+        let roles = Experiments { control, holder, run, changes: &changes, recreate_as, cache }.roles()?;
         Ok(Acquisition { changes: roles.into_iter().zip(changes).collect() })
     }
 }
@@ -94,7 +96,7 @@ struct Experiments<'a, E> {
     /// The type to give a list or set that the acquire emptied, when undoing that.
     recreate_as: ListOrSet,
     /// Whether the rival got in, for each experiment so far.
-    known: BTreeMap<(Subset, ListOrSet), bool>,
+    cache: BTreeMap<(Subset, ListOrSet), bool>,
 }
 
 impl<E> Experiments<'_, E> {
@@ -102,13 +104,14 @@ impl<E> Experiments<'_, E> {
         let has_entered = self.control.first_entered(self.holder).is_some();
         let needed = if has_entered { self.needed_by_release()? } else { Subset::new() };
         let keeps_rival_out = has_entered && !self.admits_rival(Subset::new())?;
-        // The result is conclusive if undoing the whole lease lets the rival in or, for a guess, if it is in one key.
         let (lease, is_conclusive) = if keeps_rival_out {
-            let excluding = self.excluding()?;
+            // Conclusive if undoing all of these changes lets the rival in.
+            let excluding = self.changes_that_exclude()?;
             (excluding.clone(), self.admits_rival(excluding)?)
         } else {
-            let intended = self.intended(&needed);
-            (intended.clone(), self.keys(&intended).len() <= 1)
+            // No experiment can confirm a guess, so accept it only if it is within one key.
+            let guess = self.guess_lease(&needed);
+            (guess.clone(), self.keys(&guess).len() <= 1)
         };
         if !is_conclusive {
             return Ok(vec![Role::Undecided; self.changes.len()]);
@@ -130,8 +133,8 @@ impl<E> Experiments<'_, E> {
     }
 
     /// Returns the changes that are necessary or sufficient to keep the rival out.
-    fn excluding(&mut self) -> Result<Subset, E> {
-        // Undoing everything should let the rival in. If not, a removed member may be back in the wrong type of key.
+    fn changes_that_exclude(&mut self) -> Result<Subset, E> {
+        // Undoing everything should let the rival in. If not, the undo may have recreated a set as a list.
         if self.changes.iter().any(|change| change.stored.is_none()) && !self.admits_rival(self.all())? {
             self.recreate_as = ListOrSet::Set;
         }
@@ -148,28 +151,30 @@ impl<E> Experiments<'_, E> {
 
     /// Returns the part of the `lease` that the release leaves alone, if that part is enough to keep the rival out.
     ///
-    /// A key counts only if it expires with the rest of the lease. Otherwise it is meant to stay, as a cooldown is.
+    /// A key counts only if it expires with the rest of the lease. Otherwise it is meant to stay, like a cooldown key.
     fn leftovers(&mut self, lease: &Subset) -> Result<Subset, E> {
         let untouched = lease & &self.select(|change| change.is_untouched_in(self.control));
         let expiries: Vec<_> = (lease - &untouched).into_iter().map(|index| self.changes[index].key_expiry()).collect();
-        let left = &untouched & &self.select(|change| expiries.contains(&change.key_expiry()));
-        Ok(if left.is_empty() || self.admits_rival(&self.all() - &left)? { Subset::new() } else { left })
+        let leftovers = &untouched & &self.select(|change| expiries.contains(&change.key_expiry()));
+        let keeps_rival_out = !leftovers.is_empty() && !self.admits_rival(&self.all() - &leftovers)?;
+        Ok(if keeps_rival_out { leftovers } else { Subset::new() })
     }
 
     /// Guesses the lease of a broken lock that lets everybody or nobody in, so that a rival reveals nothing.
     ///
     /// Narrows the changes to those `needed` by the release, then to those that it reverts, then to those in the lock's
     /// own key. A step that would leave no change is skipped.
-    fn intended(&self, needed: &Subset) -> Subset {
+    fn guess_lease(&self, needed: &Subset) -> Subset {
         let reverted = self.select(|change| change.is_reverted_in(self.control));
-        let named = self.select(|change| self.control.history.header.locks.iter().any(|lock| lock.key == *change.key));
-        let mut intended = self.all();
-        for evidence in [needed, &reverted, &named] {
-            if !intended.is_disjoint(evidence) {
-                intended = &intended & evidence;
+        let locks = &self.control.history.header.locks;
+        let in_lock_key = self.select(|change| locks.iter().any(|lock| lock.key == *change.key));
+        let mut guess = self.all();
+        for evidence in [needed, &reverted, &in_lock_key] {
+            if !guess.is_disjoint(evidence) {
+                guess = &guess & evidence;
             }
         }
-        intended
+        guess
     }
 
     /// Returns the changes without which the release fails, or leaves something in place that it otherwise reverts.
@@ -193,15 +198,16 @@ impl<E> Experiments<'_, E> {
 
     /// Returns whether, with these changes undone, the rival enters before any holder has left.
     fn admits_rival(&mut self, undone: Subset) -> Result<bool, E> {
-        if let Some(known) = self.known.get(&(undone.clone(), self.recreate_as)) {
-            return Ok(*known);
+        if let Some(is_admitted) = self.cache.get(&(undone.clone(), self.recreate_as)) {
+            return Ok(*is_admitted);
         }
         let trial = (self.run)(&self.undo(&undone), Probe::Rival)?;
         let rival = ClientId(trial.history.header.clients.len() as u16 - 1);
+        // In a semaphore, the clients before `holder` hold the other permits.
         let leaves = |id| trial.find(ClientId(id), |event| matches!(event, ClientEvent::Left { .. }));
         let first_release = (0..=self.holder.0).filter_map(leaves).min().unwrap_or(usize::MAX);
         let is_admitted = trial.first_entered(rival).is_some_and(|entered| entered < first_release);
-        self.known.insert((undone, self.recreate_as), is_admitted);
+        self.cache.insert((undone, self.recreate_as), is_admitted);
         Ok(is_admitted)
     }
 

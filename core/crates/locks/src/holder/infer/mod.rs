@@ -5,7 +5,8 @@
 //!
 //! 1. [`experiment`] shows which of the entries that an acquire stored are the lease.
 //! 2. [`candidates`] proposes layouts for those entries. What the lock's definition declares is taken as given.
-//! 3. The first layout that passes the [`self_check`] on all trials becomes the rule.
+//! 3. The first layout that passes the [`self_check`] on all trials becomes the [`EntryRule`], which from then on
+//!    says who holds the lock.
 
 mod candidates;
 mod change;
@@ -32,7 +33,7 @@ use super::pattern::MAX_STORED_TIME;
 use super::replay::{client_names, with_grants};
 use super::{EntryPattern, EntryRule, HolderRule, LeaseLayout, StringPattern};
 
-/// The parts of a key layout that a lock definition declares.
+/// The parts of a [`LeaseLayout`] that a lock definition declares in its `holder:` section.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct DeclaredLayout {
     /// The entry that represents the lease.
@@ -53,9 +54,10 @@ pub fn infer_holder_rule(acquisition: &Acquisition, trials: &[InferenceTrial]) -
     let rule = EntryRule::new(Vec::new(), &independent.map(|(id, _)| NodeId(id)).collect::<Vec<_>>());
     let infer =
         |rule: &EntryRule| rule.with_inferred_layout(Mode::Exclusive, &DeclaredLayout::default(), acquisition, trials);
+    let is_quorum = rule.needed > 1;
     let rule = match infer(&rule) {
         // A lock on a quorum may use a different token on each node.
-        Err(_) if rule.needed > 1 => infer(&EntryRule { has_token_per_node: true, ..rule }),
+        Err(_) if is_quorum => infer(&EntryRule { has_token_per_node: true, ..rule }),
         inferred => inferred,
     };
     rule.map_err(RuleMismatch::message)
@@ -74,10 +76,11 @@ fn sample<'a>(acquisition: &'a Acquisition, trials: &'a [InferenceTrial]) -> Opt
 }
 
 impl EntryRule {
-    /// Adds the layout for `mode` that accounts for the holders in all trials. Without trials, it must be declared.
+    /// Returns this rule plus a layout for `mode` that accounts for the holders in all trials. Without trials, the
+    /// layout must be declared.
     ///
     /// # Errors
-    /// If there is none, returns the mismatch of the candidate that passed the most trials.
+    /// If no layout fits, returns the mismatch of the candidate that passed the most trials.
     pub fn with_inferred_layout(
         &self,
         mode: Mode,
@@ -95,14 +98,15 @@ impl EntryRule {
         }
         // The number of trials that the best failing candidate passed, and its mismatch.
         let mut closest = None;
-        // The first rule that passed, but whose stored time a client disregarded. Only another time can improve on it.
+        // The first rule that passed although a client took over before the stored time that it reads. The lock may
+        // store several times, so keep looking, but only at layouts that also read a time.
         let mut fallback = None;
         for mut layout in sample.layouts(declared) {
             let has_time = layout.time_pattern().is_some();
             if fallback.is_some() && !has_time {
                 continue;
             }
-            let measured = trials.iter().filter_map(|trial| expiry_offset(&layout, trial)).min();
+            let measured = trials.iter().filter_map(|trial| measure_expiry_offset(&layout, trial)).min();
             let declares_time = declared.lease.iter().chain(&declared.expiry).any(EntryPattern::has_time);
             // A stored time only counts as an expiry if it is declared, or a client took over while the key existed.
             if has_time && measured.is_none() && !declares_time {
@@ -112,10 +116,11 @@ impl EntryRule {
             let mut rule = self.with_layout(layout);
             rule.related_keys.extend(sample.lease_keys());
             let failure = |(passed, trial): (usize, &InferenceTrial)| {
-                EntryRule { modes: modes(trial), ..rule.clone() }.check(trial).err().map(|mismatch| (passed, mismatch))
+                let rule = EntryRule { modes: client_modes(trial), ..rule.clone() };
+                rule.check(trial).err().map(|mismatch| (passed, mismatch))
             };
             let Some((passed, mismatch)) = trials.iter().enumerate().find_map(failure) else {
-                // If the lock stores several times, prefer one before which no client took over.
+                // The rule passed every trial.
                 if !has_time || !trials.iter().any(|trial| rule.shows_early_takeover(trial)) {
                     return Ok(rule);
                 }
@@ -129,7 +134,8 @@ impl EntryRule {
         fallback.ok_or(closest.map_or(RuleMismatch::HolderWithoutLease, |(_, mismatch)| mismatch))
     }
 
-    /// Returns the value of [`LockInfo::lease_keys`], which is empty unless `trials` also wrote other keys.
+    /// Returns the globs for [`LockInfo::lease_keys`]. They only serve to tell the lease from side keys, such as
+    /// counters, so the list is empty if `trials` wrote no side key.
     pub fn lease_keys(&self, trials: &[InferenceTrial]) -> Vec<String> {
         let entries = self.layouts.iter().flat_map(|layout| layout.expiry.iter().chain([&layout.lease]));
         let keys: BTreeSet<String> =
@@ -171,7 +177,7 @@ impl EntryRule {
 }
 
 /// Returns the mode in which each client entered the critical section, or `Exclusive` if it never did.
-fn modes(trial: &InferenceTrial) -> Vec<Option<Mode>> {
+fn client_modes(trial: &InferenceTrial) -> Vec<Option<Mode>> {
     let mut modes = vec![Some(Mode::Exclusive); trial.history.header.clients.len()];
     for event in &trial.history.events {
         if let EventKind::Client { client, event: ClientEvent::Entered { mode, .. } } = &event.kind {
@@ -184,7 +190,7 @@ fn modes(trial: &InferenceTrial) -> Vec<Option<Mode>> {
 /// Measures [`LeaseLayout::expiry_offset`]: the microseconds from the time that a holder stored to its lease's end.
 ///
 /// Returns `None` unless the holder crashed and another client took over before the key with that time expired.
-fn expiry_offset(layout: &LeaseLayout, trial: &InferenceTrial) -> Option<i64> {
+fn measure_expiry_offset(layout: &LeaseLayout, trial: &InferenceTrial) -> Option<i64> {
     let pattern = layout.time_pattern()?;
     let History { header, events } = &trial.history;
     let crash = events.iter().position(|event| matches!(event.kind, EventKind::Fault(FaultEvent::Crashed { .. })))?;
@@ -200,6 +206,7 @@ fn expiry_offset(layout: &LeaseLayout, trial: &InferenceTrial) -> Option<i64> {
         }
     }
     let names = client_names(header);
+    // The earliest time that was stored at the crash, in a key that was still alive at the takeover.
     let stored = records
         .into_iter()
         .filter_map(|(key, record)| Some((key, record.as_deref()?)))

@@ -1,6 +1,7 @@
 //! Checks a candidate holder rule against a trial run.
 //!
-//! The rule derives leases from the server's data, and those must explain which clients the lock admitted and refused.
+//! A holder rule derives leases from the server's data. Those leases must explain which clients the lock admitted and
+//! refused. A *lease key* is a key that the rule counts as part of the lease; other keys are *side data*.
 //!
 //! The check judges the rule, not the lock. A broken lock must pass, so that its violations are reported: it may
 //! overwrite a lease, ignore a refusal, expire too early or never be released.
@@ -79,24 +80,27 @@ struct SelfCheck<'a> {
 #[derive(Clone, Copy, Default)]
 struct Client {
     stage: Stage,
-    /// Whether it changed any data other than a TTL.
+    /// Whether the client changed any data other than a TTL.
     wrote: bool,
-    /// Whether it changed a key that belongs to the lease.
+    /// Whether the client changed a lease key.
     wrote_lease_key: bool,
-    /// Whether it was granted a lease, which may have expired since.
+    /// Whether the client was granted a lease, which may have ended since.
     granted: bool,
-    /// Whether its lease expired, or it removed that lease itself. A very short lease ends before the acquire returns.
-    expired: bool,
+    /// Whether the client's lease has ended, other than by another client's command. A very short lease ends before the
+    /// acquire returns.
+    lease_ended: bool,
     entered_with_lease: bool,
-    /// If it removed another client's lease, the stage of that client.
+    /// If this client removed another client's lease, the stage that the other client was in.
     displaced: Option<Stage>,
-    /// Whether the rule showed no lease when it began, although another client had entered and not released.
+    /// Whether the rule showed no lease when this acquire began, although another client had entered and not released.
+    /// If the acquire is then refused, the rule has missed that client's lease.
     found_free: bool,
 }
 
 /// Where a client is in relation to the critical section.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 enum Stage {
+    /// Not started yet, or acquiring.
     #[default]
     Outside,
     Inside,
@@ -120,7 +124,7 @@ impl<'a> SelfCheck<'a> {
             EventKind::Grant { event: GrantEvent::Granted { holder, .. }, .. } => {
                 let Client { stage, displaced, .. } = *self.client(*holder);
                 self.client(*holder).granted = true;
-                // A client that has released the lock does not take another's lease.
+                // A client that has released does not take over a lease. If it seems to, the rule reads other data.
                 require(stage != Stage::Released || displaced.is_none(), RuleMismatch::LeaseWithoutHolder)?;
             }
             EventKind::Grant { lock, event: GrantEvent::Ended { grant, reason, by } } => {
@@ -128,7 +132,7 @@ impl<'a> SelfCheck<'a> {
                     (Some(holder), GrantEnd::Removed, Some(by)) if by != holder => {
                         self.client(by).displaced = Some(self.stage(holder));
                     }
-                    (Some(holder), GrantEnd::Expired | GrantEnd::Removed, _) => self.client(holder).expired = true,
+                    (Some(holder), GrantEnd::Expired | GrantEnd::Removed, _) => self.client(holder).lease_ended = true,
                     _ => {}
                 }
             }
@@ -176,19 +180,21 @@ impl<'a> SelfCheck<'a> {
 
     /// Checks that the leases explain why a client was let into the critical section.
     fn check_admission(&mut self, id: ClientId, mode: Mode) -> Result<(), RuleMismatch> {
-        let Client { wrote, wrote_lease_key, granted, expired, displaced, .. } = *self.client(id);
+        let Client { wrote, wrote_lease_key, granted, lease_ended, displaced, .. } = *self.client(id);
         let has_room = mode == Mode::Shared || self.count(Stage::Inside) < self.permits;
-        let own: Vec<Mode> = self.leases.held_by(id).map(|lease| lease.mode).collect();
-        if own.is_empty() {
-            // Entering without a lease is plausible if the lease has already expired. It also is if the client stored
-            // nothing, because it ignored a refusal or the lock has no data. A refused client may write side data.
+        let lease_modes: Vec<Mode> = self.leases.held_by(id).map(|lease| lease.mode).collect();
+        if lease_modes.is_empty() {
+            // A client can enter without a lease if its lease has already ended, or if it stored nothing. When the lock
+            // is full, a refused client may still write side data, so only lease keys count as stored.
             let has_stored = if has_room { wrote } else { wrote_lease_key };
+            // Storing nothing means that the client ignored a refusal, or that the lock has no data. Once the holders
+            // have released, nobody is refused, so only the second explanation remains.
             let was_released = self.count(Stage::Inside) == 0 && self.count(Stage::Released) > 0;
             let needs_no_lease = !has_stored && (!was_released || self.values.is_empty());
-            return require(needs_no_lease || (granted && expired), RuleMismatch::HolderWithoutLease);
+            return require(needs_no_lease || (granted && lease_ended), RuleMismatch::HolderWithoutLease);
         }
         // An acquire gives the client one lease, in the mode in which it entered.
-        require(own == [mode] || !granted, RuleMismatch::LeaseWithoutHolder)?;
+        require(lease_modes == [mode] || !granted, RuleMismatch::LeaseWithoutHolder)?;
         // If there is room for both, the client does not replace the lease of a holder.
         require(!(has_room && displaced == Some(Stage::Inside)), RuleMismatch::HolderWithoutLease)?;
         // The lease of a client that released or crashed must have ended before this one took the lock.
@@ -196,7 +202,7 @@ impl<'a> SelfCheck<'a> {
         require(!kept_lease(Stage::Released) && !kept_lease(Stage::Crashed), RuleMismatch::UnseenExpiry)
     }
 
-    /// While the lock is full, the clients that wait for it have no lease.
+    /// Checks that no waiting client has a lease while the lock is full.
     fn check_waiters(&self) -> Result<(), RuleMismatch> {
         require(
             self.count(Stage::Inside) < self.permits || !self.has_lease(Stage::Outside),

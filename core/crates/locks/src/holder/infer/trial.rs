@@ -1,12 +1,12 @@
-//! The recorded runs from which a layout is inferred.
+//! The recorded runs from which Locklab infers where an unknown Redis lock stores its leases.
 
 use locklab_history::wire::ClientId;
 use locklab_history::{ClientEvent, EventKind, History};
 
-/// A recorded run with one lock, key changes, no grant events, and no faults other than the crash of holders.
+/// A recorded run of one lock. It has key changes but no grant events, and no faults other than the crash of holders.
 ///
-/// Inference assumes that a client that enters after others have crashed or released needed one of their permits. So a
-/// trial of a semaphore must fill it first.
+/// If a client enters after other holders have crashed or released, inference concludes that their leases have ended.
+/// That is only true if no permit was free, so a trial of a semaphore must first take all of its permits.
 #[derive(Clone, Debug)]
 pub struct InferenceTrial {
     /// The run.
