@@ -3,6 +3,9 @@
 //! Runs consist of short bursts of events separated by long gaps. The linear axis is to scale. The adaptive axis gives
 //! each significant event its own space, keeps simultaneous events in order, and scales gaps logarithmically. Both are
 //! monotonic and use only integers.
+//!
+//! An axis is made for a [`Scene`]: a timeline of bars (intervals), marks (instants), exchanges (a request with its
+//! reply) and folds (repetitions that are drawn as one).
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -27,22 +30,23 @@ impl AxisMode {
     /// draw the critical section of a concurrent holder as a sliver.
     pub fn suited_to(scene: &Scene) -> AxisMode {
         let leases = scene.bars.iter().filter(|bar| bar.kind == BarKind::Lease);
-        let changes: BTreeSet<Time> = leases.flat_map(|bar| [bar.from.time, bar.until.time]).collect();
+        let lease_changes: BTreeSet<Time> = leases.flat_map(|bar| [bar.from.time, bar.until.time]).collect();
         // Times that are closer than 1/500 of the run look the same on a linear axis.
         let resolution = scene.end.0 / 500;
-        let is_crowded = |at: Time| {
-            let mut near = changes.range(Time(at.0.saturating_sub(resolution))..=Time(at.0.saturating_add(resolution)));
+        let hides_lease_change = |at: Time| {
+            let window = Time(at.0.saturating_sub(resolution))..=Time(at.0.saturating_add(resolution));
             // Ignore differences of up to 1 ms, because a key outlives its TTL by that much.
-            near.any(|change| change.0.abs_diff(at.0) > 1_000)
+            lease_changes.range(window).any(|change| change.0.abs_diff(at.0) > 1_000)
         };
         let mut faults = scene.marks.iter().filter(|mark| mark.kind == MarkKind::Fault);
         let overlaps = scene.highlights.iter().filter(|violation| violation.property == Property::MutualExclusion);
-        let entries: BTreeSet<Time> = overlaps.map(|overlap| overlap.from).collect();
+        let overlap_starts: BTreeSet<Time> = overlaps.map(|overlap| overlap.from).collect();
         let has_sliver = scene.bars.iter().any(|bar| {
             let length = bar.until.time.since(bar.from.time).0;
-            bar.kind == BarKind::Section && entries.contains(&bar.from.time) && length < resolution
+            bar.kind == BarKind::Section && overlap_starts.contains(&bar.from.time) && length < resolution
         });
-        if has_sliver || faults.any(|fault| is_crowded(fault.at.time)) { AxisMode::Adaptive } else { AxisMode::Linear }
+        let is_crowded = faults.any(|fault| hides_lease_change(fault.at.time));
+        if has_sliver || is_crowded { AxisMode::Adaptive } else { AxisMode::Linear }
     }
 }
 
@@ -91,7 +95,7 @@ impl Axis {
         let mut knots = vec![Knot { event: 0, at: Time::START, x: 0 }];
         let mut unscaled_x = 0;
         let mut spacing = 0;
-        for (event, next_spacing) in anchors(scene) {
+        for (event, next_spacing) in knot_events(scene) {
             let last = knots[knots.len() - 1];
             let at = scene.times[event as usize];
             unscaled_x += spacing + gap_width(at.since(last.at).micros());
@@ -163,7 +167,7 @@ impl Axis {
         }
     }
 
-    /// Returns the position just before `point`: that of the previous event at its instant, or the instant's start.
+    /// Returns the position of the event before `point` if that has the same time, or else the start of that time.
     pub fn x_before(&self, point: Point) -> i64 {
         match point.event.checked_sub(1).filter(|last| self.times.get(*last as usize) == Some(&point.time)) {
             Some(last) => self.x_of_event(last),
@@ -217,24 +221,30 @@ fn gap_width(micros: u64) -> i64 {
 }
 
 /// Returns `(event index, unscaled space after it)` for each event that gets a knot, in order.
-fn anchors(scene: &Scene) -> Vec<(u32, i64)> {
-    let mut anchors: Vec<(u32, i64)> = Vec::new();
-    let mut attached = BTreeSet::new();
+fn knot_events(scene: &Scene) -> Vec<(u32, i64)> {
+    const AFTER_EXCHANGE: i64 = 26;
+    const IN_FOLD: i64 = 30;
+    const AFTER_FOLD: i64 = 6;
+    const IN_WORK: i64 = 24;
+    const AFTER_BAR_EDGE: i64 = 4;
+    let mut spaces: Vec<(u32, i64)> = Vec::new();
+    // The events that an exchange causes at the instant of its execution, such as a new lease.
+    let mut immediate_effects = BTreeSet::new();
     for (index, exchange) in scene.exchanges.iter().enumerate() {
-        // Immediate effects share the exchange's position, so the spacing follows them.
+        // An exchange and its immediate effects share one position, so the space comes after the last effect.
         let last_effect = scene.last_immediate_effect(Element::Exchange(index as u32), exchange.anchor());
-        attached.extend(exchange.anchor().event + 1..=last_effect);
-        anchors.push((last_effect, 26));
-        anchors.push((exchange.anchor().event, 0));
-        anchors.extend(
+        immediate_effects.extend(exchange.anchor().event + 1..=last_effect);
+        spaces.push((last_effect, AFTER_EXCHANGE));
+        spaces.push((exchange.anchor().event, 0));
+        spaces.extend(
             [Some(exchange.sent), exchange.received, exchange.failure.map(|(at, _)| at)]
                 .into_iter()
                 .flatten()
                 .map(|at| (at.event, 0)),
         );
     }
-    anchors.extend(scene.folds.iter().flat_map(|fold| [(fold.from.event, 30), (fold.until.event, 6)]));
-    anchors.extend(scene.marks.iter().map(|mark| {
+    spaces.extend(scene.folds.iter().flat_map(|fold| [(fold.from.event, IN_FOLD), (fold.until.event, AFTER_FOLD)]));
+    spaces.extend(scene.marks.iter().map(|mark| {
         let spacing = match mark.prominence {
             Prominence::Low => 0,
             Prominence::Normal => 8,
@@ -243,18 +253,18 @@ fn anchors(scene: &Scene) -> Vec<(u32, i64)> {
         (mark.at.event, spacing)
     }));
     for bar in &scene.bars {
-        let spacing = |event| if attached.contains(&event) { 0 } else { 4 };
-        anchors.push((bar.from.event, if bar.kind == BarKind::Work { 24 } else { spacing(bar.from.event) }));
-        anchors.push((bar.until.event, spacing(bar.until.event)));
+        let spacing = |event| if immediate_effects.contains(&event) { 0 } else { AFTER_BAR_EDGE };
+        spaces.push((bar.from.event, if bar.kind == BarKind::Work { IN_WORK } else { spacing(bar.from.event) }));
+        spaces.push((bar.until.event, spacing(bar.until.event)));
     }
     let events = scene.times.len() as u32;
-    anchors.retain(|(event, _)| *event < events && !is_inside_fold(scene, *event));
-    anchors.sort_unstable();
-    // Keep the largest spacing for each event.
-    anchors.reverse();
-    anchors.dedup_by_key(|(event, _)| *event);
-    anchors.reverse();
-    anchors
+    spaces.retain(|(event, _)| *event < events && !is_inside_fold(scene, *event));
+    spaces.sort_unstable();
+    // Keep the largest spacing for each event, which is its first entry in descending order.
+    spaces.reverse();
+    spaces.dedup_by_key(|(event, _)| *event);
+    spaces.reverse();
+    spaces
 }
 
 /// Returns whether an event belongs to a fold and is not one of its endpoints.

@@ -2,6 +2,9 @@
 //!
 //! Compares waits, critical sections, leases, pauses, crashes, failures and resource replies. Lock commands are ignored
 //! because they always differ, as are small time shifts such as an extra round trip.
+//!
+//! A run is given as a [`Scene`]: a timeline whose elements are bars (intervals), marks (instants) and exchanges (a
+//! request with its reply).
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -26,22 +29,20 @@ pub struct TimelineDifference {
 /// Elements of the same kind and client match if their start and end times differ by at most 1% of the longer run.
 pub fn differences(one: &Scene, other: &Scene) -> Vec<TimelineDifference> {
     let tolerance = one.end.max(other.end).0 / 100;
-    let near = |one: Time, other: Time| one.0.abs_diff(other.0) <= tolerance;
-    let mut others = occurrences(other);
+    let near = |left: Time, right: Time| left.0.abs_diff(right.0) <= tolerance;
+    let mut other_groups = occurrences(other);
     let mut found = Vec::new();
     for (key, ours) in occurrences(one) {
-        let theirs = others.remove(&key).unwrap_or_default();
+        let theirs = other_groups.remove(&key).unwrap_or_default();
         let (ours, theirs) =
-            unmatched(ours, theirs, |one, other| near(one.from, other.from) && near(one.until, other.until));
-        let same_start = |one: &Occurrence, other: &Occurrence| near(one.from, other.from);
-        // If the starts match, the runs diverge at the earlier end.
+            unmatched(ours, theirs, |left, right| near(left.from, right.from) && near(left.until, right.until));
         let mut candidates = theirs.iter();
         for occurrence in ours {
-            let other = candidates
-                .clone()
-                .position(|other| same_start(&occurrence, other))
-                .and_then(|index| candidates.nth(index));
-            let at = other.map_or(occurrence.from, |other| occurrence.until.min(other.until));
+            // Look for an element of the other run with the same start. `nth` consumes it, so it is paired only once.
+            let position = candidates.clone().position(|candidate| near(occurrence.from, candidate.from));
+            let same_start = position.and_then(|index| candidates.nth(index));
+            // If only the ends differ, the runs diverge at the earlier end.
+            let at = same_start.map_or(occurrence.from, |paired| occurrence.until.min(paired.until));
             found.push(TimelineDifference { at, element: occurrence.element });
         }
     }
@@ -70,7 +71,7 @@ fn unmatched(
     (only_ours.into_iter().chain(ours).collect(), only_theirs.into_iter().chain(theirs).collect())
 }
 
-/// The time-independent identity of an element.
+/// What two elements must have in common, apart from their times, to match.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct Key {
     client: Option<ClientId>,
@@ -123,6 +124,7 @@ fn occurrences(scene: &Scene) -> BTreeMap<Key, Vec<Occurrence>> {
     occurrences
 }
 
+/// Returns `None` for a bar that is not compared. The next two functions do the same for exchanges and marks.
 fn bar_key(scene: &Scene, bar: &Bar) -> Option<Key> {
     let client = match bar.kind {
         BarKind::Waiting | BarKind::Section | BarKind::Paused | BarKind::Crashed => client_of(scene, bar.lane),
@@ -135,7 +137,7 @@ fn bar_key(scene: &Scene, bar: &Bar) -> Option<Key> {
             return None;
         }
     };
-    // Zero-length waits and leases are not drawn.
+    // A bar of zero length is not drawn unless it is a critical section, so it is not a visible difference.
     let is_drawn = bar.from.time < bar.until.time || bar.kind == BarKind::Section;
     is_drawn.then_some(Key { client, kind: Kind::Bar(bar.kind) })
 }
@@ -152,7 +154,8 @@ fn exchange_key(scene: &Scene, exchange: &Exchange) -> Option<Key> {
 }
 
 fn mark_key(scene: &Scene, mark: &Mark) -> Option<Key> {
-    let client = client_of(scene, mark.lane).filter(|_| matches!(mark.kind, MarkKind::Failed(_)))?;
+    let MarkKind::Failed(_) = mark.kind else { return None };
+    let client = client_of(scene, mark.lane)?;
     Some(Key { client: Some(client), kind: Kind::Failure(mark.kind) })
 }
 

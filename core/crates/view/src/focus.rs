@@ -1,7 +1,9 @@
-//! Decides what a slide emphasizes in a timeline, and how far the run has advanced on that slide.
+//! Decides what a lesson's slide emphasizes in a timeline, and how far the run has advanced on that slide.
 //!
 //! A slide's sentence names some events, such as "B enters the critical section". Their [`Focus`] is the set of
-//! [`Element`]s that show them: here B's entry, its acquire command and its new lease.
+//! [`Element`]s that show them: here B's entry, its acquire command and its new lease. The elements of a timeline
+//! ([`Scene`]) are bars (intervals), marks (instants) and exchanges (a request with its reply). [`Scene::owners`] gives
+//! the element of each event.
 
 use std::collections::BTreeSet;
 
@@ -14,13 +16,13 @@ use crate::{
     Tone,
 };
 
-/// A slide may run on for up to 1/16 of the run, so that a bar that has just begun is long enough to see.
-const GROWTH_DIVISOR: u64 = 16;
+/// A slide may stop up to 1/16 of the run after its events, so that a bar that has just begun is long enough to see.
+const MAX_DELAY_DIVISOR: u64 = 16;
 
 /// With more highlighted writes than this, none would stand out.
 const MAX_DECISIVE_WRITES: usize = 3;
 
-/// The elements that show some events: their own, the commands behind them, and their immediate effects.
+/// The elements that show some events, the commands that caused those events, and their immediate effects.
 #[derive(Clone, Debug)]
 pub struct Focus<'s> {
     scene: &'s Scene,
@@ -39,7 +41,7 @@ impl<'s> Focus<'s> {
         for event in events.iter().copied().filter(|event| (*event as usize) < scene.owners.len()) {
             focus.add_event(event);
         }
-        let bars = (0..).zip(&scene.bars).filter(|(_, bar)| focus.delimits(bar));
+        let bars = (0..).zip(&scene.bars).filter(|(_, bar)| focus.starts_or_ends(bar));
         let bars: Vec<Element> = bars.map(|(index, _)| Element::Bar(index)).collect();
         focus.elements.extend(bars);
         focus
@@ -90,14 +92,16 @@ impl<'s> Focus<'s> {
     /// The point is before the next fault, entry, exit, expiry and write, and before `limit`.
     pub fn moment(&self, limit: Time) -> Point {
         let end = self.end();
-        let growth = Span(self.scene.end.0 / GROWTH_DIVISOR);
-        let room = self.next_distraction(end, growth).min(limit).since(end.time).min(growth);
-        if room == Span::ZERO || !self.begins_interval(end.time, growth) {
+        let max_delay = Span(self.scene.end.0 / MAX_DELAY_DIVISOR);
+        // The time by which the slide can advance.
+        let room = self.next_notable_time(end, max_delay).min(limit).since(end.time).min(max_delay);
+        if room == Span::ZERO || !self.has_short_interval(end.time, max_delay) {
             return end;
         }
-        // Stop well short of an event that follows closely, or it would seem to have happened.
-        let room = if room.0 < growth.0 / 4 { Span(room.0.div_ceil(2)) } else { room };
-        // The last round time before the room runs out.
+        // If the next event follows closely, go only halfway to it. Otherwise it would seem to have happened.
+        let room = if room.0 < max_delay.0 / 4 { Span(room.0.div_ceil(2)) } else { room };
+        // Pick the last round time before the room runs out: a multiple of the largest power of ten that is at most a
+        // quarter of the room.
         let unit = 10_u64.pow((room.0 / 4).max(1).ilog10());
         let time = Time(((end.time + room).0 - 1) / unit * unit).max(end.time);
         Point { time, event: self.scene.times.partition_point(|at| *at <= time) as u32 }
@@ -119,12 +123,13 @@ impl<'s> Focus<'s> {
         }
     }
 
-    /// Adds a request and its copies to other nodes, with the effects that they have had by `now`.
+    /// Adds a request and its fan (its copies to the other nodes of a quorum), with their effects up to `now`.
     fn add_exchange(&mut self, index: u32, now: Time) {
         let scene = self.scene;
         let fan = scene.exchanges[index as usize].fan;
         for (other, exchange) in (0..).zip(&scene.exchanges) {
-            if other == index || fan.is_some() && exchange.fan == fan {
+            let is_copy = fan.is_some() && exchange.fan == fan;
+            if other == index || is_copy {
                 self.elements.insert(Element::Exchange(other));
                 if exchange.anchor().time <= now {
                     self.add_with_effects(exchange.anchor().event);
@@ -143,15 +148,15 @@ impl<'s> Focus<'s> {
     }
 
     /// Returns whether one of the events starts `bar`, or ends it if it is a lease, a key or a pause.
-    fn delimits(&self, bar: &Bar) -> bool {
+    fn starts_or_ends(&self, bar: &Bar) -> bool {
         let has_notable_end = matches!(bar.kind, BarKind::Lease | BarKind::Record | BarKind::Paused);
-        self.events.contains(&bar.from.event) || has_notable_end && self.events.contains(&bar.until.event)
+        self.events.contains(&bar.from.event) || (has_notable_end && self.events.contains(&bar.until.event))
     }
 
     /// Returns whether a bar or a message in focus is in progress at `now`, but is still too short to see.
     ///
     /// The critical section of a client whose request is in focus counts too.
-    fn begins_interval(&self, now: Time, growth: Span) -> bool {
+    fn has_short_interval(&self, now: Time, max_delay: Span) -> bool {
         let sections = (0..).map(Element::Bar).zip(&self.scene.bars).filter(|(_, bar)| {
             bar.kind == BarKind::Section
                 && bar.from < self.end()
@@ -169,18 +174,21 @@ impl<'s> Focus<'s> {
                 }
                 Element::Mark(_) | Element::Fold(_) => return false,
             };
-            interval.contains(&now) && now.since(interval.start).0 < growth.0 / 2
+            interval.contains(&now) && now.since(interval.start).0 < max_delay.0 / 2
         })
     }
 
     /// Returns the time of the first event from `end` on that would need a sentence of its own.
-    fn next_distraction(&self, end: Point, growth: Span) -> Time {
+    fn next_notable_time(&self, end: Point, max_delay: Span) -> Time {
         let marks = self.scene.marks.iter();
         let marks = marks.filter(|mark| mark.prominence == Prominence::High || mark.kind == MarkKind::Left);
         let accesses = self.scene.exchanges.iter().filter(|exchange| match exchange.target {
             ExchangeTarget::Write(_) => true,
-            // A client usually reads as it enters, which must not leave its bar a sliver.
-            ExchangeTarget::Read => exchange.is_rejected() || exchange.anchor().time.since(end.time).0 > growth.0 / 2,
+            // A client usually reads right after it enters. Stopping before that read would leave its critical section
+            // too short to see, so an early read counts only if it is rejected.
+            ExchangeTarget::Read => {
+                exchange.is_rejected() || exchange.anchor().time.since(end.time).0 > max_delay.0 / 2
+            }
             ExchangeTarget::Service(_) => false,
         });
         let points = marks.map(|mark| mark.at).chain(accesses.map(Exchange::anchor));
@@ -193,14 +201,15 @@ impl<'s> Focus<'s> {
 /// If a violation involves the resource, these are the last writes up to the last such violation. Otherwise they are
 /// the first rejected request or, if there is none, the last writes of the run.
 pub fn decisive_events(scene: &Scene) -> Vec<u32> {
-    let damage = scene.highlights.iter().filter(|violation| violation.involves_resource);
-    let damage = damage.map(|violation| violation.evident_at(scene).event).max();
+    let violations = scene.highlights.iter().filter(|violation| violation.involves_resource);
+    let damage_event = violations.map(|violation| violation.evident_at(scene).event).max();
     let rejection = scene.exchanges.iter().find(|access| matches!(access.outcome, Some(Outcome::Rejected { .. })));
-    if let (None, Some(rejection)) = (damage, rejection) {
+    if let (None, Some(rejection)) = (damage_event, rejection) {
         return vec![rejection.anchor().event];
     }
     let writes = scene.exchanges.iter().filter(|access| matches!(access.target, ExchangeTarget::Write(_)));
-    let writes = writes.map(|write| write.anchor().event).filter(|write| damage.is_none_or(|damage| *write <= damage));
+    let writes = writes.map(|write| write.anchor().event);
+    let writes = writes.filter(|write| damage_event.is_none_or(|last| *write <= last));
     writes.rev().take(MAX_DECISIVE_WRITES).collect()
 }
 
@@ -212,8 +221,9 @@ fn command_behind(scene: &Scene, mark: &Mark) -> Option<u32> {
         (target, _) => matches!(target, ExchangeTarget::Service(_)),
     };
     let index = scene.exchanges.iter().rposition(|exchange| {
-        let last = exchange.last();
-        exchange.client == mark.lane && last.time == mark.at.time && last < mark.at && is_command(exchange)
+        let end = exchange.last();
+        let ends_just_before = end.time == mark.at.time && end < mark.at;
+        exchange.client == mark.lane && ends_just_before && is_command(exchange)
     });
     index.map(|index| index as u32)
 }
@@ -227,6 +237,7 @@ fn is_effect(scene: &Scene, cause: u32, next: u32) -> bool {
             let mark = &scene.marks[index as usize];
             match scene.lanes[usize::from(mark.lane.0)].owner {
                 LaneOwner::Node(_) | LaneOwner::Lock(_) => true,
+                // Only an exit by a crash has low prominence.
                 _ => mark.kind == MarkKind::Left && mark.prominence == Prominence::Low,
             }
         }

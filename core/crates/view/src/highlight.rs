@@ -1,4 +1,6 @@
-//! Converts violations into timeline highlights.
+//! Converts each violation into a [`Highlight`]: the range of time and the label that show it on a timeline.
+//!
+//! The timeline is a [`Scene`], in which bars are intervals such as critical sections, and exchanges are requests.
 
 use locklab_checker::{Manner, Property, Report, Violation};
 use locklab_explain::names;
@@ -24,10 +26,10 @@ impl Highlight {
 
     /// Returns the point at which an observer can tell that there is a violation.
     ///
-    /// An overlap, an overrun or an instantaneous violation is evident at its start. Any other, such as a wait that is
-    /// too long, is evident only at its end.
+    /// An instantaneous violation, or a client in the critical section that should not be there, is evident at the
+    /// start. Any other violation, such as a wait that is too long, is evident only at its end.
     pub fn evident_at(&self, scene: &Scene) -> Point {
-        if is_overlap(self.property) || self.from == self.until {
+        if is_time_in_section(self.property) || self.from == self.until {
             return self.start(scene);
         }
         let time = self.until_in(scene);
@@ -39,7 +41,9 @@ impl Highlight {
         let is_inside = |client: &ClientId| {
             let mut sections = scene.bars.iter().filter(|bar| bar.kind == BarKind::Section);
             sections.any(|bar| {
-                bar.tone == Tone::Client(*client) && (bar.from.event + 1..=bar.until.event).contains(&present.event)
+                let is_in_progress = bar.from.event < present.event && present.event <= bar.until.event;
+                // A bar's tone, or color, identifies its client.
+                bar.tone == Tone::Client(*client) && is_in_progress
             })
         };
         self.property == Property::MutualExclusion
@@ -53,8 +57,8 @@ impl Highlight {
     }
 }
 
-/// Anchors each highlight to an event at its start time: the one that the checker reported, or else the last write,
-/// critical section entry or lease end.
+/// Sets each highlight's `event` to an event at its start time, preferably the event that the checker reported. Failing
+/// that, a violation at the resource gets the last write, and any other the last critical section entry or lease end.
 pub(super) fn anchor_to_events(scene: &mut Scene) {
     let entered = scene.bars.iter().filter(|bar| bar.kind == BarKind::Section).map(|bar| bar.from);
     let ended = scene.bars.iter().filter(|bar| bar.kind == BarKind::Lease).map(|bar| bar.until);
@@ -72,7 +76,8 @@ pub(super) fn anchor_to_events(scene: &mut Scene) {
     }
 }
 
-/// Marks each deadlock on the clients that wait in it, instead of the one that left its lock behind.
+/// Attributes a deadlock that lasts until the end of the run to the clients that are still waiting, instead of the
+/// client that left its lock behind.
 pub(super) fn name_waiters(scene: &mut Scene) {
     for deadlock in scene.highlights.iter_mut().filter(|highlight| highlight.property == Property::NoDeadlock) {
         let end = deadlock.until.min(scene.end);
@@ -89,8 +94,8 @@ pub(super) fn name_waiters(scene: &mut Scene) {
     }
 }
 
-/// Returns whether a violation of `property` is a time spent in the critical section.
-fn is_overlap(property: Property) -> bool {
+/// Returns whether a violation of `property` is time in the critical section: with another client, or without a lease.
+fn is_time_in_section(property: Property) -> bool {
     matches!(property, Property::MutualExclusion | Property::NoOverrun)
 }
 
@@ -98,6 +103,7 @@ fn highlight(violation: &Violation, report: &Report, header: &Header) -> Highlig
     let name = violation.property.violation();
     // The exact duration for the description, and a rounded one for the label.
     let [duration, rounded] = match violation.duration() {
+        // The summary of missed runs already gives their times.
         _ if violation.property == Property::NoMissedRun => Default::default(),
         Some(span) if violation.until > violation.from => {
             [tr!(" for {span}", span = Short(span)), tr!(" for {span}", span = Rounded(span))]
@@ -114,7 +120,8 @@ fn highlight(violation: &Violation, report: &Report, header: &Header) -> Highlig
         property: violation.property,
         from: violation.from,
         until: violation.until,
-        event: (!is_overlap(violation.property)).then_some(violation.event as u32),
+        // Time in the critical section starts with an entry or a lease's end, which `anchor_to_events` finds later.
+        event: if is_time_in_section(violation.property) { None } else { Some(violation.event as u32) },
         clients: violation.clients.clone(),
         involves_resource: violation.cell.is_some(),
         label: tr!("{name}{involved}{duration}", name, involved, duration = rounded),

@@ -7,13 +7,13 @@ use std::fmt::{Display, Write};
 pub(crate) struct Markup {
     text: String,
     open: Vec<&'static str>,
-    /// The innermost collapsible group, buffered while it has at most one child.
+    /// The group from [`Markup::open_collapsible`], which is held back for as long as it has at most one child.
     pending: Option<PendingGroup>,
 }
 
 struct PendingGroup {
     attributes: Attributes,
-    shape: Option<(&'static str, Attributes)>,
+    child: Option<(&'static str, Attributes)>,
 }
 
 type Attributes = Vec<(&'static str, String)>;
@@ -28,13 +28,13 @@ impl Markup {
     /// Opens a `<g>` that is merged into its child if it has only one. This roughly halves the size of the DOM.
     pub fn open_collapsible(&mut self, attributes: &[(&'static str, &dyn Display)]) {
         self.flush_pending();
-        self.pending = Some(PendingGroup { attributes: owned(attributes), shape: None });
+        self.pending = Some(PendingGroup { attributes: owned(attributes), child: None });
     }
 
     /// Closes the element that was opened last.
     pub fn close(&mut self) {
-        if let Some(PendingGroup { attributes, shape }) = self.pending.take() {
-            let (name, child_attributes) = shape.unwrap_or(("g", Vec::new()));
+        if let Some(PendingGroup { attributes, child }) = self.pending.take() {
+            let (name, child_attributes) = child.unwrap_or(("g", Vec::new()));
             self.tag(name, &borrowed(&merge_attributes(attributes, child_attributes)), "/>\n");
         } else if let Some(name) = self.open.pop() {
             let _ = writeln!(self.text, "</{name}>");
@@ -44,7 +44,7 @@ impl Markup {
     /// Writes an element without children.
     pub fn leaf(&mut self, name: &'static str, attributes: &[(&'static str, &dyn Display)]) {
         match &mut self.pending {
-            Some(PendingGroup { shape: shape @ None, .. }) => *shape = Some((name, owned(attributes))),
+            Some(PendingGroup { child: child @ None, .. }) => *child = Some((name, owned(attributes))),
             _ => self.tag(name, attributes, "/>\n"),
         }
     }
@@ -72,9 +72,9 @@ impl Markup {
 
     /// Writes the pending group as an ordinary `<g>`.
     fn flush_pending(&mut self) {
-        if let Some(PendingGroup { attributes, shape }) = self.pending.take() {
+        if let Some(PendingGroup { attributes, child }) = self.pending.take() {
             self.open("g", &borrowed(&attributes));
-            shape.into_iter().for_each(|(name, attributes)| self.leaf(name, &borrowed(&attributes)));
+            child.into_iter().for_each(|(name, attributes)| self.leaf(name, &borrowed(&attributes)));
         }
     }
 
@@ -99,9 +99,9 @@ fn borrowed(attributes: &Attributes) -> Vec<(&'static str, &dyn Display)> {
 }
 
 /// Merges a group's attributes with its child's. Classes are concatenated; otherwise the group wins.
-fn merge_attributes(group: Attributes, shape: Attributes) -> Attributes {
+fn merge_attributes(group: Attributes, child: Attributes) -> Attributes {
     let mut merged = group;
-    for (key, value) in shape {
+    for (key, value) in child {
         match merged.iter_mut().find(|(known, _)| *known == key) {
             Some((_, classes)) if key == "class" && !value.is_empty() => *classes += &format!(" {value}"),
             Some(_) => {}

@@ -1,4 +1,4 @@
-//! Renders a scene as a [Mermaid sequence diagram](https://mermaid.js.org/syntax/sequenceDiagram.html).
+//! Renders a timeline as a [Mermaid sequence diagram](https://mermaid.js.org/syntax/sequenceDiagram.html).
 //!
 //! The diagram has one message or note for each row of the text timeline.
 
@@ -26,7 +26,7 @@ pub fn render(scene: &Scene, language: Language) -> String {
         }
     }
     let (Some(first), Some(last)) = (participants.first(), participants.last()) else { return diagram };
-    let wide_note = format!("Note over p{},p{}", first.0, last.0);
+    let note_over_all = format!("Note over p{},p{}", first.0, last.0);
     let rows = rows(scene);
     for (index, row) in rows.iter().enumerate() {
         let text = format!("[{}] {}", row.at.time, row.description.in_language(language));
@@ -34,12 +34,12 @@ pub fn render(scene: &Scene, language: Language) -> String {
             super::wrap::wrap(&text, WIDTH, WIDTH).iter().map(|line| escape(line)).collect::<Vec<_>>().join("<br/>");
         if diagram.len() + text.len() > MAX_BYTES {
             let omitted = tr!("Steps omitted: {count}", count = (rows.len() - index).to_string());
-            return diagram + &format!("    {wide_note}: {}\n", omitted.in_language(language));
+            return diagram + &format!("    {note_over_all}: {}\n", omitted.in_language(language));
         }
         let statement = match (&row.arrow, lane(scene, row).filter(|lane| participants.contains(lane))) {
             (Some(arrow), _) => message(arrow),
             (None, Some(lane)) if row.style != Style::Violation => format!("Note over p{}", lane.0),
-            (None, _) => wide_note.clone(),
+            (None, _) => note_over_all.clone(),
         };
         diagram += &match row.style {
             Style::Violation => format!("    rect rgba(220, 38, 38, 0.3)\n        {statement}: {text}\n    end\n"),

@@ -1,4 +1,7 @@
 //! The key moments of a run, at which playback stops.
+//!
+//! They are picked from the run's timeline ([`Scene`]): from its marks (instants), its exchanges (requests) and its
+//! highlights (violations). Each event gives a clause, and the clauses of one instant form one sentence.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -28,14 +31,15 @@ pub struct Moment {
 /// An event that repeats an earlier one on its lane does not count, so retries and renewals add no moments.
 pub fn key_moments(scene: &Scene) -> Vec<Moment> {
     let mut clauses: BTreeMap<Time, Vec<(u32, Text)>> = BTreeMap::new();
-    let mut events: Vec<(Point, Text)> = marks(scene).chain(accesses(scene)).collect();
+    let mut events: Vec<(Point, Text)> = mark_clauses(scene).chain(resource_clauses(scene)).collect();
     events.sort_by_key(|(point, _)| *point);
     for (point, clause) in events {
         clauses.entry(point.time).or_default().push((point.event, clause));
     }
+    // The first violation of each property gets a clause, unless its instant already has one.
     let mut violated = BTreeSet::new();
     let violations: Vec<_> = scene.highlights.iter().filter(|highlight| violated.insert(highlight.property)).collect();
-    let evident = |violation: &&Highlight| violation.evident_at(scene).time;
+    let evident_time = |violation: &&Highlight| violation.evident_at(scene).time;
     for violation in &violations {
         let name = violation.property.violation();
         let Point { time, event } = violation.evident_at(scene);
@@ -44,14 +48,14 @@ pub fn key_moments(scene: &Scene) -> Vec<Moment> {
     let rejected = scene.exchanges.iter().find(|exchange| exchange.target == ExchangeTarget::Write(Some(false)));
     // The decisive moment is the first that exists of: a violation at the resource, a rejected write, any violation,
     // and the last moment.
-    let decisive = (violations.iter().find(|violation| violation.involves_resource).map(evident))
+    let decisive = (violations.iter().find(|violation| violation.involves_resource).map(evident_time))
         .or(rejected.map(|exchange| exchange.anchor().time))
-        .or(violations.iter().map(evident).min())
+        .or(violations.iter().map(evident_time).min())
         .or(clauses.keys().next_back().copied());
     let moment = |(at, clauses): (Time, Vec<(u32, Text)>)| {
         let (events, clauses): (Vec<u32>, Vec<Text>) = clauses.into_iter().unzip();
-        let mut text = sentence(&Text::join_clauses(clauses.into_iter().take(MAX_CLAUSES)));
-        if let Some(overlap) = overlap_from(scene, at) {
+        let mut text = as_sentence(&Text::join_clauses(clauses.into_iter().take(MAX_CLAUSES)));
+        if let Some(overlap) = describe_overlap(scene, at) {
             text = tr!("{text} {overlap}", text, overlap);
         }
         let sentence = Text::from_fn(|language| with_bold_clients(text.in_language(language), scene));
@@ -61,7 +65,7 @@ pub fn key_moments(scene: &Scene) -> Vec<Moment> {
 }
 
 /// Says who the concurrent holders are, if their overlap begins at this time.
-fn overlap_from(scene: &Scene, at: Time) -> Option<Text> {
+fn describe_overlap(scene: &Scene, at: Time) -> Option<Text> {
     let mut overlaps = scene.highlights.iter().filter(|violation| violation.property == Property::MutualExclusion);
     let clients = &overlaps.find(|overlap| overlap.from == at)?.clients;
     let lanes = clients.iter().filter_map(|client| scene.lane_of(LaneOwner::Client(*client)));
@@ -82,23 +86,24 @@ fn with_bold_clients(text: &str, scene: &Scene) -> String {
     pieces.collect()
 }
 
-fn sentence(clauses: &Text) -> Text {
+fn as_sentence(clauses: &Text) -> Text {
     let (mut english, chinese) = (clauses.english().to_owned(), clauses.chinese());
     english.get_mut(..1).into_iter().for_each(str::make_ascii_uppercase);
     tr!("{clauses}.", clauses = Text::new(english, chinese))
 }
 
 /// Returns a clause for each important mark, such as a fault or an expiry, unless it repeats an earlier one.
-fn marks(scene: &Scene) -> impl Iterator<Item = (Point, Text)> {
+fn mark_clauses(scene: &Scene) -> impl Iterator<Item = (Point, Text)> {
     let mut seen = BTreeSet::new();
     let marks = (0..).map(Element::Mark).zip(&scene.marks);
-    let prominent =
+    // The important marks are the recoveries, and the marks that the simplified timeline (the outline) shows.
+    let important =
         marks.filter(|(element, mark)| mark.kind == MarkKind::Recovery || !scene.outline.omitted.contains(element));
-    let prominent = prominent.map(|(_, mark)| mark);
-    // All faults share one lane, so compare labels too. Only a recovery's description says what has recovered.
-    let first = prominent.filter(move |mark| {
-        let subject = if mark.kind == MarkKind::Recovery { &mark.description } else { &mark.label };
-        seen.insert((mark.lane, mark.kind, subject.english()))
+    // All faults share one lane, so compare their labels too. A recovery's label may not say what has recovered, so
+    // compare its description instead.
+    let first = important.map(|(_, mark)| mark).filter(move |mark| {
+        let text = if mark.kind == MarkKind::Recovery { &mark.description } else { &mark.label };
+        seen.insert((mark.lane, mark.kind, text.english()))
     });
     first.map(|mark| match mark.kind {
         MarkKind::Entered => (mark.at, tr!("{name} enters the critical section", name = name(scene, mark.lane))),
@@ -107,7 +112,7 @@ fn marks(scene: &Scene) -> impl Iterator<Item = (Point, Text)> {
 }
 
 /// Returns a clause for each client's first accepted write, third-party call and rejected request of each kind.
-fn accesses(scene: &Scene) -> impl Iterator<Item = (Point, Text)> {
+fn resource_clauses(scene: &Scene) -> impl Iterator<Item = (Point, Text)> {
     let mut seen = BTreeSet::new();
     scene.exchanges.iter().filter_map(move |exchange| {
         let name = name(scene, exchange.client);
@@ -120,7 +125,8 @@ fn accesses(scene: &Scene) -> impl Iterator<Item = (Point, Text)> {
             ExchangeTarget::Read | ExchangeTarget::Write(None) | ExchangeTarget::Service(_) => return None,
         };
         let is_read = exchange.target == ExchangeTarget::Read;
-        seen.insert((exchange.client, is_read, is_call, exchange.is_rejected())).then(|| (exchange.anchor(), clause))
+        let is_first = seen.insert((exchange.client, is_read, is_call, exchange.is_rejected()));
+        is_first.then(|| (exchange.anchor(), clause))
     })
 }
 

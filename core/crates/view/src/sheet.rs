@@ -70,7 +70,7 @@ impl Sheet {
         out.finish()
     }
 
-    /// Draws figures side by side, and returns the bottom of the highest.
+    /// Draws figures side by side, and returns the bottom edge of the tallest.
     fn row(&self, out: &mut Markup, figures: &[Figure], top: i64) -> i64 {
         let mut y = top;
         for (figure, column) in figures.iter().zip(0..) {

@@ -154,9 +154,10 @@ impl Snapshot {
             EventKind::Client { client, event: client_event } => self.client_event(event.at, *client, client_event),
             EventKind::Key { node, key, record, .. } => {
                 let Some(node) = self.nodes.get_mut(usize::from(node.0)) else { return };
-                let previous = node.records.get(&**key).and_then(|record| record.expires_at);
+                let previous_expiry = node.records.get(&**key).and_then(|record| record.expires_at);
                 match record.as_ref().and_then(|record| record.expires_at) {
-                    Some(expiry) if Some(expiry) > previous => {
+                    // The key is new or its expiry moved later, so its full TTL starts now.
+                    Some(expiry) if Some(expiry) > previous_expiry => {
                         node.full_ttls.insert(key.clone(), expiry.since(event.at))
                     }
                     Some(_) => None,

@@ -38,7 +38,7 @@ impl Snapshot {
         let mut lines = Vec::new();
         for (index, client) in self.clients.iter().enumerate() {
             let id = ClientId(index as u16);
-            let (parts, code) = (self.client_state(id, client), code(client, header));
+            let (parts, code) = (self.client_state(id, client), current_code_line(client, header));
             lines.push(StateLine {
                 owner: LaneOwner::Client(id),
                 name: Text::same(names::client(header, id)),
@@ -96,7 +96,7 @@ impl Snapshot {
                 _ => tr!("step: {step}", step = step.to_string()),
             });
         }
-        parts.extend(clock(client.clock_offset));
+        parts.extend(describe_clock(client.clock_offset));
         parts
     }
 
@@ -109,7 +109,7 @@ impl Snapshot {
             true => parts.push(tr!("records" => "no keys")),
             false => parts.extend(node.records.iter().map(|(key, record)| self.record(key, record))),
         }
-        parts.extend(clock(node.clock_offset));
+        parts.extend(describe_clock(node.clock_offset));
         parts
     }
 
@@ -124,7 +124,7 @@ impl Snapshot {
     }
 }
 
-fn code(client: &ClientSnapshot, header: &Header) -> Option<Text> {
+fn current_code_line(client: &ClientSnapshot, header: &Header) -> Option<Text> {
     let code = client.location?;
     let line = header.definition.lines().nth(usize::from(code.line).checked_sub(1)?)?;
     let line = Text::from_fn(|language| translate_code(line, language).trim().to_owned());
@@ -132,7 +132,7 @@ fn code(client: &ClientSnapshot, header: &Header) -> Option<Text> {
     Some(tr!("line {number}: {line}", number, line))
 }
 
-fn clock(offset: i64) -> Option<Text> {
+fn describe_clock(offset: i64) -> Option<Text> {
     (offset != 0).then(|| tr!("clock {offset}", offset = clock_offset(offset)))
 }
 

@@ -11,7 +11,7 @@ use super::{BarKind, Element, LaneOwner, MarkKind, Point, Prominence, Scene, Ton
 pub struct PlaybackStep {
     /// The position in the history.
     pub at: Point,
-    /// The number of events applied after this step. It never decreases.
+    /// The number of events that have been applied once this step is shown. It never decreases from step to step.
     pub events: usize,
     /// The element that shows the step.
     pub element: Option<Element>,
@@ -36,7 +36,7 @@ pub fn steps(scene: &Scene) -> Vec<PlaybackStep> {
     playback_rows(scene).into_iter().map(step).collect()
 }
 
-/// Returns whether `event` only updates the state at the instant of the previous event.
+/// Returns whether `event` belongs to the same step as the previous event, because it completes the same change.
 ///
 /// One change can take several events, such as the end of a lease and the removal of its key. A step includes them all,
 /// so that the state agrees with its description. The step of a violation also includes minor events, entries into the
@@ -46,16 +46,18 @@ fn is_side_effect(scene: &Scene, event: usize, is_violation: bool) -> bool {
         Some(Element::Mark(index)) => {
             let mark = &scene.marks[*index as usize];
             let owner = scene.lanes[usize::from(mark.lane.0)].owner;
-            matches!(owner, LaneOwner::Node(_) | LaneOwner::Lock(_)) && mark.tone != Tone::Fault
-                || is_violation && (mark.prominence == Prominence::Low || mark.kind == MarkKind::Entered)
+            let is_server_change = matches!(owner, LaneOwner::Node(_) | LaneOwner::Lock(_)) && mark.tone != Tone::Fault;
+            let is_minor_or_entry = mark.prominence == Prominence::Low || mark.kind == MarkKind::Entered;
+            is_server_change || (is_violation && is_minor_or_entry)
         }
         Some(Element::Bar(index)) => {
             let kind = scene.bars[*index as usize].kind;
-            matches!(kind, BarKind::Lease | BarKind::ClockOffset) || is_violation && kind == BarKind::Waiting
+            matches!(kind, BarKind::Lease | BarKind::ClockOffset) || (is_violation && kind == BarKind::Waiting)
         }
         Some(Element::Exchange(_) | Element::Fold(_)) | None => false,
     };
-    is_effect && scene.times[..event].last() == scene.times.get(event)
+    let is_same_instant = scene.times[..event].last() == scene.times.get(event);
+    is_effect && is_same_instant
 }
 
 #[cfg(test)]

@@ -45,7 +45,7 @@ impl HistoryBuilder {
             environment: "sim".into(),
             scripts: Vec::new(),
             timing_margin: Span::ZERO,
-epoch: None,
+            epoch: None,
         };
         HistoryBuilder { history: History { header, events: Vec::new() }, requests: 0, version: 0 }
     }

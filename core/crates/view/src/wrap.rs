@@ -89,6 +89,7 @@ pub(super) fn truncate(text: &str, width: usize) -> String {
 /// is kept only if it ends in a digit.
 pub(super) fn truncate_name(name: &str, width: usize) -> String {
     let tail: String = name.chars().skip(name.chars().count().saturating_sub(2)).collect();
+    // The least width before the tail: the ellipsis, and one character unless the name ends in a digit.
     let head = if name.ends_with(|last: char| last.is_ascii_digit()) { 1 } else { 2 };
     if name.width() <= width || width < tail.width() + head {
         return truncate(name, width);
@@ -96,7 +97,7 @@ pub(super) fn truncate_name(name: &str, width: usize) -> String {
     truncate(name, width - tail.width()) + &tail
 }
 
-/// Returns the number of columns that text takes. A style, from `ESC` to `m`, takes none.
+/// Returns the number of columns that text takes. An ANSI color code, from `ESC` to `m`, takes none.
 pub(super) fn visible_width(text: &str) -> usize {
     let mut parts = text.split('\u{1b}');
     let unstyled = parts.next().unwrap_or_default().width();

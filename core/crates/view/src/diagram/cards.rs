@@ -1,4 +1,5 @@
 //! The contents of each machine's card: the box in the state diagram that shows its name and a few rows of state.
+//! The rows come from the snapshot, which holds every machine's state at the instant that is shown.
 
 use locklab_explain::names::{self, clock_offset};
 use locklab_history::time::{Short, Span};
@@ -17,7 +18,7 @@ const MAX_ENTRIES: usize = 3;
 pub(super) struct Card {
     pub machine: Machine,
     pub name: Text,
-    /// The CSS class of the machine's condition.
+    /// The CSS classes: `running`, or one or both of `stopped` and `inside` (the critical section).
     pub condition: &'static str,
     /// The number of rows stays the same throughout a run.
     pub rows: Vec<Row>,
@@ -28,7 +29,7 @@ pub(super) enum Row {
     Blank,
     /// Alternative texts, longest first. The first that fits is drawn.
     Note(Tone, Vec<Text>),
-    /// The contents of a resource cell, with alternatives as in a note.
+    /// The contents of a cell, which is one value of the resource. The texts are alternatives, as in a note.
     Value(Vec<Text>),
     /// A key, with a bar that drains with its TTL. `names` are alternatives, as in a note.
     Key {
@@ -43,7 +44,7 @@ impl Diagram<'_> {
     /// Returns the cards of the servers, the clients and the resource.
     pub(super) fn tiers(&self) -> [Vec<Card>; 3] {
         let nodes = (0..=u8::MAX).map(NodeId).zip(&self.snapshot.nodes);
-        // Like the timeline, omit the idle shards of a cluster.
+        // Like the timeline (the scene), omit the shards of a cluster on whose lanes nothing is drawn.
         let is_used = |id| self.scene.lane_of(LaneOwner::Node(id)).is_some_and(|lane| self.scene.is_used(lane));
         let shards: Vec<NodeId> = nodes.clone().filter(|(id, _)| is_used(*id)).map(|(_, node)| node.shard).collect();
         let nodes = nodes.filter(|(_, node)| shards.contains(&node.shard)).map(|(id, node)| self.node_card(id, node));
@@ -114,9 +115,9 @@ impl Diagram<'_> {
         let is_number = matches!(&record.value, RecordValue::Text(stored) if stored.parse::<i64>().is_ok());
         // A counter, such as the source of fencing tokens, has no owner and no TTL to show.
         let is_counter = remaining.is_none() && !self.is_lock_key(key) && is_number;
-        // A client can take over a key that another one created.
+        // A client can take over a key that another client created, so prefer the lease's holder to the key's creator.
         let holders = if self.snapshot.is_master(id) { self.holders_of(key) } else { Vec::new() };
-        let owner = holders.first().copied().or(record.created_by).filter(|_| !is_counter);
+        let owner = if is_counter { None } else { holders.first().copied().or(record.created_by) };
         let owners = owner.into_iter().chain(holders.into_iter().skip(1)).map(|id| names::client(self.header, id));
         let names = match owners.reduce(|list, name| format!("{list}, {name}")) {
             Some(owner) if value.contains(&owner) => vec![format!("{key} = {value}"), format!("{key}: {owner}"), owner],
@@ -140,10 +141,10 @@ impl Diagram<'_> {
     }
 
     fn client_card(&self, id: ClientId, client: &ClientSnapshot) -> Card {
-        let (is_inside, is_paused) = (client.sections > 0, self.snapshot.paused_since(id).is_some());
+        let (is_in_section, is_paused) = (client.sections > 0, self.snapshot.paused_since(id).is_some());
         let status = match client.belief {
             Belief::Crashed => vec![tr!("state" => "crashed")],
-            _ if is_paused && is_inside => {
+            _ if is_paused && is_in_section => {
                 vec![tr!("paused in critical section"), tr!("paused")]
             }
             _ if is_paused => vec![tr!("paused")],
@@ -161,10 +162,10 @@ impl Diagram<'_> {
             Belief::Lost => vec![tr!("knows it lost the lock"), tr!("lock lost")],
         };
         let has_lease = self.snapshot.leases.held_by(id).next().is_some();
-        let lease = match (is_inside, has_lease) {
-            (true, false) if self.header.guarantees.exclusion && self.header.untracked().is_none() => {
-                Row::Note(Tone::Violation, vec![tr!("no valid lease"), tr!("no lease")])
-            }
+        // A missing lease means nothing in a run without a lock, or in one that could not track the holder.
+        let expects_lease = self.header.guarantees.exclusion && self.header.untracked().is_none();
+        let lease = match (is_in_section, has_lease) {
+            (true, false) if expects_lease => Row::Note(Tone::Violation, vec![tr!("no valid lease"), tr!("no lease")]),
             _ if client.clock_offset != 0 => clock_row(client.clock_offset),
             (_, true) if client.belief == Belief::Waiting => {
                 Row::Note(Tone::Plain, vec![tr!("granted, not confirmed"), tr!("granted")])
@@ -176,11 +177,11 @@ impl Diagram<'_> {
             (_, false) => Row::Blank,
         };
         let name = names::client(self.header, id);
-        let name = match client.token.filter(|_| is_inside) {
-            Some(token) => tr!("{name} · token {token}", name, token = token.to_string()),
-            None => Text::same(name),
+        let name = match client.token {
+            Some(token) if is_in_section => tr!("{name} · token {token}", name, token = token.to_string()),
+            _ => Text::same(name),
         };
-        let condition = match (is_inside, is_paused || client.belief == Belief::Crashed) {
+        let condition = match (is_in_section, is_paused || client.belief == Belief::Crashed) {
             (true, true) => "inside stopped",
             (true, false) => "inside",
             (false, true) => "stopped",
@@ -197,6 +198,7 @@ impl Diagram<'_> {
                 if resource.kind == ResourceKind::Register { String::new() } else { resource.initial.to_string() };
             let value = value(cell.map_or(&initial, |cell| &cell.value));
             let value = if resource.cells.len() > 1 { tr!("{name} = {value}", name, value) } else { value };
+            // What the resource's guard compares a request with.
             let checked = match resource.guard {
                 Guard::Fencing => cell.and_then(highest_token),
                 Guard::Version => Some(tr!("version {version}", version = cell.map_or(0, |cell| cell.version))),
@@ -218,7 +220,7 @@ impl Diagram<'_> {
     }
 }
 
-/// Pads or shortens `rows` to the space reserved for `capacity` entries.
+/// Pads or shortens `rows` to `capacity` rows, but at least one and at most [`MAX_ENTRIES`].
 fn fixed_rows(mut rows: Vec<Row>, capacity: usize) -> Vec<Row> {
     let count = capacity.clamp(1, MAX_ENTRIES);
     if rows.len() > count {
@@ -236,6 +238,6 @@ fn clock_row(offset: i64) -> Row {
 
 /// Rounds a TTL down to a precision that is readable while it counts down.
 fn rounded(span: Span) -> Span {
-    let unit = if span >= Span::from_secs(1) { 100_000 } else { 1_000 };
-    Span(span.0 / unit * unit)
+    let unit_micros = if span >= Span::from_secs(1) { 100_000 } else { 1_000 };
+    Span(span.0 / unit_micros * unit_micros)
 }

@@ -1,6 +1,7 @@
 //! Lays out and draws the state diagram. All sizes are in the units of its view box.
 //!
-//! Each machine is a box, or [`Card`]. The cards form three tiers: servers, clients and the resource.
+//! Each machine is a box, or [`Card`]. The cards form three tiers: servers, clients and the resource. A
+//! [`Link`] is a line between two cards, such as a connection or a message.
 
 use std::collections::BTreeMap;
 
@@ -25,7 +26,8 @@ const MAX_CARDS_PER_ROW: usize = 5;
 /// The maximum width of a card in each tier.
 const MAX_CARD_WIDTHS: [i64; 3] = [260, 176, 320];
 
-/// The height of a link between neighbouring servers above their cards. Longer links pass over shorter ones.
+/// A link between cards on one row is an arch above them, which is this high for each of its levels. Cards that are
+/// further apart get more levels, so that longer links pass over shorter ones.
 const ARCH_HEIGHT: i64 = 12;
 const MAX_ARCH_LEVELS: i64 = 3;
 
@@ -54,15 +56,17 @@ impl Diagram<'_> {
             Some(alarm) => painter.alarm(&alarm),
             None => painter.title(&self.heading(), WIDTH / 2, 13, WIDTH),
         }
-        // The last message of each client, to the servers above it and to the resource below it.
-        let mut labels = [BTreeMap::new(), BTreeMap::new()];
+        // A client has room for two labels: above it for its last message to or from a server, and below it for its
+        // last message to or from the resource.
+        let (mut above, mut below) = (BTreeMap::new(), BTreeMap::new());
         for link in self.links() {
             let (Some(from), Some(to)) = (frames.get(&link.from), frames.get(&link.to)) else { continue };
             painter.link(&link, *from, *to);
             if let (LinkKind::Message { label, .. }, Some(client)) =
                 (link.kind, link.from.client().or(link.to.client()))
             {
-                labels[usize::from([link.from, link.to].contains(&Machine::Resource))].insert(client, label);
+                let labels = if [link.from, link.to].contains(&Machine::Resource) { &mut below } else { &mut above };
+                labels.insert(client, label);
             }
         }
         for holder in self.concurrent_holders() {
@@ -71,8 +75,9 @@ impl Diagram<'_> {
         for card in tiers.iter().flatten() {
             painter.card(card, frames[&card.machine]);
         }
+        // If the diagram is about particular events (its focus), the labels are emphasized.
         let emphasis = if self.focus.is_empty() { "" } else { " focus" };
-        for (labels, is_below) in labels.iter().zip([false, true]) {
+        for (labels, is_below) in [(&above, false), (&below, true)] {
             for (client, label) in labels {
                 let card = frames[&Machine::Client(*client)];
                 let y = if is_below { card.y + card.height + 3 } else { card.y - ROW_HEIGHT - 3 };
@@ -89,7 +94,8 @@ impl Diagram<'_> {
 fn arrange(tiers: &[Vec<Card>; 3], mut y: i64) -> (BTreeMap<Machine, Frame>, i64) {
     let mut frames = BTreeMap::new();
     for (cards, max_width) in tiers.iter().zip(MAX_CARD_WIDTHS).filter(|(cards, _)| !cards.is_empty()) {
-        let per_row = cards.len().div_ceil(cards.len().div_ceil(MAX_CARDS_PER_ROW));
+        let row_count = cards.len().div_ceil(MAX_CARDS_PER_ROW);
+        let per_row = cards.len().div_ceil(row_count);
         let slot = WIDTH / per_row as i64;
         let (width, height) =
             ((slot - CARD_GAP).min(max_width), TITLE_HEIGHT + cards[0].rows.len() as i64 * ROW_HEIGHT + 2);
@@ -135,17 +141,17 @@ impl Painter {
                 Row::Blank => {}
                 Row::Note(tone, texts) => {
                     let class = format!("note {}", tone_class(*tone));
-                    self.text(&class, center, frame.y + 12, &self.choose(texts, frame.width + 4));
+                    self.text(&class, center, frame.y + 12, &self.best_fit(texts, frame.width + 4));
                 }
                 Row::Value(texts) => {
-                    self.text("note value", center, frame.y + 13, &self.choose(texts, frame.width * 3 / 4))
+                    self.text("note value", center, frame.y + 13, &self.best_fit(texts, frame.width * 3 / 4))
                 }
                 Row::Key { tone, names, ttl, percent_left } => {
                     let ttl = ttl.in_language(self.language);
                     self.out.open("g", &[("class", &format!("stored-key {}", tone_class(*tone)))]);
                     self.rect("remaining", Frame { width: frame.width * percent_left / 100, ..frame }, 3);
                     self.rect("outline", frame, 3);
-                    let name = self.choose(names, (frame.width - 6 - text_width(ttl, FONT_SIZE)).max(FONT_SIZE));
+                    let name = self.best_fit(names, (frame.width - 6 - text_width(ttl, FONT_SIZE)).max(FONT_SIZE));
                     self.text("owner", frame.x + 4, frame.y + 13, &name);
                     self.text("ttl", frame.x + frame.width - 3, frame.y + 13, ttl);
                     self.out.close();
@@ -159,7 +165,8 @@ impl Painter {
     fn link(&mut self, link: &Link, from: Frame, to: Frame) {
         // The height of the arch in levels, which grows with the distance. `None` for a straight link.
         let level = (from.y == to.y).then(|| ((from.x - to.x).abs() / from.width.max(1)).clamp(1, MAX_ARCH_LEVELS));
-        // The point at which the link meets `card`.
+        // The point at which the link meets `card`. It is shifted from the center towards `other`, so that the links of
+        // one card do not coincide. A higher arch is shifted less, so that it encloses the lower ones.
         let port = |card: Frame, other: Frame| {
             let (x, other_x) = (card.x + card.width / 2, other.x + other.width / 2);
             let offset = match level {
@@ -176,6 +183,7 @@ impl Painter {
             _ => (start, end),
         };
         let rise = level.unwrap_or(0) * ARCH_HEIGHT;
+        // The point at `percent` of the way along the link, or along the top of its arch.
         let along = |percent: i64| {
             (start.0 + (end.0 - start.0) * percent / 100, start.1 + (end.1 - start.1) * percent / 100 - rise)
         };
@@ -196,7 +204,7 @@ impl Painter {
             }
             LinkKind::Replication | LinkKind::Message { progress: Progress::Arrived, .. } => self.path("tip", &head),
             LinkKind::Message { progress: Progress::InFlight(percent), .. } => {
-                // Keep the packet clear of both cards.
+                // The packet moves from 15% to 85% of the link, to stay clear of both cards.
                 let (x, y) = along(15 + percent * 70 / 100);
                 self.path("tip", &head);
                 self.out.leaf("circle", &[("class", &"packet"), ("cx", &x), ("cy", &y), ("r", &5)]);
@@ -224,7 +232,7 @@ impl Painter {
     }
 
     /// Returns the first alternative that fits in `width`, or else shortens the last.
-    fn choose(&self, alternatives: &[Text], width: i64) -> String {
+    fn best_fit(&self, alternatives: &[Text], width: i64) -> String {
         let fitting = alternatives.iter().find(|text| text_width(text.in_language(self.language), FONT_SIZE) <= width);
         fitting
             .or(alternatives.last())

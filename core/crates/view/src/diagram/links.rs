@@ -1,6 +1,11 @@
 //! The lines between machines in the state diagram: connections, replication, partitions and messages.
 //!
-//! Messages come from the scene's [`Exchange`]s, each of which is a request with its reply.
+//! The diagram shows one instant of a run, whose state is the *snapshot*. Messages come from the *scene*, which is the
+//! timeline of the whole run: each of its [`Exchange`]s is a request with its reply.
+//!
+//! Every message in flight is drawn, but only a few of those that have arrived. If the diagram has a *focus* (the
+//! events that a lesson's slide is about), these are the requests behind those events. Otherwise it is the request of
+//! the current *step*, the row of the timeline that playback has reached.
 
 use std::collections::BTreeMap;
 
@@ -28,7 +33,7 @@ pub(super) enum LinkKind {
 
 #[derive(Clone, Copy)]
 pub(super) enum Progress {
-    /// The percentage of its latency that has passed.
+    /// The percentage of the message's travel time that has passed.
     InFlight(i64),
     Arrived,
     Lost,
@@ -54,7 +59,7 @@ impl Link {
 }
 
 impl Diagram<'_> {
-    /// Returns the links from back to front. The message of the current step is last.
+    /// Returns the links in drawing order. The messages that have arrived are last, so that they are on top.
     pub(super) fn links(&self) -> Vec<Link> {
         let clients = (0..self.header.clients.len()).map(|id| Machine::Client(ClientId(id as u16)));
         let connect = |to| clients.clone().map(move |from| Link { from, to, kind: LinkKind::Connection });
@@ -74,37 +79,44 @@ impl Diagram<'_> {
                 links.push(Link { from, to, kind: LinkKind::Partition });
             }
         }
-        links.extend(self.scene.exchanges.iter().filter_map(|exchange| self.in_flight(exchange)));
-        let shown = if self.focus.is_empty() { self.current_exchanges() } else { self.exchanges_in_focus() };
-        links.extend(shown.into_iter().filter_map(|exchange| self.arrived(exchange)));
+        links.extend(self.scene.exchanges.iter().filter_map(|exchange| self.message_in_flight(exchange)));
+        let shown = if self.focus.is_empty() { self.exchanges_of_step() } else { self.exchanges_in_focus() };
+        links.extend(shown.into_iter().filter_map(|exchange| self.arrived_or_lost_request(exchange)));
         links
     }
 
     /// Returns the node that `id` replicates, if it is a replica.
     pub(super) fn master_of(&self, id: NodeId) -> Option<NodeId> {
-        self.snapshot.faults.master(id).filter(|_| self.snapshot.nodes[usize::from(id.0)].is_replica)
+        let is_replica = self.snapshot.nodes[usize::from(id.0)].is_replica;
+        if is_replica { self.snapshot.faults.master(id) } else { None }
+    }
+
+    /// Returns whether the event at `point` has happened by the instant that the diagram shows.
+    fn has_happened(&self, point: Point) -> bool {
+        (point.event as usize) < self.snapshot.events
     }
 
     /// Returns the request or reply of `exchange` if it has been sent and arrives later.
-    fn in_flight(&self, exchange: &Exchange) -> Option<Link> {
-        let progress = |from: Point, until: Time| {
-            let is_under_way = (from.event as usize) < self.snapshot.events && self.snapshot.at < until;
-            let elapsed = self.snapshot.at.since(from.time).0;
-            let latency = until.since(from.time).0;
+    fn message_in_flight(&self, exchange: &Exchange) -> Option<Link> {
+        let progress_between = |sent: Point, arrival: Time| {
+            let is_under_way = self.has_happened(sent) && self.snapshot.at < arrival;
+            let elapsed = self.snapshot.at.since(sent.time).0;
+            let latency = arrival.since(sent.time).0;
             is_under_way.then(|| Progress::InFlight((u128::from(elapsed) * 100 / u128::from(latency.max(1))) as i64))
         };
         let executed = exchange.executed?;
-        if let Some(progress) = progress(exchange.sent, executed.time) {
-            // The label of a resource request is its result, which is not known yet.
-            let label =
-                if matches!(exchange.target, ExchangeTarget::Service(_)) { &exchange.label } else { &exchange.request };
+        if let Some(progress) = progress_between(exchange.sent, executed.time) {
+            // The label of a resource request states its result, which is not known yet, so show the request itself.
+            let label = if is_for_resource(exchange) { &exchange.request } else { &exchange.label };
             return self.message((exchange.client, exchange.server), exchange.tone, label.clone(), progress);
         }
-        // The server has not answered a command that blocks.
+        // The server has not answered a command that blocks, so no reply is in flight.
         if exchange.blocked_description.is_some() {
             return None;
         }
-        let progress = progress(executed, exchange.received.map(|at| at.time).or(exchange.reply_due)?)?;
+        // A delayed reply has an arrival time even if its client is no longer there to receive it.
+        let arrival = exchange.received.map(|at| at.time).or(exchange.reply_due)?;
+        let progress = progress_between(executed, arrival)?;
         let label = tr!("reply: {reply}", reply = exchange.reply.as_ref()?);
         self.message((exchange.server, exchange.client), exchange.tone, label, progress)
     }
@@ -113,7 +125,8 @@ impl Diagram<'_> {
     fn exchanges_in_focus(&self) -> Vec<&Exchange> {
         let focus = Focus::new(self.scene, self.focus);
         let exchanges = (0..).map(Element::Exchange).zip(&self.scene.exchanges);
-        let past = exchanges.filter(|(_, exchange)| (exchange.sent.event as usize) < self.snapshot.events);
+        let past = exchanges.filter(|(_, exchange)| self.has_happened(exchange.sent));
+        // For each client and server, a later request overwrites an earlier one.
         let latest: BTreeMap<_, _> =
             past.map(|entry @ (_, exchange)| ((exchange.client, exchange.server), entry)).collect();
         latest.into_values().filter(|(element, _)| focus.contains(*element)).map(|(_, exchange)| exchange).collect()
@@ -121,42 +134,48 @@ impl Diagram<'_> {
 
     /// Returns the request that the current step describes. A server command is preceded by the last resource request
     /// of the same instant, if any, so that a write is still visible beside the release that follows it.
-    fn current_exchanges(&self) -> Vec<&Exchange> {
+    fn exchanges_of_step(&self) -> Vec<&Exchange> {
         let step = self.step.filter(|step| step.at.time == self.snapshot.at);
         let Some(Element::Exchange(index)) = step.and_then(|step| step.element) else { return Vec::new() };
         let Some((current, earlier)) = self.scene.exchanges[..=index as usize].split_last() else { return Vec::new() };
-        let is_access = |exchange: &&Exchange| !matches!(exchange.target, ExchangeTarget::Service(_));
-        let same_instant = earlier.iter().rev().take_while(|other| other.sent.time == self.snapshot.at);
-        same_instant.filter(is_access).take(usize::from(!is_access(&current))).chain([current]).collect()
+        if is_for_resource(current) {
+            return vec![current];
+        }
+        let mut same_instant = earlier.iter().rev().take_while(|other| other.sent.time == self.snapshot.at);
+        same_instant.find(|other| is_for_resource(other)).into_iter().chain([current]).collect()
     }
 
     /// Returns the request of `exchange` if it has arrived or is lost.
-    fn arrived(&self, exchange: &Exchange) -> Option<Link> {
-        let has_reply = exchange.received.is_some_and(|at| (at.event as usize) < self.snapshot.events);
-        let (label, progress) = match (exchange.executed, exchange.target) {
-            (None, ..) => (exchange.label.clone(), Progress::Lost),
-            (Some(executed), ..) if executed.event as usize >= self.snapshot.events => return None,
-            (Some(executed), ..) if executed.time != self.snapshot.at && self.in_flight(exchange).is_some() => {
+    fn arrived_or_lost_request(&self, exchange: &Exchange) -> Option<Link> {
+        let has_reply = exchange.received.is_some_and(|at| self.has_happened(at));
+        let is_blocked = exchange.blocked_description.is_some() && !has_reply;
+        let (label, progress) = match exchange.executed {
+            None => (exchange.label.clone(), Progress::Lost),
+            Some(executed) if !self.has_happened(executed) => return None,
+            // After the instant of the execution, the reply in flight is drawn instead of the request.
+            Some(executed) if executed.time != self.snapshot.at && self.message_in_flight(exchange).is_some() => {
                 return None;
             }
-            (_, ExchangeTarget::Service(_)) if exchange.blocked_description.is_none() || has_reply => {
-                (exchange.label_with_reply(), Progress::Arrived)
-            }
-            _ => (exchange.label.clone(), Progress::Arrived),
+            // A resource request's label already states the result, and a blocked command has no reply to show yet.
+            Some(_) if is_for_resource(exchange) || is_blocked => (exchange.label.clone(), Progress::Arrived),
+            Some(_) => (exchange.label_with_reply(), Progress::Arrived),
         };
-        // In a picture with a focus, the copies of a request to a quorum share one label, such as `SET NX 3/5 OK`.
-        let Some(fan) = exchange.fan.filter(|_| !self.focus.is_empty()) else {
+        // A fan is the copies of one request to the nodes of a quorum. In a diagram with a focus, the copies share the
+        // fan's label, such as `SET NX 3/5 OK`.
+        let fan = if self.focus.is_empty() { None } else { exchange.fan };
+        let Some(fan) = fan else {
             return self.message((exchange.client, exchange.server), exchange.tone, label, progress);
         };
         if matches!(progress, Progress::Lost) {
-            // A node that cannot be reached already has a cut link, or is shown as down.
+            // A node that cannot be reached already has a cut link or is shown as down, so it needs no arrow.
             return None;
         }
-        // The nodes that refused get a gray arrow.
+        // A node on which the request changed no key, for example because it refused, gets a gray arrow.
         let tone = if exchange.changed_key { exchange.tone } else { Tone::Plain };
         self.message((exchange.client, exchange.server), tone, self.scene.fans[fan as usize].label.clone(), progress)
     }
 
+    /// Returns a message between the machines of two timeline lanes, or `None` if a lane is not that of a machine.
     fn message(&self, (from, to): (LaneId, LaneId), tone: Tone, label: Text, progress: Progress) -> Option<Link> {
         let machine = |lane: LaneId| match self.scene.lanes[usize::from(lane.0)].owner {
             LaneOwner::Client(client) => Some(Machine::Client(client)),
@@ -166,4 +185,9 @@ impl Diagram<'_> {
         };
         Some(Link { from: machine(from)?, to: machine(to)?, kind: LinkKind::Message { tone, label, progress } })
     }
+}
+
+/// Returns whether `exchange` reads or writes the resource, rather than being a command to the lock service.
+fn is_for_resource(exchange: &Exchange) -> bool {
+    !matches!(exchange.target, ExchangeTarget::Service(_))
 }

@@ -1,6 +1,6 @@
 //! The state of a run at one instant, as a picture: servers on top, clients in the middle and the resource below.
 //!
-//! The layout depends only on the run, so nothing jumps while the cursor moves. `style.css` extends the timeline's
+//! The layout depends only on the run, so nothing jumps during playback. `style.css` extends the timeline's
 //! style sheet.
 
 mod cards;
@@ -25,9 +25,9 @@ pub struct Diagram<'r> {
     pub scene: &'r Scene,
     /// The state to show.
     pub snapshot: &'r Snapshot,
-    /// The most recent playback step. Its request is shown even if it has no latency.
+    /// The row of the timeline that playback has reached. Its request is drawn even if it arrived in no time.
     pub step: Option<&'r PlaybackStep>,
-    /// The indices of the events that the picture is about. Their requests replace that of `step`.
+    /// The indices of the events that the picture is about, if any. Their requests are drawn instead of that of `step`.
     pub focus: &'r [u32],
     /// The number of records to leave room for on each server; see [`super::Snapshots::max_records`].
     pub max_records: usize,
@@ -47,8 +47,8 @@ impl Diagram<'_> {
 
     /// Returns the clients that are violating mutual exclusion at this instant.
     fn concurrent_holders(&self) -> BTreeSet<ClientId> {
-        let present = Point { time: self.snapshot.at, event: self.snapshot.events as u32 };
-        let overlaps = self.scene.highlights.iter().filter(|highlight| highlight.is_overlap_at(self.scene, present));
+        let now = Point { time: self.snapshot.at, event: self.snapshot.events as u32 };
+        let overlaps = self.scene.highlights.iter().filter(|highlight| highlight.is_overlap_at(self.scene, now));
         overlaps.flat_map(|overlap| overlap.clients.iter().copied()).collect()
     }
 
@@ -67,7 +67,7 @@ impl Diagram<'_> {
         if self.header.untracked().is_some() {
             return tr!("The holder is unknown");
         }
-        let masters = self.rival_masters();
+        let masters = self.split_brain_masters();
         if !masters.is_empty() {
             return tr!("Split brain: {masters} are masters", masters);
         }
@@ -101,7 +101,7 @@ impl Diagram<'_> {
     }
 
     /// Returns the names of the old and the new master if both are running, and nothing otherwise.
-    fn rival_masters(&self) -> Vec<String> {
+    fn split_brain_masters(&self) -> Vec<String> {
         let nodes = (0..=u8::MAX).map(NodeId).take(self.header.nodes.len());
         let pair = nodes.filter(|id| self.is_replaced_master(*id)).find_map(|old| {
             let new = self.snapshot.faults.master(old).filter(|new| !self.snapshot.is_down(*new))?;
@@ -110,7 +110,7 @@ impl Diagram<'_> {
         pair.map(Vec::from).unwrap_or_default()
     }
 
-    /// Returns whether a server still acts as the master after a failover.
+    /// Returns whether a server still acts as the master although a failover has promoted another.
     fn is_replaced_master(&self, id: NodeId) -> bool {
         let is_master = !self.snapshot.nodes[usize::from(id.0)].is_replica && !self.is_sentinel(id);
         is_master && !self.snapshot.is_down(id) && self.snapshot.faults.has_other_master(id)

@@ -1,8 +1,8 @@
 //! Shortens a document until it fits on a screen.
 //!
 //! Every [shortenable](Document::shortenable) part starts in its short form. For each priority, the parts are then
-//! expanded in document order until one does not fit. Timelines have a fixed allowance during this, and finally get
-//! the lines that are left over.
+//! expanded in document order until one does not fit. Meanwhile, each timeline is limited to a fixed number of
+//! lines. At the end, the timelines get the lines that are left over.
 
 use super::{Block, Document, Priority};
 

@@ -1,4 +1,4 @@
-//! Writes a document as an HTML page that loads nothing. Only a page with a player has a script.
+//! Writes a document as an HTML page that loads nothing. Only a page with playback controls has a script.
 
 use std::collections::BTreeMap;
 
@@ -107,6 +107,7 @@ impl Writer<'_> {
         }
     }
 
+    /// Writes a finding with its first paragraph and timelines on top. CSS shows one of each timeline's two widths.
     fn finding(&mut self, heading: &FindingHeading, body: &Document, is_open: bool) {
         self.page
             .open("details", if is_open { &[("class", &"finding"), ("open", &"")] } else { &[("class", &"finding")] });
@@ -185,6 +186,7 @@ impl Writer<'_> {
 
     fn timeline(&mut self, scene: &Scene, width: u32, class: &str) {
         self.timelines += 1;
+        // Emphasize the events that the report's explanation cites. `owners` holds the element of each event.
         let cited = (0..).zip(&scene.owners).filter(|(_, owner)| scene.cited.contains(owner));
         let options = svg::Options {
             focus: cited.map(|(event, _)| event).collect(),

@@ -50,8 +50,8 @@ impl Table {
         self.rows.push(Row { id: None, label: label.into(), cells: cells.into_iter().map(Into::into).collect() });
     }
 
-    /// Adds a row for something that users name by an id. In English, a narrow terminal moves the label to a
-    /// legend. In other languages, a terminal shows only the label.
+    /// Adds a row for something that users name by an id. In English, a terminal shows the id and the label, and
+    /// moves the label to a legend if the table is too wide. In other languages, a terminal shows only the label.
     pub fn row_with_id(&mut self, id: &str, label: impl Into<Inline>, cells: impl IntoIterator<Item = Inline>) {
         self.rows.push(Row { id: Some(id.to_owned()), label: label.into(), cells: cells.into_iter().collect() });
     }

@@ -140,26 +140,26 @@ impl Writer {
         let id_width = table.rows.iter().filter_map(|row| Some(row.id.as_ref()?.width())).max().unwrap_or(0);
         // Ids are English words, so they can stand for a label only in English.
         let shows_ids = self.language == Language::English;
-        let id = |row: &Row| row.id.clone().filter(|_| shows_ids);
-        let described = |row: &Row| match &id(row) {
+        let id = |row: &Row| if shows_ids { row.id.clone() } else { None };
+        let id_and_label = |row: &Row| match &id(row) {
             Some(id) => Inline::from(pad(id, id_width)) + GAP + row.label.clone(),
             None => row.label.clone(),
         };
-        let grid = self.grid(table, described);
+        let grid = self.grid(table, id_and_label);
         if let Layout::Listing = table.layout {
             return self.rows(&grid, table.layout);
         }
         let available = self.width.saturating_sub(self.indent);
         let wide = grid.split(available);
         let narrow = self.grid(table, |row| id(row).map_or_else(|| row.label.clone(), Inline::from)).split(available);
-        // The labels move below the table if they would split it.
+        // If ids alone split the table into fewer parts than ids with labels, the labels move to a legend below it.
         let has_legend = narrow.len() < wide.len();
         for part in if has_legend { narrow } else { wide } {
             self.rows(&part, table.layout);
             self.gap();
         }
         for row in table.rows.iter().filter(|row| has_legend && row.id.is_some()) {
-            self.line(&self.paint(&described(row), TextTone::Muted));
+            self.line(&self.paint(&id_and_label(row), TextTone::Muted));
         }
         self.gap();
     }

@@ -1,4 +1,5 @@
-//! Builds a [`Scene`] in one pass, assigning each event to a new or existing [`Element`].
+//! Builds a [`Scene`] (a timeline) in one pass, assigning each event to a new or existing [`Element`]: a bar for an
+//! interval, a mark for an instant, or an exchange for a request with its reply.
 
 use locklab_checker::IneffectiveFault;
 use locklab_history::{EndReason, Event, EventKind, History};
@@ -9,7 +10,7 @@ use super::messages;
 use super::{Element, Highlight, LaneOwner, MarkKind, Point, Prominence, Scene, Tone, fan, fault, fold, replication};
 use crate::highlight;
 
-/// Builds the scene for `history`. Use [`Highlight::from_report`] to get its `highlights`.
+/// Builds the scene for `history`. `highlights` are the violations to show; see [`Highlight::from_report`].
 pub fn scene(history: &History, highlights: Vec<Highlight>) -> Scene {
     let mut builder = Builder::new(history, highlights);
     for (index, event) in history.events.iter().enumerate() {
@@ -46,7 +47,7 @@ impl Builder<'_> {
             EventKind::Key { .. } | EventKind::Grant { .. } | EventKind::Fault(_) | EventKind::Clock { .. }
         );
         if let Some((promoted, master)) =
-            self.promoted.take_if(|(promoted, _)| !is_failover_effect || promoted.time < point.time)
+            self.pending_failover.take_if(|(promoted, _)| !is_failover_effect || promoted.time < point.time)
         {
             self.move_leases(promoted, master);
         }

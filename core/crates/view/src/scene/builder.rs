@@ -1,4 +1,4 @@
-//! A scene under construction, with the operations that add its marks (instants) and bars (intervals).
+//! A scene (a timeline) under construction, with the operations that add its marks (instants) and bars (intervals).
 
 use std::collections::BTreeMap;
 
@@ -7,7 +7,7 @@ use locklab_history::wire::{ClientId, LockId, NodeId};
 use locklab_history::{ActiveFault, ActiveFaults, GrantId, Header, History, LeaseIndex, Machine};
 use locklab_i18n::Text;
 
-use super::exchange_index::Exchanges;
+use super::exchange_index::ExchangeIndex;
 use super::lanes::{lane_of, lanes};
 use super::{
     Bar, BarKind, Element, Highlight, LaneId, LaneOwner, Mark, MarkKind, Outline, Point, Prominence, Scene, Tone,
@@ -17,7 +17,7 @@ use super::{
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum BarKey {
     Waiting(ClientId, LockId),
-    /// The number is the critical section's `hold`.
+    /// A critical section. The number counts the client's critical sections from 1.
     Section(ClientId, LockId, u32),
     Work(ClientId),
     Lease(LockId, GrantId),
@@ -36,15 +36,15 @@ pub(super) struct Builder<'h> {
     pub(super) leases: LeaseIndex,
     /// The faults after the current event.
     pub(super) faults: ActiveFaults,
-    /// The index of the mark for each successful acquire, until the client enters the critical section.
+    /// The index of the mark for each successful acquire, until the client's entry takes that mark over.
     pub(super) acquired: BTreeMap<(ClientId, LockId), u32>,
     /// The lock shown on each row of a client's lane.
     pub(super) rows: BTreeMap<ClientId, Vec<LockId>>,
-    /// The shard of the latest key change, which is the cause of any grant that follows.
+    /// The shard of the latest key change or failover. A grant names no server, so its lease is drawn on this shard.
     pub(super) changed_shard: NodeId,
-    /// A failover whose surviving leases have not yet moved to the new master's lane.
-    pub(super) promoted: Option<(Point, NodeId)>,
-    pub(super) exchanges: Exchanges,
+    /// The point and the new master of a failover whose surviving leases have not yet moved to that master's lane.
+    pub(super) pending_failover: Option<(Point, NodeId)>,
+    pub(super) exchanges: ExchangeIndex,
 }
 
 impl<'h> Builder<'h> {
@@ -79,8 +79,8 @@ impl<'h> Builder<'h> {
             acquired: BTreeMap::new(),
             rows: BTreeMap::new(),
             changed_shard: NodeId(0),
-            promoted: None,
-            exchanges: Exchanges::default(),
+            pending_failover: None,
+            exchanges: ExchangeIndex::default(),
         }
     }
 

@@ -73,6 +73,7 @@ impl Builder<'_> {
         }
     }
 
+    /// Handles an entry into the critical section. `hold` numbers the client's critical sections from 1.
     fn on_enter(&mut self, point: Point, client: ClientId, lock: LockId, hold: u32) -> Element {
         let name = names::client(self.header, client);
         let (owner, tone) = (LaneOwner::Client(client), Tone::Client(client));
@@ -134,6 +135,7 @@ impl Builder<'_> {
             }
             LockEvent::Acquired { .. } => {
                 self.close(waiting, point);
+                // Remember the index of the mark that is added below, so that `on_enter` can turn it into the entry.
                 self.acquired.insert((client, lock), self.scene.marks.len() as u32);
                 (MarkKind::Note, Prominence::Normal, Text::default())
             }

@@ -1,4 +1,7 @@
-//! Combines the send, execute and reply events of a request into one exchange.
+//! Combines the send, execute and reply events of a request into one [`Exchange`] of the timeline.
+//!
+//! A request is either a command to a server, or a read or write of the resource. An event that belongs to no exchange
+//! becomes a mark (an instant on the timeline) or a note (an informational mark without a label).
 
 use locklab_explain::names;
 use locklab_history::time::Span;
@@ -12,7 +15,7 @@ use super::messages;
 use super::{Element, Exchange, ExchangeTarget, LaneOwner, MarkKind, Point, Prominence, Tone};
 
 impl Builder<'_> {
-    /// Handles a network event.
+    /// Handles a network event, and returns the element of the timeline that shows it.
     pub(super) fn on_network_event(&mut self, point: Point, kind: &EventKind) -> Element {
         match kind {
             EventKind::Sent { client, node, request, phase, location, command } => {
@@ -24,6 +27,7 @@ impl Builder<'_> {
                 let (node_name, command) =
                     (names::node(self.header, *node), names::command(self.header, command, None));
                 let description = tr!("{node_name} executes {command}", node_name, command);
+                // The key changes that follow come from this command, so they must not go to a client's earlier one.
                 self.exchanges.last_by_node.remove(node);
                 self.add_note(LaneOwner::Node(*node), point, Prominence::Low, description)
             }
@@ -32,12 +36,13 @@ impl Builder<'_> {
                 let index =
                     existing.unwrap_or_else(|| self.begin_command(point, *client, *node, *phase, None, command));
                 if self.targets_resource(index) {
-                    // This server hosts the resource. The effect event describes the result.
+                    // This server hosts the resource, so `on_effect` records the execution and its result.
                     return Element::Exchange(index);
                 }
-                self.exchanges.executed(point.time, *client, Some(*node), index);
+                self.exchanges.record_execution(point.time, *client, Some(*node), index);
                 let reply_text = reply.as_ref().map(|reply| Text::same(names::reply(reply)));
                 let exchange = &mut self.scene.exchanges[index as usize];
+                // A command that blocked has no reply yet, so its second execution is not a duplicate.
                 let is_duplicate = exchange.executed.is_some() && exchange.reply.is_some();
                 if is_duplicate {
                     let description = tr!(
@@ -50,7 +55,7 @@ impl Builder<'_> {
                 exchange.executed.get_or_insert(point);
                 let blocks = reply_text.is_none();
                 exchange.reply = reply_text;
-                self.describe(index);
+                self.update_description(index);
                 let exchange = &mut self.scene.exchanges[index as usize];
                 exchange.blocked_description =
                     blocks.then(|| tr!("{request_text} (blocks)", request_text = exchange.description.clone()));
@@ -72,7 +77,7 @@ impl Builder<'_> {
                 exchange.received.get_or_insert(point);
                 if !self.targets_resource(index) {
                     self.scene.exchanges[index as usize].reply = Some(Text::same(names::reply(reply)));
-                    self.describe(index);
+                    self.update_description(index);
                 }
                 Element::Exchange(index)
             }
@@ -118,7 +123,8 @@ impl Builder<'_> {
     ) -> Element {
         let restart_boundary = self.exchanges.restart_boundary.get(&client).copied().unwrap_or(0);
         let existing = self.exchanges.by_request.get(&(client, request)).copied();
-        // If a server hosts the resource, the request already has an exchange as a command to that server.
+        // If a server hosts the resource, the request already has an exchange as a command to that server. An exchange
+        // from before the client's restart is another request that had the same id.
         if let Some(index) = existing.filter(|index| *index >= restart_boundary) {
             self.redirect_to_resource(index, operation, cell);
             return Element::Exchange(index);
@@ -137,7 +143,7 @@ impl Builder<'_> {
         let existing = self.exchanges.by_request.get(&(effect.client, effect.request)).copied();
         let index = existing
             .unwrap_or_else(|| self.begin_resource_request(point, effect.client, effect.operation, effect.cell));
-        self.exchanges.executed(point.time, effect.client, None, index);
+        self.exchanges.record_execution(point.time, effect.client, None, index);
         let accepted = matches!(effect.outcome, Outcome::Accepted(_));
         let reply_text = messages::outcome(self.header.resource.guard, effect);
         let token = self.display_token(effect.token.as_ref());
@@ -148,7 +154,9 @@ impl Builder<'_> {
         }
         (exchange.executed, exchange.outcome) = (Some(point), Some(effect.outcome.clone()));
         exchange.operation = Some(effect.operation);
-        if let (Some(token), false) = (&token, effect.operation == Operation::Call) {
+        if let Some(token) = &token
+            && effect.operation != Operation::Call
+        {
             exchange.request = tr!("{request_text} with token {token}", request_text = exchange.request, token);
         }
         if let ExchangeTarget::Write(outcome) = &mut exchange.target {
@@ -159,7 +167,7 @@ impl Builder<'_> {
         }
         exchange.reply = Some(reply_text);
         exchange.label = messages::effect_label(self.header.resource.guard, effect, token);
-        self.describe(index);
+        self.update_description(index);
         Element::Exchange(index)
     }
 
@@ -196,7 +204,7 @@ impl Builder<'_> {
         // A lost message is followed by a timeout. Keep the first reason and the last time.
         let failure = &mut self.scene.exchanges[index as usize].failure;
         *failure = Some((point, failure.map_or(reason, |(_, first)| first)));
-        self.describe(index);
+        self.update_description(index);
         Element::Exchange(index)
     }
 
@@ -233,7 +241,7 @@ impl Builder<'_> {
         exchange.target = target(operation);
         exchange.request = tr!("{label} via {request_text}", label, request_text = exchange.request);
         exchange.label = label;
-        self.describe(index);
+        self.update_description(index);
     }
 
     fn begin(
@@ -268,12 +276,11 @@ impl Builder<'_> {
             fan: None,
             description: Text::default(),
         });
-        self.describe(index);
+        self.update_description(index);
         index
     }
 
-    /// Rebuilds the description of an exchange.
-    fn describe(&mut self, index: u32) {
+    fn update_description(&mut self, index: u32) {
         let exchange = &self.scene.exchanges[index as usize];
         let client = &self.scene.lanes[usize::from(exchange.client.0)].name;
         let server = &self.scene.lanes[usize::from(exchange.server.0)].name;

@@ -7,16 +7,17 @@ use locklab_history::wire::{ClientId, NodeId, RequestId};
 
 /// Indexes into [`Scene::exchanges`](super::Scene::exchanges).
 #[derive(Default)]
-pub(super) struct Exchanges {
+pub(super) struct ExchangeIndex {
     pub(super) by_request: BTreeMap<(ClientId, RequestId), u32>,
-    /// The exchange that each server executed last, and the time of that.
+    /// The exchange that each server executed last, with the time of its execution.
     pub(super) last_by_node: BTreeMap<NodeId, (Time, u32)>,
     pub(super) last_by_client: BTreeMap<ClientId, (Time, u32)>,
-    /// The number of exchanges at each client's last restart. Request ids are reused after a restart.
+    /// The number of exchanges at each client's last restart. A restarted client reuses request ids, so an entry of
+    /// `by_request` below this index is stale.
     pub(super) restart_boundary: BTreeMap<ClientId, u32>,
 }
 
-impl Exchanges {
+impl ExchangeIndex {
     /// Returns the last exchange that `node` executed, if that was at time `at`.
     pub(super) fn just_executed(&self, at: Time, node: NodeId) -> Option<u32> {
         self.last_by_node.get(&node).filter(|(when, _)| *when == at).map(|(_, index)| *index)
@@ -27,7 +28,7 @@ impl Exchanges {
         self.last_by_client.get(&client).filter(|(when, _)| *when == at).map(|(_, index)| *index)
     }
 
-    pub(super) fn executed(&mut self, at: Time, client: ClientId, node: Option<NodeId>, index: u32) {
+    pub(super) fn record_execution(&mut self, at: Time, client: ClientId, node: Option<NodeId>, index: u32) {
         self.last_by_client.insert(client, (at, index));
         if let Some(node) = node {
             self.last_by_node.insert(node, (at, index));

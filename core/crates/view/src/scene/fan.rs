@@ -1,4 +1,4 @@
-//! Groups the copies of a request that a client sends to the nodes of a quorum.
+//! Groups the copies of a request that a client sends to the nodes of a quorum. Each copy is one [`Exchange`].
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -31,7 +31,7 @@ pub(super) fn group(scene: &mut Scene, history: &History) {
         |exchange: &Exchange| command(history, exchange).map(|(command, at)| CommandKind::new(header, command, at));
     // Only a kind of command that changes a key somewhere in the run gets an OK count.
     let writes: BTreeSet<_> = scene.exchanges.iter().filter(|exchange| exchange.changed_key).map(kind).collect();
-    for members in copies(&scene.exchanges, history).into_iter().filter(|members| members.len() > 1) {
+    for members in groups_of_copies(&scene.exchanges, history).into_iter().filter(|members| members.len() > 1) {
         let first @ Exchange { sent, label, .. } = &scene.exchanges[members[0]];
         let exchanges = members.iter().map(|index| &scene.exchanges[*index]);
         let ok = exchanges.filter(|exchange| exchange.changed_key && !exchange.is_lost()).count() as u64;
@@ -48,9 +48,10 @@ pub(super) fn group(scene: &mut Scene, history: &History) {
 }
 
 /// Returns the indices of each client's consecutive requests that are equal but go to different nodes.
-fn copies(exchanges: &[Exchange], history: &History) -> Vec<Vec<usize>> {
+fn groups_of_copies(exchanges: &[Exchange], history: &History) -> Vec<Vec<usize>> {
     let request = |index: usize| command(history, &exchanges[index]).map(|(command, _)| command);
     let mut groups: Vec<Vec<usize>> = Vec::new();
+    // The index of the last group of each client and phase (acquire, renew and so on).
     let mut latest: BTreeMap<_, usize> = BTreeMap::new();
     for (index, exchange) in exchanges.iter().enumerate() {
         let ExchangeTarget::Service(phase) = exchange.target else { continue };

@@ -13,6 +13,7 @@ use super::{BarKind, Element, LaneId, LaneOwner, MarkKind, Point, Prominence, Sc
 impl Builder<'_> {
     pub(super) fn on_fault(&mut self, point: Point, fault: &FaultEvent) -> Element {
         let FaultWording { label, present: description, .. } = FaultWording::new(self.header, fault);
+        // `self.faults` already includes this event. Close the bars of the faults that it ended.
         let has_ended = |key: &BarKey| matches!(key, BarKey::Fault(fault) if !self.faults.contains(*fault));
         for key in self.open.keys().copied().filter(has_ended).collect::<Vec<_>>() {
             self.close(key, point);
@@ -20,8 +21,8 @@ impl Builder<'_> {
         let mut owner = LaneOwner::Faults;
         let mut kind = match fault.change() {
             Some(FaultChange::Begin(active)) => {
-                let (owner, kind, label) = bar(active, fault, &label);
-                self.open(BarKey::Fault(active), owner, 0, kind, Tone::Fault, point, label, description.clone());
+                let (lane, bar_kind, label) = bar_appearance(active, fault, &label);
+                self.open(BarKey::Fault(active), lane, 0, bar_kind, Tone::Fault, point, label, description.clone());
                 MarkKind::Fault
             }
             Some(FaultChange::End(_)) => MarkKind::Recovery,
@@ -53,14 +54,14 @@ impl Builder<'_> {
         self.add_mark(owner, point, kind, Tone::Fault, Prominence::High, label, description)
     }
 
-    pub(super) fn on_clock_change(&mut self, point: Point, machine: Machine, error: i64) -> Element {
+    pub(super) fn on_clock_change(&mut self, point: Point, machine: Machine, offset_micros: i64) -> Element {
         self.close(BarKey::Clock(machine), point);
         let name = names::machine(self.header, machine);
-        if error == 0 {
+        if offset_micros == 0 {
             let description = tr!("{name}'s clock is accurate", name);
             return self.add_note(lane_owner(machine), point, Prominence::Low, description);
         }
-        let offset = names::clock_offset(error);
+        let offset = names::clock_offset(offset_micros);
         let description = tr!("{name}'s clock is off by {offset}", name, offset);
         let label = tr!("clock {offset}", offset);
         self.open(
@@ -77,7 +78,7 @@ impl Builder<'_> {
 }
 
 /// Returns the lane, kind and label of the bar for `fault`, which `event` begins. `label` is the default label.
-fn bar(fault: ActiveFault, event: &FaultEvent, label: &Text) -> (LaneOwner, BarKind, Text) {
+fn bar_appearance(fault: ActiveFault, event: &FaultEvent, label: &Text) -> (LaneOwner, BarKind, Text) {
     match (fault, event) {
         (ActiveFault::Paused(client), FaultEvent::Paused { duration, .. }) => {
             (LaneOwner::Client(client), BarKind::Paused, pause_label(*duration))
@@ -85,7 +86,7 @@ fn bar(fault: ActiveFault, event: &FaultEvent, label: &Text) -> (LaneOwner, BarK
         (ActiveFault::Crashed(client), _) => (LaneOwner::Client(client), BarKind::Crashed, tr!("crashed")),
         (ActiveFault::Down(node), _) => (LaneOwner::Node(node), BarKind::Down, tr!("down")),
         (ActiveFault::Partition(..), _) => (LaneOwner::Faults, BarKind::Partition, label.clone()),
-        // The machine keeps running under any other fault.
+        // The machine keeps running under any other fault, so the bar goes on the fault lane instead of the machine's.
         _ => (LaneOwner::Faults, BarKind::Slow, label.clone()),
     }
 }
@@ -93,6 +94,7 @@ fn bar(fault: ActiveFault, event: &FaultEvent, label: &Text) -> (LaneOwner, BarK
 /// Assigns overlapping bars in the fault lane to separate rows.
 pub(super) fn assign_rows(scene: &mut Scene) {
     const LAST_ROW: usize = 7;
+    // For each row, the end of its last bar.
     let mut free_from: Vec<Point> = Vec::new();
     for bar in scene.bars.iter_mut().filter(|bar| bar.lane == LaneId::FAULTS) {
         let row = free_from.iter().position(|free| *free <= bar.from).unwrap_or(free_from.len()).min(LAST_ROW);

@@ -2,6 +2,9 @@
 //!
 //! When a block of a client's actions repeats at least three times, the first occurrence is kept and the rest become
 //! one [`Fold`]. A fold never includes an accepted write or crosses the start or end of a critical section.
+//!
+//! The actions are the timeline's exchanges (a request with its reply) and marks (instants). Two actions repeat each
+//! other if they have the same [`Signature`], such as the same command with the same result.
 
 use locklab_history::time::{Short, Time};
 use locklab_history::{History, Phase};
@@ -26,13 +29,14 @@ struct Item {
 
 /// Folds each client's repetitions and renumbers the remaining elements.
 pub(super) fn fold(scene: &mut Scene, history: &History) {
+    // For each exchange and mark, the index of the fold that replaces it, if any.
     let mut folded_exchanges = vec![None; scene.exchanges.len()];
     let mut folded_marks = vec![None; scene.marks.len()];
     for items in items_by_client(scene, history) {
         for items in streams(&items, scene) {
-            for (start, block, repeats) in repetitions(&items) {
-                let folded = &items[start + block..start + block * repeats];
-                let Some(summary) = summarize(scene, folded, block) else { continue };
+            for (start, block_len, repeats) in repetitions(&items) {
+                let folded = &items[start + block_len..start + block_len * repeats];
+                let Some(summary) = summarize(scene, folded, block_len) else { continue };
                 let index = scene.folds.len() as u32;
                 scene.folds.push(summary);
                 for item in folded {
@@ -47,6 +51,7 @@ pub(super) fn fold(scene: &mut Scene, history: &History) {
     }
     let exchanges = renumber(&folded_exchanges, Element::Exchange);
     let marks = renumber(&folded_marks, Element::Mark);
+    // `owners` holds the element of each event.
     for owner in &mut scene.owners {
         *owner = match *owner {
             Element::Exchange(index) => exchanges[index as usize],
@@ -97,15 +102,15 @@ fn streams(items: &[Item], scene: &Scene) -> [Vec<Item>; 2] {
     const OTHER: usize = 0;
     const RENEWALS: usize = 1;
     let mut streams = [Vec::new(), Vec::new()];
-    let mut last = OTHER;
+    let mut last_request_stream = OTHER;
     for item in items {
         let stream = match item.element {
             Element::Exchange(index) => {
                 let is_renewal = scene.exchanges[index as usize].target == ExchangeTarget::Service(Phase::Renew);
-                last = if is_renewal { RENEWALS } else { OTHER };
-                last
+                last_request_stream = if is_renewal { RENEWALS } else { OTHER };
+                last_request_stream
             }
-            Element::Mark(index) if is_outcome(&scene.marks[index as usize]) => last,
+            Element::Mark(index) if is_outcome(&scene.marks[index as usize]) => last_request_stream,
             _ => OTHER,
         };
         match item.signature {
@@ -116,15 +121,15 @@ fn streams(items: &[Item], scene: &Scene) -> [Vec<Item>; 2] {
     streams
 }
 
-/// Returns whether a mark reports the result of a renewal or release.
+/// Returns whether a mark reports a renewal, a failed renewal or release, or that the client gives up.
 fn is_outcome(mark: &Mark) -> bool {
     matches!(mark.kind, MarkKind::Renewed | MarkKind::Failed(None | Some(Phase::Renew | Phase::Release)))
 }
 
 /// Returns the events of `bar` that a fold must not cross.
-fn boundaries(bar: &Bar) -> impl Iterator<Item = u32> {
+fn boundaries(bar: &Bar) -> Vec<u32> {
     let is_boundary = matches!(bar.kind, BarKind::Section | BarKind::Paused | BarKind::Crashed);
-    [bar.from.event, bar.until.event].into_iter().filter(move |_| is_boundary)
+    if is_boundary { vec![bar.from.event, bar.until.event] } else { Vec::new() }
 }
 
 /// Returns `(start, length, count)` for each non-overlapping block that occurs at least three times in a row.
@@ -132,14 +137,14 @@ fn repetitions(items: &[Item]) -> Vec<(usize, usize, usize)> {
     let mut found = Vec::new();
     let mut start = 0;
     while start < items.len() {
-        let best = (1..=MAX_BLOCK_LEN).find_map(|block| {
-            let repeats = repeats_at(items, start, block);
-            (repeats >= 3).then_some((block, repeats))
+        let best = (1..=MAX_BLOCK_LEN).find_map(|block_len| {
+            let repeats = repeats_at(items, start, block_len);
+            (repeats >= 3).then_some((block_len, repeats))
         });
         match best {
-            Some((block, repeats)) => {
-                found.push((start, block, repeats));
-                start += block * repeats;
+            Some((block_len, repeats)) => {
+                found.push((start, block_len, repeats));
+                start += block_len * repeats;
             }
             None => start += 1,
         }
@@ -147,18 +152,18 @@ fn repetitions(items: &[Item]) -> Vec<(usize, usize, usize)> {
     found
 }
 
-/// Returns the number of consecutive occurrences of the `block` items at `start`.
-fn repeats_at(items: &[Item], start: usize, block: usize) -> usize {
-    let same = |index: usize| match (items.get(index), items.get(index + block)) {
+/// Returns the number of consecutive occurrences of the `block_len` items at `start`.
+fn repeats_at(items: &[Item], start: usize, block_len: usize) -> usize {
+    let same = |index: usize| match (items.get(index), items.get(index + block_len)) {
         (Some(item), Some(next)) => item.signature.is_some() && item.signature == next.signature,
         _ => false,
     };
     let matching = (start..).take_while(|index| same(*index)).count();
-    1 + matching / block
+    1 + matching / block_len
 }
 
-/// Builds the fold for `folded`, which repeats every `block` items. Returns `None` if there is nothing to display.
-fn summarize(scene: &Scene, folded: &[Item], block: usize) -> Option<Fold> {
+/// Builds the fold for `folded`, which repeats every `block_len` items. Returns `None` if there is nothing to display.
+fn summarize(scene: &Scene, folded: &[Item], block_len: usize) -> Option<Fold> {
     let requests: Vec<&Exchange> = folded
         .iter()
         .filter_map(|item| match item.element {
@@ -167,12 +172,12 @@ fn summarize(scene: &Scene, folded: &[Item], block: usize) -> Option<Fold> {
         })
         .collect();
     let (Some(first), Some(last)) = (requests.first().copied(), requests.last().copied()) else {
-        return summarize_marks(scene, folded, block);
+        return summarize_marks(scene, folded, block_len);
     };
-    let count = (folded.len() / block) as u32;
+    let count = (folded.len() / block_len) as u32;
     let requests_per_block = requests.len() / count as usize;
     let name = &scene.lanes[usize::from(first.client.0)].name;
-    let every = every(requests.iter().step_by(requests_per_block.max(1)).map(|request| request.sent.time));
+    let every = interval_text(requests.iter().step_by(requests_per_block.max(1)).map(|request| request.sent.time));
     let until = requests.iter().map(|request| request.last()).fold(last.last(), Point::max);
     let block_text = match requests_per_block {
         1 => with_result(first, &first.request),
@@ -230,7 +235,7 @@ fn with_result(request: &Exchange, request_text: &Text) -> Text {
 }
 
 /// Builds a fold of marks without requests, such as acquires that fail locally.
-fn summarize_marks(scene: &Scene, folded: &[Item], block: usize) -> Option<Fold> {
+fn summarize_marks(scene: &Scene, folded: &[Item], block_len: usize) -> Option<Fold> {
     let marks = folded.iter().filter_map(|item| match item.element {
         Element::Mark(index) => Some(&scene.marks[index as usize]).filter(|mark| mark.prominence > Prominence::Low),
         _ => None,
@@ -239,9 +244,9 @@ fn summarize_marks(scene: &Scene, folded: &[Item], block: usize) -> Option<Fold>
     if first.at.time == last.at.time {
         return None;
     }
-    let count = (folded.len() / block) as u32;
+    let count = (folded.len() / block_len) as u32;
     let marks_per_block = (marks.clone().count() / count as usize).max(1);
-    let every = every(marks.step_by(marks_per_block).map(|mark| mark.at.time));
+    let every = interval_text(marks.step_by(marks_per_block).map(|mark| mark.at.time));
     Some(Fold {
         client: first.lane,
         server: first.lane,
@@ -260,12 +265,14 @@ fn summarize_marks(scene: &Scene, folded: &[Item], block: usize) -> Option<Fold>
     })
 }
 
-/// Describes the interval between repetitions, if it is constant.
-fn every(starts: impl Iterator<Item = Time>) -> Text {
+/// Returns a text such as ", every 2s" if the repetitions are evenly spaced, and an empty text otherwise.
+fn interval_text(starts: impl Iterator<Item = Time>) -> Text {
     let starts: Vec<Time> = starts.collect();
     let mut gaps = starts.windows(2).map(|pair| pair[1].since(pair[0]));
-    let gap = gaps.next().filter(|gap| gaps.all(|other| other == *gap));
-    gap.map_or_else(Text::default, |span| tr!(", every {span}", span = Short(span)))
+    match gaps.next() {
+        Some(span) if gaps.all(|other| other == span) => tr!(", every {span}", span = Short(span)),
+        _ => Text::default(),
+    }
 }
 
 /// Maps each old index to its new element: its fold, or else `kept(index among the unfolded elements)`.

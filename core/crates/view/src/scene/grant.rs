@@ -1,6 +1,7 @@
 //! Turns leases, and lock keys on individual servers, into bars (intervals) and marks (instants).
 //!
-//! A change that a client's command caused is usually attached to that command's exchange instead of getting a mark.
+//! Both are drawn on a lane of the timeline, which a [`LaneOwner`] identifies. A change that a client's command caused
+//! usually gets no mark, and is attached to the command's exchange (the request with its reply) instead.
 
 use locklab_explain::names;
 use locklab_history::wire::{ClientId, LockId, NodeId};
@@ -13,7 +14,7 @@ use super::{BarKind, Element, LaneOwner, MarkKind, Point, Prominence, Tone};
 
 impl Builder<'_> {
     pub(super) fn on_grant_event(&mut self, point: Point, lock: LockId, event: &GrantEvent) -> Element {
-        let (owner, key) = (self.lease_lane(lock), BarKey::Lease(lock, event.grant()));
+        let (owner, bar_key) = (self.lease_lane(lock), BarKey::Lease(lock, event.grant()));
         let holder = self.leases.find(lock, event.grant()).map(|lease| lease.holder);
         let name = holder.map_or_else(String::new, |holder| names::client(self.header, holder));
         let tone = holder.map_or(Tone::Plain, Tone::Client);
@@ -34,7 +35,7 @@ impl Builder<'_> {
                 }
                 let note = Text::same(self.lock_key(lock).unwrap_or_default());
                 let row = self.lease_row(lock);
-                let bar = self.open(key, owner, row, BarKind::Lease, tone, point, Text::same(name), description);
+                let bar = self.open(bar_key, owner, row, BarKind::Lease, tone, point, Text::same(name), description);
                 self.scene.bars.last_mut().expect("a bar was just opened").note = note;
                 bar
             }
@@ -47,12 +48,12 @@ impl Builder<'_> {
                 self.add_mark(owner, point, MarkKind::Renewed, tone, Prominence::Normal, Text::default(), description)
             }
             GrantEvent::Ended { reason, by, .. } => {
-                let bar = self.open.get(&key).map(|index| &self.scene.bars[*index as usize]);
+                let bar = self.open.get(&bar_key).map(|index| &self.scene.bars[*index as usize]);
                 let owner = bar.map_or(owner, |bar| self.scene.lanes[usize::from(bar.lane.0)].owner);
                 let row = bar.map_or(0, |bar| bar.row);
-                self.close(key, point);
-                let other = by.map(|by| names::client(self.header, by));
-                let remover = self.remover(point, by == holder, other.as_deref());
+                self.close(bar_key, point);
+                let by_name = by.map(|by| names::client(self.header, by));
+                let remover = self.remover(point, by == holder, by_name.as_deref());
                 let description = messages::lease_ended(&lease, reason, remover);
                 if (reason, remover) == (GrantEnd::Removed, Remover::Holder)
                     && let Some(exchange) = self.attach_effect(point, by, description.clone())
@@ -76,7 +77,7 @@ impl Builder<'_> {
         }
     }
 
-    /// Returns the row of a new lease. With several locks, each lock has a row. With one, each concurrent holder does.
+    /// Returns the row of a new lease. Each lock has its own row or, if there is only one lock, each concurrent holder.
     fn lease_row(&self, lock: LockId) -> u8 {
         const LAST_ROW: u8 = 3;
         if self.header.locks.len() > 1 {
@@ -87,19 +88,22 @@ impl Builder<'_> {
         (0..LAST_ROW).find(|row| !taken.contains(row)).unwrap_or(LAST_ROW)
     }
 
-    /// Attributes the removal of a lease to the last command executed at that instant.
-    fn remover<'a>(&self, point: Point, by_holder: bool, other: Option<&'a str>) -> Remover<'a> {
+    /// Returns who removed a lease, judging by the last command executed at that instant. `by_name` is the name of the
+    /// client that the history gives as the cause, if any.
+    fn remover<'a>(&self, point: Point, by_holder: bool, by_name: Option<&'a str>) -> Remover<'a> {
         let before = self.history.events[..point.event as usize].iter().rev();
         let command = before.take_while(|event| event.at == point.time).find_map(|event| match &event.kind {
             EventKind::Executed { client, phase, .. } => Some((*client, *phase)),
             _ => None,
         });
-        match (other, command) {
+        match (by_name, command) {
             _ if by_holder => Remover::Holder,
+            // A client whose acquire or renewal gives it a lease at the same instant has taken over the lock.
             (Some(name), Some((Some(client), Phase::Acquire | Phase::Renew))) if self.is_granted_at(point, client) => {
                 Remover::Successor(name)
             }
             (Some(name), _) => Remover::Client(name),
+            // A command without a client is an operator's.
             (None, Some((None, _))) => Remover::Operator,
             (None, _) => Remover::Server,
         }
@@ -121,6 +125,7 @@ impl Builder<'_> {
         change: KeyChange,
         creator: Option<ClientId>,
     ) -> Element {
+        // A key belongs to a lock if it is the lock's key, possibly with a prefix or a suffix.
         let lock = self.header.locks.iter().position(|lock| key.starts_with(&lock.key) || key.ends_with(&lock.key));
         let owner = LaneOwner::Node(node);
         let tone = creator.map_or(Tone::Plain, Tone::Client);
@@ -135,7 +140,8 @@ impl Builder<'_> {
                 self.close(bar_key, point);
             } else if !self.open.contains_key(&bar_key) {
                 let name = creator.map_or_else(String::new, |client| names::client(self.header, client));
-                // Only a master lets a client create a key, so this one does not know that it has been replaced.
+                // A server that accepts a client's write after a failover replaced it still acts as a master. Its key
+                // is therefore drawn as a lease, not as a replica's copy.
                 let is_old_master = causing_exchange.is_some() && self.faults.has_other_master(node);
                 let kind = if is_old_master { BarKind::Lease } else { BarKind::Record };
                 self.open(bar_key, owner, lock as u8, kind, tone, point, Text::same(name), description.clone());
@@ -151,11 +157,8 @@ impl Builder<'_> {
                 Element::Exchange(exchange)
             }
             None => {
-                let prominence = if lock.is_some() && !shows_leases && change != KeyChange::Changed {
-                    Prominence::Normal
-                } else {
-                    Prominence::Low
-                };
+                let starts_or_ends_bar = lock.is_some() && !shows_leases && change != KeyChange::Changed;
+                let prominence = if starts_or_ends_bar { Prominence::Normal } else { Prominence::Low };
                 let kind = match change {
                     KeyChange::Created | KeyChange::Changed => MarkKind::Note,
                     KeyChange::Deleted => MarkKind::Removed,
@@ -173,9 +176,10 @@ impl Builder<'_> {
             return;
         }
         self.changed_shard = self.header.shard_of(node);
-        if let Some((earlier, master)) = self.promoted.replace((point, node)) {
+        if let Some((earlier, master)) = self.pending_failover.replace((point, node)) {
             self.move_leases(earlier, master);
         }
+        // From now on, this server's lane shows leases instead of its copies of the keys.
         for lock in 0..self.header.locks.len() as u8 {
             self.close(BarKey::Record(node, lock), point);
         }
@@ -217,7 +221,7 @@ impl Builder<'_> {
     /// Returns the key of `lock` if the run has several locks to tell apart.
     pub(super) fn lock_key(&self, lock: LockId) -> Option<&str> {
         let locks = &self.header.locks;
-        locks.get(usize::from(lock.0)).filter(|_| locks.len() > 1).map(|info| info.key.as_str())
+        if locks.len() > 1 { locks.get(usize::from(lock.0)).map(|info| info.key.as_str()) } else { None }
     }
 
     /// Attaches an effect to the exchange just executed for client `by`, if any, and returns its index.

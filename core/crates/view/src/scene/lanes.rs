@@ -1,4 +1,4 @@
-//! Creates the lanes of a scene.
+//! Creates the lanes of a timeline: one swimlane for each participant.
 
 use std::collections::BTreeSet;
 

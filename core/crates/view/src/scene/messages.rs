@@ -1,4 +1,4 @@
-//! Labels and descriptions for scene elements.
+//! Labels and descriptions for the elements of a timeline.
 
 use locklab_explain::names::shorten;
 use locklab_history::time::Time;
@@ -14,7 +14,7 @@ pub(super) fn token(token: &Token) -> String {
     }
 }
 
-/// Names a resource operation and, if the resource has several, its cell.
+/// Names a resource operation and, if the resource has several cells (separate values), the cell.
 pub(super) fn operation(header: &Header, operation: Operation, cell: CellId) -> Text {
     let verb = match operation {
         Operation::Read => tr!("read"),
@@ -23,9 +23,9 @@ pub(super) fn operation(header: &Header, operation: Operation, cell: CellId) -> 
         Operation::Call => tr!("call"),
     };
     let cells = &header.resource.cells;
-    match cells.get(usize::from(cell.0)).filter(|_| cells.len() > 1) {
-        Some(cell) => tr!("{verb} {cell}", verb, cell),
-        None => verb,
+    match cells.get(usize::from(cell.0)) {
+        Some(cell) if cells.len() > 1 => tr!("{verb} {cell}", verb, cell),
+        _ => verb,
     }
 }
 
@@ -86,6 +86,7 @@ pub(super) fn effect_label(guard: Guard, effect: &Effect, token: Option<String>)
             };
         }
         (Outcome::Accepted(_), _) if effect.operation == Operation::Call => return tr!("calls the third party"),
+        // `conflict` is the highest token that the resource has seen. If the two look equal, `<` would be false.
         (Outcome::Rejected { conflict }, Some(token)) if guard == Guard::Fencing && *token != shorten(conflict) => {
             return tr!("{token} < {highest}: rejected", token, highest = shorten(conflict));
         }

@@ -61,7 +61,7 @@ pub struct Scene {
     pub highlights: Vec<Highlight>,
     /// The time of each event, by event index.
     pub times: Vec<Time>,
-    /// The element that each event belongs to, by its index.
+    /// The element that each event belongs to, by event index.
     pub owners: Vec<Element>,
     /// The elements that an explanation cites as evidence, which an abridged timeline keeps.
     pub cited: Vec<Element>,
@@ -96,7 +96,7 @@ impl Scene {
             || self.folds.iter().any(|fold| fold.client == lane)
     }
 
-    /// Returns the index of the last event that `element` caused at the same instant, such as its reply or a new lease.
+    /// Returns the index of the last event that `element` caused at the instant of `at`, such as its reply.
     pub fn last_immediate_effect(&self, element: Element, at: Point) -> u32 {
         let mut event = at.event;
         loop {
@@ -215,7 +215,7 @@ pub enum Tone {
 /// The prominence of a mark.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Prominence {
-    /// Implied by its context, and shown only at the cursor.
+    /// Implied by its context, and shown only when the playback cursor is on it.
     Low,
     /// Drawn normally.
     Normal,
@@ -267,7 +267,7 @@ pub enum BarKind {
     Record,
     /// A server is down.
     Down,
-    /// A server is slow.
+    /// Any other lasting fault, such as a slow server.
     Slow,
     /// Two machines cannot reach each other.
     Partition,
@@ -379,7 +379,7 @@ impl Exchange {
             || (self.target == ExchangeTarget::Read && self.tone == Tone::Rejected)
     }
 
-    /// Returns the label with the reply, or with only the code of a long error. Other long replies are left out.
+    /// Returns the label with the reply. A long reply is cut to its first word, such as an error code, or left out.
     pub fn label_with_reply(&self) -> Text {
         const MAX_REPLY_COLUMNS: usize = 16;
         Text::from_fn(|language| {
@@ -403,7 +403,7 @@ impl Exchange {
 
     /// Returns whether the request or its reply never arrived.
     pub fn is_lost(&self) -> bool {
-        self.executed.is_none() || self.failure.is_some() && self.received.is_none()
+        self.executed.is_none() || (self.failure.is_some() && self.received.is_none())
     }
 
     /// Returns the point at which the exchange is displayed: its execution, or else its sending.

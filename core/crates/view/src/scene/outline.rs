@@ -1,6 +1,7 @@
 //! The outline: a simplified timeline that shows only grants, faults, expiries and writes, with plain labels.
 //!
 //! It is stored as changes to the [`Element`]s of the full scene, and drawn for [`crate::svg::Detail::Simple`].
+//! A bar is an interval, a mark is an instant, an exchange is a request with its reply, and a fold replaces repeats.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -25,12 +26,13 @@ pub struct Outline {
     pub labels: BTreeMap<Element, Text>,
     /// The faults that are drawn on the lane of their machine instead of the fault lane.
     pub moved: BTreeMap<Element, LaneId>,
-    /// For each entry into the critical section with a valid lease, the lane of that lease.
+    /// For each entry into the critical section with a valid lease, the lane of that lease. A grant is drawn as an
+    /// arrow from that lane to the client.
     pub grants: BTreeMap<Element, LaneId>,
 }
 
 impl Builder<'_> {
-    /// Must run after folding, which renumbers the elements.
+    /// Builds the outline. Must run after folding, which renumbers the elements.
     pub(super) fn outline(&self) -> Outline {
         let mut outline = Outline::default();
         outline.omitted.extend((0..self.scene.folds.len() as u32).map(Element::Fold));
@@ -77,10 +79,11 @@ impl Builder<'_> {
         })
     }
 
-    /// Returns whether a request is a write, a read that matters, or a command that ends another client's lease.
+    /// Returns whether the outline keeps a request: any write, some reads, or a command that ends another's lease.
     fn is_essential(&self, element: Element, exchange: &Exchange, has_lost_update: bool) -> bool {
         match exchange.target {
             ExchangeTarget::Write(_) => true,
+            // An accepted read of a register matters only to explain a lost update.
             ExchangeTarget::Read => {
                 exchange.is_rejected() || self.header.resource.kind != ResourceKind::Register || has_lost_update
             }
@@ -88,6 +91,7 @@ impl Builder<'_> {
                 let next = self.scene.last_immediate_effect(element, exchange.anchor()) as usize + 1;
                 let Some(Element::Mark(index)) = self.scene.owners.get(next) else { return false };
                 let effect = &self.scene.marks[*index as usize];
+                // A removal is prominent only if neither the holder nor the server ended the lease.
                 effect.kind == MarkKind::Removed && effect.prominence == Prominence::High
             }
         }
@@ -98,9 +102,10 @@ impl Builder<'_> {
         let mut is_essential = mark.prominence == Prominence::High;
         let label = match (&self.history.events[mark.at.event as usize].kind, mark.kind) {
             (EventKind::Fault(fault), kind) => {
-                // The end of a fault's bar shows its recovery, but a demotion ends no bar.
+                // A recovery needs no mark, because its fault's bar ends there. A demotion ends no bar, so it is kept.
                 let is_demotion = matches!(fault, FaultEvent::Demoted { .. });
-                is_essential = (kind != MarkKind::Recovery || is_demotion) && !self.is_setup(mark, fault);
+                let is_shown_by_bar = kind == MarkKind::Recovery && !is_demotion;
+                is_essential = !is_shown_by_bar && !self.is_setup(mark, fault);
                 let label = label_on_machine(fault, &mark.label);
                 if label.is_some() {
                     outline.moved.insert(element, self.lane(lane_owner(fault.machines().0)));
@@ -204,7 +209,8 @@ impl Builder<'_> {
     }
 }
 
-/// Returns the label of a fault that concerns a single machine. It is empty if the fault has a labelled bar there.
+/// Returns the label of a fault that moves to its machine's lane, or `None` if the fault stays on the fault lane.
+/// The label is empty if the fault already has a labelled bar on that machine's lane.
 fn label_on_machine(fault: &FaultEvent, label: &Text) -> Option<Text> {
     match fault {
         FaultEvent::Paused { .. } | FaultEvent::Crashed { .. } | FaultEvent::Down { .. } => Some(Text::default()),

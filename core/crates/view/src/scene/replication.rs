@@ -1,4 +1,7 @@
 //! The replication of lock keys. A history records only its effect on a replica, so the messages are inferred.
+//!
+//! They are inferred from the scene's bars: a master's bar starts when it grants the key, and a replica's bar starts
+//! when the copy arrives. A bar's row identifies the lock, and its tone (color) the holder.
 
 use std::collections::BTreeSet;
 
@@ -13,7 +16,7 @@ pub struct ReplicatedKey {
     pub source: LaneId,
     /// The replica's lane.
     pub target: LaneId,
-    /// The grant.
+    /// The point at which the master granted the key.
     pub sent: Point,
     /// The arrival of the key, or else the loss of the lease.
     pub until: Point,
@@ -36,7 +39,7 @@ pub(super) fn find(scene: &Scene, header: &Header) -> Vec<ReplicatedKey> {
     };
     let losses: BTreeSet<_> =
         scene.marks.iter().filter(|mark| mark.kind == MarkKind::Lost).map(|mark| (mark.lane, mark.at)).collect();
-    // A lease that a new master takes over starts at its promotion, not at a request or a grant.
+    // A lease whose first event belongs to a mark was not granted: a new master inherited it at its promotion.
     let is_granted = |bar: &Bar| !matches!(scene.owners.get(bar.from.event as usize), Some(Element::Mark(_)));
     let mut replications = Vec::new();
     for (index, lease) in scene.bars.iter().enumerate().filter(|(_, bar)| bar.kind == BarKind::Lease && is_granted(bar))

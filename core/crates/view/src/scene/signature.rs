@@ -1,6 +1,7 @@
 //! Decides which client actions count as repetitions of each other, and so can be folded into one element.
 //!
-//! Signatures are computed from events, so rewording a label cannot change what is folded.
+//! An action is an exchange (a request with its reply) or a mark (an instantaneous event). Its *signature* holds what
+//! must be equal in each repetition. Signatures are computed from events, so rewording a label changes no fold.
 
 use std::collections::BTreeMap;
 use std::mem::{Discriminant, discriminant};
@@ -56,6 +57,7 @@ impl<'s> Signatures<'s> {
     /// Returns the signature of an exchange, or `None` if it may have changed the resource.
     pub fn exchange(&self, index: usize) -> Option<Signature> {
         let exchange = &self.scene.exchanges[index];
+        // `Write` holds whether the write was accepted, or `None` if that is unknown.
         if let ExchangeTarget::Service(Phase::Resource) | ExchangeTarget::Write(None | Some(true)) = exchange.target {
             return None;
         }
@@ -71,8 +73,8 @@ impl<'s> Signatures<'s> {
     /// Returns the signature of a mark, or `None` if it is too important to fold.
     pub fn mark(&self, index: usize) -> Option<Signature> {
         let mark = &self.scene.marks[index];
-        let is_key_event = mark.prominence == Prominence::High && !matches!(mark.kind, MarkKind::Failed(_));
-        if is_key_event || matches!(mark.kind, MarkKind::Entered | MarkKind::Left) {
+        let is_important = mark.prominence == Prominence::High && !matches!(mark.kind, MarkKind::Failed(_));
+        if is_important || matches!(mark.kind, MarkKind::Entered | MarkKind::Left) {
             return None;
         }
         Some(Signature::Mark(mark.kind, self.contents.get(&Element::Mark(index as u32))?.clone()))
@@ -80,6 +82,8 @@ impl<'s> Signatures<'s> {
 }
 
 impl Content {
+    /// Records one of the element's events. Once `cell` is set, the element is a request to the resource, which is
+    /// compared by its outcome and version instead of its reply.
     fn add(&mut self, header: &Header, event: &EventKind) {
         match event {
             EventKind::Sent { command, location, .. } => self.command = Some(kind_and_key(header, command, *location)),
@@ -142,10 +146,11 @@ fn reply_pattern(reply: &Reply) -> Reply {
 
 fn mask_numbers(reply: &Reply) -> Reply {
     match reply {
+        // Keep only the sign.
         Reply::Integer(number) => Reply::Integer(if *number < 0 { i64::MIN } else { i64::MAX }),
-        // A Kubernetes Lease stores its renewal time as a duration.
+        // A Kubernetes Lease stores its renewal time as a duration, so drop any duration.
         Reply::Bulk(_) if reply.text().is_some_and(|text| text.parse::<Span>().is_ok()) => Reply::bulk(""),
-        // A stored token, such as `A-17`, has a counter or a timestamp.
+        // A stored token, such as `A-17`, has a counter or a timestamp, so drop its digits.
         Reply::Bulk(bytes) => Reply::Bulk(bytes.iter().copied().filter(|byte| !byte.is_ascii_digit()).collect()),
         Reply::Error(_) => Reply::Error(reply.error_code().unwrap_or_default().to_owned()),
         Reply::Array(items) => Reply::Array(items.iter().map(mask_numbers).collect()),

@@ -10,7 +10,7 @@ const NEIGHBOR_REACH: i64 = 20;
 /// A line within this many pixels of the anchor does not count as separating the anchor from its label.
 const CLEARANCE: i64 = 3;
 
-/// The x coordinates of what a label names, and of the nearest events whose labels share its rows.
+/// A label's anchor `x` and its neighbors. Only events whose labels use the same rows count as neighbors.
 #[derive(Clone, Copy)]
 pub(super) struct Anchor {
     pub previous: Option<i64>,
@@ -23,15 +23,16 @@ pub(super) struct Anchor {
 pub(super) struct Ambiguity {
     /// The label is at or beyond a neighbor, so that the labels would read in the wrong order.
     pub is_out_of_order: bool,
-    /// On the bar of a pause or an outage, the event would seem to happen during it.
+    /// The label is on the bar of a pause or an outage, so its event would seem to happen during that fault.
     covers_fault: bool,
-    /// A label on a slanted line reads as the name of that message.
+    /// The label is on another event's slanted line, so it would read as the name of that message.
     pub covers_slanted_line: bool,
     /// Another event's line runs between the label and its anchor.
     pub is_detached: bool,
     pub covers_other_line: bool,
     covers_neighbor: bool,
     pub covers_own_line: bool,
+    /// A faint line is a request to the resource, which matters less than a label.
     covers_faint_line: bool,
 }
 
@@ -40,13 +41,14 @@ impl Anchor {
         Anchor { previous: None, x, next: None }
     }
 
+    /// Returns whether a line starts or ends at the anchor, and so belongs to the label's own event.
     fn owns(self, (from, to): Line) -> bool {
         from.0 == self.x || to.0 == self.x
     }
 
     fn is_out_of_order(self, rect: Rect) -> bool {
-        let seems_to_name =
-            |previous| rect.right < self.x && (previous..previous + NEIGHBOR_REACH).contains(&rect.left);
+        let is_left_of_anchor = rect.right < self.x;
+        let seems_to_name = |neighbor| is_left_of_anchor && (neighbor..neighbor + NEIGHBOR_REACH).contains(&rect.left);
         self.previous.is_some_and(|previous| rect.right <= previous || seems_to_name(previous))
             || self.next.is_some_and(|next| rect.left >= next)
     }
@@ -63,7 +65,7 @@ impl Anchor {
 }
 
 impl Ambiguity {
-    /// Rates `rect`. The label of an interval has no anchor.
+    /// Rates the position `rect`. A label inside a bar has no anchor. `faults` are the bars of pauses and outages.
     pub fn new(rect: Rect, anchor: Option<Anchor>, obstacles: &Obstacles, faults: &[Rect]) -> Ambiguity {
         let (own, others): (Vec<Line>, Vec<Line>) =
             obstacles.lines_across(rect).partition(|line| anchor.is_some_and(|anchor| anchor.owns(*line)));

@@ -1,4 +1,6 @@
-//! Draws intervals, such as critical sections, leases and pauses.
+//! Draws intervals, such as critical sections, leases and pauses, as bars.
+//!
+//! A *dense* timeline is too crowded for details. A *simple* one is drawn at [`Detail::Simple`](super::Detail::Simple).
 
 use std::collections::BTreeMap;
 
@@ -11,6 +13,9 @@ use super::labels::Priority;
 use super::layout::{LABEL_HEIGHT, LaneBounds};
 use super::{Renderer, tone_class};
 use crate::{Bar, BarKind, Element, LaneId, Point};
+
+/// A gap for `is_merged` that is so negative that no bar is within it.
+const NEVER_MERGE: i64 = i64::MIN / 4;
 
 impl<'s> Renderer<'s> {
     /// Draws bars back to front, so that faults appear on top of lock state.
@@ -31,15 +36,15 @@ impl<'s> Renderer<'s> {
     fn bar(&mut self, element: Element, bar: &'s Bar, sections: &Sections) {
         let Some(bounds) = self.layout.bounds(bar.lane) else { return };
         let (from, until) = (self.x(bar.from), self.x(bar.until));
-        // Merge adjacent bars that are too narrow to see. The hugely negative gap keeps wider bars from merging.
-        let gap = if until - from < 2 { 3 } else { i64::MIN / 4 };
-        let empty = bar.from.time == bar.until.time && !matches!(bar.kind, BarKind::Section);
-        // Dense timelines omit work bars within a critical section.
+        // A bar without duration is not drawn, unless it is a critical section.
+        let is_empty = bar.from.time == bar.until.time && bar.kind != BarKind::Section;
         let in_section = bar.kind == BarKind::Work && sections.contains(bar);
-        if in_section && self.dense || !self.is_drawn(element) {
+        if is_empty || (in_section && self.dense) || !self.is_drawn(element) {
             return;
         }
-        if empty || !self.is_visible(from, until) || self.is_merged(class(bar.kind), (bar.lane, bar.lane), until, gap) {
+        // Adjacent bars that are too narrow to see are drawn as one.
+        let gap = if until - from < 2 { 3 } else { NEVER_MERGE };
+        if !self.is_visible(from, until) || self.is_merged(class(bar.kind), (bar.lane, bar.lane), until, gap) {
             return;
         }
         let (from, until) = self.clamp_to_rendered(from, until);
@@ -55,7 +60,7 @@ impl<'s> Renderer<'s> {
         if matches!(bar.kind, BarKind::Paused | BarKind::Down) {
             self.hatching.push(Rect { left: from, top: bounds.bars - 1, right: until, bottom: bounds.bars_end + 1 });
         }
-        // A wait is only a dotted line, so in focus it gets a label beside it to stand out.
+        // A wait is only a dotted line. When a slide is about the wait, a label beside the line makes it stand out.
         if let (BarKind::Waiting, Emphasis::Focus, Some(label)) =
             (bar.kind, self.emphasis, self.scene.outline.labels.get(&element))
         {
@@ -70,9 +75,9 @@ impl<'s> Renderer<'s> {
         match bar.kind {
             BarKind::Section | BarKind::Lease | BarKind::Record => self.rect(from, top, width, height, 4),
             BarKind::Partition | BarKind::Slow => self.rect(from, top, width, height, 1),
-            BarKind::Waiting => self.rule(from, until, top + height / 2),
-            BarKind::ClockOffset => self.rule(from, until, bounds.bottom),
-            BarKind::Work => self.rule(from + 2, (until - 2).max(from + 3), top + height - 2),
+            BarKind::Waiting => self.horizontal_line(from, until, top + height / 2),
+            BarKind::ClockOffset => self.horizontal_line(from, until, bounds.bottom),
+            BarKind::Work => self.horizontal_line(from + 2, (until - 2).max(from + 3), top + height - 2),
             BarKind::Paused | BarKind::Down => {
                 let hatch = format!("url(#{}hatch)", self.options.prefix);
                 let (top, height) = (bounds.bars - 1, bounds.bars_end - bounds.bars + 2);
@@ -83,12 +88,13 @@ impl<'s> Renderer<'s> {
             }
             BarKind::Crashed => {
                 self.rect(from, bounds.middle - 6, width, 12, 0);
-                self.rule(from, until, bounds.middle);
+                self.horizontal_line(from, until, bounds.middle);
             }
         }
     }
 
     fn bar_labels(&mut self, bar: &Bar, label: &str, bounds: LaneBounds, range: (i64, i64), in_section: bool) {
+        // `Priority::Pill` gives a label a background, so that it can be read on a hatched bar.
         let (priority, class) = match bar.kind {
             BarKind::Paused | BarKind::Down | BarKind::Crashed => (Priority::Pill, "in-bar"),
             BarKind::Section => (Priority::High, "on-bar"),
@@ -99,35 +105,35 @@ impl<'s> Renderer<'s> {
             BarKind::Work => (Priority::Low, "plain"),
             BarKind::ClockOffset => (Priority::Low, "fault"),
             BarKind::Waiting => (Priority::Low, "plain"),
-            // A fault's mark has the same label.
+            // The fault's mark already has the same label.
             BarKind::Partition | BarKind::Slow => return,
         };
         let mut rows = if bar.kind == BarKind::ClockOffset { bounds.label_rows() } else { Vec::new() };
         rows.push(label_row(bar, bounds));
         self.label_within(priority, class, label, range, &rows);
         if self.is_simple() {
-            // Offer a second label, for use if the first does not fit in the bar.
-            let fallbacks = self.labels.len();
+            // If the label does not fit in the bar, a pill goes beside it, and others use the bar's original label.
+            let first_fallback = self.labels.len();
             match priority {
                 Priority::Pill => self.label_beside(priority, class, label, range.0, &bounds.marker_rows()),
                 _ => self.label_within(priority, class, self.localize(&bar.label), range, &rows),
             }
-            self.make_fallbacks(fallbacks);
+            self.make_fallbacks(first_fallback);
             // To the right of a short outage, the label would suggest that the server was still down.
             if bar.kind == BarKind::Down {
-                self.prefer_left_of(fallbacks, range.0);
+                self.prefer_left_of(first_fallback, range.0);
             }
         }
         self.label_within(priority, class, self.localize(&bar.note), range, &rows);
-        if bar.kind == BarKind::Lease && !bar.open && !self.dense && !self.is_simple() {
+        let is_ended_lease = bar.kind == BarKind::Lease && !bar.open;
+        if is_ended_lease && !self.dense && !self.is_simple() {
             self.show_from(bar.until);
             let held = tr!("held {span}", span = Rounded(bar.until.time.since(bar.from.time)));
             self.label_within(Priority::Low, class, self.localize(&held), range, &rows);
         }
     }
 
-    /// Draws a horizontal line.
-    pub(super) fn rule(&mut self, from: i64, until: i64, y: i64) {
+    pub(super) fn horizontal_line(&mut self, from: i64, until: i64, y: i64) {
         self.out.leaf("line", &[("x1", &from), ("x2", &until), ("y1", &y), ("y2", &y)]);
     }
 

@@ -13,6 +13,7 @@ use crate::{Axis, Highlight, Scene};
 pub(super) const ROW_HEIGHT: i64 = 18;
 
 const MAX_ROWS: i64 = 6;
+/// A caption is never wrapped to fewer characters per line than this.
 const MIN_COLUMNS: usize = 12;
 
 /// The distance between a caption's text and the end of its bracket, in pixels.
@@ -35,7 +36,7 @@ pub(super) fn rows_needed(scene: &Scene, options: &Options, axis: &Axis, left: i
     arrange(scene, options, 2, MAX_ROWS, range).1
 }
 
-/// Places captions to the right of `first_x`. `range` returns the visible extent of a highlight, in pixels.
+/// Places captions to the right of `first_x`. `range` returns the visible pixel range of a highlight (a violation).
 ///
 /// Returns the captions that fit, by highlight index, and the number of rows used. Only the first violation of each
 /// property can add a row.
@@ -48,19 +49,21 @@ pub(super) fn arrange(
 ) -> (BTreeMap<usize, Caption>, i64) {
     let last_x = i64::from(options.width) - 2;
     let mut seen = BTreeSet::new();
-    // Sorting these as `(is_repeat, index, range)` places the first violation of each property before any repeat.
     let mut visible = Vec::new();
     let highlights = scene.highlights.iter().enumerate();
     for (index, highlight) in highlights.filter(|(_, highlight)| options.detail.shows_violation(scene, highlight)) {
-        visible.extend(range(highlight).map(|range| (!seen.insert(highlight.property), index, range)));
+        let Some(range) = range(highlight) else { continue };
+        let is_repeat = !seen.insert(highlight.property);
+        visible.push((is_repeat, index, range));
     }
+    // The first violation of each property chooses its position before any repeat.
     visible.sort_unstable();
     let (mut obstacles, mut captions, mut rows) = (Obstacles::default(), BTreeMap::new(), 0);
     for (is_repeat, index, (from, until)) in visible {
         let (lines, width) =
             wrap_to(scene.highlights[index].label.in_language(options.language), last_x - first_x - GAP);
         let height = lines.len() as i64;
-        // After the start of the bracket, before it, or as far right as it fits.
+        // Put the text just after the start of the bracket, or just before. If neither fits, end it with the bracket.
         let lefts =
             [from + GAP, from - GAP - width].into_iter().filter(|left| (first_x..=last_x - width).contains(left));
         let mut lefts: Vec<i64> = lefts.collect();
@@ -69,6 +72,7 @@ pub(super) fn arrange(
         }
         let limit = if is_repeat { rows } else { max_rows };
         let mut positions = (0..=limit - height).flat_map(|row| lefts.iter().map(move |left| (*left, row)));
+        // Take the first position where the text and its bracket are free. Here y is in rows, not pixels.
         let Some((left, row)) = positions.find(|&(left, top)| {
             let rect =
                 Rect { left: left.min(from) - 4, top, right: (left + width).max(until) + 4, bottom: top + height };

@@ -36,6 +36,7 @@ impl Renderer<'_> {
         self.segment("first-difference", (x, top), (x, self.layout.axis));
         let rows: Vec<i64> = self.layout.lanes.iter().flat_map(|bounds| bounds.label_rows()).collect();
         let label = tr!("first difference");
+        // Playback has reached this time, so the label must not be hidden as part of the future.
         self.is_future = false;
         self.label_beside(Priority::Normal, "in-ink", self.localize(&label), x, &rows);
     }
@@ -55,7 +56,8 @@ impl Renderer<'_> {
         self.out.leaf("path", &[("d", &format!("M{},{} h8 m0,4 h-8 m1,4 l6,-12", x - 4, y - 2))]);
     }
 
-    /// Positions a marker beside an instantaneous element, or on a bar at its midpoint or point of divergence.
+    /// Positions a marker beside an instantaneous element, or on a bar at the time of the difference. A bar that
+    /// differs from its start is marked at its midpoint.
     fn marker_position(&self, difference: TimelineDifference) -> Option<(LaneId, i64, i64)> {
         let at = self.x_at(difference.at);
         let beside =

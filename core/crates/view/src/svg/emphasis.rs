@@ -1,7 +1,8 @@
 //! Decides which elements are drawn at a level of detail, and which of them stand out.
 //!
-//! [`Detail::Simple`] draws only the scene's [`Outline`](crate::Outline). The elements in [`Focus`] are those that the
-//! current slide is about.
+//! [`Detail::Full`] draws every element. [`Detail::Simple`] applies the scene's [`Outline`](crate::Outline), which
+//! lists the elements to omit, plainer labels, the faults to move to their machine's lane, and the entries into the
+//! critical section to draw as grant arrows. The elements in [`Focus`] are those that a lesson's slide is about.
 
 use locklab_checker::Property;
 use locklab_history::Phase;
@@ -32,7 +33,8 @@ impl Emphasis {
 }
 
 impl Detail {
-    /// Returns whether a violation is drawn. The simple level leaves out one that only leads up to a worse one.
+    /// Returns whether a violation is drawn. The simple level hides overruns if the run also has concurrent holders,
+    /// and stale writes if it also has a lost update.
     pub(super) fn shows_violation(self, scene: &Scene, violation: &Highlight) -> bool {
         let worse = match violation.property {
             Property::NoOverrun => Property::MutualExclusion,
@@ -48,10 +50,11 @@ impl Detail {
         match scene.lanes[usize::from(lane.0)].owner {
             LaneOwner::Client(_) => true,
             _ if self == Detail::Full => scene.is_used(lane),
+            // At the simple level, the fault lane is empty if all its faults are omitted or moved to other lanes.
             LaneOwner::Faults => (0..).map(Element::Mark).zip(&scene.marks).any(|(element, mark)| {
                 mark.lane == lane && !outline.omitted.contains(&element) && !outline.moved.contains_key(&element)
             }),
-            _ => scene.is_used(lane) || outline.moved.values().any(|other| *other == lane),
+            _ => scene.is_used(lane) || outline.moved.values().any(|destination| *destination == lane),
         }
     }
 }
@@ -61,28 +64,31 @@ impl<'s> Renderer<'s> {
         self.options.detail == Detail::Simple
     }
 
-    /// Returns whether `element` is drawn. The simple level draws its outline, what is in focus, and the requests that
-    /// earlier slides mentioned.
+    /// Returns whether `element` is drawn at this level of detail.
     pub(super) fn is_drawn(&self, element: Element) -> bool {
-        let is_named = |focus: &Focus| focus.contains(element) && !self.is_shown_as_grant(element, focus);
-        !self.is_simple()
-            || !self.scene.outline.omitted.contains(&element)
-            || is_named(&self.focus)
-            || matches!(element, Element::Exchange(_)) && is_named(&self.mentioned)
-            || self.repeats_drawn_command(element)
+        let is_omitted = self.is_simple() && self.scene.outline.omitted.contains(&element);
+        if !is_omitted {
+            return true;
+        }
+        // An omitted element is drawn anyway if this slide is about it. A request also stays on the later slides.
+        let is_needed_by = |focus: &Focus| focus.contains(element) && !self.is_shown_as_grant(element, focus);
+        let is_request_of_earlier_slide = matches!(element, Element::Exchange(_)) && is_needed_by(&self.mentioned);
+        is_needed_by(&self.focus) || is_request_of_earlier_slide || self.repeats_drawn_command(element)
     }
 
-    /// Returns whether `element` stands for the repetitions of a drawn command, which would otherwise seem to run once.
+    /// Returns whether `element` is the fold of a drawn command. A fold, such as "90 retries", replaces the repetitions
+    /// that follow a command. Without its fold, the command would seem to run only once.
     fn repeats_drawn_command(&self, element: Element) -> bool {
         let Element::Fold(index) = element else { return false };
         let fold = &self.scene.folds[index as usize];
-        let first = self.scene.exchanges.iter().rposition(|exchange| {
+        // The repeated command is the client's last request to that server before the fold.
+        let repeated = self.scene.exchanges.iter().rposition(|exchange| {
             exchange.client == fold.client && exchange.server == fold.server && exchange.sent < fold.from
         });
-        first.is_some_and(|index| self.is_drawn(Element::Exchange(index as u32)))
+        repeated.is_some_and(|index| self.is_drawn(Element::Exchange(index as u32)))
     }
 
-    /// Returns whether `element` is an acquire command whose grant is in `focus`. The grant's arrow replaces it.
+    /// Returns whether `element` is an acquire command whose grant is in `focus`. The grant arrow replaces the command.
     fn is_shown_as_grant(&self, element: Element, focus: &Focus) -> bool {
         let Element::Exchange(index) = element else { return false };
         let command = &self.scene.exchanges[index as usize];
@@ -98,21 +104,24 @@ impl<'s> Renderer<'s> {
 
     /// Returns the label of an element at this level of detail. `full` is its label at the full level.
     pub(super) fn label_of(&self, element: Element, full: &'s Text) -> &'s str {
-        self.localize(self.scene.outline.labels.get(&element).filter(|_| self.is_simple()).unwrap_or(full))
+        let simplified = if self.is_simple() { self.scene.outline.labels.get(&element) } else { None };
+        self.localize(simplified.unwrap_or(full))
     }
 
     /// Sets the emphasis of the following shapes and labels. Nothing is dimmed in a picture of the whole run.
     pub(super) fn emphasize(&mut self, is_in_focus: bool, is_over: bool) {
+        let is_playback = self.options.present.is_some();
+        let may_dim = is_playback && self.options.dims_past && !self.focus.is_empty();
         self.emphasis = if is_in_focus {
             Emphasis::Focus
-        } else if is_over && self.options.dims_past && !self.focus.is_empty() && self.options.present.is_some() {
+        } else if is_over && may_dim {
             Emphasis::Past
         } else {
             Emphasis::Normal
         };
     }
 
-    /// Draws a halo for the marker at `(x, y)` if that is in focus.
+    /// Draws a halo around `(x, y)` if the shape being drawn is in focus.
     pub(super) fn halo(&mut self, x: i64, y: i64) {
         if self.emphasis == Emphasis::Focus {
             self.out.leaf("circle", &[("class", &"halo"), ("cx", &x), ("cy", &y), ("r", &13)]);

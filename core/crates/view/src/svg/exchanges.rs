@@ -1,4 +1,4 @@
-//! Draws requests and replies as arrows.
+//! Draws each exchange, a request with its reply, as arrows. A *dense* timeline is too crowded for their details.
 //!
 //! A [`Fan`](crate::Fan) is one request sent to several nodes: its arrows start at one point and share a label. A
 //! *stack* is one client's requests that are drawn on top of each other: they share a label that lists them in order.
@@ -29,6 +29,7 @@ impl Renderer<'_> {
         self.out.open("g", &[("class", &if self.dense { "exchanges dense" } else { "exchanges" })]);
         let scene = self.scene;
         let mut labelled_fans = BTreeSet::new();
+        // Of each fan, only the first exchange that is drawn joins a stack.
         let mut stacks: BTreeMap<_, Vec<usize>> = BTreeMap::new();
         // Draw rejections last, so that the marker of a retry cannot cover them.
         let mut exchanges: Vec<(usize, &Exchange)> = scene.exchanges.iter().enumerate().collect();
@@ -39,7 +40,7 @@ impl Renderer<'_> {
                 && let Some((sent, executed)) = self.exchange(Element::Exchange(index as u32), exchange)
                 && exchange.fan.is_none_or(|fan| labelled_fans.insert(fan))
             {
-                let is_command = outcome(exchange).is_none();
+                let is_command = result_symbol(exchange).is_none();
                 let x = if is_command { sent } else { executed };
                 stacks.entry((exchange.client, is_command, x)).or_default().push(index);
             }
@@ -64,6 +65,7 @@ impl Renderer<'_> {
     /// Draws an exchange if it is visible. Returns the x coordinates at which its request starts and ends.
     fn exchange(&mut self, element: Element, exchange: &Exchange) -> Option<(i64, i64)> {
         let (client, server) = (self.layout.bounds(exchange.client)?, self.layout.bounds(exchange.server)?);
+        // `start` and `end` are the request's y coordinates. `sent`, `executed` and `last` are x coordinates.
         let start = client.bars + client.bar_height;
         let end = match exchange.target {
             ExchangeTarget::Service(_) if exchange.fan.is_some() => server.middle + 4,
@@ -86,36 +88,37 @@ impl Renderer<'_> {
             ExchangeTarget::Service(_) => "request",
         };
         if !self.is_visible(sent, last)
-            || self.dense && self.is_merged(kind, (exchange.client, exchange.server), executed, 4)
+            || (self.dense && self.is_merged(kind, (exchange.client, exchange.server), executed, 4))
         {
             return None;
         }
         let unchanged = if exchange.fan.is_some() && !exchange.changed_key { " unchanged" } else { "" };
         let class = format!("exchange {}{unchanged}", self.lane_class(exchange.client));
-        self.show_from(first_sight(exchange));
+        self.show_from(visible_from(exchange));
         self.group(element, &class, exchange.sent, exchange.last());
-        match (exchange.executed, outcome(exchange)) {
+        match (exchange.executed, result_symbol(exchange)) {
             (None, _) if exchange.fan.is_some() => self.lost_request(sent, start, server.middle),
             (None, _) => self.lost_request(sent, start, end - LOST_MARKER_OFFSET),
+            // Playback has passed the sending of the request, but not its arrival.
             (Some(at), _) if !self.is_future && !self.has_happened(at) => {
                 self.in_flight("request", (sent, start), (executed, end));
             }
             (Some(_), None) => self.arrow("request", (sent, start), (executed, end)),
-            (Some(_), Some(symbol)) => self.effect(symbol, (sent, start), (executed, end)),
+            (Some(_), Some(symbol)) => self.resource_request(symbol, (sent, start), (executed, end)),
         }
         let is_answered = self.has_happened(exchange.anchor()) && exchange.blocked_description.is_none();
         // A reply in flight seems to point at the lanes that it crosses, so hide it if something else is in focus.
         let shows_flight = self.focus.is_empty() || self.focus.contains(element);
-        let awaited = if is_answered && shows_flight { self.awaited_reply(exchange) } else { None };
-        if let Some(due) = awaited {
+        let reply_due = if is_answered && shows_flight { self.reply_due(exchange) } else { None };
+        if let Some(due) = reply_due {
             self.in_flight("reply", (executed, end), (self.x_at(due), start));
         } else if exchange.executed.is_some() {
-            let is_awaited = !self.has_happened(exchange.last());
-            if is_awaited {
+            let is_reply_hidden = !self.has_happened(exchange.last());
+            if is_reply_hidden {
                 self.out.open("g", &[("class", &"future")]);
             }
             self.reply(exchange, executed, last, (start, end));
-            if is_awaited {
+            if is_reply_hidden {
                 self.out.close();
             }
         }
@@ -124,7 +127,7 @@ impl Renderer<'_> {
     }
 
     /// Returns the time at which a delayed reply will arrive, or `None` if it has arrived, is lost or takes no time.
-    fn awaited_reply(&self, exchange: &Exchange) -> Option<Time> {
+    fn reply_due(&self, exchange: &Exchange) -> Option<Time> {
         match exchange.received {
             Some(at) => (!self.has_happened(at) && at.time > exchange.anchor().time).then_some(at.time),
             None => exchange.reply_due.filter(|_| !exchange.is_lost()),
@@ -143,7 +146,7 @@ impl Renderer<'_> {
     /// Draws the reply if it was lost or took a visible amount of time.
     fn reply(&mut self, exchange: &Exchange, executed: i64, last: i64, (start, end): (i64, i64)) {
         if exchange.is_lost() {
-            // A reply that is still awaited when the connection breaks is lost only then.
+            // If the connection broke, the reply is lost at that time. Otherwise it is lost as it leaves the server.
             let is_cut_off = matches!(exchange.failure, Some((_, LossReason::Disconnected)));
             let lost = if is_cut_off { last } else { executed };
             let x = lost + 8;
@@ -164,7 +167,7 @@ impl Renderer<'_> {
     }
 
     /// Draws a resource request and its result. Dense timelines omit the line.
-    fn effect(&mut self, symbol: Symbol, from: (i64, i64), to: (i64, i64)) {
+    fn resource_request(&mut self, symbol: Symbol, from: (i64, i64), to: (i64, i64)) {
         if !self.dense {
             self.obstacles.add_faint_line((from, to));
             self.halo(to.0, to.1);
@@ -183,7 +186,7 @@ impl Renderer<'_> {
         let scene = self.scene;
         let is_in_focus = |index: &usize| self.focus.contains(Element::Exchange(*index as u32));
         let last_in_focus = indices.iter().rposition(is_in_focus);
-        // A slide can stop between two requests of one instant.
+        // A lesson's slide can stop between two requests of one instant, so drop those after the last one in focus.
         let indices = last_in_focus.map_or(indices, |last| &indices[..=last]);
         let stack: Vec<&Exchange> = indices.iter().map(|index| &scene.exchanges[*index]).collect();
         let (first, last) = (stack[0], stack[stack.len() - 1]);
@@ -205,21 +208,22 @@ impl Renderer<'_> {
             texts.push(self.localize(&last.label).to_owned());
         }
         let priority = stack.iter().map(|exchange| label_priority(exchange)).min().unwrap_or(Priority::Normal);
-        let rows = if outcome(first).is_some() {
+        let rows = if result_symbol(first).is_some() {
             server.marker_rows()
         } else {
             let mut rows = client.label_rows();
+            // The extra row between the clients and the servers is the second choice.
             rows.splice(1..1, self.layout.requests);
             rows
         };
-        self.show_from(if outcome(last).is_none() { first_sight(last) } else { last.anchor() });
+        self.show_from(if result_symbol(last).is_none() { visible_from(last) } else { last.anchor() });
         self.emphasize(last_in_focus.is_some(), true);
         let first_label = self.labels.len();
         for text in &texts {
             self.label_at(priority, &self.lane_class(first.client), text, anchor, &rows);
         }
         self.make_fallbacks(first_label + 1);
-        if outcome(first).is_some() {
+        if result_symbol(first).is_some() {
             self.prefer_under(first_label, anchor.x, server.middle);
         }
     }
@@ -228,14 +232,14 @@ impl Renderer<'_> {
     fn exchange_label(&self, index: usize) -> String {
         let exchange = &self.scene.exchanges[index];
         let label = self.label_of(Element::Exchange(index as u32), &exchange.label);
-        let is_under_way =
-            !self.has_happened(exchange.anchor()) || exchange.fan.is_none() && self.awaited_reply(exchange).is_some();
-        if is_under_way && self.has_happened(first_sight(exchange)) {
+        let awaits_reply = exchange.fan.is_none() && self.reply_due(exchange).is_some();
+        let is_under_way = !self.has_happened(exchange.anchor()) || awaits_reply;
+        if is_under_way && self.has_happened(visible_from(exchange)) {
             return label.to_owned();
         }
         match exchange.fan {
             Some(fan) => self.localize(&self.scene.fans[fan as usize].label).to_owned(),
-            None if outcome(exchange).is_none() => self.localize(&exchange.label_with_reply()).to_owned(),
+            None if result_symbol(exchange).is_none() => self.localize(&exchange.label_with_reply()).to_owned(),
             None => label.to_owned(),
         }
     }
@@ -270,12 +274,12 @@ impl Renderer<'_> {
 }
 
 /// Returns the point from which a request is drawn: its sending if it takes time to arrive, or else its arrival.
-fn first_sight(exchange: &Exchange) -> Point {
+fn visible_from(exchange: &Exchange) -> Point {
     if exchange.sent.time < exchange.anchor().time { exchange.sent } else { exchange.anchor() }
 }
 
 fn label_priority(exchange: &Exchange) -> Priority {
-    match outcome(exchange) {
+    match result_symbol(exchange) {
         Some(Symbol::Rejection) => Priority::Highest,
         Some(Symbol::Write) => Priority::High,
         None if exchange.changed_key || exchange.fan.is_some() => Priority::High,
@@ -284,7 +288,7 @@ fn label_priority(exchange: &Exchange) -> Priority {
 }
 
 /// Returns the symbol for the result of a resource request, or `None` for a lock command.
-fn outcome(exchange: &Exchange) -> Option<Symbol> {
+fn result_symbol(exchange: &Exchange) -> Option<Symbol> {
     match exchange.target {
         ExchangeTarget::Service(_) => None,
         _ if exchange.is_rejected() => Some(Symbol::Rejection),

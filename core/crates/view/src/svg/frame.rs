@@ -132,6 +132,7 @@ impl Renderer<'_> {
     pub(super) fn ticks(&mut self) {
         self.out.open("g", &[("class", &"axis")]);
         let (top, bottom) = (self.layout.lanes.first().map_or(0, |bounds| bounds.top), self.layout.axis);
+        // The first x coordinate that is clear of the previous tick's label.
         let mut free_from = i64::MIN;
         let end = self.layout.left + self.axis.width() - self.scroll_offset();
         let edge = i64::from(self.options.width);
@@ -140,7 +141,8 @@ impl Renderer<'_> {
             if x < free_from || x > end || !self.is_visible(x, x) {
                 continue;
             }
-            let label = match self.has_round_times() && self.options.axis == AxisMode::Adaptive && at.0 < 1_000_000 {
+            let is_in_first_second = at.since(Time::START) < Span::from_secs(1);
+            let label = match self.has_round_times() && self.options.axis == AxisMode::Adaptive && is_in_first_second {
                 true => Rounded(Span(at.0)).localize(self.options.language),
                 false => at.localize(self.options.language),
             };

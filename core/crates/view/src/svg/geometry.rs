@@ -39,6 +39,7 @@ impl Rect {
         enters.min(leaves) <= self.right + 1 && enters.max(leaves) >= self.left - 1
     }
 
+    /// Returns the vertical strips that the rectangle touches. A collision test looks only at those strips.
     fn buckets(&self) -> RangeInclusive<i64> {
         const BUCKET_WIDTH: i64 = 128;
         self.left.div_euclid(BUCKET_WIDTH)..=self.right.div_euclid(BUCKET_WIDTH)
@@ -97,6 +98,7 @@ impl Obstacles {
 
 /// Estimates the width of `text` in pixels at a font size. The estimate is for DejaVu Sans, the widest common font.
 pub fn text_width(text: &str, size: i64) -> i64 {
+    // The width of a character, as a percentage of the font size.
     let percent = |char: char| match char {
         ' ' | 'i' | 'j' | 'l' | 'I' | '.' | ',' | ':' | ';' | '\'' | '|' | '/' => 33,
         'f' | 'r' | 't' | '(' | ')' | '-' => 41,
@@ -112,6 +114,7 @@ pub fn text_width(text: &str, size: i64) -> i64 {
 
 /// Shortens `text` with an ellipsis until it fits in `width` pixels.
 pub(crate) fn fit_text(text: &str, size: i64, width: i64) -> String {
+    // No character is much narrower than a third of the font size, which bounds the number that fit.
     let max_columns = usize::try_from(width * 3 / size).unwrap_or(0).min(text.len());
     let mut shortened = (1..=max_columns).rev().map(|columns| crate::wrap::truncate_name(text, columns));
     shortened.find(|text| text_width(text, size) <= width).unwrap_or_default()

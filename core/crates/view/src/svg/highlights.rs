@@ -1,4 +1,4 @@
-//! Draws each violation as a shaded region with a bracket and a caption.
+//! Draws each violation, a [`Highlight`], as a shaded region on its lanes, with a bracket and a caption above them.
 
 use locklab_checker::Property;
 
@@ -37,6 +37,7 @@ impl Renderer<'_> {
             return;
         }
         let is_over = self.has_reached(highlight.until_in(self.scene));
+        // A violation stands out on the slide that reveals it, and is dimmed once it is over.
         self.emphasize(self.focus.reveals(highlight), is_over && !self.is_still_overlapping(highlight));
         let until = until.min(self.present_x()).max(from);
         let is_involved = |owner: LaneOwner| match owner {
@@ -85,11 +86,11 @@ impl Renderer<'_> {
                 let mut lines = vec![String::new(); caption.lines.len()];
                 lines[0] = self.localize(&highlight.property.violation()).to_owned();
                 let width = text_width(&lines[0], LABEL_FONT_SIZE);
-                // If the full caption was placed across the start of the violation, move the name beside that start.
                 let fits = from + GAP + width <= i64::from(self.options.width);
-                let anchor = if fits { (from + GAP, "start") } else { ((from - GAP).max(width), "end") };
-                let is_in_the_way = caption.anchor.1 == "end" && caption.anchor.0 > from;
-                let anchor = if is_in_the_way { anchor } else { caption.anchor };
+                let beside_start = if fits { (from + GAP, "start") } else { ((from - GAP).max(width), "end") };
+                // If the full caption runs across the start of the violation, the shorter name goes beside that start.
+                let crosses_start = caption.anchor.1 == "end" && caption.anchor.0 > from;
+                let anchor = if crosses_start { beside_start } else { caption.anchor };
                 self.caption(&Caption { lines, anchor, ..*caption }, from, until);
             }
             // An instantaneous violation that got no caption is easy to miss, so point at it on each lane.
@@ -99,6 +100,7 @@ impl Renderer<'_> {
         self.out.close();
     }
 
+    /// Returns whether playback has stopped at a point where the concurrent holders are all in the critical section.
     fn is_still_overlapping(&self, highlight: &Highlight) -> bool {
         self.options.present.is_some_and(|present| highlight.is_overlap_at(self.scene, present))
     }

@@ -1,8 +1,10 @@
 //! Places labels after all shapes are drawn, so that no label touches a command's arrow or another label.
 //!
-//! Each label has candidate positions, and takes the free one with the least [`Ambiguity`]. Without one it is omitted,
-//! leaving only the tooltip. Two kinds have a background: a *pill* names a pause, crash or outage, and a *callout*
-//! names an event in focus. Callouts choose first, and may cover a line.
+//! Each label has candidate positions, and takes the free one with the least [`Ambiguity`]. If no position is
+//! acceptable, the label is omitted, leaving only the tooltip.
+//!
+//! Two kinds of label have a background. A *pill* names a pause, crash or outage. A *callout* names an event in focus,
+//! which is one that a lesson's slide is about. Callouts choose first, and may cover a line.
 
 use super::Renderer;
 use super::ambiguity::{Ambiguity, Anchor};
@@ -13,7 +15,7 @@ use super::layout::LABEL_HEIGHT;
 /// The order in which labels choose their positions.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Priority {
-    /// The label of a fault's bar. It has a background, so only it may be placed on hatching.
+    /// The label of a fault's bar. Its background keeps it legible on the hatching of a pause or an outage.
     Pill,
     /// A rejection or, in a simplified timeline, a fault or an expiry. These are often the point of the picture.
     Highest,
@@ -34,18 +36,18 @@ pub(super) struct Label {
     candidates: Vec<Rect>,
     /// Whether its element has not happened yet. It then only takes up space.
     is_future: bool,
-    /// Whether it is a shorter form of the previous label, for use if that has no place.
+    /// Whether it is an alternative to the previous label, used only if that label finds no position.
     is_fallback: bool,
 }
 
 impl Label {
     /// Returns whether it is drawn as a callout. An ordinary label inside a bar is not, because the bar stands out.
     fn is_callout(&self) -> bool {
-        self.emphasis == Emphasis::Focus && (!self.is_inside() || self.priority == Priority::Pill)
+        self.emphasis == Emphasis::Focus && (!self.is_inside_bar() || self.priority == Priority::Pill)
     }
 
     /// Returns whether it is inside a bar. During playback, it then appears only once the bar is long enough.
-    fn is_inside(&self) -> bool {
+    fn is_inside_bar(&self) -> bool {
         self.anchor.is_none()
     }
 }
@@ -64,6 +66,7 @@ impl Renderer<'_> {
 
     /// Requests a label to the right or left of an anchor, or else across it.
     pub(super) fn label_at(&mut self, priority: Priority, class: &str, text: &str, anchor: Anchor, rows: &[i64]) {
+        // A crowded timeline labels only faults and the events in focus.
         if self.dense && class != "fault" && self.emphasis != Emphasis::Focus {
             return;
         }
@@ -164,9 +167,10 @@ impl Renderer<'_> {
     pub(super) fn place_labels(&mut self) {
         let mut labels = std::mem::take(&mut self.labels);
         // Callouts choose first. Pills are the last among them, because they have the most positions to choose from.
-        let is_flexible = |label: &Label| label.is_callout() && label.priority == Priority::Pill;
-        labels.sort_by_key(|label| (!label.is_callout(), is_flexible(label), label.priority));
+        let is_pill_callout = |label: &Label| label.is_callout() && label.priority == Priority::Pill;
+        labels.sort_by_key(|label| (!label.is_callout(), is_pill_callout(label), label.priority));
         self.out.open("g", &[("class", &"labels")]);
+        // Whether the latest label, or one of its fallbacks, has found a position.
         let mut is_placed = false;
         for (index, label) in labels.iter().enumerate() {
             if label.is_fallback && is_placed {
@@ -179,7 +183,7 @@ impl Renderer<'_> {
             // Keep a space between neighbors on a row.
             self.obstacles.add(Rect { left: rect.left - 4, right: rect.right + 4, ..rect });
             // In a simplified timeline, a pill appears at once, because it is the fault's only label.
-            let waits_for_bar = label.is_inside() && !(self.is_simple() && label.priority == Priority::Pill);
+            let waits_for_bar = label.is_inside_bar() && !(self.is_simple() && label.priority == Priority::Pill);
             if !label.is_future && (!waits_for_bar || rect.right <= self.present_x()) {
                 self.draw_label(label, rect);
             }
@@ -196,7 +200,8 @@ impl Renderer<'_> {
         let faults = if label.priority == Priority::Pill { &[] } else { &self.hatching[..] };
         let mut best: Option<(Ambiguity, Rect)> = None;
         for rect in label.candidates.iter().copied().filter(|rect| self.obstacles.is_clear_of_shapes(rect)) {
-            // Other labels keep their place while the run plays. One in focus need not avoid what is not drawn yet.
+            // A callout is rated only up to the playback position, because the lines beyond it are not drawn yet. Any
+            // other label is rated in full, so that it does not move as the run plays.
             let right = if label.is_callout() { self.present_x().clamp(rect.left, rect.right) } else { rect.right };
             let ambiguity = Ambiguity::new(Rect { right, ..rect }, label.anchor, &self.obstacles, faults);
             if ambiguity == Ambiguity::default() {
@@ -213,7 +218,8 @@ impl Renderer<'_> {
     /// Returns whether a label is better drawn with this ambiguity than omitted.
     fn tolerates(&self, label: &Label, ambiguity: Ambiguity) -> bool {
         let is_misleading = ambiguity.is_out_of_order || ambiguity.covers_slanted_line;
-        let is_essential = self.is_simple() && label.priority < Priority::Low && !label.is_inside();
+        // The simple timeline has few labels, so an event's label may cover another event's line rather than be lost.
+        let is_essential = self.is_simple() && label.priority < Priority::Low && !label.is_inside_bar();
         let is_legible = !ambiguity.covers_own_line && (is_essential || !ambiguity.covers_other_line);
         label.is_callout() || (is_legible && !is_misleading)
     }

@@ -18,7 +18,7 @@ const LANE_GAP: i64 = 3;
 /// With more lanes than this, there are fewer rows for labels.
 const MAX_ROOMY_LANES: usize = 6;
 
-/// The height of the lanes. Text has the same size in both.
+/// The height of the lanes. It does not affect the size of the text.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum Spacing {
     /// With room for every label.
@@ -106,11 +106,8 @@ pub(super) fn layout(scene: &Scene, options: &Options, axis: &Axis) -> Layout {
     let (mut lanes, mut requests) = (Vec::new(), None);
     for lane in &shown {
         let is_compact = options.spacing == Spacing::Compact;
-        if !is_compact
-            && options.detail == Detail::Full
-            && requests.is_none()
-            && matches!(owner(*lane), LaneOwner::Lock(_) | LaneOwner::Node(_))
-        {
+        let is_first_server = requests.is_none() && matches!(owner(*lane), LaneOwner::Lock(_) | LaneOwner::Node(_));
+        if is_first_server && !is_compact && options.detail == Detail::Full {
             requests = Some(y - LANE_GAP);
             y += ROW_HEIGHT - LANE_GAP;
         }
@@ -121,8 +118,9 @@ pub(super) fn layout(scene: &Scene, options: &Options, axis: &Axis) -> Layout {
     Layout { lanes, captions_top, caption_rows, requests, left, width, axis: y, legend: y + 25 }
 }
 
-fn lane_bounds(scene: &Scene, id: LaneId, top: i64, spacing: Spacing, is_roomy: bool) -> LaneBounds {
+fn lane_bounds(scene: &Scene, id: LaneId, top: i64, spacing: Spacing, has_few_lanes: bool) -> LaneBounds {
     let lane = &scene.lanes[usize::from(id.0)];
+    // The number of prominent marks whose labels need room, up to three.
     let labelled = scene.marks.iter().filter(|mark| mark.lane == id && mark.prominence == Prominence::High);
     let labels = labelled.filter(|mark| mark.kind != MarkKind::Recovery).take(3).count() as i64;
     // The space above the bars, the height of one bar, and the space below. The spaces are for labels.
@@ -132,9 +130,9 @@ fn lane_bounds(scene: &Scene, id: LaneId, top: i64, spacing: Spacing, is_roomy: 
         LaneOwner::Lock(_) | LaneOwner::Node(_) if spacing == Spacing::Compact => (0, 15, 0),
         LaneOwner::Resource if spacing == Spacing::Compact => (2, 12, 18),
         LaneOwner::Faults => (20 + (labels - 1).max(0) * ROW_HEIGHT, 3, 1),
-        LaneOwner::Client(_) if is_roomy => (17, 22, 19),
+        LaneOwner::Client(_) if has_few_lanes => (17, 22, 19),
         LaneOwner::Client(_) => (6, 20, 19),
-        LaneOwner::Lock(_) | LaneOwner::Node(_) if is_roomy || labels > 0 => (4, 20, 18),
+        LaneOwner::Lock(_) | LaneOwner::Node(_) if has_few_lanes || labels > 0 => (4, 20, 18),
         LaneOwner::Lock(_) | LaneOwner::Node(_) => (1, 16, 1),
         LaneOwner::Resource => (5, 12, 19),
     };

@@ -116,16 +116,16 @@ impl Renderer<'_> {
     fn symbols(&self) -> Symbols {
         let differs = if self.options.differences.is_empty() { Symbols::default() } else { Symbols::DIFFERENCE };
         let symbols = self.options.legend.unwrap_or_else(|| Symbols::used_by(self.scene).union(differs));
-        // Even a picture without a legend must not pass for one that is to scale.
+        // Always say that the axis is not to scale, even if the caller asked for an empty legend.
         if self.options.axis == AxisMode::Linear { symbols } else { symbols.union(Symbols::STRETCHED) }
     }
 
     pub(super) fn legend(&mut self) {
-        // A symbol is explained when it first appears.
-        let is_awaited = |symbol| {
+        // During playback, a symbol joins the legend only once it has appeared in the timeline.
+        let appears_later = |symbol| {
             !is_used(symbol, self.scene, |point| self.has_happened(point)) && is_used(symbol, self.scene, |_| true)
         };
-        let symbols = self.symbols().iter().filter(|symbol| !is_awaited(*symbol));
+        let symbols = self.symbols().iter().filter(|symbol| !appears_later(*symbol));
         let entries = self.legend_layout(symbols);
         self.out.open("g", &[("class", &"legend"), ("aria-hidden", &"true")]);
         for (symbol, label, (x, y)) in entries {

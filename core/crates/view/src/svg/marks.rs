@@ -1,4 +1,7 @@
 //! Draws [`Mark`]s (instantaneous events) and [`Fold`](crate::Fold)s (collapsed repetitions).
+//!
+//! A *dense* timeline is too crowded for details. A *simple* one applies the scene's [`Outline`](crate::Outline), which
+//! moves some faults to their machine's lane, and draws an entry into the critical section as a grant arrow.
 
 use std::collections::BTreeMap;
 
@@ -22,12 +25,14 @@ impl Renderer<'_> {
         for prominent in [true, false] {
             for (index, mark) in scene.marks.iter().enumerate() {
                 let element = Element::Mark(index as u32);
-                let is_named = self.focus.contains(element) && !self.localize(&mark.label).is_empty();
-                let is_drawn = (mark.prominence > Prominence::Low || is_named)
+                // A minor mark is drawn only if it has a label and a lesson's slide is about it.
+                let is_labelled_in_focus = self.focus.contains(element) && !self.localize(&mark.label).is_empty();
+                let is_drawn = (mark.prominence > Prominence::Low || is_labelled_in_focus)
                     && self.is_drawn(element)
                     && self.may_be_visible(mark.at, mark.at);
                 if is_drawn && (mark.prominence == Prominence::High) == prominent {
                     let label = match mark.kind {
+                        // The first fault of an instant takes the shared label, and the others get none.
                         MarkKind::Fault => {
                             labels.remove(&(self.lane_of_mark(element, mark), mark.at.time)).unwrap_or_default()
                         }
@@ -40,7 +45,7 @@ impl Renderer<'_> {
         self.out.close();
     }
 
-    /// Returns one label for the faults of each instant. It does not repeat the words that they all start with.
+    /// Returns one label for the faults of each lane and instant. Leading words that they share are written only once.
     fn fault_labels(&self) -> BTreeMap<(LaneId, Time), String> {
         let mut labels: BTreeMap<_, Vec<&str>> = BTreeMap::new();
         let marks = (0..).map(Element::Mark).zip(&self.scene.marks);
@@ -58,11 +63,12 @@ impl Renderer<'_> {
     }
 
     fn lane_of_mark(&self, element: Element, mark: &Mark) -> LaneId {
-        self.scene.outline.moved.get(&element).copied().filter(|_| self.is_simple()).unwrap_or(mark.lane)
+        let moved_to = if self.is_simple() { self.scene.outline.moved.get(&element).copied() } else { None };
+        moved_to.unwrap_or(mark.lane)
     }
 
     fn mark(&mut self, element: Element, mark: &Mark, label: &str) {
-        // A compact fault lane has one row of labels. Leave it to the faults, whose bars already show the recoveries.
+        // A compact fault lane has only one row of labels, so skip recoveries. The ends of the faults' bars show them.
         let is_crowded = self.options.spacing == Spacing::Compact && !self.is_simple();
         if is_crowded && mark.kind == MarkKind::Recovery && !self.focus.contains(element) {
             return;
@@ -74,7 +80,7 @@ impl Renderer<'_> {
         let Some(bounds) = self.layout.bounds(self.lane_of_mark(element, mark)) else { return };
         let x = self.x(mark.at);
         let may_merge = self.dense || mark.kind == MarkKind::Recovery;
-        if !self.is_visible(x, x) || may_merge && self.is_merged(kind_name(mark.kind), (mark.lane, mark.lane), x, 4) {
+        if !self.is_visible(x, x) || (may_merge && self.is_merged(kind_name(mark.kind), (mark.lane, mark.lane), x, 4)) {
             return;
         }
         let class = tone_class(mark.tone);
@@ -82,7 +88,9 @@ impl Renderer<'_> {
         self.group(element, &format!("mark {class}"), mark.at, mark.at);
         let top = bounds.bar_top(mark.row);
         let y = bounds.middle + top - bounds.bars;
-        if let Some(source) = self.scene.outline.grants.get(&element).filter(|_| self.is_simple()) {
+        if self.is_simple()
+            && let Some(source) = self.scene.outline.grants.get(&element)
+        {
             self.grant(*source, (x, top + bounds.bar_height), &class);
             self.out.close();
             let rows: Vec<i64> = bounds.label_rows().into_iter().rev().collect();
@@ -114,14 +122,16 @@ impl Renderer<'_> {
         let first_label = self.labels.len();
         let mut rows = match bounds.lane {
             LaneId::FAULTS => bounds.marker_rows(),
-            // Leave the row below a client's bar to its requests.
+            // Try the rows above the bars first, because a client's requests need the row below.
             _ => bounds.label_rows().into_iter().rev().collect(),
         };
         let ends_lease = matches!(mark.kind, MarkKind::Expired | MarkKind::Removed | MarkKind::Lost);
-        // Under the lane, the label would be nearer to the lease in the next row.
-        if ends_lease && bounds.bar_top(mark.row + 1) < bounds.bars_end {
+        let has_bars_below = bounds.bar_top(mark.row + 1) < bounds.bars_end;
+        // A label under the lane would seem to name the lease in the lower row, so keep only the rows above.
+        if ends_lease && has_bars_below {
             rows.retain(|top| *top < bounds.bars);
         }
+        // The last resort is the marker's own row, where the label may cover a bar.
         if rows.is_empty() || self.is_simple() || self.emphasis == Emphasis::Focus {
             rows.push(bounds.middle_row() + bounds.bar_top(mark.row) - bounds.bars);
         }
@@ -148,7 +158,7 @@ impl Renderer<'_> {
         let anchor = if bounds.lane == LaneId::FAULTS { self.among_faults(x) } else { Anchor::without_neighbors(x) };
         self.label_at(priority, &class, label, anchor, &rows);
         self.keep_labels_off(first_label, &others);
-        // The end of a lease is named under that lease, not under the next one.
+        // To the right of the marker, the label would seem to name the next lease.
         if ends_lease {
             self.prefer_left_of(first_label, x);
         }
@@ -205,7 +215,7 @@ impl Renderer<'_> {
             let tone = self.lane_class(fold.client);
             self.show_from(fold.from);
             self.group(Element::Fold(index as u32), &format!("fold {tone}"), fold.from, fold.until);
-            self.rule(from, until.min(self.present_x()), bounds.bars_end + 2);
+            self.horizontal_line(from, until.min(self.present_x()), bounds.bars_end + 2);
             self.show_from(fold.until);
             self.label_within(Priority::Low, &tone, self.localize(&fold.label), (from, until), &bounds.label_rows());
             self.out.close();

@@ -17,7 +17,7 @@
 //!   and `data-last`.
 //! - The last group, of class `cursor-group`, contains a hidden `cursor` line at the plot's left edge.
 //! - With [`Options::present`], what has not happened yet has the class `future`, which hides it.
-//! - With [`Options::focus`], what it names has the class `focus`, and anything else that is over has `past`.
+//! - The elements of the events in [`Options::focus`] have the class `focus`. Others that have ended can have `past`.
 //! - With a [`Zoom`], content that scrolls is in groups of class `moving`, clipped to the plot.
 
 mod ambiguity;
@@ -103,7 +103,7 @@ pub struct Options {
     pub detail: Detail,
     /// The indices of the events that the picture is about.
     pub focus: Vec<u32>,
-    /// Whether to dim the rest of the past, if there is a `focus` and a `present`.
+    /// Whether to dim the elements that have ended and are not in focus. It needs both `focus` and `present`.
     pub dims_past: bool,
     /// The indices of the events that earlier pictures were about. The simple level keeps their requests.
     pub mentioned: Vec<u32>,
@@ -235,7 +235,9 @@ struct Renderer<'s> {
     difference_markers: Vec<(i64, i64)>,
     /// Whether the shapes and labels being drawn belong to the future, which is laid out but not shown.
     is_future: bool,
+    /// The elements that show [`Options::focus`].
     focus: Focus<'s>,
+    /// The elements that show [`Options::mentioned`].
     mentioned: Focus<'s>,
     /// The emphasis of the shapes and labels being drawn.
     emphasis: Emphasis,
@@ -328,7 +330,7 @@ impl Renderer<'_> {
         merged
     }
 
-    /// Returns whether the viewport has more than one exchange or fan per 8 pixels.
+    /// Returns whether the viewport has more than one request per 8 pixels. A request to several nodes counts once.
     fn is_dense(&self) -> bool {
         let visible = self.layout.left..=self.layout.left + self.layout.width;
         let mut fans = BTreeSet::new();

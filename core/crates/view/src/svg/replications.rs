@@ -11,7 +11,8 @@ impl Renderer<'_> {
         let scene = self.scene;
         for replication in &scene.replications {
             // Instant replication needs no arrow, because the replica's bar starts directly under the master's.
-            let is_noteworthy = replication.is_lost || replication.sent.time < replication.until.time && !self.dense;
+            let is_delayed = replication.sent.time < replication.until.time;
+            let is_noteworthy = replication.is_lost || (is_delayed && !self.dense);
             if is_noteworthy && self.may_be_visible(replication.sent, replication.until) {
                 self.replication(replication);
             }
@@ -34,6 +35,7 @@ impl Renderer<'_> {
         let end_is_in_focus = !self.focus.is_empty() && self.focus.end().time == replication.until.time;
         self.emphasize(end_is_in_focus, self.has_happened(replication.until));
         self.out.open("g", &[("class", &format!("exchange {tone}{}{}", self.emphasis.class(), self.future_class()))]);
+        // During playback, the line grows from the grant on. Its end appears only when the key arrives or is lost.
         self.show_from(replication.until);
         self.segment("reply", start, if self.is_future { self.travelled(start, end) } else { end });
         self.out.open("g", &[("class", &format!("exchange{}", self.future_class()))]);

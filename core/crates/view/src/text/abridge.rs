@@ -19,8 +19,8 @@ struct RowKind {
 
 /// Returns the indexes of all rows, most important first.
 ///
-/// The first violations come before the other essential rows. Of two other rows that are equally important, the one
-/// that is nearer to an essential row, the start or the end comes first.
+/// The [`essential_rows`] come first, starting with the violations. The rest sort by importance, and then by their
+/// distance to the nearest *landmark*: an essential row, the first row or the last.
 pub(super) fn rank(rows: &[Row]) -> Vec<usize> {
     let essential = essential_rows(rows);
     let landmarks: BTreeSet<usize> = essential.iter().copied().chain([0, rows.len().saturating_sub(1)]).collect();

@@ -55,13 +55,15 @@ pub(super) fn columns(scene: &Scene, language: Language, width: usize, time: usi
     // The gutter and its padding take 4 columns, and the gap before the description takes 2.
     let fixed_width = time + 4 + 2;
     let available = width.saturating_sub(fixed_width);
+    // The lanes take at most 45% of the width.
     let max_lanes_width = (width * 9 / 20).min(available.saturating_sub(MIN_DESCRIPTION_WIDTH));
     // The `(gap, maximum name width)` pairs to try, from roomiest to tightest.
-    let layout = [4, 3, 2].into_iter().flat_map(|gap| [(gap, usize::MAX), (gap, 9), (gap, 7)]).chain([(2, 5), (1, 4)]);
-    let widths = layout
+    let spacings =
+        [4, 3, 2].into_iter().flat_map(|gap| [(gap, usize::MAX), (gap, 9), (gap, 7)]).chain([(2, 5), (1, 4)]);
+    let widths = spacings
         .map(|(gap, max_name_width)| {
             let mut widths: Vec<usize> = names.iter().map(|name| name.width().clamp(2, max_name_width) + gap).collect();
-            // Unlike a server, the resource needs no space for a holder's name.
+            // A server's gap holds the name of the lock's holder. The resource shows no holder, so its gap shrinks.
             if ends_with_resource {
                 widths.last_mut().into_iter().for_each(|last| *last -= gap - 1);
             }
@@ -78,6 +80,7 @@ pub(super) fn columns(scene: &Scene, language: Language, width: usize, time: usi
     let clients = shown.iter().zip(&names).filter(|(lane, _)| matches!(owner(**lane), LaneOwner::Client(_)));
     let holder_width = clients.map(|(_, name)| name.width()).max().unwrap_or(0);
     let holder_lanes = shown.iter().filter(|lane| shows_holder(**lane)).count();
+    // The columns by which each such lane may grow.
     let spare = (max_lanes_width - widths.iter().sum::<usize>()) / holder_lanes.max(1);
     let mut lanes = Vec::new();
     let mut left = 0;
@@ -87,7 +90,7 @@ pub(super) fn columns(scene: &Scene, language: Language, width: usize, time: usi
         let name = truncate_name(name, MAX_NAME_WIDTH);
         let center = left + (width - 1) / 2;
         let centered = center.saturating_sub((name.width().max(1) - 1) / 2);
-        // Leave a space before the next heading.
+        // Keep the heading inside its lane if it fits, with a space before the next heading. Otherwise center it.
         let end = left + width - usize::from(lanes.len() + 1 < count);
         let name_at = if left + name.width() <= end { centered.min(end - name.width()).max(left) } else { centered };
         // A heading that would touch the previous one moves up a line.
@@ -95,6 +98,7 @@ pub(super) fn columns(scene: &Scene, language: Language, width: usize, time: usi
         free_from.resize(free_from.len().max(name_line + 1), 0);
         free_from[name_line] = name_at + name.width() + 1;
         let right_space = left + width - center - 1;
+        // Widen the lane only if the longest client name then fits in full.
         let missing = if shows_holder(lane) { (holder_width + 1).saturating_sub(right_space) } else { 0 };
         let added = if missing <= spare { missing } else { 0 };
         lanes.push(Column { lane, name, name_line, name_at, center, right_space: right_space + added });

@@ -36,6 +36,7 @@ pub(super) fn paint(scene: &Scene, language: Language, width: usize, max_lines: 
             return Timeline { lines, is_abridged: false };
         }
     }
+    // The timeline is too long. Keep as many of the most important rows as fit.
     let ranking = rank(&rows);
     let mut longest_first =
         (0..=rows.len().min(max_lines)).rev().map(|count| painter.some_rows(&rows, &ranking[..count]));
@@ -141,7 +142,7 @@ impl Painter<'_> {
         let mut used = UsedSymbols::default();
         let mut last: Option<Time> = None;
         for row in &shown {
-            // The requests to the other nodes of a quorum may be among the omitted rows.
+            // The requests to the other nodes of a quorum may be among the omitted rows, so add their total result.
             let description = match row.holder_change.as_ref().and_then(|change| change.votes.as_ref()) {
                 Some(votes) => tr!("{text} (all nodes: {votes})", text = row.description, votes),
                 None => row.description.clone(),
@@ -172,17 +173,17 @@ impl Painter<'_> {
         let wrapped = wrap(&text, self.columns.description, self.columns.description - indent);
         for (index, description) in wrapped.iter().enumerate() {
             let mut canvas = Canvas::default();
-            let first = index == 0;
-            if first && !same_time {
+            let is_first_line = index == 0;
+            if is_first_line && !same_time {
                 let time = row.at.time.localize(self.language);
                 canvas.put(self.columns.time - time.width(), &time, Style::Plain);
             }
-            self.gutter(&mut canvas, row, first, used);
+            self.gutter(&mut canvas, row, is_first_line, used);
             let symbols = self.symbols(row.last_event, used);
-            let arrow = row.arrow.as_ref().filter(|_| first);
+            let arrow = if is_first_line { row.arrow.as_ref() } else { None };
             arrow.into_iter().for_each(|arrow| used.record_arrow(arrow.kind));
             self.lifelines(&mut canvas, &symbols, arrow, row.style);
-            canvas.put(self.description_at() + if first { 0 } else { indent }, description, row.style);
+            canvas.put(self.description_at() + if is_first_line { 0 } else { indent }, description, row.style);
             lines.push(canvas.line());
         }
     }
@@ -207,6 +208,7 @@ impl Painter<'_> {
     fn gap_row(&self, next: &Row, used: &mut UsedSymbols) -> Line {
         let mut canvas = Canvas::default();
         canvas.put(self.columns.time - 1, "·", Style::Faint);
+        // The lanes show their state after the last event before the gap.
         let before = self.scene.times.partition_point(|time| *time < next.at.time).max(1) as u32 - 1;
         if self.in_violation(self.scene.times[before as usize], before) {
             canvas.put(self.columns.time + 2, "!", Style::Violation);
@@ -217,12 +219,12 @@ impl Painter<'_> {
     }
 
     /// Draws `!` during a violation, or `*` for a fault.
-    fn gutter(&self, canvas: &mut Canvas, row: &Row, first: bool, used: &mut UsedSymbols) {
+    fn gutter(&self, canvas: &mut Canvas, row: &Row, is_first_line: bool, used: &mut UsedSymbols) {
         let at = self.columns.time + 2;
         if self.in_violation(row.at.time, row.at.event) || row.style == Style::Violation {
             used.violation = true;
             canvas.put(at, "!", Style::Violation);
-        } else if row.style == Style::Fault && first {
+        } else if row.style == Style::Fault && is_first_line {
             used.fault = true;
             canvas.put(at, "*", Style::Fault);
         }

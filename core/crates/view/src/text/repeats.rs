@@ -59,9 +59,9 @@ pub(super) fn group(scene: &Scene) -> Vec<Repeats<'_>> {
     let mut alike: BTreeMap<_, Vec<(usize, Repeats)>> = BTreeMap::new();
     for (index, highlight) in scene.highlights.iter().enumerate() {
         // A violation that lasts to the end of the run keeps its own row, so its index is part of its key.
-        let is_open = highlight.from < highlight.until && highlight.until >= scene.end;
-        let kind = (highlight.property, &highlight.clients, highlight.summary.english(), is_open.then_some(index));
-        alike.entry(kind).or_default().push((index, Repeats::once(highlight)));
+        let lasts_to_end = highlight.from < highlight.until && highlight.until >= scene.end;
+        let key = (highlight.property, &highlight.clients, highlight.summary.english(), lasts_to_end.then_some(index));
+        alike.entry(key).or_default().push((index, Repeats::once(highlight)));
     }
     let mut groups = BTreeMap::new();
     for occurrences in alike.into_values() {

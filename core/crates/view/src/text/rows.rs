@@ -1,4 +1,6 @@
 //! Flattens the [`Element`]s and violations of a [`Scene`] into the rows of a text timeline.
+//!
+//! An exchange is a request with its reply, a mark is an instant, a bar is an interval, and a fold replaces repeats.
 
 use std::collections::BTreeMap;
 
@@ -57,7 +59,7 @@ pub(crate) enum Importance {
     /// Evidence for a cause or a violation.
     Essential,
     /// A fault, a violation, a change of the holder or of a lock's key, or a request to the resource.
-    Key,
+    Major,
     /// Any other request or event.
     Ordinary,
     /// What the lanes or a neighboring row already show.
@@ -102,27 +104,29 @@ fn rows_with(scene: &Scene, violations: &[Repeats]) -> Vec<Row> {
         exchange_rows(scene, Element::Exchange(index as u32), exchange, &mut rows);
     }
     for fold in &scene.folds {
-        rows.push(plain(fold.from, fold.description.clone(), Style::Faint, Importance::Ordinary));
+        rows.push(plain_row(fold.from, fold.description.clone(), Style::Faint, Importance::Ordinary));
     }
     for (index, mark) in (0..).zip(&scene.marks).filter(|(_, mark)| mark.prominence > Prominence::Low) {
         let importance = mark_importance(scene, Element::Mark(index), mark);
-        rows.push(plain(mark.at, mark.description.clone(), tone_style(mark.tone), importance));
+        rows.push(plain_row(mark.at, mark.description.clone(), tone_style(mark.tone), importance));
     }
     // When repeated resource requests are folded into one row, hide the work between them too.
     let folds = scene.folds.iter().filter(|fold| scene.lanes[usize::from(fold.server.0)].owner == LaneOwner::Resource);
+    // Maps each fold's client and first event to its last event.
     let folds: BTreeMap<_, _> = folds.map(|fold| ((fold.client.0, fold.from.event), fold.until.event)).collect();
     let is_folded = |bar: &Bar| {
         let mut earlier = folds.range((bar.lane.0, 0)..(bar.lane.0, bar.from.event));
         earlier.next_back().is_some_and(|(_, until)| bar.from.event <= *until)
     };
-    for bar in scene.bars.iter().filter(|bar| !is_folded(bar)).filter(|bar| {
-        bar.kind == BarKind::Work || (bar.kind == BarKind::ClockOffset && !has_clock_mark(scene, bar.from))
-    }) {
-        let importance = if bar.kind == BarKind::Work { Importance::Minor } else { Importance::Key };
-        rows.push(plain(bar.from, bar.description.clone(), tone_style(bar.tone), importance));
+    // Other kinds of bar need no row, because a lane or a mark already shows them.
+    let needs_row =
+        |bar: &Bar| bar.kind == BarKind::Work || (bar.kind == BarKind::ClockOffset && !has_clock_mark(scene, bar.from));
+    for bar in scene.bars.iter().filter(|bar| !is_folded(bar) && needs_row(bar)) {
+        let importance = if bar.kind == BarKind::Work { Importance::Minor } else { Importance::Major };
+        rows.push(plain_row(bar.from, bar.description.clone(), tone_style(bar.tone), importance));
     }
     for repeats in violations {
-        let row = plain(repeats.first.start(scene), repeats.description(), Style::Violation, Importance::Key);
+        let row = plain_row(repeats.first.start(scene), repeats.description(), Style::Violation, Importance::Major);
         rows.push(Row { violation: Some(repeats.first.property), occurrences: repeats.count, ..row });
     }
     rows.sort_by_key(|row| (row.at.event, row.style == Style::Violation));
@@ -135,7 +139,7 @@ fn rows_with(scene: &Scene, violations: &[Repeats]) -> Vec<Row> {
     rows
 }
 
-fn plain(at: Point, description: Text, style: Style, importance: Importance) -> Row {
+fn plain_row(at: Point, description: Text, style: Style, importance: Importance) -> Row {
     Row {
         at,
         last_event: at.event,
@@ -156,7 +160,7 @@ fn mark_importance(scene: &Scene, element: Element, mark: &Mark) -> Importance {
         // A client that resumes or restarts can do harm. The end of any other fault rarely matters.
         MarkKind::Recovery if !revives_client(scene, mark) => Importance::Ordinary,
         MarkKind::Left => Importance::Minor,
-        _ if mark.prominence == Prominence::High => Importance::Key,
+        _ if mark.prominence == Prominence::High => Importance::Major,
         _ => Importance::Ordinary,
     }
 }
@@ -168,13 +172,13 @@ fn revives_client(scene: &Scene, mark: &Mark) -> bool {
 }
 
 fn exchange_importance(scene: &Scene, element: Element, exchange: &Exchange) -> Importance {
-    // On a quorum, the change of one node's key matters only if it decides the holder.
-    let changes_only_copy = exchange.changed_key && exchange.fan.is_none();
+    // In a fan (one request sent to several nodes), a change of one node's key matters only if it decides the holder.
+    let changes_key_outside_fan = exchange.changed_key && exchange.fan.is_none();
     let reaches_resource = !matches!(exchange.target, ExchangeTarget::Service(_));
     if scene.cited.contains(&element) {
         Importance::Essential
-    } else if exchange.changed_holder || changes_only_copy || reaches_resource || exchange.tone == Tone::Fault {
-        Importance::Key
+    } else if exchange.changed_holder || changes_key_outside_fan || reaches_resource || exchange.tone == Tone::Fault {
+        Importance::Major
     } else if exchange.fan.is_some() {
         Importance::Minor
     } else {
@@ -216,8 +220,9 @@ fn exchange_rows(scene: &Scene, element: Element, exchange: &Exchange, rows: &mu
     };
     let (description, name) = (with_effects(&exchange.description, exchange), &scene.lanes[usize::from(client.0)].name);
     let Some(executed) = exchange.executed else {
-        let late = exchange.failure.filter(|(point, _)| point.time.since(exchange.sent.time) > SLOW_LATENCY);
-        match late {
+        // The request was never executed. If the client learns that much later, the failure gets its own row.
+        let late_failure = exchange.failure.filter(|(point, _)| point.time.since(exchange.sent.time) > SLOW_LATENCY);
+        match late_failure {
             None => rows.push(row(exchange.sent, ArrowKind::Lost, description)),
             Some((failed_at, reason)) => {
                 let kind = if matches!(reason, LossReason::TimedOut | LossReason::Cancelled) {
@@ -226,14 +231,14 @@ fn exchange_rows(scene: &Scene, element: Element, exchange: &Exchange, rows: &mu
                     ArrowKind::Lost
                 };
                 rows.push(row(exchange.sent, kind, describe_send(exchange, name, scene)));
-                rows.push(plain(failed_at, description, style, importance));
+                rows.push(plain_row(failed_at, description, style, importance));
             }
         }
         return;
     };
-    let kind = arrival(exchange);
+    let kind = arrival_arrow(exchange);
     let is_late = |point: Option<Point>| point.is_none_or(|point| point.time.since(executed.time) > SLOW_LATENCY);
-    // The reply to a blocking command gets its own row when it arrives.
+    // A late reply to a blocking command gets its own row below, so this row says only that the command blocks.
     let description = match &exchange.blocked_description {
         Some(blocked) if is_late(exchange.received.or(exchange.failure.map(|(point, _)| point))) => {
             with_effects(blocked, exchange)
@@ -251,7 +256,7 @@ fn exchange_rows(scene: &Scene, element: Element, exchange: &Exchange, rows: &mu
     {
         let reason = loss(reason);
         let description = tr!("{name}: {reason} ({label})", name, reason, label = exchange.label);
-        rows.push(plain(failed_at, description, style, importance));
+        rows.push(plain_row(failed_at, description, style, importance));
     } else if let Some(received) = exchange.received.filter(|point| point.time.since(executed.time) > SLOW_LATENCY) {
         let reply = exchange.reply.clone().unwrap_or_default();
         let description = tr!("{name} receives the reply to {label}: {reply}", name, label = exchange.label, reply);
@@ -269,7 +274,7 @@ fn with_effects(description: &Text, exchange: &Exchange) -> Text {
     exchange.effects.iter().fold(description.clone(), |text, effect| tr!("{text}; {effect}", text, effect))
 }
 
-fn arrival(exchange: &Exchange) -> ArrowKind {
+fn arrival_arrow(exchange: &Exchange) -> ArrowKind {
     match exchange.target {
         ExchangeTarget::Service(_) => ArrowKind::Delivered,
         ExchangeTarget::Read if exchange.tone == Tone::Rejected => ArrowKind::Resource(REJECTED),
