@@ -1,4 +1,4 @@
-//! Incremental property checking.
+//! Incremental property checking. Each property has a *monitor*: a state machine that receives every event.
 
 use std::hash::Hasher;
 
@@ -14,7 +14,7 @@ use super::{Coverage, Property, Situation, Verdict, Violation};
 
 /// Checks a set of properties one event at a time.
 ///
-/// A search clones the checker with each state, and includes it in the fingerprint via [`Checker::hash_state`].
+/// A search clones the checker with each state, and includes it in that state's hash via [`Checker::hash_state`].
 #[derive(Educe, Debug, PartialEq, Eq)]
 #[educe(Clone)]
 pub struct Checker {
@@ -80,8 +80,8 @@ impl Checker {
 
     /// Returns the properties violated so far.
     ///
-    /// Violations are permanent, except that a lost update is restored if a later write is based on a value that
-    /// included it.
+    /// Violations are permanent, with one exception: an update is no longer lost once a later write is based on a value
+    /// that included the update.
     pub fn violated(&self) -> impl Iterator<Item = Property> + '_ {
         let violated = self
             .monitors
@@ -105,7 +105,7 @@ impl Checker {
     /// Returns the start time of the first violation of `property`, including one that would be detected if the run
     /// ended now with reason `end`.
     ///
-    /// Stalls and lost updates can be detected long after they start.
+    /// The start can be long before now, because a stalled waiter, for example, is detected only at a time limit.
     pub fn first_violation_time(&self, property: Property, end: EndReason) -> Option<Time> {
         let monitor = self.monitor(property)?;
         let first = |monitor: &Monitor| monitor.violations().first().map(|violation| violation.from);
@@ -130,8 +130,9 @@ impl Checker {
     /// Adds the run's coverage so far to `total`, the coverage of other runs.
     pub fn add_coverage_to(&self, total: &mut Coverage) {
         total.add(&self.tracker.coverage);
-        // A lock that nobody can acquire violates nothing, but has passed no test.
-        if self.state.exclusion && !self.tracker.coverage.has_reached(Situation::Acquisition) {
+        // If no client acquired the lock, no property counts as exercised (having had something to check). Otherwise
+        // a lock that nobody can acquire would pass.
+        if self.state.guarantees_exclusion && !self.tracker.coverage.has_reached(Situation::Acquisition) {
             return;
         }
         for (property, monitor) in &self.monitors {
@@ -141,7 +142,7 @@ impl Checker {
                     MonitorStatus::NotApplicable | MonitorStatus::NotExercised
                 )
             {
-                total.exercise(*property);
+                total.mark_exercised(*property);
             }
         }
     }
@@ -187,7 +188,7 @@ impl Checker {
         self.monitors.iter().find(|(entry, _)| *entry == property).map(|(_, monitor)| monitor)
     }
 
-    /// Returns the monitor's status, or `NotApplicable` if its property does not apply and it runs only for metrics.
+    /// Returns the monitor's status, or `NotApplicable` if the property does not apply. It then only feeds metrics.
     fn monitor_status(&self, property: Property, monitor: &Monitor) -> MonitorStatus {
         if self.applies[property as usize] { monitor.status() } else { MonitorStatus::NotApplicable }
     }

@@ -15,7 +15,8 @@ use super::Property;
 pub enum Situation {
     /// A client entered the critical section.
     Acquisition,
-    /// A client asked for a lock that others held or wanted. Without a lock, it used the resource while another ran.
+    /// A client asked for a lock that others held or wanted. Without a lock: two clients were running at once,
+    /// and one used the resource.
     Contention,
     /// A client was granted a lock whose previous holder had not released it.
     Takeover,
@@ -73,7 +74,7 @@ impl Coverage {
         self.has_exercised(property) && (needed.is_empty() || needed.iter().any(|needed| self.has_reached(*needed)))
     }
 
-    /// Returns whether some client sent the command on this line of the definition.
+    /// Returns whether some client sent the command on this line of the lock definition.
     pub fn has_run(&self, line: u16) -> bool {
         self.lines.contains(line)
     }
@@ -89,15 +90,15 @@ impl Coverage {
         self.exercised & 1 << property as u8 != 0
     }
 
-    pub(super) fn exercise(&mut self, property: Property) {
+    pub(super) fn mark_exercised(&mut self, property: Property) {
         self.exercised |= 1 << property as u8;
     }
 
-    pub(super) fn reach(&mut self, situation: Situation) {
+    pub(super) fn mark_reached(&mut self, situation: Situation) {
         self.situations |= 1 << situation as u8;
     }
 
-    pub(super) fn run(&mut self, line: u16) {
+    pub(super) fn mark_line_run(&mut self, line: u16) {
         self.lines.insert(line);
     }
 }

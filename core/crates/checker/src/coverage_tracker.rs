@@ -9,21 +9,22 @@ use smallvec::SmallVec;
 use super::state::RunState;
 use super::{Coverage, Situation};
 
-/// Watches one run for each [`Situation`], and for the lines of the definition that it runs.
+/// Watches one run for each [`Situation`], and for the lines of the lock definition that the clients run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CoverageTracker {
     pub coverage: Coverage,
     /// The clients that have started, and neither finished nor crashed.
     running: SmallVec<[ClientId; 8]>,
-    /// The last lease that ended without its holder's release, until the lock is granted again.
+    /// The lock and holder of the last lease that ended without its holder's release. If the next grant of that lock
+    /// goes to another client, it is a takeover.
     unreleased: Option<(LockId, ClientId)>,
     /// The size of the smallest majority, if a quorum of nodes determines the holder.
     quorum: Option<usize>,
-    /// The records on those nodes.
+    /// The records on the quorum's nodes. Empty without a quorum.
     records: SmallVec<[WrittenRecord; 5]>,
 }
 
-/// A record on one node, and the client that last wrote it.
+/// A record (such as a Redis key) on one node, and the client that last wrote it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct WrittenRecord {
     node: NodeId,
@@ -49,19 +50,21 @@ impl CoverageTracker {
         let is_bare = |record: &WrittenRecord| {
             let copies = self.records.iter().filter(|other| (other.writer, &other.key) == (record.writer, &record.key));
             let mut leases = state.leases.held_by(record.writer);
-            leases.any(|lease| state.section(record.writer, lease.lock).is_some())
-                && Some(copies.count()) == self.quorum
+            let is_in_section = leases.any(|lease| state.section(record.writer, lease.lock).is_some());
+            is_in_section && Some(copies.count()) == self.quorum
         };
         if self.records.iter().any(is_bare) {
-            self.coverage.reach(Situation::BareQuorum);
+            self.coverage.mark_reached(Situation::BareQuorum);
         }
     }
 
     /// Processes an event. `before` is the run state immediately before it.
     pub fn step(&mut self, before: &RunState, event: &EventKind) {
         match event {
-            EventKind::Sent { location: Some(location), .. } => self.coverage.run(location.line),
-            EventKind::Executed { client: Some(_), phase: Phase::Renew, .. } => self.coverage.reach(Situation::Renewal),
+            EventKind::Sent { location: Some(location), .. } => self.coverage.mark_line_run(location.line),
+            EventKind::Executed { client: Some(_), phase: Phase::Renew, .. } => {
+                self.coverage.mark_reached(Situation::Renewal);
+            }
             EventKind::Client { client, event: ClientEvent::Started { .. } } if !self.running.contains(client) => {
                 self.running.push(*client);
             }
@@ -71,7 +74,7 @@ impl CoverageTracker {
                 self.on_attempt(before, *client, *lock);
             }
             EventKind::Client { client, event: ClientEvent::Entered { lock, .. } } => {
-                self.coverage.reach(Situation::Acquisition);
+                self.coverage.mark_reached(Situation::Acquisition);
                 self.on_attempt(before, *client, *lock);
             }
             EventKind::Grant { lock, event } => self.on_grant(before, *lock, event),
@@ -79,6 +82,7 @@ impl CoverageTracker {
             EventKind::Key { node, key, record, by, .. } if self.quorum.is_some() => {
                 let position = self.records.iter().position(|written| (written.node, &written.key) == (*node, key));
                 let last_writer = position.map(|position| self.records.swap_remove(position).writer);
+                // A deleted record is forgotten. If no client made the change, the record keeps its last writer.
                 if let (Some(_), Some(writer)) = (record, by.or(last_writer)) {
                     self.records.push(WrittenRecord { node: *node, key: key.clone(), writer });
                 }
@@ -95,29 +99,35 @@ impl CoverageTracker {
                 && (is_waiting || state.section(*id, lock).is_some() || state.valid_lease(*id, lock).is_some())
         });
         if rivals.count() >= state.lock(lock).and_then(|lock| lock.permits).unwrap_or(1) as usize {
-            self.coverage.reach(Situation::Contention);
+            self.coverage.mark_reached(Situation::Contention);
         }
     }
 
     fn on_grant(&mut self, state: &RunState, lock: LockId, event: &GrantEvent) {
         match *event {
             GrantEvent::Ended { grant, by, .. } => {
-                let lease = state.leases.find(lock, grant).filter(|lease| by != Some(lease.holder));
-                self.unreleased = lease.map(|lease| (lock, lease.holder)).or(self.unreleased);
+                if let Some(lease) = state.leases.find(lock, grant)
+                    && by != Some(lease.holder)
+                {
+                    self.unreleased = Some((lock, lease.holder));
+                }
             }
             GrantEvent::Granted { holder, .. } => {
-                if self.unreleased.take_if(|(ended, _)| *ended == lock).is_some_and(|(_, last)| last != holder) {
-                    self.coverage.reach(Situation::Takeover);
+                let unreleased = self.unreleased.take_if(|(unreleased_lock, _)| *unreleased_lock == lock);
+                if unreleased.is_some_and(|(_, previous_holder)| previous_holder != holder) {
+                    self.coverage.mark_reached(Situation::Takeover);
                 }
             }
             GrantEvent::ExpiryChanged { .. } => {}
         }
     }
 
-    /// Records that the data was at risk if a write arrives that the lock does not protect.
+    /// Records that the data was at risk if a write reaches the resource while another client is in a conflicting
+    /// critical section, or after another client has taken over the writer's lock.
     fn on_effect(&mut self, state: &RunState, effect: &Effect) {
         let client = effect.client;
         let is_unprotected = match state.hold(client, effect.hold) {
+            // The lock and grant of the critical section in which the request was sent.
             Some((lock, grant)) => state.iter_clients().filter(|(other, _)| *other != client).any(|(other, _)| {
                 let overlaps = state.section(other, lock).is_some_and(|theirs| {
                     let own = state.section(client, lock);
@@ -128,13 +138,13 @@ impl CoverageTracker {
             }),
             // The request was sent outside a critical section, so any other running client can interfere.
             None if self.running.iter().any(|other| *other != client) => {
-                self.coverage.reach(Situation::Contention);
+                self.coverage.mark_reached(Situation::Contention);
                 true
             }
             None => false,
         };
         if is_unprotected && effect.operation != Operation::Read {
-            self.coverage.reach(Situation::DataAtRisk);
+            self.coverage.mark_reached(Situation::DataAtRisk);
         }
     }
 }

@@ -39,6 +39,7 @@ impl DataOutcome {
             return DataOutcome::Unknown;
         }
         let is_job = history.header.resource.kind == ResourceKind::Job;
+        // A call to a third party does not touch the data, except in a job, where the call is itself an execution.
         let uses_data = |kind: &EventKind| match kind {
             EventKind::Effect(effect) => effect.operation != Operation::Call || is_job,
             _ => false,
@@ -46,8 +47,8 @@ impl DataOutcome {
         if !history.events.iter().any(|event| uses_data(&event.kind)) {
             return DataOutcome::Unused;
         }
-        let mut data = verdicts.iter().filter(|(property, _)| property.is_data_property());
-        if !data.any(|(_, verdict)| *verdict == Verdict::Holds || verdict.is_violated()) {
+        let mut data_verdicts = verdicts.iter().filter(|(property, _)| property.is_data_property());
+        if !data_verdicts.any(|(_, verdict)| *verdict == Verdict::Holds || verdict.is_violated()) {
             return DataOutcome::NotTested;
         }
         match history.events.last() {

@@ -9,7 +9,7 @@ const MERGE_WINDOW: usize = 1_000;
 
 /// The violations that a monitor has found.
 ///
-/// All values compare equal and hash to nothing, so evidence never distinguishes two search states.
+/// All values compare equal and hash to nothing, so the log never distinguishes two search states.
 #[derive(Clone, Debug, Default)]
 pub struct ViolationLog(Vec<Violation>);
 
@@ -19,8 +19,8 @@ impl ViolationLog {
         self.0.push(violation);
     }
 
-    /// Adds an ongoing violation, merging it into an earlier one with the same clients and lock that is adjacent or has
-    /// the same start time.
+    /// Adds an ongoing violation, or updates the end of the logged violation that it continues: one with the same
+    /// clients and lock, which either ends where this one starts or has the same start.
     pub fn extend(&mut self, violation: Violation) {
         let is_continued = |earlier: &&mut Violation| {
             (earlier.until == violation.from || earlier.from == violation.from)

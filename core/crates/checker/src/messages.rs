@@ -117,7 +117,7 @@ impl Report {
 
     /// Says what the guard rejected, and why the stale writes that got through were harmless.
     ///
-    /// The data must not be corrupted.
+    /// Call this only if the data is intact, because it assumes that no accepted write did harm.
     pub fn protection(&self, history: &History) -> Vec<Text> {
         let rejected = match (self.metrics.rejected_writes, history.header.resource.guard) {
             (0, _) => None,

@@ -241,6 +241,7 @@ impl Metrics {
     /// Returns the nonzero safety metrics followed by the nonzero operational metrics.
     pub fn notable_metrics(&self) -> Vec<(&'static MetricInfo, Amount)> {
         let mut metrics = self.safety_metrics();
+        // One holder at a time is normal, and not worth showing.
         if self.peak_holders > 1 {
             metrics.extend(self.nonzero(&["peak_holders"]));
         }

@@ -27,13 +27,13 @@ pub struct MetricsCollector {
     keys: Vec<String>,
     /// The number of lock requests and replies.
     messages: u64,
-    /// The version of each cell of the resource.
+    /// The current version of each cell (one value in the resource).
     versions: BTreeMap<CellId, u32>,
     /// Whether the resource's guard detects concurrent modification.
     detects_conflicts: bool,
     /// Whether the history says who holds each lock.
     has_grants: bool,
-    /// Whether each client completed its last run, or `None` if it has not finished.
+    /// Whether each client completed the last repetition of its steps, or `None` if it has not finished.
     completed: Vec<Option<bool>>,
     /// The reentrancy count stored under each lock's key.
     hold_counts: Vec<u64>,
@@ -41,16 +41,16 @@ pub struct MetricsCollector {
 
 #[derive(Clone, Debug, Default)]
 struct ClientMetrics {
-    /// The line of the lock definition that starts each acquire attempt.
-    first_line: Option<u16>,
+    /// The line of the lock definition that starts each acquire attempt: the lowest that the client has run in one.
+    attempt_line: Option<u16>,
     /// The nodes that were sent that line's command in the current attempt.
     contacted: Vec<NodeId>,
-    /// The lease that the client believes it has.
     claim: Option<Claim>,
     /// The last version that the client read.
     read_version: Option<u32>,
 }
 
+/// The lease that a client believes it has, from its last successful acquire or renewal.
 #[derive(Clone, Copy, Debug)]
 struct Claim {
     lock: LockId,
@@ -106,7 +106,7 @@ impl MetricsCollector {
                 self.metrics.longest_wait = self.metrics.longest_wait.max(until.since(waiting.since));
             }
         }
-        self.add_claimed_overlap(state, until);
+        self.add_undetected_overlap(state, until);
         self.orphans.elapse(state, until);
     }
 
@@ -133,13 +133,14 @@ impl MetricsCollector {
                 self.completed[usize::from(client.0)] = None
             }
             EventKind::Grant { event: GrantEvent::ExpiryChanged { by: Some(by), expires_at, grant }, lock } => {
-                let later = before.leases.find(*lock, *grant).is_some_and(|lease| lease.is_extended_by(*expires_at));
-                let renewing = before.client(*by).is_some_and(|client| client.phase == Some(Phase::Renew));
-                self.metrics.renewals += u64::from(later && renewing);
+                let extends = before.leases.find(*lock, *grant).is_some_and(|lease| lease.is_extended_by(*expires_at));
+                let is_renewal = before.client(*by).is_some_and(|client| client.phase == Some(Phase::Renew));
+                self.metrics.renewals += u64::from(extends && is_renewal);
             }
             EventKind::Effect(effect) => self.on_effect(before, effect),
             EventKind::Key { key, record, .. } => {
                 let Some(index) = self.keys.iter().position(|lock| **lock == **key) else { return };
+                // A reentrant lock is a hash with a field for each owner, whose value is the reentrancy count.
                 self.hold_counts[index] = match record.as_ref().map(|record| &record.value) {
                     Some(RecordValue::Fields(fields)) => {
                         let counts = fields
@@ -203,12 +204,12 @@ impl MetricsCollector {
     /// Counts acquire attempts. Sending the lock's first command to several different nodes is a single attempt.
     fn count_attempt(&mut self, client: ClientId, node: NodeId, line: Option<u16>) {
         let Some(client) = self.clients.get_mut(usize::from(client.0)) else { return };
-        let first = client.first_line.map_or(line, |first| line.map(|line| line.min(first)));
-        client.first_line = first;
-        if line != first {
+        client.attempt_line = client.attempt_line.map_or(line, |lowest| line.map(|line| line.min(lowest)));
+        if line != client.attempt_line {
             return;
         }
-        if client.contacted.is_empty() || client.contacted.contains(&node) {
+        let is_retry = client.contacted.contains(&node);
+        if client.contacted.is_empty() || is_retry {
             self.metrics.attempts += 1;
             client.contacted.clear();
         }
@@ -220,7 +221,7 @@ impl MetricsCollector {
         let version = self.versions.entry(effect.cell).or_default();
         let is_write = matches!(effect.operation, Operation::Write | Operation::Atomic);
         // Without a lock, each write counts as an attempt.
-        self.metrics.attempts += u64::from(is_write && !before.exclusion);
+        self.metrics.attempts += u64::from(is_write && !before.guarantees_exclusion);
         match &effect.outcome {
             Outcome::Accepted(_) if effect.operation == Operation::Call => {}
             Outcome::Accepted(accepted) => {
@@ -243,6 +244,7 @@ impl MetricsCollector {
         match lock_event {
             LockEvent::Acquired { valid_for, .. } => {
                 metrics.grants += 1;
+                // `elapse` would miss a critical section that takes no time.
                 metrics.peak_holders = metrics.peak_holders.max(1);
                 state.contacted.clear();
                 state.claim = Some(Claim { lock, until: valid_for.map_or(Time::NEVER, |span| at + span) });
@@ -252,8 +254,9 @@ impl MetricsCollector {
             }
             LockEvent::AcquireFailed { .. } => {
                 state.contacted.clear();
-                let free = before.leases.of(lock).is_empty();
-                metrics.false_failure += u64::from(self.has_grants && before.exclusion && (has_lease || free));
+                let is_free = before.leases.of(lock).is_empty();
+                let are_leases_known = self.has_grants && before.guarantees_exclusion;
+                metrics.false_failure += u64::from(are_leases_known && (has_lease || is_free));
             }
             LockEvent::ReleaseFailed { .. } => metrics.false_failure += u64::from(has_lease),
             LockEvent::RenewFailed { .. } => metrics.failed_renewals += 1,
@@ -268,7 +271,7 @@ impl MetricsCollector {
     }
 
     /// Adds the time in which two conflicting clients in the critical section both believe their leases to be valid.
-    fn add_claimed_overlap(&mut self, state: &RunState, until: Time) {
+    fn add_undetected_overlap(&mut self, state: &RunState, until: Time) {
         let claims: Vec<(ClientId, Claim)> = (0..)
             .map(ClientId)
             .zip(&self.clients)

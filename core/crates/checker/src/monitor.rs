@@ -13,7 +13,7 @@ use super::state::RunState;
 pub enum MonitorStatus {
     /// The lock or the resource makes no such promise.
     NotApplicable,
-    /// Nothing has happened that could violate the property.
+    /// Nothing has happened that could violate the property. Once something has, the property is *exercised*.
     NotExercised,
     /// The property was exercised and not violated.
     Holds,
@@ -27,8 +27,8 @@ pub enum MonitorStatus {
 ///
 /// Its checking state should be bounded, because searches hash it. Details for reports belong in `ViolationLog`.
 ///
-/// If a grant event for client A and an event of client B happen at the same instant, the result must not depend on
-/// their order, unless both are grant events. A search that treats nodes as interchangeable tries only some orders.
+/// If a grant event for client A and a non-grant event of client B happen at the same instant, the result must not
+/// depend on their order, because a search that treats nodes as interchangeable does not try both orders.
 pub trait PropertyMonitor {
     /// Advances time from `state.now` to the later time `until`, with no events in between.
     fn elapse(&mut self, _state: &RunState, _until: Time) {}

@@ -1,4 +1,4 @@
-//! Collects the `orphan_intervals` metric: the intervals in which a valid lease is not in use.
+//! Collects the `orphan_intervals` metric: the intervals in which a lease is *orphaned*, that is, valid but unused.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,18 +9,20 @@ use locklab_history::{ActiveLease, ClientEvent, Event, EventKind, GrantEvent, Gr
 use super::metric::{Interval, push_interval};
 use super::state::RunState;
 
-/// The intervals in which each lease was unused, except while a release was in flight and no fault occurred.
+/// The intervals in which each lease was orphaned.
+///
+/// Every lease is unused while its release travels to the server. That does not count, unless a fault intervenes.
 #[derive(Clone, Debug, Default)]
 pub struct Orphans {
     intervals: BTreeMap<(LockId, GrantId), Vec<Interval>>,
-    /// The clients with a release in flight, unless there has been a fault since it began.
+    /// The clients with a release in flight, unless a fault has occurred since the release began.
     releasing: BTreeSet<ClientId>,
 }
 
 impl Orphans {
     /// Advances time from `state.now` to `until`.
     pub fn elapse(&mut self, state: &RunState, until: Time) {
-        for lease in orphaned(state) {
+        for lease in orphaned_leases(state) {
             push_interval(
                 self.intervals.entry((lease.lock, lease.grant)).or_default(),
                 state.now,
@@ -45,8 +47,9 @@ impl Orphans {
             // If the holder's own release ended the lease, drop the interval in which that release was in flight.
             EventKind::Grant { lock, event: GrantEvent::Ended { grant, by: Some(by), .. } } => {
                 let is_own = before.client(*by).is_some_and(|client| client.last_grant() == Some((*lock, *grant)));
-                if let Some(intervals) = self.intervals.get_mut(&(*lock, *grant)) {
-                    intervals.pop_if(|(_, until)| is_own && self.releasing.contains(by) && *until == before.now);
+                let is_normal_release = is_own && self.releasing.contains(by);
+                if is_normal_release && let Some(intervals) = self.intervals.get_mut(&(*lock, *grant)) {
+                    intervals.pop_if(|(_, until)| *until == before.now);
                 }
             }
             _ => {}
@@ -57,7 +60,7 @@ impl Orphans {
     /// without an end if the run was cut off.
     pub fn finish(&self, state: &RunState) -> Vec<Interval> {
         let end = |lease: &ActiveLease| if state.is_cut_off() { Time::NEVER } else { lease.expiry() };
-        let remaining = orphaned(state).map(|lease| (state.now, end(lease)));
+        let remaining = orphaned_leases(state).map(|lease| (state.now, end(lease)));
         let sorted: BTreeSet<Interval> = self.intervals.values().flatten().copied().chain(remaining).collect();
         let mut union = Vec::new();
         sorted.into_iter().for_each(|(from, until)| push_interval(&mut union, from, until));
@@ -66,6 +69,6 @@ impl Orphans {
 }
 
 /// Returns the leases that are valid although their holder is neither in the critical section nor acquiring.
-fn orphaned(state: &RunState) -> impl Iterator<Item = &ActiveLease> {
+fn orphaned_leases(state: &RunState) -> impl Iterator<Item = &ActiveLease> {
     state.leases.iter().filter(|lease| lease.is_valid(state.now) && state.is_holder_gone(lease))
 }

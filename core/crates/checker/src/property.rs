@@ -84,7 +84,8 @@ impl Property {
         Property::DATA.contains(&self)
     }
 
-    /// Returns whether the property cannot be decided, because the history does not say who holds the lock.
+    /// Returns whether the property cannot be decided: it needs to know who holds the lock, and the history does not
+    /// say.
     pub fn is_untracked(self, header: &Header) -> bool {
         let needs_grants = match self {
             Property::MutualExclusion

@@ -84,7 +84,7 @@ pub fn check(history: &History) -> Report {
     }
 }
 
-/// Marks the violations that would have gone on if the run had lasted another microsecond.
+/// Marks as open (without an end) the violations that would have gone on if the run had lasted another microsecond.
 fn mark_open(checker: &Checker, verdicts: &mut [(Property, Verdict)]) {
     let (mut later, end) = (checker.clone(), checker.state().now);
     later.advance(end + Span(1));
@@ -93,7 +93,8 @@ fn mark_open(checker: &Checker, verdicts: &mut [(Property, Verdict)]) {
         let mut ongoing = later.violations(*property);
         ongoing.retain(|violation| violation.until > end);
         for violation in evidence.iter_mut().filter(|violation| violation.until >= end) {
-            if ongoing.iter().any(|other| *other == Violation { until: other.until, ..violation.clone() }) {
+            let is_continuation = |other: &Violation| *other == Violation { until: other.until, ..violation.clone() };
+            if ongoing.iter().any(is_continuation) {
                 (violation.until, violation.open) = (Time::NEVER, true);
             }
         }

@@ -16,7 +16,7 @@ pub enum RunVerdict {
     DataCorrupted,
     /// Scheduled runs of a job never took effect. That corrupts nothing.
     RunsMissed,
-    /// A property was violated and the data was at risk, but it stayed intact.
+    /// A property was violated and a write arrived that the lock did not protect, but the data stayed intact.
     DataSafe,
     /// A property was violated, and the run is no evidence about the data: it was cut short, or the data was never
     /// at risk.

@@ -1,6 +1,9 @@
 //! The run state shared by all monitors: critical sections, leases, waiters and active faults.
 //!
-//! Its size is bounded by the number of clients, locks and nodes.
+//! A *grant* is one period in which the lock service records a client as the holder, and a *lease* is a grant that has
+//! not ended. A *hold* is the number of a critical section among its client's own. Requests to the resource carry it.
+//!
+//! The state's size is bounded by the number of clients, locks and nodes.
 
 use std::hash::{Hash, Hasher};
 
@@ -13,7 +16,7 @@ use locklab_history::{
 };
 use smallvec::{SmallVec, smallvec};
 
-/// The number of past acquisitions kept per client, to attribute delayed writes to their grants.
+/// The number of past critical sections kept per client, to attribute delayed writes to their grants.
 const MAX_PAST_HOLDS: usize = 4;
 
 /// A critical section in progress.
@@ -43,7 +46,7 @@ pub struct ClientState {
     pub waiting: Option<Waiting>,
     /// Whether the client has crashed or finished, and has not restarted.
     pub exited: bool,
-    /// The phase of the client's last executed command.
+    /// The phase (such as acquire or release) of the client's last executed command.
     pub phase: Option<Phase>,
     /// The `hold`, lock and grant of the critical sections that the client left most recently, oldest first.
     past_holds: SmallVec<[(u32, LockId, Option<GrantId>); MAX_PAST_HOLDS]>,
@@ -69,7 +72,7 @@ pub struct RunState {
     /// The number of events processed.
     pub event_count: usize,
     /// Whether the lock guarantees mutual exclusion. False if the run has no lock.
-    pub exclusion: bool,
+    pub guarantees_exclusion: bool,
     /// The time limit for the `progress` and `available` properties.
     pub wait_limit: Span,
     /// The clients, by id.
@@ -91,7 +94,7 @@ impl RunState {
         RunState {
             now: Time::START,
             event_count: 0,
-            exclusion: header.guarantees.exclusion,
+            guarantees_exclusion: header.guarantees.exclusion,
             wait_limit: header.liveness_timeout,
             clients: vec![ClientState::default(); header.clients.len()],
             locks: header.locks.iter().map(|info| LockState { permits: info.permits, ..lock.clone() }).collect(),
@@ -171,7 +174,7 @@ impl RunState {
         lease.holder_crashed_at.is_some() || (self.section(lease.holder, lease.lock).is_none() && !acquiring)
     }
 
-    /// Returns whether more could have happened after the last event.
+    /// Returns whether the history stops while more could still happen, for example at a time limit.
     pub fn is_cut_off(&self) -> bool {
         self.end_reason != Some(EndReason::Idle)
     }
@@ -194,7 +197,7 @@ impl RunState {
         self.clients.iter().any(|client| client.sections.iter().any(|section| section.lock == lock))
     }
 
-    /// Returns whether two clients that are in the critical section of `lock`, in these modes, should not be.
+    /// Returns whether two clients in the critical section of `lock`, in these modes, violate mutual exclusion.
     pub fn sections_conflict(&self, lock: LockId, modes: [Mode; 2]) -> bool {
         let sections = self.clients.iter().flat_map(|client| &client.sections);
         let modes_inside = sections.filter(|section| section.lock == lock).map(|section| section.mode);
@@ -214,25 +217,25 @@ impl RunState {
         self.is_vacant_with_waiters(lock) && !self.waiters(lock).any(|(client, _)| is_granted(client))
     }
 
-    /// Returns the lock and grant of the client's acquisition number `hold`, if it is current or recent.
+    /// Returns the lock and grant of the client's critical section number `hold`, if that section is current or recent.
     pub fn hold(&self, client: ClientId, hold: u32) -> Option<(LockId, Option<GrantId>)> {
         let client = self.client(client)?;
         let current =
             client.sections.iter().find(|section| section.hold == hold).map(|section| (section.lock, section.grant));
-        let past = || client.past_holds.iter().rev().find(|past| past.0 == hold).map(|past| (past.1, past.2));
-        current.or_else(past)
+        let past = || client.past_holds.iter().rfind(|(number, ..)| *number == hold);
+        current.or_else(|| past().map(|(_, lock, grant)| (*lock, *grant)))
     }
 
-    /// Hashes the state, with times relative to `now`.
+    /// Hashes the state. Times are relative to `now`, and grants to the newest grant, so that a loop repeats its hash.
     pub fn hash_state<H: Hasher>(&self, now: Time, hasher: &mut H) {
         for (id, client) in self.iter_clients() {
             (self.is_paused(id), client.exited, client.phase).hash(hasher);
-            // A client that starts to wait at this instant ties with those whose wait has just begun.
+            // Whether the wait began just now matters: a client that starts to wait in this instant would tie with it.
             client
                 .waiting
                 .map(|waiting| (waiting.lock, self.queue_position(waiting), waiting.since == now))
                 .hash(hasher);
-            // A write from the last acquisition may still be in flight.
+            // The last critical section's grant matters, because a write from that section may still be in flight.
             client
                 .past_holds
                 .last()
@@ -244,7 +247,7 @@ impl RunState {
             }
         }
         for (id, lock) in self.iter_locks() {
-            // A client that enters without a lease is attributed to its most recent grant.
+            // Even ended grants matter, because a client that enters without a lease is attributed to its latest grant.
             let latest = lock.latest_by_client.iter();
             latest.for_each(|grant| grant.map(|grant| lock.newest.0 - grant.0).hash(hasher));
             let leases = self.leases.of(id);
@@ -317,7 +320,8 @@ impl RunState {
 }
 
 impl LockState {
-    /// Returns whether two holders conflict, given their modes and the modes of `all` holders.
+    /// Returns whether two holders conflict, given their `modes`. A semaphore's holders conflict only if `all` its
+    /// holders together exceed the permits.
     pub fn conflicts(&self, modes: [Mode; 2], all: impl Iterator<Item = Mode>) -> bool {
         match (modes, self.permits) {
             ([Mode::Shared, Mode::Shared], _) => false,

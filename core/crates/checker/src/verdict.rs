@@ -59,7 +59,7 @@ pub struct Violation {
     pub from: Time,
     /// The end time: equal to `from` for an instantaneous violation, or [`Time::NEVER`] if it has no end.
     pub until: Time,
-    /// Whether it has no end because the run was cut off while it lasted.
+    /// Whether the violation was still going on when the run was cut off. `until` is then [`Time::NEVER`].
     pub open: bool,
     /// The violated property.
     pub property: Property,
@@ -91,7 +91,7 @@ pub enum Manner {
     IneffectiveRelease,
     /// The acquire that created it reported failure.
     FailedAcquire,
-    /// It made the holder's next attempt fail.
+    /// The holder's own next attempt was refused because of it.
     OwnKey,
     /// The holder renewed it after the work had ended.
     RenewedAfterWork,

@@ -21,12 +21,12 @@ pub type Stall = (LockId, Time);
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct WaitBound {
     property: Property,
+    /// Whether the run has given the property something to check.
     exercised: bool,
     /// The start of each lock's current stall, by lock id.
     since: Vec<Option<Time>>,
     violated: bool,
-    /// Whether the run ended during a stall.
-    truncated: bool,
+    ended_in_stall: bool,
     evidence: ViolationLog,
 }
 
@@ -37,7 +37,7 @@ impl WaitBound {
             exercised: false,
             since: vec![None; header.locks.len()],
             violated: false,
-            truncated: false,
+            ended_in_stall: false,
             evidence: ViolationLog::default(),
         }
     }
@@ -77,7 +77,7 @@ impl WaitBound {
 
     /// Handles the end of the run, with `stalls` still in progress.
     pub fn finish(&mut self, state: &RunState, stalls: Vec<Stall>, reason: EndReason) {
-        self.truncated = !stalls.is_empty();
+        self.ended_in_stall = !stalls.is_empty();
         if reason == EndReason::Idle {
             for (lock, from) in stalls {
                 self.record_violation(state, lock, from, Time::NEVER);
@@ -102,7 +102,7 @@ impl WaitBound {
     }
 
     pub fn status(&self) -> MonitorStatus {
-        match (self.exercised, self.violated, self.truncated) {
+        match (self.exercised, self.violated, self.ended_in_stall) {
             (false, ..) => MonitorStatus::NotExercised,
             (true, true, _) => MonitorStatus::Violated,
             (true, false, true) => MonitorStatus::Undecided,
@@ -116,7 +116,7 @@ impl WaitBound {
 
     /// Hashes the status and the duration of each stall.
     pub fn hash_state<H: Hasher>(&self, state: &RunState, stalls: impl Iterator<Item = Stall>, hasher: &mut H) {
-        (self.exercised, self.violated, self.truncated).hash(hasher);
+        (self.exercised, self.violated, self.ended_in_stall).hash(hasher);
         for (lock, from) in stalls {
             (lock, state.now.since(from).min(state.wait_limit)).hash(hasher);
         }

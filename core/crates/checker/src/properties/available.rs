@@ -15,26 +15,29 @@ use crate::{Property, Violation};
 /// empty for the header's time limit.
 ///
 /// The limit runs from the later of the first attempt and the start of the fault, and restarts whenever a client
-/// enters. Giving up does not stop it: a run that becomes quiescent with no client served is a violation, and a run cut
-/// short before the limit is unknown. A failover ends the old master's fault.
+/// enters. The clock keeps running if the clients give up, so a run that has no more events and has served no client is
+/// a violation. A run cut short before the limit is unknown. A failover ends the old master's fault.
 ///
-/// Exercised once a client tries to acquire while a server is unreachable. It is not exercised if the run ends before
-/// the limit because a client that could reach a quorum used up its wait time or TTL: a longer one might have sufficed.
+/// Exercised once a client tries to acquire while a server is unreachable. The exception is a run that ends before the
+/// limit because a client that could reach a quorum used up its wait time or TTL. With more time it might have
+/// succeeded, so such a run tests nothing.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct AvailableMonitor {
+    /// Times each *stall*: a period in which clients have tried a lock during an outage, and none has entered.
     bound: WaitBound,
+    /// The number of servers that are not part of a replicated group, such as the five of Redlock.
     independent_nodes: u8,
     /// Whether the latest acquire ran out of time although a quorum was reachable.
     ran_out_of_time: bool,
-    /// Whether the run ended after such an acquire, with every client gone and the lock still not acquired.
-    is_untested: bool,
+    /// Whether the run ended after such an acquire, during a stall, and with every client finished or crashed.
+    gave_up_early: bool,
 }
 
 impl AvailableMonitor {
     pub fn new(header: &Header) -> AvailableMonitor {
         let independent_nodes = header.independent_nodes() as u8;
         let bound = WaitBound::new(Property::Available, header);
-        AvailableMonitor { bound, independent_nodes, ran_out_of_time: false, is_untested: false }
+        AvailableMonitor { bound, independent_nodes, ran_out_of_time: false, gave_up_early: false }
     }
 
     fn reaches_quorum(&self, state: &RunState, client: ClientId) -> bool {
@@ -42,6 +45,7 @@ impl AvailableMonitor {
         reachable.count() > usize::from(self.independent_nodes / 2)
     }
 
+    /// Starts a stall if a server is unreachable and the critical section is empty.
     fn on_attempt(&mut self, state: &RunState, lock: LockId) {
         if state.faults.is_any_unreachable() && !state.is_occupied(lock) {
             self.bound.mark_exercised();
@@ -78,7 +82,7 @@ impl PropertyMonitor for AvailableMonitor {
             }
             EventKind::Client { event: ClientEvent::Entered { lock, .. }, .. } => self.bound.end(*lock),
             EventKind::End(_) if self.ran_out_of_time && before.clients.iter().all(|client| client.exited) => {
-                self.is_untested = self.bound.stalls().next().is_some();
+                self.gave_up_early = self.bound.stalls().next().is_some();
             }
             EventKind::End(reason) if before.faults.is_any_unreachable() => {
                 let stalls = self.bound.stalls().collect();
@@ -90,7 +94,7 @@ impl PropertyMonitor for AvailableMonitor {
 
     fn status(&self) -> MonitorStatus {
         match self.bound.status() {
-            MonitorStatus::Holds if self.is_untested => MonitorStatus::NotExercised,
+            MonitorStatus::Holds if self.gave_up_early => MonitorStatus::NotExercised,
             status => status,
         }
     }
@@ -100,7 +104,7 @@ impl PropertyMonitor for AvailableMonitor {
     }
 
     fn hash_state<H: Hasher>(&self, state: &RunState, hasher: &mut H) {
-        (self.ran_out_of_time, self.is_untested).hash(hasher);
+        (self.ran_out_of_time, self.gave_up_early).hash(hasher);
         self.bound.hash_state(state, self.bound.stalls(), hasher);
     }
 }

@@ -33,7 +33,15 @@ struct Lapse {
     lock: LockId,
     grant: GrantId,
     at: Time,
+    /// Whether another client has been granted the lock since.
     granted_to_other: bool,
+}
+
+impl Lapse {
+    /// Returns whether a new lease at `now` would follow a gap, instead of directly replacing the old lease.
+    fn is_gap(&self, now: Time) -> bool {
+        self.granted_to_other || now > self.at
+    }
 }
 
 impl ContinuityMonitor {
@@ -53,7 +61,9 @@ impl ContinuityMonitor {
     fn on_grant(&mut self, state: &RunState, at: Time, lock: LockId, holder: ClientId) {
         let resumed = self.lapses.iter().position(|lapse| lapse.client == holder && lapse.lock == lock);
         let resumed = resumed.map(|index| self.lapses.remove(index));
-        if let Some(lapse) = resumed.filter(|lapse| lapse.granted_to_other || at > lapse.at) {
+        if let Some(lapse) = resumed
+            && lapse.is_gap(at)
+        {
             self.lease_recreations += 1;
             let violation = Violation::at(Property::Continuity, lapse.at, state.event_count, vec![holder]);
             self.evidence.add(Violation { until: at, ..violation.with_lock(lock).with_grant(Some(lapse.grant)) });
@@ -95,7 +105,7 @@ impl PropertyMonitor for ContinuityMonitor {
     fn hash_state<H: Hasher>(&self, state: &RunState, hasher: &mut H) {
         (self.lease_recreations > 0, self.exercised).hash(hasher);
         for lapse in &self.lapses {
-            (lapse.client, lapse.lock, lapse.granted_to_other || state.now > lapse.at).hash(hasher);
+            (lapse.client, lapse.lock, lapse.is_gap(state.now)).hash(hasher);
         }
     }
 }

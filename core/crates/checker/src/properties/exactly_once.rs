@@ -15,7 +15,7 @@ use crate::{Property, Violation};
 /// Violated if a scheduled run of a job is executed twice.
 ///
 /// Each accepted write, atomic update or third-party call is an execution, except that a client's call and its update
-/// in the same run are one. A run that is never executed violates `no-missed-run` instead.
+/// in the same run count as one. A run that is never executed violates `no-missed-run` instead.
 ///
 /// Exercised once a run takes effect. Applies with or without a lock.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -49,13 +49,14 @@ impl PropertyMonitor for ExactlyOnceMonitor {
     fn step(&mut self, before: &RunState, event: &Event) {
         let Some(JobEvent::TookEffect(run, effect)) = self.current.step(&event.kind) else { return };
         let by_client = self.effects.entry(run).or_default();
-        let earlier = executions(by_client);
+        let executions_before = executions(by_client);
         let own = by_client.entry(effect.client).or_default();
         match effect.operation {
             Operation::Call => own.calls += 1,
             Operation::Read | Operation::Write | Operation::Atomic => own.updates += 1,
         }
-        if executions(by_client) > earlier.max(1) {
+        let is_extra_execution = executions(by_client) > executions_before.max(1);
+        if is_extra_execution {
             self.is_violated = true;
             let violation = Violation::at(Property::ExactlyOnce, event.at, before.event_count, vec![effect.client]);
             self.evidence.add(violation.with_cell(effect.cell));

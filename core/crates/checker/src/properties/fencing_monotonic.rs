@@ -13,14 +13,16 @@ use crate::{Property, Violation};
 /// Violated if a grant's token is not greater than the token of an earlier grant of the same lock.
 ///
 /// Grants are ordered at the lock service, not by when clients receive replies. An unordered token, such as a UUID, is
-/// never greater, and neither is a missing one. Only each client's latest token is kept for comparison.
+/// never greater. If the resource checks tokens but the lock promises none, a missing token counts as unordered.
 ///
 /// Exercised once two grants have tokens, if the lock guarantees fencing or the resource checks tokens.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct FencingMonotonicMonitor {
     applies: bool,
-    /// An unordered token that stands in for a missing one. `None` if the lock guarantees fencing tokens.
+    /// An unordered token that stands in for a missing one. `None` if the lock guarantees fencing tokens, in which
+    /// case an acquire without a token is skipped.
     if_missing: Option<Token>,
+    /// Each client's latest token for each lock. Older tokens are not compared.
     issued: Vec<IssuedToken>,
     exercised: bool,
     violated: bool,
@@ -55,6 +57,7 @@ impl PropertyMonitor for FencingMonotonicMonitor {
             return;
         }
         let Some(token) = token.clone().or_else(|| self.if_missing.clone()) else { return };
+        // The lease may have ended before the reply arrived. The token then belongs to the client's latest grant.
         let latest = || before.latest_grant(*client, *lock);
         let Some(grant) = before.valid_lease(*client, *lock).map(|lease| lease.grant).or_else(latest) else { return };
         let new = IssuedToken { lock: *lock, client: *client, grant, token };

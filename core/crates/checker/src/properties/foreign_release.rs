@@ -17,7 +17,7 @@ use crate::{Manner, Property, Violation};
 /// - A lease belongs to a client, not to a token, so two clients with the same token can violate this property.
 /// - An acquire is a violation only if it extends another client's lease. `mutual-exclusion` covers takeovers.
 /// - Clients that hold a lock together, such as readers, may change each other's expiry, even while releasing.
-/// - They may also extend a crashed reader's lease, as long as the lock has another valid lease.
+/// - Such clients may also extend a crashed reader's lease, as long as the lock has another valid lease.
 ///
 /// Exercised once a release or renewal is executed.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -25,12 +25,14 @@ pub struct ForeignReleaseMonitor {
     exercised: bool,
     releases: u32,
     renewals: u32,
-    /// Extensions by the current acquire command. They become violations unless it also grants its sender a lease.
-    pending: Vec<Violation>,
-    /// Extensions of a crashed reader's lease. They become violations once the lock has only such leases left.
-    prolonged: Vec<Violation>,
-    /// The sender's own lease, if the current command has released it.
-    given_up: Option<ActiveLease>,
+    /// Extensions of other clients' leases by the acquire command being executed. They become violations unless that
+    /// command also grants its sender a lease, as when a reader joins other readers.
+    acquire_extensions: Vec<Violation>,
+    /// Extensions of a crashed reader's lease. They become violations once the lock has only such leases left, because
+    /// the lock then stays taken with no live holder.
+    crash_extensions: Vec<Violation>,
+    /// The sender's own lease, if the current command has released it. The sender still counts as sharing the lock.
+    just_released: Option<ActiveLease>,
     evidence: ViolationLog,
 }
 
@@ -56,12 +58,13 @@ impl ForeignReleaseMonitor {
 
     /// Judges the removal of `lease` or a change of its expiry. `by` is `None` if no client made the change.
     fn on_change(&mut self, state: &RunState, lease: &ActiveLease, by: Option<ClientId>, manner: Manner) {
+        // Removing or shortening a crashed reader's lease undoes the earlier extension.
         if manner != Manner::Extended {
-            self.prolonged.retain(|extension| !is_about(extension, lease));
+            self.crash_extensions.retain(|extension| !is_about(extension, lease));
         }
         if by == Some(lease.holder) {
             if manner == Manner::Removed {
-                self.given_up.get_or_insert(*lease);
+                self.just_released.get_or_insert(*lease);
             }
             return;
         }
@@ -70,34 +73,39 @@ impl ForeignReleaseMonitor {
         let violation = violation.with_lock(lease.lock).with_grant(Some(lease.grant)).with_manner(manner);
         let removed = manner == Manner::Removed;
         let Some(by) = by else {
+            // An operator's change is a violation only if it takes the lock from a client in the critical section.
             if removed && state.section(lease.holder, lease.lock).is_some() {
                 self.record(violation);
             }
             return;
         };
-        let own = state.valid_lease(by, lease.lock).or(self.given_up.as_ref());
+        let own = state.valid_lease(by, lease.lock).or(self.just_released.as_ref());
         let is_sharing = own.is_some_and(|own| can_coexist(state, own, lease));
         let is_acquiring = state.client(by).and_then(|client| client.phase) == Some(Phase::Acquire);
-        let is_abandoned = lease.holder_crashed_at.is_some();
+        let has_holder_crashed = lease.holder_crashed_at.is_some();
         match manner {
+            // A release or renewal may only change the expiry of a lease with which its sender shares the lock.
             _ if !is_acquiring && (removed || !is_sharing) => self.record(violation),
-            Manner::Extended if is_abandoned && lease.mode == Mode::Shared => self.prolong(lease, violation),
-            Manner::Extended if is_abandoned => self.record(violation),
-            Manner::Extended if own.is_none() => self.pending.push(violation),
+            // What remains is an acquire, or a change of expiry by a sharer. Of those, only extensions can do harm.
+            Manner::Extended if has_holder_crashed && lease.mode == Mode::Shared => {
+                self.add_crash_extension(lease, violation);
+            }
+            Manner::Extended if has_holder_crashed => self.record(violation),
+            Manner::Extended if own.is_none() => self.acquire_extensions.push(violation),
             _ => {}
         }
     }
 
     /// Remembers the first extension of a crashed reader's `lease`.
-    fn prolong(&mut self, lease: &ActiveLease, extension: Violation) {
-        if !self.prolonged.iter().any(|earlier| is_about(earlier, lease)) {
-            self.prolonged.push(extension);
+    fn add_crash_extension(&mut self, lease: &ActiveLease, extension: Violation) {
+        if !self.crash_extensions.iter().any(|earlier| is_about(earlier, lease)) {
+            self.crash_extensions.push(extension);
         }
     }
 
-    /// Records the `prolonged` extensions of each lock that has no other valid lease. Forgets those of ended leases.
-    fn confirm_prolonged(&mut self, state: &RunState) {
-        let extensions = std::mem::take(&mut self.prolonged);
+    /// Records the `crash_extensions` of each lock that has no other valid lease. Forgets those of ended leases.
+    fn confirm_crash_extensions(&mut self, state: &RunState) {
+        let extensions = std::mem::take(&mut self.crash_extensions);
         let valid = state.leases.iter().filter(|lease| lease.is_valid(state.now));
         for extension in &extensions {
             let Some(lease) = valid.clone().find(|lease| is_about(extension, lease)) else { continue };
@@ -105,7 +113,7 @@ impl ForeignReleaseMonitor {
             if of_lock.all(|other| extensions.iter().any(|extension| is_about(extension, other))) {
                 self.record(extension.clone());
             } else {
-                self.prolonged.push(extension.clone());
+                self.crash_extensions.push(extension.clone());
             }
         }
     }
@@ -113,7 +121,7 @@ impl ForeignReleaseMonitor {
 
 impl PropertyMonitor for ForeignReleaseMonitor {
     fn elapse(&mut self, state: &RunState, _: Time) {
-        self.confirm_prolonged(state);
+        self.confirm_crash_extensions(state);
     }
 
     fn step(&mut self, before: &RunState, event: &Event) {
@@ -121,15 +129,19 @@ impl PropertyMonitor for ForeignReleaseMonitor {
             self.exercised = true;
         }
         if let EventKind::End(_) = event.kind {
-            self.confirm_prolonged(before);
+            self.confirm_crash_extensions(before);
         }
         let EventKind::Grant { lock, event: ref change } = event.kind else {
             // Any other event means that the current command has had all its effects on leases.
-            self.given_up = None;
-            return std::mem::take(&mut self.pending).into_iter().for_each(|violation| self.record(violation));
+            self.just_released = None;
+            std::mem::take(&mut self.acquire_extensions).into_iter().for_each(|violation| self.record(violation));
+            return;
         };
         let (grant, by, expiry) = match *change {
-            GrantEvent::Granted { holder, .. } => return self.pending.retain(|pending| pending.clients[0] != holder),
+            GrantEvent::Granted { holder, .. } => {
+                // The acquire succeeded, which excuses its extensions. `clients[0]` is the client that made them.
+                return self.acquire_extensions.retain(|extension| extension.clients[0] != holder);
+            }
             GrantEvent::Ended { grant, reason: GrantEnd::Removed, by } => (grant, by, None),
             GrantEvent::Ended { .. } => return,
             GrantEvent::ExpiryChanged { grant, by, expires_at } => (grant, by, Some(expires_at)),
@@ -152,8 +164,9 @@ impl PropertyMonitor for ForeignReleaseMonitor {
     }
 
     fn hash_state<H: Hasher>(&self, state: &RunState, hasher: &mut H) {
-        (self.releases + self.renewals > 0, self.exercised, self.pending.is_empty()).hash(hasher);
-        for lease in state.leases.iter().filter(|lease| self.prolonged.iter().any(|found| is_about(found, lease))) {
+        (self.releases + self.renewals > 0, self.exercised, self.acquire_extensions.is_empty()).hash(hasher);
+        let was_extended = |lease| self.crash_extensions.iter().any(|extension| is_about(extension, lease));
+        for lease in state.leases.iter().filter(|lease| was_extended(*lease)) {
             (lease.lock, lease.holder).hash(hasher);
         }
     }

@@ -9,9 +9,9 @@ pub type JobRun = (CellId, u32);
 
 /// What an event means for a scheduled run.
 pub enum JobEvent<'a> {
-    /// A client started it.
+    /// A client started the run.
     Started(JobRun),
-    /// A write, an atomic update or a third-party call of it was accepted.
+    /// A write, an atomic update or a third-party call of the run was accepted.
     TookEffect(JobRun, &'a Effect),
 }
 
@@ -21,8 +21,10 @@ pub struct CurrentRuns(Vec<JobRun>);
 
 impl CurrentRuns {
     pub fn new(header: &Header) -> CurrentRuns {
-        let clients = header.clients.iter().filter(|_| header.resource.kind == ResourceKind::Job);
-        CurrentRuns(clients.map(|client| (client.cell.unwrap_or_default(), 1)).collect())
+        if header.resource.kind != ResourceKind::Job {
+            return CurrentRuns(Vec::new());
+        }
+        CurrentRuns(header.clients.iter().map(|client| (client.cell.unwrap_or_default(), 1)).collect())
     }
 
     /// Processes an event, and returns what it means for a run, if anything.
@@ -36,7 +38,8 @@ impl CurrentRuns {
             EventKind::Effect(effect)
                 if effect.operation != Operation::Read && matches!(effect.outcome, Outcome::Accepted(_)) =>
             {
-                Some(JobEvent::TookEffect((effect.cell, self.run_of(effect.client)?.1), effect))
+                let (_, number) = *self.run_of(effect.client)?;
+                Some(JobEvent::TookEffect((effect.cell, number), effect))
             }
             _ => None,
         }

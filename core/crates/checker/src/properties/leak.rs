@@ -1,6 +1,7 @@
 //! `no-leak`: a running client does not leave its own lease behind.
 //!
-//! The monitor follows each lease whose holder is outside the critical section through the [`Stage`]s below.
+//! The monitor follows each lease whose holder is outside the critical section through the [`Stage`]s below. For
+//! example, a release that leaves the key in place takes its lease from `Releasing` to `Suspect`, and then to `Leaked`.
 
 use std::collections::BTreeSet;
 use std::hash::{Hash, Hasher};
@@ -18,10 +19,10 @@ use crate::monitor::{MonitorStatus, PropertyMonitor, status};
 use crate::state::RunState;
 use crate::{Manner, Property, Violation};
 
-/// Caps the count of undelivered commands, so that endless retries have finitely many states.
+/// Caps the count of release commands in flight, so that endless retries have finitely many states.
 const MAX_UNDELIVERED: u8 = 16;
 
-/// A client that gets this many acquire replies after its grant is assumed to be polling behind its own key.
+/// A client that gets this many acquire replies after its grant is assumed to be waiting for its own lease to expire.
 const POLLING_REPLIES: u8 = 6;
 
 /// Violated if a client outside the critical section keeps a lease in one of these ways:
@@ -44,7 +45,7 @@ pub struct LeakMonitor {
     unused: Vec<UnusedLease>,
     /// The clients whose release has not returned. Only tracked with replicas, which can bring a released lease back.
     releasing: Option<BTreeSet<ClientId>>,
-    /// The acquire command whose effects the next events describe.
+    /// The acquire command that a server has just executed, and its sender. A grant that follows was created by it.
     executing: Option<(ClientId, Arc<Command>)>,
     evidence: ViolationLog,
 }
@@ -59,8 +60,8 @@ struct UnusedLease {
     stage: Stage,
     /// The holder's acquire command that created the lease, if known.
     created_by: Option<Arc<Command>>,
-    /// The number of times that command has been sent again without failing, modulo `fan_out`. It returns to 0 when
-    /// the client has repeated its attempt on every server.
+    /// The number of times that command has been sent again without failing, modulo `fan_out`. With five servers,
+    /// five sends make one retry, and the count returns to 0.
     repeats: usize,
     /// The acquire replies since the expiry was last set, up to [`POLLING_REPLIES`]. Always 0 for a quorum lock.
     replies: u8,
@@ -88,6 +89,7 @@ enum Stage {
     Disowned,
     /// The holder is done, and the lease may be left to expire.
     Expiring {
+        /// Whether the holder has sent a renewal all the same. That is a leak if the renewal extends the lease.
         renewal_sent: bool,
     },
     /// The lease is leaked unless the holder cleans up before time passes.
@@ -126,10 +128,10 @@ impl LeakMonitor {
         }
     }
 
-    /// Records a violation for each suspect lease whose holder is not about to release it.
+    /// Records a violation for each suspect lease whose holder is not about to release the lease.
     fn confirm_suspects(&mut self, state: &RunState) {
         self.report(state, |lease| match lease.stage {
-            Stage::Suspect(manner) if lease.is_settled(state) => Some(manner),
+            Stage::Suspect(manner) if lease.has_no_cleanup_pending(state) => Some(manner),
             _ => None,
         });
     }
@@ -149,6 +151,7 @@ impl LeakMonitor {
         if let (Some(releasing), ClientEvent::Lock { event, .. }) = (&mut self.releasing, event) {
             match event {
                 LockEvent::Releasing => _ = releasing.insert(holder),
+                // These can arrive during a release. Any other event means that the release has returned.
                 LockEvent::Renewed { .. } | LockEvent::RenewFailed { .. } | LockEvent::Lost => {}
                 _ => _ = releasing.remove(&holder),
             }
@@ -163,7 +166,7 @@ impl LeakMonitor {
                 let is_still_inside = sections.any(|section| section.lock == lock && section.hold != hold);
                 if !is_still_inside && let Some(lease) = state.valid_lease(holder, lock) {
                     let is_releasing = reason == LeaveReason::Releasing;
-                    // A lease is tracked during the critical section only if its holder believes it to be lost.
+                    // Only `LockEvent::Lost` adds a lease during the critical section, so one found here is disowned.
                     let is_disowned = self.unused.extract_if(.., |known| known.is(lock, lease.grant)).count() > 0;
                     let stage = if is_disowned {
                         Stage::Disowned
@@ -197,6 +200,7 @@ impl LeakMonitor {
                 let stage = if is_acquiring {
                     Stage::Acquiring { answered: false, resent: false }
                 } else if self.releasing.as_ref().is_some_and(|releasing| releasing.contains(&holder)) {
+                    // A failover has brought back the lease that is being released, which is not the client's fault.
                     Stage::Releasing { shortened: true, renewing: false }
                 } else {
                     EXPIRING
@@ -209,7 +213,7 @@ impl LeakMonitor {
                 let is_extended = state.leases.find(lock, grant).is_some_and(|lease| lease.is_extended_by(expires_at));
                 for lease in self.leases_of(by).filter(|lease| lease.is(lock, grant)) {
                     match &mut lease.stage {
-                        // An acquire that refreshes the lease has recognized it.
+                        // The acquire has recognized the lease as its own, so the client is not blocked by the lease.
                         Stage::Acquiring { resent, .. } => (*resent, lease.replies) = (false, 0),
                         Stage::Releasing { shortened, .. } => *shortened |= !is_extended,
                         Stage::Expiring { .. } | Stage::Disowned | Stage::Suspect(_) | Stage::Leaked => {}
@@ -225,7 +229,8 @@ impl LeakMonitor {
                     let is_polling = matches!(lease.stage, Stage::Acquiring { .. }) && lease.replies == POLLING_REPLIES;
                     let was_waited_out =
                         reason == GrantEnd::Expired && (lease.stage == REFUSED_BY_OWN_KEY || is_polling);
-                    (lease.is(lock, grant) && was_waited_out && lease.is_settled(state)).then_some(Manner::OwnKey)
+                    let is_leak = lease.is(lock, grant) && was_waited_out && lease.has_no_cleanup_pending(state);
+                    is_leak.then_some(Manner::OwnKey)
                 });
                 self.close(state, |lease| lease.is(lock, grant).then_some(state.now));
             }
@@ -255,6 +260,7 @@ impl PropertyMonitor for LeakMonitor {
                     .for_each(|lease| lease.on_sent(*phase, command, fan_out));
             }
             EventKind::RequestFailed { client, reason: LossReason::Disconnected | LossReason::TimedOut, .. } => {
+                // A request that failed cannot have been refused, so it does not count towards a retry.
                 self.leases_of(*client).for_each(|lease| lease.repeats = lease.repeats.saturating_sub(1));
             }
             EventKind::Executed { client: Some(client), phase: Phase::Acquire, command, .. } => {
@@ -270,8 +276,9 @@ impl PropertyMonitor for LeakMonitor {
                 for lease in self.leases_of(*client) {
                     if let Stage::Acquiring { answered, .. } = &mut lease.stage {
                         *answered = true;
-                        lease.replies =
-                            POLLING_REPLIES.min(lease.replies + u8::from(!is_quorum && lease.created_by.is_some()));
+                        if !is_quorum && lease.created_by.is_some() {
+                            lease.replies = POLLING_REPLIES.min(lease.replies + 1);
+                        }
                     }
                 }
             }
@@ -286,7 +293,7 @@ impl PropertyMonitor for LeakMonitor {
             }
             EventKind::End(EndReason::TimeLimit) => {
                 self.confirm_suspects(before);
-                // Renewal may go on until a release returns, but this one never did.
+                // A client may renew until its release returns. If the release never returns, the renewals are a leak.
                 self.report(before, |lease| {
                     matches!(lease.stage, Stage::Releasing { renewing: true, .. }).then_some(Manner::RenewedAfterWork)
                 });
@@ -323,16 +330,17 @@ impl UnusedLease {
         (self.lock, self.grant) == (lock, grant)
     }
 
-    /// Returns whether the holder is running and has no release on its way.
-    fn is_settled(&self, state: &RunState) -> bool {
+    /// Returns whether the holder has no release in flight, and is not paused (it might release when it resumes).
+    fn has_no_cleanup_pending(&self, state: &RunState) -> bool {
         self.undelivered == 0 && !state.is_paused(self.holder)
     }
 
     /// Updates the stage when the holder sends a command.
     fn on_sent(&mut self, phase: Phase, command: &Command, fan_out: usize) {
-        let is_alike = phase == Phase::Acquire && self.created_by.as_ref().is_some_and(|first| first.is_like(command));
-        self.repeats = (self.repeats + usize::from(is_alike)) % fan_out;
-        let is_repeat = is_alike && self.repeats == 0;
+        let is_same_command =
+            phase == Phase::Acquire && self.created_by.as_ref().is_some_and(|first| first.is_like(command));
+        self.repeats = (self.repeats + usize::from(is_same_command)) % fan_out;
+        let is_retry = is_same_command && self.repeats == 0;
         match (phase, self.stage) {
             (_, Stage::Leaked) => {}
             (Phase::Release, Stage::Disowned) => (self.stage, self.undelivered) = (RELEASING, 1),
@@ -340,12 +348,13 @@ impl UnusedLease {
                 self.stage = Stage::Releasing { shortened, renewing: true }
             }
             (Phase::Release, _) => self.undelivered = MAX_UNDELIVERED.min(self.undelivered + 1),
+            // A renewal does not lift the suspicion, unless a release is still in flight.
             (Phase::Renew, Stage::Suspect(_)) if self.undelivered == 0 => {}
             (Phase::Renew, Stage::Expiring { .. } | Stage::Suspect(_)) => {
                 self.stage = Stage::Expiring { renewal_sent: true };
             }
-            (Phase::Acquire, REFUSED_BY_OWN_KEY) if is_repeat => self.stage = Stage::Suspect(Manner::OwnKey),
-            (Phase::Acquire, Stage::Acquiring { .. }) if is_repeat => {
+            (Phase::Acquire, REFUSED_BY_OWN_KEY) if is_retry => self.stage = Stage::Suspect(Manner::OwnKey),
+            (Phase::Acquire, Stage::Acquiring { .. }) if is_retry => {
                 self.stage = Stage::Acquiring { answered: false, resent: true };
             }
             _ => {}
@@ -358,6 +367,7 @@ impl UnusedLease {
         self.stage = match (self.stage, event) {
             (REFUSED_BY_OWN_KEY, AcquireFailed { .. }) => Stage::Suspect(Manner::OwnKey),
             (Stage::Acquiring { answered: true, .. }, AcquireFailed { .. }) => Stage::Suspect(Manner::FailedAcquire),
+            // The client never learned the outcome, so it may leave the lease to expire.
             (Stage::Acquiring { .. }, AcquireFailed { .. })
             | (
                 Stage::Releasing { .. },

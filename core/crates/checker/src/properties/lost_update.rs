@@ -15,9 +15,9 @@ use crate::{Property, Violation};
 /// serial order of the updates explains the value.
 ///
 /// Each update has a base version: the one its client read or, for an atomic update, the current one. An update is lost
-/// if it is not in the chain of bases that leads to the current version. A later write based on it restores it. A
-/// duplicated write is one update, and its second delivery loses only the updates in between. Third-party calls are
-/// ignored.
+/// if it is not in the chain of bases that leads to the current version. For example, if versions 1 and 2 are both
+/// based on version 0, then 1 is lost, unless a later write is based on 1. A duplicated write is one update, and its
+/// second delivery loses only the updates in between. Third-party calls are ignored.
 ///
 /// Exercised once two updates, accepted or rejected, reach the same cell. Applies with or without a lock.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -28,11 +28,12 @@ pub struct LostUpdateMonitor {
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Cell {
     cell: CellId,
-    /// The number of updates received, accepted or not, capped at 2.
+    /// The number of updates received, accepted or not. Capped at 2, which is enough to exercise the property.
     attempts: u32,
     /// The accepted updates. Index 0 produced version 1.
     updates: Vec<Update>,
-    /// The version and base of each update that is not based on the version before it.
+    /// The version and base of each update that is not based on the version before it. These determine every chain of
+    /// bases, so they are hashed instead of `updates`.
     forks: Vec<(u32, u32)>,
     /// The version that each write first produced.
     versions: BTreeMap<WriteId, u32>,
@@ -77,24 +78,26 @@ impl Cell {
         self.updates.get((version as usize).checked_sub(1)?)
     }
 
+    /// Returns the number of updates that are not in the current version's chain of bases.
     fn lost(&self) -> u32 {
         self.version() - self.updates.last().map_or(0, |update| update.depth)
     }
 
     /// Returns one violation per lost update, attributed to the first write that omitted it.
     fn violations(&self) -> impl Iterator<Item = Violation> + '_ {
-        // Terminates because a base is always older than its update.
+        // The current version's chain of bases. It is finite, because a base is always older than its update.
         let kept: BTreeSet<u32> =
             std::iter::successors(Some(self.version()), |version| Some(self.update(*version)?.base)).collect();
-        let mut culprits = BTreeMap::new();
-        let mut never_omitted = Vec::new();
+        let mut overwritten_by = BTreeMap::new();
+        let mut not_yet_overwritten = Vec::new();
         for (version, update) in (1..).zip(&self.updates) {
-            while let Some(omitted) = never_omitted.pop_if(|earlier| *earlier > update.base) {
-                culprits.insert(omitted, update);
+            // An update overwrites every version that is newer than its base.
+            while let Some(omitted) = not_yet_overwritten.pop_if(|earlier| *earlier > update.base) {
+                overwritten_by.insert(omitted, update);
             }
-            never_omitted.push(version);
+            not_yet_overwritten.push(version);
         }
-        culprits.into_iter().filter(move |(version, _)| !kept.contains(version)).map(|(version, culprit)| {
+        overwritten_by.into_iter().filter(move |(version, _)| !kept.contains(version)).map(|(version, culprit)| {
             let clients = vec![culprit.client, self.updates[version as usize - 1].client];
             Violation::at(Property::NoLostUpdate, culprit.at, culprit.event, clients).with_cell(self.cell)
         })
@@ -111,9 +114,9 @@ impl PropertyMonitor for LostUpdateMonitor {
         cell.attempts = (cell.attempts + 1).min(2);
         if let Outcome::Accepted(accepted) = &effect.outcome {
             let version = cell.version() + 1;
-            let first = effect.write_id().map_or(version, |id| *cell.versions.entry(id).or_insert(version));
+            let first_version = effect.write_id().map_or(version, |id| *cell.versions.entry(id).or_insert(version));
             // A duplicate delivery is based on the version that its first delivery produced.
-            let base = if first < version { first } else { accepted.base.min(version - 1) };
+            let base = if first_version < version { first_version } else { accepted.base.min(version - 1) };
             if base != version - 1 {
                 cell.forks.push((version, base));
             }

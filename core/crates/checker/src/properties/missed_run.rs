@@ -19,7 +19,7 @@ use crate::{Property, Violation};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MissedRunMonitor {
     current: CurrentRuns,
-    /// The start of each run, or `None` once it has taken effect.
+    /// The time at which each run was first started, or `None` once the run has taken effect.
     pending: LiteMap<JobRun, Option<Time>>,
     /// The index of the event that ended the history.
     end: Option<usize>,
@@ -36,6 +36,7 @@ impl MissedRunMonitor {
     }
 
     fn missed_starts(&self) -> impl Iterator<Item = Time> {
+        // A run counts as missed only once the history has ended.
         self.end.iter().flat_map(|_| self.pending.values().flatten().copied())
     }
 

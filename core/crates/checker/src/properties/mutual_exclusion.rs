@@ -15,8 +15,8 @@ use crate::{Property, Violation};
 /// A semaphore admits as many clients as it has permits.
 ///
 /// A critical section starts when the acquire succeeds. It ends when the client starts to release, crashes, or stops
-/// after learning that it lost the lock. A pause does not end it. Adjacent sections do not overlap, but a
-/// section that takes no time overlaps every section that is open when its client leaves it, other than by a crash.
+/// after learning that it lost the lock. A pause does not end it. Adjacent sections do not overlap. A section
+/// that takes no time overlaps every section that is open when it ends, unless it ends in a crash.
 ///
 /// Tested once clients contend for the lock.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -77,6 +77,7 @@ impl PropertyMonitor for MutualExclusionMonitor {
 
     fn hash_state<H: Hasher>(&self, state: &RunState, hasher: &mut H) {
         self.is_violated.hash(hasher);
+        // `step` treats a section that began at this instant differently, so that is part of the state.
         let sections = state.iter_clients().flat_map(|(_, client)| &client.sections);
         sections.for_each(|section| (section.since == state.now).hash(hasher));
     }

@@ -12,7 +12,7 @@ use crate::monitor::{MonitorStatus, PropertyMonitor, status};
 use crate::state::RunState;
 use crate::{Property, Violation};
 
-/// Violated if an abandoned lock without a TTL keeps a healthy client out, or if the wait-for graph has a cycle.
+/// Violated if an abandoned lock without a TTL keeps a running client out, or if the wait-for graph has a cycle.
 ///
 /// A lock is abandoned if its holder crashed, or is neither in the critical section nor acquiring. This is reported
 /// when the run ends or an operator deletes the lock. If no client is waiting for it or has been refused by it, the
@@ -28,9 +28,9 @@ pub struct NoDeadlockMonitor {
     violated: bool,
     /// The abandoned locks that have refused an acquire.
     refused: BTreeSet<LockId>,
-    /// Whether a lock was found abandoned, but had kept no client out.
-    is_untried: bool,
-    /// The intervals in which a client was waiting for an abandoned lock.
+    /// Whether a lock was found abandoned, but no client was waiting for it or had been refused by it.
+    has_untried_abandoned_lock: bool,
+    /// The intervals in which a client was waiting for an abandoned lock. They only give violations their start times.
     blocked: ViolationLog,
     evidence: ViolationLog,
 }
@@ -41,11 +41,10 @@ impl NoDeadlockMonitor {
         self.evidence.add(violation);
     }
 
+    /// Records a violation that lasts until `until`, if `lease` is abandoned and keeps a client out.
     fn check_abandoned(&mut self, state: &RunState, lease: &ActiveLease, until: Time) {
-        let is_healthy = |client| !state.is_paused(client);
-        let keeps_out =
-            self.refused.contains(&lease.lock) || state.waiters(lease.lock).any(|(client, _)| is_healthy(client));
-        self.is_untried |= is_abandoned(state, lease) && !keeps_out;
+        let keeps_out = self.refused.contains(&lease.lock) || state.waiters(lease.lock).next().is_some();
+        self.has_untried_abandoned_lock |= is_abandoned(state, lease) && !keeps_out;
         if is_abandoned(state, lease) && keeps_out {
             // The violation starts when a client is first blocked, if any ever is.
             let matches_lease =
@@ -103,8 +102,10 @@ impl PropertyMonitor for NoDeadlockMonitor {
             EventKind::Grant { lock, event: GrantEvent::Ended { grant, reason, by } } => {
                 let Some(lease) = before.leases.find(*lock, *grant) else { return };
                 match reason {
+                    // No client sent the command, so an operator deleted the lock.
                     GrantEnd::Removed if by.is_none() => self.check_abandoned(before, lease, event.at),
-                    // A client that is awaiting its acquire reply is not waiting for itself.
+                    // The end of a lease can resolve a cycle, so check now. A holder that still awaits the reply to its
+                    // acquire is skipped, because it only appears to wait for itself.
                     GrantEnd::Expired | GrantEnd::Lost if !before.is_reply_pending(lease) => {
                         self.check_cycles(before, event.at, Some(lease.holder));
                     }
@@ -121,7 +122,8 @@ impl PropertyMonitor for NoDeadlockMonitor {
     }
 
     fn status(&self) -> MonitorStatus {
-        if self.is_untried && !self.violated { MonitorStatus::Undecided } else { status(self.violated, self.exercised) }
+        let is_undecided = self.has_untried_abandoned_lock && !self.violated;
+        if is_undecided { MonitorStatus::Undecided } else { status(self.violated, self.exercised) }
     }
 
     fn violations(&self) -> Vec<Violation> {
@@ -129,7 +131,7 @@ impl PropertyMonitor for NoDeadlockMonitor {
     }
 
     fn hash_state<H: Hasher>(&self, _: &RunState, hasher: &mut H) {
-        (self.violated, self.exercised, self.is_untried).hash(hasher);
+        (self.violated, self.exercised, self.has_untried_abandoned_lock).hash(hasher);
         self.refused.iter().for_each(|lock| lock.hash(hasher));
     }
 }
@@ -148,7 +150,7 @@ fn waits_for(state: &RunState, client: ClientId) -> Vec<ClientId> {
     state.leases.of(waiting.lock).iter().filter(blocks).map(|lease| lease.holder).collect()
 }
 
-/// Returns the shortest wait-for cycle through `client`.
+/// Returns the shortest wait-for cycle through `client`, by breadth-first search.
 fn find_cycle(state: &RunState, client: ClientId) -> Option<Vec<ClientId>> {
     let mut paths = vec![vec![client]];
     for _ in 0..state.clients.len() {

@@ -14,7 +14,7 @@ use crate::{Property, Violation};
 /// Each accepted write or atomic update sells one item, even if it overwrites another sale and leaves a plausible
 /// count. A duplicated write stores the same count again and sells once.
 ///
-/// Exercised once a request finds a cell sold out, because demand must exceed the stock.
+/// Exercised once a request finds a cell sold out, because overselling is possible only if demand exceeds the stock.
 /// Applies with or without a lock.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct OversellMonitor {
@@ -49,7 +49,8 @@ impl OversellMonitor {
 impl PropertyMonitor for OversellMonitor {
     fn step(&mut self, before: &RunState, event: &Event) {
         let (EventKind::Effect(effect), Some(stock)) = (&event.kind, self.stock) else { return };
-        self.exercised |= self.sold.iter().find(|(cell, _)| *cell == effect.cell).map_or(0, |(_, sold)| *sold) >= stock;
+        let sold_before = self.sold.iter().find(|(cell, _)| *cell == effect.cell).map_or(0, |(_, sold)| *sold);
+        self.exercised |= sold_before >= stock;
         if !matches!(effect.operation, Operation::Write | Operation::Atomic) {
             return;
         }

@@ -15,15 +15,17 @@ use crate::{Property, Violation};
 ///
 /// A lock is idle if its critical section is empty, a running client is waiting, and no waiter has been granted it. A
 /// grant that is released without entering does not restart the limit, which runs from the later of the last fault
-/// event and the start of the idle period. A run that becomes quiescent with a waiting client is a violation, and a run
+/// event and the start of the idle period. A run that has no more events while a client waits is a violation, and a run
 /// cut short before the limit is unknown.
 ///
 /// A try-lock never waits, so it has its own rule. A crashed holder's lease is *overlong* once it is extended, or once
-/// an attempt is refused while it has at least the limit left. A refusal one limit after that is a violation.
+/// an attempt is refused while the lease has at least the limit left. It is a violation if an attempt is still refused
+/// when the lease has been overlong for the whole limit.
 ///
 /// Exercised once a client waits while no fault is active.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct ProgressMonitor {
+    /// Times each *stall*: a period in which a client waits for a lock whose critical section is empty.
     bound: WaitBound,
     /// The lock that has an overlong lease, and the time at which the lease became overlong.
     overlong: Option<Stall>,
@@ -37,19 +39,19 @@ impl ProgressMonitor {
     /// Returns each [`Stall`], measured from no earlier than the last fault event. Empty while a fault is active.
     fn fault_free_stalls(&self, state: &RunState) -> impl Iterator<Item = Stall> {
         let last_change = state.faults.last_change().unwrap_or(Time::START);
-        let is_fault_free = state.faults.obstacles().next().is_none();
-        self.bound.stalls().filter(move |_| is_fault_free).map(move |(lock, since)| (lock, since.max(last_change)))
+        let stalls = is_fault_free(state).then(|| self.bound.stalls());
+        stalls.into_iter().flatten().map(move |(lock, since)| (lock, since.max(last_change)))
     }
 
     /// Applies the rule for try-locks to a refused attempt.
     fn on_refusal(&mut self, state: &RunState, lock: LockId, client: ClientId) {
-        let Some(expiry) = dead_lease(state, lock).and_then(|lease| lease.expires_at) else { return };
+        let Some(expiry) = crashed_holder_lease(state, lock).and_then(|lease| lease.expires_at) else { return };
         if expiry >= state.now + state.wait_limit {
             self.overlong.get_or_insert((lock, state.now));
         }
         let Some((_, since)) = self.overlong.filter(|(overlong, _)| *overlong == lock) else { return };
         let from = since.max(state.faults.last_change().unwrap_or(Time::START));
-        if state.faults.obstacles().next().is_none() && state.now >= from + state.wait_limit {
+        if is_fault_free(state) && state.now >= from + state.wait_limit {
             self.bound.record_refusal(state, (lock, from), client);
         }
     }
@@ -62,7 +64,7 @@ impl ProgressMonitor {
             } else {
                 self.bound.end(lock);
             }
-            if state.faults.obstacles().next().is_none() && state.waiters(lock).next().is_some() {
+            if is_fault_free(state) && state.waiters(lock).next().is_some() {
                 self.bound.mark_exercised();
             }
         }
@@ -86,14 +88,15 @@ impl PropertyMonitor for ProgressMonitor {
                 self.on_refusal(before, *lock, *client);
             }
             EventKind::Grant { lock, event: GrantEvent::ExpiryChanged { expires_at, .. } } => {
-                let dead = dead_lease(before, *lock).filter(|lease| lease.expires_at.is_some());
-                if dead.is_some_and(|lease| lease.is_extended_by(*expires_at)) {
+                let expiring = crashed_holder_lease(before, *lock).filter(|lease| lease.expires_at.is_some());
+                if expiring.is_some_and(|lease| lease.is_extended_by(*expires_at)) {
                     self.overlong.get_or_insert((*lock, before.now));
                 }
             }
+            // A grant began or ended, so the lock is no longer stuck behind the overlong lease.
             EventKind::Grant { lock, .. } => self.overlong = self.overlong.filter(|(overlong, _)| overlong != lock),
             EventKind::End(reason) => {
-                // The lock may have become free in the last instant, with no waiter left to retry.
+                // A stall may have begun in the last instant, which `elapse` has not seen.
                 if *reason == EndReason::Idle {
                     self.update_stalls(before);
                 }
@@ -117,7 +120,12 @@ impl PropertyMonitor for ProgressMonitor {
     }
 }
 
+/// Returns whether no active fault excuses the lock from making progress. A crashed client, for example, does not.
+fn is_fault_free(state: &RunState) -> bool {
+    state.faults.obstacles().next().is_none()
+}
+
 /// Returns the lease of a crashed holder, unless another client is in the critical section.
-fn dead_lease(state: &RunState, lock: LockId) -> Option<&ActiveLease> {
+fn crashed_holder_lease(state: &RunState, lock: LockId) -> Option<&ActiveLease> {
     state.leases.of(lock).iter().find(|lease| lease.holder_crashed_at.is_some() && !state.is_occupied(lock))
 }

@@ -11,8 +11,8 @@ use crate::state::RunState;
 use crate::{Property, Violation};
 
 /// Violated if a cell (one value in the resource) accepts a write or atomic update under one grant after accepting any
-/// request, including a read, under a newer grant of the same lock. The third party that receives a cell's calls counts
-/// as a cell of its own.
+/// request, including a read, under a newer grant of the same lock. Calls to a third party, such as a payment service,
+/// count as writes to a separate cell.
 ///
 /// A request belongs to the latest grant of its critical section. A critical section without a grant is older than
 /// every grant. The holders of a semaphore are peers, so a write is not stale while its own lease lasts.
@@ -35,6 +35,7 @@ struct Accesses {
     /// The newest grant with an accepted request, and its holder.
     newest: Option<(GrantId, ClientId)>,
     first_grant: GrantId,
+    /// Whether a request has arrived under a grant other than `first_grant`.
     multiple_grants: bool,
     has_write: bool,
 }
@@ -47,6 +48,7 @@ impl StaleWriteMonitor {
 
     fn on_effect(&mut self, state: &RunState, event: &Event, effect: &Effect) {
         let Some((lock, grant)) = state.hold(effect.client, effect.hold) else { return };
+        // Grants are numbered from 1, so the default is older than all of them.
         let grant = grant.unwrap_or_default();
         let is_write = effect.operation != Operation::Read;
         let accesses = self.accesses(effect, lock, grant);
