@@ -1,4 +1,4 @@
-//! What etcd and ZooKeeper have in common: keys that end with a lease, and watches on their deletion.
+//! What etcd and ZooKeeper have in common: keys that are deleted when their lease ends, and watches on deletions.
 
 use std::hash::{Hash, Hasher};
 
@@ -9,7 +9,7 @@ use super::lease::{LeaseId, Leases};
 use super::service::{CommandOutcome, Delivery, Execution, Service};
 use super::watch::Watches;
 
-/// A coordination service with the keys and commands of `S`.
+/// A coordination service. The [`KeyStore`] `S` supplies the parts that differ between etcd and ZooKeeper.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Coordinator<S> {
     pub(super) store: S,
@@ -17,7 +17,7 @@ pub struct Coordinator<S> {
     pub(super) watches: Watches,
 }
 
-/// The keys of a coordination service.
+/// The keys and commands of a coordination service.
 ///
 /// Its `Hash` must include revision numbers as they are, not relative to the latest one, because clients and the
 /// resource keep revisions and compare them later.
@@ -38,7 +38,7 @@ pub trait KeyStore: Default + Hash {
 
     fn contains(&self, key: &str) -> bool;
 
-    /// Returns all keys, given the expiry of each lease.
+    /// Returns a snapshot of all keys. `expiry` gives the time at which a lease, and so each of its keys, expires.
     fn records(&self, expiry: impl Fn(LeaseId) -> Option<Time>) -> Records;
 }
 

@@ -39,9 +39,9 @@ impl Leases {
         Some(lease.ttl)
     }
 
-    /// Revokes a lease. Returns `false` if it has already ended.
-    pub fn revoke(&mut self, lease: LeaseId) -> bool {
-        self.active.remove(&lease).is_some()
+    /// Revokes a lease, if it still exists.
+    pub fn revoke(&mut self, lease: LeaseId) {
+        self.active.remove(&lease);
     }
 
     /// Removes and returns the expired leases.

@@ -1,7 +1,8 @@
 //! Models of the lock services.
 //!
 //! Each model is a pure state machine that takes a command and the server's local time, and returns a reply and any
-//! effects to replicate. No model depends on which lock is using it.
+//! changes to replicate. No model depends on which lock is using it. Commands come from a client or from an *operator*,
+//! which is any other sender, such as an administrator who deletes a key by hand.
 
 mod coordinator;
 pub mod database;

@@ -9,11 +9,11 @@ use locklab_history::wire::{ClientId, Command, Records, Reply};
 
 /// A service that appears to its clients as a single server.
 ///
-/// Implementations are pure state machines. The simulator calls [`expire`](Service::expire) when a
-/// [record](Service::records) expires or the [next deadline](Service::next_deadline) is reached, and detects changes by
-/// comparing the records before and after each call.
+/// Implementations are pure state machines. A [record](Service::records) is a snapshot of one key, row or lock. The
+/// simulator detects changes by comparing the records before and after each call. It calls [`expire`](Service::expire)
+/// when a record expires or the [next deadline](Service::next_deadline) is reached.
 pub trait Service {
-    /// Executes a command. `client` is `None` for an operator.
+    /// Executes a command. `client` is `None` for an operator, such as an administrator who deletes a key by hand.
     fn execute(&mut self, now: LocalTime, client: Option<ClientId>, command: &Command) -> Execution;
 
     /// Times out a client's blocked command and returns its reply.

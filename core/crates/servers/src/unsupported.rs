@@ -4,14 +4,15 @@ use locklab_history::wire::{Bytes, Command, Reply};
 
 use super::redis::ScriptFailure;
 
-/// A command that a model does not understand. A real server might, so the model's error reply proves nothing.
+/// A command that a model does not understand. A real server might accept it, so the model's error reply is no evidence
+/// of a defect in the lock.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Unsupported {
     /// The command, which a script may have called.
     pub command: Command,
     /// The model's error reply.
     pub error: String,
-    /// Set if the model ran the command, but its script is broken. The replies then say nothing about the lock either.
+    /// Set if the model understood the command, but its Lua script failed or exceeded a limit.
     pub script_failure: Option<ScriptFailure>,
 }
 
@@ -37,8 +38,8 @@ impl Unsupported {
         words.collect::<Vec<_>>().join(" ")
     }
 
-    /// Classifies the reply of a [`Service`](super::Service). This would not work for Redis, where a script can catch
-    /// or forge an error.
+    /// Describes a command if the `reply` of a [`Service`](super::Service) shows that it is unsupported. This does not
+    /// work for Redis, where a script can catch or forge an error.
     pub fn from_reply(command: &Command, reply: &Reply) -> Option<Unsupported> {
         let Reply::Error(error) = reply else { return None };
         let (code, message) = error.split_once(' ')?;

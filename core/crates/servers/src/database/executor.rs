@@ -1,7 +1,7 @@
 //! The lifecycle of sessions and transactions.
 //!
-//! A *peer* is whoever sends a statement: a client or an operator. A session is *orphaned* if its peer disconnected
-//! while a statement was waiting for a lock.
+//! A *peer* is whoever sends a statement: a client, or an operator such as an administrator. A session is *orphaned*
+//! if its peer disconnected while a statement was waiting for a lock.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -23,6 +23,7 @@ pub(super) struct Executor<'a> {
     pub now: LocalTime,
     /// Sessions that have been granted a lock and are ready to resume.
     pub woken: VecDeque<SessionId>,
+    /// The replies to statements that were blocked and have now finished.
     deliveries: Vec<Delivery>,
 }
 
@@ -86,7 +87,7 @@ impl<'a> Executor<'a> {
         self.woken.extend(woken);
         self.database.sessions.remove(&session);
         self.database.peer_sessions.retain(|_, bound| *bound != session);
-        self.database.idle.retain(|idle| *idle != session);
+        self.database.idle_pool.retain(|idle| *idle != session);
     }
 
     /// Handles a closed connection. A blocked session does not detect it until the lock wait ends.
@@ -108,7 +109,7 @@ impl<'a> Executor<'a> {
         if let Some(session) = self.database.peer_sessions.get(&peer) {
             return *session;
         }
-        let session = self.database.idle.pop().unwrap_or_else(|| {
+        let session = self.database.idle_pool.pop().unwrap_or_else(|| {
             self.database.sessions_opened += 1;
             let session = SessionId(self.database.sessions_opened);
             self.database.sessions.insert(session, Session::new(self.now.monotonic, peer));
@@ -121,6 +122,7 @@ impl<'a> Executor<'a> {
         session
     }
 
+    /// Executes a new statement until it completes or blocks.
     fn start(&mut self, session: SessionId, statement: Arc<SqlStatement>) -> Result<Step, SqlError> {
         let (now, wall) = (self.now.monotonic, self.now.wall);
         let Some(state) = self.session_mut(session) else { return Err(SqlError::aborted()) };
@@ -210,6 +212,7 @@ impl<'a> Executor<'a> {
         Some(reply)
     }
 
+    /// Commits an implicit transaction. An explicit one stays open, and is idle until its next statement.
     fn after_success(&mut self, session: SessionId) {
         let now = self.now.monotonic;
         match self.session_mut(session).and_then(|state| state.transaction.as_mut()) {
@@ -219,7 +222,8 @@ impl<'a> Executor<'a> {
         }
     }
 
-    /// PostgreSQL rolls back and releases locks at the error, without waiting for the client's `ROLLBACK`.
+    /// Rolls back and releases locks at once, as PostgreSQL does. A transaction that began with `BEGIN` then stays in
+    /// the aborted state until the client ends it.
     fn after_failure(&mut self, session: SessionId) {
         let (now, wall) = (self.now.monotonic, self.now.wall);
         let in_block = self.session_mut(session).is_some_and(|state| state.is_in_transaction_block());
@@ -231,7 +235,8 @@ impl<'a> Executor<'a> {
         }
     }
 
-    /// Ends an orphaned session, or returns a pooled session to the pool if it has no open transaction.
+    /// Ends an orphaned session, or returns a pooled session to the pool if it has no open transaction. A pooled
+    /// session that has exceeded its lifetime is ended instead.
     fn release_session(&mut self, session: SessionId) {
         let now = self.now.monotonic;
         let Some(state) = self.session_mut(session) else { return };
@@ -248,7 +253,7 @@ impl<'a> Executor<'a> {
         if is_expired {
             self.end_session(session);
         } else {
-            self.database.idle.push(session);
+            self.database.idle_pool.push(session);
         }
     }
 
@@ -259,14 +264,15 @@ impl<'a> Executor<'a> {
         let peer = state.peer;
         for (table, key) in &transaction.touched {
             let Some(table) = self.database.tables.get_mut(table) else { continue };
-            let lease = table.lease();
+            let lease_columns = table.lease_columns();
             let Some(row) = table.rows.get_mut(key) else { continue };
             let Some(pending) = row.pending.take() else { continue };
-            // In the history, a row that serves as a lease counts as created again when a new holder takes it over.
+            // The history attributes a lock to the creator of its row. A row with `locked_by` and `lock_until` columns
+            // is a lease that clients acquire with UPDATE, so it counts as created again when a new holder takes over.
             let is_created = match (&row.committed, &pending.values) {
                 (None, Some(_)) => true,
                 (Some(old), Some(new)) => {
-                    pending.is_new || lease.is_some_and(|lease| lease.is_taken_over(old, new, wall))
+                    pending.is_new || lease_columns.is_some_and(|columns| columns.is_taken_over(old, new, wall))
                 }
                 (_, None) => false,
             };
@@ -275,6 +281,7 @@ impl<'a> Executor<'a> {
                 self.database.rows_created += 1;
                 (row.created_by, row.created) = (peer, self.database.rows_created);
             }
+            // Only an INSERT makes this a different row for blocked statements. A lease takeover does not.
             if pending.is_new {
                 row.row_id = row.created;
             }
@@ -294,6 +301,7 @@ impl<'a> Executor<'a> {
         self.clean_up_transaction(session, &transaction);
     }
 
+    /// Removes the rows that the transaction left without any version, and releases the transaction's locks.
     fn clean_up_transaction(&mut self, session: SessionId, transaction: &Transaction) {
         for (table, key) in &transaction.touched {
             if let Some(table) = self.database.tables.get_mut(table) {

@@ -30,7 +30,7 @@ pub(super) enum Scope {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct HeldLock {
     pub holder: SessionId,
-    /// The reentrancy count at session scope.
+    /// The reentrancy count at session scope. A session can hold a lock at both scopes at once.
     pub depth: u32,
     /// Whether the lock is held at transaction scope.
     pub is_transaction_scoped: bool,
@@ -66,7 +66,7 @@ impl LockTable {
         if let Some(lock) = self.held.get_mut(target) {
             let is_holder = lock.holder == session;
             if is_holder {
-                lock.add(scope);
+                lock.add_acquisition(scope);
             }
             return is_holder;
         }
@@ -79,7 +79,7 @@ impl LockTable {
             sequence: self.grant_count,
             queue: VecDeque::new(),
         };
-        lock.add(scope);
+        lock.add_acquisition(scope);
         self.held.insert(target.clone(), lock);
         true
     }
@@ -98,7 +98,7 @@ impl LockTable {
         }
     }
 
-    /// Releases one session-level acquisition. Returns the sessions to wake, or `None` if `session` is not the holder.
+    /// Releases one session-level acquisition. Returns the sessions to wake, or `None` if `session` has none.
     pub fn unlock(&mut self, target: &LockTarget, session: SessionId) -> Option<Vec<SessionId>> {
         let lock = self.held.get_mut(target).filter(|lock| lock.holder == session && lock.depth > 0)?;
         lock.depth -= 1;
@@ -129,18 +129,20 @@ impl LockTable {
         self.grant_to_waiters(|other, _| other == target)
     }
 
-    /// Grants each fully released lock that matches `filter` to its first waiter.
+    /// Grants each fully released lock that matches `filter` to its first waiter, or removes the lock if it has no
+    /// waiters. Returns the new holders.
     fn grant_to_waiters(&mut self, filter: impl Fn(&LockTarget, &HeldLock) -> bool) -> Vec<SessionId> {
         let mut woken = Vec::new();
         let grant_count = &mut self.grant_count;
         self.held.retain(|target, lock| {
-            if lock.depth > 0 || lock.is_transaction_scoped || !filter(target, lock) {
+            let is_still_held = lock.depth > 0 || lock.is_transaction_scoped;
+            if is_still_held || !filter(target, lock) {
                 return true;
             }
             let Some(Waiter { session, scope, client }) = lock.queue.pop_front() else { return false };
             *grant_count += 1;
             (lock.holder, lock.client, lock.sequence) = (session, client, *grant_count);
-            lock.add(scope);
+            lock.add_acquisition(scope);
             woken.push(session);
             true
         });
@@ -183,7 +185,7 @@ impl LockTable {
 
     /// Hashes the holders and wait queues.
     pub fn hash_state(&self, hasher: &mut impl Hasher) {
-        // Grant sequence numbers only identify records to observers. No reply depends on them.
+        // Grant sequence numbers are left out, because they only appear in the history and cannot affect a reply.
         let LockTable { held, grant_count: _ } = self;
         held.len().hash(hasher);
         for (target, HeldLock { holder, depth, is_transaction_scoped, client, sequence: _, queue }) in held {
@@ -197,7 +199,7 @@ impl LockTable {
 }
 
 impl HeldLock {
-    fn add(&mut self, scope: Scope) {
+    fn add_acquisition(&mut self, scope: Scope) {
         match scope {
             Scope::Transaction => self.is_transaction_scoped = true,
             Scope::Session => self.depth += 1,

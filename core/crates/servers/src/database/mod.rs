@@ -77,10 +77,10 @@ pub struct Database {
     sessions: LiteMap<SessionId, Session>,
     /// The number of sessions opened so far.
     sessions_opened: u32,
-    /// The session that runs each peer's next statement.
+    /// The session that runs the next statement of each peer (a client or an operator).
     peer_sessions: LiteMap<Peer, SessionId>,
     /// The pooler's idle sessions, most recently used last.
-    idle: Vec<SessionId>,
+    idle_pool: Vec<SessionId>,
     /// The error that each peer receives next, because the server terminated its session.
     terminated: LiteMap<Peer, SqlError>,
     locks: LockTable,

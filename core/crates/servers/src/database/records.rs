@@ -21,7 +21,7 @@ impl Database {
         for table in self.tables.values() {
             for (key, row) in table.rows.iter() {
                 let Some(values) = &row.committed else { continue };
-                let until = table.lease().and_then(|lease| lease.until(values));
+                let until = table.lease_columns().and_then(|columns| columns.until(values));
                 if until.is_some_and(|until| until <= wall) {
                     continue;
                 }

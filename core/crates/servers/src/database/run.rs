@@ -1,4 +1,7 @@
 //! Statement execution: scanning, locking and modifying rows.
+//!
+//! A statement first takes a *snapshot* of the rows that match it, and then locks and changes them one by one. If it
+//! must wait for a lock, its [`Progress`] records where it resumes.
 
 use std::sync::Arc;
 
@@ -53,7 +56,7 @@ impl Executor<'_> {
         Ok(())
     }
 
-    /// Returns the rows that match a statement when it starts, or the new row of an `INSERT`.
+    /// Checks the column names in a statement, and returns the rows that match it now, or the new row of an `INSERT`.
     pub(super) fn snapshot(
         &mut self,
         session: SessionId,
@@ -136,7 +139,7 @@ impl Executor<'_> {
     /// Locks and modifies the remaining rows of the [snapshot](Self::snapshot), in order.
     fn scan(&mut self, session: SessionId, progress: &mut Progress, scan: &Scan<'_>) -> Result<Step, SqlError> {
         while let Some(row) = progress.snapshot.get(progress.processed).cloned() {
-            // PostgreSQL computes and validates the new row before it waits for the lock.
+            // PostgreSQL validates the new row before it waits for the lock, so this call is only for its errors.
             self.new_values(session, scan, &row.values)?;
             match self.lock_row(session, scan, &row)? {
                 RowLock::Wait(target) => return Ok(Step::Wait(target)),
@@ -173,7 +176,10 @@ impl Executor<'_> {
             return match scan.locking {
                 Locking::SkipLocked => Ok(RowLock::Skipped),
                 Locking::NoWait => Err(SqlError::row_locked(scan.table)),
-                Locking::Wait => Ok(self.wait(target, session, LockScope::Transaction)),
+                Locking::Wait => {
+                    self.enqueue(&target, session, LockScope::Transaction);
+                    Ok(RowLock::Wait(target))
+                }
             };
         }
         let relation = self.table(scan.table)?;
@@ -207,10 +213,11 @@ impl Executor<'_> {
             .get(&key)
             .and_then(|row| row.pending.as_ref())
             .is_some_and(|pending| pending.session != session);
-        // A row that is merely locked conflicts immediately. With an uncommitted write, the insert must wait.
+        // An existing row is a conflict at once, even if it is locked, so the insert needs no lock. The exception is
+        // a row with another session's uncommitted write: the outcome then depends on that transaction.
         let needs_lock = relation.visible_row(&key, session).is_none() || has_other_writer;
         if needs_lock && !self.try_lock(&target, session, LockScope::Transaction) {
-            self.wait(target.clone(), session, LockScope::Transaction);
+            self.enqueue(&target, session, LockScope::Transaction);
             return Ok(Step::Wait(target));
         }
         let relation = self.table(table)?;
@@ -270,6 +277,7 @@ impl Executor<'_> {
         Ok(row.into())
     }
 
+    /// Stores an uncommitted version of a row. `values` is `None` for a delete.
     fn write_row(&mut self, session: SessionId, table: &Arc<str>, key: &Datum, values: Option<Values>) {
         if let Some(relation) = self.database.tables.get_mut(table) {
             let is_absent = relation.visible_row(key, session).is_none();
@@ -303,7 +311,7 @@ impl Executor<'_> {
                         if self.try_lock(&target, session, scope) {
                             return void;
                         }
-                        self.wait(target.clone(), session, scope);
+                        self.enqueue(&target, session, scope);
                         Step::Wait(target)
                     }
                     AdvisoryCall::TryLock | AdvisoryCall::TryTransactionLock => {
@@ -326,10 +334,9 @@ impl Executor<'_> {
     }
 
     /// Queues the session for a lock.
-    fn wait(&mut self, target: LockTarget, session: SessionId, scope: LockScope) -> RowLock {
+    fn enqueue(&mut self, target: &LockTarget, session: SessionId, scope: LockScope) {
         let client = self.session_mut(session).and_then(|state| state.peer);
-        self.database.locks.enqueue(&target, session, scope, client);
-        RowLock::Wait(target)
+        self.database.locks.enqueue(target, session, scope, client);
     }
 
     fn table(&self, name: &str) -> Result<&Table, SqlError> {

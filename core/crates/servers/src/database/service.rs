@@ -14,7 +14,7 @@ impl Service for Database {
         Executor::new(self, now).execute(client, command)
     }
 
-    /// Statements block without a timeout, because the server's own timers cancel them.
+    /// Not reached in practice: statements block with no timeout, because the server's own timers cancel them.
     fn time_out(&mut self, _now: LocalTime, _client: ClientId) -> Reply {
         super::SqlError::statement_timeout().to_reply()
     }
@@ -29,7 +29,8 @@ impl Service for Database {
         executor.resume_woken()
     }
 
-    /// The session keeps its transaction and locks until the keepalive timeout.
+    /// The old session keeps its transaction and locks until the keepalive timeout. The client's next statement runs in
+    /// another session.
     fn partition(&mut self, now: LocalTime, client: ClientId) -> Vec<Delivery> {
         if self.settings.keep_alive.micros() == 0 {
             return self.disconnect(now, client);
@@ -51,6 +52,7 @@ impl Service for Database {
         self.earliest_timer().map(|at| clock.time_at_monotonic(now, at))
     }
 
+    /// Discards all uncommitted writes, sessions and locks.
     fn stop(&mut self, _now: LocalTime) {
         for (_, row) in self.tables.iter_mut().flat_map(|(_, table)| &mut table.rows) {
             row.pending = None;
@@ -60,7 +62,7 @@ impl Service for Database {
         }
         self.sessions.clear();
         self.peer_sessions.clear();
-        self.idle.clear();
+        self.idle_pool.clear();
         self.terminated.clear();
         self.locks.clear();
     }

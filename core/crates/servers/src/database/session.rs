@@ -11,7 +11,7 @@ use super::locks::LockTarget;
 use super::sql::{SessionParameter, SqlStatement};
 use super::table::Values;
 
-/// The connected client, or `None` for an operator.
+/// The connected client, or `None` for an operator, such as an administrator.
 pub(super) type Peer = Option<ClientId>;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -28,7 +28,7 @@ pub(super) struct Session {
     pub partitioned_at: Option<i64>,
 }
 
-/// A zero duration disables the timeout.
+/// `lock_timeout`, `statement_timeout` and `idle_in_transaction_session_timeout`. Zero disables a timeout.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Timeouts {
     pub lock: Span,
@@ -43,6 +43,7 @@ pub(super) struct Transaction {
     pub began: i64,
     /// The table and key of each modified row.
     pub touched: BTreeSet<(Arc<str>, Datum)>,
+    /// The time at which the last statement finished, or `None` while a statement is running.
     pub idle_since: Option<i64>,
 }
 
@@ -62,7 +63,7 @@ pub(super) struct Progress {
     pub statement: Arc<SqlStatement>,
     /// The matching rows in key order, or the new row of an `INSERT`.
     pub snapshot: Vec<SnapshotRow>,
-    /// The number of rows or advisory locks processed so far.
+    /// The number of snapshot rows processed so far. For an advisory lock, 1 if the lock was granted after a wait.
     pub processed: usize,
     /// The number of rows affected.
     pub rows_affected: i64,
@@ -86,7 +87,7 @@ pub(super) struct LockWait {
     pub progress: Progress,
     pub target: LockTarget,
     pub since: i64,
-    /// The deadlock check runs only once per wait.
+    /// Whether the deadlock check has run. It runs only once per wait.
     pub deadlock_checked: bool,
 }
 

@@ -12,32 +12,28 @@ use super::{ConnectionMode, Database};
 
 impl Database {
     pub(super) fn hash_relative(&self, now: LocalTime, hasher: &mut impl Hasher) {
-        // The settings are constant during a run. The row counter only supplies unique ids.
+        // Two fields are not hashed: `settings` is constant during a run, and `rows_created` only supplies unique ids.
         let Database {
             settings,
             tables,
             sessions,
             sessions_opened,
             peer_sessions,
-            idle,
+            idle_pool,
             terminated,
             locks,
             rows_created: _,
         } = self;
         (tables.len(), sessions.len(), terminated.len()).hash(hasher);
-        // The name equals the map key.
+        // A table's name equals its map key, so it is hashed once.
         for (name, Table { name: _, columns, primary, rows }) in tables.iter() {
             (name, columns, primary, rows.len()).hash(hasher);
-            // Row ids matter only when compared with a snapshot, which `hash_snapshot` covers.
+            // `created` never affects a reply. `row_id` only matters to a blocked statement: see `hash_snapshot`.
             for (key, Row { committed, pending, created_by, created: _, row_id: _ }) in rows.iter() {
                 (key, created_by).hash(hasher);
                 hash_values(committed.as_ref(), now, hasher);
-                let (writer, values) = pending
-                    .as_ref()
-                    .map(|Pending { session, values, is_new }| ((session, is_new), values.as_ref()))
-                    .unzip();
-                writer.hash(hasher);
-                hash_values(values.flatten(), now, hasher);
+                pending.as_ref().map(|Pending { session, values: _, is_new }| (session, is_new)).hash(hasher);
+                hash_values(pending.as_ref().and_then(|pending| pending.values.as_ref()), now, hasher);
             }
         }
         for (id, session) in sessions.iter() {
@@ -45,13 +41,14 @@ impl Database {
             session.hash_relative(now, settings.connection_mode, hasher);
             self.hash_snapshot(session, now, hasher);
         }
-        (sessions_opened, peer_sessions, idle).hash(hasher);
-        // The stored error is always the idle-in-transaction timeout.
+        (sessions_opened, peer_sessions, idle_pool).hash(hasher);
+        // The stored error is always the idle-in-transaction timeout, so hashing the peers is enough.
         terminated.keys().for_each(|peer| peer.hash(hasher));
         locks.hash_state(hasher);
     }
 
-    /// Hashes the rows that a blocked statement has yet to visit, and whether each has been replaced since.
+    /// Hashes the rest of a blocked statement's snapshot: the rows that matched when it started and that it has yet to
+    /// visit. Also hashes whether each row has since been deleted or replaced by another with the same key.
     fn hash_snapshot(&self, session: &Session, now: LocalTime, hasher: &mut impl Hasher) {
         let Some(LockWait { progress, .. }) = &session.waiting else { return };
         let (SqlStatement::Insert { table, .. }

@@ -8,7 +8,7 @@ use locklab_history::wire::ClientId;
 
 use super::datum::Datum;
 use super::session_id::SessionId;
-use super::sql::{Column, Operator, Predicate, SqlExpression, SqlOperator};
+use super::sql::{BinaryOperator, Column, Predicate, SqlComparison, SqlExpression};
 use super::{SqlError, Type};
 
 /// The values of a row, in the order of its table's columns.
@@ -28,7 +28,7 @@ pub(super) struct Table {
 pub(super) struct Row {
     pub committed: Option<Values>,
     pub pending: Option<Pending>,
-    /// The client that inserted the row or, for a lease row, last acquired the lease.
+    /// The client that inserted the row or, in a table with [`LeaseColumns`], last acquired the lease.
     pub created_by: Option<ClientId>,
     /// The sequence number of that insert or acquisition.
     pub created: u64,
@@ -110,6 +110,7 @@ impl EvalContext<'_> {
         Ok(true)
     }
 
+    /// Evaluates a comparison. Returns `None`, which is SQL's unknown, if either side is `NULL`.
     fn eval_condition(&self, condition: &Predicate) -> Result<Option<bool>, SqlError> {
         let column = self.table.column(&condition.column)?;
         let kind = self.table.columns[column].kind;
@@ -117,12 +118,12 @@ impl EvalContext<'_> {
         let right = self.eval(&condition.expression, Some(kind))?;
         let order = row[column].compare(&right, condition.comparison.symbol())?;
         Ok(order.map(|order| match condition.comparison {
-            SqlOperator::Equal => order == Ordering::Equal,
-            SqlOperator::NotEqual => order != Ordering::Equal,
-            SqlOperator::Less => order == Ordering::Less,
-            SqlOperator::LessOrEqual => order != Ordering::Greater,
-            SqlOperator::Greater => order == Ordering::Greater,
-            SqlOperator::GreaterOrEqual => order != Ordering::Less,
+            SqlComparison::Equal => order == Ordering::Equal,
+            SqlComparison::NotEqual => order != Ordering::Equal,
+            SqlComparison::Less => order == Ordering::Less,
+            SqlComparison::LessOrEqual => order != Ordering::Greater,
+            SqlComparison::Greater => order == Ordering::Greater,
+            SqlComparison::GreaterOrEqual => order != Ordering::Less,
         }))
     }
 
@@ -149,33 +150,34 @@ impl EvalContext<'_> {
     }
 }
 
-fn eval_binary(left: &Datum, operator: Operator, right: &Datum) -> Result<Datum, SqlError> {
+fn eval_binary(left: &Datum, operator: BinaryOperator, right: &Datum) -> Result<Datum, SqlError> {
     let out_of_range = |type_name: &str| {
         SqlError::new(if type_name == "bigint" { "22003" } else { "22008" }, format!("{type_name} out of range"))
     };
-    let sum = |left: &i64, right: &i64| match operator {
-        Operator::Minus => left.checked_sub(*right),
+    let add_or_subtract = |left: &i64, right: &i64| match operator {
+        BinaryOperator::Minus => left.checked_sub(*right),
         _ => left.checked_add(*right),
     };
     match (left, operator, right) {
         (Datum::Null, _, _) | (_, _, Datum::Null) => Ok(Datum::Null),
-        (Datum::Text(left), Operator::Concat, right) => Ok(Datum::text(&format!("{left}{right}"))),
-        (left, Operator::Concat, Datum::Text(right)) => Ok(Datum::text(&format!("{left}{right}"))),
-        (_, Operator::Concat, _) => Err(SqlError::undefined_operator(left, operator.symbol(), right)),
+        (Datum::Text(left), BinaryOperator::Concat, right) => Ok(Datum::text(&format!("{left}{right}"))),
+        (left, BinaryOperator::Concat, Datum::Text(right)) => Ok(Datum::text(&format!("{left}{right}"))),
+        (_, BinaryOperator::Concat, _) => Err(SqlError::undefined_operator(left, operator.symbol(), right)),
         (Datum::Integer(left), _, Datum::Integer(right)) => {
-            sum(left, right).map(Datum::Integer).ok_or_else(|| out_of_range("bigint"))
+            add_or_subtract(left, right).map(Datum::Integer).ok_or_else(|| out_of_range("bigint"))
         }
         (Datum::Timestamp(left), _, Datum::Interval(right)) => {
-            sum(left, right).map(Datum::Timestamp).ok_or_else(|| out_of_range("timestamp"))
+            add_or_subtract(left, right).map(Datum::Timestamp).ok_or_else(|| out_of_range("timestamp"))
         }
         (Datum::Interval(left), _, Datum::Interval(right)) => {
-            sum(left, right).map(Datum::Interval).ok_or_else(|| out_of_range("interval"))
+            add_or_subtract(left, right).map(Datum::Interval).ok_or_else(|| out_of_range("interval"))
         }
         _ => Err(SqlError::undefined_operator(left, operator.symbol(), right)),
     }
 }
 
-/// The column indices of a ShedLock-style lease table.
+/// The column indices of a lease table, as used by ShedLock. Each row is a lock that is held by `locked_by` and expires
+/// at `lock_until`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct LeaseColumns {
     locked_by: usize,
@@ -184,7 +186,7 @@ pub(super) struct LeaseColumns {
 
 impl Table {
     /// Returns the lease columns if the table has both `locked_by` and `lock_until`.
-    pub fn lease(&self) -> Option<LeaseColumns> {
+    pub fn lease_columns(&self) -> Option<LeaseColumns> {
         let lock_until = self.column("lock_until").ok().filter(|column| self.columns[*column].kind == Type::Timestamp);
         Some(LeaseColumns { locked_by: self.column("locked_by").ok()?, lock_until: lock_until? })
     }
@@ -194,7 +196,7 @@ impl LeaseColumns {
     /// Returns whether an update is a new acquisition rather than a renewal: the holder changes, or the old lease has
     /// expired or is `NULL`.
     pub fn is_taken_over(self, old: &Values, new: &Values, now: i64) -> bool {
-        old[self.locked_by] != new[self.locked_by] || self.until(old) <= Some(now)
+        old[self.locked_by] != new[self.locked_by] || self.until(old).is_none_or(|until| until <= now)
     }
 
     /// Returns the expiry time on the server's wall clock.

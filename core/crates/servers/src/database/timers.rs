@@ -42,7 +42,7 @@ impl Database {
 
     fn timers(&self) -> impl Iterator<Item = (i64, SessionId, Timer)> {
         self.sessions.iter().flat_map(|(id, session)| {
-            let is_in_pool = self.idle.contains(id);
+            let is_in_pool = self.idle_pool.contains(id);
             self.session_timers(session, is_in_pool).into_iter().flatten().map(|(at, timer)| (at, *id, timer))
         })
     }
@@ -64,7 +64,7 @@ impl Database {
             Some(at) if is_enabled(timeouts.idle) && waiting.is_none() => Some((after(at, timeouts.idle), Timer::Idle)),
             _ => None,
         };
-        // In an orphaned session, the server has already detected the disconnect.
+        // An orphaned session needs no keepalive: the server knows of the disconnect, and ends it after its lock wait.
         let keep_alive = match session.partitioned_at {
             Some(at) if !session.orphaned => Some((after(at, self.settings.keep_alive), Timer::KeepAlive)),
             _ => None,
@@ -75,7 +75,7 @@ impl Database {
             }
             ConnectionMode::Pooled { .. } | ConnectionMode::Direct => None,
         };
-        // The lock and idle timeouts are never active together.
+        // A session cannot be waiting for a lock and idle at once, so those two timeouts share an element.
         [deadlock, lock.or(idle), statement, keep_alive, pool_lifetime]
     }
 }
@@ -98,6 +98,7 @@ impl Executor<'_> {
                 let (peer, is_reachable) = (state.peer, state.partitioned_at.is_none());
                 let was_in_transaction = state.is_in_transaction_block();
                 self.end_session(session);
+                // The client receives this error as the reply to its next statement.
                 if was_in_transaction && is_reachable {
                     self.database.terminated.insert(peer, SqlError::idle_in_transaction());
                 }

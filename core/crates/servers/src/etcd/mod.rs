@@ -37,7 +37,7 @@ use super::watch;
 pub use parse::{EtcdRequest, KeyValueOperation};
 use store::Store;
 
-/// 1.5 times the election timeout of 1 s, rounded up.
+/// etcd's lower limit for a lease: 1.5 times the election timeout of 1 s, rounded up.
 const MIN_TTL_SECONDS: i64 = 2;
 
 /// etcd's upper limit.
@@ -58,7 +58,8 @@ impl Etcd {
                 let seconds = |ttl: Span| Reply::Integer((ttl.as_millis() / 1_000).cast_signed());
                 self.leases.renew(now.monotonic, lease).map_or_else(lease_not_found, seconds)
             }
-            EtcdRequest::Revoke { lease } if self.leases.revoke(lease) => {
+            EtcdRequest::Revoke { lease } if self.leases.is_active(lease) => {
+                self.leases.revoke(lease);
                 self.store.delete_attached(lease);
                 Reply::ok()
             }
@@ -67,6 +68,7 @@ impl Etcd {
                 Some(client) if self.store.exists_since(key, revision) => {
                     return self.watches.register(client, key);
                 }
+                // The key has already been deleted, or the sender is an operator, which cannot block.
                 _ => watch::notification(Store::DELETE_EVENT, key),
             },
             EtcdRequest::Single(operation) => match self.check_leases(&[operation]) {
@@ -84,7 +86,7 @@ impl Etcd {
         CommandOutcome::Reply(reply)
     }
 
-    /// Applies the operations atomically, at a single revision.
+    /// Applies the operations atomically, at a single revision. Replies with `succeeded` (1 or 0), then their results.
     fn transact(&mut self, client: Option<ClientId>, succeeded: bool, operations: &[KeyValueOperation<'_>]) -> Reply {
         if let Some(error) = self.check_leases(operations) {
             return error;

@@ -46,7 +46,7 @@ impl Store {
 
     /// Returns whether the key has existed continuously since `revision`.
     pub fn exists_since(&self, key: &str, revision: u64) -> bool {
-        (1..=revision).contains(&self.create_revision(key))
+        self.keys.get(key).is_some_and(|entry| entry.create_revision <= revision)
     }
 
     /// Applies an operation. Writes use `revision`.

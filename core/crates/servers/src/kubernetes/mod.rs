@@ -47,7 +47,7 @@ struct Lease {
 
 const VERSION_FIELD: &str = "resourceVersion";
 
-/// The time of the last write, as in `managedFields`. It appears in records but not in replies.
+/// The time of the last write, as in `managedFields`. Clients never see it: it is only in [`Service::records`].
 const WRITTEN_FIELD: &str = "written";
 
 impl Kubernetes {
@@ -153,7 +153,8 @@ impl Service for Kubernetes {
         }
     }
 
-    /// Returns the Leases. `written` is the simulation time of the last write, from which observers compute expiry.
+    /// Returns the Leases, with the simulation time of the last write in `written`. The server never expires a Lease,
+    /// so the code that tracks lock holders computes the expiry from that field.
     fn records(&self, clock: &LocalClock, now: Time) -> Records {
         let elapsed = |since: i64| span_between(since, clock.read(now).monotonic);
         let records = self.leases.iter().map(|(name, lease)| {
@@ -169,7 +170,7 @@ impl Service for Kubernetes {
     fn hash_state<H: Hasher>(&self, now: LocalTime, hasher: &mut H) {
         let Kubernetes { leases, version } = self;
         (version, leases.len()).hash(hasher);
-        // `created` only identifies the record to observers. No reply contains it.
+        // `created` is left out, because it only appears in `records` and so cannot affect a reply.
         for (name, Lease { fields, version, created: _, created_by, written }) in leases {
             (name, fields, version, created_by).hash(hasher);
             (now.monotonic - written).hash(hasher);

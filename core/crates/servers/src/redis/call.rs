@@ -1,6 +1,7 @@
 //! The execution context of one command.
 //!
-//! Commands modify the keyspace through [`Call`], so that every change is replicated and invalidates WATCH.
+//! Commands modify the keyspace through [`Call`], so that every change is replicated and invalidates WATCH. A [`Slot`]
+//! is a key's index in the sorted keyspace, or the index at which to insert it. It is not a cluster hash slot.
 
 use std::sync::Arc;
 
@@ -42,7 +43,9 @@ pub(super) struct Call<'a> {
     pub(super) now_ms: i64,
     pub(super) caller: Caller,
     pub(super) context: Context,
+    /// The changes to replicate.
     pub(super) effects: Vec<ReplicationEntry>,
+    /// The pub/sub messages, and the replies to clients that this call unblocks.
     pub(super) deliveries: Vec<(ClientId, RedisDelivery)>,
     pub(super) cost: Cost,
     unsupported: Option<Arc<Unsupported>>,
@@ -63,7 +66,8 @@ impl<'a> Call<'a> {
         }
     }
 
-    /// Adds a command to the call's [`Cost`]: its arguments, the values of its keys, and a scan of the keyspace.
+    /// Adds an estimate of a command's work to the call's [`Cost`], which limits the size of a run. The estimate covers
+    /// the arguments, the values of the command's keys, and a scan of the keyspace.
     pub(super) fn charge(&mut self, args: Args<'_>) {
         self.cost.bytes += size(args) + self.stored_size(args);
         self.cost.instructions += self.redis.keys.len() as u64;
@@ -100,7 +104,7 @@ impl<'a> Call<'a> {
             self.record_write_offset();
         }
         let Call { effects, deliveries, unsupported, cost, .. } = self;
-        RedisExecution { outcome, effects, deliveries, unsupported, cost: cost.counted() }
+        RedisExecution { outcome, effects, deliveries, unsupported, cost: cost.above_allowance() }
     }
 
     /// Records the replication offset that the caller's next WAIT must wait for.
@@ -112,7 +116,7 @@ impl<'a> Call<'a> {
         }
     }
 
-    /// Looks up a key with lazy expiry: a master deletes an expired key, while a replica only hides it.
+    /// Looks up a key with lazy expiry: a master deletes an expired key, while a replica only reports it as vacant.
     pub(super) fn lookup(&mut self, key: &[u8]) -> Slot {
         let slot = self.redis.keys.find(key);
         let Slot::Occupied(index) = slot else { return slot };
@@ -156,7 +160,8 @@ impl<'a> Call<'a> {
         self.record(ReplicatedChange::Set { key, value: text, expires_at });
     }
 
-    /// Stores a modified collection and keeps its expiry. Deletes the key if the collection is empty.
+    /// Stores a modified collection and keeps its expiry. Deletes the key if the collection is empty. `args` is the
+    /// command to replicate.
     pub(super) fn store(&mut self, slot: Slot, key: &Bytes, value: RedisValue, args: Args<'_>) {
         let command: Command = args.iter().cloned().collect();
         let (key, value) = match slot {
@@ -221,7 +226,7 @@ impl<'a> Call<'a> {
             && let Some(key) = change.key()
         {
             let exists = self.redis.keys.find(key).occupied().is_some();
-            self.redis.sessions.touch(Some(key), exists);
+            self.redis.sessions.invalidate_watches(Some(key), exists);
         }
         self.redis.offset += 1;
         let by = match &change {

@@ -25,12 +25,14 @@ pub struct ClusterView {
 
 /// Returns whether a command only reads keys, so that a client may send it to a replica.
 pub fn is_read_only(args: &[Bytes]) -> bool {
+    // Scripts and WATCH lack the `write` flag, but must go to the master.
     let reads = |spec: &Spec| !spec.flags.writes() && !matches!(spec.verb, Verb::Eval | Verb::Evalsha | Verb::Watch);
     args.first().and_then(|name| Spec::find(name)).is_some_and(reads) && key_slots(args).next().is_some()
 }
 
 impl Call<'_> {
-    /// Rejects a command unless its keys are in one slot that this node serves. EXEC has the keys of its transaction.
+    /// Rejects a command unless its keys are in one hash slot that this node serves. For EXEC, this checks the keys of
+    /// all queued commands.
     pub(super) fn check_slots(&self, spec: &Spec, args: Args<'_>) -> Result<(), CommandError> {
         let Some(cluster) = &self.redis.settings.cluster else { return Ok(()) };
         let queue = match self.session().and_then(|session| session.transaction.as_ref()) {
@@ -47,15 +49,15 @@ impl Call<'_> {
             return Err("CLUSTERDOWN The cluster is down".into());
         }
         let shard = slot_shard(slot, cluster.masters.len());
-        let serves = self.redis.role == ReplicationRole::Master || (cluster.reads_from_replica && is_read_only(args));
-        if shard == cluster.shard && serves {
+        let is_replica_read = cluster.reads_from_replica && is_read_only(args);
+        if shard == cluster.shard && (self.redis.role == ReplicationRole::Master || is_replica_read) {
             return Ok(());
         }
         Err(format!("MOVED {slot} {HOST}:{}", port_of(cluster.masters[shard])).into())
     }
 
-    /// Checks the keys of a script's command, which need not be among the declared ones. A script may use any slot of
-    /// this node, unless its `#!lua` line confines it to `only_slot`.
+    /// Checks the keys of a command that a script calls, which need not be in the script's `KEYS`. A script may use any
+    /// slot of this node, unless its `#!lua` line confines it to `only_slot`.
     pub(super) fn check_script_slots(
         &self,
         spec: &Spec,

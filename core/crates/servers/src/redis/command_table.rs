@@ -32,7 +32,7 @@ impl Flags {
         self.0 & Self::NO_SCRIPT != 0
     }
 
-    /// The command is allowed on a subscribed connection (`pubsub`, plus PING, QUIT and RESET).
+    /// The command is allowed on a subscribed connection. Redis has no flag for this.
     pub(super) fn is_allowed_while_subscribed(self) -> bool {
         self.0 & Self::SUBSCRIBED != 0
     }
@@ -85,6 +85,7 @@ impl Spec {
 
     /// Returns whether a script may call the command.
     pub(super) fn is_allowed_in_scripts(&self, version: Version) -> bool {
+        // Newer servers let scripts call these commands, which then return at once instead of blocking.
         let blocks = matches!(self.verb, Verb::Blpop | Verb::Brpop | Verb::Wait);
         !self.flags.is_noscript() || (blocks && version.has(Feature::BlockingInScripts))
     }
@@ -116,7 +117,7 @@ macro_rules! verbs {
     };
 }
 
-// Sorted by name for binary search.
+// Each row has the variant, name, arity and flags of a command. The rows are sorted by name for binary search.
 verbs! {
     Append "APPEND" 3 WRITE | DENY_OOM;
     Auth "AUTH" -2 NO_SCRIPT | STALE | NO_AUTH | SUBSCRIBED;

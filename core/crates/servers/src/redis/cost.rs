@@ -5,13 +5,14 @@ use super::data::{Bytes, RedisValue};
 /// The maximum total cost of the commands of one run, in Lua instructions or their equivalent.
 pub const MAX_RUN_COST: u64 = 20_000_000;
 
-/// The part of each command's cost that is not counted. It is twice what the built-in scripts need.
+/// The part of each command's cost that is not counted. It is twice what the built-in scripts need, so ordinary lock
+/// commands add nothing to the total.
 const ALLOWANCE: u64 = 5_000;
 
 /// The number of bytes that cost as much as one instruction.
 const BYTES_PER_INSTRUCTION: u64 = 4;
 
-/// The size of an element of a collection, not counting its text.
+/// The fixed overhead in bytes of each element of a collection.
 const ELEMENT_BYTES: u64 = 16;
 
 /// The work done for one command, including the commands of its script or transaction.
@@ -24,7 +25,7 @@ pub(super) struct Cost {
 
 impl Cost {
     /// Returns the amount that counts towards [`MAX_RUN_COST`].
-    pub(super) fn counted(self) -> u64 {
+    pub(super) fn above_allowance(self) -> u64 {
         (self.instructions + self.bytes / BYTES_PER_INSTRUCTION).saturating_sub(ALLOWANCE)
     }
 }

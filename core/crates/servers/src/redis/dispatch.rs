@@ -17,6 +17,9 @@ use super::strings::Condition;
 use super::version::{Feature, Version};
 use super::{Link, ReplicationRole};
 
+/// The length to which Redis truncates the client's input in an error message.
+const MAX_QUOTED_LENGTH: usize = 128;
+
 impl Call<'_> {
     /// Executes, queues or rejects a command.
     pub(super) fn process(&mut self, args: Args<'_>) -> RedisOutcome {
@@ -25,6 +28,8 @@ impl Call<'_> {
                 if let Some(transaction) = self.session_mut().and_then(|session| session.transaction.as_mut()) {
                     transaction.is_aborted = true;
                 }
+                // If EXEC itself is rejected, the transaction is discarded. The reply is EXECABORT, except that cluster
+                // errors such as MOVED are passed on unchanged.
                 if args.first().is_some_and(|name| name.eq_ignore_ascii_case(b"EXEC")) {
                     self.end_transaction();
                     self.unwatch();
@@ -65,19 +70,20 @@ impl Call<'_> {
         }
         self.check_slots(spec, args)?;
         let (writes, denies_oom) = self.effective_flags(spec);
-        if self.redis.settings.memory == MemoryUsage::Full
-            && (denies_oom || (self.in_transaction() && is_queued(spec.verb)))
-        {
+        // Queueing takes memory, even for a command that only reads.
+        let will_be_queued = self.in_transaction() && is_queued(spec.verb);
+        if self.redis.settings.memory == MemoryUsage::Full && (denies_oom || will_be_queued) {
             return Err(CommandError::OUT_OF_MEMORY);
         }
         if writes {
             self.check_write()?;
         } else if spec.verb == Verb::Ping && self.redis.settings.snapshots == SnapshotHealth::Failing {
+            // Redis also rejects PING in this state, so that health checks notice it.
             return Err(CommandError::SNAPSHOT_FAILED);
         }
         if self.redis.settings.subscriptions == Subscriptions::SameConnection
             && !spec.flags.is_allowed_while_subscribed()
-            && self.session().is_some_and(|session| session.subscriptions() > 0)
+            && self.session().is_some_and(|session| session.subscription_count() > 0)
         {
             let name = spec.name.to_ascii_lowercase();
             return Err(format!(
@@ -123,7 +129,8 @@ impl Call<'_> {
 
     /// Executes a validated command.
     pub(super) fn run(&mut self, spec: &Spec, args: Args<'_>) -> Result<RedisOutcome, CommandError> {
-        // EVAL is charged for the instructions and commands that it runs, not for the length of its source.
+        // `charge` counts the arguments towards the run's cost limit. EVAL is exempt, because a script is charged
+        // for the instructions and commands that it runs, not for the length of its source.
         if !matches!(spec.verb, Verb::Eval | Verb::EvalRo) {
             self.charge(args);
         }
@@ -252,6 +259,7 @@ impl Call<'_> {
         self.redis.sessions.find_mut(self.caller)
     }
 
+    /// Returns whether the caller is queueing commands after MULTI. This is false while EXEC or a script runs them.
     pub(super) fn in_transaction(&self) -> bool {
         self.context == Context::Direct && self.session().is_some_and(|session| session.transaction.is_some())
     }
@@ -267,7 +275,7 @@ pub(super) fn look_up(args: Args<'_>, version: Version) -> Result<&'static Spec,
             Ok(()) => {}
             Err(SubcommandError::Unknown) => {
                 let subcommand = String::from_utf8_lossy(&args[1]);
-                let subcommand: String = subcommand.chars().take(128).collect();
+                let subcommand: String = subcommand.chars().take(MAX_QUOTED_LENGTH).collect();
                 return Err(CommandError::unsupported(format!(
                     "ERR unknown subcommand '{subcommand}'. Try {} HELP.",
                     spec.name
@@ -284,16 +292,16 @@ pub(super) fn look_up(args: Args<'_>, version: Version) -> Result<&'static Spec,
     Ok(spec)
 }
 
-/// Builds the unknown-command error. Redis truncates the name and the argument list to 128 bytes each.
+/// Builds the unknown-command error. The name and the argument list are truncated separately.
 fn unknown_command(args: Args<'_>) -> CommandError {
     let truncate = |arg: &[u8], max: usize| Bytes::from(&arg[..arg.len().min(max)]).to_string_lossy();
-    let name = args.first().map(|name| truncate(name, 128)).unwrap_or_default();
+    let name = args.first().map(|name| truncate(name, MAX_QUOTED_LENGTH)).unwrap_or_default();
     let mut quoted = String::new();
     for arg in args.iter().skip(1) {
-        if quoted.len() >= 128 {
+        if quoted.len() >= MAX_QUOTED_LENGTH {
             break;
         }
-        quoted += &format!("'{}' ", truncate(arg, 128 - quoted.len()));
+        quoted += &format!("'{}' ", truncate(arg, MAX_QUOTED_LENGTH - quoted.len()));
     }
     // RESP errors cannot contain line breaks.
     let text = format!("ERR unknown command '{name}', with args beginning with: {quoted}");

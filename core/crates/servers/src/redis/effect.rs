@@ -25,7 +25,7 @@ pub struct ReplicationEntry {
 }
 
 impl ReplicationEntry {
-    /// Hashes the effect with expiries relative to `now`.
+    /// Hashes the entry with expiries relative to `now`.
     pub fn hash_state<H: Hasher>(&self, now: LocalTime, hasher: &mut H) {
         let ReplicationEntry { by, change } = self;
         by.hash(hasher);
@@ -34,7 +34,7 @@ impl ReplicationEntry {
                 (key, value, micros_until(*expires_at, now)).hash(hasher)
             }
             ReplicatedChange::ExpireAt { key, at } => (key, micros_until(Some(*at), now)).hash(hasher),
-            // These contain no expiry, so the derived hash is already canonical.
+            // These contain no expiry, so the derived hash does not depend on the current time.
             ReplicatedChange::Edit { key: _, value: _, command: _ }
             | ReplicatedChange::Persist { key: _ }
             | ReplicatedChange::Delete { key: _, cause: _ }

@@ -6,7 +6,8 @@ use std::borrow::Cow;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct CommandError {
     pub(super) text: Cow<'static, str>,
-    /// Whether the model does not know the command, option or library, which a real server might accept.
+    /// Whether a real server might accept the command, because the model lacks a command, option or library. Syntax and
+    /// arity errors count too, since an option that the model does not know causes them.
     pub(super) is_unsupported: bool,
 }
 

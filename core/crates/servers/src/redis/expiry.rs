@@ -47,18 +47,21 @@ impl Conditions {
         Ok(conditions)
     }
 
-    /// Returns whether `at` may replace the expiry `old`. A key without an expiry has an infinite TTL.
+    /// Returns whether `at` may replace the expiry `old`. For GT and LT, a key without an expiry has an infinite TTL.
     fn allow(&self, old: Option<i64>, at: i64) -> bool {
-        !(self.nx && old.is_some()
-            || self.xx && old.is_none()
-            || self.gt && old.is_none_or(|old| at <= old)
-            || self.lt && old.is_some_and(|old| at >= old))
+        match old {
+            None => !self.xx && !self.gt,
+            Some(_) if self.nx => false,
+            Some(old) if self.gt => at > old,
+            Some(old) if self.lt => at < old,
+            Some(_) => true,
+        }
     }
 }
 
 impl Call<'_> {
     pub(super) fn expire(&mut self, verb: Verb, args: Args<'_>) -> CommandResult {
-        let (name, seconds, relative) = match verb {
+        let (name, is_seconds, is_relative) = match verb {
             Verb::Expire => ("expire", true, true),
             Verb::Pexpire => ("pexpire", false, true),
             Verb::Expireat => ("expireat", true, false),
@@ -66,8 +69,8 @@ impl Call<'_> {
         };
         let conditions = Conditions::parse(&args[3..])?;
         let number = number::parse_integer(&args[2]).ok_or(CommandError::NOT_INTEGER)?;
-        let millis = if seconds { number.checked_mul(1_000) } else { Some(number) };
-        let base = if relative { self.now_ms } else { 0 };
+        let millis = if is_seconds { number.checked_mul(1_000) } else { Some(number) };
+        let base = if is_relative { self.now_ms } else { 0 };
         let at =
             millis.and_then(|millis| millis.checked_add(base)).ok_or_else(|| CommandError::invalid_expiry(name))?;
         let Some(index) = self.lookup(&args[1]).occupied() else { return Ok(Reply::Integer(0)) };

@@ -52,9 +52,12 @@ impl Call<'_> {
             return Err(CommandError::wrong_arity(if verb == Verb::Hset { "hset" } else { "hmset" }));
         }
         let mut fields = self.hash(&args[1])?;
-        let created = pairs.filter(|pair| put(&mut fields, &pair[0], pair[1].clone())).count();
+        let mut created = 0;
+        for pair in pairs {
+            created += i64::from(put(&mut fields, &pair[0], pair[1].clone()));
+        }
         self.store_hash(fields, args);
-        Ok(if verb == Verb::Hset { Reply::Integer(created as i64) } else { Reply::ok() })
+        Ok(if verb == Verb::Hset { Reply::Integer(created) } else { Reply::ok() })
     }
 
     pub(super) fn hsetnx(&mut self, args: Args<'_>) -> CommandResult {
@@ -80,12 +83,12 @@ impl Call<'_> {
 
     pub(super) fn hgetall(&mut self, verb: Verb, args: Args<'_>) -> CommandResult {
         let fields = self.hash(&args[1])?;
-        let (names, values) = match verb {
+        let (with_names, with_values) = match verb {
             Verb::Hkeys => (true, false),
             Verb::Hvals => (false, true),
             _ => (true, true),
         };
-        let items = fields.iter().flat_map(|(name, value)| [names.then_some(name), values.then_some(value)]);
+        let items = fields.iter().flat_map(|(name, value)| [with_names.then_some(name), with_values.then_some(value)]);
         Ok(Reply::Array(items.flatten().map(|item| Reply::bulk(&**item)).collect()))
     }
 

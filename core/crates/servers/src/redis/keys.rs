@@ -62,6 +62,7 @@ impl Call<'_> {
             }
             self.remove(target, DeleteCause::Command);
         }
+        // Removing the destination may have shifted the source's index.
         let index = self.lookup(&args[1]).occupied().expect("the key was just read");
         self.remove(index, DeleteCause::Command);
         self.put(&args[2], entry.value, entry.expires_at, args);
@@ -130,9 +131,9 @@ impl Call<'_> {
             None | Some(b"ASYNC" | b"SYNC") if args.len() <= 2 => {}
             _ => return Err(CommandError::SYNTAX),
         }
-        // A watch on a key that does not exist survives a flush.
+        // A watch on a key that does not exist survives a flush, so invalidate the watches key by key.
         for (key, _) in std::mem::take(&mut self.redis.keys).iter() {
-            self.redis.sessions.touch(Some(key), false);
+            self.redis.sessions.invalidate_watches(Some(key), false);
         }
         self.record(ReplicatedChange::Flush);
         Ok(Reply::ok())
@@ -159,7 +160,8 @@ pub fn glob(mut pattern: &[u8], mut text: &[u8]) -> bool {
     // to be retried.
     let mut star: Option<(&[u8], &[u8])> = None;
     loop {
-        let matched = match (pattern, text) {
+        // The rest of the pattern and of the text after one step, or `None` on a mismatch.
+        let remaining = match (pattern, text) {
             ([], []) => return true,
             ([b'*', rest @ ..], _) => Some(*star.insert((rest, text))),
             ([], _) | (_, []) => None,
@@ -172,7 +174,7 @@ pub fn glob(mut pattern: &[u8], mut text: &[u8]) -> bool {
                 (first == literal).then_some((rest, others))
             }
         };
-        (pattern, text) = match (matched, star) {
+        (pattern, text) = match (remaining, star) {
             (Some(next), _) => next,
             // On a mismatch, let the star consume one more byte.
             (None, Some((rest, [_, others @ ..]))) => *star.insert((rest, others)),

@@ -131,11 +131,10 @@ impl Call<'_> {
 
     pub(super) fn lindex(&mut self, args: Args<'_>) -> CommandResult {
         let items = self.list(&args[1])?;
-        let index = number::parse_integer(&args[2]);
         if items.is_empty() {
             return Ok(Reply::Nil);
         }
-        let index = index.ok_or(CommandError::NOT_INTEGER)?;
+        let index = number::parse_integer(&args[2]).ok_or(CommandError::NOT_INTEGER)?;
         Ok(absolute_index(index, items.len()).map_or(Reply::Nil, |index| Reply::bulk(&*items[index])))
     }
 
@@ -194,8 +193,8 @@ impl Call<'_> {
         if let Some(option) = args.get(3) {
             let is_known =
                 [b"RANK".as_slice(), b"COUNT", b"MAXLEN"].iter().any(|name| option.eq_ignore_ascii_case(name));
-            let is_complete = args.len() % 2 == 1;
-            return Err(if is_known && is_complete {
+            let options_have_values = args[3..].len().is_multiple_of(2);
+            return Err(if is_known && options_have_values {
                 CommandError::unsupported("ERR options of LPOS are not modelled")
             } else {
                 CommandError::SYNTAX
@@ -207,7 +206,7 @@ impl Call<'_> {
     }
 
     pub(super) fn linsert(&mut self, args: Args<'_>) -> CommandResult {
-        let after = match args[2].to_ascii_uppercase().as_slice() {
+        let offset_from_pivot = match args[2].to_ascii_uppercase().as_slice() {
             b"BEFORE" => 0,
             b"AFTER" => 1,
             _ => return Err(CommandError::SYNTAX),
@@ -219,7 +218,7 @@ impl Call<'_> {
         let Some(index) = items.iter().position(|item| item.as_slice() == &*args[3]) else {
             return Ok(Reply::Integer(-1));
         };
-        Arc::make_mut(&mut items).insert(index + after, args[4].clone());
+        Arc::make_mut(&mut items).insert(index + offset_from_pivot, args[4].clone());
         let length = items.len();
         self.store_list(&args[1], items, args);
         Ok(Reply::Integer(length as i64))
@@ -235,10 +234,10 @@ impl Call<'_> {
         if items.is_empty() {
             return Ok(Reply::Nil);
         }
-        let same = source == target;
-        let mut target_items = if same { Items::default() } else { self.list(target)? };
+        let is_same_list = source == target;
+        let mut target_items = if is_same_list { Items::default() } else { self.list(target)? };
         let item = from.pop(Arc::make_mut(&mut items)).expect("the list is not empty");
-        if same {
+        if is_same_list {
             to.push(Arc::make_mut(&mut items), item.clone());
         } else {
             to.push(Arc::make_mut(&mut target_items), item.clone());
@@ -268,6 +267,7 @@ impl Call<'_> {
         }
     }
 
+    /// Pops an item for BLPOP or BRPOP. As in Redis, the change is replicated as LPOP or RPOP.
     fn pop_one(&mut self, key: &Bytes, end: End) -> Result<Option<Bytes>, CommandError> {
         let mut items = self.list(key)?;
         if items.is_empty() {

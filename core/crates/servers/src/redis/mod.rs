@@ -1,7 +1,7 @@
 //! A model of one redis-server process.
 //!
 //! [`Redis`] is a pure state machine. [`Redis::execute`] takes a command and the server's local time, and returns the
-//! reply, the effects to replicate and any messages for other clients. It performs no I/O and has no timers: the
+//! reply, the *effects* (changes to replicate) and any messages for other clients. It has no I/O and no timers: the
 //! simulator decides when commands arrive, when effects reach a replica and when blocking commands time out.
 //!
 //! Replies match redis-server 7.0.15, including error messages; the tests run the same commands against a real server.
@@ -33,7 +33,7 @@
 //! # Limitations
 //!
 //! The model has one database and speaks RESP2. It does not support modules, streams or geo commands.
-//! Where Redis is random or unordered (RANDOMKEY, SPOP, KEYS, SMEMBERS), it uses byte order. Memory usage is not
+//! Where Redis is random or unordered (RANDOMKEY, SPOP, KEYS, SMEMBERS), it uses sorted order. Memory usage is not
 //! tracked; a setting marks the server as full.
 //!
 //! Sources: the Redis command reference; its pages on replication, persistence, transactions, pub/sub and scripting;
@@ -122,7 +122,7 @@ impl Redis {
         Redis { settings, scripting, ..Redis::default() }
     }
 
-    /// Executes a command at the server's local time `now`. `client` is `None` for an operator.
+    /// Executes a command at the server's local time `now`. `client` is `None` for an operator (an administrator).
     pub fn execute(&mut self, now: LocalTime, client: Option<ClientId>, command: &Command) -> RedisExecution {
         let mut call = Call::new(self, now, client);
         let outcome = call.process(command.args());

@@ -52,6 +52,7 @@ pub(super) fn format_for(version: Version, value: f64) -> String {
 
 /// Formats a finite double with the fewest digits, choosing the notation as the fpconv library does.
 fn format_shortest(value: f64) -> String {
+    // Redis prints whole numbers as integers. Zero is excluded because the cast would lose the sign of -0.
     if value.fract() == 0.0 && value != 0.0 && value.abs() <= (i64::MAX / 2) as f64 {
         return (value as i64).to_string();
     }
@@ -59,6 +60,7 @@ fn format_shortest(value: f64) -> String {
     let (mantissa, exponent) = split_exponent(&scientific);
     // The zeros between the digits and the decimal point in plain notation. Negative if there is a fraction.
     let trailing_zeros = exponent + 1 - mantissa.bytes().filter(u8::is_ascii_digit).count() as i32;
+    // These are fpconv's thresholds for omitting the exponent.
     let is_plain = (-6..=7).contains(&trailing_zeros) || exponent.abs() < 4;
     if is_plain { value.to_string() } else { format!("{mantissa}e{exponent:+}") }
 }
@@ -133,6 +135,7 @@ impl Decimal {
             _ if value == 0 => 0,
             (true, Some(scale)) => value.checked_mul(scale)?,
             (false, Some(scale)) => value / scale,
+            // The power of ten overflows, so the number is too large, or so small that it becomes 0.
             (true, None) => return None,
             (false, None) => 0,
         };

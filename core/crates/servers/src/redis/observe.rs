@@ -1,4 +1,5 @@
-//! Side-effect-free access to the keyspace. The simulator derives lock holders from these records.
+//! Side-effect-free access to the keyspace. The simulator derives lock holders from [`Record`]s, which are snapshots of
+//! single keys.
 
 use locklab_history::time::{LocalClock, Time};
 use locklab_history::wire::{Record, RecordValue, Records};

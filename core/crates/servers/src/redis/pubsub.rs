@@ -51,7 +51,7 @@ impl Call<'_> {
         let session = self.redis.sessions.open(self.caller);
         let mut confirmations = Vec::with_capacity(args.len() - 1);
         for arg in &args[1..] {
-            let names = names(session, is_pattern);
+            let names = subscribed_names(session, is_pattern);
             if !names.iter().any(|name| name.as_slice() == &**arg) {
                 names.push(arg.clone());
             }
@@ -68,12 +68,12 @@ impl Call<'_> {
         };
         let session = self.redis.sessions.open(self.caller);
         let to_remove: Vec<Bytes> = match &args[1..] {
-            [] => names(session, is_pattern).clone(),
+            [] => subscribed_names(session, is_pattern).clone(),
             named => named.to_vec(),
         };
         let mut confirmations = Vec::with_capacity(to_remove.len().max(1));
         for removed in &to_remove {
-            names(session, is_pattern).retain(|name| name != removed);
+            subscribed_names(session, is_pattern).retain(|name| name != removed);
             confirmations.push(confirmation(kind, Some(removed), session));
         }
         if confirmations.is_empty() {
@@ -113,11 +113,11 @@ impl Call<'_> {
     }
 }
 
-fn names(session: &mut Session, is_pattern: bool) -> &mut Vec<Bytes> {
+fn subscribed_names(session: &mut Session, is_pattern: bool) -> &mut Vec<Bytes> {
     if is_pattern { &mut session.patterns } else { &mut session.channels }
 }
 
 fn confirmation(kind: &str, name: Option<&[u8]>, session: &Session) -> Reply {
     let name = name.map_or(Reply::Nil, Reply::bulk);
-    Reply::Array(vec![Reply::bulk(kind), name, Reply::Integer(session.subscriptions() as i64)])
+    Reply::Array(vec![Reply::bulk(kind), name, Reply::Integer(session.subscription_count() as i64)])
 }

@@ -1,7 +1,8 @@
 //! Replication, failover and restart.
 //!
-//! A master numbers its effects, and a replica applies them in order and acknowledges its offset. The simulator
-//! transports both and may delay or drop them. Only WAIT blocks on replication, and it counts only connected replicas.
+//! An *effect* is one change to the master's data, and the *offset* is the number of effects so far. A replica applies
+//! the effects in order and acknowledges its offset. The simulator transports effects and acknowledgements, and may
+//! delay or drop them. Only WAIT blocks on replication, and it counts only connected replicas.
 
 use locklab_history::time::{LocalTime, Span};
 use locklab_history::wire::{ClientId, NodeId, Reply};
@@ -116,8 +117,9 @@ impl Redis {
     pub fn load(&mut self, snapshot: &DataSnapshot) {
         self.keys = snapshot.keys.clone();
         self.offset = snapshot.offset;
+        // Keys created later must get higher creation numbers than the loaded keys.
         self.keys_created = self.keys_created.max(self.keys.iter().map(|(_, entry)| entry.created).max().unwrap_or(0));
-        self.sessions.touch(None, false);
+        self.sessions.invalidate_watches(None, false);
     }
 
     /// Applies an effect from the master and returns the messages for this replica's subscribers.
@@ -144,7 +146,7 @@ impl Redis {
             }
         }
         let exists = effect.change.key().is_some_and(|key| self.keys.find(key).occupied().is_some());
-        self.sessions.touch(effect.change.key(), exists);
+        self.sessions.invalidate_watches(effect.change.key(), exists);
         Vec::new()
     }
 
@@ -214,6 +216,7 @@ impl Call<'_> {
         let offset = write_offsets.iter().find(|(caller, _)| *caller == self.caller).map_or(0, |(_, offset)| *offset);
         let acknowledged = self.redis.acknowledged(offset);
         let required = u64::try_from(replicas).unwrap_or(0);
+        // WAIT never blocks inside a transaction or a script.
         if acknowledged >= required || self.context != Context::Direct {
             return Ok(RedisOutcome::Reply(Reply::Integer(acknowledged as i64)));
         }
@@ -249,7 +252,7 @@ impl Call<'_> {
                     let (port, offset) = (port_of(*node).to_string(), offset.to_string());
                     Reply::Array(vec![Reply::bulk(HOST), Reply::bulk(port), Reply::bulk(offset)])
                 });
-                // Redis has no replication backlog without replicas.
+                // Without replicas, Redis has no replication backlog, so it reports offset 0.
                 let offset = if redis.replicas.is_empty() { 0 } else { redis.offset };
                 vec![Reply::bulk("master"), Reply::Integer(offset as i64), Reply::Array(replicas.collect())]
             }

@@ -26,7 +26,8 @@ impl Call<'_> {
         }
         let text = args.get(1);
         let same_connection = self.redis.settings.subscriptions == Subscriptions::SameConnection;
-        if same_connection && self.session().is_some_and(|session| session.subscriptions() > 0) {
+        // On a subscribed connection, the reply has the form of a pub/sub message.
+        if same_connection && self.session().is_some_and(|session| session.subscription_count() > 0) {
             let text = text.map_or(Reply::bulk(""), Reply::bulk);
             return Ok(Reply::Array(vec![Reply::bulk("pong"), text]));
         }
@@ -119,6 +120,7 @@ impl Call<'_> {
     /// Returns the supported configuration parameters and their values.
     fn configuration(&self) -> Vec<(&'static str, String)> {
         let settings = &self.redis.settings;
+        // Memory usage is not tracked, so a full server reports a limit of 1 byte, and any other reports no limit.
         let memory = if settings.memory == MemoryUsage::Full { "1" } else { "0" };
         let stale = if settings.stale_reads == StaleReads::Served { "yes" } else { "no" };
         let password = settings.password.as_ref().map(Bytes::to_string_lossy).unwrap_or_default();
@@ -139,7 +141,7 @@ impl Call<'_> {
             |reason: &str| format!("ERR CONFIG SET failed (possibly related to argument '{name}') - {reason}").into();
         match name.as_str() {
             "maxmemory" => {
-                /// The approximate memory usage of an empty server.
+                /// The approximate memory usage of an empty server. Any lower limit, except 0 for none, makes it full.
                 const BASELINE_BYTES: u64 = 1_000_000;
                 let bytes = std::str::from_utf8(value).ok().and_then(|value| value.parse::<u64>().ok());
                 let bytes = bytes.ok_or_else(|| failed("argument must be a memory value"))?;

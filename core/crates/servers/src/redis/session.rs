@@ -6,7 +6,7 @@ use locklab_history::wire::{ClientId, Command};
 
 use super::data::Bytes;
 
-/// The sender of a command: a client, or `None` for an operator.
+/// The sender of a command: a client, or `None` for an operator, such as an administrator.
 pub(super) type Caller = Option<ClientId>;
 
 /// The state of one caller's connection.
@@ -23,7 +23,7 @@ pub(super) struct Session {
 }
 
 impl Session {
-    pub(super) fn subscriptions(&self) -> usize {
+    pub(super) fn subscription_count(&self) -> usize {
         self.channels.len() + self.patterns.len()
     }
 
@@ -96,15 +96,15 @@ impl Sessions {
         self.0.iter().map(|(caller, session)| (*caller, session))
     }
 
-    /// Invalidates the watches on `key`, or on all keys if it is `None`. `exists` is the key's state after the change.
+    /// Invalidates the watches on `key`, or on all keys if it is `None`.
     ///
-    /// Following Redis's `touchWatchedKey`, a key that had already expired at WATCH is ignored up to and including its
-    /// deletion.
-    pub(super) fn touch(&mut self, key: Option<&Bytes>, exists: bool) {
+    /// As in Redis's `touchWatchedKey`, if a key had already expired at WATCH, its changes are ignored up to and
+    /// including its deletion. Any change after that invalidates the watch.
+    pub(super) fn invalidate_watches(&mut self, key: Option<&Bytes>, key_still_exists: bool) {
         for (_, session) in &mut self.0 {
             for watched in session.watched.iter_mut().filter(|watched| key.is_none_or(|key| watched.key == *key)) {
                 if watched.was_expired {
-                    watched.was_expired = exists;
+                    watched.was_expired = key_still_exists;
                 } else {
                     session.watch_failed = true;
                 }

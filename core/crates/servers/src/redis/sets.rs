@@ -13,6 +13,9 @@ use super::number;
 
 type Members = Arc<BTreeSet<Bytes>>;
 
+/// The most members that SRANDMEMBER with a negative count can return.
+const MAX_REPEATED_MEMBERS: i64 = 1_000_000;
+
 impl Call<'_> {
     /// Returns the set at `key`, or an empty one if the key is missing.
     fn members(&mut self, key: &[u8]) -> Result<Members, CommandError> {
@@ -86,9 +89,11 @@ impl Call<'_> {
             Ok(max) => ordered.into_iter().take(max).collect(),
             // A negative count allows repeated members.
             Err(_) if ordered.is_empty() => Vec::new(),
-            Err(_) if requested < -1_000_000 => return Err("ERR value is out of range".into()),
+            Err(_) if requested < -MAX_REPEATED_MEMBERS => return Err("ERR value is out of range".into()),
             Err(_) => {
-                self.cost.bytes += self.stored_size(args) / ordered.len() as u64 * requested.unsigned_abs();
+                // The reply can be far larger than the set, so check its size before building it.
+                let average_member_size = self.stored_size(args) / ordered.len() as u64;
+                self.cost.bytes += average_member_size * requested.unsigned_abs();
                 if self.cost.bytes > super::MAX_SCRIPT_DATA as u64 {
                     return Err(CommandError::unsupported("ERR a reply of this size is not modelled"));
                 }
@@ -97,6 +102,7 @@ impl Call<'_> {
         };
         if pops && !picked.is_empty() {
             Arc::make_mut(&mut members).retain(|member| !picked.contains(member));
+            // As in Redis, SPOP is replicated as SREM, so that replicas remove the same members.
             let mut command: Vec<Bytes> = vec!["SREM".into(), args[1].clone()];
             command.extend(picked.iter().cloned());
             self.store_set(members, &command);

@@ -15,7 +15,7 @@ use super::version::Version;
 
 type Members = Arc<Vec<(Score, Bytes)>>;
 
-fn order(a: &(Score, Bytes), b: &(Score, Bytes)) -> Ordering {
+fn compare_members(a: &(Score, Bytes), b: &(Score, Bytes)) -> Ordering {
     let scores = a.0.value().partial_cmp(&b.0.value()).expect("a score is a number");
     scores.then_with(|| a.1.cmp(&b.1))
 }
@@ -29,7 +29,7 @@ fn put(members: &mut Members, member: &[u8], score: Score) {
     let old = members.iter().position(|(_, name)| name.as_slice() == member);
     let name = old.map_or_else(|| Bytes::from(member), |index| members.remove(index).1);
     let item = (score, name);
-    let index = members.partition_point(|other| order(other, &item) == Ordering::Less);
+    let index = members.partition_point(|other| compare_members(other, &item) == Ordering::Less);
     members.insert(index, item);
 }
 
@@ -54,7 +54,7 @@ impl Bound {
 }
 
 /// Returns the index range of the members whose scores lie between two bounds.
-fn between(members: &Members, low: &Bound, high: &Bound) -> std::ops::Range<usize> {
+fn range_by_score(members: &Members, low: &Bound, high: &Bound) -> std::ops::Range<usize> {
     let below = |score: f64| score < low.score || (low.is_exclusive && score == low.score);
     let within = |score: f64| score < high.score || (!high.is_exclusive && score == high.score);
     let start = members.partition_point(|(score, _)| below(score.value()));
@@ -95,7 +95,8 @@ impl Options {
         if self.only_new && self.only_existing {
             return Err("ERR XX and NX options at the same time are not compatible".into());
         }
-        if self.only_new && (self.only_greater || self.only_less) || self.only_greater && self.only_less {
+        let exclusive_options = [self.only_new, self.only_greater, self.only_less];
+        if exclusive_options.into_iter().filter(|is_set| *is_set).count() > 1 {
             return Err("ERR GT, LT, and/or NX options at the same time are not compatible".into());
         }
         if self.increments && pairs > 1 {
@@ -114,7 +115,7 @@ impl Options {
         }
         let new = if self.increments { old + given } else { given };
         let Some(score) = Score::new(new) else { return Err("ERR resulting score is not a number (NaN)".into()) };
-        let is_skipped = self.only_greater && new <= old || self.only_less && new >= old;
+        let is_skipped = (self.only_greater && new <= old) || (self.only_less && new >= old);
         Ok(if is_skipped { None } else { Some(score) })
     }
 }
@@ -151,7 +152,7 @@ impl Call<'_> {
         let scores = pairs.chunks_exact(2).map(|pair| number::parse_double(&pair[0]).ok_or(CommandError::NOT_FLOAT));
         let scores: Vec<f64> = scores.collect::<Result<_, _>>()?;
         let mut members = self.sorted_set(&args[1])?;
-        let (mut added, mut updated, mut latest) = (0, 0, None);
+        let (mut added, mut updated, mut last_score) = (0, 0, None);
         // An error stops the command, but the members that were set before it are kept.
         let mut failure = None;
         for (given, pair) in scores.into_iter().zip(pairs.chunks_exact(2)) {
@@ -163,7 +164,7 @@ impl Call<'_> {
                     break;
                 }
             };
-            latest = score;
+            last_score = score;
             let Some(score) = score else { continue };
             if old.is_none_or(|old| old.value() != score.value()) {
                 put(&mut members, &pair[1], score);
@@ -180,7 +181,7 @@ impl Call<'_> {
             return Err(error);
         }
         Ok(match options.increments {
-            true => latest.map_or(Reply::Nil, |score| score_reply(self.version(), score)),
+            true => last_score.map_or(Reply::Nil, |score| score_reply(self.version(), score)),
             false => Reply::Integer(added + if options.counts_changes { updated } else { 0 }),
         })
     }
@@ -221,10 +222,12 @@ impl Call<'_> {
     pub(super) fn zcount(&mut self, args: Args<'_>) -> CommandResult {
         let (low, high) = (Bound::parse(&args[2])?, Bound::parse(&args[3])?);
         let members = self.sorted_set(&args[1])?;
-        Ok(Reply::Integer(between(&members, &low, &high).len() as i64))
+        Ok(Reply::Integer(range_by_score(&members, &low, &high).len() as i64))
     }
 
     pub(super) fn zrange(&mut self, verb: Verb, args: Args<'_>) -> CommandResult {
+        /// The offset and count of a LIMIT option that selects everything.
+        const NO_LIMIT: (i64, i64) = (0, -1);
         let mut by_score = matches!(verb, Verb::Zrangebyscore | Verb::Zrevrangebyscore);
         let mut reversed = matches!(verb, Verb::Zrevrange | Verb::Zrevrangebyscore);
         let (mut with_scores, mut limit) = (false, None);
@@ -243,27 +246,27 @@ impl Call<'_> {
                 _ => return Err(CommandError::SYNTAX),
             }
         }
-        if limit.is_some_and(|limit| limit != (0, -1)) && !by_score {
+        if limit.is_some_and(|limit| limit != NO_LIMIT) && !by_score {
             return Err("ERR syntax error, LIMIT is only supported in combination with either BYSCORE or BYLEX".into());
         }
         let mut picked: Vec<(Score, Bytes)> = if by_score {
             let (low, high) = if reversed { (&args[3], &args[2]) } else { (&args[2], &args[3]) };
             let (low, high) = (Bound::parse(low)?, Bound::parse(high)?);
             let members = self.sorted_set(&args[1])?;
-            members[between(&members, &low, &high)].to_vec()
+            members[range_by_score(&members, &low, &high)].to_vec()
         } else {
             let start = number::parse_integer(&args[2]).ok_or(CommandError::NOT_INTEGER)?;
             let end = number::parse_integer(&args[3]).ok_or(CommandError::NOT_INTEGER)?;
             let members = self.sorted_set(&args[1])?;
             let part = range(start, end, members.len());
+            // With REV, the ranks count from the highest score.
             let part = if reversed { members.len() - part.end..members.len() - part.start } else { part };
-            // The reversed indices are only meaningful for a non-empty range.
-            if range(start, end, members.len()).is_empty() { Vec::new() } else { members[part].to_vec() }
+            members[part].to_vec()
         };
         if reversed {
             picked.reverse();
         }
-        let (offset, count) = limit.unwrap_or((0, -1));
+        let (offset, count) = limit.unwrap_or(NO_LIMIT);
         // A negative offset returns nothing, and a negative count returns everything.
         let skipped = usize::try_from(offset).unwrap_or(usize::MAX);
         let max = usize::try_from(count).unwrap_or(usize::MAX);
@@ -280,7 +283,7 @@ impl Call<'_> {
         } else {
             let (low, high) = (Bound::parse(&args[2])?, Bound::parse(&args[3])?);
             members = self.sorted_set(&args[1])?;
-            between(&members, &low, &high)
+            range_by_score(&members, &low, &high)
         };
         let removed = to_remove.len();
         if removed > 0 {

@@ -13,7 +13,7 @@ use super::keyspace::Slot;
 use super::number::{self, Decimal};
 use super::version::{Feature, Version};
 
-/// The size limit for SETRANGE and APPEND. Using the smallest valid `proto-max-bulk-len` bounds a run's memory.
+/// The size limit for SETRANGE and APPEND. It is the lowest `proto-max-bulk-len` that Redis allows, to save memory.
 const MAX_STRING_BYTES: i64 = 1_024 * 1_024;
 
 /// The condition of a SET or a conditional delete.
@@ -30,7 +30,7 @@ pub(super) enum Condition<'a> {
 /// The expiry option of SET or GETEX.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Expiry<'a> {
-    /// SET removes the expiry, and GETEX keeps it.
+    /// No option: SET removes the expiry, and GETEX keeps it.
     Default,
     Keep,
     Persist,
@@ -57,13 +57,13 @@ struct Options<'a> {
 }
 
 /// Parses the options of SET or GETEX. Options may be repeated but must not conflict.
-fn options<'a>(args: Args<'a>, verb: Verb, version: Version) -> Result<Options<'a>, CommandError> {
+fn parse_options<'a>(args: Args<'a>, verb: Verb, version: Version) -> Result<Options<'a>, CommandError> {
     let mut options = Options { condition: Condition::Always, expiry: Expiry::Default, returns_old: false };
     let is_set = verb == Verb::Set;
     let mut rest = args.iter();
     while let Some(arg) = rest.next() {
         let is = |name: &str| arg.eq_ignore_ascii_case(name.as_bytes());
-        let given = if is("EX") {
+        let expiry_format = if is("EX") {
             Some((Unit::Seconds, Origin::Now))
         } else if is("PX") {
             Some((Unit::Millis, Origin::Now))
@@ -74,7 +74,7 @@ fn options<'a>(args: Args<'a>, verb: Verb, version: Version) -> Result<Options<'
         } else {
             None
         };
-        if let Some((unit, origin)) = given {
+        if let Some((unit, origin)) = expiry_format {
             let is_compatible = match options.expiry {
                 Expiry::Default => true,
                 Expiry::Explicit(_, previous_unit, previous_origin) => {
@@ -82,7 +82,10 @@ fn options<'a>(args: Args<'a>, verb: Verb, version: Version) -> Result<Options<'
                 }
                 Expiry::Keep | Expiry::Persist => false,
             };
-            let Some(number) = rest.next().filter(|_| is_compatible) else { return Err(CommandError::SYNTAX) };
+            if !is_compatible {
+                return Err(CommandError::SYNTAX);
+            }
+            let number = rest.next().ok_or(CommandError::SYNTAX)?;
             options.expiry = Expiry::Explicit(number, unit, origin);
         } else if is("NX") && is_set && matches!(options.condition, Condition::Always | Condition::IfAbsent) {
             options.condition = Condition::IfAbsent;
@@ -109,7 +112,7 @@ fn options<'a>(args: Args<'a>, verb: Verb, version: Version) -> Result<Options<'
 impl Call<'_> {
     pub(super) fn set(&mut self, args: Args<'_>) -> CommandResult {
         let (key, value) = (&args[1], &args[2]);
-        let options = options(&args[3..], Verb::Set, self.version())?;
+        let options = parse_options(&args[3..], Verb::Set, self.version())?;
         let expires_at = match options.expiry {
             Expiry::Explicit(number, unit, origin) => Some(self.parse_expiry(number, unit, origin, "set")?),
             _ => None,
@@ -148,7 +151,7 @@ impl Call<'_> {
         }
     }
 
-    /// Like Redis, looks at the key before it validates the condition. IFDEQ and IFDNE are not modelled.
+    /// Implements `DELEX key [IFEQ value | IFNE value]`. As in Redis, a missing key gives 0 whatever the option is.
     pub(super) fn delex(&mut self, args: Args<'_>) -> CommandResult {
         let (key, option, value) = match args {
             [_, _] => return self.del(args),
@@ -218,7 +221,7 @@ impl Call<'_> {
     }
 
     pub(super) fn getex(&mut self, args: Args<'_>) -> CommandResult {
-        let options = options(&args[2..], Verb::Getex, self.version())?;
+        let options = parse_options(&args[2..], Verb::Getex, self.version())?;
         let Some(text) = self.text(&args[1])? else { return Ok(Reply::Nil) };
         let index = self.lookup(&args[1]).occupied().expect("the key was just read");
         match options.expiry {

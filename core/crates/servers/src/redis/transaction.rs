@@ -64,7 +64,7 @@ impl Call<'_> {
             let spec = look_up(command.args(), self.version()).expect("queued commands were validated");
             replies.push(match self.run(spec, command.args()) {
                 Ok(RedisOutcome::Reply(reply)) => reply,
-                // Redis sends any further confirmations after the EXEC reply.
+                // SUBSCRIBE confirms each channel, but only the first confirmation is part of the EXEC reply.
                 Ok(RedisOutcome::Subscribed(confirmations)) => confirmations.into_iter().next().unwrap_or(Reply::Nil),
                 Ok(RedisOutcome::Blocked(_)) => unreachable!("nothing blocks in a transaction"),
                 Err(error) => self.reject(command.args(), error),
@@ -74,6 +74,7 @@ impl Call<'_> {
         Ok(Reply::Array(replies))
     }
 
+    /// Returns whether a watched key has been modified since WATCH, or has expired without being deleted yet.
     fn has_failed_watch(&self) -> bool {
         let Some(session) = self.session() else { return false };
         session.watch_failed

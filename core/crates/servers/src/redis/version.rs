@@ -51,8 +51,8 @@ impl Version {
         }
     }
 
-    /// Returns whether the server has a feature. The first versions are from the Redis and Valkey command references
-    /// and release notes.
+    /// Returns whether the server has a feature. The table gives the version of Redis and of Valkey that introduced it,
+    /// according to their command references and release notes.
     pub(super) fn has(self, feature: Feature) -> bool {
         let (redis, valkey) = match feature {
             Feature::SetIfEqual => (Some((8, 4)), Some((8, 1))),

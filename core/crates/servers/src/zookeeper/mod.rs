@@ -88,6 +88,7 @@ impl ZooKeeper {
         CommandOutcome::Reply(self.dispatch(client, args, session).unwrap_or_else(|| bad_arguments(command)))
     }
 
+    /// Executes a command that does not block. Returns `None` if it is invalid or unsupported.
     fn dispatch(&mut self, client: Option<ClientId>, args: &[&str], session: Option<SessionId>) -> Option<Reply> {
         Some(match (args, session) {
             (["ping"], Some(_)) => Reply::Status("PONG".into()),
@@ -113,9 +114,10 @@ impl ZooKeeper {
         })
     }
 
-    fn connect(&mut self, now: LocalTime, timeout: u64) -> Reply {
+    /// Opens a session, which counts as a write, and replies with its id.
+    fn connect(&mut self, now: LocalTime, timeout_ms: u64) -> Reply {
         self.store.zxid += 1;
-        let timeout = Span(timeout.saturating_mul(1_000));
+        let timeout = Span(timeout_ms.saturating_mul(1_000));
         Reply::bulk(self.leases.grant(now.monotonic, timeout).to_string())
     }
 }

@@ -8,8 +8,8 @@ use super::super::SqlError;
 use super::super::datum::{Datum, Type};
 use super::lexer::{Token, tokenize};
 use super::statement::{
-    Advisory, AdvisoryCall, AdvisoryKey, Column, Locking, Operator, Predicate, ResultShape, SessionParameter,
-    SqlExpression, SqlOperator, SqlStatement,
+    Advisory, AdvisoryCall, AdvisoryKey, BinaryOperator, Column, Locking, Predicate, ResultShape, SessionParameter,
+    SqlComparison, SqlExpression, SqlStatement,
 };
 
 impl SqlStatement {
@@ -20,7 +20,7 @@ impl SqlStatement {
     /// Returns 42601 at the first unexpected token, or 0A000 for a PostgreSQL feature that the model lacks.
     pub fn parse(text: &str) -> Result<SqlStatement, SqlError> {
         let tokens = tokenize(text)?;
-        let mut parser = Parser { tokens: &tokens, depth: 0 };
+        let mut parser = Parser { tokens: &tokens, operators: 0 };
         let statement = parser.statement()?;
         match parser.tokens {
             [] => Ok(statement),
@@ -31,11 +31,12 @@ impl SqlStatement {
 
 /// The maximum number of binary operators and `trim` calls in one statement. This bounds the depth of expressions, so
 /// that recursion cannot overflow the stack.
-const MAX_DEPTH: usize = 20;
+const MAX_OPERATORS: usize = 20;
 
 struct Parser<'a> {
     tokens: &'a [Token],
-    depth: usize,
+    /// The number of binary operators and `trim` calls so far: see [`MAX_OPERATORS`].
+    operators: usize,
 }
 
 impl<'a> Parser<'a> {
@@ -94,6 +95,7 @@ impl<'a> Parser<'a> {
         Ok(SqlStatement::Create { table, columns, primary })
     }
 
+    /// Parses a column definition. Also returns whether the column is the primary key.
     fn column(&mut self) -> Result<(Column, bool), SqlError> {
         let name = self.name()?;
         let kind = match self.word()?.as_str() {
@@ -280,12 +282,12 @@ impl<'a> Parser<'a> {
     fn condition(&mut self) -> Result<Predicate, SqlError> {
         let column = self.name()?;
         let comparison = match self.next()? {
-            Token::Punct("=") => SqlOperator::Equal,
-            Token::Punct("<>") => SqlOperator::NotEqual,
-            Token::Punct("<") => SqlOperator::Less,
-            Token::Punct("<=") => SqlOperator::LessOrEqual,
-            Token::Punct(">") => SqlOperator::Greater,
-            Token::Punct(">=") => SqlOperator::GreaterOrEqual,
+            Token::Punct("=") => SqlComparison::Equal,
+            Token::Punct("<>") => SqlComparison::NotEqual,
+            Token::Punct("<") => SqlComparison::Less,
+            Token::Punct("<=") => SqlComparison::LessOrEqual,
+            Token::Punct(">") => SqlComparison::Greater,
+            Token::Punct(">=") => SqlComparison::GreaterOrEqual,
             other => return Err(SqlError::syntax(other.text())),
         };
         Ok(Predicate { column, comparison, expression: self.expression()? })
@@ -295,13 +297,13 @@ impl<'a> Parser<'a> {
         let mut left = self.term()?;
         loop {
             let operator = match self.tokens.first() {
-                Some(Token::Punct("+")) => Operator::Plus,
-                Some(Token::Punct("-")) => Operator::Minus,
-                Some(Token::Punct("||")) => Operator::Concat,
+                Some(Token::Punct("+")) => BinaryOperator::Plus,
+                Some(Token::Punct("-")) => BinaryOperator::Minus,
+                Some(Token::Punct("||")) => BinaryOperator::Concat,
                 _ => return Ok(left),
             };
             self.next()?;
-            self.descend()?;
+            self.count_operator()?;
             left = SqlExpression::Binary(Box::new(left), operator, Box::new(self.term()?));
         }
     }
@@ -325,7 +327,7 @@ impl<'a> Parser<'a> {
             ("null", false) => Ok(SqlExpression::Literal(Datum::Null)),
             ("interval", false) => {
                 let text = self.string_literal()?;
-                interval(&text).map(|micros| SqlExpression::Literal(Datum::Interval(micros))).ok_or_else(|| {
+                parse_interval(&text).map(|micros| SqlExpression::Literal(Datum::Interval(micros))).ok_or_else(|| {
                     SqlError::unsupported(&format!("the interval format '{text}' (use '250 ms' or '5 seconds')"))
                 })
             }
@@ -340,11 +342,12 @@ impl<'a> Parser<'a> {
                 self.expect_punct("(")?;
                 let negative = self.eat_punct("-");
                 let micros = match self.next()? {
-                    Token::Number(digits) => micros(digits)?,
+                    Token::Number(digits) => parse_seconds(digits)?,
                     other => return Err(SqlError::syntax(other.text())),
                 };
                 // The argument is either seconds, or milliseconds followed by `/ 1000.0`.
-                let micros = match self.eat_punct("/").then(|| self.next()).transpose()? {
+                let divisor = if self.eat_punct("/") { Some(self.next()?) } else { None };
+                let micros = match divisor {
                     None => micros,
                     Some(divisor) if divisor.text() == "1000.0" => micros / 1_000,
                     Some(other) => return Err(SqlError::syntax(other.text())),
@@ -354,7 +357,7 @@ impl<'a> Parser<'a> {
                 Ok(SqlExpression::Literal(Datum::Timestamp(micros)))
             }
             ("trim", true) => {
-                self.descend()?;
+                self.count_operator()?;
                 self.expect_punct("(")?;
                 let inner = self.expression()?;
                 self.expect_punct(")")?;
@@ -364,9 +367,9 @@ impl<'a> Parser<'a> {
         }
     }
 
-    fn descend(&mut self) -> Result<(), SqlError> {
-        self.depth += 1;
-        if self.depth > MAX_DEPTH { Err(SqlError::new("54001", "stack depth limit exceeded")) } else { Ok(()) }
+    fn count_operator(&mut self) -> Result<(), SqlError> {
+        self.operators += 1;
+        if self.operators > MAX_OPERATORS { Err(SqlError::new("54001", "stack depth limit exceeded")) } else { Ok(()) }
     }
 
     fn comma_separated<T>(
@@ -446,7 +449,7 @@ impl<'a> Parser<'a> {
 }
 
 /// Parses a single-unit interval such as `5 seconds` into microseconds.
-fn interval(text: &str) -> Option<i64> {
+fn parse_interval(text: &str) -> Option<i64> {
     let (number, unit) = text.split_once(' ')?;
     let unit_micros = match unit {
         "ms" | "millisecond" | "milliseconds" => 1_000,
@@ -495,11 +498,13 @@ fn parse_integer(digits: &str, negative: bool) -> Result<i64, SqlError> {
 }
 
 /// Parses seconds with up to six decimal places into microseconds.
-fn micros(digits: &str) -> Result<i64, SqlError> {
+fn parse_seconds(digits: &str) -> Result<i64, SqlError> {
+    /// About 73,000 years, which leaves room to add and subtract times without overflow.
+    const MAX_MICROS: i64 = i64::MAX / 4;
     let (seconds, fraction) = digits.split_once('.').unwrap_or((digits, ""));
     let is_valid = fraction.len() <= 6 && fraction.bytes().all(|byte| byte.is_ascii_digit());
     let fraction = if is_valid { format!("{fraction:0<6}").parse::<i64>().ok() } else { None };
     let seconds = seconds.parse::<i64>().ok().and_then(|seconds| seconds.checked_mul(1_000_000));
     let total = seconds.zip(fraction).and_then(|(seconds, fraction)| seconds.checked_add(fraction));
-    total.filter(|total| *total < i64::MAX / 4).ok_or_else(|| SqlError::new("22008", "timestamp out of range"))
+    total.filter(|total| *total < MAX_MICROS).ok_or_else(|| SqlError::new("22008", "timestamp out of range"))
 }

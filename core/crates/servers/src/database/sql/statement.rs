@@ -128,14 +128,14 @@ pub struct Predicate {
     /// The left operand.
     pub column: Arc<str>,
     /// The operator.
-    pub comparison: SqlOperator,
+    pub comparison: SqlComparison,
     /// The right operand.
     pub expression: SqlExpression,
 }
 
 /// A comparison operator.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum SqlOperator {
+pub enum SqlComparison {
     /// `=`
     Equal,
     /// `<>`
@@ -166,12 +166,12 @@ pub enum SqlExpression {
     /// `trim(e)`
     Trim(Box<SqlExpression>),
     /// `e + e`, `e - e`, `e || e`
-    Binary(Box<SqlExpression>, Operator, Box<SqlExpression>),
+    Binary(Box<SqlExpression>, BinaryOperator, Box<SqlExpression>),
 }
 
 /// A binary operator.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum Operator {
+pub enum BinaryOperator {
     /// `+`
     Plus,
     /// `-`
@@ -215,27 +215,27 @@ pub enum AdvisoryKey {
     Text(Arc<str>),
 }
 
-impl SqlOperator {
+impl SqlComparison {
     /// Returns the SQL spelling.
     pub fn symbol(self) -> &'static str {
         match self {
-            SqlOperator::Equal => "=",
-            SqlOperator::NotEqual => "<>",
-            SqlOperator::Less => "<",
-            SqlOperator::LessOrEqual => "<=",
-            SqlOperator::Greater => ">",
-            SqlOperator::GreaterOrEqual => ">=",
+            SqlComparison::Equal => "=",
+            SqlComparison::NotEqual => "<>",
+            SqlComparison::Less => "<",
+            SqlComparison::LessOrEqual => "<=",
+            SqlComparison::Greater => ">",
+            SqlComparison::GreaterOrEqual => ">=",
         }
     }
 }
 
-impl Operator {
+impl BinaryOperator {
     /// Returns the SQL spelling.
     pub fn symbol(self) -> &'static str {
         match self {
-            Operator::Plus => "+",
-            Operator::Minus => "-",
-            Operator::Concat => "||",
+            BinaryOperator::Plus => "+",
+            BinaryOperator::Minus => "-",
+            BinaryOperator::Concat => "||",
         }
     }
 }

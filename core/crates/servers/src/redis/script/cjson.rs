@@ -13,7 +13,8 @@ const NULL: Value = Value::LightUserData(std::ptr::null_mut());
 
 const MAX_DEPTH: usize = 100;
 
-/// Bounds the output for tables that share their children, which the instruction limit does not cover.
+/// The maximum size of the encoded text. Tables that share their children can expand exponentially, and the instruction
+/// limit does not apply inside the encoder.
 const MAX_BYTES: usize = 1 << 20;
 
 /// Builds the `cjson` table.
@@ -37,7 +38,7 @@ fn decode(lua: &Lua, text: &Value, missing: &MissingFeature) -> omnilua::Result<
     let text = text_of(text, missing)?.ok_or_else(|| error("bad argument #1 to 'decode' (string expected)"))?;
     match serde_json::from_str(&text) {
         Ok(json) => to_lua(lua, &json),
-        Err(_) if may_use_extension(&text) => {
+        Err(_) if may_be_accepted_by_cjson(&text) => {
             Err(missing.raise("cjson.decode of nonstandard JSON is not modelled".into()))
         }
         Err(cause) => Err(error(&format!("Expected value but found invalid token at character {}", cause.column()))),
@@ -46,7 +47,7 @@ fn decode(lua: &Lua, text: &Value, missing: &MissingFeature) -> omnilua::Result<
 
 /// Returns whether cjson might accept a text that is not valid JSON. It allows deeper nesting, control characters in
 /// strings, and every number that C's `strtod` can parse.
-fn may_use_extension(text: &str) -> bool {
+fn may_be_accepted_by_cjson(text: &str) -> bool {
     let is_nonstandard_number = |word: &str| {
         word.to_ascii_lowercase().contains("0x") || (word.parse::<f64>().is_ok() && word.parse::<Json>().is_err())
     };
@@ -102,9 +103,10 @@ impl Encoder<'_> {
     /// Encodes a nonempty table whose keys are all positive integers as an array, and any other table as an object.
     fn table(&mut self, table: &Table, depth: usize) -> omnilua::Result<()> {
         let pairs = table.raw_pairs()?;
-        let length = pairs.iter().try_fold(0, |length, (key, _)| Some(array_index(key)?.max(length)));
-        let Some(length @ 1..) = length else { return self.object(pairs, depth) };
-        // These are the defaults of `cjson.encode_sparse_array`.
+        // `None` if any key is not an array index.
+        let highest_index = pairs.iter().try_fold(0, |highest, (key, _)| Some(array_index(key)?.max(highest)));
+        let Some(length @ 1..) = highest_index else { return self.object(pairs, depth) };
+        // By default (`cjson.encode_sparse_array`), an array longer than 10 must be at least half full.
         if length > 10 && length > 2 * pairs.len() as i64 {
             return Err(error("Cannot serialise table: excessively sparse array"));
         }
@@ -125,7 +127,9 @@ impl Encoder<'_> {
         fields.sort_by(|left, right| left.0.cmp(&right.0));
         self.json.push('{');
         for (index, (name, value)) in fields.into_iter().enumerate() {
-            self.json.extend((index > 0).then_some(','));
+            if index > 0 {
+                self.json.push(',');
+            }
             self.string(name);
             self.json.push(':');
             self.value(&value, depth)?;
@@ -147,7 +151,7 @@ fn array_index(key: &Value) -> Option<i64> {
     number_of(key).filter(|number| *number >= 1.0 && number.fract() == 0.0).map(|number| number as i64)
 }
 
-/// Converts a string or a number to text. Numbers keep 14 significant digits.
+/// Converts a string or a number to text. Numbers keep 14 significant digits. Returns `None` for other types.
 fn text_of(value: &Value, missing: &MissingFeature) -> omnilua::Result<Option<String>> {
     if let Value::String(text) = value {
         let not_utf8 = |_| missing.raise("cjson is not modelled for strings that are not UTF-8".into());

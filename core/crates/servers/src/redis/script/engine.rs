@@ -3,8 +3,9 @@
 //! Each call gets a new interpreter, so a script is a pure function of its keys, arguments and command replies. The
 //! limits count instructions and bytes rather than time, so a script is stopped at the same point on every platform.
 //!
-//! Two Lua files run around the script. `prelude.lua` sets up the environment of a Redis script and calls it.
-//! `meter.lua` adds a *surcharge*, in instructions, for handling large values. A limit *trips* when it is exceeded.
+//! Two Lua files, together called the *prelude*, run around the script. `prelude.lua` sets up the environment of a
+//! Redis script and calls the script. `meter.lua` computes a *surcharge*: extra instructions that are counted for work
+//! on large values, where one instruction can take milliseconds. A limit *trips* when it is exceeded.
 
 use std::cell::{Cell, RefCell};
 use std::sync::OnceLock;
@@ -36,10 +37,12 @@ impl Default for ScriptBudget {
 /// The maximum number of bytes that a script can allocate at once, which bounds the size of a string or table.
 pub const MAX_SCRIPT_VALUE: usize = 2 << 20;
 
-/// The maximum depth of a script's call stack. The interpreter fails at 200 levels, and a call can take two.
+/// The maximum depth of a script's call stack. The interpreter fails at 200 levels and one Lua call can use two
+/// levels, so this must stay below 100.
 pub const MAX_SCRIPT_NESTING: u32 = 90;
 
-/// The number of instructions between checks of the limits. A string can double in size in three instructions.
+/// The number of instructions between checks of the limits. A string can double in size in three instructions, so
+/// checking less often would let memory grow exponentially between checks.
 const CHECK_INTERVAL: u32 = 3;
 
 /// Executes the commands that a script calls.
@@ -83,7 +86,7 @@ pub(super) const OUT_OF_MEMORY: &str = "ERR not enough memory";
 const PRELUDE: &str = concat!(include_str!("meter.lua"), include_str!("prelude.lua"));
 
 /// Returns the prelude's bytecode. It is cached because compiling it takes longer than running most scripts.
-fn prelude() -> &'static [u8] {
+fn prelude_bytecode() -> &'static [u8] {
     static COMPILED: OnceLock<Vec<u8>> = OnceLock::new();
     COMPILED.get_or_init(|| {
         let lua = Lua::new_versioned(LuaVersion::V51);
@@ -109,6 +112,7 @@ pub(super) fn run(program: &Program<'_>, budget: ScriptBudget, host: &mut dyn Ho
     })
 }
 
+/// An interpreter error, and the limit that caused it, if any.
 type SandboxError = (omnilua::Error, Option<TripReason>);
 
 fn run_in(
@@ -124,18 +128,21 @@ fn run_in(
         remove_globals: Vec::new(),
     };
     let without_reason = |error| (error, None);
-    let prelude = lua.load(prelude()).set_name("=prelude").into_function().map_err(without_reason)?;
+    let prelude = lua.load(prelude_bytecode()).set_name("=prelude").into_function().map_err(without_reason)?;
     let exhausted = SandboxConfig { instruction_limit: Some(0), ..limits.clone() };
     let sandbox = lua.install_sandbox(limits).map_err(without_reason)?;
-    let (host, meter_trip) = (RefCell::new(host), Cell::new(None));
+    let host = RefCell::new(host);
+    // The reason why the meter stopped the script, if it did.
+    let meter_trip = Cell::new(None);
     let missing_feature = MissingFeature::default();
     let outcome = lua.scope(|scope| {
         let prelude_args = libraries::prelude_args(lua, &missing_feature)?;
         let redis = libraries::redis(lua, program.version, &missing_feature)?;
+        // `redis.call` raises an error reply, while `redis.pcall` returns it.
         redis.set(
             "call",
             scope.create_function(lua, |lua, args: Variadic<Value>| {
-                let reply = call(lua, &host, program.version, args)?;
+                let reply = pcall(lua, &host, program.version, args)?;
                 match as_error_table(&reply) {
                     Some(failure) => Err(raise(lua, failure)),
                     None => Ok(reply),
@@ -144,7 +151,7 @@ fn run_in(
         )?;
         redis.set(
             "pcall",
-            scope.create_function(lua, |lua, args: Variadic<Value>| call(lua, &host, program.version, args))?,
+            scope.create_function(lua, |lua, args: Variadic<Value>| pcall(lua, &host, program.version, args))?,
         )?;
         let libraries: Table = prelude_args.get("libraries")?;
         if program.version.has(Feature::ServerGlobal) {
@@ -154,7 +161,7 @@ fn run_in(
         prelude_args.set("source", lua.create_string(program.source)?)?;
         prelude_args.set("keys", string_array(lua, program.keys)?)?;
         prelude_args.set("arguments", string_array(lua, program.arguments)?)?;
-        // The meter runs in a debug hook, whose errors the interpreter ignores. It therefore stops a script by
+        // The meter runs in a debug hook, whose errors the interpreter ignores. The meter therefore stops a script by
         // installing an instruction limit of 0.
         let stop = |lua: &Lua, is_too_large: bool| {
             let reason = if is_too_large { TripReason::Memory } else { TripReason::Instructions };
@@ -169,12 +176,14 @@ fn run_in(
             ("check_interval", CHECK_INTERVAL.into()),
             ("max_nesting", MAX_SCRIPT_NESTING.into()),
             ("max_value", MAX_SCRIPT_VALUE as u64),
+            // The number of table levels that `lua_to_reply` visits: depths 0 to `MAX_DEPTH`, inclusive.
             ("max_depth", MAX_DEPTH as u64 + 1),
             ("largest_input", inputs.fold(program.source.len(), usize::max) as u64),
-            ("surcharge", 0),
         ] {
             prelude_args.set(name, value as f64)?;
         }
+        // This field is an output: the meter updates it while the script runs.
+        prelude_args.set("surcharge", 0.0_f64)?;
         let results: Variadic<Value> = prelude.call(&prelude_args)?;
         let cost = sandbox.instructions_used().unwrap_or(0) + prelude_args.get::<_, f64>("surcharge")? as u64;
         Ok((parse_result(results.into_vec())?, cost))
@@ -186,7 +195,7 @@ fn run_in(
 }
 
 /// Implements `redis.pcall`: validates the arguments and executes the command.
-fn call(lua: &Lua, host: &RefCell<&mut dyn Host>, version: Version, args: Variadic<Value>) -> omnilua::Result<Value> {
+fn pcall(lua: &Lua, host: &RefCell<&mut dyn Host>, version: Version, args: Variadic<Value>) -> omnilua::Result<Value> {
     let args = args.into_vec();
     if args.is_empty() {
         return reply_to_lua(
@@ -217,15 +226,16 @@ fn raise(lua: &Lua, failure: &Table) -> omnilua::Error {
     raised.expect_err("`error` never returns")
 }
 
-/// Parses the prelude's return values: a status (`done`, `failed` or `malformed`) and the result.
+/// Parses the prelude's two return values: `done` and the script's result, `failed` and the error that it raised, or
+/// `malformed` and the compiler's message.
 fn parse_result(results: Vec<Value>) -> omnilua::Result<ScriptResult> {
     let mut results = results.into_iter();
-    let kind = match results.next() {
-        Some(Value::String(kind)) => kind.as_bytes()?,
+    let status = match results.next() {
+        Some(Value::String(status)) => status.as_bytes()?,
         _ => Vec::new(),
     };
     let result = results.next().unwrap_or(Value::Nil);
-    Ok(match (kind.as_slice(), &result) {
+    Ok(match (status.as_slice(), &result) {
         (b"done", _) => ScriptResult::Reply(lua_to_reply(&result, 0)?),
         (b"failed", Value::Table(failure)) => {
             let error = text(&failure.raw_get("err")?)?;
@@ -237,6 +247,7 @@ fn parse_result(results: Vec<Value>) -> omnilua::Result<ScriptResult> {
             ScriptResult::Failed { error, line }
         }
         (b"failed", _) => ScriptResult::Failed { error: "ERR unknown error".into(), line: None },
+        // The status is `malformed`.
         _ => ScriptResult::CompileError(text(&result)?),
     })
 }
@@ -248,7 +259,8 @@ fn text(value: &Value) -> omnilua::Result<String> {
     }
 }
 
-/// Formats an interpreter error. Real Redis replies BUSY until SCRIPT KILL; the instruction limit simulates that kill.
+/// Formats an interpreter error. On a real server, an endless script runs until someone sends SCRIPT KILL, so a script
+/// that exceeds the instruction limit is reported as killed.
 fn error_message(error: &str, trip_reason: Option<TripReason>) -> String {
     match trip_reason {
         Some(TripReason::Instructions) => KILLED.into(),

@@ -5,7 +5,7 @@ use locklab_history::wire::Reply;
 
 use super::engine::{KILLED, OUT_OF_MEMORY};
 
-/// The reason why a script did not run to its end.
+/// The reason why a script did not finish.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ScriptFailure {
     /// An uncaught Lua error.
@@ -19,7 +19,7 @@ pub enum ScriptFailure {
     TooLong,
     /// The script exceeded its limit of memory or of data sent to the server.
     TooLarge,
-    /// The commands and scripts of the run exceeded their total limit.
+    /// All commands and scripts of the simulation together exceeded [`MAX_RUN_COST`](crate::redis::MAX_RUN_COST).
     RunTooCostly,
 }
 

@@ -31,7 +31,8 @@ pub(super) fn prelude_args(lua: &Lua, missing_feature: &MissingFeature) -> omnil
             missing_feature.stub(lua, format!("math.{name} is not modelled: its result differs between platforms"))?;
         math.set(*name, unsupported)?;
     }
-    // The interpreter's versions return integers, whose text has more than the 14 digits of a Lua 5.1 number.
+    // The interpreter's own `floor` and `ceil` return integers, which it prints in full. Lua 5.1 has only floats and
+    // prints 14 digits, so these replacements return floats.
     for (name, round) in [("floor", f64::floor as fn(f64) -> f64), ("ceil", f64::ceil)] {
         let function = move |lua: &Lua, value: Value| {
             let number: Option<f64> = lua.globals().get::<_, Function>("tonumber")?.call(value)?;
@@ -85,7 +86,7 @@ pub(super) fn redis(lua: &Lua, version: Version, missing_feature: &MissingFeatur
     };
     redis.set("log", lua.create_function(log)?)?;
     redis.set("replicate_commands", lua.create_function(|_, _: Variadic<Value>| Ok(true))?)?;
-    // Only the defaults are modelled: RESP2 and `REPL_ALL`.
+    // Only the defaults are modelled: `setresp(2)` and `set_repl(REPL_ALL)`, which is 3.
     for (name, default) in [("setresp", 2.0), ("set_repl", 3.0)] {
         let missing_feature = missing_feature.clone();
         let only_default = move |_: &Lua, value: f64| match value == default {
@@ -101,6 +102,7 @@ pub(super) fn redis(lua: &Lua, version: Version, missing_feature: &MissingFeatur
     Ok(redis)
 }
 
+/// Calls `make` if the only argument is a string, and returns an error table otherwise.
 fn with_string_arg(
     lua: &Lua,
     arguments: Variadic<Value>,
@@ -125,11 +127,11 @@ fn add_random(lua: &Lua, math: &Table) -> omnilua::Result<()> {
     const SEED_LOW_BITS: u64 = 0x330e;
     const RAND_MAX: u64 = i32::MAX as u64;
     let state = Rc::new(Cell::new(DEFAULT_SEED));
-    let next = state.clone();
+    let generator = state.clone();
     let random = move |_: &Lua, bounds: Variadic<f64>| {
         // One step of the 48-bit linear congruential generator, whose top 31 bits are the result.
-        next.set(next.get().wrapping_mul(0x5_deec_e66d).wrapping_add(0xb) & 0xffff_ffff_ffff);
-        let fraction = ((next.get() >> 17) % RAND_MAX) as f64 / RAND_MAX as f64;
+        generator.set(generator.get().wrapping_mul(0x5_deec_e66d).wrapping_add(0xb) & 0xffff_ffff_ffff);
+        let fraction = ((generator.get() >> 17) % RAND_MAX) as f64 / RAND_MAX as f64;
         let (low, high) = match *bounds.into_vec().as_slice() {
             [] => return Ok(fraction),
             [high] => (1.0, high),
@@ -143,6 +145,7 @@ fn add_random(lua: &Lua, math: &Table) -> omnilua::Result<()> {
     };
     math.set("random", lua.create_function(random)?)?;
     let seed = move |_: &Lua, seed: f64| {
+        // As in `srand48`, the seed becomes the top 32 bits of the state.
         state.set(((seed as i64 as u64 & 0xffff_ffff) << 16) | SEED_LOW_BITS);
         Ok(())
     };

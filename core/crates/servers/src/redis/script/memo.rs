@@ -5,7 +5,10 @@
 //!
 //! A cache hit still executes every command on the server and follows the actual reply, so it matches an interpreted
 //! run even if the script reads the clock. On an unseen reply, the interpreter starts from the beginning and is fed the
-//! replies already received. Strings are stored as [`Term`]s, so that one trace can cover many owner tokens.
+//! replies already received.
+//!
+//! Strings are stored as [`Term`]s, which can be placeholders such as "the first argument". One trace can therefore
+//! serve every lock token that is passed to the script.
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;

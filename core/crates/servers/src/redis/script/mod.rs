@@ -20,7 +20,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use engine::ScriptResult;
 use locklab_history::wire::{Reply, key_slots, script_digest};
 use memo::Memo;
-use run::{Run, ScriptState};
+use run::{Invocation, ScriptState};
 
 use super::ReplicationRole;
 use super::call::{Args, Call, CommandResult};
@@ -30,8 +30,8 @@ use super::error::CommandError;
 use super::number;
 use super::settings::MemoryUsage;
 
-/// The Lua runtime: resource limits and a memoization cache. Clones share the cache, which never affects results
-/// as long as their servers have the same version.
+/// The Lua runtime: resource limits and a memoization cache. Clones share the cache. Results depend on the
+/// server version, so only servers of the same version may share one.
 #[derive(Clone, Debug)]
 pub struct Scripting {
     budget: ScriptBudget,
@@ -43,8 +43,10 @@ pub struct Scripting {
 struct Cache {
     /// The SHA-1 digest of each script source.
     digests: BTreeMap<Bytes, Bytes>,
-    /// The result of [`pattern::literals`] for each script digest.
+    /// The literals in each script, by digest, or `None` if [`pattern::literals`] finds that the script does more than
+    /// compare and pass on strings.
     literals: BTreeMap<Bytes, Option<Vec<Bytes>>>,
+    /// The recorded runs of each script.
     memo: Memo,
 }
 
@@ -155,7 +157,7 @@ impl Call<'_> {
             return Err(CommandError::NO_SCRIPT);
         }
         let key_count = number::parse_integer(&args[2]).ok_or(CommandError::NOT_INTEGER)?;
-        if key_count > args.len() as i64 - 3 {
+        if key_count > args[3..].len() as i64 {
             return Err("ERR Number of keys can't be greater than number of args".into());
         }
         let key_count = usize::try_from(key_count).map_err(|_| "ERR Number of keys can't be negative")?;
@@ -172,11 +174,12 @@ impl Call<'_> {
             self.check_flags(&shebang, is_read_only)?;
         }
         let mut state = ScriptState::new(&shebang, is_read_only);
+        // In a cluster, a script with a shebang may by default only access the hash slot of its declared keys.
         if shebang.is_present && !shebang.allow_cross_slot && self.redis.settings.cluster.is_some() {
             state.only_slot = key_slots(args).next();
         }
-        let run = Run { digest: &digest, body: shebang.body, args: &args[2..], key_count, state };
-        let reply = match self.run_script(run) {
+        let invocation = Invocation { digest: &digest, body: shebang.body, args: &args[2..], key_count, state };
+        let reply = match self.run_script(invocation) {
             ScriptResult::Reply(reply) => reply,
             ScriptResult::Failed { error, line } => {
                 let digest = digest.to_string_lossy();

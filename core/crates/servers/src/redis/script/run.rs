@@ -1,7 +1,7 @@
 //! Runs a script against a server, from the memoization cache where possible.
 //!
 //! The cache holds a [`Trace`] of earlier runs: the command that the script sends next after each reply. Its strings
-//! are [`Term`]s, which [`Symbols`] maps to the strings of the current run.
+//! are [`Term`]s, which can be placeholders. [`Symbols`] maps the placeholders to the strings of the current run.
 
 use locklab_history::wire::Reply;
 
@@ -24,20 +24,21 @@ pub(super) struct ScriptState {
     pub(super) allow_oom: bool,
     /// The hash slot that the script is confined to in a cluster, if any.
     pub(super) only_slot: Option<u16>,
-    /// After its first write, a script is no longer subject to OOM errors.
+    /// Whether the script has written. Redis does not stop a script halfway, so OOM errors no longer apply after that.
     has_written: bool,
     /// The number of commands executed so far.
     commands: u32,
 }
 
-/// The number of commands after which a script is killed. The instruction limit does not cover the cost of commands.
+/// The number of commands after which a script is killed. Commands run outside Lua, so the instruction limit alone
+/// would not bound their cost.
 pub const MAX_SCRIPT_COMMANDS: u32 = 1_000;
 
 /// The maximum number of bytes that the commands of one script can receive, read and store.
 pub const MAX_SCRIPT_DATA: usize = 16 << 20;
 
 impl ScriptState {
-    /// Derives the permissions from the shebang. `is_read_only` is set for EVAL_RO and EVALSHA_RO.
+    /// Derives the permissions from the script's `#!lua` line. `is_read_only` is set for EVAL_RO and EVALSHA_RO.
     pub(super) fn new(shebang: &Shebang<'_>, is_read_only: bool) -> ScriptState {
         ScriptState {
             may_write: !is_read_only && !shebang.no_writes,
@@ -50,7 +51,7 @@ impl ScriptState {
 }
 
 /// A script with its keys and arguments.
-pub(super) struct Run<'a> {
+pub(super) struct Invocation<'a> {
     pub(super) digest: &'a Bytes,
     pub(super) body: &'a [u8],
     /// The EVAL arguments from `numkeys` onwards.
@@ -61,12 +62,15 @@ pub(super) struct Run<'a> {
 
 impl Call<'_> {
     /// Runs a script to completion.
-    pub(super) fn run_script(&mut self, mut run: Run<'_>) -> ScriptResult {
+    pub(super) fn run_script(&mut self, mut script: Invocation<'_>) -> ScriptResult {
         let outer_context = std::mem::replace(&mut self.context, Context::Script);
         let scripting = self.redis.scripting.clone();
         let (result, cost) = match scripting.cache() {
-            None => self.interpret(&scripting, &mut run, Vec::new()).1,
-            Some(mut cache) => self.run_memoized(&scripting, &mut run, &mut cache),
+            None => {
+                let (_steps, result_and_cost) = self.interpret(&scripting, &mut script, Vec::new());
+                result_and_cost
+            }
+            Some(mut cache) => self.run_memoized(&scripting, &mut script, &mut cache),
         };
         self.context = outer_context;
         self.cost.instructions += cost;
@@ -74,53 +78,62 @@ impl Call<'_> {
     }
 
     /// Returns the script's result and its cost in instructions.
-    fn run_memoized(&mut self, scripting: &Scripting, run: &mut Run<'_>, cache: &mut Cache) -> (ScriptResult, u64) {
+    fn run_memoized(
+        &mut self,
+        scripting: &Scripting,
+        script: &mut Invocation<'_>,
+        cache: &mut Cache,
+    ) -> (ScriptResult, u64) {
         let Cache { memo, literals, .. } = cache;
         if literals.len() >= MAX_CACHED_SCRIPTS {
             literals.clear();
         }
-        let literals = literals.entry(run.digest.clone()).or_insert_with(|| pattern::literals(run.body));
+        let literals = literals.entry(script.digest.clone()).or_insert_with(|| pattern::literals(script.body));
         let mut symbols = Symbols::new(literals.as_deref());
         // `numkeys` determines how the other arguments are split, so it must stay concrete.
-        let key_count = Term::Concrete(run.args[0].clone());
+        let key_count = Term::Concrete(script.args[0].clone());
         let terms: Vec<Term> =
-            std::iter::once(key_count).chain(run.args[1..].iter().map(|arg| symbols.intern(arg))).collect();
+            std::iter::once(key_count).chain(script.args[1..].iter().map(|arg| symbols.intern(arg))).collect();
         // Follow the cached trace, executing its commands, for as long as the replies are ones that it has seen.
         let mut replies = Vec::with_capacity(2);
-        let mut trace = memo.find(run.digest, &terms);
+        let mut trace = memo.find(script.digest, &terms);
         while let Some(known) = trace {
             let (args, branches) = match known {
                 Trace::End((symbolic, cost)) => return (symbols.resolve_result(symbolic), *cost),
                 Trace::Command { args, branches } => (args, branches),
             };
             let args: Vec<Bytes> = args.iter().map(|arg| symbols.resolve(arg).clone()).collect();
-            let reply = self.run_from_script(&args, &mut run.state);
+            let reply = self.run_from_script(&args, &mut script.state);
             trace = branches.get(&symbols.intern_reply(&reply));
             replies.push(reply);
         }
-        // On a cache miss, interpret the script and store the run. Its symbols are numbered again from the start.
-        let (steps, (result, cost)) = self.interpret(scripting, run, replies);
+        // On a cache miss, interpret the script and store the run. The loop above has already added replies to
+        // `symbols`, so start a new table: each command may only use the symbols that existed when it was sent.
+        let (steps, (result, cost)) = self.interpret(scripting, script, replies);
         let mut symbols = Symbols::new(literals.as_deref());
-        run.args[1..].iter().for_each(|arg| drop(symbols.intern(arg)));
+        for arg in &script.args[1..] {
+            symbols.intern(arg);
+        }
         let steps = steps
             .into_iter()
             .map(|(args, reply)| (args.iter().map(|arg| symbols.lookup(arg)).collect(), symbols.intern_reply(&reply)))
             .collect();
-        memo.insert(run.digest, terms, steps, (symbols.lookup_result(&result), cost));
+        memo.insert(script.digest, terms, steps, (symbols.lookup_result(&result), cost));
         (result, cost)
     }
 
-    /// Interprets a script. Its first commands have already been executed and get their results from `replies`.
+    /// Interprets a script, and returns its commands, result and cost. `replies` answers the script's first commands,
+    /// which have already been executed and must not run twice.
     fn interpret(
         &mut self,
         scripting: &Scripting,
-        run: &mut Run<'_>,
+        script: &mut Invocation<'_>,
         replies: Vec<Reply>,
     ) -> (Vec<ConcreteStep>, (ScriptResult, u64)) {
-        let (keys, arguments) = run.args[1..].split_at(run.key_count);
-        let program = Program { source: run.body, keys, arguments, version: self.version() };
+        let (keys, arguments) = script.args[1..].split_at(script.key_count);
+        let program = Program { source: script.body, keys, arguments, version: self.version() };
         let mut recorder =
-            Recorder { call: self, state: &mut run.state, replies: replies.into_iter(), steps: Vec::new() };
+            Recorder { call: self, state: &mut script.state, replies: replies.into_iter(), steps: Vec::new() };
         let result = engine::run(&program, scripting.budget, &mut recorder);
         (recorder.steps, result)
     }
@@ -142,7 +155,7 @@ impl Call<'_> {
         if state.commands > MAX_SCRIPT_COMMANDS {
             return Err(KILLED.into());
         }
-        // A command can return a stored value once for each argument.
+        // `MGET k k k` returns the value of `k` three times, so assume that every argument repeats the stored values.
         if self.cost.bytes + self.stored_size(args) * args.len() as u64 > MAX_SCRIPT_DATA as u64 {
             return Err(OUT_OF_MEMORY.into());
         }
