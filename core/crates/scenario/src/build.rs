@@ -82,7 +82,8 @@ impl Scenario {
 
     /// Makes `lock` the scenario's lock, and removes the expectations.
     ///
-    /// The keys, the TTL and the retry delay stay. Parameters that `lock` does not have are dropped.
+    /// The keys, the TTL and the retry delay stay. Parameters that `lock` does not have are dropped. The timeout
+    /// and the token format become the defaults of `lock`, unless the scenario sets them.
     pub fn set_lock(&mut self, lock: &LockSpec) {
         let (settings, defaults) = (&mut self.lock, LockSettings::new(lock));
         (settings.kind, settings.definition) = (defaults.kind, defaults.definition);

@@ -1,7 +1,8 @@
 //! Editor completion for scenario files.
 //!
 //! Completion inserts an invalid name at the cursor, parses the result, and takes the valid names from the diagnostic.
-//! It therefore always agrees with the parser.
+//! It therefore always agrees with the parser. For example, `kind = "red|"` is parsed as `kind = "zzzz"`, whose
+//! diagnostic lists every lock; those that contain `red` are the candidates.
 
 use std::ops::Range;
 
@@ -71,8 +72,9 @@ pub fn complete(text: &str, at: usize) -> Completion {
 /// Returns the range of the word at the cursor.
 fn word_at(text: &str, at: usize, line: &Range<usize>) -> Range<usize> {
     let is_word_char = |char: char| char.is_ascii_alphanumeric() || char == '_' || char == '-';
-    let start = text[line.start..at].rfind(|char| !is_word_char(char)).map_or(line.start, |before| {
-        line.start + before + text[line.start + before..].chars().next().map_or(0, char::len_utf8)
+    let start = text[line.start..at].rfind(|char| !is_word_char(char)).map_or(line.start, |separator| {
+        // The word starts after the separator, which may be longer than one byte.
+        line.start + separator + text[line.start + separator..].chars().next().map_or(0, char::len_utf8)
     });
     let end = text[at..line.end].find(|char| !is_word_char(char)).map_or(line.end, |after| at + after);
     start..end

@@ -12,7 +12,8 @@ use super::Scenario;
 pub struct Expectation {
     /// The lock's canonical name.
     pub lock: Arc<str>,
-    /// Whether this is a plain `[expect]` table, which also applies to a lock that replaces the scenario's.
+    /// Whether the table is `[expect]` rather than `[expect.LOCK]`. It then also applies to a lock that replaces the
+    /// scenario's own.
     pub is_plain: bool,
     /// The properties that must be violated. All other applicable properties must hold.
     pub violated: Vec<Property>,

@@ -194,6 +194,7 @@ impl FaultKind {
 
     /// Returns the time until the fault is over, or `None` if it is permanent or instantaneous.
     pub fn duration(&self) -> Option<Span> {
+        // The clone avoids a second copy of the match in `duration_mut`.
         self.clone().duration_mut().copied()
     }
 
@@ -221,8 +222,8 @@ impl FaultKind {
         }
     }
 
-    /// Returns whether the fault changes a server itself. The others can be injected at a client or in the network, and
-    /// therefore also work with servers that Locklab does not control.
+    /// Returns whether the fault changes a server itself. Other faults can be injected at a client or in the network,
+    /// and so also work with servers that Locklab does not control.
     pub fn changes_server(&self) -> bool {
         match self.fault_type() {
             FaultType::Partition | FaultType::Reset | FaultType::Slow => false,
@@ -235,7 +236,8 @@ impl FaultKind {
         matches!(self, FaultKind::Crash { .. } | FaultKind::Down { .. } | FaultKind::Failover { .. })
     }
 
-    /// Returns whether `event` can be the start of this fault. Some kinds, such as message faults, never match.
+    /// Returns whether `event` can be the start of this fault. It is always false for message faults, failovers,
+    /// clock drift, evictions, script flushes and operator commands.
     pub fn matches_event(&self, event: &FaultEvent) -> bool {
         match (self, event) {
             (

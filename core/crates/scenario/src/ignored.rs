@@ -1,7 +1,7 @@
 //! Finds the settings that have no effect on a job, so that its report can name them.
 //!
-//! A setting is ignored if it cannot affect the job, such as `backoff` with a lock that never polls. A setting that
-//! just was not needed, such as `on_lock_lost` in a run that loses no lock, does not count.
+//! A job is a run or a search. A setting is ignored if it cannot affect the job, such as `backoff` with a lock that
+//! never polls. A setting that just was not needed, such as `on_lock_lost` in a run that loses no lock, does not count.
 
 use locklab_history::time::Span;
 use locklab_history::{ClientStep, Guard, Machine};
@@ -29,7 +29,7 @@ pub enum IgnoreReason {
     ServersReplaced,
     /// The lock has no such parameter, or does not use that server.
     NotUsedByLock,
-    /// The lock blocks or fails if it is taken, so the setting applies only after an error.
+    /// If the key is taken, the lock blocks or fails instead of retrying, so the setting applies only after an error.
     NoPolling,
     /// No step of the clients involves the setting.
     NotUsedBySteps,
@@ -52,7 +52,7 @@ pub enum ExecutionMode {
     Seeded,
     /// One run with the choices that a search recorded.
     Recorded,
-    /// A search. Its bounds say what replaces the faults and the start times.
+    /// A search. It chooses its own faults and start times, but its report says so, and they are not listed here.
     Search,
 }
 
@@ -85,11 +85,11 @@ impl IgnoreReason {
 impl Scenario {
     /// Returns the settings that have no effect if the scenario is executed with `lock`.
     pub fn ignored_settings(&self, lock: &LockSpec, execution: ExecutionMode) -> Vec<IgnoredSetting> {
-        let rules = Rules { scenario: self, lock, topology: self.topology_for(lock), execution };
+        let rules = IgnoreRules { scenario: self, lock, topology: self.topology_for(lock), execution };
         let ignored =
             |setting: Setting| Some(IgnoredSetting { reason: rules.reason(&setting)?, setting: setting.name() });
-        // A seed can also come from outside the scenario. A placeholder puts it into the list of settings to check.
-        let seed = self.seed.or((execution == ExecutionMode::Seeded).then_some(0));
+        // `--seed` is not in the scenario. A placeholder value gets `seed` into the list of settings to check.
+        let seed = if execution == ExecutionMode::Seeded { self.seed.or(Some(0)) } else { self.seed };
         let settings = Scenario { seed, ..self.clone() }.settings(lock);
         let mut found: Vec<IgnoredSetting> = settings.into_iter().filter_map(ignored).collect();
         found.sort_by_key(|ignored| ignored.reason);
@@ -121,7 +121,7 @@ pub(super) fn is_unsupported(lock: &LockSpec, topology: Option<&Topology>, secti
 }
 
 /// Decides for each setting why it is ignored. The methods return `None` for a setting that has an effect.
-struct Rules<'a> {
+struct IgnoreRules<'a> {
     scenario: &'a Scenario,
     lock: &'a LockSpec,
     /// The servers on which the lock runs.
@@ -129,21 +129,23 @@ struct Rules<'a> {
     execution: ExecutionMode,
 }
 
-impl Rules<'_> {
+impl IgnoreRules<'_> {
     fn reason(&self, setting: &Setting) -> Option<IgnoreReason> {
         let (scenario, key) = (self.scenario, setting.key.as_str());
         let is_search = self.execution == ExecutionMode::Search;
         // The section is the name of a table or of a client, and is empty for a top-level key.
         match (setting.section.as_str(), key) {
-            _ if setting.machines.iter().any(|machine| self.lacks(*machine)) => Some(IgnoreReason::NotUsedByLock),
+            _ if setting.machines.iter().any(|machine| self.is_absent(*machine)) => Some(IgnoreReason::NotUsedByLock),
             ("", "seed") if is_search => Some(IgnoreReason::ReplacedByJob),
             ("", "seed") => (!self.has_randomness()).then_some(IgnoreReason::NothingRandom),
             ("", "time_limit") => is_search.then_some(IgnoreReason::ReplacedByJob),
             ("", "fault") => None,
             ("network", _) => self.no_seed_reason(self.is_random_network_key(key)),
+            // Nothing reads the resource's clock. Even the timestamp guard uses the clients' clocks.
             ("clocks", _) => (setting.machines == [Machine::Resource]).then_some(IgnoreReason::NotUsedByLock),
             ("servers", _) => self.server_key_reason(key),
             ("lock", _) => self.lock_key_reason(key),
+            // These matter even if no step accesses the resource: to the lock keys, or to a design review.
             ("resource", "cells" | "duplicate" | "possible_guards") => None,
             ("resource", _) => (!scenario.clients.iter().any(uses_resource)).then_some(IgnoreReason::NotUsedBySteps),
             (name, _) => {
@@ -157,6 +159,7 @@ impl Rules<'_> {
         let is_replaced = self.scenario.servers.topology.as_ref().is_some_and(|stated| *stated != self.topology);
         match key {
             _ if self.uses_no_server() => Some(IgnoreReason::NotUsedByLock),
+            // This applies to every kind of server, and so also to replaced ones.
             "delayed_restart" => None,
             "persistence" | "memory" | "version" => (!self.topology.is_redis()).then_some(IgnoreReason::NotUsedByLock),
             _ if is_replaced => Some(IgnoreReason::ServersReplaced),
@@ -170,13 +173,13 @@ impl Rules<'_> {
     fn lock_key_reason(&self, key: &str) -> Option<IgnoreReason> {
         let (lock, settings) = (self.lock, &self.scenario.lock);
         let is_unused = match key {
-            // These also apply to requests to the resource.
+            // These also apply to requests to the resource, so they matter with any lock.
             "retry" | "timeout" => return None,
             "read_timeout" | "reconnects" | "resends" | "reconnect_delay" => {
                 return self.uses_no_server().then_some(IgnoreReason::NotUsedByLock);
             }
             "kind" | "definition" => false,
-            // The list of settings includes a default TTL, although the user may not have set it.
+            // The list of settings includes a default TTL, which the user may not have set, so do not report it.
             "ttl" if settings.spec().is_some_and(|own| own.defaults.ttl == settings.ttl) => return None,
             // Even the no-op lock `none` uses the TTL, as the time scale of the liveness timeout and of faults.
             "ttl" => !lock.has_lease && !lock.is_no_op(),
@@ -200,6 +203,7 @@ impl Rules<'_> {
     fn client_key_reason(&self, client: &ClientSettings, key: &str) -> Option<IgnoreReason> {
         let resource = &self.scenario.resource;
         let extends = client.steps.iter().any(|step| matches!(step, ClientStep::Extend { .. }));
+        // Without a guard, a write can be rejected only if the resource is stored on the lock's server.
         let never_rejects =
             !self.scenario.is_resource_colocated(self.lock) && resource.guard_for(self.lock) == Guard::None;
         match key {
@@ -211,6 +215,7 @@ impl Rules<'_> {
             }
             "wait" if !self.lock.waits_in_client() => Some(IgnoreReason::NoPolling),
             "shares_token" if !self.lock.sends_token() => Some(IgnoreReason::NotUsedByLock),
+            // A client learns of a loss only from an `extend` step, or from a lock that reports failed renewals.
             "on_lock_lost" if !extends && !self.lock.reports_loss(&self.scenario.lock.extra) => {
                 Some(IgnoreReason::NotUsedByLock)
             }
@@ -227,7 +232,7 @@ impl Rules<'_> {
     }
 
     /// Returns whether `machine` does not exist in a run with this lock.
-    fn lacks(&self, machine: Machine) -> bool {
+    fn is_absent(&self, machine: Machine) -> bool {
         match machine {
             Machine::Client(_) => false,
             Machine::Node(node) => usize::from(node.0) >= self.topology.names().len(),
@@ -249,6 +254,7 @@ impl Rules<'_> {
         match key {
             "latency" => network.default.latency_max > network.default.latency,
             "link" => network.links.iter().any(|(.., link)| link.is_random()),
+            // The other keys are the probabilities `loss` and `duplicates`.
             _ => true,
         }
     }

@@ -101,6 +101,7 @@ impl Scenario {
         let Some(configured) = &self.servers.topology else { return default };
         match (configured, &default) {
             _ if lock.is_no_op() => configured.clone(),
+            // A quorum lock needs several nodes, so one Redis does not suit it.
             (Topology::Single, Topology::Independent { .. }) => default,
             // Drop the unused nodes, or a fault on one of them would count as a fault that the lock survived.
             (Topology::Independent { .. }, Topology::Single) => Topology::Independent { nodes: 1 },

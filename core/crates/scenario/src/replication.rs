@@ -64,6 +64,7 @@ impl Replication {
 
     /// Returns the server names: each master followed by its `replicas`, and the Sentinels last.
     pub(super) fn names(&self, replicas: usize) -> Vec<Arc<str>> {
+        // Member 0 of a shard is its master.
         let name = |shard: usize, member: usize| match (self.is_cluster(), member) {
             (false, 0) => "redis".to_owned(),
             (false, _) => format!("replica-{member}"),

@@ -69,12 +69,12 @@ fn assign(table: &mut dyn TableLike, name: &str, value: Value) {
         }
     }
     if name == "steps" {
-        // `work` is a shorthand for the steps that were just replaced.
+        // `work` is a shorthand for the steps that were just replaced, and a client cannot have both.
         table.remove("work");
     }
 }
 
-/// Removes a key. One that is absent is an error, because a typo would otherwise leave the setting in force.
+/// Removes a key. An absent key is an error, because a typo would otherwise leave the setting in force.
 fn remove(table: &mut dyn TableLike, name: &str) -> Result<(), SetError> {
     if table.remove(name).is_some() {
         return Ok(());

@@ -1,4 +1,7 @@
 //! The configuration of a scenario's servers, lock, resource, clients and network.
+//!
+//! The resource has one or more *cells*, which are separate values such as one per order. Its *guard* is the check that
+//! it makes on each write, such as fencing.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -112,7 +115,7 @@ impl Topology {
     /// Returns whether the topology consists of the kind of server that `lock` uses.
     pub fn can_host(&self, lock: &LockSpec) -> bool {
         let default = Topology::default_for(lock);
-        *self == default || self.is_redis() && default.is_redis()
+        *self == default || (self.is_redis() && default.is_redis())
     }
 
     /// Returns the replication settings, which are the defaults for a topology without replication.
@@ -211,8 +214,8 @@ impl LockSettings {
         }
     }
 
-    /// Returns the request timeout in a run with `lock`. If the scenario sets none, `timeout` is only the default of
-    /// `kind`, and does not apply to a lock whose Redis client has its own connection policy.
+    /// Returns the request timeout in a run with `lock`. A timeout that the scenario sets always applies. One that is
+    /// only the default of `kind` does not apply if the Redis client of `lock` has its own timeouts or retries.
     pub fn timeout_for(&self, lock: &LockSpec) -> Option<Span> {
         let applies = self.connection.has_explicit_timeout || !lock.defaults.connection.is_active();
         if applies { self.timeout } else { None }
@@ -229,6 +232,7 @@ impl LockSettings {
             reconnects: settings.reconnects.unwrap_or(defaults.reconnects),
             resends: settings.resends.unwrap_or(defaults.resends),
             reconnect_delay: scaled(settings.reconnect_delay.unwrap_or(defaults.reconnect_delay)),
+            // The scenario's delay is constant, so it is also the maximum.
             max_reconnect_delay: settings.reconnect_delay.map_or(scaled(defaults.max_reconnect_delay), scaled),
             ..defaults
         }
@@ -248,7 +252,7 @@ pub struct ConnectionSettings {
     pub reconnect_delay: Option<Span>,
     /// Whether the scenario sets [`LockSettings::timeout`].
     pub has_explicit_timeout: bool,
-    /// If above 1, divides all durations of the policy, including its defaults.
+    /// The speed-up of a live run. If above 1, it divides all durations of the policy, including the defaults.
     pub time_scale: u64,
 }
 
@@ -330,7 +334,7 @@ pub struct ClientSettings {
     pub every: Span,
     /// The steps of one iteration.
     pub steps: Vec<ClientStep>,
-    /// The lock and mode of each slot that the steps refer to.
+    /// The locks that the client uses, each with its mode. The `slot` of a step is an index into this list.
     pub locks: Vec<(LockId, Mode)>,
     /// The acquisition timeout. `None` waits forever, and zero makes a single attempt.
     pub wait: Option<Span>,

@@ -25,9 +25,11 @@ impl Scenario {
             _ => true,
         };
         let is_complete = has_servers && !self.clients.is_empty() && !self.lock.keys.is_empty();
-        let problem = (!is_complete)
-            .then(|| tr!("a scenario needs a server, a client and a lock key"))
-            .or_else(|| self.resource_problem())
+        if !is_complete {
+            return Err(InvalidScenario { reason: tr!("a scenario needs a server, a client and a lock key") });
+        }
+        let problem = self
+            .resource_problem()
             .or_else(|| self.clients.iter().find_map(|client| self.client_problem(client)))
             .or_else(|| (1..).zip(&self.faults).find_map(|(number, fault)| self.fault_problem(number, fault)));
         problem.map_or(Ok(()), |reason| Err(InvalidScenario { reason }))

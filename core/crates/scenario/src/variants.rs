@@ -36,7 +36,8 @@ impl Scenario {
         variants.scenarios
     }
 
-    /// Returns the keys of the optional settings of the lock and of its clients, which the application chooses.
+    /// Returns the keys of the *application settings*: the optional settings of the lock and of the clients, which an
+    /// application chooses, unlike those of the servers or the network.
     pub fn application_settings(&self) -> Vec<String> {
         let settings = self.without_each_application_setting().into_iter().map(|(key, _)| key);
         BTreeSet::from_iter(settings).into_iter().collect()
@@ -46,6 +47,7 @@ impl Scenario {
     /// every table that has it.
     pub fn without_application_setting(&self, key: &str) -> Scenario {
         let mut scenario = self.clone();
+        // Each variant resets the setting in one table, so repeat until no table has it.
         while let Some((_, next)) = scenario.without_each_application_setting().into_iter().find(|(it, _)| it == key) {
             scenario = next;
         }
@@ -55,8 +57,8 @@ impl Scenario {
     /// Returns the variants that reset a setting of the lock or of a client, each with the key of that setting.
     fn without_each_application_setting(&self) -> Vec<(String, Scenario)> {
         let variants = self.without_each_setting().into_iter();
-        let own = variants.filter(|variant| variant.lock != self.lock || variant.clients != self.clients);
-        own.filter_map(|variant| Some((self.setting_missing_from(&variant)?.key, variant))).collect()
+        let relevant = variants.filter(|variant| variant.lock != self.lock || variant.clients != self.clients);
+        relevant.filter_map(|variant| Some((self.setting_missing_from(&variant)?.key, variant))).collect()
     }
 }
 
@@ -82,7 +84,7 @@ impl<'s> Variants<'s> {
     /// Adds a copy for each option with which `clients` use the lock or react to failures.
     fn reset_client_options(&mut self, clients: &Range<usize>) {
         let default = ClientSettings::default();
-        // `shares_token` requires `process`.
+        // `shares_token` requires `process`, so resetting only `process` would give an invalid scenario.
         if !self.base.clients[clients.start].shares_token {
             self.add_for(clients, |client| client.process = None);
         }
@@ -94,6 +96,7 @@ impl<'s> Variants<'s> {
         self.add_for(clients, |client| client.skip_if_done = default.skip_if_done);
         self.add_for(clients, |client| client.on_acquire_failure = default.on_acquire_failure);
         self.add_for(clients, |client| client.on_lock_lost = default.on_lock_lost);
+        // `write_attempts` requires `on_write_rejected = "retry"`, so it is reset along with that.
         self.add_for(clients, |client| {
             (client.on_write_rejected, client.write_attempts) = (default.on_write_rejected, None)
         });
@@ -153,7 +156,7 @@ impl<'s> Variants<'s> {
     fn reset_resource_options(&mut self) {
         let default = ResourceSettings::default();
         self.add(|scenario| scenario.resource.guard = default.guard);
-        // Only a database has timestamps.
+        // The timestamp guard requires a database, so with that guard the resource stays where it is.
         if self.base.resource.guard != Some(Guard::Timestamp) {
             self.add(|scenario| scenario.resource.stored_in = default.stored_in);
         }

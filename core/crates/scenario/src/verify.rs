@@ -22,7 +22,7 @@ impl ExpectationDiff {
 }
 
 impl Expectation {
-    /// Compares a run with this expectation. An unknown verdict is a mismatch unless it is declared.
+    /// Compares a run with this expectation. An unknown verdict is a mismatch unless `unknown` lists its property.
     pub fn compare(&self, report: &Report, history: &History) -> ExpectationDiff {
         let verdicts =
             report.verdicts.iter().filter_map(|(property, verdict)| self.verdict_mismatch(*property, verdict));
@@ -34,10 +34,11 @@ impl Expectation {
         });
         let metrics = self.metrics.iter().filter_map(|(name, expected)| {
             let found = report.metrics.by_name(name).ok()?;
-            (!matches(expected, &found, history))
+            (!metric_matches(expected, &found, history))
                 .then(|| tr!("expected {name} = {expected}, found {found}", name = &**name, expected, found,))
         });
-        // A lock that is never acquired violates nothing, so it would meet most expectations.
+        // A lock that is never acquired violates nothing, so it would meet most expectations. Count that as a
+        // mismatch, unless `grants = 0` is expected or the lock promises no exclusion, like `none`.
         let is_unused = report.run_verdict == RunVerdict::NotTested && history.header.guarantees.exclusion;
         let unused = (is_unused && !self.metrics.iter().any(Expectation::is_no_grants)).then(|| {
             tr!("no client acquired the lock; if this is intended, add grants = 0 to the metrics in [expect]")
@@ -88,7 +89,7 @@ impl Expectation {
 }
 
 /// Compares metrics. An interval that was open when the run was cut off matches any end from that time on.
-fn matches(expected: &Amount, found: &Amount, history: &History) -> bool {
+fn metric_matches(expected: &Amount, found: &Amount, history: &History) -> bool {
     let (Amount::Intervals(expected), Amount::Intervals(found)) = (expected, found) else { return expected == found };
     let cut_off = history.events.last().filter(|last| last.kind != EventKind::End(EndReason::Idle));
     let agree = |(expected, found): (&Interval, &Interval)| {

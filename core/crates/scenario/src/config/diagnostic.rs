@@ -85,6 +85,7 @@ impl Diagnostic {
             .line_start(self.line)
             .annotation(AnnotationKind::Primary.span(self.highlight.clone()));
         let title = Level::ERROR.with_name(error).primary_title(self.message.in_language(language));
+        // If the error lies beyond the end of the truncated excerpt, show only its position.
         let report = if self.column <= MAX_EXCERPT_CHARS {
             title.element(snippet)
         } else {
@@ -106,7 +107,7 @@ pub struct Diagnostics<'t> {
 
 const MAX_DIAGNOSTICS: usize = 50;
 
-/// The maximum length of an excerpt in characters. A line of hostile input can be a megabyte long.
+/// The maximum length of an excerpt in characters. Without it, hostile input could print a megabyte-long line.
 const MAX_EXCERPT_CHARS: usize = 1_000;
 
 impl<'t> Diagnostics<'t> {
@@ -127,7 +128,7 @@ impl<'t> Diagnostics<'t> {
             return &mut self.discarded;
         }
         let diagnostic = self.locate(&at, message);
-        // The TOML parser repeats errors while it recovers.
+        // The TOML parser repeats errors while it recovers, so drop duplicates.
         if self.entries.iter().any(|(range, existing)| *range == at && existing.message == diagnostic.message) {
             return &mut self.discarded;
         }
@@ -157,6 +158,7 @@ impl<'t> Diagnostics<'t> {
         FileErrors { name: name.to_owned(), diagnostics, omitted: self.omitted }
     }
 
+    /// Creates a diagnostic with the line, column and excerpt of a byte range. Only its first line is highlighted.
     fn locate(&self, at: &Range<usize>, message: Text) -> Diagnostic {
         let start = floor_boundary(self.text, at.start);
         let line_start = self.text[..start].rfind('\n').map_or(0, |newline| newline + 1);

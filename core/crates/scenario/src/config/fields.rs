@@ -93,7 +93,7 @@ impl<'t> Fields<'t> {
         string(self.value(key)?, diagnostics)
     }
 
-    /// Reads a duration within `bounds`.
+    /// Reads a duration within `bounds`. A [`Span`] is a duration, unlike the `span` of a TOML value, its byte range.
     pub(crate) fn span(&self, key: &str, bounds: RangeInclusive<Span>, diagnostics: &mut Diagnostics) -> Option<Span> {
         span_value(self.value(key)?, bounds, diagnostics)
     }
@@ -245,8 +245,9 @@ pub(crate) fn span(string: &SpannedStr, bounds: RangeInclusive<Span>, diagnostic
 
 /// Splits `text` at whitespace, except within a duration: `ttl=1 min 30 s` and `-2 s` are one word each.
 pub(crate) fn words(text: &str) -> Vec<&str> {
-    /// A number and a unit for each of the six units.
+    /// The longest duration has two words, a number and a unit, for each of the six units.
     const MAX_DURATION_WORDS: usize = 12;
+    // The duration may follow a name or a sign, as in `ttl=5s` and `-2s`.
     let is_duration = |word: &&str| word.rsplit(['=', '+', '-']).next().is_some_and(|end| end.parse::<Span>().is_ok());
     let mut words = Vec::new();
     let mut rest = text.trim();
@@ -254,6 +255,7 @@ pub(crate) fn words(text: &str) -> Vec<&str> {
         // Take the longest run of words that forms one duration, or else a single word.
         let ends = rest.match_indices(char::is_whitespace).map(|(end, _)| end).chain([rest.len()]);
         let prefixes: Vec<&str> = ends.take(MAX_DURATION_WORDS).map(|end| rest[..end].trim_end()).collect();
+        // A name or sign after the first word starts another value, as in `ttl=5s cancel=1s`.
         let is_one_value = |prefix: &&str| !prefix[prefixes[0].len()..].contains(['=', '+', '-']);
         let word = prefixes.iter().copied().filter(is_one_value).rfind(is_duration).unwrap_or(prefixes[0]);
         words.push(word);

@@ -6,12 +6,12 @@ use crate::config::YEAR;
 
 /// Parses a signed duration of at most a year into microseconds.
 pub(super) fn signed_span(text: &str) -> Option<i64> {
-    let (sign, rest) = sign(text);
+    let (sign, rest) = split_sign(text);
     let span: Span = rest.parse().ok().filter(|span| *span <= YEAR)?;
     Some(sign * i64::try_from(span.micros()).ok()?)
 }
 
-/// Parses a ratio of at most 100% into parts per million.
+/// Parses a ratio of at most 100% into parts per million. Rejects a ratio that is not a whole number of them.
 pub(super) fn ratio(text: &str) -> Option<u32> {
     let (number, unit_ppm) = match text.strip_suffix("ppm") {
         Some(number) => (number, 1),
@@ -19,10 +19,11 @@ pub(super) fn ratio(text: &str) -> Option<u32> {
     };
     let (whole, fraction) = number.trim_end().split_once('.').unwrap_or((number.trim_end(), "0"));
     // Seven digits are enough for 1000000ppm, and keep the arithmetic below from overflowing.
-    let digits = |text: &str| !text.is_empty() && text.len() <= 7 && text.bytes().all(|byte| byte.is_ascii_digit());
-    if !digits(whole) || !digits(fraction) {
+    let is_number = |text: &str| !text.is_empty() && text.len() <= 7 && text.bytes().all(|byte| byte.is_ascii_digit());
+    if !is_number(whole) || !is_number(fraction) {
         return None;
     }
+    // Avoid floats: `scaled` is the result times `scale`. For `0.5%`, `scale` is 10 and `scaled` is 5 * 10,000.
     let fraction = fraction.trim_end_matches('0');
     let scale = 10_u64.pow(fraction.len() as u32);
     let scaled = (whole.parse::<u64>().ok()? * scale + fraction.parse::<u64>().unwrap_or(0)) * unit_ppm;
@@ -32,11 +33,11 @@ pub(super) fn ratio(text: &str) -> Option<u32> {
 
 /// Parses a signed ratio into parts per million.
 pub(super) fn signed_ratio(text: &str) -> Option<i64> {
-    let (sign, rest) = sign(text);
+    let (sign, rest) = split_sign(text);
     Some(sign * i64::from(ratio(rest)?))
 }
 
-fn sign(text: &str) -> (i64, &str) {
+fn split_sign(text: &str) -> (i64, &str) {
     match text.strip_prefix('-') {
         Some(rest) => (-1, rest),
         None => (1, text.strip_prefix('+').unwrap_or(text)),

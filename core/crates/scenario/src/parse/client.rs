@@ -1,4 +1,4 @@
-//! Parses `[[client]]` tables.
+//! Parses `[[client]]` tables. A client works on one *cell* of the resource, such as one order.
 
 use std::ops::{Range, RangeInclusive};
 use std::sync::Arc;
@@ -121,11 +121,14 @@ pub(super) fn clients(
 }
 
 /// Checks a client's name. A suffix such as `-12`, which `count` generates, does not count towards the length limit, so
-/// that a generated client can also be written as a table of its own.
+/// that a generated client can also be written as a table of its own. A table with a `count` gets no such allowance.
 fn is_valid_client_name(name: &str, has_count: bool) -> bool {
     let is_number = |number: &str| COUNTS.into_iter().any(|count| count.to_string() == number);
-    let numbered = name.rsplit_once('-').filter(|(_, number)| !has_count && is_number(number));
-    name != super::names::RESOURCE && super::is_valid_name(numbered.map_or(name, |(stem, _)| stem))
+    let stem = match name.rsplit_once('-') {
+        Some((stem, number)) if !has_count && is_number(number) => stem,
+        _ => name,
+    };
+    name != super::names::RESOURCE && super::is_valid_name(stem)
 }
 
 fn client(fields: &Fields, context: &Context, diagnostics: &mut Diagnostics) -> Option<ClientSettings> {
@@ -169,6 +172,7 @@ fn client(fields: &Fields, context: &Context, diagnostics: &mut Diagnostics) -> 
     };
     let skip_if_done = skip_if_done(fields, context.resource, steps.as_ref(), diagnostics);
     let Steps { steps, slots } = steps?;
+    // Steps that name no key use this lock. With a key per cell, the keys are in the order of the cells.
     let default_lock = match context.lock.map(|lock| lock.key_scheme) {
         Some(KeyScheme::PerCell) => LockId(cell),
         Some(KeyScheme::Named | KeyScheme::One) | None => LockId(0),
@@ -231,6 +235,7 @@ fn process(fields: &Fields, diagnostics: &mut Diagnostics) -> (Option<Arc<str>>,
     (name.map(|name| Arc::from(name.text)), shares_token)
 }
 
+/// Returns the index of the client's cell. The default is the first.
 fn cell(fields: &Fields, resource: &ResourceSettings, diagnostics: &mut Diagnostics) -> u8 {
     let Some(input) = fields.string("cell", diagnostics) else { return 0 };
     let found = resource.cells.iter().position(|cell| **cell == *input.text);

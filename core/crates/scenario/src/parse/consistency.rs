@@ -56,7 +56,8 @@ pub(super) fn faults(
     }
 }
 
-/// Reports an error if `crash` takes down the target of `other` at least `min_gap` before `other` is injected.
+/// Reports an error if `crash` takes down the target of `other` at least `min_gap` before `other` is injected, and the
+/// target has not restarted by then. Does nothing if `crash` is another kind of fault.
 fn check_conflict(
     crash: &Fault,
     other: &Fault,
@@ -91,8 +92,9 @@ fn check_conflict(
 /// Returns whether `time` is in `crash + min_gap..crash + downtime`. Only times with the same trigger and occurrence
 /// can be compared statically.
 fn is_during_outage(crash: &FaultTime, min_gap: Span, downtime: Option<Span>, time: &FaultTime) -> bool {
-    let same = crash.trigger == time.trigger && crash.occurrence == time.occurrence;
-    same && time.delay >= crash.delay + min_gap && downtime.is_none_or(|downtime| time.delay < crash.delay + downtime)
+    let is_comparable = crash.trigger == time.trigger && crash.occurrence == time.occurrence;
+    let is_before_restart = |downtime| time.delay < crash.delay + downtime;
+    is_comparable && time.delay >= crash.delay + min_gap && downtime.is_none_or(is_before_restart)
 }
 
 /// Checks that the topology can host a resource with `stored_in = "redis"`.

@@ -122,6 +122,7 @@ impl Parser<'_> {
         let metrics = metrics(&fields, diagnostics);
         let ineffective_faults = ineffective_faults(&fields, self.fault_count, diagnostics);
         let skip_live = fields.text("skip_live", diagnostics);
+        // After an error, the lists may be empty only because their entries were invalid.
         if violated.is_empty() && events.is_empty() && diagnostics.count() == previous_errors {
             let example = self.names.example_event();
             diagnostics

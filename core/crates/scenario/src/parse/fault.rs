@@ -1,4 +1,7 @@
 //! Parses `[[fault]]` tables.
+//!
+//! One key of a table selects the fault type, and its value is the target: `pause = "A"`. That value is the `input` of
+//! the type's parse function. The other keys are `at` and the type's options.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -170,6 +173,7 @@ pub(super) fn fault(
     kinds.into_iter().map(|kind| Fault { kind, at: at.clone() }).collect()
 }
 
+/// Reports a table that does not have exactly one fault type. `kinds` are the types whose keys it has.
 fn report_invalid_type(table: &DeTable, at: Range<usize>, kinds: &[&FaultSyntax], diagnostics: &mut Diagnostics) {
     if let [_, second, ..] = kinds {
         let key = table.keys().find(|key| key.get_ref() == second.fault.key()).map_or(at, toml::Spanned::span);
@@ -179,6 +183,7 @@ fn report_invalid_type(table: &DeTable, at: Range<usize>, kinds: &[&FaultSyntax]
             .hint(tr!("use a separate [[fault]] for each"));
         return;
     }
+    // A key that is neither `at` nor an option of any type is probably the misspelled type.
     let unknown = table.keys().find(|key| {
         let key = key.get_ref();
         key != "at" && !SYNTAXES.iter().any(|syntax| has_key(syntax.options, key))
@@ -223,7 +228,7 @@ impl Parser<'_> {
         trigger_client
     }
 
-    /// Returns the server named by `on`. The default is the first server or, in a cluster, the master of `slot`.
+    /// Returns the server named by `on`. The default is the first server or, in a cluster, the master of hash `slot`.
     fn target_node(&self, slot: Option<u16>, diagnostics: &mut Diagnostics) -> Option<NodeId> {
         match self.fields.string("on", diagnostics) {
             Some(input) => self.names.node(&input, diagnostics),
@@ -411,7 +416,8 @@ fn flush_scripts(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnost
 }
 
 fn command(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<Vec<FaultKind>> {
-    let Some(command) = Command::parse(input.text).filter(|_| input.text.len() <= MAX_COMMAND_BYTES) else {
+    let command = if input.text.len() <= MAX_COMMAND_BYTES { Command::parse(input.text) } else { None };
+    let Some(command) = command else {
         diagnostics.add(input.at.clone(), tr!("invalid command")).hint(tr!("for example: `command = \"DEL lock\"`"));
         return None;
     };

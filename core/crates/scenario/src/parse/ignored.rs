@@ -1,7 +1,7 @@
 //! Rejects settings that would be silently ignored, so that a verdict is always about what the user wrote.
 //!
 //! A scenario can name several locks, so a setting is an error only if none of them supports it. Reports name the
-//! settings that the lock of a run ignores; see `scenario::ignored`.
+//! settings that the lock of a run ignores; see `crate::ignored`.
 
 use locklab_i18n::{nearest, tr};
 use locklab_locks::LockSpec;
@@ -26,8 +26,8 @@ pub(super) fn keys(root: &Fields, topology: Option<&Topology>, specs: &[&LockSpe
     }
 }
 
-/// Reports an injected command whose name resembles a Redis command. Any other unknown name may exist on a real server,
-/// and ends the run when a server rejects it.
+/// Reports a `command` fault whose name is a near miss of a Redis command. Any other unknown name is accepted, because
+/// it may exist on a real server. If the server rejects the command, the run ends.
 pub(super) fn mistyped_commands(root: &Fields, diagnostics: &mut Diagnostics) {
     let Some(faults) = root.value("fault").and_then(|faults| faults.get_ref().as_array()) else { return };
     for command in faults.iter().filter_map(|fault| fault.get_ref().get(FaultType::Command.key())) {

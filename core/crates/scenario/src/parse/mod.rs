@@ -205,6 +205,7 @@ fn scenario(name: &str, document: &DeTable, selected: &[&str], diagnostics: &mut
     }
     let faults = faults(&root, &names, servers.topology.as_ref(), &clients, time_limit, diagnostics);
     let (expectations, named_locks) = expect::expectations(&root, lock.as_ref(), &names, faults.len(), diagnostics);
+    // These checks need every lock that may run: the selected ones, the one in `[lock]`, and those in `[expect.LOCK]`.
     if let Some(lock) = &lock {
         parameters::validate_parameters(lock, &named_locks, selected, diagnostics);
         let selected = selected.iter().filter_map(|name| locklab_locks::lookup(name));
@@ -290,14 +291,15 @@ fn clients(
             .add(root.key_range("client"), tr!("too many clients"))
             .allowed(tr!("at most {max}", max = MAX_CLIENTS.to_string()));
     }
-    // If a client failed to parse, ids no longer match positions in the list.
+    // If a client failed to parse, ids no longer match positions. Drop all, so that no check looks at the wrong client.
     if settings.len() != names.len() {
         settings.clear();
     }
     (settings, Names::new(names, nodes))
 }
 
-/// Returns the server names and ids. Without an explicit topology, the names of every default topology are valid.
+/// Returns the server names and ids. Without an explicit topology, the servers depend on the lock, so the names
+/// of every default topology are valid, including Redlock's five nodes.
 fn nodes(topology: Option<&Topology>) -> Vec<(Arc<str>, NodeId)> {
     let numbered =
         |names: Vec<Arc<str>>| names.into_iter().zip(0..).map(|(name, id)| (name, NodeId(id))).collect::<Vec<_>>();

@@ -62,7 +62,7 @@ impl Names {
         found
     }
 
-    /// Resolves a client after a failed server lookup. The error lists both kinds of name.
+    /// Resolves a client where a server is valid too but the caller found none. The error lists both kinds of name.
     pub(super) fn client_or_server(&self, input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<ClientId> {
         let found = self.find_client(input.text);
         if found.is_none() {

@@ -1,4 +1,6 @@
 //! Validates the parameters in `[lock]` against the locks that use them.
+//!
+//! The common parameters, such as `ttl`, have fields of their own. The lock-specific ones are in `extra`.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -11,8 +13,8 @@ use super::lock::ParsedLock;
 use super::{network, resource, servers};
 use crate::config::{Diagnostics, excerpt};
 
-/// Validates the parameters for the `selected` locks or, if there are none, for every lock that the scenario names:
-/// `lock` itself, and the `others` that have an `[expect.LOCK]` table.
+/// Validates the parameters for the locks `selected` with `--lock` or, if there are none, for every lock that the
+/// scenario names: `lock` itself, and the `others` that have an `[expect.LOCK]` table.
 pub(super) fn validate_parameters(
     lock: &ParsedLock,
     others: &[LockSpec],
@@ -26,7 +28,7 @@ pub(super) fn validate_parameters(
         specs.extend(named());
     }
     for spec in &specs {
-        let mut params = params(lock);
+        let mut params = common_params(lock);
         if let Err(error) = spec.check(&params) {
             let at = lock.ranges.get(&error.name).cloned().unwrap_or(0..0);
             report_param_error(at, spec, &error, diagnostics);
@@ -49,7 +51,7 @@ pub(super) fn validate_parameters(
 }
 
 /// Returns the parameters that are common to all locks, without the lock-specific ones.
-fn params(lock: &ParsedLock) -> Params {
+fn common_params(lock: &ParsedLock) -> Params {
     let settings = &lock.settings;
     Params {
         key: settings.keys.first().cloned().unwrap_or_else(|| Arc::from("lock")),
@@ -106,7 +108,7 @@ fn table_hint(key: &str) -> Option<Text> {
 
 /// Suggests a lock that has the parameter, preferably one for the same servers that accepts all of the table's keys.
 fn lock_hint(table: &ParsedLock, name: &str, spec: &LockSpec) -> Option<Text> {
-    let params = Params { extra: table.settings.extra.clone(), ..params(table) };
+    let params = Params { extra: table.settings.extra.clone(), ..common_params(table) };
     let mut owners = locklab_locks::all_specs().iter().filter(|other| other.parameter(name).is_ok()).peekable();
     let first = owners.peek()?.name.clone();
     Some(match owners.find(|other| other.requires == spec.requires && other.check(&params).is_ok()) {

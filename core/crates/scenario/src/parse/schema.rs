@@ -79,6 +79,7 @@ impl Generator {
         let names: Vec<&str> = specs.flat_map(|spec| [&[&*spec.name], spec.aliases].concat()).collect();
         let mut keys: Vec<&String> = properties.keys().collect();
         keys.sort();
+        // Without a `definition`, the table is limited to the built-in locks and their parameters.
         json!({
             "type": "object",
             "properties": properties,
@@ -88,7 +89,8 @@ impl Generator {
         })
     }
 
-    /// Describes each parameter once for each group of locks that declare it alike.
+    /// Returns the schema of each lock-specific parameter. Locks that give a parameter the same range and summary form
+    /// a group, which shares one paragraph of the description.
     fn lock_parameters(&self) -> Map<String, Value> {
         let mut declarations: BTreeMap<&str, Vec<(&Parameter, Vec<&str>)>> = BTreeMap::new();
         for spec in locklab_locks::all_specs() {
@@ -137,6 +139,7 @@ impl Generator {
         table
     }
 
+    /// Accepts the keys of an expectation directly in `[expect]`, and an expectation under any other key, a lock name.
     fn expect(&self) -> Value {
         let expectation = json!({ "$ref": "#/definitions/expectation" });
         let reference = |key: &Key| json!({ "$ref": format!("#/definitions/expectation/properties/{}", key.name) });

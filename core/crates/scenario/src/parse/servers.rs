@@ -69,7 +69,7 @@ const POOLERS: [(&str, bool); 2] = [("none", false), ("transaction", true)];
 const READ_SOURCES: [(&str, bool); 2] = [("master", false), ("replica", true)];
 
 const MAX_REPLICAS: usize = 5;
-/// Per shard. The largest cluster then has 15 nodes.
+/// The maximum number of replicas of each shard. The largest cluster then has 15 nodes.
 const MAX_CLUSTER_REPLICAS: usize = 2;
 
 const REPLICA_COUNTS: RangeInclusive<i64> = 0..=MAX_REPLICAS as i64;
@@ -77,6 +77,8 @@ const REPLICA_COUNTS: RangeInclusive<i64> = 0..=MAX_REPLICAS as i64;
 const SHARD_COUNTS: RangeInclusive<i64> = 3..=MAX_SHARDS as i64;
 
 const NODE_COUNTS: RangeInclusive<i64> = 1..=15;
+
+const DEFAULT_NODE_COUNT: i64 = 5;
 
 /// Parses the table. By default, the lock determines the topology.
 pub(super) fn servers(fields: Option<&Fields>, diagnostics: &mut Diagnostics) -> ServerSettings {
@@ -107,6 +109,7 @@ fn version(fields: &Fields, diagnostics: &mut Diagnostics) -> Option<Version> {
 fn database(fields: &Fields, topology: Option<&Topology>, diagnostics: &mut Diagnostics) -> DatabaseSettings {
     if topology != Some(&Topology::Database) {
         reject_keys(fields, &["pooler", "keep_alive"], "service = \"database\"", diagnostics);
+        // The hint adds the outer backticks, so this reads as two quoted settings.
         reject_keys(fields, &["pool_lifetime"], "service = \"database\"`, `pooler = \"transaction\"", diagnostics);
         return DatabaseSettings::default();
     }
@@ -123,11 +126,11 @@ fn database(fields: &Fields, topology: Option<&Topology>, diagnostics: &mut Diag
 fn topology(fields: &Fields, diagnostics: &mut Diagnostics) -> Option<Topology> {
     let redis = fields.string("redis", diagnostics);
     let redis_is = |way| redis.as_ref().is_some_and(|redis| redis.text == way);
-    let is_automatic = redis_is("sentinel") || redis_is("cluster");
-    if !redis_is("replicated") && !is_automatic {
+    let has_automatic_failover = redis_is("sentinel") || redis_is("cluster");
+    if !redis_is("replicated") && !has_automatic_failover {
         reject_keys(fields, &["replicas", "lag", "read_from"], "redis = \"replicated\"", diagnostics);
     }
-    if !is_automatic {
+    if !has_automatic_failover {
         let keys = ["down_after", "min_replicas_to_write", "min_replicas_max_lag"];
         reject_keys(fields, &keys, "redis = \"sentinel\"", diagnostics);
     }
@@ -158,7 +161,7 @@ fn topology(fields: &Fields, diagnostics: &mut Diagnostics) -> Option<Topology> 
         "independent" => {
             let nodes = match fields.value("nodes") {
                 Some(_) => fields.integer("nodes", NODE_COUNTS, diagnostics)?,
-                None => 5,
+                None => DEFAULT_NODE_COUNT,
             };
             Some(Topology::Independent { nodes: nodes as u8 })
         }
@@ -179,12 +182,15 @@ fn replicated(failover: FailoverMode, fields: &Fields, diagnostics: &mut Diagnos
             tr!("`min_replicas_max_lag` must be a whole number of seconds"),
         );
     }
-    let shards = fields.integer("shards", SHARD_COUNTS, diagnostics).filter(|_| default.is_cluster());
+    let shards = fields.integer("shards", SHARD_COUNTS, diagnostics);
     let min_replicas = fields.integer("min_replicas_to_write", REPLICA_COUNTS, diagnostics);
     let read_from = fields.one_of("read_from", &READ_SOURCES, diagnostics);
     let replication = Replication {
         failover,
-        shards: shards.map_or(default.shards, |shards| shards as usize),
+        shards: match shards {
+            Some(shards) if default.is_cluster() => shards as usize,
+            _ => default.shards,
+        },
         down_after: fields.span("down_after", timeouts, diagnostics).unwrap_or(default.down_after),
         min_replicas_to_write: min_replicas.unwrap_or(0) as u8,
         min_replicas_max_lag: max_lag.unwrap_or(default.min_replicas_max_lag),
@@ -194,7 +200,8 @@ fn replicated(failover: FailoverMode, fields: &Fields, diagnostics: &mut Diagnos
     Some(Topology::Replicated { lags: lags(fields, counts, diagnostics)?, replication })
 }
 
-/// Returns the lag of each replica. `lag` is either one value for all replicas or an array.
+/// Returns the lag of each replica. `lag` is either one value for all replicas or an array. `counts` are the valid
+/// numbers of replicas.
 fn lags(fields: &Fields, counts: RangeInclusive<usize>, diagnostics: &mut Diagnostics) -> Option<Vec<Span>> {
     let (min, max) = counts.into_inner();
     let replicas = match fields.value("replicas") {

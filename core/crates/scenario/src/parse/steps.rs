@@ -92,7 +92,7 @@ fn explicit_steps(
         }
     }
     if parser.slots.is_empty() && lock.is_none_or(|lock| lock.key_scheme != KeyScheme::Named) {
-        // A client needs a slot even if it never acquires the lock.
+        // A client needs a slot even if it never acquires the lock. With named keys, there is no default lock to add.
         parser.slots.push((None, mode));
     }
     if parser.slots.len() > MAX_LOCKS {
@@ -147,6 +147,7 @@ impl Parser<'_> {
         diagnostics: &mut Diagnostics,
     ) -> Option<ClientStep> {
         let is_key = |word: &str| self.lock.is_some_and(|lock| lock.settings.keys.iter().any(|key| **key == *word));
+        // A bare duration counts as an option, so that `lock 5s` gets the error that shows `ttl=5s`.
         let is_option = |word: &&str| (word.contains('=') || word.parse::<Span>().is_ok()) && !is_key(word);
         let (options, target): (Vec<&str>, Vec<&str>) = words(argument.unwrap_or("")).into_iter().partition(is_option);
         let (mut ttl, mut cancel) = (None, None);
@@ -187,6 +188,7 @@ impl Parser<'_> {
         let (argument, mode) = argument.map_or((None, None), split_mode);
         let mode = mode.unwrap_or(self.mode);
         let keys = self.lock.filter(|lock| lock.key_scheme == KeyScheme::Named).map(|lock| &lock.settings.keys);
+        // `keys` is `None` unless `[lock]` has a `keys` list, and `argument` is the key that the step names.
         match (keys, argument) {
             (None, None) => Some(self.intern_slot(None, mode)),
             // `[lock]` is invalid, which has already been reported.
@@ -218,6 +220,7 @@ impl Parser<'_> {
         }
     }
 
+    /// Returns the index of the slot, and adds the slot if it is new.
     fn intern_slot(&mut self, lock: Option<LockId>, mode: Mode) -> u8 {
         let slot = self.slots.iter().position(|known| *known == (lock, mode)).unwrap_or_else(|| {
             self.slots.push((lock, mode));

@@ -37,6 +37,7 @@ pub(super) fn fault_time(input: &SpannedStr, names: &Names, diagnostics: &mut Di
     Some(FaultTime { trigger: trigger?, occurrence: occurrence?, delay: delay? })
 }
 
+/// Parses `head`, the part of `input` before any `#N` and `+ DURATION`.
 fn trigger(input: &SpannedStr, head: &str, names: &Names, diagnostics: &mut Diagnostics) -> Option<Trigger> {
     let Some((machine, event)) = head.split_once('.') else {
         report_invalid_trigger(input, diagnostics);
@@ -58,10 +59,14 @@ fn trigger(input: &SpannedStr, head: &str, names: &Names, diagnostics: &mut Diag
         "received" => Trigger::Received { client, command: command(&event, parts.next(), diagnostics)? },
         _ => Trigger::Client { client, milestone: milestone(&event, diagnostics)? },
     };
-    expect_end(parts.next(), diagnostics)?;
+    if let Some(extra) = parts.next() {
+        report_unexpected(extra, diagnostics);
+        return None;
+    }
     Some(trigger)
 }
 
+/// Parses the rest of a server's trigger: `executed COMMAND [by CLIENT]`.
 fn executed<'w>(
     node: NodeId,
     event: &SpannedStr,
@@ -84,13 +89,16 @@ fn executed<'w>(
                 return None;
             }
         },
-        Some(other) => {
-            expect_end(Some(other), diagnostics)?;
-            None
+        Some(extra) => {
+            report_unexpected(extra, diagnostics);
+            return None;
         }
         None => None,
     };
-    expect_end(parts.next(), diagnostics)?;
+    if let Some(extra) = parts.next() {
+        report_unexpected(extra, diagnostics);
+        return None;
+    }
     Some(Trigger::Executed { node, command, client })
 }
 
@@ -132,13 +140,11 @@ fn occurrence(input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<u32> 
     count
 }
 
-fn expect_end(input: Option<SpannedStr>, diagnostics: &mut Diagnostics) -> Option<()> {
-    let Some(input) = input else { return Some(()) };
+fn report_unexpected(input: SpannedStr, diagnostics: &mut Diagnostics) {
     let given = config::excerpt(input.text);
     diagnostics
         .add(input.at, tr!("unexpected \"{given}\"", given))
         .allowed(tr!("\"A.sent SET #2 + 1s\", \"redis.executed SET by A\""));
-    None
 }
 
 fn report_invalid_trigger(input: &SpannedStr, diagnostics: &mut Diagnostics) {

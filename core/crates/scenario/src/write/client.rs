@@ -14,7 +14,7 @@ pub(super) fn clients(scenario: &Scenario, keys: &KeySyntax) -> Vec<(String, Tab
     let tables = scenario.client_groups().into_iter().map(|(name, members)| {
         let mut table = Table::default();
         table.add("name", name);
-        table.add_or("count", members.len(), 1);
+        table.add_with_default("count", members.len(), 1);
         add_settings(&mut table, &scenario.clients[members.start], scenario, keys);
         (name.to_owned(), table)
     });
@@ -24,19 +24,23 @@ pub(super) fn clients(scenario: &Scenario, keys: &KeySyntax) -> Vec<(String, Tab
 fn add_settings(table: &mut Table, client: &ClientSettings, scenario: &Scenario, keys: &KeySyntax) {
     let default = ClientSettings::default();
     table.add_some("process", client.process.as_ref());
-    table.add_or("shares_token", client.shares_token, default.shares_token);
-    table.add_or("starts", client.starts.since(Time::START), Span::ZERO);
+    table.add_with_default("shares_token", client.shares_token, default.shares_token);
+    table.add_with_default("starts", client.starts.since(Time::START), Span::ZERO);
     // `every` requires `runs`, even if that has its default value.
     let omits_runs = client.runs == default.runs && client.every == default.every;
     table.add_entry("runs", client.runs, omits_runs);
-    table.add_or("every", client.every, default.every);
-    let cell_name = |client: &ClientSettings| scenario.resource.cells.get(usize::from(client.cell.0));
-    table.add_or("cell", cell_name(client).map_or("?", |name| name), cell_name(&default).map_or("?", |name| name));
-    table.add_or("amount", client.amount, default.amount);
+    table.add_with_default("every", client.every, default.every);
+    let cell_name = |client: &ClientSettings| {
+        let name = scenario.resource.cells.get(usize::from(client.cell.0));
+        name.map_or("?", |name| name)
+    };
+    table.add_with_default("cell", cell_name(client), cell_name(&default));
+    table.add_with_default("amount", client.amount, default.amount);
     table.add_keyword("mode", &MODES, client.mode(), default.mode());
     add_steps(table, client, scenario, keys);
-    table.add_or("skip_if_done", client.skip_if_done, default.skip_if_done);
-    table.add_or("wait", time_limit(client.wait), time_limit(default.wait));
+    table.add_with_default("skip_if_done", client.skip_if_done, default.skip_if_done);
+    table.add_with_default("wait", time_limit(client.wait), time_limit(default.wait));
+    // `ACQUIRE_REACTIONS` has the keyword of every reaction, so it also serves the other keys.
     table.add_keyword("on_acquire_failure", &ACQUIRE_REACTIONS, client.on_acquire_failure, default.on_acquire_failure);
     table.add_keyword("on_lock_lost", &ACQUIRE_REACTIONS, client.on_lock_lost, default.on_lock_lost);
     table.add_keyword("on_write_rejected", &ACQUIRE_REACTIONS, client.on_write_rejected, default.on_write_rejected);
@@ -68,7 +72,8 @@ fn steps(client: &ClientSettings, scenario: &Scenario, keys: &KeySyntax) -> Vec<
     let names_keys = matches!(keys, KeySyntax::List);
     let format = |step: &ClientStep| {
         let slot = step.slot().and_then(|slot| client.locks.get(usize::from(slot)));
-        let key = slot.filter(|_| names_keys).and_then(|(lock, _)| scenario.lock.keys.get(usize::from(lock.0)));
+        let key =
+            if names_keys { slot.and_then(|(lock, _)| scenario.lock.keys.get(usize::from(lock.0))) } else { None };
         let mode = slot.filter(|(_, mode)| *mode != client.mode()).map(|(_, mode)| keyword(&MODES, mode));
         step.format(key.map(ToString::to_string).into_iter().chain(mode.map(str::to_owned)))
     };

@@ -12,12 +12,12 @@ pub(super) fn expectation(expectation: &Expectation) -> (String, Table) {
     let names = |properties: &[Property]| properties.iter().map(|property| property.name()).collect::<Vec<_>>();
     let mut table = Table::default();
     table.add("violated", names(&expectation.violated));
-    table.add_or("unknown", names(&expectation.unknown), Vec::new());
-    table.add_or("events", &expectation.events, &Vec::new());
+    table.add_with_default("unknown", names(&expectation.unknown), Vec::new());
+    table.add_with_default("events", &expectation.events, &Vec::new());
     table.add_entry("metrics", metrics(&expectation.metrics), expectation.metrics.is_empty());
-    table.add_or("ineffective_faults", &expectation.ineffective_faults, &Vec::new());
+    table.add_with_default("ineffective_faults", &expectation.ineffective_faults, &Vec::new());
     table.add_some("skip_live", expectation.skip_live.as_ref());
-    // For a custom lock named `events`, `[expect.events]` would be read as that key.
+    // For a custom lock named `events`, `[expect.events]` would be read as the key `events`, so write plain `[expect]`.
     let is_plain = expectation.is_plain || is_key(&expectation.lock);
     let header = if is_plain { "expect".to_owned() } else { format!("expect.{}", expectation.lock) };
     (header, table)

@@ -55,7 +55,7 @@ pub(super) fn fault(Fault { kind, at }: &Fault, names: &Names) -> Table {
         FaultKind::Partition { from, to, duration } | FaultKind::SilentPartition { from, to, duration } => {
             table.add(key, names.machine(*from));
             table.add("from", names.machine(*to));
-            table.add_or("silent", matches!(kind, FaultKind::SilentPartition { .. }), false);
+            table.add_with_default("silent", matches!(kind, FaultKind::SilentPartition { .. }), false);
             table.add_some("for", *duration);
         }
         FaultKind::Reset { client, node } => {

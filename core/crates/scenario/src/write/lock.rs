@@ -45,15 +45,15 @@ pub(super) fn lock(lock: &LockSettings, keys: &KeySyntax, spec: Option<&LockSpec
     let (mut table, default) = (Table::default(), spec.map(|spec| spec.defaults).unwrap_or_default());
     table.add("kind", &lock.kind);
     match keys {
-        KeySyntax::Template(key) => table.add_or("key", key.as_str(), LockSettings::DEFAULT_KEY),
+        KeySyntax::Template(key) => table.add_with_default("key", key.as_str(), LockSettings::DEFAULT_KEY),
         KeySyntax::List => table.add("keys", &lock.keys),
     }
-    // A reader needs the length of the lease to follow a scenario, even if it is the default.
+    // A reader needs the TTL to follow a scenario, so even the default is written unless the lock has no lease.
     let omits_ttl = lock.ttl == default.ttl && spec.is_some_and(|spec| !spec.has_lease);
     table.add_entry("ttl", lock.ttl, omits_ttl);
-    table.add_or("retry", lock.retry, default.retry);
-    table.add_or("backoff", lock.backoff, Span::ZERO);
-    table.add_or("jitter", lock.jitter, default.jitter);
+    table.add_with_default("retry", lock.retry, default.retry);
+    table.add_with_default("backoff", lock.backoff, Span::ZERO);
+    table.add_with_default("jitter", lock.jitter, default.jitter);
     let connection = lock.connection;
     let states_timeout = connection.has_explicit_timeout || lock.timeout != default.timeout;
     table.add_some("timeout", if states_timeout { lock.timeout } else { None });

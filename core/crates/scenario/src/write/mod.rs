@@ -1,6 +1,7 @@
 //! Writes a scenario as TOML: as a file, or as the `--set` overrides that derive it from another scenario.
 //!
-//! A [`Table`] holds default values too. Its *stated* entries are the others, which a file has to spell out.
+//! A [`Table`] has an entry even for a key at its default value. The *stated* entries are those that a file must
+//! contain. A *section* is a table that `--set NAME.KEY` can address, such as `lock` or the client `A`.
 
 mod client;
 mod expect;
@@ -63,7 +64,7 @@ impl Scenario {
 
     /// Returns the `--set` keys and values that turn `base` into this scenario, for a run with `lock`.
     ///
-    /// They always include `fault`. Changes that `--set` cannot make, such as adding a client, are missing.
+    /// The result always includes `fault`. It omits changes that `--set` cannot make, such as adding a client.
     pub fn overrides_from(&self, base: &Scenario, lock: &LockSpec) -> Vec<(String, String)> {
         let (base, changed) = (Document::new(base, Some(lock)), Document::new(self, Some(lock)));
         let mut overrides = Vec::new();
@@ -86,31 +87,33 @@ impl Scenario {
             let entry = table.stated().find(|entry| other.stated().all(|kept| kept.key != entry.key))?;
             Some(Setting::new(section, entry))
         });
-        missing.or_else(|| (other.links.len() < own.links.len()).then(|| Setting::tables("network", "link")))
+        missing.or_else(|| (other.links.len() < own.links.len()).then(|| Setting::without_value("network", "link")))
     }
 
     /// Returns the settings that this scenario's file states. Servers are named as for a run with `lock`.
     pub(super) fn settings(&self, lock: &LockSpec) -> Vec<Setting> {
         let document = Document::new(self, Some(lock));
+        // Clocks and links are listed separately, because their settings also record the machines that they name.
         let tables = document.sections().filter(|(name, _)| *name != "clocks").chain([("", &document.root)]);
         let values = tables.flat_map(|(section, table)| table.stated().map(|entry| Setting::new(section, entry)));
         let clocks = document.clocks.stated().zip(&self.servers.clocks);
         let clocks =
             clocks.map(|(entry, (machine, ..))| Setting { machines: vec![*machine], ..Setting::new("clocks", entry) });
+        let link = Setting::without_value("network", "link");
         let links = self.network.links.iter();
-        let links =
-            links.map(|(from, to, _)| Setting { machines: vec![*from, *to], ..Setting::tables("network", "link") });
-        values.chain(clocks).chain(links).chain(self.faults.first().map(|_| Setting::tables("", "fault"))).collect()
+        let links = links.map(|(from, to, _)| Setting { machines: vec![*from, *to], ..link.clone() });
+        let faults = if self.faults.is_empty() { None } else { Some(Setting::without_value("", "fault")) };
+        values.chain(clocks).chain(links).chain(faults).collect()
     }
 }
 
 impl Setting {
     fn new(section: &str, entry: &Entry) -> Setting {
-        Setting { value: Some(entry.value.to_string()), ..Setting::tables(section, &entry.key) }
+        Setting { value: Some(entry.value.to_string()), ..Setting::without_value(section, &entry.key) }
     }
 
-    /// Creates a setting without a value, for a list of tables such as `[[fault]]`.
-    fn tables(section: &str, key: &str) -> Setting {
+    /// Creates the setting for a list of tables such as `[[fault]]`.
+    fn without_value(section: &str, key: &str) -> Setting {
         Setting { section: section.to_owned(), key: key.to_owned(), value: None, machines: Vec::new() }
     }
 
@@ -180,8 +183,8 @@ impl fmt::Display for Document {
 fn root(scenario: &Scenario) -> Table {
     let mut table = Table::default();
     table.add("title", &scenario.title);
-    table.add_or("question", &scenario.question, &Text::default());
-    table.add_or("takeaway", &scenario.takeaway, &Text::default());
+    table.add_with_default("question", &scenario.question, &Text::default());
+    table.add_with_default("takeaway", &scenario.takeaway, &Text::default());
     table.add_some("source", scenario.source.as_ref());
     table.add_some("seed", scenario.seed);
     table.add_some("time_limit", scenario.time_limit.map(|limit| limit.since(Time::START)));
@@ -193,11 +196,11 @@ fn root(scenario: &Scenario) -> Table {
 fn resource(resource: &ResourceSettings) -> Table {
     let (mut table, default) = (Table::default(), ResourceSettings::new(resource.kind));
     table.add_keyword("kind", &KINDS, resource.kind, ResourceSettings::default().kind);
-    table.add_or("initial", resource.initial, default.initial);
-    table.add_or("cells", &resource.cells, &default.cells);
+    table.add_with_default("initial", resource.initial, default.initial);
+    table.add_with_default("cells", &resource.cells, &default.cells);
     table.add_some("guard", resource.guard.map(|guard| keyword(&GUARDS, &guard)));
     table.add_keyword("stored_in", &STORES, resource.stored_in, default.stored_in);
-    table.add_or("resolution", resource.resolution, default.resolution);
+    table.add_with_default("resolution", resource.resolution, default.resolution);
     table.add_keyword("duplicate", &DUPLICATE_COSTS, resource.duplicate, default.duplicate);
     let names = |guards: &Vec<_>| Vec::from_iter(guards.iter().map(|guard| keyword(&GUARDS, guard)));
     table.add_some("possible_guards", resource.possible_guards.as_ref().map(names));

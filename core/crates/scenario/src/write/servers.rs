@@ -25,12 +25,12 @@ pub(super) fn servers(servers: &ServerSettings) -> Table {
     table.add_keyword("memory", &MEMORY_STATES, servers.memory, default.memory);
     let version = Some(servers.version).filter(|version| *version != default.version);
     table.add_some("version", version.map(|version| version.to_string().to_lowercase()));
-    table.add_or("delayed_restart", servers.delayed_restart, default.delayed_restart);
+    table.add_with_default("delayed_restart", servers.delayed_restart, default.delayed_restart);
     if let Some(lifetime) = servers.database.pool_lifetime {
         table.add("pooler", "transaction");
-        table.add_or("pool_lifetime", lifetime, DatabaseSettings::DEFAULT_POOL_LIFETIME);
+        table.add_with_default("pool_lifetime", lifetime, DatabaseSettings::DEFAULT_POOL_LIFETIME);
     }
-    table.add_or("keep_alive", servers.database.keep_alive, default.database.keep_alive);
+    table.add_with_default("keep_alive", servers.database.keep_alive, default.database.keep_alive);
     table
 }
 
@@ -42,19 +42,19 @@ fn add_replication(table: &mut Table, lags: &[Span], replication: &Replication) 
         FailoverMode::Cluster => "cluster",
     };
     table.add("redis", mode);
-    table.add_or("shards", replication.shards, default.shards);
-    table.add_or("replicas", lags.len(), 1);
+    table.add_with_default("shards", replication.shards, default.shards);
+    table.add_with_default("replicas", lags.len(), 1);
     match lags {
         [] => {}
         [lag, others @ ..] if others.iter().all(|other| other == lag) => {
-            table.add_or("lag", *lag, Replication::DEFAULT_LAG);
+            table.add_with_default("lag", *lag, Replication::DEFAULT_LAG);
         }
         _ => table.add("lag", lags.to_vec()),
     }
-    table.add_or("read_from", if replication.reads_from_replica { "replica" } else { "master" }, "master");
-    table.add_or("down_after", replication.down_after, default.down_after);
-    table.add_or("min_replicas_to_write", replication.min_replicas_to_write, default.min_replicas_to_write);
-    table.add_or("min_replicas_max_lag", replication.min_replicas_max_lag, default.min_replicas_max_lag);
+    table.add_with_default("read_from", if replication.reads_from_replica { "replica" } else { "master" }, "master");
+    table.add_with_default("down_after", replication.down_after, default.down_after);
+    table.add_with_default("min_replicas_to_write", replication.min_replicas_to_write, default.min_replicas_to_write);
+    table.add_with_default("min_replicas_max_lag", replication.min_replicas_max_lag, default.min_replicas_max_lag);
 }
 
 pub(super) fn clocks(servers: &ServerSettings, names: &Names) -> Table {
@@ -92,9 +92,9 @@ pub(super) fn links(network: &NetworkSettings, names: &Names) -> Vec<Table> {
 }
 
 fn add_link(table: &mut Table, link: LinkSettings, default: LinkSettings) {
-    table.add_or("latency", latency(link), latency(default));
-    table.add_or("loss", probability(link.loss_ppm), probability(default.loss_ppm));
-    table.add_or("duplicates", probability(link.duplicate_ppm), probability(default.duplicate_ppm));
+    table.add_with_default("latency", latency(link), latency(default));
+    table.add_with_default("loss", probability(link.loss_ppm), probability(default.loss_ppm));
+    table.add_with_default("duplicates", probability(link.duplicate_ppm), probability(default.duplicate_ppm));
 }
 
 fn latency(LinkSettings { latency, latency_max, .. }: LinkSettings) -> String {

@@ -40,16 +40,17 @@ impl Table {
     }
 
     /// Adds a value that a file omits if it equals `default`.
-    pub(super) fn add_or<T: ToToml + PartialEq>(&mut self, key: &str, value: T, default: T) {
+    pub(super) fn add_with_default<T: ToToml + PartialEq>(&mut self, key: &str, value: T, default: T) {
         let is_default = value == default;
         self.add_entry(key, value, is_default);
     }
 
-    /// Like [`Table::add_or`], for a value that is written as one of `keywords`.
+    /// Like [`Table::add_with_default`], for a value that is written as one of `keywords`.
     pub(super) fn add_keyword<T: PartialEq>(&mut self, key: &str, keywords: &[(&str, T)], value: T, default: T) {
-        self.add_or(key, keyword(keywords, &value), keyword(keywords, &default));
+        self.add_with_default(key, keyword(keywords, &value), keyword(keywords, &default));
     }
 
+    /// Adds a value that a file omits if `is_default` is set.
     pub(super) fn add_entry(&mut self, key: &str, value: impl ToToml, is_default: bool) {
         self.entries.push(Entry { key: key.to_owned(), value: value.to_toml(), is_default });
     }
@@ -102,6 +103,7 @@ impl<T: ToToml + ?Sized> ToToml for &T {
     }
 }
 
+/// Implements [`ToToml`] for each `TYPE, ... => |value| conversion;` line.
 macro_rules! to_toml {
     ($($($source:ty),+ => |$value:ident| $convert:expr;)+) => {$($(
         impl ToToml for $source {
