@@ -1,4 +1,4 @@
-//! The model of a standalone resource server.
+//! The model of a standalone resource server: the data that a lock protects, and a guard that can reject requests.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -12,9 +12,10 @@ use super::{ResourceRequest, ResourceResponse, initial_value, is_sold_out, next_
 struct Cell {
     value: Arc<str>,
     version: u32,
+    /// The modification time, which only the timestamp guard sets.
     changed_ms: i64,
     max_token: Option<Token>,
-    /// The keys of the accepted updates, if the resource is a job or has a unique key.
+    /// The keys of the accepted updates. The unique-key guard rejects them, and for a job they are the completed runs.
     idempotency_keys: BTreeSet<Arc<str>>,
 }
 
@@ -23,6 +24,7 @@ struct Cell {
 pub struct Resource {
     kind: ResourceKind,
     guard: Guard,
+    /// See [`Resource::in_sql`].
     is_sql: bool,
     cells: Vec<Cell>,
 }
@@ -40,13 +42,14 @@ impl Resource {
         Resource { kind, guard, is_sql: false, cells: vec![cell; cells.max(1)] }
     }
 
-    /// Makes the guard behave as its [`Statements`](super::Statements) do: a read neither checks nor stores a fencing
-    /// token, only numbers are tokens, and a write under a unique key inserts a row instead of replacing a value.
+    /// Makes the resource behave like a SQL table that is accessed with [`Statements`](super::Statements). A read then
+    /// neither checks nor stores a fencing token, a token that is not a number counts as missing, and a write under the
+    /// unique-key guard inserts a row instead of replacing a value.
     pub fn in_sql(self) -> Resource {
         Resource { is_sql: true, ..self }
     }
 
-    /// Executes a request. `name` is the client's name, which a write appends to a register.
+    /// Executes a request. `name` is the client's name, which an update appends to a [`ResourceKind::Register`].
     pub fn execute(&mut self, name: &str, request: &ResourceRequest) -> ResourceResponse {
         let index = usize::from(request.cell.0).min(self.cells.len() - 1);
         let outcome = match request.operation {
@@ -74,12 +77,16 @@ impl Resource {
 
     fn update(&mut self, index: usize, name: &str, request: &ResourceRequest) -> Outcome {
         let cell = &mut self.cells[index];
-        let token = request.token.as_ref().filter(|token| !self.is_sql || matches!(token, Token::Fencing(_)));
+        let token = match &request.token {
+            Some(Token::Opaque(_)) if self.is_sql => None,
+            token => token.as_ref(),
+        };
         if let Some(conflict) = cell.check_guard(self.guard, token, request) {
             return Outcome::Rejected { conflict };
         }
         let inserts_row = self.is_sql && self.guard == Guard::UniqueKey;
-        // A plain write brings the value that its client computed. Otherwise the resource computes it atomically.
+        // A plain write carries its new value and its base, the version from which the client computed that value.
+        // For an atomic update or an insert, the resource computes the new value from the current version.
         let (base, value) = match &request.write {
             Some(write) if !inserts_row => write.clone(),
             _ if is_sold_out(self.kind, &cell.value) => return Outcome::SoldOut,
@@ -110,11 +117,12 @@ impl Cell {
                 (*base != self.version).then(|| Arc::from(self.version.to_string()))
             }
             Guard::UniqueKey => self.idempotency_keys.get(&request.idempotency_key).cloned(),
+            // The only transition is from new to done, so only the first update is valid.
             Guard::StateMachine => (self.version > 0).then(|| Arc::from("done")),
         }
     }
 
-    /// Stores a fencing token, or returns the conflicting value if it is missing or too low.
+    /// Stores a fencing token as the highest seen. If the token is missing or too low, returns the conflict instead.
     fn fence(&mut self, token: Option<&Token>) -> Option<Arc<str>> {
         match (&self.max_token, token) {
             (_, None) => Some(Arc::from("no token")),

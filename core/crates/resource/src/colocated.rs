@@ -1,4 +1,4 @@
-//! Resources that are stored in the lock service itself.
+//! *Colocated* resources: protected data that is stored in the lock service itself, with one key or row per cell.
 
 use std::sync::Arc;
 
@@ -7,7 +7,7 @@ use locklab_history::{CellId, Effect, Phase};
 
 use super::{DatabaseObserver, RedisObserver};
 
-/// Derives the effects on a colocated resource from the commands that its server executes.
+/// Derives the history's [`Effect`]s (reads and writes of the resource) from the commands that a server executes.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum ResourceObserver {
     /// In Redis.
@@ -21,15 +21,15 @@ pub enum ResourceObserver {
 pub struct ObservedCommand<'a> {
     /// The sender.
     pub client: ClientId,
-    /// The sender's name, which its writes append to a register.
+    /// The sender's name, which its writes append if the resource is a register.
     pub name: &'a str,
-    /// The amount that its writes add to a ledger.
+    /// The amount that the sender's writes add if the resource is a ledger.
     pub amount: i64,
     /// The number of the sender's current critical section, or 0 outside of one.
     pub hold: u32,
     /// The request.
     pub request: RequestId,
-    /// The purpose of the command.
+    /// The purpose of the command: [`Phase::Resource`] if it accesses the data rather than the lock.
     pub phase: Phase,
     /// The cell that the client works on.
     pub cell: CellId,
@@ -55,6 +55,7 @@ impl ResourceObserver {
                 observer.observe(observed).into_iter().collect()
             }
             ResourceObserver::Redis(_) => Vec::new(),
+            // This observer needs the lock's statements too, because they can begin or end a transaction.
             ResourceObserver::Database(observer) => observer.observe(observed),
         }
     }

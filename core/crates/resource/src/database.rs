@@ -18,10 +18,11 @@ use super::colocated::ObservedCommand;
 pub struct DatabaseObserver {
     statements: Statements,
     initial: i64,
+    /// The number of committed writes to each cell.
     versions: Vec<u32>,
     /// The fencing token or timestamp of the last accepted write to each cell.
     guard_values: Vec<String>,
-    /// Finds the version from which a client computed a write.
+    /// Finds the *base* of a write: the version from which the client computed the new value.
     bases: Bases,
     /// The uncommitted writes of each open transaction.
     transactions: LiteMap<ClientId, Vec<Effect>>,
@@ -110,6 +111,7 @@ impl DatabaseObserver {
                 .map_or(0, |writes| writes.iter().filter(|write| write.cell == cell).count());
             result.base = committed + uncommitted as u32;
             result.version = result.base + u32::from(operation != Operation::Read);
+            // A plain write stores a value that the client computed earlier, possibly from an older version.
             if operation == Operation::Write {
                 result.value = written_value(command).unwrap_or_default();
                 result.base = self.bases.find(client, &result.value);
@@ -133,6 +135,7 @@ impl DatabaseObserver {
         match self.statements.guard {
             Guard::Version => Some(Arc::from(self.versions[index].to_string())),
             Guard::StateMachine => Some(Arc::from("done")),
+            // The statement ends in `VALUES ('KEY')`.
             Guard::UniqueKey => {
                 command.args().last().map(|key| Arc::from(String::from_utf8_lossy(key).trim_matches(['(', ')', '\''])))
             }
@@ -145,11 +148,13 @@ impl DatabaseObserver {
     fn commit(&mut self, mut effect: Effect) -> Effect {
         let index = usize::from(effect.cell.0).min(self.versions.len() - 1);
         if let Outcome::Accepted(VersionedValue { base, version, value }) = &mut effect.outcome {
+            // The server computes an atomic update from the latest version.
             if effect.operation == Operation::Atomic {
                 *base = self.versions[index];
             }
             self.versions[index] += 1;
             *version = self.versions[index];
+            // A job's value is its number of runs. If the reply did not give that number, use the version.
             if self.statements.kind == ResourceKind::Job && value.is_empty() {
                 *value = Arc::from(version.to_string());
             }
@@ -178,7 +183,7 @@ fn guard_value(command: &Command) -> Option<String> {
     if is_assignment { command.arg(position + 2).map(str::to_owned) } else { None }
 }
 
-/// Extracts the sixth word of `UPDATE table SET value = LITERAL ...`.
+/// Extracts the literal, which is the sixth word, from `UPDATE table SET value = LITERAL ...`.
 fn written_value(command: &Command) -> Option<Arc<str>> {
     let arg = command.arg(5)?;
     Some(Arc::from(arg.trim_end_matches(',').trim_matches('\'')))

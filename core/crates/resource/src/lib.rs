@@ -1,8 +1,8 @@
 //! The data that a lock protects: a set of cells (such as one per order), and a guard that can reject requests.
 //!
-//! The resource is unaware of locks. The order in which it accepts requests is the ground truth for the data
-//! properties. It is either a standalone server ([`Resource`]) or colocated with the lock service
-//! ([`ResourceObserver`]).
+//! The resource is unaware of locks. The checker finds lost updates and similar damage from the order in which the
+//! resource accepts requests. A resource is either a standalone server ([`Resource`]) or *colocated*, that is, stored
+//! in the lock service ([`ResourceObserver`]).
 
 mod bases;
 mod cell;

@@ -1,4 +1,4 @@
-//! Observes a resource stored in the lock's Redis, with one string key per cell.
+//! Observes a resource stored in the lock's Redis, with one string key per cell (such as one order).
 //!
 //! Detecting lost updates requires versions, which Redis does not have. The observer assigns them by following every
 //! resource command in execution order, in both simulated and live runs. A failover or a restart can bring back an
@@ -18,7 +18,7 @@ pub struct RedisObserver {
     commands: RedisCommands,
     initial: i64,
     cells: Vec<RecentValues>,
-    /// Finds the version from which a client computed a write.
+    /// Finds the *base* of a write: the version from which the client computed the new value.
     bases: Bases,
 }
 
@@ -60,14 +60,15 @@ impl RedisObserver {
             let (kind, index) = (self.commands.kind, usize::from(cell.0).min(self.cells.len() - 1));
             let recent = &mut self.cells[index];
             if operation == Operation::Write {
+                // The reply is only OK, so the value comes from the command, `SET key value`.
                 result.value = Arc::from(command.arg(2)?);
             }
             // The base is the version that the request read, or from which its new value was computed.
             result.base = match operation {
-                Operation::Read => recent.find(|value| *value == *result.value),
+                Operation::Read => recent.version_where(|value| *value == *result.value),
                 Operation::Write => self.bases.find(client, &result.value),
                 Operation::Atomic | Operation::Call => {
-                    recent.find(|value| is_result_of_script(kind, value, &result.value, observed))
+                    recent.version_where(|value| is_result_of_script(kind, value, &result.value, observed))
                 }
             };
             result.version = if operation == Operation::Read { result.base } else { recent.push(result.value.clone()) };
@@ -80,7 +81,7 @@ impl RedisObserver {
 
 impl RecentValues {
     /// Returns the latest version whose value matches, or 0 if none of the kept values does.
-    fn find(&self, matches: impl Fn(&str) -> bool) -> u32 {
+    fn version_where(&self, matches: impl Fn(&str) -> bool) -> u32 {
         let age = self.values.iter().rev().position(|value| matches(value));
         age.map_or(0, |age| self.version - age as u32)
     }
@@ -94,8 +95,8 @@ impl RecentValues {
     }
 }
 
-/// Returns whether the script of an `atomic` step turns `before` into `after`. Unlike [`next_value`], the script never
-/// truncates a long register.
+/// Returns whether the Lua script of an atomic update turns `before` into `after`. In a register, the script appends
+/// the client's name. [`next_value`] cannot predict that result, because it also truncates a long register.
 fn is_result_of_script(kind: ResourceKind, before: &str, after: &str, observed: ObservedCommand<'_>) -> bool {
     match kind {
         ResourceKind::Register => after.strip_suffix(observed.name).map(str::trim_end) == Some(before),

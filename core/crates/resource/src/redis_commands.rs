@@ -1,4 +1,7 @@
 //! Generates the commands for a resource stored in Redis, and interprets the replies.
+//!
+//! Each *cell* of the resource (such as one order) is one string key. If the resource is a scheduled job, a second key
+//! can mark each *run* of the job as done, so that other clients skip that run.
 
 use std::sync::Arc;
 
@@ -7,7 +10,7 @@ use locklab_history::{Operation, Outcome, ResourceKind, VersionedValue};
 
 use super::{CommandInputs, ResourceResponse, initial_value};
 
-/// The Lua script for an `atomic` step. Returns the new value, or nil if the stock is sold out.
+/// The Lua script for an atomic update. Returns the new value, or nil if the stock is sold out.
 ///
 /// `KEYS` holds the cell and, optionally, the key that records the run. `ARGV` holds the resource kind, the client name
 /// and the amount.
@@ -26,19 +29,19 @@ if KEYS[2] then redis.call('SET', KEYS[2], 'done') end
 return changed
 ";
 
-/// Builds the Redis commands for one resource, which has one string key per cell.
+/// Builds the Redis commands for one resource.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct RedisCommands {
     /// The kind of resource.
     pub kind: ResourceKind,
-    /// Whether each completed run of a job is recorded in its own key, such as `{job}:2`. Reads then fetch that too.
+    /// Whether each completed run of a job is recorded in its own key, such as `{job}:2`. Reads fetch both keys.
     pub records_runs: bool,
 }
 
 impl RedisCommands {
     /// Builds the command for a read, a write or an atomic update.
-    pub fn command(self, access: CommandInputs<'_>) -> Command {
-        let CommandInputs { request, cell, client, run } = access;
+    pub fn command(self, inputs: CommandInputs<'_>) -> Command {
+        let CommandInputs { request, cell, client, run } = inputs;
         // The hash tag puts both keys into one slot of a cluster.
         let run_key = self.records_runs.then(|| format!("{{{cell}}}:{run}"));
         match (request.operation, &request.write, run_key.as_deref()) {
@@ -63,7 +66,8 @@ impl RedisCommands {
         }
     }
 
-    /// Interprets a reply. The version is 0, because only the observer tracks versions.
+    /// Interprets a reply. The version is 0, because Redis has none. [`RedisObserver`](super::RedisObserver) assigns
+    /// versions for the history.
     pub fn response(self, operation: Operation, reply: &Reply) -> ResourceResponse {
         let accepted = |value: Option<String>| {
             let value = value.map_or_else(|| initial_value(self.kind, 0), Arc::from);
@@ -72,6 +76,7 @@ impl RedisCommands {
         match (operation, reply) {
             (_, Reply::Error(text)) => Outcome::Rejected { conflict: Arc::from(text.as_str()) }.into(),
             (Operation::Atomic, Reply::Nil) => Outcome::SoldOut.into(),
+            // The reply to MGET holds the cell, then the run's key.
             (_, Reply::Array(values)) => {
                 let is_run_recorded = values.get(1).and_then(Reply::text).is_some();
                 ResourceResponse { is_run_recorded, ..accepted(values.first().and_then(Reply::text)) }

@@ -1,4 +1,7 @@
-//! A client's accesses to the resource, and the responses.
+//! A client's requests to the protected data, and the responses.
+//!
+//! The data is a set of *cells*, such as one per order. Its *guard* is a check that can reject a request, for example
+//! because of an old fencing token or modification time.
 
 use std::sync::Arc;
 
@@ -6,7 +9,7 @@ use locklab_history::wire::{ClientId, RequestId};
 use locklab_history::{CellId, Effect, Operation, Outcome, Token};
 use serde::{Deserialize, Serialize};
 
-/// A request to a standalone resource.
+/// A request to the resource. If the data is stored in the lock service, the request is translated into a command.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct ResourceRequest {
     /// The number of the client's current critical section, or 0 outside of one.
@@ -19,9 +22,9 @@ pub struct ResourceRequest {
     pub token: Option<Token>,
     /// For a write, the version that its client last knew and the new value.
     pub write: Option<(u32, Arc<str>)>,
-    /// The times that the timestamp guard uses, if that is the guard.
+    /// `None` unless the resource has the timestamp guard.
     pub timestamps: Option<Timestamps>,
-    /// The amount that an atomic step adds to a ledger.
+    /// The amount that an atomic update adds to a ledger.
     pub amount: i64,
     /// The key that the unique-key guard uses to reject duplicates. For a job, it identifies the scheduled run.
     pub idempotency_key: Arc<str>,
@@ -53,7 +56,7 @@ pub struct CommandInputs<'a> {
     pub cell: &'a str,
     /// The client name, which a write appends to a register.
     pub client: &'a str,
-    /// The number of the client's current run.
+    /// The number of the client's current run of its task, from 1. A job records its completed runs by this number.
     pub run: u32,
 }
 

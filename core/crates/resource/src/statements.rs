@@ -1,7 +1,8 @@
 //! Generates the SQL for a resource stored in a database, and interprets the replies.
 //!
-//! The table is named after the resource kind and has one row per cell. The guard is part of the WHERE clause, so the
-//! check and the update are atomic. A statement that matches no row was rejected by the guard.
+//! The table is named after the resource kind and has one row per cell (such as one order). The *guard*, such as a
+//! fencing token check, is part of the WHERE clause, so the check and the update are atomic. A statement that matches
+//! no row was rejected by the guard.
 
 use std::sync::Arc;
 
@@ -17,7 +18,7 @@ pub struct Statements {
     pub kind: ResourceKind,
     /// The guard on writes.
     pub guard: Guard,
-    /// Whether a job's row lists its runs in the column `runs`, which an update extends and a read returns.
+    /// Whether the row of a scheduled job lists the numbers of its completed runs, as in `runs = '1 2'`.
     pub records_runs: bool,
 }
 
@@ -46,16 +47,16 @@ impl Statements {
     }
 
     /// Builds the statement for a read, a write or an atomic update.
-    pub fn command(self, access: CommandInputs<'_>) -> Command {
-        let (table, id) = (self.table(), access.cell);
-        let key = &access.request.idempotency_key;
-        let (assignments, conditions) = self.guard_clauses(access.request);
+    pub fn command(self, inputs: CommandInputs<'_>) -> Command {
+        let (table, id) = (self.table(), inputs.cell);
+        let key = &inputs.request.idempotency_key;
+        let (assignments, conditions) = self.guard_clauses(inputs.request);
         let assignments = match self.records_runs {
-            true => format!("{assignments}, runs = trim(runs || ' {}')", access.run),
+            true => format!("{assignments}, runs = trim(runs || ' {}')", inputs.run),
             false => assignments,
         };
         let columns = self.columns();
-        Command::sql(&match (access.request.operation, &access.request.write) {
+        Command::sql(&match (inputs.request.operation, &inputs.request.write) {
             (Operation::Read, _) if self.inserts_keys() => format!("SELECT count(*) FROM {table} WHERE id = '{key}'"),
             _ if self.inserts_keys() => format!("INSERT INTO {table} (id) VALUES ('{key}')"),
             (Operation::Read, _) if self.records_runs => {
@@ -66,8 +67,9 @@ impl Statements {
                 let value = self.literal(value);
                 format!("UPDATE {table} SET value = {value}{assignments} WHERE id = '{id}'{conditions}")
             }
+            // An atomic update has no value from the client.
             (_, None) => {
-                let change = self.change(access);
+                let change = self.atomic_expression(inputs);
                 let in_stock = if self.kind == ResourceKind::Stock { " AND value >= 1" } else { "" };
                 format!(
                     "UPDATE {table} SET value = {change}{assignments} WHERE id = '{id}'{in_stock}{conditions} \
@@ -82,6 +84,7 @@ impl Statements {
         let mut response = ResourceResponse::from(self.outcome(operation, reply));
         let Outcome::Accepted(result) = &mut response.outcome else { return response };
         let row = if let Reply::Array(row) = reply { &row[..] } else { &[] };
+        // See `columns` for the order.
         let guard_value = row.get(1).and_then(Reply::integer).unwrap_or(0);
         match self.guard {
             Guard::Version => result.version = guard_value as u32,
@@ -90,6 +93,7 @@ impl Statements {
         }
         let lists_run = |runs: String| runs.split(' ').any(|listed| listed.parse() == Ok(run));
         response.is_run_recorded = match operation {
+            // The value is the number of rows with this run's idempotency key.
             Operation::Read if self.inserts_keys() => *result.value != *"0",
             Operation::Read if self.records_runs => row.last().and_then(Reply::text).is_some_and(lists_run),
             Operation::Read | Operation::Write | Operation::Atomic | Operation::Call => false,
@@ -132,10 +136,10 @@ impl Statements {
     }
 
     /// Returns the expression for the value after an atomic update.
-    fn change(self, access: CommandInputs<'_>) -> String {
-        let amount = access.request.amount;
+    fn atomic_expression(self, inputs: CommandInputs<'_>) -> String {
+        let amount = inputs.request.amount;
         match self.kind {
-            ResourceKind::Register => format!("trim(value || ' {}')", access.client),
+            ResourceKind::Register => format!("trim(value || ' {}')", inputs.client),
             ResourceKind::Stock => "value - 1".to_owned(),
             ResourceKind::Ledger if amount < 0 => format!("value - {}", amount.unsigned_abs()),
             ResourceKind::Ledger => format!("value + {amount}"),
@@ -157,7 +161,7 @@ impl Statements {
             (Guard::Fencing, Some(Token::Fencing(token)), _) => {
                 (format!(", fence = {token}"), format!(" AND fence <= {token}"))
             }
-            // Without a token, use a condition that never matches.
+            // A write without a numeric token must be rejected, so use a condition that never matches.
             (Guard::Fencing, ..) => (String::new(), " AND fence < 0".into()),
             (Guard::StateMachine, ..) => (", state = 'done'".into(), " AND state = 'new'".into()),
             (Guard::None | Guard::Timestamp | Guard::UniqueKey, ..) => (String::new(), String::new()),

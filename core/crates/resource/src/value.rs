@@ -1,4 +1,5 @@
-//! The values of each resource kind.
+//! The values of each resource kind. A register is a list of the clients that wrote to it, such as `A B A`. A stock, a
+//! ledger and a job are numbers.
 
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -31,9 +32,9 @@ pub fn next_value(kind: ResourceKind, value: &str, client: &str, amount: i64) ->
 
 /// Replaces the oldest names of an oversized register with an ellipsis.
 fn truncate_register(value: &str) -> Cow<'_, str> {
-    let mut ends = value.match_indices(' ').filter(|(end, _)| value.len() - end <= MAX_REGISTER_BYTES);
-    match ends.next() {
-        Some((end, _)) if value.len() > MAX_REGISTER_BYTES => format!("…{}", &value[end..]).into(),
+    let mut suffixes = value.match_indices(' ').map(|(space, _)| &value[space..]);
+    match suffixes.find(|suffix| suffix.len() <= MAX_REGISTER_BYTES) {
+        Some(suffix) if value.len() > MAX_REGISTER_BYTES => format!("…{suffix}").into(),
         _ => value.into(),
     }
 }
