@@ -1,4 +1,6 @@
 //! The faults that are active at one instant of a run, and the current master of each shard.
+//!
+//! A *shard* is a Redis master with its replicas. Only a Redis Cluster has more than one.
 
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
@@ -85,7 +87,7 @@ impl ActiveFaults {
         self.entries.iter().filter(|entry| entry.is_obstacle).map(|entry| entry.fault)
     }
 
-    /// Returns whether an obstacle is an outage, a partition or a server that rejects writes.
+    /// Returns whether any obstacle is an outage, a partition or a server that rejects writes.
     pub fn is_any_unreachable(&self) -> bool {
         self.obstacles().any(|fault| {
             matches!(fault, ActiveFault::Down(_) | ActiveFault::WritesRefused(_) | ActiveFault::Partition(..))
@@ -99,7 +101,7 @@ impl ActiveFaults {
             .any(|fault| [ActiveFault::Down(node), ActiveFault::WritesRefused(node), partition].contains(&fault))
     }
 
-    /// Hashes what the checker depends on. Monitors that depend on the timestamps hash those themselves.
+    /// Adds the obstacles and the masters to a search's state hash. A monitor that reads the timestamps must hash them.
     pub fn hash_state<H: Hasher>(&self, hasher: &mut H) {
         self.obstacles().count().hash(hasher);
         self.obstacles().for_each(|fault| fault.hash(hasher));
@@ -108,6 +110,7 @@ impl ActiveFaults {
 
     fn begin(&mut self, fault: ActiveFault, since: Time) {
         self.end(fault);
+        // A crash ends the process, and with it the faults of that process.
         if let ActiveFault::Crashed(client) = fault {
             self.end(ActiveFault::Paused(client));
             self.end(ActiveFault::RenewalStarved(client));
@@ -126,10 +129,11 @@ impl ActiveFaults {
         let shard = Arc::make_mut(&mut self.masters).iter_mut().rfind(|(first, _)| *first <= node);
         let Some(replaced) = shard.map(|(_, master)| std::mem::replace(master, node)) else { return };
         for entry in &mut self.entries {
-            entry.is_obstacle &= match entry.fault {
-                ActiveFault::Partition(one, other) => ![one, other].contains(&Machine::Node(replaced)),
-                fault => fault != ActiveFault::Down(replaced),
+            let affects_old_master = match entry.fault {
+                ActiveFault::Partition(one, other) => [one, other].contains(&Machine::Node(replaced)),
+                fault => fault == ActiveFault::Down(replaced),
             };
+            entry.is_obstacle &= !affects_old_master;
         }
     }
 }

@@ -15,7 +15,7 @@ use smallvec::SmallVec;
 pub enum ChoiceKind {
     /// The order of simultaneous events.
     Order,
-    /// Like `Order`, but the run has already chosen a non-default order at this instant.
+    /// Like `Order`, after a non-default order at the same instant. It does not count towards a search's limit.
     Reorder,
     /// A message delay, in microseconds above the link's minimum.
     Delay,
@@ -29,7 +29,7 @@ pub enum ChoiceKind {
     NodeOrder,
     /// The fault that a search injects at this point, if any.
     Fault,
-    /// The end of a fault or the arrival of a client in a search, as an index into the candidate times.
+    /// When a fault ends or a client starts in a search, as an index into the times that the search tries.
     Duration,
     /// Whether a search keeps the scenario's start times (0) or chooses them (1).
     Arrival,
@@ -51,6 +51,7 @@ pub struct Choice {
     pub index: u32,
 }
 
+/// Where the indexes come from. Each variant has a constructor in [`Choices`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Source {
     Default,
@@ -79,6 +80,7 @@ impl ChoicePoint {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Choices {
     source: Source,
+    /// The [`Choice::at`] of the next choice point. Only [`Choices::record`] advances it.
     position: u32,
     recorded: SmallVec<[Choice; 4]>,
 }
@@ -123,7 +125,7 @@ impl Choices {
 
     /// Returns an index in `0..count`. A `count` below 2 is not a choice point and yields 0.
     ///
-    /// Faults and arrivals are not recorded, because a counterexample is replayed with them written into the scenario.
+    /// A search's faults and start times are not recorded, because a replay reads them from the scenario.
     pub fn choose(&mut self, kind: ChoiceKind, count: u32) -> u32 {
         let index = self.choose_unrecorded(kind, count);
         if !matches!(kind, ChoiceKind::Fault | ChoiceKind::Duration | ChoiceKind::Arrival) {
@@ -134,14 +136,15 @@ impl Choices {
 
     /// Like [`Choices::choose`], but leaves it to the caller to [record](Choices::record) what a replay needs.
     ///
-    /// When replaying an order of events, the index can exceed `count`: a search tries more orders than a random run.
+    /// A replayed order of events can have an index of `count` or more, which the simulator decodes as an order that
+    /// only a search tries, such as a client's second request before its first. Every other index is below `count`.
     pub fn choose_unrecorded(&mut self, kind: ChoiceKind, count: u32) -> u32 {
         if count < 2 {
             return 0;
         }
         match &mut self.source {
             Source::Default => 0,
-            Source::Seeded(rng) => below(rng, count),
+            Source::Seeded(rng) => sample_below(rng, count),
             Source::Replayed { recorded, next } => match recorded.get(*next) {
                 Some(choice) if choice.at == self.position => {
                     *next += 1;
@@ -163,7 +166,9 @@ impl Choices {
         if index > 0 {
             self.recorded.push(Choice { at: self.position, index });
         }
-        self.position += u32::from(count > 1);
+        if count > 1 {
+            self.position += 1;
+        }
     }
 
     /// Returns the non-default choices made so far.
@@ -177,7 +182,7 @@ impl Choices {
 }
 
 /// Samples `0..count`. The fixed-width type gives the same stream on wasm32 and on 64-bit targets.
-fn below(rng: &mut Xoshiro256PlusPlus, count: u32) -> u32 {
+fn sample_below(rng: &mut Xoshiro256PlusPlus, count: u32) -> u32 {
     rng.random_range(0..u64::from(count)) as u32
 }
 

@@ -72,7 +72,7 @@ pub enum Operation {
 pub enum Outcome {
     /// The resource accepted the request.
     Accepted(VersionedValue),
-    /// The guard rejected the request.
+    /// The resource's [`Guard`](super::Guard) rejected the request.
     Rejected {
         /// The conflicting value: the highest token seen, the current version, or the duplicate key.
         conflict: Arc<str>,
@@ -81,7 +81,7 @@ pub enum Outcome {
     SoldOut,
 }
 
-/// The state of a cell after an accepted request. A call does not reach the cell, so its result is the default.
+/// The state of a cell after an accepted request. An [`Operation::Call`] reaches no cell, so it has the default value.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct VersionedValue {
     /// The version that a write was based on. For an atomic operation, the preceding version.

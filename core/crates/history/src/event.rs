@@ -51,7 +51,7 @@ pub enum EventKind {
     Pushed { client: ClientId, node: NodeId, message: Arc<Reply> },
     /// A client changed its local state.
     Client { client: ClientId, event: ClientEvent },
-    /// A record on a server changed.
+    /// A key on a server changed. `record` is its new state, if it still exists, and `by` the client that changed it.
     Key { node: NodeId, key: Arc<str>, change: KeyChange, record: Option<Arc<Record>>, by: Option<ClientId> },
     /// Ownership of a lock changed, according to the lock service.
     Grant { lock: LockId, event: GrantEvent },
@@ -59,8 +59,8 @@ pub enum EventKind {
     Effect(Arc<Effect>),
     /// A fault was injected or ended.
     Fault(FaultEvent),
-    /// The scenario's fault number `fault` (starting at 1) had no effect. Either its trigger `at` never occurred, or it
-    /// was `triggered` but had no target.
+    /// The scenario's fault number `fault` (starting at 1) had no effect. `at` is the text of its trigger. If
+    /// `triggered` is false, the trigger never occurred; otherwise it did, but the fault had no target.
     IneffectiveFault { fault: u32, at: Arc<str>, triggered: bool },
     /// A machine's wall clock now differs from global time by `offset` microseconds.
     Clock { machine: Machine, offset: i64 },
@@ -167,7 +167,7 @@ pub enum ClientEvent {
     ResourceReply { request: RequestId, accepted: bool },
     /// A request to the resource timed out or hit a partition.
     ResourceTimeout { request: RequestId },
-    /// A read showed that this run of the job has been recorded, so the client skips its remaining steps.
+    /// The resource is a job, and a read showed that iteration `run` is done, so the client skips its remaining steps.
     AlreadyDone { run: u32 },
     /// The client finished. `done` is false if it gave up (lock not acquired, write rejected, or sold out).
     Finished { done: bool },

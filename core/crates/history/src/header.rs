@@ -29,7 +29,7 @@ pub struct Header {
     pub has_watchdog: bool,
     /// The guarantees that the lock claims.
     pub guarantees: Guarantees,
-    /// The wait time limit for the `progress` and `available` properties.
+    /// How long a client may wait before the `progress` and `available` properties count the wait as a violation.
     pub liveness_timeout: Span,
     /// The clients, by id.
     pub clients: Vec<ClientInfo>,
@@ -41,10 +41,10 @@ pub struct Header {
     pub resource: ResourceInfo,
     /// The environment in which the run executed.
     pub environment: Environment,
-    /// The Lua scripts that a real program ran. They are listed here because a program has no lock definition.
+    /// The Lua scripts of a *real program*: the user's own code, which runs in place of a lock definition.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub scripts: Vec<Script>,
-    /// The scheduling noise in the run of a real program. A finding must rest on a larger time difference than this.
+    /// The scheduling noise in the run of a real program. A time difference that is no larger than this proves nothing.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub timing_margin: Span,
     /// The Unix time at the start of a run on the wall clock, in microseconds. Other runs start at
@@ -56,7 +56,7 @@ pub struct Header {
 /// A Lua script that a real program ran.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Script {
-    /// A name from its role, such as `@renew`.
+    /// A name that is derived from what the script does, such as `@renew`.
     pub name: String,
     /// The SHA-1 of the source, in lowercase hex.
     pub digest: String,
@@ -83,7 +83,7 @@ impl Header {
         self.locks.iter().find_map(|lock| lock.untracked.as_ref())
     }
 
-    /// Returns whether `key` is a [side key](LockInfo::is_side_key) of every lock.
+    /// Returns whether `key` is known not to affect who holds any of the locks. See [`LockInfo::is_side_key`].
     pub fn is_side_key(&self, key: &str) -> bool {
         self.locks.iter().all(|lock| lock.is_side_key(key))
     }
@@ -117,7 +117,7 @@ impl Header {
         self.nodes.iter().any(|node| node.role == role)
     }
 
-    /// Identifies a server's shard by its initial master. Only a Redis Cluster has more than one.
+    /// Returns the initial master of the shard of `node`, which identifies the shard. Only a Redis Cluster has several.
     pub fn shard_of(&self, node: NodeId) -> NodeId {
         let mut up_to_node = self.nodes.iter().take(usize::from(node.0) + 1);
         NodeId(up_to_node.rposition(|node| node.role == NodeRole::Master).unwrap_or(0) as u8)
@@ -189,7 +189,7 @@ pub struct LockInfo {
     /// Why the run could not track who holds this lock. If this is set, the history has no grants for the lock.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub untracked: Option<Text>,
-    /// Glob patterns for the keys that decide who holds the lock. Empty if the lock writes no other keys.
+    /// Glob patterns for the keys that decide who holds the lock. Empty means that every key may do so.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub lease_keys: Vec<String>,
     /// The renewal interval of a waiting client, for a lock such as etcd's whose lease starts before the grant.
@@ -223,6 +223,7 @@ impl LockInfo {
 fn matches_glob(pattern: &str, text: &str) -> bool {
     let Some((head, suffix)) = pattern.rsplit_once('*') else { return pattern == text };
     let mut parts = head.split('*');
+    // The first part must begin the text and the last must end it. Each other part matches at its first occurrence.
     let middle = text.strip_suffix(suffix).and_then(|text| text.strip_prefix(parts.next()?));
     middle.and_then(|middle| parts.try_fold(middle, |rest, part| Some(rest.split_once(part)?.1))).is_some()
 }

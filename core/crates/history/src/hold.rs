@@ -1,7 +1,8 @@
 //! One critical section with the lease that covers it, from which the [`Margins`](super::Margins) are measured.
 //!
-//! A lease gets an expiry time when it is granted, and a new one with each renewal; each of these is a *term*. The
-//! servers have one such sequence, the client has its own estimates, and with Redlock each node's key has another.
+//! A lease gets an expiry time when it is granted, and a new one with each renewal; each of these is a *term*. Three
+//! kinds of expiry times matter: those of the lease, the client's own estimates of them, and, with a quorum lock such
+//! as Redlock, those of the key on each node. A *step* is a [`ClientStep`], such as `lock`, `read` or a period of work.
 
 use std::collections::BTreeMap;
 
@@ -15,6 +16,7 @@ pub(super) struct Hold<'a> {
     pub client: ClientId,
     /// The start of the acquire call.
     acquiring: usize,
+    /// The start of the critical section.
     entered: usize,
     /// The end of the critical section, or the last event if it has none.
     left: usize,
@@ -32,8 +34,8 @@ impl<'a> Hold<'a> {
         let EventKind::Client { client, event: ClientEvent::Entered { lock, hold, .. } } = events[entered].kind else {
             return None;
         };
-        let call = ClientEvent::Lock { lock, event: LockEvent::Acquiring };
-        let acquiring = events[..entered].iter().rposition(|event| event_of(client, event) == Some(&call));
+        let acquire = ClientEvent::Lock { lock, event: LockEvent::Acquiring };
+        let acquiring = events[..entered].iter().rposition(|event| event_of(client, event) == Some(&acquire));
         let acquiring = acquiring.unwrap_or(entered);
         let is_end = |event: &Event| matches!(event_of(client, event), Some(ClientEvent::Left { hold: left, .. }) if *left == hold);
         let left = events[entered..].iter().position(is_end).map_or(events.len() - 1, |offset| entered + offset);
@@ -42,7 +44,7 @@ impl<'a> Hold<'a> {
     }
 
     /// Returns how long the acquire call took.
-    pub fn acquisition(&self) -> Span {
+    pub fn acquire_time(&self) -> Span {
         self.time(self.entered).since(self.time(self.acquiring))
     }
 
@@ -56,36 +58,39 @@ impl<'a> Hold<'a> {
         self.lease.is_none_or(|lease| lease.end < self.left)
     }
 
-    /// Returns whether the lease was extended in the background, rather than by a step of the client.
+    /// Returns whether the client's watchdog extended the lease. An `extend` or a nested `lock` step does not count.
     pub fn was_renewed(&self) -> bool {
         let terms = self.lease.iter().flat_map(|lease| &lease.terms);
         terms.filter(|term| (self.entered..self.left).contains(&term.position)).any(|term| {
-            let current_step = self.history.events[..term.position].iter().rev().find_map(|event| self.step(event));
+            let current_step = self.history.events[..term.position].iter().rev().find_map(|event| self.step_at(event));
             let is_manual = matches!(current_step, Some(ClientStep::Extend { .. } | ClientStep::Lock { .. }));
             term.by == Some(self.client) && !is_manual
         })
     }
 
     /// Returns the least time that the lease had left while the client relied on it, or `None` if it cannot expire.
-    pub fn spare(&self) -> Option<Span> {
+    pub fn spare_time(&self) -> Option<Span> {
         if self.ran_out() {
             return Some(Span::ZERO);
         }
         let time_left = self.server_expiries().iter().filter_map(|expiries| self.least_time_left(expiries)).min()?;
-        let on_servers = time_left - self.quorum_delay();
+        let server_spare = time_left - self.quorum_delay();
         if !self.was_renewed() {
-            return Some(on_servers);
+            return Some(server_spare);
         }
-        // A watchdog may give up once the client's own estimate has passed. A pause is therefore safe only if it fits
-        // into that estimate, or if the lease would last without any renewal.
-        let Some(on_client) = self.least_time_left(&self.client_estimates()) else { return Some(on_servers) };
-        let unrenewed = self.longest_work_without_renewal().map_or(Span::ZERO, |longest| longest - self.work());
-        Some(on_servers.min(on_client.max(unrenewed)))
+        // A watchdog may stop renewing once the client's own estimate of the expiry has passed. A pause is therefore
+        // safe only if it ends before that estimate, or if the lease would last without any renewal.
+        let Some(client_spare) = self.least_time_left(&self.client_estimates()) else { return Some(server_spare) };
+        let unrenewed_spare = self.longest_work_without_renewal().unwrap_or(Span::ZERO) - self.work_time();
+        Some(server_spare.min(client_spare.max(unrenewed_spare)))
     }
 
     /// Returns the longest work that is known to fit into the lease, or `None` if there is no lease that can expire.
+    ///
+    /// Two amounts are known to fit: what fits without a renewal, and this run's work plus the time that it left over.
     pub fn longest_work(&self) -> Option<Span> {
-        let work_plus_spare = self.spare().filter(|spare| *spare > Span::ZERO).map(|spare| self.work() + spare);
+        let spare = self.spare_time().filter(|spare| *spare > Span::ZERO);
+        let work_plus_spare = spare.map(|spare| self.work_time() + spare);
         self.longest_work_without_renewal().max(work_plus_spare)
     }
 
@@ -94,13 +99,13 @@ impl<'a> Hold<'a> {
         let entry = self.time(self.entered);
         let expiry_at_entry = |expiries: &Expiries| expiries.iter().rfind(|(since, _)| *since <= entry)?.1;
         // The time that the lease must cover besides the work, such as the round trips of the read and the write.
-        let overhead = self.end().since(entry) - self.work() + self.quorum_delay();
+        let overhead = self.relied_until().since(entry) - self.work_time() + self.quorum_delay();
         self.server_expiries().iter().filter_map(expiry_at_entry).min().map(|expiry| expiry.since(entry) - overhead)
     }
 
-    /// Returns the least TTL that remained, either just before a renewal or at the [end](Hold::end).
+    /// Returns the least TTL that remained, either just before a renewal or when the client stopped relying on it.
     fn least_time_left(&self, expiries: &Expiries) -> Option<Span> {
-        let needed_until = expiries.iter().skip(1).map(|(since, _)| *since).chain([self.end()]);
+        let needed_until = expiries.iter().skip(1).map(|(since, _)| *since).chain([self.relied_until()]);
         expiries.iter().zip(needed_until).filter_map(|((_, expiry), at)| Some((*expiry)?.since(at))).min()
     }
 
@@ -131,6 +136,7 @@ impl<'a> Hold<'a> {
                 continue;
             };
             match record {
+                // The client set the expiry of a key that it created, and that decides who holds the lock.
                 Some(record) if is_own(record.created_by) && is_own(*by) && !header.is_side_key(key) => {
                     records.entry((node, key)).or_default().push((*at, record.expires_at));
                 }
@@ -147,36 +153,38 @@ impl<'a> Hold<'a> {
         terms.filter(|term| term.position < self.left).map(|term| (term.since, term.expires_at)).collect()
     }
 
-    /// Returns how much later the client would have entered if its majority had needed the slowest node.
+    /// Returns how much later the client would have entered if its majority had needed the slowest node. With a
+    /// competing client it may need that node, so this time does not count as spare.
     fn quorum_delay(&self) -> Span {
         if !self.history.header.uses_quorum() {
             return Span::ZERO;
         }
         let is_vote = |event: &&Event| matches!(event.kind, EventKind::Received { client, phase: Phase::Acquire, .. } if client == self.client);
-        let until_next_step = self.history.events[self.entered..]
+        let until_next_acquire = self.history.events[self.entered..]
             .iter()
-            .take_while(|event| !matches!(self.step(event), Some(ClientStep::Lock { .. })));
-        until_next_step.filter(is_vote).last().map_or(Span::ZERO, |vote| vote.at.since(self.time(self.entered)))
+            .take_while(|event| !matches!(self.step_at(event), Some(ClientStep::Lock { .. })));
+        until_next_acquire.filter(is_vote).last().map_or(Span::ZERO, |vote| vote.at.since(self.time(self.entered)))
     }
 
-    /// Returns when the client stops relying on the lease. This includes the release, because a late one may delete
-    /// another client's lock.
-    fn end(&self) -> Time {
+    /// Returns when the client stops relying on the lease. That is when its release has reached the servers, because
+    /// a release that arrives after the expiry may delete another client's lock.
+    fn relied_until(&self) -> Time {
         let is_release = |event: &&Event| matches!(event.kind, EventKind::Executed { client, phase: Phase::Release, .. } if client == Some(self.client));
-        let until_next_step = self.history.events[self.left..].iter().take_while(|event| self.step(event).is_none());
+        let until_next_step = self.history.events[self.left..].iter().take_while(|event| self.step_at(event).is_none());
         until_next_step.filter(is_release).last().map_or(self.time(self.left), |release| release.at)
     }
 
     /// Returns the time that the client spent in work steps.
-    fn work(&self) -> Span {
+    fn work_time(&self) -> Span {
         let events = &self.history.events[self.entered..self.left];
-        let steps: Vec<_> = events.iter().filter_map(|event| Some((event.at, self.step(event)?))).collect();
+        let steps: Vec<_> = events.iter().filter_map(|event| Some((event.at, self.step_at(event)?))).collect();
         let ends = steps.iter().skip(1).map(|(at, _)| *at).chain([self.time(self.left)]);
         let work = steps.iter().zip(ends).filter(|((_, step), _)| matches!(step, ClientStep::Work(_)));
         work.fold(Span::ZERO, |total, ((start, _), end)| total + end.since(*start))
     }
 
-    fn step(&self, event: &Event) -> Option<ClientStep> {
+    /// Returns the step that this client begins with `event`, if it begins one.
+    fn step_at(&self, event: &Event) -> Option<ClientStep> {
         let ClientEvent::Step { step } = event_of(self.client, event)? else { return None };
         Some(*step)
     }
@@ -186,7 +194,8 @@ impl<'a> Hold<'a> {
     }
 }
 
+/// Returns the content of `event` if it is a local event of `client`.
 fn event_of(client: ClientId, event: &Event) -> Option<&ClientEvent> {
-    let EventKind::Client { client: subject, event } = &event.kind else { return None };
-    (*subject == client).then_some(event)
+    let EventKind::Client { client: owner, event } = &event.kind else { return None };
+    (*owner == client).then_some(event)
 }

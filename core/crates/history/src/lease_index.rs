@@ -49,12 +49,12 @@ pub struct Term {
     pub by: Option<ClientId>,
 }
 
-/// The leases of a history.
+/// The leases of a history, sorted by lock and then by grant.
 #[derive(Clone, Debug)]
 pub struct LeaseIndex(Vec<Entry>);
 
-/// A lease with two bounds for binary search. Leases can overlap, so their own ends are not sorted, but within one lock
-/// these bounds are.
+/// A lease with two bounds for binary search. Leases can overlap, so their ends are not sorted. Among the entries of
+/// one lock, `latest_end` and `earliest_start` are sorted, so [`LeaseIndex::during`] searches by those.
 #[derive(Clone, Debug)]
 struct Entry {
     grant: GrantId,
@@ -73,6 +73,7 @@ impl LeaseIndex {
             active.step(event.at, &event.kind);
             let EventKind::Grant { lock, event: ref change } = event.kind else { continue };
             let id = (lock, change.grant());
+            // A lease that is still active was just granted or given a new expiry. Either adds a term.
             if let Some(current) = active.find(lock, change.grant()) {
                 let (holder, mode) = (current.holder, current.mode);
                 let new = Lease { lock, holder, mode, start: position, end: NEVER, ended_by: None, terms: Vec::new() };
@@ -124,7 +125,7 @@ impl LeaseIndex {
         lease.terms.iter().rfind(|term| term.position < position)
     }
 
-    /// Returns the leases of a lock that exist at some position of `range`, including its end, oldest first.
+    /// Returns the leases of a lock that exist at some position in `range.start..=range.end`, oldest first.
     pub fn during(&self, lock: LockId, range: Range<usize>) -> impl DoubleEndedIterator<Item = &Lease> {
         let from = self.0.partition_point(|entry| (entry.lease.lock, entry.latest_end) <= (lock, range.start));
         let to = self.0.partition_point(|entry| (entry.lease.lock, entry.earliest_start) <= (lock, range.end));

@@ -50,7 +50,7 @@ pub struct InvalidValue {
     pub line: u16,
     /// The value, formatted for display.
     pub found: Arc<str>,
-    /// What the line does with it.
+    /// What the line needs the value to be.
     pub usage: ValueUse,
 }
 
@@ -69,7 +69,7 @@ pub enum ValueUse {
 }
 
 impl InvalidValue {
-    /// Says what is wrong, and how to write it instead.
+    /// Returns the error message, with a hint on how to correct the line.
     pub fn message(&self) -> Text {
         let line = self.line.to_string();
         let found = &*self.found;

@@ -1,8 +1,8 @@
 //! How much time a lease has to spare. Every figure such as "safe for pauses of up to 28 s" comes from here.
 //!
-//! No rival can get the lock while the lease is valid, whenever it arrives and however often it retries. So the measure
-//! is the least time that a lease has left while its holder relies on it, in a run without faults. That moment is just
-//! before a renewal lands, or when the release reaches the server.
+//! No other client can get the lock while the lease is valid. So the margin is the least time that a lease has left
+//! while its holder relies on it, in a run without faults. The lease has the least time left just before a renewal
+//! reaches the server, or when the release does.
 //!
 //! ```text
 //! lease   |----------------------------------------------------|
@@ -36,7 +36,7 @@ pub struct Margins {
     pub longest_pause: Span,
     /// The longest work of a critical section that is known to fit into the lease. A watchdog may allow more.
     pub longest_work: Span,
-    /// Whether a watchdog lifts the limit on the work.
+    /// Whether a watchdog (automatic renewal) lets the work take longer than `longest_work`.
     pub renewal: RenewalMargin,
     /// The largest forward jump of the servers' clocks, or `None` if the lease does not depend on their wall clocks.
     pub server_clock_jump: Option<Span>,
@@ -54,7 +54,7 @@ pub enum RenewalMargin {
     Absent,
     /// The lock has a watchdog, but the work ended before the first renewal. Longer work has a smaller margin.
     NotReached,
-    /// A watchdog kept the lease valid, so the work is not limited by it.
+    /// A watchdog kept the lease valid, so the lease does not limit the work.
     Kept,
 }
 
@@ -67,27 +67,30 @@ impl Margins {
     /// Like [`Margins::measure`], but only for the critical sections of the selected clients.
     pub fn of_clients(history: &History, is_selected: impl Fn(ClientId) -> bool) -> Option<Margins> {
         let (header, leases) = (&history.header, LeaseIndex::new(history));
+        // A `Hold` is one critical section.
         let holds = (0..history.events.len()).filter_map(|position| Hold::new(history, &leases, position));
         let holds: Vec<Hold> = holds.filter(|hold| is_selected(hold.client)).collect();
-        let granted = holds.iter().filter_map(Hold::longest_term).max()?;
-        let acquisition = holds.iter().map(Hold::acquisition).min()?;
-        // Report the requested TTL if the observed one is about the same. It is shorter if a session's lease begins
-        // before the grant, and longer because Redis keeps a key through the millisecond of its expiry.
-        let is_as_requested = |ttl: &Span| (*ttl - acquisition..=*ttl + EXPIRY_RESOLUTION).contains(&granted);
+        let observed_ttl = holds.iter().filter_map(Hold::longest_term).max()?;
+        let acquire_time = holds.iter().map(Hold::acquire_time).min()?;
+        // Report the requested TTL if the observed TTL is about the same. The observed TTL is shorter if the lease
+        // begins during the acquire call, and longer because Redis keeps a key through the millisecond of its expiry.
+        let is_as_requested = |ttl: &Span| (*ttl - acquire_time..=*ttl + EXPIRY_RESOLUTION).contains(&observed_ttl);
 
         let uses_client_clocks = header.locks.iter().any(|lock| lock.expires_by_client_clock);
         let skew = if uses_client_clocks { clock_skew(history) } else { Span::ZERO };
-        let safe = |limit: Span| (limit - EXPIRY_RESOLUTION - skew - header.timing_margin).rounded_down();
-        // If the lease already runs while a client waits, the client may get the lock just before a renewal is due,
-        // when a whole renewal interval of the lease has been used up.
-        let after_wait = header.locks.iter().filter_map(|lock| Some(granted - lock.waiter_renewal? - acquisition));
-        let spare = safe(holds.iter().filter_map(Hold::spare).chain(after_wait).min()?);
+        let uncertainty = EXPIRY_RESOLUTION + skew + header.timing_margin;
+        let safe_limit = |measured: Span| (measured - uncertainty).rounded_down();
+        // With a lock such as etcd's, the lease already runs while a client waits. The client may get the lock just
+        // before a renewal is due, so its margin is at most the TTL less one renewal interval.
+        let waiter_intervals = header.locks.iter().filter_map(|lock| lock.waiter_renewal);
+        let spare_after_wait = waiter_intervals.map(|interval| observed_ttl - interval - acquire_time);
+        let spare = safe_limit(holds.iter().filter_map(Hold::spare_time).chain(spare_after_wait).min()?);
 
         let ran_out = holds.iter().any(Hold::ran_out);
         Some(Margins {
-            lease: header.ttl.filter(is_as_requested).unwrap_or(Span::from_millis(granted.as_millis())),
+            lease: header.ttl.filter(is_as_requested).unwrap_or(Span::from_millis(observed_ttl.as_millis())),
             longest_pause: spare,
-            longest_work: safe(holds.iter().filter_map(Hold::longest_work).min()?),
+            longest_work: safe_limit(holds.iter().filter_map(Hold::longest_work).min()?),
             renewal: if ran_out {
                 RenewalMargin::Absent
             } else if holds.iter().any(Hold::was_renewed) {
@@ -97,6 +100,7 @@ impl Margins {
             } else {
                 RenewalMargin::Absent
             },
+            // ZooKeeper, etcd and Kubernetes do not expire a lease by the server's wall clock.
             server_clock_jump: (header.service() != ServiceKind::Coordinator).then_some(spare),
             client_clock_jump: uses_client_clocks.then_some(spare),
             ran_out,

@@ -13,6 +13,7 @@ const LONG: Span = Span::from_secs(600);
 impl Span {
     /// Returns the numbers and units to print, from the largest unit to the smallest.
     fn parts(self) -> Vec<(String, Unit)> {
+        // A short span has one unit, as in `90s`, unless it is a whole number of minutes, as in `2m`.
         if self == Span::ZERO || (self < LONG && !self.0.is_multiple_of(MINUTE.micros)) {
             let unit = match self.0 {
                 1..1_000 => MICROSECOND,
@@ -35,7 +36,7 @@ impl Span {
     }
 }
 
-/// Returns `micros` as an exact number of `unit`, which is a power of ten.
+/// Returns `micros` as an exact decimal number of `unit`, whose length in microseconds must be a power of ten.
 fn decimal(micros: u64, unit: Unit) -> String {
     let digits = unit.micros.ilog10() as usize;
     let number = format!("{}.{:0digits$}", micros / unit.micros, micros % unit.micros);
@@ -79,7 +80,7 @@ pub struct Rounded(pub Span);
 impl Rounded {
     /// Returns the duration that is shown.
     pub fn span(self) -> Span {
-        (self.0 + Span(self.0.third_digit() / 2)).rounded_down()
+        (self.0 + Span(self.0.third_digit_place() / 2)).rounded_down()
     }
 }
 

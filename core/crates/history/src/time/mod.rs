@@ -45,11 +45,11 @@ impl Span {
 
     /// Rounds down to three significant digits, for a limit that must not be overstated: 27.9 s for 27.996 s.
     pub fn rounded_down(self) -> Span {
-        Span(self.0 - self.0 % self.third_digit())
+        Span(self.0 - self.0 % self.third_digit_place())
     }
 
-    /// Returns the place value of the third significant digit.
-    fn third_digit(self) -> u64 {
+    /// Returns the place value of the third significant digit: 100 for 27,996.
+    fn third_digit_place(self) -> u64 {
         10_u64.pow(self.0.checked_ilog10().unwrap_or(0).saturating_sub(2))
     }
 }
@@ -150,14 +150,16 @@ impl LocalTime {
 pub struct LocalClock {
     offset: i64,
     drift_ppm: i64,
+    /// When `drift_ppm` was set.
     drift_since: Time,
+    /// The microseconds that the clock gained before `drift_since`.
     accumulated_drift: i64,
 }
 
 impl LocalClock {
     /// Reads the clock at global time `now`.
     pub fn read(&self, now: Time) -> LocalTime {
-        let monotonic = now.0 as i64 + self.accumulated_drift + self.drift_at(now);
+        let monotonic = now.0 as i64 + self.accumulated_drift + self.recent_drift(now);
         LocalTime { wall: EPOCH + monotonic + self.offset, monotonic }
     }
 
@@ -178,22 +180,18 @@ impl LocalClock {
 
     /// Sets the drift rate from `now` on, in parts per million (positive is fast).
     pub fn set_drift(&mut self, now: Time, ppm: i64) {
-        self.accumulated_drift += self.drift_at(now);
+        self.accumulated_drift += self.recent_drift(now);
         self.drift_since = now;
         self.drift_ppm = ppm;
     }
 
     /// Returns the earliest global time, not before `now`, at which the wall clock reads at least `wall`.
     pub fn time_at_wall(&self, now: Time, wall: i64) -> Time {
-        self.time_at(now, wall.saturating_sub(EPOCH + self.offset))
+        self.time_at_monotonic(now, wall.saturating_sub(EPOCH + self.offset))
     }
 
     /// Returns the earliest global time, not before `now`, at which the monotonic clock reads at least `monotonic`.
     pub fn time_at_monotonic(&self, now: Time, monotonic: i64) -> Time {
-        self.time_at(now, monotonic)
-    }
-
-    fn time_at(&self, now: Time, monotonic: i64) -> Time {
         if self.read(now).monotonic >= monotonic {
             return now;
         }
@@ -212,7 +210,8 @@ impl LocalClock {
         time
     }
 
-    fn drift_at(&self, now: Time) -> i64 {
+    /// Returns the microseconds that the clock has gained since `drift_since`.
+    fn recent_drift(&self, now: Time) -> i64 {
         if self.drift_ppm == 0 {
             return 0;
         }

@@ -56,7 +56,7 @@ impl FromStr for Span {
 /// Returns `whole.fraction` times `unit`. Both parts are digits.
 fn multiply(whole: &str, fraction: &str, unit: Unit) -> Result<Span, SpanError> {
     let fraction = fraction.trim_end_matches('0');
-    // The limit keeps the product below from overflowing.
+    // With fewer than 20 digits, `scaled` cannot overflow a `u128`.
     if fraction.len() >= 20 {
         return Err(SpanError::TooPrecise);
     }

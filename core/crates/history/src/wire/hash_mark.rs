@@ -19,7 +19,8 @@ pub enum HashMark {
     Leave,
     /// A reference to a node.
     Node(NodeId),
-    /// A request to a node, identified by the number of requests that its sender has made since.
+    /// A request to a node, identified by its age: the number of later requests of the same client. The age depends on
+    /// the order in which the client contacts the nodes, and so on their numbering.
     Request(u32),
 }
 
@@ -27,7 +28,7 @@ pub enum HashMark {
 const VALUE_BITS: u32 = 32;
 
 impl HashMark {
-    /// The number of significant bytes in an encoded mark.
+    /// The number of significant bytes in an encoded mark: one for the variant and four for the value.
     pub const BYTES: usize = 5;
 
     /// Returns the mark that was hashed as `word`.
@@ -64,7 +65,8 @@ impl Hash for NodeId {
 impl NodeId {
     /// Hashes a part of a state that concerns only this node.
     ///
-    /// Consecutive parts for different nodes count as unordered, so their order must not affect the future.
+    /// The search's hasher ignores the order of consecutive parts for different nodes. Use this only where that order
+    /// cannot affect the rest of the run.
     #[inline]
     pub fn hash_part<H: Hasher>(self, hasher: &mut H, part: impl FnOnce(&mut H)) {
         HashMark::Enter(self).hash(hasher);

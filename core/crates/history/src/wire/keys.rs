@@ -65,7 +65,7 @@ pub fn hash_slot(key: &[u8]) -> u16 {
     crc16::State::<crc16::XMODEM>::calculate(hash_tag(key).unwrap_or(key)) % SLOTS as u16
 }
 
-/// Returns the slots of a shard if they are divided evenly, as by `redis-cli --cluster create`.
+/// Returns the slots of a shard when all slots are divided evenly among `shards`, as by `redis-cli --cluster create`.
 pub fn shard_slots(shard: usize, shards: usize) -> Range<u16> {
     let start = |shard: usize| ((shard * SLOTS + shards / 2) / shards) as u16;
     start(shard)..start(shard + 1)

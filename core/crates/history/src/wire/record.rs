@@ -1,4 +1,4 @@
-//! Snapshots of a server's data, from which the holder of a lock is derived.
+//! Snapshots of a server's data, from which the holder of a lock is derived. A *record* is the state of one key.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
