@@ -1,4 +1,7 @@
 //! Assembles the report from the runs of a finished review.
+//!
+//! An [`Entry`] is a trial with its runs, and a *witness* is a checked history from such a run. The *baseline* is the
+//! first three trials, which have no fault.
 
 use std::collections::BTreeSet;
 
@@ -21,9 +24,9 @@ use super::report::{
 use super::request::ReviewedLock;
 use super::state::Review;
 use super::thresholds::{Thresholds, entering_client};
-use super::trial::Measurement;
+use super::trial::TrialRole;
 
-/// Builds the report. The job later adds the fixes, and sets aside the findings that may only follow from others.
+/// Builds the report. The job later adds the fixes, and sets aside the findings that may be mere consequences.
 pub(super) fn assemble(review: &Review) -> ReviewReport {
     let Findings { confirmed: mut findings, dismissed, undecided } = findings::collect(review);
     let mut incomplete = reasons_incomplete(review);
@@ -54,7 +57,7 @@ pub(super) fn assemble(review: &Review) -> ReviewReport {
     // The most severe class comes first, and the accepted findings come last in their class.
     findings.sort_by_key(|finding| (finding.class, finding.accepted));
     // A semaphore has no takeover time, because the waiter gets another permit without waiting for the crashed holder.
-    let crash = review.history(Measurement::HolderCrash).filter(|crash| permits(&crash.header).is_none());
+    let crash = review.history(TrialRole::HolderCrash).filter(|crash| permits(&crash.header).is_none());
     let thresholds = match review.baseline() {
         Some(baseline) if !fails_without_fault(review) => Thresholds::measure(&baseline, crash),
         _ => None,
@@ -83,7 +86,7 @@ pub(super) fn assemble(review: &Review) -> ReviewReport {
 
 /// Returns the reasons why the absence of defects would prove nothing.
 fn reasons_incomplete(review: &Review) -> Vec<Text> {
-    let mut reasons = failed_trials(review).sentences();
+    let mut reasons = inconclusive_trials(review).sentences();
     let Some(baseline) = review.baseline() else { return reasons };
     if let Some(reason) = baseline.alone.header.untracked() {
         reasons.push(reason.clone());
@@ -99,13 +102,14 @@ fn reasons_incomplete(review: &Review) -> Vec<Text> {
 }
 
 /// Returns the trials that make the review incomplete: they gave no verdict, or a violation without a known cause.
-fn failed_trials(review: &Review) -> TrialReasons<'_> {
+fn inconclusive_trials(review: &Review) -> TrialReasons<'_> {
     let lacks_baseline = review.baseline().is_none();
     let nothing_checked = review.selected().all(|entry| entry.runs.iter().all(Result::is_err));
     let mut failed = TrialReasons::default();
     for entry in &review.entries {
         let is_unexplained = entry.causes().any(|cause| cause.kind == CauseKind::Unexplained);
         let reason = match entry.runs.first() {
+            // A trial that `--only` does not select matters only if there is no baseline to plan the others from.
             Some(Err(TrialError::Inconclusive(reason))) if entry.is_selected || lacks_baseline => reason.clone(),
             // A trial that does not apply to the lock matters only if the review has nothing else to go on.
             Some(Err(TrialError::NotTried(reason))) if lacks_baseline || nothing_checked => reason.clone(),
@@ -122,11 +126,12 @@ fn failed_trials(review: &Review) -> TrialReasons<'_> {
 
 /// Returns whether two competing clients were in the critical section together although there was no fault.
 fn overlaps_without_fault(review: &Review) -> bool {
-    let Some(contended) = review.entry(Measurement::Contended) else { return false };
+    let Some(contended) = review.entry(TrialRole::Contended) else { return false };
     contended.witnesses().any(|witness| witness.report.verdict(Property::MutualExclusion).is_violated())
 }
 
-/// Returns whether the lock has a defect even if nothing fails and the work fits the lease. It then has no margin.
+/// Returns whether the lock has a defect even if nothing fails and the work fits the lease.
+/// The report gives no safety margins for such a lock.
 fn fails_without_fault(review: &Review) -> bool {
     let mut fault_free = review.entries.iter().filter(|entry| entry.trial.is_fault_free());
     overlaps_without_fault(review)
@@ -175,6 +180,7 @@ fn scripts(review: &Review, findings: &[Finding]) -> Vec<Script> {
     scripts
 }
 
+/// Decides what the report says about fencing tokens: whether the lock has usable ones, or the resource needs them.
 fn fencing(review: &Review, findings: &[Finding]) -> Fencing {
     let mut witnesses = review.entries.iter().flat_map(Entry::witnesses);
     if findings.iter().any(|finding| finding.id == CauseKind::TokenOrder) {
@@ -201,7 +207,7 @@ fn coverage(review: &Review) -> ReviewCoverage {
     let is_single_master = review.settings.topology.is_none() && review.settings.nodes == 1;
     ReviewCoverage {
         points: review.points.all.len() as u32,
-        revealed_points: review.points.revealed() as u32,
+        revealed_points: review.points.revealed_count() as u32,
         has_untried_points: review.points.is_truncated,
         has_untried_topologies: review.runner.is_redis() && is_single_master,
         skipped_trials: review.budget.skipped,
@@ -222,9 +228,9 @@ fn trial_report(entry: &Entry) -> TrialReport {
         Some(Err(TrialError::NotTried(reason) | TrialError::Inconclusive(reason))) => Some(reason.clone()),
         Some(Err(TrialError::Fatal(_))) | None => None,
     };
-    // A run with a note is a search, whose histories are only its counterexamples.
+    // A run with a note is a search. It has only counterexamples, and no typical history, so no calls are listed.
     let calls = match entry.history() {
-        Some(history) if note.is_none() => calls(history),
+        Some(history) if note.is_none() => call_results(history),
         _ => Vec::new(),
     };
     let violated: BTreeSet<Property> = entry.witnesses().flat_map(|witness| witness.report.violated()).collect();
@@ -242,7 +248,7 @@ fn trial_report(entry: &Entry) -> TrialReport {
 }
 
 /// Lists what the application learned from its lock calls. Consecutive equal results appear once.
-fn calls(history: &History) -> Vec<String> {
+fn call_results(history: &History) -> Vec<String> {
     let mut calls: Vec<String> = history.events.iter().filter_map(|event| call_result(event, history)).collect();
     calls.dedup();
     calls

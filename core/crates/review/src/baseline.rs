@@ -28,7 +28,8 @@ impl Baseline<'_> {
         points
     }
 
-    /// Returns the master that stores the lease, or the first node of a quorum.
+    /// Returns the master that stores the lease, or the first node of a quorum. Writes to a *side key*, which does not
+    /// affect who holds the lock (a counter, for example), are ignored.
     pub fn server(&self) -> NodeId {
         if self.alone.header.uses_quorum() {
             return NodeId::default();
@@ -52,7 +53,8 @@ impl Baseline<'_> {
         })
     }
 
-    /// Returns the key whose write granted the first lease, preferring one with a TTL, as an eviction policy does.
+    /// Returns the key whose write granted the first lease, for the trials that evict it. If the command wrote
+    /// several keys, prefers a key with a TTL, as Redis's `volatile-*` eviction policies do.
     pub fn lease_key(&self) -> Option<Arc<str>> {
         let before_grant = self.alone.events.split(|event| matches!(event.kind, EventKind::Grant { .. })).next()?;
         // The writes of the granting command are the unbroken run of key events right before the grant.

@@ -1,6 +1,8 @@
 //! Chooses which follow-up trials a real program gets, since each of them takes seconds.
 //!
 //! A follow-up is a [`Variation`] of an earlier trial, or a fault at a command that only an earlier trial revealed.
+//! Client A is the *holder*, and B the *waiter*. A *rival* is an extra client, and a *stall* is a pause or a delay.
+//!
 //! The budget counts planned time, not elapsed time, so that a busy machine runs the same trials as an idle one.
 
 use locklab_history::time::Span;
@@ -27,7 +29,7 @@ enum Priority {
     NewSituation,
     /// Locking again after a broken connection, or a severe fault at a revealed command.
     SevereFault,
-    /// Another variation of a long pause, in which the lease is likely to end.
+    /// Most other variations of a pause of more than half the TTL, in which the lease is likely to end.
     LongPause,
     /// The other faults at revealed commands, and the other cases of locking again or releasing during the fault.
     Ordinary,
@@ -51,8 +53,8 @@ impl Budget {
         let Some(remaining) = &mut self.remaining else { return trials };
         let mut fitting = 0;
         for trial in &trials {
-            // The subtraction saturates, so the first trial that does not fit uses up the budget.
-            *remaining = *remaining - duration(trial);
+            // The subtraction saturates, so a trial that does not fit leaves zero, and no later trial is selected.
+            *remaining = *remaining - planned_duration(trial);
             if *remaining == Span::ZERO {
                 break;
             }
@@ -89,15 +91,15 @@ fn priority(trial: &Trial) -> Option<Priority> {
     match variation {
         // A client that has crashed does not lock again.
         _ if is_crash => None,
-        // A holder cannot release while it is paused, or waits for its own call.
+        // A handover needs a release during the stall, which a blocked holder cannot send.
         Variation::Handover if blocks_holder => None,
         // A rival gets the lock only if the holder is stalled until its lease ends.
         Variation::PassingRival | Variation::TwoRivals if !stalls_holder_for_long => None,
-        // The release is signalled just before the waiter listens.
+        // The holder releases during a brief stall of the waiter, which may therefore miss its wake-up.
         Variation::Handover if !affects_holder && !is_long => Some(Priority::NewSituation),
-        // The holder continues after a rival has had the lease.
+        // The holder wakes up to a free lock, although a rival has held the lock in the meantime.
         Variation::PassingRival if is_pause => Some(Priority::NewSituation),
-        // A failure leaves state in the process, and no release clears it.
+        // The holder locks again with whatever state the failure left in its process, because no release cleared it.
         Variation::Unreleased if stall.is_none() => Some(Priority::NewSituation),
         Variation::Again if breaks_connection => Some(Priority::SevereFault),
         Variation::Alone | Variation::TwoRivals | Variation::Evicted | Variation::Unreleased if is_long_pause => {
@@ -121,7 +123,7 @@ fn main_fault(trial: &Trial) -> Option<&Fault> {
 }
 
 /// Estimates how long a trial takes: its work, its faults, and one TTL to start the processes.
-fn duration(trial: &Trial) -> Span {
+fn planned_duration(trial: &Trial) -> Span {
     let work = trial.clients.iter().map(|client| client.work + client.second_work.unwrap_or_default());
     let faults = trial.faults.iter().filter_map(|fault| fault.kind.duration());
     work.chain(faults).fold(trial.settings.ttl, |total, span| total + span)

@@ -1,7 +1,8 @@
 //! Groups the causes of all trials by finding, and picks the trials to repeat on a real program.
 //!
 //! A *cause* is a [`RootCause`] in one run. A *finding* is what the report says about all causes of the same kind in
-//! the same operation. Its *class* is defect, warning or inherent limit.
+//! the same operation. Its *class* is defect, warning or inherent limit: harm that the correct *reference lock* suffers
+//! too. An [`Entry`] is a trial with its runs, and a [`Witness`] is a checked history from such a run.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::iter::repeat_n;
@@ -12,19 +13,19 @@ use locklab_history::Phase;
 use super::evidence::{Entry, TrialRun, Witness};
 use super::reference::Limits;
 use super::report::{FindingClass, Repeats};
-use super::trial::{Measurement, Trial};
+use super::trial::{Trial, TrialRole};
 
-/// The total number of runs of a trial that shows a cause in a real program. Real timing varies, so one is too few.
+/// The total number of runs of a trial that shows a cause in a real program, whose timing varies between runs.
 const CONFIRMATION_RUNS: usize = 3;
 /// How many of these runs must show the cause.
 const MAJORITY_OF_RUNS: usize = CONFIRMATION_RUNS / 2 + 1;
 /// How many of these runs follow the first.
 const RERUNS: usize = CONFIRMATION_RUNS - 1;
 
-/// The number of trials that are repeated for one cause before it is dismissed.
+/// The number of trials that are repeated for one finding. If none confirms the finding, it is dismissed.
 const MAX_CANDIDATES: usize = 3;
 
-/// An occurrence of a cause in the first run of a trial. One candidate per cause becomes the example in its finding.
+/// An occurrence of a cause in the first run of a trial. Each finding shows one candidate as its example.
 #[derive(Clone, Copy)]
 pub(super) struct Candidate<'a> {
     /// The index of `entry` among the review's entries.
@@ -56,7 +57,7 @@ struct GroupKey {
 struct Obscurity {
     is_harmless: bool,
     is_search: bool,
-    /// A trial without a fault counts as one with a single fault.
+    /// The number of faults. Zero counts as one, since both are equally easy to follow.
     faults: usize,
     is_variation: bool,
     /// The number of defects in the same history.
@@ -85,7 +86,7 @@ impl Candidate<'_> {
         self.repeats().seen as usize >= MAJORITY_OF_RUNS
     }
 
-    /// Returns whether a run shows the same cause, in the same class or a more severe one.
+    /// Returns whether a run shows the same cause, in the same class or a more severe (that is, a lesser) one.
     fn recurs_in(&self, run: &TrialRun) -> bool {
         let mut causes = run.witnesses.iter().flat_map(|witness| &witness.causes);
         causes.any(|other| FindingKey::for_cause(other) == self.key() && other.class <= self.cause.class)
@@ -105,7 +106,7 @@ impl Candidate<'_> {
 
 impl FindingKey {
     fn for_cause(cause: &RootCause) -> FindingKey {
-        // A request timeout is one setting for all operations.
+        // A request timeout is one setting for all operations, so a missing timeout is one finding, under the acquire.
         let operation = if cause.kind == CauseKind::NoTimeout { Phase::Acquire } else { cause.operation };
         FindingKey { kind: cause.kind, operation }
     }
@@ -121,7 +122,7 @@ pub(super) fn candidates<'a>(entries: &'a [Entry], limits: &Limits) -> Vec<Vec<C
             // With a fault or long work, an unexplained violation is not a finding. It makes the review incomplete.
             let is_finding = |cause: &&RootCause| cause.kind != CauseKind::Unexplained || entry.trial.is_everyday_use();
             for cause in witness.causes.iter().filter(is_finding) {
-                let class = class(cause, &entry.trial, limits);
+                let class = classify(cause, &entry.trial, limits);
                 let candidate = Candidate { index, entry, witness, cause, class };
                 groups.entry(GroupKey { class, finding: candidate.key() }).or_default().push(candidate);
             }
@@ -133,13 +134,14 @@ pub(super) fn candidates<'a>(entries: &'a [Entry], limits: &Limits) -> Vec<Vec<C
     groups.into_values().collect()
 }
 
-/// Classifies a cause. If it breaks no rule, the class depends on `limits`: whether the reference lock has it too.
-fn class(cause: &RootCause, trial: &Trial, limits: &Limits) -> FindingClass {
+/// Classifies a cause. If it breaks no rule, it is inherent if it is in `limits`, which harmed the reference lock.
+fn classify(cause: &RootCause, trial: &Trial, limits: &Limits) -> FindingClass {
     match cause.rule {
         Some(_) if cause.class == CauseClass::Defect => FindingClass::Defect,
         Some(_) => FindingClass::Warning,
-        // Nothing may go wrong without a fault, either with the user's own work time or with work that fits the lease.
-        None if matches!(trial.measurement, Some(Measurement::Alone | Measurement::Contended)) => FindingClass::Defect,
+        // These two trials have no fault, and use the user's own work time or work that fits the lease. Harm in them
+        // is a defect even if the reference lock suffers it too.
+        None if matches!(trial.role, Some(TrialRole::Alone | TrialRole::Contended)) => FindingClass::Defect,
         None if limits.includes(cause.kind, trial) => FindingClass::Inherent,
         None if trial.is_everyday_use() => FindingClass::Defect,
         None => FindingClass::Warning,
@@ -153,7 +155,7 @@ pub(super) fn trials_to_rerun(entries: &[Entry], limits: &Limits) -> Vec<usize> 
     indices.into_iter().flat_map(|index| repeat_n(index, RERUNS)).collect()
 }
 
-/// Returns the index of the next trial to repeat for a group, unless its cause is already confirmed or dismissed.
+/// Returns the index of the next trial to repeat for a group, unless its finding is confirmed or dismissed.
 fn next_to_repeat(group: &[Candidate<'_>]) -> Option<usize> {
     if group.iter().any(Candidate::is_confirmed) {
         return None;

@@ -23,7 +23,7 @@ const SKIPPED_UNLOCK: ClientStep = ClientStep::Unlock { slot: LOCK_SLOT, cancel:
 pub(super) struct Client {
     /// The time from the start of the run until the client starts.
     pub starts: Span,
-    /// The duration of its work in the critical section.
+    /// The duration of the work in the critical section.
     pub work: Span,
     pub middle: Option<MiddleStep>,
     /// The work of a second cycle of lock, work and unlock, if there is one.
@@ -44,7 +44,7 @@ pub(super) struct Client {
     pub mode: Mode,
 }
 
-/// An extra step, such as extending the lease. It comes after the client's `work`, and before `work_after`.
+/// An extra step in the critical section, such as extending the lease. It comes between `work` and `work_after`.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct MiddleStep {
     pub step: ClientStep,
@@ -74,7 +74,7 @@ impl Client {
         Client { starts: WAITER_START.of(ttl), work: WAITER_WORK.of(ttl), retries: true, ..Client::holder(ttl) }
     }
 
-    /// Returns the workload as the client of a scenario. Without a deadline, it ignores `wait` and `retries`.
+    /// Returns the workload as the client of a scenario. `wait` and `retries` apply only if `has_deadline`.
     pub fn settings(self, name: &str, has_deadline: bool) -> ClientSettings {
         let mut client = ClientSettings::new(name, self.work).starting_at(self.starts);
         client.runs = self.runs;

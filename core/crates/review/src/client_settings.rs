@@ -11,20 +11,22 @@ use locklab_scenario::{LockSettings, Scenario};
 
 use super::baseline::Baseline;
 
-/// A library model keeps its own delays for any TTL between this one and its default. Real programs default to it.
+/// A model of a real library (a *preset*) keeps the library's delays for any TTL from this value to its default TTL.
+/// This is also the default TTL of a real program, so the model and the program get the same delays.
 const SHORTEST_UNSCALED_TTL: Span = Span::from_secs(2);
 /// The assumed retry delay is the TTL divided by this, unless the lock models a library.
 const ATTEMPTS_PER_TTL: u64 = 20;
 /// The assumed read timeout is the TTL divided by this.
 const TIMEOUTS_PER_TTL: u64 = 10;
-/// More frequent attempts or renewals change nothing but the cost of a run.
+/// The most attempts or renewals per TTL. More would only make a run slower.
 const MAX_COMMANDS_PER_TTL: u64 = 100;
 /// The longest delay and timeout that a scenario can have.
 pub(super) const MAX_DELAY: Span = Span::from_secs(3_600);
 /// One microsecond. Scaling does not turn a delay into no delay.
 const MIN_SCALED_DELAY: Span = Span(1);
 
-/// Returns whether a lock needs an assumed read timeout: it has none, and is not known to block on a command.
+/// Returns whether a lock needs an assumed read timeout: it has none, and is not known to send a blocking command,
+/// which a timeout would cut short.
 pub(super) fn needs_timeout(lock: &LockSpec, baseline: &Baseline<'_>) -> bool {
     let has_timeout = lock.defaults.timeout.is_some() || lock.defaults.connection.is_active();
     let histories = [baseline.alone, baseline.contended, baseline.long_work];
@@ -70,8 +72,8 @@ fn scale_retries(settings: &mut LockSettings, lock: &LockSpec) {
     if lock.category == LockCategory::Algorithm {
         settings.retry = settings.retry.max(Span(ttl.0 / ATTEMPTS_PER_TTL).min(MAX_DELAY));
     }
-    // A scripted trial takes the shortest random delay, which for some libraries is almost zero. Part of the jitter
-    // therefore moves into the fixed delay.
+    // Outside a search, the random part of a delay is always its minimum, so some libraries would retry almost at once.
+    // To prevent that, move enough of the jitter into the fixed delay.
     let shortfall = shortest_retry(ttl) - settings.retry; // Zero if the delay is long enough.
     let moved = shortfall.min(settings.jitter);
     settings.retry += moved;

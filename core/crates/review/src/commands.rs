@@ -13,7 +13,7 @@ pub(super) struct SentCommand {
     pub client: ClientId,
     pub node: NodeId,
     pub time: Time,
-    /// Its number among the client's commands in this phase, from 1.
+    /// Its number among the client's commands in this phase, from 1. The third renewal command has 3.
     pub number_in_phase: u32,
     /// Its number among the client's executed commands with this name on this node, from 1.
     pub number_by_name: u32,
@@ -25,11 +25,11 @@ pub(super) struct Signature {
     pub phase: Phase,
     pub location: Option<CodeLocation>,
     pub name: String,
-    /// The digest of a script that has no location, as in a program.
+    /// The digest of the script, if there is no `location`. It tells a real program's `EVAL` commands apart.
     script: Option<String>,
-    /// Whether an acquire is in progress, as in a rollback.
+    /// Whether an acquire is in progress. This tells the rollback of a failed attempt from an ordinary release.
     is_acquiring: bool,
-    /// Whether a renewal of the client is in flight during another operation.
+    /// Whether the command is not a renewal, but was sent while one of the client's renewals was in flight.
     overlaps_renewal: bool,
 }
 

@@ -30,11 +30,11 @@ pub(super) fn failovers(settings: ReviewSettings, header: &Header, master: NodeI
     let replicated =
         failover("failover-replicated", tr!("The master fails after it has replicated the lock"), settings, crash);
     let cut_off = failover("split-brain", tr!("The holder and the master are cut off from the rest"), settings, split);
-    // With this much replication lag, the promoted replica does not have the lock.
+    // Where replication lags until after the election, the promoted replica does not have the lock.
     [Trial { lag: AFTER_ELECTION, ..unreplicated }, replicated, Trial { lag: AFTER_ELECTION, ..cut_off }]
 }
 
-/// Returns a trial in which `faults` lead to an election. A's lease outlasts it, and B starts after it.
+/// Returns a trial in which `faults` lead to an election. A's lease outlasts the election, and B starts after it.
 fn failover(name: &str, title: Text, settings: ReviewSettings, faults: Vec<FaultKind>) -> Trial {
     let settings = ReviewSettings { ttl: settings.ttl.max(LONG_LEASE), ..settings };
     let at = FaultTime::milestone(HOLDER, Milestone::Acquired).plus(MASTER_FAILURE);
@@ -68,6 +68,7 @@ pub(super) fn migrations(profile: &LockProfile, header: &Header, key: &str) -> V
     let begin = [set_slot(target, key, "IMPORTING", source), set_slot(source, key, "MIGRATING", target)];
     let finish = others.into_iter().chain([source]).map(|node| set_slot(node, key, "NODE", target));
     let whole_migration = begin.iter().cloned().chain(finish);
+    // The whole migration runs before the clients start. A migration that has only begun stays open to the end.
     let moved = Trial::new("slot", "moved", tr!("The lock's slot has moved to another master"), profile.settings);
     let title = tr!("The lock's slot starts to migrate while A holds the lock");
     let migrating = Trial::new("slot", "ask", title, profile.settings);

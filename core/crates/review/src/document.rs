@@ -1,4 +1,6 @@
 //! A review as a document: the verdict, each defect and warning with its location and fix, then the inherent limits.
+//!
+//! A *mistake* is a defect or a warning. An *inherent limit* is harm that a correct reference lock suffers too.
 
 use locklab_checker::check;
 use locklab_explain::CauseKind;
@@ -11,7 +13,7 @@ use locklab_view::document::{Document, Excerpt, Extent, FindingHeading, Inline, 
 use super::report::{Finding, FindingClass, Recheck, ReviewReport, ReviewVerdict};
 
 impl ReviewReport {
-    /// Builds the report. Only the full one has timelines and the list of trials.
+    /// Builds the report. Only a full (verbose) report has timelines and the list of trials.
     pub fn document(&self, extent: Extent) -> Document {
         let tone = match self.verdict {
             ReviewVerdict::NoDefects => TextTone::Success,
@@ -39,7 +41,8 @@ impl ReviewReport {
 
     /// Returns these lines of the definition.
     ///
-    /// A script is represented by the line that calls it. Returns `None` if there is no such line.
+    /// Leaves out the lines of Lua scripts, since the line that calls a script stands for it. Returns `None` if no line
+    /// remains.
     pub fn excerpt(&self, lines: &[u16]) -> Option<Excerpt> {
         let mut shown = Statement::all(&self.definition);
         shown.retain(|line| lines.contains(&line.number) && line.script().is_none());
@@ -105,6 +108,7 @@ impl ReviewReport {
         }
     }
 
+    /// Lists the possible findings that may disappear once a reported defect is fixed.
     fn write_recheck(&self, doc: &mut Document) {
         for Recheck { key, after } in &self.recheck {
             let text = tr!("{key}, once you have fixed {after}.", key, after = Text::list(after));
@@ -134,7 +138,7 @@ impl ReviewReport {
     }
 
     fn write_summary(&self, doc: &mut Document) {
-        // The scope shows what a pass is worth. If there are defects, it is dropped to make room for their fixes.
+        // What the trials covered matters most if the lock passes. With defects, it may give way to their fixes.
         if self.verdict == ReviewVerdict::Defects {
             doc.if_room(Priority::Low, |doc| write_fields(doc, self.scope()));
         } else {

@@ -11,7 +11,8 @@ pub(super) fn unknown_finding(name: &str) -> Error {
         .hint(tr!("use an id from locklab list findings, optionally followed by :acquire, :renew or :release"))
 }
 
-/// `ids` are those of the review's trials: `place/name`, or `place/name/variation`, which the hint leaves out.
+/// Reports a value of `--only` that matches none of the trial `ids`. The hint lists the parts of each `place/name` id,
+/// such as `release-1/pause`, and leaves out variations, whose ids have a third part.
 pub(super) fn unknown_trial(filter: &str, ids: &[&str]) -> Error {
     let mut places = BTreeSet::new();
     let mut names = BTreeSet::new();

@@ -14,8 +14,8 @@ use super::trial::Trial;
 /// A trial with its runs so far. Only a real program has more than one run, to confirm a finding.
 pub(super) struct Entry {
     pub trial: Trial,
-    /// Whether [`ReviewRequest::only`] selects the trial. Others can run too, because the selected trials
-    /// are planned from them.
+    /// Whether [`ReviewRequest::only`] selects the trial. An unselected trial still runs if selected trials may be
+    /// planned from its history.
     pub is_selected: bool,
     pub runs: Vec<Result<TrialRun, TrialError>>,
 }
@@ -67,7 +67,7 @@ impl Witness {
         let report = check(&history);
         let mut causes = locklab_explain::findings(&history, &report);
         causes.retain(|cause| !cause.is_negligible);
-        // The trials update one value, which a semaphore is not meant to protect.
+        // The trials update one value, which a semaphore is not meant to protect, so harm to that value is ignored.
         if permits(&history.header).is_some() {
             causes.retain(|cause| cause.kind != CauseKind::Unprotected);
         }

@@ -27,7 +27,7 @@ pub(super) struct Findings {
     pub undecided: Vec<Text>,
 }
 
-/// Where a cause occurs in a review. An earlier trial is a simpler one.
+/// Where a cause occurs: the indices of the trial and the event. Trials are planned simplest first.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct Position {
     trial: usize,
@@ -36,17 +36,17 @@ struct Position {
 
 /// Returns one finding per confirmed mistake or limit.
 pub(super) fn collect(review: &Review) -> Findings {
-    let groups = candidates(&review.entries, &review.limits.clone().unwrap_or_default());
+    let groups = candidates(&review.entries, &review.reference_harm.clone().unwrap_or_default());
     let mut findings = Findings::default();
     let mut examples = pick_examples(review, &groups, &mut findings);
-    // Only defects have a position. The others have `None`, which sorts first, and keep their order.
+    // Order the defects by first occurrence. Other findings have `None`, which sorts first, and keep their order.
     examples.sort_by_cached_key(|example| first_position_of_defect(example, &groups));
     findings.confirmed =
         examples.iter().filter_map(|example| finding_to_report(review, example, &examples, &groups)).collect();
     findings
 }
 
-/// Returns the clearest confirmed candidate of each finding. A defect without one gets a note in `findings`.
+/// Returns the clearest confirmed candidate of each finding. An unconfirmed defect gets a note in `findings`.
 fn pick_examples<'a>(review: &Review, groups: &[Vec<Candidate<'a>>], findings: &mut Findings) -> Vec<Candidate<'a>> {
     let mut examples: Vec<Candidate<'a>> = Vec::new();
     for group in groups {
@@ -65,7 +65,7 @@ fn pick_examples<'a>(review: &Review, groups: &[Vec<Candidate<'a>>], findings: &
     examples
 }
 
-/// Returns the finding for one of the `examples`, or `None` if every occurrence is a consequence of another.
+/// Returns the finding for one of the `examples`, or `None` if it is only ever a consequence of other mistakes.
 fn finding_to_report(
     review: &Review,
     example: &Candidate<'_>,
@@ -73,7 +73,7 @@ fn finding_to_report(
     groups: &[Vec<Candidate<'_>>],
 ) -> Option<Finding> {
     if example.class == FindingClass::Inherent {
-        return Some(finding(review, example, &[example]));
+        return Some(build_finding(review, example, &[example]));
     }
     let all = occurrences(example.key(), groups);
     let mistakes: Vec<&Candidate> = examples.iter().flat_map(|other| occurrences(other.key(), groups)).collect();
@@ -82,11 +82,12 @@ fn finding_to_report(
     };
     let mut same_class = all.iter().filter(|other| other.class == example.class && is_confirmed(review, other));
     if let Some(independent) = same_class.find(|other| !is_consequence(other)) {
-        return Some(finding(review, independent, &all));
+        return Some(build_finding(review, independent, &all));
     }
-    // A limit of any lease is still reported, even if a mistake brings it about sooner.
+    // As a defect or warning, the finding is only a consequence. If another trial shows it as an inherent limit, report
+    // that limit, which would remain once the mistake is fixed.
     let limit = all.iter().find(|other| other.class == FindingClass::Inherent && is_confirmed(review, other))?;
-    Some(finding(review, limit, &all))
+    Some(build_finding(review, limit, &all))
 }
 
 impl Findings {
@@ -121,7 +122,7 @@ fn occurrences<'a>(key: FindingKey, groups: &'a [Vec<Candidate<'a>>]) -> Vec<&'a
 }
 
 /// Builds a finding from its `example` and `all` of its occurrences.
-fn finding(review: &Review, example: &Candidate<'_>, all: &[&Candidate<'_>]) -> Finding {
+fn build_finding(review: &Review, example: &Candidate<'_>, all: &[&Candidate<'_>]) -> Finding {
     let Candidate { entry, witness, cause, class, .. } = *example;
     let breaking_a_rule = all.iter().filter(|other| other.cause.rule.is_some());
     let cited = breaking_a_rule.flat_map(|other| &other.cause.lines);
@@ -129,6 +130,7 @@ fn finding(review: &Review, example: &Candidate<'_>, all: &[&Candidate<'_>]) -> 
     let branches =
         if class == FindingClass::Inherent { Vec::new() } else { deciding_branches(review, &loaded, example) };
     let lines: BTreeSet<u16> = cited.chain(&cause.lines).chain(&branches).copied().collect();
+    // Append a sentence for each `if` line that led to the finding.
     let summary = branches.iter().fold(cause.summary.clone(), |summary, line| messages::decided_by(&summary, *line));
     Finding {
         id: cause.kind,
@@ -156,9 +158,9 @@ fn finding(review: &Review, example: &Candidate<'_>, all: &[&Candidate<'_>]) -> 
     }
 }
 
-/// Returns the code that replays a simulated run. A review that is only a step of another job needs none.
+/// Returns the code that replays a simulated run. A review that is only a step of another job gets no code.
 fn replay_code(review: &Review, loaded: &LoadedScenario, witness: &Witness) -> Option<ReplayCode> {
-    if review.is_nested {
+    if review.omits_fixes_and_replay_codes {
         return None;
     }
     let run = PreparedRun::new(loaded, review.runner.simulated()?, witness.choices.clone()).ok()?;

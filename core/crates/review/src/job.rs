@@ -1,4 +1,10 @@
 //! A review as a [`Job`]: hands out the trials, the review of the reference lock and the fixes as tasks.
+//!
+//! The fault-free *baseline* trials run first. The [`ReviewExtent`] says how many of these stages follow:
+//!
+//! 1. `Sweep` injects faults at the commands that the baseline sent.
+//! 2. `Coverage` adds each trial's *follow-ups*: its variations, and faults at any new commands that it revealed.
+//! 3. `Searches` adds model checking.
 
 use std::sync::Arc;
 
@@ -72,19 +78,19 @@ impl ReviewJob {
         ReviewJob::start(Review::new(request, settings, runner, ReviewExtent::Coverage)?)
     }
 
-    /// Runs only the trials within `extent`, and does not look for fixes.
+    /// Runs only the trials within `extent`. The report then has no fixes or replay codes.
     #[must_use]
     pub fn limited_to(mut self, extent: ReviewExtent) -> ReviewJob {
         self.review.extent = extent.min(self.review.extent);
-        self.review.is_nested = true;
+        self.review.omits_fixes_and_replay_codes = true;
         self
     }
 
-    /// Looks for fixes even in a limited review, and verifies them to `extent`.
+    /// Looks for fixes even after [`Self::limited_to`]. The review that verifies a fix stops at `extent`.
     #[must_use]
     pub fn with_fixes(mut self, extent: ReviewExtent) -> ReviewJob {
         self.fix_extent = extent;
-        self.review.is_nested = false;
+        self.review.omits_fixes_and_replay_codes = false;
         self
     }
 
@@ -105,7 +111,8 @@ impl ReviewJob {
     fn next_tasks(&mut self) -> Vec<Task> {
         self.plan();
         let mut tasks = self.first_runs();
-        if self.review.limits.is_none() && self.is_past_baseline() {
+        let has_reviewed_reference = self.review.reference_harm.is_some();
+        if !has_reviewed_reference && self.is_past_baseline() {
             tasks.push(Task::Reference);
         }
         if tasks.is_empty() {
@@ -117,13 +124,13 @@ impl ReviewJob {
         tasks
     }
 
-    /// Plans more trials: the sweep (one fault at each command) after the baseline, and later their follow-ups.
+    /// Plans more trials: the sweep after the baseline, and later the follow-ups. Planning the sweep sets `profile`.
     fn plan(&mut self) {
-        let has_follow_ups =
-            self.review.extent > ReviewExtent::Sweep && self.review.followed_up < self.review.entries.len();
+        let has_new_trials = self.review.next_to_follow_up < self.review.entries.len();
+        let needs_follow_ups = self.review.extent > ReviewExtent::Sweep && has_new_trials;
         match self.review.profile {
             None if self.is_past_baseline() => planning::plan_sweep(&mut self.review),
-            Some(profile) if has_follow_ups => planning::plan_follow_ups(&mut self.review, &profile),
+            Some(profile) if needs_follow_ups => planning::plan_follow_ups(&mut self.review, &profile),
             _ => {}
         }
     }
@@ -139,9 +146,9 @@ impl ReviewJob {
 
     /// Returns the further runs that confirm or dismiss the findings of a program.
     fn confirmation_runs(&self) -> Vec<Task> {
-        match &self.review.limits {
-            Some(limits) if self.review.runner.is_program() => {
-                candidate::trials_to_rerun(&self.review.entries, limits).into_iter().map(Task::Trial).collect()
+        match &self.review.reference_harm {
+            Some(harm) if self.review.runner.is_program() => {
+                candidate::trials_to_rerun(&self.review.entries, harm).into_iter().map(Task::Trial).collect()
             }
             _ => Vec::new(),
         }
@@ -150,7 +157,7 @@ impl ReviewJob {
     /// Stores the report so far, and returns the tasks that look for fixes. A second call returns no tasks.
     fn start_fixes(&mut self) -> Vec<Task> {
         let has_started = self.report_without_fixes.is_some();
-        if self.review.is_nested || has_started || self.review.patchable_definition().is_none() {
+        if self.review.omits_fixes_and_replay_codes || has_started || self.review.patchable_definition().is_none() {
             return Vec::new();
         }
         let report = assemble(&self.review);
@@ -164,16 +171,18 @@ impl ReviewJob {
         tasks
     }
 
-    /// Runs the sweep on the reference lock, and returns what harmed it.
+    /// Runs the sweep on the reference lock, and returns what harmed it: the inherent [`Limits`] of such a lock.
     fn review_reference(&self, checkpoint: Checkpoint<'_>) -> Result<Limits, Error> {
         let request = reference::request(self.review.runner.simulated(), self.review.settings);
-        let reference = run_nested(&request, ReviewExtent::Sweep, Some(Limits::default()), checkpoint)?;
+        // With `None`, the nested review would review the reference lock too, and so on without end.
+        let no_known_harm = Some(Limits::default());
+        let reference = run_nested(&request, ReviewExtent::Sweep, no_known_harm, checkpoint)?;
         Ok(Limits::from_runs(&reference.entries))
     }
 
     fn find_fix(&self, target: FixTarget, checkpoint: Checkpoint<'_>) -> Option<Fix> {
         Fix::find(&self.review, self.report_without_fixes.as_ref()?, target, &mut |request| {
-            run_nested(request, self.fix_extent, self.review.limits.clone(), checkpoint).ok()
+            run_nested(request, self.fix_extent, self.review.reference_harm.clone(), checkpoint).ok()
         })
     }
 }
@@ -197,10 +206,10 @@ impl Job for ReviewJob {
     }
 
     fn execute(&self, ReviewTask(task): ReviewTask, checkpoint: Checkpoint<'_>) -> ReviewOutput {
-        let is_stopped = checkpoint(TaskProgress::new(0)).is_some();
+        let stop_reason = checkpoint(TaskProgress::new(0));
         let output = match task {
             Task::Trial(index) => {
-                let result = if is_stopped {
+                let result = if stop_reason.is_some() {
                     Err(TrialError::Inconclusive(messages::stopped()))
                 } else {
                     self.review.runner.run(&self.review.entries[index].trial, checkpoint)
@@ -220,7 +229,7 @@ impl Job for ReviewJob {
                 self.review.error.get_or_insert(error);
             }
             Output::Trial { index, result } => self.review.entries[index].runs.push(result),
-            Output::Reference(Ok(limits)) => self.review.limits = Some(limits),
+            Output::Reference(Ok(harm)) => self.review.reference_harm = Some(harm),
             Output::Fix(Some(fix)) => self.fixes.push(*fix),
             Output::Fix(None) => {}
         }
@@ -234,26 +243,28 @@ impl Job for ReviewJob {
         for fix in &self.fixes {
             fix.add_to(&mut report);
         }
-        recheck::set_aside(&self.review, &self.fixes, &mut report);
+        // A finding that may only follow from another defect is listed apart, to be checked after that one is fixed.
+        recheck::set_aside_consequences(&self.review, &self.fixes, &mut report);
         Ok(report)
     }
 
     /// The total is known once the sweep is planned, and grows as trials lead to others.
     fn total_work(&self) -> Option<u64> {
-        if self.review.profile.is_some() { Some(self.scheduled) } else { None }
+        let is_sweep_planned = self.review.profile.is_some();
+        if is_sweep_planned { Some(self.scheduled) } else { None }
     }
 }
 
-/// Runs a review within a task of another. It gets `limits` so that it does not review the reference lock itself, and
-/// its work does not count as progress.
+/// Runs a whole review inside one task, without counting its work as progress. If `reference_harm` is given, the
+/// nested review does not review the reference lock again.
 fn run_nested(
     request: &ReviewRequest,
     extent: ReviewExtent,
-    limits: Option<Limits>,
+    reference_harm: Option<Limits>,
     checkpoint: Checkpoint<'_>,
 ) -> Result<Review, Error> {
     let mut job = ReviewJob::new(request)?.limited_to(extent);
-    job.review.limits = limits;
+    job.review.reference_harm = reference_harm;
     run_job(&mut job, &mut |_| checkpoint(TaskProgress::new(0)));
     match job.review.error {
         Some(error) => Err(error),

@@ -1,8 +1,9 @@
 //! Reviews one lock against the [contract](locklab_explain::Rule), and reports each mistake once. See `docs/review.md`.
 //!
 //! A *trial* is one test case, in which client A takes the lock and client B usually waits for it. The *baseline*
-//! trials have no fault and show which commands the lock sends. The *sweep* then injects faults at those commands,
-//! which are called *points*. A *variation* repeats such a trial with other clients, or with other timing.
+//! trials have no fault and show which commands the lock sends. Each of those commands is a *point*, and the *sweep*
+//! has one trial for each point and fault, such as "the reply to A's acquire is lost". A *variation* repeats a trial
+//! with other clients, or with other timing.
 //!
 //! ```text
 //! baseline --> points --> one trial per point and fault --> variations --> findings --> verified fixes

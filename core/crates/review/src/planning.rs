@@ -1,7 +1,8 @@
 //! Adds trials to a review, in two stages.
 //!
 //! The *sweep* injects faults at the commands that the fault-free baseline trials sent. The *follow-ups* of a trial are
-//! its variations, and faults at any new commands that it revealed. A *filter* is a value of `--only`.
+//! its variations, and faults at any new commands that it revealed. A *point* is a command at which faults are
+//! injected. A *filter* is a value of `--only`, which selects trials by id.
 
 use locklab_locks::LockSpec;
 
@@ -19,7 +20,7 @@ use super::{client_settings, errors, point_faults, search, sweep, variations, wo
 pub(super) fn plan_sweep(review: &mut Review) {
     let Some(baseline) = review.baseline() else { return };
     let points = baseline.points();
-    let profile = profile(review, &baseline, &points);
+    let profile = build_profile(review, &baseline, &points);
     let mut trials = sweep::trials(&profile, &baseline, &points.all);
     trials.extend(special_trials(review, &baseline));
     review.runner.assumes_timeout = assumes_timeout(review, &baseline);
@@ -34,6 +35,7 @@ pub(super) fn plan_sweep(review: &mut Review) {
     if let Some(call) = undeclared_call_in_filters(&review.request, &profile) {
         review.error = Some(errors::undeclared_call(call));
     } else if review.extent == ReviewExtent::Sweep {
+        // No follow-ups will come, so all trial ids are known.
         reject_unknown_filter(review, &ids);
     }
 }
@@ -43,12 +45,12 @@ pub(super) fn plan_follow_ups(review: &mut Review, profile: &LockProfile) {
     let evictable_key =
         if profile.is_single_redis() { review.baseline().and_then(|runs| runs.lease_key()) } else { None };
     let mut trials = Vec::new();
-    for entry in review.entries[review.followed_up..].iter().filter(|entry| !entry.trial.is_search()) {
+    for entry in review.entries[review.next_to_follow_up..].iter().filter(|entry| !entry.trial.is_search()) {
         let Some(history) = entry.history() else { continue };
         trials.extend(variations::variations(&entry.trial, history, profile, evictable_key.as_ref()));
-        // Which follow-ups a program gets depends on its time budget. A point that one of them revealed would have no
-        // stable id for `--only`, so only the trials that always run may reveal points.
-        let always_runs = entry.trial.extent == ReviewExtent::Sweep || entry.trial.measurement.is_some();
+        // A real program's time budget decides which follow-ups run. A point that a follow-up revealed would therefore
+        // have no stable id for `--only`, so only the trials that always run may reveal a program's points.
+        let always_runs = entry.trial.extent == ReviewExtent::Sweep || entry.trial.role.is_some();
         if profile.is_simulated || always_runs {
             for point in review.points.add_revealed(&entry.trial, history) {
                 trials.extend(point_faults::trials(profile, &point));
@@ -59,19 +61,21 @@ pub(super) fn plan_follow_ups(review: &mut Review, profile: &LockProfile) {
         trials.retain(|trial| review.request.selects(&trial.id) || review.request.selects_variation_of(&trial.id));
         trials = review.budget.select(trials);
     }
-    review.followed_up = review.entries.len();
+    review.next_to_follow_up = review.entries.len();
+    // Once there are no more follow-ups, all trial ids are known.
     if trials.is_empty() {
         reject_unknown_filter(review, &[]);
     }
     add(review, trials);
 }
 
-fn profile(review: &Review, baseline: &Baseline<'_>, points: &Points) -> LockProfile {
+fn build_profile(review: &Review, baseline: &Baseline<'_>, points: &Points) -> LockProfile {
     let lock = review.runner.simulated();
     LockProfile {
         settings: review.settings,
         is_redis: review.runner.is_redis(),
         is_simulated: lock.is_some(),
+        // A real program is assumed to have timeouts. A simulated lock has them if its client times out or retries.
         has_fixed_timeouts: lock.is_none_or(|lock| lock.defaults.connection.is_active()),
         renews: points.all.iter().any(|point| point.operation == Operation::Renew),
         server: baseline.server(),

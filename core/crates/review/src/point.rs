@@ -2,6 +2,8 @@
 //!
 //! The first points come from the fault-free runs. A later trial can *reveal* a new command, such as a rollback after
 //! a fault. That command becomes a point too, and its trials repeat the revealing trial in order to reach it.
+//!
+//! Client A (the holder) gets the lock first, and client B (the waiter) waits for it.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -18,12 +20,12 @@ use super::trial::Trial;
 
 /// Faults are injected at no more than this many commands per operation and node, which limits the number of trials.
 const MAX_COMMANDS: usize = 8;
-/// The limit on the points that other trials reveal.
+/// The most points that later trials may reveal.
 const MAX_REVEALED: usize = 16;
 /// A trial with this many faults reveals no further points.
 const MAX_FAULTS: usize = 3;
 
-/// A lock operation in the fault-free runs of client A (the holder) or client B (the waiter).
+/// A lock operation in the fault-free runs of A or B.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Operation {
     /// A acquires the free lock.
@@ -54,7 +56,7 @@ pub(super) struct Point {
     pub executed: FaultTime,
     /// Whether the command relies on the script cache, and is not itself the retry after a miss.
     pub uses_script_cache: bool,
-    /// The trial that revealed the command, unless it is a baseline command.
+    /// The trial that revealed the command. `None` for a command of the first, fault-free runs (the *baseline*).
     pub revealed_by: Option<Trial>,
 }
 
@@ -62,7 +64,7 @@ pub(super) struct Point {
 #[derive(Debug, Default)]
 pub(super) struct Points {
     pub all: Vec<Point>,
-    /// The server whose commands become points. On a quorum, so do those of the last node.
+    /// The server whose commands become points. On a quorum, the last node's baseline commands are points too.
     server: NodeId,
     /// The commands that already have a point.
     known: BTreeSet<Signature>,
@@ -92,11 +94,12 @@ impl Points {
         let last_node = NodeId(node_count - 1);
         for BaselineCommand { sent, number, follows_script_load } in self.pick(operation, &all, last_node) {
             let mut point = Point::new(sent, operation, number, &history.header);
+            // The script has just been loaded, so this command gets no trial that flushes the script cache.
             if follows_script_load {
                 point.uses_script_cache = false;
             }
-            // The order of parallel requests and the number of polls vary between real runs, so the commands of a
-            // quorum or a waiter are identified by name. The others are identified by their position in the operation.
+            // The order of parallel requests and the number of polls vary between real runs, so a trigger finds a
+            // waiter's or a quorum's command by its name. Otherwise it counts the commands of the operation.
             if operation == Operation::Wait {
                 point.sent = FaultTime::on(Trigger::Sent { client, command: sent.signature.name.as_str().into() });
             } else if node_count == 1 {
@@ -114,15 +117,16 @@ impl Points {
     fn pick<'a>(&self, operation: Operation, all: &'a [SentCommand], last_node: NodeId) -> Vec<BaselineCommand<'a>> {
         let is_wait = operation == Operation::Wait;
         let is_loop = is_wait || operation == Operation::Renew;
-        let last_attempt = all.iter().rposition(|sent| sent.signature.phase == operation.phase()).unwrap_or(0);
+        let last_in_phase = all.iter().rposition(|sent| sent.signature.phase == operation.phase()).unwrap_or(0);
         let mut picked: Vec<BaselineCommand<'a>> = Vec::new();
         for (index, sent) in all.iter().enumerate() {
-            // A wait includes the releases that undo its failed attempts, but not a takeover.
-            let is_in_operation = sent.signature.phase == operation.phase() || (is_wait && index < last_attempt);
+            // A wait includes everything before B's last acquire command, such as releases that undo failed attempts.
+            let is_in_operation = sent.signature.phase == operation.phase() || (is_wait && index < last_in_phase);
             let is_selected_node = sent.node == self.server || (sent.node == last_node && !is_wait);
             let on_node = picked.iter().filter(|other| other.sent.node == sent.node);
             let picked_names: Vec<&str> = on_node.map(|other| other.sent.signature.name.as_str()).collect();
             let follows_script_load = picked_names.last() == Some(&"SCRIPT");
+            // In a loop, a name that is already picked marks the next iteration, unless it is the retry after `SCRIPT`.
             let is_repeat = is_loop && !follows_script_load && picked_names.contains(&sent.signature.name.as_str());
             if is_in_operation && is_selected_node && !is_repeat && picked_names.len() < MAX_COMMANDS {
                 picked.push(BaselineCommand { sent, number: picked_names.len() + 1, follows_script_load });
@@ -140,7 +144,7 @@ impl Points {
             if self.known.contains(&sent.signature) {
                 continue;
             }
-            if trial.faults.len() >= MAX_FAULTS || self.revealed() >= MAX_REVEALED {
+            if trial.faults.len() >= MAX_FAULTS || self.revealed_count() >= MAX_REVEALED {
                 self.is_truncated = true;
                 break;
             }
@@ -169,7 +173,7 @@ impl Points {
     }
 
     /// Returns the number of points that only a later trial revealed.
-    pub fn revealed(&self) -> usize {
+    pub fn revealed_count(&self) -> usize {
         self.all.iter().filter(|point| point.revealed_by.is_some()).count()
     }
 }
@@ -245,7 +249,7 @@ impl Point {
 fn previous_step<'a>(sent: &SentCommand, earlier: &'a [SentCommand]) -> Option<&'a SentCommand> {
     let previous = earlier.iter().rfind(|other| other.client == sent.client)?;
     let is_same_phase = previous.signature.phase == sent.signature.phase;
-    // A program's commands have no location, so none of them is earlier in the code. `None` is less than any location.
+    // A real program's commands all have the location `None`, so this is always false for a program.
     let is_earlier_in_code = previous.signature.location < sent.signature.location;
     if is_same_phase && is_earlier_in_code { Some(previous) } else { None }
 }

@@ -49,7 +49,7 @@ impl Injector<'_> {
     /// Returns the faults that every point gets: a crash, a long pause, connection resets and long delays.
     fn basic_faults(&self) -> Vec<Trial> {
         let Point { client, node, ref title, .. } = *self.point;
-        // Every long fault ends at the same age of the lease.
+        // Every long fault ends at the same age of the lease, so its length is `end` minus the age at which it starts.
         let end = self.profile.of_ttl(LONG_FAULT_END);
         let age = self.lease_age();
         let reset = FaultKind::Reset { client, node: Some(node) };
@@ -108,7 +108,7 @@ impl Injector<'_> {
         if self.point.uses_script_cache {
             let title = tr!("The script cache is flushed before {title}", title);
             let mut trial = self.before(FaultKind::FlushScripts { node }, "", title);
-            // A quorum would hide the failure of one node, so all of them lose their scripts, as in a rolling restart.
+            // A quorum would hide the failure of one node, so all nodes lose their scripts, as in a rolling restart.
             if is_quorum {
                 let others = (0..profile.settings.nodes).map(NodeId).filter(|other| *other != node);
                 trial = trial.with_faults(others.map(|node| FaultKind::FlushScripts { node }), &self.point.sent);
@@ -138,7 +138,8 @@ impl Injector<'_> {
     /// Gives a trial the workload, and the earlier faults, with which a client reaches the point.
     fn leading_to_point(&self, mut trial: Trial) -> Trial {
         let Some(base) = &self.point.revealed_by else {
-            // With a fault in its acquire, A may never get the lock. B therefore starts after A has sent its acquire.
+            // B's start is normally anchored to A getting the lock, which a fault in the acquire may prevent. It is
+            // therefore anchored to A sending its acquire.
             if self.point.operation == Operation::Acquire {
                 let waiter_start = trial.anchors.first_mut().expect("a new trial anchors B's start");
                 waiter_start.event = FaultTime::milestone(HOLDER, Milestone::AcquireSent);
@@ -151,7 +152,7 @@ impl Injector<'_> {
             title: tr!("{first}; then: {second}", first = base.title, second = trial.title),
             faults: [base.faults.clone(), trial.faults].concat(),
             extra_time: base.extra_time + self.profile.of_ttl(TIME_FOR_FAULT),
-            measurement: None,
+            role: None,
             needs_all_clients: true,
             variation: None,
             situation: Situation::Any,
@@ -160,7 +161,7 @@ impl Injector<'_> {
         }
     }
 
-    /// Returns A's work time in the trials of a baseline command.
+    /// Returns A's work time, for a point that the fault-free runs reach.
     fn holder_work(&self) -> Span {
         let profile = self.profile;
         match self.point.operation {
@@ -174,7 +175,7 @@ impl Injector<'_> {
         }
     }
 
-    /// Estimates the age of the lease at the point. If only another trial reaches the point, the age counts as zero.
+    /// Estimates the age of the lease at the point. At a point that only a later trial revealed, it counts as zero.
     fn lease_age(&self) -> LeaseAge {
         let fresh_lease = LeaseAge { before: Span::ZERO, after: Span::ZERO };
         if self.point.revealed_by.is_some() {
@@ -183,6 +184,7 @@ impl Injector<'_> {
         match self.point.operation {
             Operation::Acquire | Operation::Wait => fresh_lease,
             Operation::Renew => {
+                // The lease was granted at the start of the run, and the renewal resets its age.
                 let first_renewal = self.point.time.since(Time::START).min(self.profile.settings.ttl);
                 LeaseAge { before: Span::from_millis(first_renewal.as_millis()), after: Span::ZERO }
             }

@@ -27,7 +27,7 @@ pub(super) struct LockProfile {
     pub renews: bool,
     /// The master that stores the lease, or the first node of a quorum.
     pub server: NodeId,
-    /// What a program's adapter supports.
+    /// The calls besides acquire and release that a real program supports.
     pub calls: OptionalCalls,
 }
 
@@ -41,7 +41,8 @@ impl LockProfile {
     /// `place/type` if the qualifier is empty.
     pub fn trial(&self, place: &str, fault: FaultKind, qualifier: &str, at: &FaultTime, title: Text) -> Trial {
         let mut trial = Trial::new(place, &fault.fault_type().qualified(qualifier), title, self.settings);
-        // A fault at a fixed time can keep A from sending anything, so no other client may wait for A.
+        // Anchors make the other clients start after an event of A. A fault at a fixed time can keep A from sending
+        // anything, so remove the anchors, or those clients might never start.
         if at.trigger == Trigger::Start {
             trial.anchors.clear();
         }

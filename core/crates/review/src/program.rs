@@ -9,7 +9,7 @@ use locklab_scenario::{FaultTime, Scenario};
 pub trait Program: Send + Sync {
     /// Runs a scenario once. Several runs can be in progress at a time.
     ///
-    /// `starts` has an entry for each client: the event that its start follows, or `None` for the scenario's time.
+    /// `starts` has an entry for each client: the event that starts it, or `None` to start at the scenario's time.
     ///
     /// # Errors
     /// Fails if the run gives no trustworthy history.
@@ -33,7 +33,7 @@ pub struct OptionalCalls {
 }
 
 impl OptionalCalls {
-    /// All of them.
+    /// Every optional call.
     pub const ALL: OptionalCalls = OptionalCalls { extend: true, reenter: true, threads: true, skip_release: true };
 
     /// Returns the names of the calls that an adapter could have declared, but has not.

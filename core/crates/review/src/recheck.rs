@@ -3,10 +3,11 @@
 //! A defect or warning F may follow from a defect D in two cases:
 //!
 //! - F disappears when the verified fix for D is applied.
-//! - F blames the code, and in every run that shows F, D occurs first.
+//! - F is a defect or breaks a rule of the lock contract, and in every run that shows F, D occurs first.
 //!
-//! F stays a finding if it has a verified fix of its own. If D occurs even in ordinary fault-free runs, no run could
-//! show F without it. Then the order says nothing, and only the first case applies, and only to a warning.
+//! F stays a finding if it has a verified fix of its own. If D occurs even in ordinary fault-free runs, every run has
+//! D, so the order proves nothing. Such a D can explain only a warning, and only by the first case.
+//!
 //! Findings are identified by their keys, `id:operation`.
 
 use locklab_explain::{CauseClass, RootCause};
@@ -16,7 +17,7 @@ use super::evidence::{Entry, Witness};
 use super::fix::Fix;
 use super::report::{Finding, FindingClass, Recheck, ReviewReport, finding_key};
 use super::state::Review;
-use super::trial::Measurement;
+use super::trial::TrialRole;
 
 /// A run in which a finding occurs.
 struct Occurrence<'a> {
@@ -26,13 +27,14 @@ struct Occurrence<'a> {
 }
 
 /// Moves the findings that may follow from a defect from `report.findings` to `report.recheck`.
-pub(super) fn set_aside(review: &Review, fixes: &[Fix], report: &mut ReviewReport) {
+pub(super) fn set_aside_consequences(review: &Review, fixes: &[Fix], report: &mut ReviewReport) {
     let mut earlier_defects: Vec<String> = Vec::new();
-    // The defects come first, in the order in which they first occur, so a finding can follow only from an earlier one.
-    for finding in report.findings.iter().filter(|finding| matches!(finding.class, FindingClass::Defect | FindingClass::Warning)) {
+    // The defects come first, in the order in which they first occur, so only an earlier defect can be the cause.
+    let is_mistake = |finding: &&Finding| matches!(finding.class, FindingClass::Defect | FindingClass::Warning);
+    for finding in report.findings.iter().filter(is_mistake) {
         let key = finding.key();
-        let has_edit = fixes.iter().any(|fix| fix.fixed_findings.contains(&key));
-        let after = if has_edit { Vec::new() } else { explaining_defects(review, fixes, finding, &earlier_defects) };
+        let has_own_fix = fixes.iter().any(|fix| fix.fixed_findings.contains(&key));
+        let after = if has_own_fix { Vec::new() } else { explaining_defects(review, fixes, finding, &earlier_defects) };
         if !after.is_empty() {
             report.recheck.push(Recheck { key, after });
         } else if finding.class == FindingClass::Defect {
@@ -53,7 +55,7 @@ fn explaining_defects(review: &Review, fixes: &[Fix], finding: &Finding, defects
     if is_defect {
         defects.retain(|defect| !occurs_in_every_run(review, defect));
     }
-    // A fix says something about `finding` only if its verification repeated a trial that had shown `finding`.
+    // The first case. A fix counts only if its verification went far enough to repeat a trial that had shown `finding`.
     let retests_finding = |fix: &&Fix| occurrences.iter().any(|run| run.entry.trial.extent <= fix.extent);
     for fix in fixes.iter().filter(retests_finding) {
         let (fixed, rest): (Vec<String>, _) = defects.into_iter().partition(|key| fix.fixed_findings.contains(key));
@@ -63,6 +65,7 @@ fn explaining_defects(review: &Review, fixes: &[Fix], finding: &Finding, defects
         // The finding has survived this fix, so the defects that it fixed do not explain it.
         defects = rest;
     }
+    // The second case: the defect comes first in every run.
     let blames_the_code = is_defect || finding.rule.is_some();
     if !blames_the_code || occurrences.is_empty() {
         return Vec::new();
@@ -79,7 +82,7 @@ fn survives(finding: &Finding, fix: &Fix) -> bool {
     is_still_warning || fix.remaining_defects.contains(&key)
 }
 
-/// Returns the runs that show `finding`. For a defect, those in which it is only a warning do not count.
+/// Returns the runs that show `finding`. For a defect, a run that shows it only as a warning does not count.
 fn occurrences<'a>(review: &'a Review, finding: &Finding) -> Vec<Occurrence<'a>> {
     let key = finding.key();
     let mut occurrences = Vec::new();
@@ -93,20 +96,21 @@ fn occurrences<'a>(review: &'a Review, finding: &Finding) -> Vec<Occurrence<'a>>
 }
 
 impl Occurrence<'_> {
-    /// Returns whether the defect `key` occurred earlier in this run. A run with long work does not count if long work
-    /// alone always triggers that defect.
+    /// Returns whether the defect `key` occurred earlier in this run. If the work outlasts the TTL, and such work
+    /// alone triggers the defect, the order proves nothing and the result is `false`.
     fn follows(&self, review: &Review, key: &str) -> bool {
-        let is_unavoidable = self.entry.trial.has_long_work() && occurs_in(review, Measurement::LongWork, key);
+        let is_unavoidable = self.entry.trial.has_long_work() && occurs_in(review, TrialRole::LongWork, key);
         let defect = find_cause(self.witness, key);
         !is_unavoidable && defect.is_some_and(|defect| defect.first_event < self.cause.first_event)
     }
 }
 
+/// Returns whether the defect occurs with one or two clients and no fault, and so presumably in every run.
 fn occurs_in_every_run(review: &Review, key: &str) -> bool {
-    occurs_in(review, Measurement::Alone, key) || occurs_in(review, Measurement::Contended, key)
+    occurs_in(review, TrialRole::Alone, key) || occurs_in(review, TrialRole::Contended, key)
 }
 
-fn occurs_in(review: &Review, trial: Measurement, key: &str) -> bool {
+fn occurs_in(review: &Review, trial: TrialRole, key: &str) -> bool {
     review.entry(trial).is_some_and(|entry| entry.witnesses().any(|witness| find_cause(witness, key).is_some()))
 }
 

@@ -19,7 +19,7 @@ pub const REFERENCE_LOCK: &str = include_str!("reference.lock");
 /// The definition of the reference lock for a SQL database.
 const REFERENCE_SQL_LOCK: &str = include_str!("reference-sql.lock");
 
-/// What harmed the reference lock.
+/// The inherent limits: what harmed the reference lock.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Limits {
     all: BTreeSet<Limit>,
@@ -70,6 +70,7 @@ pub(super) fn request(lock: Option<&LockSpec>, settings: ReviewSettings) -> Revi
     match lock {
         Some(lock) if lock.requires == ServerRequirement::Database => request.subject = definition(REFERENCE_SQL_LOCK),
         Some(lock) if is_own_reference(lock) => request.subject = ReviewedLock::BuiltIn(lock.name.to_string()),
+        // On a quorum, the reference is Redlock, with renewals that report a lost lock.
         _ if settings.nodes > 1 => {
             request.subject = ReviewedLock::BuiltIn("redlock".to_owned());
             request.nodes = Some(settings.nodes);

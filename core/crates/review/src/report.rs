@@ -40,7 +40,7 @@ pub struct ReviewReport {
     pub scripts: Vec<Script>,
     /// The reasons why the review is incomplete. It can have found defects nevertheless.
     pub incomplete: Vec<Text>,
-    /// The measured limits, or `None` if Locklab could not tell who holds the lock, or if it fails without a fault.
+    /// The measured time margins. `None` if Locklab could not track the holder, or the lock fails without a fault.
     pub thresholds: Option<Thresholds>,
     /// Whether the resource needs fencing.
     pub fencing: Fencing,
@@ -77,14 +77,14 @@ pub struct Patched {
     pub remaining: Vec<String>,
 }
 
-/// The commands at which a review injected faults.
+/// What the trials of a review covered, and what they left out.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReviewCoverage {
-    /// The number of commands.
+    /// The number of commands at which faults were injected.
     pub points: u32,
     /// How many of these commands did not occur in the first, fault-free runs.
     pub revealed_points: u32,
-    /// Whether a limit left further commands without faults.
+    /// Whether a cap on the number of trials left further commands without faults.
     pub has_untried_points: bool,
     /// Whether the lock could also run on Sentinel or Cluster, which the review did not try.
     pub has_untried_topologies: bool,
@@ -106,9 +106,9 @@ pub enum ReviewVerdict {
     NoDefects,
     /// There is a defect that is not accepted.
     Defects,
-    /// There is no new defect, but a warning that is neither accepted nor allowed.
+    /// Any defects are accepted, but warnings fail this review, and there is a warning that is not accepted.
     Warnings,
-    /// No new defect was found, but some trials gave no verdict or did harm that nothing explains.
+    /// Any defects are accepted, but some trials gave no verdict or did harm that nothing explains.
     Incomplete,
 }
 
@@ -138,7 +138,7 @@ pub enum FindingClass {
     Inherent,
 }
 
-/// A mistake or a limit, with the simplest trial that shows it.
+/// A defect, a warning or an inherent limit, with the simplest trial that shows it.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Finding {
     /// Names the cause. It does not depend on the trial, the timing or the language.
@@ -147,7 +147,7 @@ pub struct Finding {
     pub rule: Option<Rule>,
     /// The acquire, the renewal or the release.
     pub operation: Phase,
-    /// The lines of the definition, starting at 1. A command that calls a script brings the script's lines with it.
+    /// The cited definition lines, starting at 1. For a call of a script, they include the script's lines.
     pub lines: Vec<u16>,
     /// Defect, warning or inherent limit.
     pub class: FindingClass,

@@ -15,7 +15,8 @@ use super::settings::{Deployment, ReviewSettings};
 const PROGRAM_TTL: Span = Span::from_secs(2);
 /// The default work time is the TTL divided by this.
 const DEFAULT_WORK_DIVISOR: u64 = 4;
-/// The shortest TTL of a real program. Trials space their events in fractions of the TTL, which must exceed the jitter.
+/// The shortest TTL of a real program. Trials space their events by fractions of the TTL, and those gaps must exceed
+/// the scheduling jitter.
 const MIN_PROGRAM_TTL: Span = Span::from_millis(500);
 /// The shortest TTL of a simulated lock, at which the smallest of those fractions (1%) is one millisecond.
 const MIN_TTL: Span = Span::from_millis(100);
@@ -65,7 +66,7 @@ pub struct ReviewRequest {
     pub overrides: Vec<Override>,
     /// If not empty, selects trials by their id (`acquire-1/pause`) or by one of its parts.
     pub only: Vec<String>,
-    /// The known findings that do not fail the review, as `id:operation`. An id that only one finding has suffices.
+    /// The known findings that do not fail the review, as `id:operation`. The id alone suffices if it is unique.
     pub accepted: Vec<String>,
     /// Whether warnings fail the review, as defects do.
     pub denies_warnings: bool,

@@ -18,7 +18,8 @@ use super::program::{OptionalCalls, Program, ProgramRun, TrialError};
 use super::trial::Trial;
 use super::{client_settings, errors, messages, search};
 
-/// The number of attempts per TTL in a search. Each one adds states, and the search chooses the arrival times anyway.
+/// The number of acquire attempts per TTL in a search. It is low because each attempt adds states, and the search tries
+/// all arrival times anyway.
 const SEARCH_ATTEMPTS_PER_TTL: u64 = 4;
 
 /// The number of runs that a real program gets to produce the order of events that a trial needs.
@@ -105,7 +106,7 @@ impl Runner {
 
     /// Runs a trial once, and checks its history.
     pub fn run(&self, trial: &Trial, checkpoint: Checkpoint<'_>) -> Result<TrialRun, TrialError> {
-        // The settings are valid, so an error here means that the fault does not fit the lock's servers.
+        // `validate` has accepted the settings, so an error here means that the fault does not fit the lock's servers.
         let loaded = self.load(trial).map_err(|error| TrialError::NotTried(messages::first_error(error)))?;
         if let Some(fault) = trial.search {
             return search::run(&loaded, &self.lock, fault, checkpoint);
@@ -132,7 +133,7 @@ impl Runner {
         match result {
             Ok(history) => Ok(history),
             Err(error) if trial.faults.is_empty() => Err(TrialError::Fatal(error.into())),
-            // A script that fails only after a fault must not hide what the other trials find.
+            // A script that fails only after a fault must not end the review, which would hide the other findings.
             Err(error) => Err(TrialError::Inconclusive(messages::first_error(error.into()))),
         }
     }

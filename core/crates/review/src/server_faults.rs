@@ -26,7 +26,7 @@ use super::{deployment, workloads};
 /// The smallest number of nodes that still has a majority when one of them fails.
 const FAULT_TOLERANT_NODES: u8 = 3;
 
-/// Returns the trials in which a single Redis fails over or misses its replicas.
+/// Returns the trials in which a single Redis master fails over, gives its slot away, or refuses writes.
 pub(super) fn replication(profile: &LockProfile, baseline: &Baseline<'_>) -> Vec<Trial> {
     let header = &baseline.alone.header;
     let mut trials = Vec::new();
@@ -36,7 +36,7 @@ pub(super) fn replication(profile: &LockProfile, baseline: &Baseline<'_>) -> Vec
         let title = tr!("The master fails before it has replicated the lock");
         trials.push(lost_lease(profile, profile.failover(), "", title).with_replica(LONG_LAG));
     }
-    // The simulator's slots do not move.
+    // The simulator cannot move slots, so only a real program gets these trials.
     let slots_can_move = profile.settings.topology == Some(Deployment::Cluster) && !profile.is_simulated;
     if slots_can_move && let Some(key) = baseline.lease_key() {
         trials.extend(deployment::migrations(profile, header, &key));
@@ -69,6 +69,7 @@ pub(super) fn lost_leases(profile: &LockProfile, key: Option<Arc<str>>) -> Vec<T
         }
     }
     if settings.nodes >= FAULT_TOLERANT_NODES {
+        // The added trial has no server fault. Like the others, it gets its bare majority on the next line.
         trials.push(Trial { id: "holding/bare-majority".to_owned(), ..workloads::give_up(settings) });
         trials = trials.into_iter().map(with_bare_majority).collect();
     }
@@ -85,7 +86,7 @@ fn lost_lease(profile: &LockProfile, fault: FaultKind, qualifier: &str, title: T
 fn with_bare_majority(mut trial: Trial) -> Trial {
     let partitions = cut_off_from_minority(HOLDER, trial.settings.nodes);
     let from_start = partitions.map(|kind| Fault { kind, at: FaultTime::at(Span::ZERO) });
-    // The fault that the trial is about stays last.
+    // Variations take a trial's last fault to be the one under test, so the partitions go first.
     trial.faults = from_start.chain(trial.faults).collect();
     trial.title = tr!("{title}, while A has only a bare majority", title = trial.title);
     trial
@@ -98,7 +99,8 @@ fn cut_off_from_minority(client: ClientId, nodes: u8) -> impl Iterator<Item = Fa
 
 /// Returns the trial in which the nodes' fencing counters diverge, if the lock has such counters.
 ///
-/// While A has a bare majority, B's attempts succeed on the other nodes only. After B, C gets the same majority as A.
+/// While A has a bare majority, B's attempts succeed only on the other nodes, whose counters run ahead. After B, C gets
+/// the same majority as A, and so may get a lower fencing token than B.
 pub(super) fn diverging_counters(profile: &LockProfile, baseline: &Baseline<'_>) -> Option<Trial> {
     let settings = profile.settings;
     if settings.nodes < FAULT_TOLERANT_NODES || !baseline.has_fencing_token() {
@@ -106,10 +108,11 @@ pub(super) fn diverging_counters(profile: &LockProfile, baseline: &Baseline<'_>)
     }
     let title = tr!("Three clients get the lock from different majorities");
     let mut trial = Trial::new("holding", "changing-majority", title, settings).working(CONTENDED_WORK);
-    let last = ClientId(trial.clients.len() as u16);
+    let client_c = ClientId(trial.clients.len() as u16);
     trial.clients.push(Client { starts: profile.of_ttl(LONG_WORK), ..Client::waiter(settings.ttl) });
+    // The partitions may keep A from getting the lock, so the other clients' starts must not wait for that.
     trial.anchors.clear();
-    let partitions = [HOLDER, last].into_iter().flat_map(|client| cut_off_from_minority(client, settings.nodes));
+    let partitions = [HOLDER, client_c].into_iter().flat_map(|client| cut_off_from_minority(client, settings.nodes));
     Some(trial.with_faults(partitions, &FaultTime::at(Span::ZERO)))
 }
 

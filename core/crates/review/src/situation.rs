@@ -1,4 +1,4 @@
-//! Checks that a run had the order of events that its trial was planned for. A real program's timing can miss it.
+//! Checks that a run had the order of events that its trial was planned for, which a real program's run may not have.
 //!
 //! Client A gets the lock first, and client B waits for it. A *stall* is an injected pause or message delay.
 
@@ -29,7 +29,7 @@ pub(super) enum Situation {
     ExactLease,
     /// A begins its release during the stall.
     ReleaseDuringStall,
-    /// A client other than this one leaves the critical section during the stall.
+    /// A client other than the given, stalled client leaves the critical section during the stall.
     RivalDuringStall(ClientId),
     /// A's lease has already ended when A comes to its release.
     LeaseEndedBeforeRelease,

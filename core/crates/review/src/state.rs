@@ -14,7 +14,7 @@ use super::reference::Limits;
 use super::request::ReviewRequest;
 use super::runner::Runner;
 use super::settings::ReviewSettings;
-use super::trial::{Measurement, Trial};
+use super::trial::{Trial, TrialRole};
 use super::workloads;
 
 /// A review in progress. Planning adds trials to it, the job records their runs, and the report is assembled from it.
@@ -23,19 +23,20 @@ pub(super) struct Review {
     pub settings: ReviewSettings,
     pub runner: Runner,
     pub extent: ReviewExtent,
-    /// Whether the review is only a step of a larger job, and so needs no fixes or replay codes.
-    pub is_nested: bool,
+    /// Set if the review is only a step of a larger job, which needs just the findings.
+    pub omits_fixes_and_replay_codes: bool,
     /// The trials in the order of planning, starting with the fault-free baseline trials.
     pub entries: Vec<Entry>,
     /// What the baseline has shown about the lock, once it has run.
     pub profile: Option<LockProfile>,
     /// The commands at which faults are injected.
     pub points: Points,
+    /// The time that is left for a real program's follow-up trials: variations, and faults at newly seen commands.
     pub budget: Budget,
-    /// The number of entries, from the start, whose follow-up trials have been planned.
-    pub followed_up: usize,
-    /// What harms the reference lock, once it has been reviewed.
-    pub limits: Option<Limits>,
+    /// The index of the first entry whose follow-up trials have not been planned.
+    pub next_to_follow_up: usize,
+    /// The harm that a correct reference lock suffers too. `None` until that lock has been reviewed.
+    pub reference_harm: Option<Limits>,
     /// The error that has ended the review.
     pub error: Option<Error>,
 }
@@ -57,13 +58,13 @@ impl Review {
             settings,
             runner,
             extent,
-            is_nested: false,
+            omits_fixes_and_replay_codes: false,
             entries: baseline.map(|trial| Entry::new(trial, request)).into(),
             profile: None,
             points: Points::default(),
             budget: if wants_every_trial { Budget::unlimited() } else { Budget::for_ttl(settings.ttl) },
-            followed_up: 0,
-            limits: None,
+            next_to_follow_up: 0,
+            reference_harm: None,
             error: None,
         })
     }
@@ -71,9 +72,9 @@ impl Review {
     /// Returns the histories of the baseline trials, unless one of them has none.
     pub fn baseline(&self) -> Option<Baseline<'_>> {
         Some(Baseline {
-            alone: self.history(Measurement::Alone)?,
-            contended: self.history(Measurement::Contended)?,
-            long_work: self.history(Measurement::LongWork)?,
+            alone: self.history(TrialRole::Alone)?,
+            contended: self.history(TrialRole::Contended)?,
+            long_work: self.history(TrialRole::LongWork)?,
         })
     }
 
@@ -82,12 +83,12 @@ impl Review {
         &self.entries[0].trial
     }
 
-    pub fn entry(&self, measurement: Measurement) -> Option<&Entry> {
-        self.entries.iter().find(|entry| entry.trial.measurement == Some(measurement))
+    pub fn entry(&self, role: TrialRole) -> Option<&Entry> {
+        self.entries.iter().find(|entry| entry.trial.role == Some(role))
     }
 
-    pub fn history(&self, measurement: Measurement) -> Option<&History> {
-        self.entry(measurement)?.history()
+    pub fn history(&self, role: TrialRole) -> Option<&History> {
+        self.entry(role)?.history()
     }
 
     /// Returns the entries that the report covers.
@@ -108,6 +109,7 @@ impl Review {
         let lock = self.runner.simulated()?;
         let Implementation::Interpreted(definition) = &lock.implementation else { return None };
         // The client settings of a library model are not part of its definition, so a copy would lose them.
+        // A quorum lock is the exception: its settings follow from the definition, so a copy gets them too.
         let has_default_client = lock.defaults == Defaults { ttl: lock.defaults.ttl, ..Defaults::default() };
         if definition.quorum || has_default_client { Some(&*lock.source) } else { None }
     }

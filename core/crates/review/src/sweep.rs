@@ -18,7 +18,7 @@ use super::timing::{
     CLOCK_SKEW, CONTENDED_WORK, CRASH_AFTER_WRITE, HOLDER_PAUSE, LATE_WRITE, LONG_WORK, REFUSED_RENEWAL,
     SLOW_RENEWAL_LATENCY, WORK_PAST_PAUSE, WORK_WITH_SLOW_RENEWALS,
 };
-use super::trial::{ClockOffset, Measurement, Trial};
+use super::trial::{ClockOffset, Trial, TrialRole};
 use super::{point_faults, server_faults, workloads};
 
 /// Returns the trials of the sweep, simplest first. `points` are the commands at which to inject faults.
@@ -58,7 +58,7 @@ fn holder_faults(profile: &LockProfile) -> [Trial; 4] {
     let partition = faults::partition(HOLDER, profile.server, Some(long));
     let other_partitions = (1..profile.settings.nodes).map(|node| faults::partition(HOLDER, NodeId(node), Some(long)));
     [
-        profile.trial_while_holding(crash, "", tr!("The holder crashes")).measuring(Measurement::HolderCrash),
+        profile.trial_while_holding(crash, "", tr!("The holder crashes")).with_role(TrialRole::HolderCrash),
         profile
             .trial_while_holding(pause, "", tr!("The holder is paused for longer than the TTL"))
             .working(profile.work_if_renewed(WORK_PAST_PAUSE)),

@@ -38,7 +38,8 @@ impl Thresholds {
         let long_work = Margins::of_clients(baseline.long_work, |client| client == HOLDER);
         let renews = long_work.is_some_and(|margins| margins.renewal == RenewalMargin::Kept);
         let pause_alone = alone.map(|margins| margins.longest_pause);
-        // A renewed lease can have less time left just before a renewal than at the end of short work.
+        // A renewed lease can have less time left just before a renewal than at the end of short work, so the longest
+        // safe pause is the lesser of the two measurements.
         let pause_with_renewals = if renews { long_work.map(|margins| margins.longest_pause) } else { None };
         Some(Thresholds {
             lease: alone.map(|margins| margins.lease),

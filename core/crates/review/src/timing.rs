@@ -70,9 +70,9 @@ pub(super) const WAITER_WORK: Fraction = Fraction::percent(80);
 pub(super) const WAIT: Fraction = Fraction::times(4);
 /// A wait that ends while A still holds the lock.
 pub(super) const IMPATIENT_WAIT: Fraction = Fraction::percent(10);
-/// The wait with one faulty node. A client must get a free lock within one TTL.
+/// The wait with one faulty node. It exceeds the one TTL within which a client must get a free lock.
 pub(super) const FAULTY_NODE_WAIT: Fraction = Fraction::percent(150);
-/// The upper limit of a lone client's [`FAULTY_NODE_WAIT`]. Redlock calls for node timeouts of 5 to 50 ms.
+/// The upper limit of a lone client's [`FAULTY_NODE_WAIT`]. Redlock's node timeouts of 5 to 50 ms fit easily.
 pub(super) const MAX_FAULTY_NODE_WAIT: Span = Span::from_secs(3);
 /// The time that a run may take beyond A's work: for a fault, and for the three TTLs in which B must get the lock.
 pub(super) const TIME_AFTER_WORK: Fraction = Fraction::times(5);
@@ -86,11 +86,11 @@ pub(super) const LONG_FAULT_END: Fraction = Fraction::percent(140);
 pub(super) const HOLDER_PAUSE: Fraction = Fraction::percent(135);
 /// The delay of a write that A sends at the end of its usual work. It ends while B works.
 pub(super) const LATE_WRITE: Fraction = Fraction::percent(115);
-/// The time from that write until A crashes.
+/// The time from sending the [`LATE_WRITE`] until A crashes.
 pub(super) const CRASH_AFTER_WRITE: Span = Span::from_millis(1);
 /// A pause in which B runs between two of A's commands, and is still working when A continues.
 pub(super) const SHORT_PAUSE: Fraction = Fraction::percent(35);
-/// A pause or a delay that is shorter than the retry interval and the request timeout.
+/// A delay that is shorter than the retry interval and the request timeout.
 pub(super) const BRIEF_FAULT: Fraction = Fraction::new(1, 200);
 /// The lower limit of [`BRIEF_FAULT`], which rounds down to zero for a short TTL.
 pub(super) const MIN_BRIEF_FAULT: Span = Span::from_millis(1);
@@ -112,7 +112,7 @@ pub(super) const TIME_FOR_VARIATION: Fraction = Fraction::times(4);
 pub(super) const TIME_FOR_FAULT: Fraction = Fraction::times(2);
 /// The latency of an ordinary network. With it, a renewal at the very end of the lease arrives too late.
 pub(super) const NETWORK_LATENCY: Span = Span::from_millis(1);
-/// The time after which a counter with any TTL has expired.
+/// An idle time after which a fencing counter with any plausible TTL has expired.
 pub(super) const LONG_IDLE_TIME: Span = Span::from_secs(40 * 86_400);
 /// The time for which the server rejects writes. It covers the first attempts of both clients.
 pub(super) const REFUSED_WRITES: Fraction = Fraction::percent(30);

@@ -22,13 +22,13 @@ pub(super) struct Trial {
     pub id: String,
     /// The workload or fault, in words.
     pub title: Text,
-    /// What the review reads from the trial's history, besides its findings.
-    pub measurement: Option<Measurement>,
+    /// Set if the review looks the trial up later, to plan other trials or to measure the thresholds.
+    pub role: Option<TrialRole>,
     pub settings: ReviewSettings,
     /// A, B and so on.
     pub clients: Vec<Client>,
-    /// Events with their planned times, in order. In a real program's run, a client's start follows the last of them
-    /// that is planned before it, so that a slow acquire or a late renewal cannot change the order.
+    /// Events with their planned times, in order. In a real program's run, each client's start is timed from the last
+    /// anchor before it. For example, B starts 200 ms after A has acquired, even if that acquire was slow.
     pub anchors: Vec<Anchor>,
     /// Any faults that set the trial up, followed by the fault that it tests.
     pub faults: Vec<Fault>,
@@ -56,7 +56,7 @@ pub(super) struct Trial {
 
 /// Identifies a trial whose history the review uses to plan other trials or to measure the thresholds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Measurement {
+pub(super) enum TrialRole {
     /// One client acquires and releases the lock.
     Alone,
     /// A second client waits for the lock.
@@ -122,7 +122,7 @@ impl Trial {
         Trial {
             id: format!("{place}/{name}"),
             title,
-            measurement: None,
+            role: None,
             settings,
             clients: vec![Client::holder(settings.ttl), Client::waiter(settings.ttl)],
             anchors: vec![Anchor { planned: Span::ZERO, event: FaultTime::milestone(HOLDER, Milestone::Acquired) }],
@@ -200,12 +200,13 @@ impl Trial {
         self
     }
 
+    /// Sets the order of events that a real program's run must have.
     pub fn reaching(self, situation: Situation) -> Trial {
         Trial { situation, ..self }
     }
 
-    pub fn measuring(self, measurement: Measurement) -> Trial {
-        Trial { measurement: Some(measurement), ..self }
+    pub fn with_role(self, role: TrialRole) -> Trial {
+        Trial { role: Some(role), ..self }
     }
 
     /// Adds a replica if there is none, and sets the lag to a fraction of the TTL.
@@ -241,7 +242,7 @@ impl Trial {
             scenario.servers.clocks.push((Machine::Client(client), micros, drift_ppm));
         }
         scenario.faults.clone_from(&self.faults);
-        // A deadline would make every polling round a new state of a search.
+        // A search has no deadlines, because the time left would make every polling round a new state.
         let has_deadlines = !self.is_search();
         let names = ('A'..='Z').map(String::from);
         scenario.clients =
@@ -264,6 +265,7 @@ impl Trial {
             replication.down_after = self.down_after.unwrap_or(replication.down_after);
             let lags = vec![self.lag; replicas.into()];
             scenario.servers.topology = Some(Topology::Replicated { lags, replication });
+            // A quorum lock would otherwise count each replica as one of its nodes.
             if is_quorum {
                 scenario.lock.extra.insert("locks_on".to_owned(), LockParameter::Keyword("masters".to_owned()));
             }

@@ -30,7 +30,7 @@ impl Stall {
         self.start + Span(self.length.0 / 2)
     }
 
-    /// Returns how long before the end of the stall the late rival arrives.
+    /// Returns how long before the end of the stall [`Self::late_rival`] arrives.
     fn lead(self) -> Span {
         Span(self.length.0 / 2).min(RIVAL_LEAD.of(self.ttl))
     }
@@ -69,7 +69,7 @@ pub(super) fn variations(
     let Some(fault) = trial.faults.last() else { return Vec::new() };
     let affected = affected_client(&fault.kind);
     let mut base = with_second_cycle(trial, affected, profile);
-    let mut trials = vec![label(Variation::Again, Trial { latency: NETWORK_LATENCY, ..base.clone() })];
+    let mut trials = vec![mark_as(Variation::Again, Trial { latency: NETWORK_LATENCY, ..base.clone() })];
     let may_skip_release = profile.calls.skip_release && affected == HOLDER;
     if may_skip_release && Situation::LeaseEndedBeforeRelease.check(history).is_ok() {
         trials.push(unreleased(&base));
@@ -84,7 +84,7 @@ pub(super) fn variations(
     // If the holder reaches the fault without the waiter, the remaining variations leave the waiter out.
     if affected == HOLDER && !trial.needs_all_clients {
         base = base.without_waiter();
-        trials.push(label(Variation::Alone, base.clone()));
+        trials.push(mark_as(Variation::Alone, base.clone()));
     }
     trials.extend(rivals(&base, stall, affected));
 
@@ -115,7 +115,7 @@ pub(super) fn affected_client(fault: &FaultKind) -> ClientId {
 /// Returns a copy of a trial in which `client` locks a second time.
 fn with_second_cycle(trial: &Trial, client: ClientId, profile: &LockProfile) -> Trial {
     let ttl = trial.settings.ttl;
-    let mut trial = Trial { measurement: None, extent: ReviewExtent::Coverage, ..trial.clone() };
+    let mut trial = Trial { role: None, extent: ReviewExtent::Coverage, ..trial.clone() };
     trial.extra_time += TIME_FOR_VARIATION.of(ttl);
     let client = trial.client_mut(client);
     client.second_work = Some(profile.work_if_renewed(LONG_WORK).of(ttl));
@@ -136,12 +136,13 @@ fn find_stall(fault: &FaultKind, history: &History, ttl: Span) -> Option<Stall> 
 fn unreleased(base: &Trial) -> Trial {
     let mut trial = base.clone().reaching(Situation::LeaseEndedBeforeRelease);
     trial.client_mut(HOLDER).skips_release = true;
-    label(Variation::Unreleased, trial)
+    mark_as(Variation::Unreleased, trial)
 }
 
+/// Returns the variation in which the holder's work ends, and it releases, in the middle of the stall.
 fn handover(base: &Trial, stall: Stall) -> Trial {
     let work = stall.middle() - base.client(HOLDER).starts;
-    label(Variation::Handover, base.clone().working_for(work).reaching(Situation::ReleaseDuringStall))
+    mark_as(Variation::Handover, base.clone().working_for(work).reaching(Situation::ReleaseDuringStall))
 }
 
 fn rivals(base: &Trial, stall: Stall, stalled: ClientId) -> [Trial; 3] {
@@ -149,23 +150,24 @@ fn rivals(base: &Trial, stall: Stall, stalled: ClientId) -> [Trial; 3] {
     let late = stall.late_rival();
     let rival_passes = Situation::RivalDuringStall(stalled);
     [
-        label(Variation::PassingRival, with_rivals(base, &[passing]).reaching(rival_passes)),
-        label(Variation::LateRival, with_rivals(base, &[late])),
-        label(Variation::TwoRivals, with_rivals(base, &[passing, late]).reaching(rival_passes)),
+        mark_as(Variation::PassingRival, with_rivals(base, &[passing]).reaching(rival_passes)),
+        mark_as(Variation::LateRival, with_rivals(base, &[late])),
+        mark_as(Variation::TwoRivals, with_rivals(base, &[passing, late]).reaching(rival_passes)),
     ]
 }
 
 /// Returns the variations in which the lease is evicted around the holder's pause, which starts at `paused`.
 ///
-/// An eviction also ends a lease that no pause would outlast, because it is far too long or has no end.
+/// An eviction tests the loss of a lease even if the lease is too long for any pause to outlast, or never expires.
 fn evictions(base: &Trial, stall: Stall, paused: &FaultTime, evict: FaultKind) -> Vec<Trial> {
     let with_rival = with_rivals(base, &[stall.late_rival()]);
     let during = paused.clone().plus(stall.margin());
-    let mut trials = vec![label(Variation::Evicted, with_rival.clone().with_faults([evict.clone()], &during))];
-    // An eviction before the command shows whether the client acts on what it reads.
+    let mut trials = vec![mark_as(Variation::Evicted, with_rival.clone().with_faults([evict.clone()], &during))];
+    // An eviction just before the pause lets the holder's command see that the lock is gone, which tests whether the
+    // holder acts on that reply. It needs room between the start of the run and the pause.
     if stall.start > stall.margin() {
         let before = FaultTime::at(stall.start - stall.margin());
-        trials.push(label(Variation::EvictedBefore, with_rival.with_faults([evict], &before)));
+        trials.push(mark_as(Variation::EvictedBefore, with_rival.with_faults([evict], &before)));
     }
     trials
 }
@@ -176,8 +178,8 @@ fn with_rivals(base: &Trial, rivals: &[Client]) -> Trial {
     trial
 }
 
-/// Adds a variation to the id and the title of a changed copy of a trial.
-fn label(variation: Variation, trial: Trial) -> Trial {
+/// Marks a changed copy of a trial as this variation, and extends its id and title.
+fn mark_as(variation: Variation, trial: Trial) -> Trial {
     let id = format!("{}/{}", trial.id, name(variation));
     let title = tr!("{title}; {others}", title = trial.title, others = description(variation));
     Trial { id, title, variation: Some(variation), ..trial }

@@ -79,15 +79,15 @@ impl ReviewReport {
         )
     }
 
-    /// Returns the margins, and what the trials did and did not cover.
+    /// Returns the labelled fields on the lock's safety margins, and on what the trials did and did not cover.
     pub(super) fn scope(&self) -> Vec<(Text, Inline)> {
         let mut fields = Vec::new();
         if !self.coverage.is_filtered {
-            let margins = self.thresholds.iter().map(Thresholds::pause).chain([self.fencing.description()]);
+            let margins = self.thresholds.iter().map(Thresholds::describe_pause).chain([self.fencing.description()]);
             let label = if self.thresholds.is_some() { tr!("Margins") } else { tr!("Fencing") };
-            fields.push((label, sentences(margins).into()));
-            fields.push((tr!("Covered"), self.covered().into()));
-            let gaps = Inline::from(self.not_covered(Medium::CommandLine)).or_on_web(self.not_covered(Medium::Web));
+            fields.push((label, join_sentences(margins).into()));
+            fields.push((tr!("Covered"), self.describe_coverage().into()));
+            let gaps = Inline::from(self.describe_gaps(Medium::CommandLine)).or_on_web(self.describe_gaps(Medium::Web));
             fields.push((tr!("Not covered"), gaps));
         }
         fields
@@ -110,8 +110,8 @@ impl ReviewReport {
         let thresholds = self.thresholds.map(|thresholds| thresholds.describe(self.settings.ttl));
         let mut sections = vec![
             (tr!("Thresholds"), thresholds.unwrap_or_default()),
-            (tr!("Tried"), self.tried()),
-            (tr!("Not tried"), self.not_tried()),
+            (tr!("Tried"), self.tried_rows()),
+            (tr!("Not tried"), self.untried_rows()),
         ];
         sections.retain(|(_, items)| !items.is_empty());
         sections
@@ -125,10 +125,10 @@ impl ReviewReport {
         self.trials.iter().filter(move |trial| trial.status == status)
     }
 
-    fn covered(&self) -> Remark {
+    fn describe_coverage(&self) -> Remark {
         let points = self.coverage.points;
         let revealed = self.coverage.revealed_points;
-        // Of the checked trials, only the searches have a note.
+        // Of the checked trials, only the searches have a note, so a note identifies a search.
         let searches = self.trials_with(TrialStatus::Checked).filter(|trial| trial.note.is_some()).count() as u64;
         let mut parts = vec![tr!("{points} injection point" | "{points} injection points", points)];
         if revealed > 0 {
@@ -145,7 +145,7 @@ impl ReviewReport {
         Remark::new(tr!("{parts}.", parts = Text::join_clauses(parts)), tr!("For the list, use -v."))
     }
 
-    fn not_covered(&self, medium: Medium) -> Text {
+    fn describe_gaps(&self, medium: Medium) -> Text {
         let mut items = vec![match self.environment {
             Environment::Simulator => tr!("Reentrant locking, and most faults in shared mode."),
             _ => tr!("Shared mode, and server clock jumps."),
@@ -176,15 +176,16 @@ impl ReviewReport {
         if count > 0 {
             items.push(with_flag(tr!("{count} further trial" | "{count} further trials", count), "--thorough", medium));
         }
-        sentences(items)
+        join_sentences(items)
     }
 
     /// Lists the checked trials as `place: name, name`, followed by their variations. Each search gets its own line.
-    fn tried(&self) -> Vec<Text> {
+    fn tried_rows(&self) -> Vec<Text> {
         let mut places: Vec<Place<'_>> = Vec::new();
         let mut variations = BTreeSet::new();
         let mut searches = Vec::new();
         for trial in self.trials_with(TrialStatus::Checked) {
+            // A checked trial with a note is a search.
             if let Some(note) = &trial.note {
                 searches.push(row(Text::same(&trial.id), note.clone()));
                 continue;
@@ -215,7 +216,7 @@ impl ReviewReport {
     }
 
     /// Lists the trials that gave no verdict, by reason.
-    fn not_tried(&self) -> Vec<Text> {
+    fn untried_rows(&self) -> Vec<Text> {
         let mut reasons = TrialReasons::default();
         for trial in self.trials.iter().filter(|trial| trial.status != TrialStatus::Checked) {
             if let Some(reason) = &trial.note {
@@ -296,7 +297,7 @@ impl Fencing {
 }
 
 impl Thresholds {
-    fn pause(&self) -> Text {
+    fn describe_pause(&self) -> Text {
         match self.longest_pause {
             Some(Span::ZERO) => tr!("There is no margin for a pause: the work alone uses up the lease."),
             Some(pause) => tr!("The lease survives a pause of up to {pause}.", pause),
@@ -307,7 +308,7 @@ impl Thresholds {
     }
 
     fn describe(&self, ttl: Span) -> Vec<Text> {
-        let mut items = vec![self.pause()];
+        let mut items = vec![self.describe_pause()];
         if let Some(lease) = self.lease {
             items.push(tr!("The server granted a lease of {lease} for a TTL of {ttl}.", lease, ttl));
             items.push(match self.longest_work {
@@ -330,7 +331,7 @@ fn with_flag(parts: Text, flag: &str, medium: Medium) -> Text {
     }
 }
 
-fn sentences(all: impl IntoIterator<Item = Text>) -> Text {
+fn join_sentences(all: impl IntoIterator<Item = Text>) -> Text {
     all.into_iter().reduce(|first, second| tr!("{first} {second}", first, second)).unwrap_or_default()
 }
 

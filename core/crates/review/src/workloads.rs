@@ -20,7 +20,7 @@ use super::timing::{
     LONG_LEASE_WAITER_TIME, LONG_READER, LONG_WORK, MAX_RACE_LATENCY, NETWORK_LATENCY, PAST_SOCKET_TIMEOUT,
     RACE_LATENCY, SHORT_READER, SHORT_WORK, SUBSECOND_TTL, Schedule, TIMELY_EXTENSION, VERY_LONG_WORK, WRITER,
 };
-use super::trial::{Measurement, Trial};
+use super::trial::{Trial, TrialRole};
 
 /// The most clients that a trial can have, since each is named by a letter.
 const MAX_CLIENTS: usize = 26;
@@ -33,9 +33,9 @@ pub(super) fn baseline(settings: ReviewSettings) -> [Trial; 3] {
     let contended = fault_free("contended", tr!("Two clients compete, no fault"), settings);
     let long_work = fault_free("long-work", tr!("The work takes 1.5 TTLs"), settings);
     [
-        alone.working_for(settings.work).measuring(Measurement::Alone),
-        contended.working(CONTENDED_WORK).measuring(Measurement::Contended),
-        long_work.working(LONG_WORK).measuring(Measurement::LongWork),
+        alone.working_for(settings.work).with_role(TrialRole::Alone),
+        contended.working(CONTENDED_WORK).with_role(TrialRole::Contended),
+        long_work.working(LONG_WORK).with_role(TrialRole::LongWork),
     ]
 }
 
@@ -57,7 +57,7 @@ pub(super) fn extensions(settings: ReviewSettings) -> [Trial; 3] {
     let too_late = extension("too-late", LATE_EXTENSION, tr!("The holder extends a lease that has expired"), settings);
     let title = tr!("The holder extends its lease after a rival has had the lock");
     let after_rival = extension("after-rival", LATE_EXTENSION, title, settings);
-    [in_time.measuring(Measurement::Extension), too_late, after_rival.with_waiter(brief_waiter)]
+    [in_time.with_role(TrialRole::Extension), too_late, after_rival.with_waiter(brief_waiter)]
 }
 
 fn extension(name: &str, work: ExtendedWork, title: Text, settings: ReviewSettings) -> Trial {
@@ -102,7 +102,7 @@ fn crowd(profile: &LockProfile) -> Trial {
     Trial { clients: vec![client; 3], latency: NETWORK_LATENCY, ..trial }.working(profile.work_if_renewed(LONG_WORK))
 }
 
-/// Returns the trial in which a waiter must outwait a lease of less than a second.
+/// Returns the trial in which A crashes with a TTL of under a second, which code that counts seconds may round to zero.
 fn subsecond_ttl(settings: ReviewSettings) -> Trial {
     let title = tr!("The holder crashes, and the TTL is under a second");
     let trial = Trial::new("holding", "crash-subsecond", title, ReviewSettings { ttl: SUBSECOND_TTL, ..settings });
@@ -185,6 +185,7 @@ pub(super) fn give_up(settings: ReviewSettings) -> Trial {
     trial.working(CONTENDED_WORK).with_waiter(waiter)
 }
 
+/// Returns the trial in which two clients start at the same time, so that their first commands interleave.
 fn race(settings: ReviewSettings) -> Trial {
     let title = tr!("Two clients start together and lock twice");
     let client = Client { runs: 2, retries: true, ..Client::holder(settings.ttl) };
@@ -192,7 +193,7 @@ fn race(settings: ReviewSettings) -> Trial {
     Trial { clients: vec![client; 2], latency, ..fault_free("race", title, settings) }
 }
 
-/// Returns the trial in which A locks again right after its release, and then works for most of a TTL.
+/// Returns the trial in which A locks again right after its release, and then works for half a TTL.
 fn again(settings: ReviewSettings) -> Trial {
     let mut trial = fault_free("again", tr!("The client locks again right after its release"), settings);
     let holder = trial.client_mut(HOLDER);

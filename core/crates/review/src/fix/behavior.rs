@@ -1,6 +1,7 @@
 //! Checks that a fix keeps what an application relies on: the results of its lock calls, and the keys they write.
 //!
 //! The original and the edited lock each run a few fixed trials, called *probes*, and their runs are compared.
+//! The *target* is the finding that the edit is meant to remove.
 
 use std::collections::BTreeMap;
 use std::mem::{Discriminant, discriminant};
@@ -65,51 +66,55 @@ impl Behavior {
         Behavior(probes)
     }
 
-    /// Returns whether the lock works, and differs from `original` only where `target` requires it.
-    pub fn keeps(&self, original: &Behavior, target: &Finding) -> bool {
+    /// Returns whether the edited lock can lock and unlock, and differs from `original` only as `target` requires.
+    pub fn preserves(&self, original: &Behavior, target: &Finding) -> bool {
         let Some(alone) = &self.0[0].run else { return false };
         let completes_cycle =
             results(alone, Phase::Acquire) == ["acquired"] && results(alone, Phase::Release) == ["released"];
-        completes_cycle && self.0.iter().zip(&original.0).all(|(new, old)| new.keeps(old, target))
+        completes_cycle && self.0.iter().zip(&original.0).all(|(new, old)| new.preserves(old, target))
     }
 }
 
 impl Probe {
     /// Returns whether the edited lock behaves like `original` in this probe, except as the fix for `target` requires.
-    fn keeps(&self, original: &Probe, target: &Finding) -> bool {
+    fn preserves(&self, original: &Probe, target: &Finding) -> bool {
         let Some(new) = &self.run else { return original.run.is_none() };
         let is_fault_free = new.scenario.faults.is_empty();
         if is_fault_free && has_error_reply(new) {
             return false;
         }
         let Some(old) = &original.run else { return true };
-        // An edit must not turn another mistake, which needed a fault, into an everyday one.
-        let is_everyday_use = is_fault_free && self.operation == Phase::Acquire && !self.reenters;
+        // In a plain acquire (no fault, no long work, no reentry), the edit must not violate a property that held.
+        let is_plain_acquire = is_fault_free && self.operation == Phase::Acquire && !self.reenters;
         let does_new_harm = Property::ALL.iter().any(|property| {
             new.report.verdict(*property).is_violated() && !old.report.verdict(*property).is_violated()
         });
-        if is_everyday_use && does_new_harm {
+        if is_plain_acquire && does_new_harm {
             return false;
         }
         let shows_target = old.causes.iter().any(|cause| cause.kind == target.id);
-        // Results may change in a run that showed the finding, if they were wrong or a holder outlived its lease.
         let may_differ = if WRONG_RESULTS.contains(&target.id) {
-            // A lock that admits everybody only seems to be reentrant.
+            // The old results were wrong wherever the target showed. A broken acquire may also have made the lock seem
+            // reentrant, by admitting everybody, so the fixed lock may refuse a nested acquire.
             shows_target || (self.reenters && target.operation == Phase::Acquire)
         } else {
+            // Any other fix may change results only where the target showed and a holder outlived its lease.
             shows_target && old.report.verdict(Property::NoOverrun).is_violated()
         };
         let keeps_results = may_differ || results(new, self.operation) == results(old, self.operation);
-        let keeps_waiting = may_differ || !is_everyday_use || refusal_times(new) == refusal_times(old);
+        let keeps_waiting = may_differ || !is_plain_acquire || refusal_times(new) == refusal_times(old);
+        // Writes are compared only without a fault.
         keeps_results && keeps_waiting && (!is_fault_free || self.keeps_writes(&writes(old), &writes(new)))
     }
 
     /// Returns whether the edited lock still makes the `old` writes that matter, and writes no other key.
     fn keeps_writes(&self, old: &[Write<'_>], new: &[Write<'_>]) -> bool {
+        let is_renewal_probe = self.operation == Phase::Renew;
         let mut required = old.iter().filter(|write| match write.operation {
-            // After long work, a lease that now ends on time may no longer be there to release.
-            Phase::Release => self.operation != Phase::Renew,
-            Phase::Renew if self.operation != Phase::Renew => false,
+            // The renewal probe has long work. A lease that now ends on time may be gone before the release.
+            Phase::Release => !is_renewal_probe,
+            // A renewal's writes are required only in the renewal probe.
+            Phase::Renew if !is_renewal_probe => false,
             // Outside a release, a deletion need not be kept: it either makes room for a new value or is a mistake.
             _ => write.key_type.is_some(),
         });
@@ -188,6 +193,7 @@ fn has_error_reply(run: &Witness) -> bool {
     })
 }
 
+/// Lists the clients' changes to keys. Each belongs to the operation of the last command that its client sent.
 fn writes(run: &Witness) -> Vec<Write<'_>> {
     let mut writes = Vec::new();
     let mut operations = BTreeMap::new();

@@ -13,13 +13,13 @@ use locklab_simulator::Plan;
 use super::source::{Source, reads};
 use crate::state::Review;
 use crate::thresholds::entering_client;
-use crate::trial::Measurement;
+use crate::trial::TrialRole;
 
 /// The stored form of a lease.
 #[derive(Clone)]
 pub(super) struct Lease {
     pub key: String,
-    /// The argument that stands for the owner, unless a script computes it.
+    /// The argument that identifies the owner, such as `{token}`. `None` if a script computes the owner.
     pub owner: Option<String>,
     pub place: Place,
 }
@@ -38,29 +38,29 @@ pub(super) enum Place {
 impl Lease {
     /// Finds what a fault-free acquire stored in the lease's key, and which argument in the definition produced it.
     pub fn observe(review: &Review, source: &Source) -> Option<Lease> {
-        let alone = review.entry(Measurement::Alone)?.witnesses().next()?;
+        let alone = review.entry(TrialRole::Alone)?.witnesses().next()?;
         let plan = Plan::new(&alone.scenario, review.runner.simulated()?).ok()?;
         let HolderRule::Entries(rule) = plan.holder_rules.first()? else { return None };
         let lease_key = rule.layouts.first()?.lease.key.as_literal()?;
         // Maps each argument that was sent to its spelling in the definition, such as `A-1` to `{token}`.
-        let mut words: BTreeMap<&str, String> = BTreeMap::new();
+        let mut spellings: BTreeMap<&str, String> = BTreeMap::new();
         let mut stored = None;
         for event in alone.history.events.iter().take_while(|event| entering_client(event).is_none()) {
             match &event.kind {
                 EventKind::Sent { location: Some(location), command, .. } => {
                     let line = source.lines.iter().find(|line| line.number == location.line)?;
                     for (argument, word) in command.str_args()?.into_iter().zip(&line.code.words) {
-                        words.entry(argument).or_insert_with(|| word.clone());
+                        spellings.entry(argument).or_insert_with(|| word.clone());
                     }
                 }
                 EventKind::Key { key, record: Some(record), .. } if **key == *lease_key => stored = Some(&record.value),
                 _ => {}
             }
         }
-        let key = words.get(lease_key)?;
-        let leases = places(stored?, &words, source).into_iter().map(|(place, text)| Lease {
+        let key = spellings.get(lease_key)?;
+        let leases = owner_places(stored?, &spellings, source).into_iter().map(|(place, text)| Lease {
             key: key.clone(),
-            owner: words.get(text.as_str()).cloned(),
+            owner: spellings.get(text.as_str()).cloned(),
             place,
         });
         // Prefer an owner that contains the token, and then any owner that is an argument. `false` sorts first.
@@ -85,14 +85,18 @@ impl Lease {
     }
 }
 
-/// Returns each text in a record that may be the owner. `words` has the spelling of each argument that was sent.
-fn places<'a>(record: &'a RecordValue, words: &BTreeMap<&str, String>, source: &Source) -> Vec<(Place, &'a String)> {
+/// Returns each text in a record that may be the owner, with its place. `spellings` maps `A-1` to `{token}`.
+fn owner_places<'a>(
+    record: &'a RecordValue,
+    spellings: &BTreeMap<&str, String>,
+    source: &Source,
+) -> Vec<(Place, &'a String)> {
     match record {
         RecordValue::Text(value) => vec![(Place::Value, value)],
         RecordValue::Fields(fields) => {
             let mut places = Vec::new();
             for (field, value) in fields {
-                places.push((Place::Field(words.get(field.as_str()).unwrap_or(field).clone()), value));
+                places.push((Place::Field(spellings.get(field.as_str()).unwrap_or(field).clone()), value));
                 places.push((Place::Member("HGET"), field));
             }
             places

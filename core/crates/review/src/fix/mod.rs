@@ -1,8 +1,8 @@
 //! Finds verified fixes. [`patch`] proposes edits of a lock definition, smallest first, and this module tests them.
 //!
 //! An edit passes if the lock keeps its [`Behavior`], and a review of the edited lock shows that the finding is gone,
-//! that there is no new finding, and that no line has become dead code. The original report omits the consequences of
-//! a finding, so a consequence that survives the edit counts as new.
+//! that there is no new finding, and that no line has become dead code. A report omits findings that are only
+//! consequences of another, so such a finding counts as new if it remains after the edit.
 
 mod behavior;
 mod lease;
@@ -45,7 +45,8 @@ pub(super) struct Fix {
     target: FixTarget,
     diff: String,
     patched: Patched,
-    /// The stored value that the edit replaces with the token, if it had a placeholder, such as `{now_ms}`.
+    /// The value, such as `{now_ms}`, that the lock stored before the edit replaced it with the token. The report warns
+    /// about this, unless the value was a constant.
     dropped_value: Option<String>,
     /// The keys (`id:operation`) of the findings that the fix removes.
     pub fixed_findings: Vec<String>,
@@ -72,23 +73,24 @@ struct Reviewed {
 }
 
 impl Fix {
-    /// Looks for a verified fix. For [`FixTarget::All`] there always is one, although it may change nothing.
+    /// Looks for a verified fix. For [`FixTarget::All`], returns a fix even if no edit passed.
     pub fn find(review: &Review, report: &ReviewReport, target: FixTarget, reviewer: Reviewer<'_>) -> Option<Fix> {
         let text = review.patchable_definition()?;
         let original = Reviewed::new(text, review, report.clone(), Behavior::observe(&review.runner, review.settings));
         let old_value = original.stored_value();
         let fixed = match target {
-            FixTarget::Finding(index) => original.without(&report.findings[index], review, reviewer)?,
-            FixTarget::All => original.without_all(review, reviewer),
+            FixTarget::Finding(index) => original.remove_finding(&report.findings[index], review, reviewer)?,
+            FixTarget::All => original.remove_all_findings(review, reviewer),
         };
         let remaining = fixed.failing_findings().map(Finding::key).collect();
         let warnings = fixed.report.findings.iter().filter(|finding| finding.class == FindingClass::Warning);
         let remaining_warnings = warnings.map(Finding::key).collect();
         let is_replaced = |old: &String| fixed.stored_value().is_some_and(|new| new != *old);
+        let has_placeholder = |value: &String| value.contains('{');
         Some(Fix {
             target,
             diff: diff(text, &fixed.text),
-            dropped_value: old_value.filter(|old| old.contains('{') && is_replaced(old)),
+            dropped_value: old_value.filter(|old| has_placeholder(old) && is_replaced(old)),
             patched: Patched { definition: fixed.text, remaining },
             fixed_findings: fixed.fixed_findings,
             remaining_defects: fixed.defects,
@@ -104,8 +106,9 @@ impl Fix {
                 let finding = &mut report.findings[index];
                 finding.patch = Some(self.diff.clone());
                 finding.patched = Some(self.patched.definition.clone());
-                finding.fix =
-                    caveat.iter().fold(finding.fix.clone(), |first, second| tr!("{first} {second}", first, second));
+                if let Some(caveat) = caveat {
+                    finding.fix = tr!("{first} {second}", first = finding.fix, second = caveat);
+                }
             }
             FixTarget::All => {
                 report.patched = Some(self.patched.clone());
@@ -141,20 +144,20 @@ impl Reviewed {
         self.report.findings.iter().filter(|finding| self.report.fails(finding))
     }
 
-    /// Applies one edit after another. Each is verified together with the earlier ones.
-    fn without_all(mut self, review: &Review, reviewer: Reviewer<'_>) -> Reviewed {
+    /// Removes the failing findings one by one, until no edit passes. Each edit is verified on top of the earlier ones.
+    fn remove_all_findings(mut self, review: &Review, reviewer: Reviewer<'_>) -> Reviewed {
         loop {
             let next = self
                 .failing_findings()
                 .filter(|finding| !self.fixed_findings.contains(&finding.key()))
-                .find_map(|finding| self.without(finding, review, reviewer));
+                .find_map(|finding| self.remove_finding(finding, review, reviewer));
             let Some(edited) = next else { return self };
             self = edited;
         }
     }
 
-    /// Returns the result of the smallest edit for `target` that passes, with the options of `review`.
-    fn without(&self, target: &Finding, review: &Review, reviewer: Reviewer<'_>) -> Option<Reviewed> {
+    /// Removes `target` with the smallest edit that passes. The edited lock is reviewed with the options of `review`.
+    fn remove_finding(&self, target: &Finding, review: &Review, reviewer: Reviewer<'_>) -> Option<Reviewed> {
         let line_ending = if self.text.contains("\r\n") { "\r\n" } else { "\n" };
         let candidates = patch::candidates(&self.source, self.lease.as_ref()?, target);
         candidates.iter().find_map(|text| self.verify(&text.replace('\n', line_ending), target, review, reviewer))
@@ -171,7 +174,7 @@ impl Reviewed {
         let mut runner = Runner::simulator(request.lock().ok()??, &request.overrides);
         runner.assumes_timeout = review.runner.assumes_timeout;
         let behavior = Behavior::observe(&runner, review.settings);
-        if !behavior.keeps(&self.behavior, target) {
+        if !behavior.preserves(&self.behavior, target) {
             return None;
         }
         let nested = reviewer(&request)?;
@@ -188,9 +191,10 @@ impl Reviewed {
         Some(Reviewed { fixed_findings: [self.fixed_findings.clone(), vec![target.key()]].concat(), ..edited })
     }
 
-    /// Returns whether this lock has a finding too, in the same class or a worse one. Every lock has the inherent ones.
+    /// Returns whether this lock has the edited lock's finding `new` too, at least as severely. Every lock is assumed
+    /// to have the inherent limits.
     fn already_has(&self, new: &Finding) -> bool {
-        // Classes are ordered most severe first.
+        // Classes sort from most to least severe.
         let is_known = self.report.findings.iter().any(|old| old.key() == new.key() && old.class <= new.class);
         is_known || new.class == FindingClass::Inherent
     }
@@ -198,16 +202,18 @@ impl Reviewed {
     /// Returns whether `new` is a warning that the fixed mistake had hidden, and that the edit did not cause. For
     /// example, once a lock without a TTL gets one, the review notices that it never renews its lease.
     fn has_masked(&self, new: &Finding, edited: &Reviewed) -> bool {
-        // These findings are about how the client handles a reply. An edit keeps that, even if it changes the command.
-        let blames_outcomes = matches!(
+        // These findings are about how the client handles a reply. Edits keep that handling, so they are not to blame.
+        let blames_reply_handling = matches!(
             (new.id, new.operation),
             (CauseKind::NoRollback | CauseKind::OwnKey, _) | (CauseKind::UnreportedLoss, Phase::Release)
         );
+        // A watchdog is a `renew every ...:` section. Harm that breaks no rule is blamed on its absence.
         let lacks_watchdog = !edited.source.lines.iter().any(|line| line.is_header && line.code.word(1) == "every");
-        let blames_omission = blames_outcomes || (new.rule.is_none() && lacks_watchdog);
+        let blames_omission = blames_reply_handling || (new.rule.is_none() && lacks_watchdog);
         let cited = edited.line_texts(&new.lines);
-        let blames_old_lines = cited.iter().all(|line| self.text.lines().any(|old| old == line));
-        new.class == FindingClass::Warning && (blames_omission || (blames_old_lines && !new.lines.is_empty()))
+        let is_unedited = |line: &String| self.text.lines().any(|old| old == line);
+        let cites_only_unedited_lines = !new.lines.is_empty() && cited.iter().all(is_unedited);
+        new.class == FindingClass::Warning && (blames_omission || cites_only_unedited_lines)
     }
 
     fn line_texts(&self, numbers: &[u16]) -> Vec<String> {

@@ -2,11 +2,15 @@
 //!
 //! A definition has *sections*, such as `acquire:`. In the line `old = GET {key} -> nil: retry`, `old` is the
 //! *binding*, `{key}` is a *placeholder*, and `nil: retry` is a *clause* with a reply *pattern* and an *outcome*.
+//! A [`Statement`] is one line, and its [`Code`] has these parts.
 
 use locklab_locks::dsl::{Clause, Code, FENCE, Statement};
 
 /// The position of the first key in `EVAL script numkeys keys... arguments...`.
 pub(super) const EVAL_FIRST_KEY: usize = 3;
+
+/// The section name that marks a removed line. Such a line keeps its index, but is left out of the finished text.
+const REMOVED: &str = "removed";
 
 /// The lines of a definition. An index stays valid until a line is added.
 #[derive(Clone)]
@@ -20,11 +24,13 @@ impl Source {
         for index in 0..self.lines.len() {
             let code = self.lines[index].code.clone();
             let section = &self.lines[index].section;
-            let is_unread =
-                code.binding.as_ref().is_some_and(|name| original.reads(name, section) && !self.reads(name, section));
+            let is_no_longer_read = |name: &str| original.is_read(name, section) && !self.is_read(name, section);
+            let is_unread = code.binding.as_deref().is_some_and(is_no_longer_read);
+            let is_unused_label = original.jumps_to(&code) && !self.jumps_to(&code);
             if is_unread && code.is_command() {
+                // The command may have an effect, so only its binding goes.
                 self.lines[index].code.binding = None;
-            } else if is_unread || (original.jumps_to(&code) && !self.jumps_to(&code)) {
+            } else if is_unread || is_unused_label {
                 self.remove(index);
             }
         }
@@ -37,6 +43,7 @@ impl Source {
         &self.lines[index].code
     }
 
+    /// Returns the index of the header of a section.
     pub fn header(&self, section: &str) -> Option<usize> {
         self.lines.iter().position(|line| line.section == section)
     }
@@ -57,7 +64,7 @@ impl Source {
         (0..self.lines.len()).filter(|index| self.code(*index).words.contains(&reference)).collect()
     }
 
-    /// Removes a line, but not its comment.
+    /// Removes a line. If it has a comment, the comment stays as a line of its own, which belongs to no section.
     pub fn remove(&mut self, index: usize) {
         let line = &self.lines[index];
         let section = if line.comment().is_empty() { REMOVED } else { "" };
@@ -76,7 +83,9 @@ impl Source {
     /// Adds a section at the end.
     pub fn add_section(&mut self, section: &str, header: &str, body: &[String]) -> Option<()> {
         let header = format!("{}{header}:", self.lines[self.header("acquire")?].indent());
-        if !self.lines.last()?.to_string().is_empty() || self.lines.last()?.section == REMOVED {
+        let last = self.lines.last()?;
+        let ends_with_blank_line = last.to_string().is_empty() && last.section != REMOVED;
+        if !ends_with_blank_line {
             self.lines.push(Statement::new("", ""));
         }
         self.lines.push(Statement::new(section, &header));
@@ -95,13 +104,14 @@ impl Source {
         keys(code) == [key] && code.binding.as_deref() != Some(FENCE) && !texts.any(|text| text.contains("PUBLISH"))
     }
 
+    /// Returns the lines that are neither comments nor Lua.
     fn statements(&self) -> impl Iterator<Item = &Statement> {
         self.lines.iter().filter(|line| !line.section.is_empty() && line.script().is_none())
     }
 
-    /// Returns whether the value that `section` gives to `variable` is read. Another section may set its own first.
-    /// The fencing token always counts as read.
-    fn reads(&self, variable: &str, section: &str) -> bool {
+    /// Returns whether the value that `section` gives to `variable` is read. A read in another section does not count
+    /// if that section sets the variable first. The variable with the fencing token always counts as read.
+    fn is_read(&self, variable: &str, section: &str) -> bool {
         let mut readers = self.statements().filter(|line| reads(&line.code, variable));
         variable == FENCE || readers.any(|line| line.section == section || !self.sets_before(variable, line))
     }
@@ -116,9 +126,6 @@ impl Source {
         self.statements().flat_map(|line| outcomes(&line.code)).any(|outcome| is_jump_to(&outcome, label))
     }
 }
-
-/// The section of the lines that are left out of the text.
-const REMOVED: &str = "removed";
 
 /// Returns `name` for `EVAL @name ...`.
 pub(super) fn called_script(code: &Code) -> Option<&str> {
@@ -157,15 +164,16 @@ pub(super) fn is_jump_to(outcome: &str, label: &Code) -> bool {
 }
 
 /// Returns the clauses for ordinary replies.
-pub(super) fn on_reply(code: &Code) -> Vec<Clause> {
+pub(super) fn reply_clauses(code: &Code) -> Vec<Clause> {
     clauses_for(code, |pattern| !is_failure(pattern))
 }
 
 /// Returns the clauses for errors, timeouts and lost connections.
-pub(super) fn on_failure(code: &Code) -> Vec<Clause> {
+pub(super) fn failure_clauses(code: &Code) -> Vec<Clause> {
     clauses_for(code, is_failure)
 }
 
+/// Returns the clauses with only their wanted patterns. A clause without a wanted pattern is left out.
 pub(super) fn clauses_for(code: &Code, is_wanted: impl Fn(&str) -> bool) -> Vec<Clause> {
     let mut clauses = code.clauses.clone();
     for clause in &mut clauses {
