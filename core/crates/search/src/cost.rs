@@ -5,8 +5,8 @@ use serde::{Deserialize, Serialize};
 
 /// The complexity of a run, ordered by number of faults, then number of scheduling changes, then time.
 ///
-/// A scheduling change is any departure from the default run other than a fault: another latency, another order of
-/// simultaneous events, or start times other than the scenario's.
+/// A scheduling change (a *choice* in the code) is any departure from the default run other than a fault: another
+/// latency, another order of simultaneous events, or start times other than the scenario's.
 ///
 /// The three are packed into one integer to keep the visited set small. A *layer* is the set of runs with the same
 /// two counts, and is identified by a cost with zero time.

@@ -64,11 +64,12 @@ impl Counterexample {
         let detected_at = world.now();
         // The first whole second that is more than a second after the violation was detected.
         let rounded_up = Time((detected_at.0 / SECOND.0 + 2) * SECOND.0);
-        // A client that has not arrived yet starts after that.
+        // A client that has not started yet gets a start time after `rounded_up`, so that it stays out of the way.
         let starts = world.chosen_starts(rounded_up + SECOND);
         let plan = &plan.clone().with_starts(starts.iter().copied());
         let mut faults = Vec::new();
         for fault in injected {
+            // A scenario injects a fault either at a fixed time, or at the nth occurrence of an event.
             let at = if fault.is_timed {
                 FaultTime { trigger: Trigger::Start, occurrence: 1, delay: fault.at.since(Time::START) }
             } else {
@@ -94,7 +95,8 @@ impl Counterexample {
 
     /// Returns the searched `scenario` with the faults and start times of this run.
     ///
-    /// It gets a new time limit if the run must be stopped or the scenario's own limit might hide the violation.
+    /// The scenario's own time limit might hide the violation, so it is moved past the end of the run. A run that does
+    /// not terminate gets the counterexample's limit.
     pub fn apply_to(&self, mut scenario: Scenario, plan: &Plan) -> Scenario {
         for ((client, planned), process_start) in scenario.clients.iter_mut().zip(&plan.clients).zip(&self.starts) {
             client.starts = *process_start + planned.worker.start_delay;
@@ -153,8 +155,9 @@ fn violation_start(
         Verdict::Violated { evidence } => evidence.into_iter().next(),
         Verdict::Holds | Verdict::Unknown | Verdict::NotTested | Verdict::NotApplicable => None,
     };
+    let has_terminated = end == EndReason::Idle;
     match violation {
-        Some(violation) if time_limit.is_some() || end == EndReason::Idle => Ok(violation.from),
+        Some(violation) if time_limit.is_some() || has_terminated => Ok(violation.from),
         None if time_limit.is_some() && end == EndReason::EventLimit => Err(Unconfirmed::StepLimit),
         _ => Err(Unconfirmed::NotReproduced),
     }
@@ -171,7 +174,7 @@ fn with_duration(injected: &InjectedFault) -> FaultKind {
         FaultKind::Partition { from, to, .. } => FaultKind::Partition { from, to, duration },
         FaultKind::SilentPartition { from, to, .. } => FaultKind::SilentPartition { from, to, duration },
         FaultKind::Failover { to, .. } => FaultKind::Failover { to, after: duration.unwrap_or(FOREVER) },
-        // `data_kept` has no meaning without a restart.
+        // `data_kept` describes a restart, so such an outage gets one even if it never ended. Others stay permanent.
         FaultKind::Down { node, data_kept: data_kept @ Some(_), .. } => {
             FaultKind::Down { node, restart: Some(duration.unwrap_or(FOREVER)), data_kept }
         }

@@ -13,7 +13,7 @@ pub(super) struct CheckerSink {
     pub checker: Checker,
     /// The time of the last *activity*: an event other than routine ones, such as retries and renewals.
     pub last_activity: Time,
-    /// The number of such events.
+    /// The number of activity events.
     pub activity_count: u32,
 }
 
@@ -37,7 +37,7 @@ impl Sink for CheckerSink {
 
 /// Detects a run that only repeats itself.
 ///
-/// A run is idle once everything scheduled at its last activity is long past and has caused no further activity.
+/// A run is *idle* once the last event that was pending at its last activity lies more than `limit` in the past.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct IdleDetector {
     last_activity: Time,

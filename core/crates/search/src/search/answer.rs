@@ -16,7 +16,8 @@ pub(super) struct PropertyState {
     pub counterexample: Option<Box<Counterexample>>,
     /// Whether the search has stopped looking for a cheaper counterexample.
     pub is_final: bool,
-    /// The number of violations that a replay did not confirm.
+    /// The number of suspected violations that could not be confirmed, by a replay or by looking ahead. Unless it is
+    /// zero, the property cannot be said to hold.
     pub unconfirmed: u32,
 }
 
@@ -45,7 +46,7 @@ impl PropertyState {
         PropertyState { property, counterexample: None, is_final: false, unconfirmed }
     }
 
-    /// Returns the current answer. `is_complete` means that the frontier is empty.
+    /// Returns the current answer. `is_complete` means that no state is left to explore.
     pub fn answer(&self, is_complete: bool, coverage: &Coverage) -> SearchAnswer {
         match &self.counterexample {
             Some(counterexample) if self.is_final => SearchAnswer::Violated(counterexample.clone()),
@@ -58,11 +59,12 @@ impl PropertyState {
     /// Records the result of replaying a violation.
     pub fn record(&mut self, counterexample: Result<Counterexample, Unconfirmed>) {
         match counterexample {
+            // A counterexample that is at least as cheap is already known.
             Ok(counterexample) if self.has_counterexample_within(counterexample.cost) => {}
             Ok(counterexample) => (self.counterexample, self.unconfirmed) = (Some(Box::new(counterexample)), 0),
             Err(_) if self.counterexample.is_some() => {}
             Err(Unconfirmed::NotReproduced) => self.unconfirmed += 1,
-            // Repeating such a long replay would take more time than the search itself.
+            // Give up on the property, because repeating such a long replay would take longer than the search itself.
             Err(Unconfirmed::StepLimit) => self.unconfirmed = MAX_UNCONFIRMED,
         }
     }
@@ -86,7 +88,8 @@ impl PropertyState {
         self.counterexample.as_ref().is_some_and(|counterexample| counterexample.cost <= cost)
     }
 
-    /// Returns whether ending the run now would give a cheaper counterexample than the best one.
+    /// Returns whether ending the run now would give a cheaper counterexample than the best one. `layer` gives the
+    /// run's numbers of faults and scheduling changes.
     pub fn would_improve_at_end(&self, world: &CheckedWorld, layer: Cost) -> bool {
         let start = world.sink().checker.first_violation_time(self.property, EndReason::TimeLimit);
         start.is_some_and(|start| !self.has_counterexample_within(layer.with_time(start)))

@@ -17,7 +17,7 @@ pub enum Bound {
     ScriptedStarts,
     /// The clients also start at a finite set of candidate times.
     FreeArrivals,
-    /// The threads of a process keep the distances between their start times.
+    /// The threads of a process start as far apart as in the scenario.
     ThreadStarts,
     /// Simultaneous events on different machines occur in every order.
     EventOrder,
@@ -27,7 +27,7 @@ pub enum Bound {
     NoFaults,
     /// Each run has at most these faults.
     Faults(FaultBudget),
-    /// Faults start next to events.
+    /// Faults start only just before or after an event.
     FaultStarts,
     /// Faults end, and delayed messages arrive, at a finite set of candidate times.
     FaultEnds,
@@ -70,16 +70,17 @@ impl Bound {
     }
 }
 
-/// Lists the bounds of a search, with the warnings last.
+/// Lists the bounds of a search, with the warnings last. `truncations` are the limits that were hit while measuring the
+/// clients' timers in a fault-free run.
 pub(super) fn bounds(
     plan: &Plan,
     options: SearchOptions,
     truncations: impl Iterator<Item = ProfileTruncation>,
 ) -> Vec<Bound> {
     let mut bounds = vec![Bound::Clients(plan.names.iter().map(ToString::to_string).collect())];
-    let is_free = options.has_free_arrivals(plan);
-    bounds.push(if is_free { Bound::FreeArrivals } else { Bound::ScriptedStarts });
-    if is_free && plan.has_threads() {
+    let has_free_arrivals = options.has_free_arrivals(plan);
+    bounds.push(if has_free_arrivals { Bound::FreeArrivals } else { Bound::ScriptedStarts });
+    if has_free_arrivals && plan.has_threads() {
         bounds.push(Bound::ThreadStarts);
     }
     bounds.push(Bound::EventOrder);
@@ -99,11 +100,15 @@ pub(super) fn bounds(
     if plan.params.iter().any(|params| params.jitter > Span::ZERO) {
         bounds.push(Bound::JitterExtremes);
     }
-    // The clients' timers, measured in a fault-free run, are used only to choose fault times and start times.
-    if bounds.contains(&Bound::FaultStarts) || is_free {
+    // The measured timers are used only to choose fault times and start times, so a truncation matters only then.
+    if bounds.contains(&Bound::FaultStarts) || has_free_arrivals {
         let truncations: Vec<ProfileTruncation> = truncations.collect();
-        bounds.extend(truncations.iter().any(|hit| hit.steps).then_some(Bound::ProfileStepsTruncated));
-        bounds.extend(truncations.iter().any(|hit| hit.waits || hit.margins).then_some(Bound::ProfileTimingsTruncated));
+        if truncations.iter().any(|hit| hit.steps) {
+            bounds.push(Bound::ProfileStepsTruncated);
+        }
+        if truncations.iter().any(|hit| hit.waits || hit.margins) {
+            bounds.push(Bound::ProfileTimingsTruncated);
+        }
     }
     bounds
 }
@@ -114,9 +119,10 @@ fn fault_bounds(plan: &Plan, budget: FaultBudget, durations: FaultDurations) -> 
         PauseRenewal, PauseWork, RefuseWrites,
     };
     let allows = |class| budget.count(class) > 0;
+    // The search chooses a fault's duration, or the size of a delay or clock jump, unless the user has limited it.
     let chooses_size = |class| allows(class) && durations.bounds(class).is_none();
     let has_auto_failover = plan.is_replicated && plan.replication.is_automatic();
-    let lasting = [
+    let classes_with_duration = [
         Pause,
         PauseWork,
         PauseRenewal,
@@ -127,7 +133,8 @@ fn fault_bounds(plan: &Plan, budget: FaultBudget, durations: FaultDurations) -> 
         PartitionSilent,
         RefuseWrites,
     ];
-    let chooses_end = lasting.into_iter().any(chooses_size) || (chooses_size(Failover) && !has_auto_failover);
+    let chooses_end =
+        classes_with_duration.into_iter().any(chooses_size) || (chooses_size(Failover) && !has_auto_failover);
     let isolates_masters = has_auto_failover && allows(Partition);
     let partitions = if isolates_masters { Bound::ClientAndMasterPartitions } else { Bound::ClientPartitions };
     let general = [

@@ -1,5 +1,9 @@
 //! Expands frontier entries: takes each alternative, follows the run and checks its states.
 //!
+//! A *branch* is a non-default alternative at a choice point, and the *frontier* holds the unexplored branches. They
+//! are explored by *layer*: the runs with the same numbers of faults and scheduling changes. A [`PathSuffix`] collects
+//! the branches of a run's latest steps. A *snapshot* is a saved world, which shortens the replay to a branch.
+//!
 //! An *instant* is the set of events at one simulated time, and an *order branch* runs them in another order. A step is
 //! *local* if it concerns only one client, so that it commutes with the steps of other machines. A run is *endless* if
 //! it only repeats itself, as a client that retries forever does.
@@ -18,14 +22,14 @@ use super::state::StateHash;
 use super::{Reductions, Search};
 use crate::{Cost, Counterexample};
 
-/// A lane during a round. It reads the shared state of the search and writes only to the lane.
+/// Works on one lane (a thread's share of the frontier). It reads the shared search and writes only to the lane.
 pub(super) struct Expander<'a> {
     pub search: &'a Search,
     pub lane: &'a mut SearchLane,
     pub runs: RunTree<'a>,
 }
 
-/// A run yields to the rest of its layer after this many steps, and again at each power of two.
+/// A run *yields* (waits for the rest of its layer) after this many steps, and again at each power of two.
 const FIRST_YIELD_STEP: u32 = 256;
 
 /// A run also yields at each multiple of this many steps, to keep cancellation prompt.
@@ -34,7 +38,7 @@ const YIELD_INTERVAL: u32 = 4_096;
 /// A run that is known to be endless is abandoned at this step. Nearly all such runs revisit a state earlier.
 pub(super) const MAX_ENDLESS_STEPS: u32 = 4_096;
 
-/// The most steps to look ahead for the end of an instant. A client can repeat a command forever without waiting.
+/// The most steps to look ahead for the end of an instant, which never comes if a client retries without waiting.
 const MAX_INSTANT_STEPS: u32 = 512;
 
 impl Expander<'_> {
@@ -57,34 +61,34 @@ impl Expander<'_> {
     }
 
     /// Returns the cost for one property. A violation counts from its start, which can be long before it is detected.
-    fn property_cost(&self, tracked: &PropertyState, world: &CheckedWorld) -> Cost {
-        let start = world.sink().checker.first_violation_time(tracked.property, EndReason::Idle);
+    fn property_cost(&self, result: &PropertyState, world: &CheckedWorld) -> Cost {
+        let start = world.sink().checker.first_violation_time(result.property, EndReason::Idle);
         self.lane.frontier.layer().with_time(start.unwrap_or(world.now()))
     }
 
     /// Returns whether this run can no longer give a cheaper counterexample for a property.
-    fn exceeds_best_cost_for(&self, tracked: &PropertyState, world: &CheckedWorld) -> bool {
-        tracked.has_counterexample_within(self.cost(world))
-            && tracked.has_counterexample_within(self.property_cost(tracked, world))
+    fn cannot_improve(&self, result: &PropertyState, world: &CheckedWorld) -> bool {
+        result.has_counterexample_within(self.cost(world))
+            && result.has_counterexample_within(self.property_cost(result, world))
     }
 
     /// Returns whether this run can no longer improve the result for any property.
-    fn exceeds_best_cost(&self, world: &CheckedWorld) -> bool {
-        self.lane.properties.iter().all(|tracked| self.exceeds_best_cost_for(tracked, world))
+    fn cannot_improve_any(&self, world: &CheckedWorld) -> bool {
+        self.lane.properties.iter().all(|result| self.cannot_improve(result, world))
     }
 
     /// Explores all alternatives at the first of the given branch points.
     pub fn expand(&mut self, branches: BranchPoints) {
         let position = branches.first();
         let base = self.lane.replayer.world_at(&self.runs, position);
-        if self.exceeds_best_cost(&base) {
+        if self.cannot_improve_any(&base) {
             return;
         }
         if branches.kind == BranchKind::Continue {
             return self.resume(base, position);
         }
         let mut ahead = self.lane.replayer.copy(&base);
-        let options = self.list_branches(&mut ahead, position, branches.kind);
+        let alternatives = self.list_branches(&mut ahead, position, branches.kind);
         match branches.rest() {
             Some(rest) => {
                 self.lane.frontier.put_back(rest);
@@ -92,9 +96,9 @@ impl Expander<'_> {
             }
             None => self.lane.replayer.set_last_used(position.next(), ahead),
         }
-        // The first counterexample wins a tie. Reverse order prefers a fault triggered by an event, which is easier to
-        // read than one at a fixed time.
-        let Some((first, others)) = options.split_first() else { return };
+        // Of two equally cheap counterexamples, the first one found wins. Going in reverse order therefore prefers a
+        // fault triggered by an event, which is easier to read than one at a fixed time.
+        let Some((first, others)) = alternatives.split_first() else { return };
         for other in others.iter().rev() {
             let base = self.lane.replayer.copy(&base);
             self.take_branch(base, position, branches.kind, *other);
@@ -119,13 +123,14 @@ impl Expander<'_> {
         kind: BranchKind,
         (choice_point, alternative): (u32, u32),
     ) {
-        for tracked in self.lane.properties.iter().filter(|tracked| tracked.is_final) {
-            world.sink_mut().checker.remove_property(tracked.property);
+        // A property with a final answer needs no more checking, and its monitor would keep equal states apart.
+        for result in self.lane.properties.iter().filter(|result| result.is_final) {
+            world.sink_mut().checker.remove_property(result.property);
         }
         let frontier_len = self.lane.frontier.len();
         let start = Position { run: self.runs.push(at, choice_point, alternative), step: 0 };
         let choices = self.runs.choices(start);
-        let progress = self.lane.replayer.step(&mut world, &choices);
+        let status = self.lane.replayer.step(&mut world, &choices);
         let mut suffix = PathSuffix::new(start);
         suffix.push(self.open_choice_points(&world, choices.len()));
         if world.last_step_was_redundant() {
@@ -133,17 +138,17 @@ impl Expander<'_> {
             self.lane.frontier.add(&suffix);
             self.lane.replayer.recycle(world);
         } else if kind.is_order() && self.search.options.reductions == Reductions::On && world.last_step_was_local() {
-            // Moving a local step earlier matters only if the same client's next step moves too. That is the same
-            // alternative at choice point 0 of the next step, which decides the order.
+            // Moving a local step earlier changes nothing by itself, so move the same client's next step too. Choice
+            // point 0 of a step decides the order, and the same alternative selects the same client there.
             if world.local_client_has_next_event() {
                 self.lane.frontier.add(&suffix);
                 self.take_branch(world, suffix.end(), kind, (0, alternative));
             }
         } else {
-            self.follow(&mut world, progress, suffix, false);
+            self.follow(&mut world, status, suffix, false);
             self.lane.replayer.recycle(world);
         }
-        // A run that has added no branches will never be replayed.
+        // A run that has added no branches will never be replayed, so it need not be stored.
         if self.lane.frontier.len() == frontier_len {
             self.runs.pop();
         }
@@ -152,9 +157,9 @@ impl Expander<'_> {
     /// Resumes a long run that yielded to the rest of its layer.
     fn resume(&mut self, mut world: CheckedWorld, position: Position) {
         let mut suffix = PathSuffix::new(position);
-        let progress = self.lane.replayer.step(&mut world, &[]);
+        let status = self.lane.replayer.step(&mut world, &[]);
         suffix.push(self.open_choice_points(&world, 0));
-        self.follow(&mut world, progress, suffix, true);
+        self.follow(&mut world, status, suffix, true);
         self.lane.replayer.recycle(world);
     }
 
@@ -162,21 +167,22 @@ impl Expander<'_> {
     fn follow(
         &mut self,
         world: &mut CheckedWorld,
-        mut progress: StepStatus,
+        mut status: StepStatus,
         mut suffix: PathSuffix,
         mut last_step_was_default: bool,
     ) {
         let mut fingerprinted_at = None;
         let mut has_snapshot = false;
-        // A second snapshot, taken in a long stretch without branches. It is saved only if a branch follows.
+        // A second snapshot, taken in a long stretch without cheap (non-fault) branches. Saved only if one follows.
         let mut late_snapshot = None;
-        // `None` until the run has been idle for long enough to look ahead.
+        // `None` until the run has done nothing but retry or renew for long enough to justify looking ahead.
         let mut is_endless = None;
         let mut race_free = RaceFreeSteps::default();
         loop {
             if self.search.options.reductions == Reductions::On {
                 race_free.push(world.last_footprint());
-                // At the end of an instant, the order of its last steps without a conflict is known not to matter.
+                // `race_free` holds the instant's latest steps that do not conflict with each other. Once the instant
+                // is over, their order is known not to matter, so their order branches are dropped.
                 if !world.is_mid_instant() {
                     suffix.remove_order_branches_in_last(race_free.len());
                     race_free.clear();
@@ -187,16 +193,17 @@ impl Expander<'_> {
             }
             self.record_coverage(world);
             let cost = self.cost(world);
-            if let StepStatus::Finished(_) = progress {
+            if let StepStatus::Finished(_) = status {
                 self.lane.frontier.add(&suffix);
                 return self.check_end(world, EndReason::Idle);
             }
             // A forced step offers no choice. After one, a single fingerprint per instant is enough: runs that converge
-            // will still match at the next instant. Clock jumps are the exception, because they create enough similar
-            // runs to justify the check.
+            // will still match at the next instant. A step after a clock jump is never treated as forced, because clock
+            // jumps create enough similar runs to justify the check.
             let was_forced = self.open_choice_points(world, 0).next().is_none() && !world.follows_clock_step();
             let can_skip_fingerprint = was_forced && fingerprinted_at == Some(world.now());
             if self.search.options.reductions == Reductions::Off || !can_skip_fingerprint {
+                // A fingerprint counts for the instant only once an event other than an expiry has run in it.
                 fingerprinted_at = if world.has_dispatched_now() { Some(world.now()) } else { None };
                 let state = StateHash::new(world, false);
                 if self.is_dominated(state, world) {
@@ -205,6 +212,7 @@ impl Expander<'_> {
                 let fingerprint = state.fingerprint(world);
                 if !self.visit(fingerprint, cost) {
                     self.add_branches(suffix, world, &race_free);
+                    // A default step into a known state may have closed a cycle.
                     if last_step_was_default {
                         self.check_if_endless(world, fingerprint);
                     }
@@ -212,11 +220,11 @@ impl Expander<'_> {
                 }
             }
             self.check_state(world, false);
-            if self.exceeds_best_cost(world) {
+            if self.cannot_improve_any(world) {
                 return self.add_branches(suffix, world, &race_free);
             }
             let position = suffix.end();
-            // A cycle can be very long, so look ahead as soon as the run appears idle.
+            // An endless run can take very long to revisit a state, so look ahead as soon as the run appears idle.
             if is_endless.is_none()
                 && world.now().since(world.sink().last_activity) > idle_limit(self.lane.plan.header.liveness_timeout)
             {
@@ -244,20 +252,21 @@ impl Expander<'_> {
                 suffix = PathSuffix::new(position);
             }
             // A snapshot is worth its memory only at the first branch point that will be explored soon.
+            // That is likely while the end of a fault or a client's start is unchosen, or if events can be reordered.
             let wants_snapshot = !has_snapshot
                 && (world.has_open_times() || (world.has_order_choice() && self.lane.replayer.has_room()));
             let before = wants_snapshot.then(|| self.lane.replayer.copy(world));
-            progress = self.lane.replayer.step(world, &[]);
-            let has_branch = suffix.push(self.open_choice_points(world, 0));
+            status = self.lane.replayer.step(world, &[]);
+            let has_cheap_branch = suffix.push(self.open_choice_points(world, 0));
             if let Some(before) = before {
-                if has_branch {
+                if has_cheap_branch {
                     self.lane.replayer.save(position, before);
                     has_snapshot = true;
                 } else {
                     self.lane.replayer.recycle(before);
                 }
             }
-            if has_branch && let Some((position, world)) = late_snapshot.take() {
+            if has_cheap_branch && let Some((position, world)) = late_snapshot.take() {
                 self.lane.replayer.save(position, world);
             }
             last_step_was_default = true;
@@ -295,7 +304,7 @@ impl Expander<'_> {
     /// Checks the end-of-run properties at a revisited state, if the run repeats forever from there.
     fn check_if_endless(&mut self, world: &mut CheckedWorld, fingerprint: u64) {
         let layer = self.lane.frontier.layer();
-        if self.lane.properties.iter().any(|tracked| tracked.would_improve_at_end(world, layer)) {
+        if self.lane.properties.iter().any(|result| result.would_improve_at_end(world, layer)) {
             match self.lane.is_endless(world, fingerprint) {
                 Some(true) => self.check_end(world, EndReason::TimeLimit),
                 Some(false) => {}
@@ -311,13 +320,13 @@ impl Expander<'_> {
         self.record_coverage(world);
         let state = StateHash::new(world, true);
         let cost =
-            self.lane.properties.iter().map(|tracked| self.property_cost(tracked, world)).min().unwrap_or_default();
+            self.lane.properties.iter().map(|result| self.property_cost(result, world)).min().unwrap_or_default();
         if !self.is_dominated(state, world) && self.visit(state.fingerprint(world), cost) {
             self.check_state(world, true);
         }
     }
 
-    /// Records what a run has reached. The state hash omits coverage, so a run that is about to be pruned counts too.
+    /// Records what a run has reached. The state hash omits coverage, so this must come before the run is pruned.
     fn record_coverage(&mut self, world: &CheckedWorld) {
         let coverage = &mut self.lane.coverage;
         world.sink().checker.add_coverage_to(&mut coverage.runs);
@@ -334,26 +343,26 @@ impl Expander<'_> {
     fn check_state(&mut self, world: &mut CheckedWorld, is_finished: bool) {
         self.lane.expanded += 1;
         for index in 0..self.lane.properties.len() {
-            let tracked = &self.lane.properties[index];
-            let is_violated = world.sink().checker.is_violated(tracked.property);
+            let result = &self.lane.properties[index];
+            let is_violated = world.sink().checker.is_violated(result.property);
             // A later write can restore a lost update, so that property is decided at the end.
-            let is_decided = is_finished || tracked.property != Property::NoLostUpdate;
-            let is_cheaper = || !tracked.has_counterexample_within(self.property_cost(tracked, world));
-            if is_violated && is_decided && !tracked.is_abandoned() && is_cheaper() {
+            let is_decided = is_finished || result.property != Property::NoLostUpdate;
+            let is_cheaper = || !result.has_counterexample_within(self.property_cost(result, world));
+            if is_violated && is_decided && !result.is_abandoned() && is_cheaper() {
                 let layer = self.lane.frontier.layer();
-                let counterexample = Counterexample::new(&self.lane.plan, tracked.property, layer, world);
+                let counterexample = Counterexample::new(&self.lane.plan, result.property, layer, world);
                 self.lane.properties[index].record(counterexample);
             }
         }
         // Stop tracking properties for which the rest of this run cannot give a cheaper counterexample.
-        for tracked in self.lane.properties.iter().filter(|tracked| tracked.counterexample.is_some()) {
-            if self.exceeds_best_cost_for(tracked, world) {
-                world.sink_mut().checker.remove_property(tracked.property);
+        for result in self.lane.properties.iter().filter(|result| result.counterexample.is_some()) {
+            if self.cannot_improve(result, world) {
+                world.sink_mut().checker.remove_property(result.property);
             }
         }
     }
 
-    /// Returns the choice points of the last step that need exploring, skipping the first `explicit`.
+    /// Returns the last step's choice points that need exploring. The first `explicit` are fixed by the run's branch.
     fn open_choice_points<'a>(
         &self,
         world: &'a CheckedWorld,
@@ -364,6 +373,7 @@ impl Expander<'_> {
         points.filter(move |point| !(is_order_irrelevant && BranchKind::for_choice(point).is_order()))
     }
 
+    /// Returns whether the state was already visited with more of the fault budget left, so that it can be skipped.
     fn is_dominated(&self, state: StateHash, world: &CheckedWorld) -> bool {
         let options = &self.search.options;
         options.reductions == Reductions::On && state.is_dominated(world, options.budget, &self.search.visited)

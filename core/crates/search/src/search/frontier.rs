@@ -17,7 +17,7 @@ use crate::Cost;
 /// The kind of a branch, which determines its cost.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum BranchKind {
-    /// Continues a deferred run. Free.
+    /// Continues a long run that was set aside by [`Frontier::defer`]. Free.
     Continue,
     /// Ends a fault, or starts a client, at a different time. Free.
     Time,
@@ -27,7 +27,7 @@ pub(super) enum BranchKind {
     Order,
     /// Makes another non-default choice. Costs one scheduling change.
     Choice,
-    /// Drops the scenario's start times. Costs one scheduling change.
+    /// Switches from the scenario's start times to free arrival. Costs one scheduling change.
     Arrival,
     /// Injects a fault. Costs one fault.
     Fault,
@@ -36,7 +36,7 @@ pub(super) enum BranchKind {
 /// The runs with the same numbers of faults and scheduling changes, and the same kind of start times.
 ///
 /// Layers are ordered by cost, except that free arrival waits until the scenario's start times have been tried with one
-/// more fault. With many clients, it would otherwise use up all the time before the first fault is injected.
+/// more fault. With many clients, free arrival would otherwise use up the search's time before any fault is tried.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Layer {
     /// The first sort key: the number of faults, plus one with free arrival.
@@ -48,7 +48,7 @@ pub(super) struct Layer {
 /// The number of steps that fit in a bit mask.
 const MAX_STEPS: u32 = u32::BITS;
 
-/// Unexplored branches of one kind. Bit `i` of the mask refers to step `from + i`.
+/// Unexplored branches of one kind. Bit `i` of the mask refers to step `from + i`. One *entry* of the frontier.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct BranchPoints {
     from: Position,
@@ -143,37 +143,38 @@ impl PathSuffix {
         Position { step: self.from.step + self.steps, ..self.from }
     }
 
-    /// Appends a step with its choice points. Returns whether it has a cheap branch, which is any but a fault.
+    /// Appends a step with its choice points. Returns whether the step has a *cheap* branch: any kind but a fault.
     pub fn push<'a>(&mut self, points: impl Iterator<Item = &'a ChoicePoint>) -> bool {
         let step_bit = 1 << self.steps;
         points.for_each(|point| self.masks[BranchKind::for_choice(point) as usize] |= step_bit);
         self.steps += 1;
-        self.cheap_branches() & step_bit != 0
+        self.cheap_branch_mask() & step_bit != 0
     }
 
     /// Returns whether any step has a cheap branch. Those are explored soon, and fault branches much later.
     pub fn has_cheap_branch(&self) -> bool {
-        self.cheap_branches() != 0
+        self.cheap_branch_mask() != 0
     }
 
     /// Returns the union of the masks of all kinds but `Fault`, which is the last.
-    fn cheap_branches(&self) -> u32 {
+    fn cheap_branch_mask(&self) -> u32 {
         self.masks[..BranchKind::Fault as usize].iter().fold(0, |all, mask| all | mask)
     }
 
     /// Returns whether any of the last `steps` steps has an order branch.
     pub fn has_order_branch_in_last(&self, steps: u32) -> bool {
-        (self.masks[BranchKind::Order as usize] | self.masks[BranchKind::Reorder as usize]) & self.last(steps) != 0
+        let order_mask = self.masks[BranchKind::Order as usize] | self.masks[BranchKind::Reorder as usize];
+        order_mask & self.mask_of_last(steps) != 0
     }
 
     /// Removes the order branches of the last `steps` steps.
     pub fn remove_order_branches_in_last(&mut self, steps: u32) {
-        let kept = !self.last(steps);
+        let kept = !self.mask_of_last(steps);
         [BranchKind::Order, BranchKind::Reorder].into_iter().for_each(|kind| self.masks[kind as usize] &= kept);
     }
 
     /// Returns a mask that covers the last `steps` steps.
-    fn last(&self, steps: u32) -> u32 {
+    fn mask_of_last(&self, steps: u32) -> u32 {
         u32::MAX.unbounded_shl(self.steps.saturating_sub(steps))
     }
 
@@ -226,12 +227,12 @@ impl Frontier {
         }
     }
 
-    /// Returns the entries that are ready to be popped, last first.
+    /// Returns the stack of the current layer's *ready* entries. The last is popped first.
     pub fn ready(&self) -> &[BranchPoints] {
         &self.current
     }
 
-    /// Takes the half of the ready entries of `other` that it would explore last.
+    /// Takes half of the ready entries of `other`: those that `other` would explore last.
     pub fn steal(&mut self, other: &mut Frontier) {
         let count = other.current.len() / 2;
         self.current.extend(other.current.drain(..count));

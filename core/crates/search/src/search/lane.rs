@@ -1,4 +1,5 @@
-//! Lanes: the units of a search that threads work on.
+//! A *lane* is the share of a search that one thread works on. Lanes run in *rounds*, and their findings are merged
+//! after each round.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -19,7 +20,7 @@ pub struct SearchLane {
     pub(super) plan: Arc<Plan>,
     pub(super) frontier: Frontier,
     pub(super) replayer: Replayer,
-    /// Caches, by fingerprint, whether a state runs forever under default choices.
+    /// Caches, by fingerprint, whether a state is *endless*: with default choices, its run only repeats itself.
     pub(super) endless_cache: BTreeMap<u64, bool>,
     /// The number of states expanded in all rounds.
     pub(super) expanded: u64,

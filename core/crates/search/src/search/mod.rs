@@ -2,22 +2,24 @@
 //!
 //! A state is a [`World`] with an adversary that injects faults and a checker that evaluates properties. Each step has
 //! choice points: the order of simultaneous events, whether to inject a fault or to end one, and whether a client
-//! arrives. The search follows a run with default choices and records the alternatives in a `frontier`. It recognizes
-//! visited states by a hash (a *fingerprint*) that uses relative times, so a retry loop has finitely many states.
+//! arrives. The search follows a run with default choices and records each other choice, a *branch*, in a `frontier`.
+//! It recognizes visited states by a hash (a *fingerprint*) that uses relative times, so a retry loop has finitely many
+//! states.
 //!
-//! Alternatives are explored in layers of increasing [`Cost`]: fewest faults first, then fewest scheduling changes.
+//! Branches are explored in layers of increasing [`Cost`]: fewest faults first, then fewest scheduling changes.
 //! The earliest violation in the first layer that has any is a minimal counterexample.
 //!
 //! # Parallelism
 //!
 //! [`Search::advance`] searches on the calling thread. [`Search::start_round`] divides the work into [`SearchLane`]s
-//! for threads, which share the visited set. [`Search::keep_shard`] divides it into shards, which share nothing, and
-//! [`Summary::merge`] combines their results.
+//! for threads, which share the visited set and are merged after each *round*. [`Search::keep_shard`] divides the work
+//! into shards, which share nothing, and [`Summary::merge`] combines their results.
 //!
 //! # Limits
 //!
-//! A property holds only within [`Search::bounds`]. A fingerprint collision can also hide states. For an ideal 64-bit
-//! hash and n states, its probability is about n²/2⁶⁵, or one in 40 million for a million states.
+//! A property holds only within the search's [`Bound`]s. [`Search::bounds`] are those known in advance, and *caps* are
+//! those that the search hits while it runs. A fingerprint collision can also hide states. For an ideal 64-bit hash and
+//! n states, its probability is about n²/2⁶⁵, or one in 40 million for a million states.
 
 mod answer;
 mod bounds;
@@ -49,7 +51,7 @@ use locklab_i18n::Text;
 use locklab_locks::LockSpec;
 use locklab_scenario::Scenario;
 use locklab_simulator::{FaultBudget, Model, NotApplicable, Plan, World};
-use replayer::{Branch, CheckedWorld, LANES};
+use replayer::{Branch, CheckedWorld, MAX_LANES};
 use visited::Visited;
 
 use super::{Cost, Counterexample};
@@ -64,9 +66,10 @@ pub struct Search {
     options: SearchOptions,
     adversary: AdversarySetup,
     /// The runs that each lane has added, each stored as the branch that created it.
-    runs: [Vec<Branch>; LANES],
-    /// The lanes that are not handed out.
+    runs: [Vec<Branch>; MAX_LANES],
+    /// The lanes, each with a share of the frontier. A round hands them all out, and they come back one by one.
     lanes: Vec<SearchLane>,
+    /// The number of lanes, including those handed out: 1 at first, and `MAX_LANES` once the search goes parallel.
     lane_count: usize,
     /// The cheapest layer that was unexplored at the start of the last round.
     reached: Cost,
@@ -84,7 +87,8 @@ pub enum SearchProgress {
 }
 
 impl Search {
-    /// Creates a search with a fault budget and the scenario's start times. Its faults and `time_limit` are ignored.
+    /// Creates a search that injects the faults in `budget`, and starts the clients at the scenario's times. The
+    /// scenario's own faults and `time_limit` are ignored.
     ///
     /// # Errors
     ///
@@ -148,8 +152,8 @@ impl Search {
 
     /// Accepts the counterexamples found so far, even though cheaper ones may exist.
     pub fn accept_best(&mut self) {
-        for tracked in &mut self.properties {
-            tracked.is_final = tracked.counterexample.is_some();
+        for result in &mut self.properties {
+            result.is_final = result.counterexample.is_some();
         }
     }
 
@@ -211,7 +215,7 @@ impl Search {
     pub fn answers(&self) -> impl Iterator<Item = (Property, SearchAnswer)> + '_ {
         let is_complete = self.frontier_len() == 0 && self.unsupported().is_none();
         let coverage = self.coverage().runs;
-        self.properties.iter().map(move |tracked| (tracked.property, tracked.answer(is_complete, &coverage)))
+        self.properties.iter().map(move |result| (result.property, result.answer(is_complete, &coverage)))
     }
 
     /// Returns the faults that the search may inject.
@@ -226,6 +230,7 @@ impl Search {
 
     /// Returns the bounds known in advance. [`SearchAnswer::Holds`] covers only runs within them and [`Summary::caps`].
     pub fn bounds(&self) -> Vec<Bound> {
+        // Before the search, the adversary measures the scenario's timers, and a size limit may have cut that short.
         bounds::bounds(&self.plan, self.options, self.adversary.truncations())
     }
 
@@ -233,17 +238,19 @@ impl Search {
         self.lanes.iter().fold(SearchCoverage::default(), |total, lane| total.union(&lane.coverage))
     }
 
-    /// Returns the limits that the search has hit while running.
+    /// Returns the bounds that the search has hit while running: it cut off an endless run, or it suspected a violation
+    /// that it could not confirm.
     fn caps(&self) -> Vec<Bound> {
         let is_truncated = self.lanes.iter().any(|lane| lane.truncated_a_run);
         let truncated = is_truncated.then_some(Bound::EndlessRunsTruncated(expander::MAX_ENDLESS_STEPS));
-        let unconfirmed = self
-            .properties
-            .iter()
-            .filter(|tracked| tracked.unconfirmed > 0 && !tracked.property.is_untracked(&self.plan.header));
-        truncated.into_iter().chain(unconfirmed.map(|tracked| Bound::Unconfirmed(tracked.property))).collect()
+        // A property that needs to know the lock's holder, where that is unknown, is marked as unconfirmed from the
+        // start. No violation of it was suspected, so it is no cap.
+        let decidable = self.properties.iter().filter(|result| !result.property.is_untracked(&self.plan.header));
+        let unconfirmed = decidable.filter(|result| result.unconfirmed > 0);
+        truncated.into_iter().chain(unconfirmed.map(|result| Bound::Unconfirmed(result.property))).collect()
     }
 
+    /// Returns the error if a run has sent a command that is not modelled, which ends the search.
     fn unsupported(&self) -> Option<&Text> {
         self.lanes.iter().find_map(|lane| lane.replayer.unsupported.as_ref())
     }
@@ -255,12 +262,12 @@ impl Search {
     /// Finalizes the counterexamples that no remaining branch can beat. Ends the search if every property has one.
     fn finalize_minimal(&mut self) {
         let min_cost = self.min_cost();
-        for tracked in &mut self.properties {
+        for result in &mut self.properties {
             let is_minimal =
                 |counterexample: &Counterexample| min_cost.is_none_or(|min_cost| counterexample.cost < min_cost);
-            tracked.is_final |= tracked.counterexample.as_deref().is_some_and(is_minimal);
+            result.is_final |= result.counterexample.as_deref().is_some_and(is_minimal);
         }
-        if self.unsupported().is_some() || self.properties.iter().all(|tracked| tracked.is_final) {
+        if self.unsupported().is_some() || self.properties.iter().all(|result| result.is_final) {
             self.lanes.iter_mut().for_each(|lane| lane.frontier.clear());
         }
     }

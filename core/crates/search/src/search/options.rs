@@ -72,7 +72,7 @@ pub(crate) struct AdversarySetup {
 }
 
 impl AdversarySetup {
-    /// Measures the timings of `plan`.
+    /// Measures the clients' timers in fault-free runs of `plan`. The adversary derives the times to try from them.
     ///
     /// # Errors
     ///
@@ -100,7 +100,7 @@ impl AdversarySetup {
         }
     }
 
-    /// Returns the limits that the measurements hit.
+    /// Returns the size limits that were hit while measuring the timers.
     pub fn truncations(&self) -> impl Iterator<Item = ProfileTruncation> {
         self.free_profile.iter().chain([&self.scripted_profile]).map(TimingProfile::truncation)
     }

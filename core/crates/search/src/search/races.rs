@@ -8,12 +8,13 @@
 use locklab_simulator::Footprint;
 use smallvec::SmallVec;
 
-/// The longest suffix of the current instant in which no two steps conflict.
+/// The longest suffix of the current instant in which no two steps conflict. A [`Footprint`] is what a step touched.
 #[derive(Clone, Debug, Default)]
 pub(super) struct RaceFreeSteps(SmallVec<[Footprint; 32]>);
 
 impl RaceFreeSteps {
-    /// Appends a step, and drops the earlier steps up to the last one that conflicts with it.
+    /// Appends a step, and drops the earlier steps up to the last one that conflicts with it. A *global* step conflicts
+    /// with every other, so it leaves the suffix empty.
     pub fn push(&mut self, step: Footprint) {
         if step.is_global() {
             return self.clear();

@@ -1,9 +1,9 @@
 //! Stores runs compactly and reconstructs their states by replay.
 //!
 //! A run equals its parent up to one step, makes a different choice there, and then continues with default choices. The
-//! [`RunTree`] stores only that difference. To reach a state, the [`Replayer`] starts from the nearest snapshot. It
-//! keeps snapshots near branch points that will be needed soon, and one for each ancestor of the last replayed run. The
-//! search visits runs in tree order, so most replays take a single step.
+//! [`RunTree`] stores only that difference. To reach a state, the [`Replayer`] starts from the nearest *snapshot* (a
+//! saved world). It keeps snapshots near branch points that will be needed soon, and one for each ancestor of the last
+//! replayed run. The search visits runs in tree order, so most replays take a single step.
 
 use std::collections::BTreeMap;
 
@@ -13,13 +13,13 @@ use locklab_simulator::{Model, StepStatus, World};
 
 use crate::sink::CheckerSink;
 
-/// The number of lanes (parallel shares of a search), and so the number of threads that one search can use.
-pub(super) const LANES: usize = 16;
+/// The most lanes (parallel shares of a search), and so the most threads, that one search can use.
+pub(super) const MAX_LANES: usize = 16;
 
 /// A world with a checker. Boxed because it is large and moved often.
 pub(super) type CheckedWorld = Box<World<Model, CheckerSink>>;
 
-/// A run in the [`RunTree`]: `1 + index * LANES + lane`, so that lanes number their runs independently.
+/// A run in the [`RunTree`]: `1 + index * MAX_LANES + lane`, so that lanes number their runs independently.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct RunId(u32);
 
@@ -40,11 +40,12 @@ pub(super) struct Branch {
     alternative: u32,
 }
 
-/// The branch that created each run except for the root, as one lane sees them during a round.
+/// The branch that created each run except for the root, as one lane sees them. Lanes share their new runs only between
+/// *rounds*, the periods in which they work in parallel.
 #[derive(Debug)]
 pub(super) struct RunTree<'a> {
     /// The runs of earlier rounds, by lane.
-    pub shared: &'a [Vec<Branch>; LANES],
+    pub shared: &'a [Vec<Branch>; MAX_LANES],
     pub lane: usize,
     /// The runs that this lane has added in this round.
     pub added: Vec<Branch>,
@@ -63,7 +64,7 @@ pub(super) struct Replayer {
     last_used: Option<(Position, CheckedWorld)>,
     /// Unused worlds whose allocations can be reused.
     pool: Vec<CheckedWorld>,
-    /// The maximum number of optional snapshots.
+    /// The number of snapshots at which [`Replayer::has_room`] turns false. [`Replayer::save`] does not enforce it.
     pub max_snapshots: usize,
     /// The number of steps simulated, including replays.
     pub steps: u64,
@@ -71,7 +72,7 @@ pub(super) struct Replayer {
     pub unsupported: Option<Text>,
 }
 
-/// The initial limit on optional snapshots, about 16 MB.
+/// The initial value of `max_snapshots`, about 16 MB.
 const MAX_SNAPSHOTS: usize = 2_048;
 
 /// A few copies are made before any is recycled, so the pool needs more than one world.
@@ -93,7 +94,7 @@ impl RunTree<'_> {
     pub fn push(&mut self, at: Position, choice_point: u32, alternative: u32) -> RunId {
         let index = self.shared[self.lane].len() + self.added.len();
         self.added.push(Branch { at, choice_point, alternative });
-        RunId(u32::try_from(1 + index * LANES + self.lane).expect("a lane has fewer than 2^28 runs"))
+        RunId(u32::try_from(1 + index * MAX_LANES + self.lane).expect("a lane has fewer than 2^28 runs"))
     }
 
     /// Removes the most recently added run.
@@ -101,7 +102,8 @@ impl RunTree<'_> {
         self.added.pop();
     }
 
-    /// Returns the explicit choices of a step. Any further choice points take the default.
+    /// Returns the alternative to take at each choice point of a step, where 0 is the default. Any further choice
+    /// points take the default, as do all steps but the one in which the run branches.
     pub fn choices(&self, position: Position) -> Vec<u32> {
         if position.step != 0 {
             return Vec::new();
@@ -116,7 +118,7 @@ impl RunTree<'_> {
     /// Returns the branch that created `run`, or `None` for the root.
     fn branch(&self, run: RunId) -> Option<Branch> {
         let number = (run.0 as usize).checked_sub(1)?;
-        let (shared, index) = (&self.shared[number % LANES], number / LANES);
+        let (shared, index) = (&self.shared[number % MAX_LANES], number / MAX_LANES);
         Some(shared.get(index).copied().unwrap_or_else(|| self.added[index - shared.len()]))
     }
 
@@ -189,7 +191,7 @@ impl Replayer {
         self.snapshots.insert(position, world);
     }
 
-    /// Returns whether another optional snapshot fits.
+    /// Returns whether there is room for a snapshot that the caller could do without.
     pub fn has_room(&self) -> bool {
         self.snapshots.len() < self.max_snapshots
     }
@@ -204,14 +206,14 @@ impl Replayer {
     ///
     /// Earlier snapshots are dropped, because a run's branch points are visited in order.
     fn take_nearest(&mut self, position: Position) -> Option<(Position, CheckedWorld)> {
-        let run = Position { step: 0, ..position }..=position;
+        let usable = Position { step: 0, ..position }..=position;
         let mut snapshot = None;
-        while let Some((&next, _)) = self.snapshots.range(run.clone()).next() {
+        while let Some((&next, _)) = self.snapshots.range(usable.clone()).next() {
             snapshot = self.snapshots.remove_entry(&next);
         }
         // The most recently used world is better if it is in that range too, and not earlier than the snapshot.
         let is_later = |last_used: Position| snapshot.as_ref().is_none_or(|(snapshot, _)| last_used >= *snapshot);
-        self.last_used.take_if(|(last_used, _)| run.contains(last_used) && is_later(*last_used)).or(snapshot)
+        self.last_used.take_if(|(last_used, _)| usable.contains(last_used) && is_later(*last_used)).or(snapshot)
     }
 
     /// Replays the ancestors of a run down to `position`, starting where their path leaves that of the last replay.

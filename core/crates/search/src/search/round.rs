@@ -9,7 +9,7 @@
 
 use super::expander::Expander;
 use super::lane::SearchLane;
-use super::replayer::{LANES, RunTree};
+use super::replayer::{MAX_LANES, RunTree};
 use super::{Search, initial_world, search_plan};
 
 /// The steps after which a lane ends its round. Longer rounds repeat more work; shorter ones synchronize more often.
@@ -21,7 +21,7 @@ const MIN_PARALLEL_STATES: usize = 2_048;
 /// A lane gives away half of its entries only if it has this many. The receiver must replay runs to reach them.
 const MIN_ENTRIES_TO_SPLIT: usize = 8;
 
-/// The limit on a lane's optional snapshots once the search has several lanes, about 32 MB in all.
+/// The limit on a lane's snapshots (saved worlds) once the search has several lanes, about 32 MB in all.
 const SNAPSHOTS_PER_LANE: usize = 256;
 
 impl Search {
@@ -46,14 +46,14 @@ impl Search {
         assert_eq!(lane.index, self.lanes.len(), "lanes must be merged in order");
         self.visited.append(&mut lane.visited);
         self.runs[lane.index].append(&mut lane.runs);
-        self.properties.iter_mut().zip(lane.properties.drain(..)).for_each(|(tracked, found)| tracked.merge(found));
+        self.properties.iter_mut().zip(lane.properties.drain(..)).for_each(|(result, found)| result.merge(found));
         self.lanes.push(lane);
         if self.lanes.len() == self.lane_count {
             self.finalize_minimal();
         }
     }
 
-    /// Moves all lanes to the next unexplored layer, balances them and hands them out.
+    /// Moves all lanes to the next unexplored cost layer, balances them and hands them out.
     pub(super) fn take_lanes(&mut self) -> Vec<SearchLane> {
         let next_layers = self.lanes.iter().filter_map(|lane| lane.frontier.next_layer());
         let Some((layer, min_cost)) = next_layers.min().zip(self.min_cost()) else { return Vec::new() };
@@ -65,7 +65,7 @@ impl Search {
     }
 
     /// Expands frontier entries until the lane's round is over or `limit` states are expanded. Returns the number of
-    /// states. An entry that finds no new state counts as one.
+    /// states expanded. An entry that finds no new state counts as one, so that it still uses up the limit.
     pub(super) fn expand_entries(&self, lane: &mut SearchLane, limit: u64) -> u64 {
         let last_step = lane.replayer.steps + STEPS_PER_ROUND;
         let mut used = 0;
@@ -92,8 +92,8 @@ impl Search {
     }
 
     fn add_lanes(&mut self) {
-        let properties: Vec<_> = self.properties.iter().map(|tracked| tracked.property).collect();
-        for index in 1..LANES {
+        let properties: Vec<_> = self.properties.iter().map(|result| result.property).collect();
+        for index in 1..MAX_LANES {
             let plan = search_plan(&self.scenario, &self.lock).expect("the first lane has the same plan");
             let world = initial_world(&plan, &self.adversary, &properties);
             self.lanes.push(SearchLane::new(index, plan, world));
@@ -103,7 +103,7 @@ impl Search {
     }
 }
 
-/// Gives each idle lane half of the entries of the busiest one.
+/// Gives each idle lane half of the frontier entries of the busiest lane.
 ///
 /// Neighboring entries stay together, because they share most of their replay and often lead to the same states.
 fn steal_work(lanes: &mut [SearchLane]) {

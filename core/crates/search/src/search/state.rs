@@ -4,8 +4,9 @@
 //! possible from that visit, at a lower cost. The search therefore skips the rest of a run after a fault without
 //! effect, such as the crash of a finished client or the jump of an unused clock.
 //!
-//! Once no more faults can start, the nodes of a quorum can become interchangeable, and the search then tries more
-//! request orders than it did with budget left. Such a state is hashed differently, so it is never dominated.
+//! There is one exception. Once no more faults can start, the search may treat the nodes of a quorum as
+//! interchangeable, and it then tries request orders that it did not try with budget left. An earlier visit does not
+//! cover those orders, so such a state gets a different hash and is never dominated.
 
 use std::hash::{Hash, Hasher};
 
