@@ -5,6 +5,7 @@
 //! clock can be compared with its simulation to the microsecond.
 //!
 //! The world sees a server's data as [`Record`]s, whatever the service: a snapshot of each key's value and expiry.
+//! An *operator* runs commands from outside the clients, such as the setup commands or an injected `DEL`.
 
 use std::sync::Arc;
 
@@ -31,7 +32,7 @@ pub trait Backend {
         Ok(now)
     }
 
-    /// Returns whether the Redis servers' clocks go on between two calls, and not only in [`Backend::advance_to`].
+    /// Returns whether the Redis servers' clocks run in real time, rather than moving only in [`Backend::advance_to`].
     fn has_running_clocks(&self) -> bool {
         false
     }
@@ -41,8 +42,8 @@ pub trait Backend {
         EPOCH
     }
 
-    /// Creates a client process that waits for [`WorkerInput::Start`]. `incarnation` starts at 1, and `holds` is the
-    /// number of critical sections that earlier incarnations entered.
+    /// Creates a client process that waits for [`WorkerInput::Start`]. `incarnation` is 1 at first and grows with each
+    /// restart. `holds` is the number of critical sections that earlier incarnations entered.
     fn spawn(&mut self, client: ClientId, incarnation: u32, holds: u32) -> Result<(), Self::Error>;
     /// Kills a client process.
     fn kill(&mut self, client: ClientId) -> Result<(), Self::Error>;
@@ -62,13 +63,13 @@ pub trait Backend {
         None
     }
 
-    /// Returns whether the clients are real programs, which also act without an input.
+    /// Returns whether the clients are the user's own programs, which have timers and so also act without an input.
     fn runs_programs(&self) -> bool {
         false
     }
 
     /// Waits until a running client's program has an output, and returns that client and the time. Returns `None` at
-    /// `until`. There is one view per client.
+    /// `until`. `views` tells, for each client, whether it is running and which servers it can reach.
     fn wait_for_programs(
         &mut self,
         _until: Time,
@@ -97,7 +98,7 @@ pub trait Backend {
     fn next_deadline(&mut self, _at: NodeContext<'_>) -> Result<Option<Time>, Self::Error> {
         Ok(None)
     }
-    /// Returns the expiries of leases and sessions that may not appear in any record yet.
+    /// Returns the expiries that may not appear in any record yet, such as that of an etcd lease without keys.
     fn hidden_expiries(&self, _at: NodeContext<'_>) -> Vec<Time> {
         Vec::new()
     }
@@ -105,7 +106,7 @@ pub trait Backend {
     fn server_digest(&self, _at: NodeContext<'_>) -> Option<u64> {
         None
     }
-    /// Executes commands on a copy of a server, if the backend can. Returns its digest afterwards, and the replies.
+    /// Executes commands on a copy of a server, if the backend can. Returns the copy's digest and the replies.
     fn dry_run(&self, _at: NodeContext<'_>, _calls: &[(ClientId, &Arc<Command>)]) -> Option<(u64, Vec<Reply>)> {
         None
     }
@@ -130,8 +131,8 @@ pub trait Backend {
     fn set_cluster_down(&mut self, _node: NodeId, _is_down: bool) {}
     /// Sets whether a modelled master counts a replica towards `min-replicas-to-write`.
     fn set_good_replica(&mut self, _master: NodeId, _replica: NodeId, _is_good: bool) {}
-    /// Returns the current state of real servers as steps, including steps that are already known. Returns `None` if
-    /// nothing more will change before the next fault or recovery.
+    /// Returns what real Sentinels or cluster nodes have decided so far, such as a promotion, including decisions that
+    /// an earlier call reported. Returns `None` if nothing more will change before the next fault or recovery.
     fn poll_failover(&mut self) -> Result<Option<Vec<FailoverStep>>, Self::Error> {
         Ok(None)
     }
@@ -144,7 +145,7 @@ pub trait Backend {
     /// Empties a server's script cache.
     fn flush_scripts(&mut self, at: NodeContext<'_>) -> Result<(), Self::Error>;
 
-    /// Executes a request on the standalone resource.
+    /// Executes a request on the resource, if the resource is a machine of its own and not stored on a lock server.
     fn execute_on_resource(
         &mut self,
         client: ClientId,

@@ -28,9 +28,9 @@ pub(super) fn check(scenario: &Scenario, lock: &LockSpec, params: &Params) -> Re
     if is_custom && has_several_nodes && lock.requires == ServerRequirement::Redis {
         return reject(tr!("`redis = \"independent\"` unless its definition has the header `acquire, on a quorum:`"));
     }
-    let starves = scenario.faults.iter().any(|fault| matches!(fault.kind, FaultKind::StarveRenewal { .. }));
-    let mut needed = scenario.clients.iter().flat_map(needed_by).chain(starves.then_some(Capability::Watchdog));
-    // The live driver knows which calls a program supports.
+    let pauses_renewal = scenario.faults.iter().any(|fault| matches!(fault.kind, FaultKind::StarveRenewal { .. }));
+    let mut needed = scenario.clients.iter().flat_map(needed_by).chain(pauses_renewal.then_some(Capability::Watchdog));
+    // A real program is not checked here, because only the live driver knows which calls it supports.
     let is_missing =
         |needed: &Capability| !lock.is_program() && !lock.build(params, Identity::new("")).supports(*needed);
     if let Some(missing) = needed.find(is_missing) {

@@ -1,4 +1,7 @@
 //! Drives the clients: inputs, outputs and timers.
+//!
+//! A client's *incarnation* counts the starts of its process, so that a restarted client does not get the messages of
+//! its predecessor. `inject_at` and `inject_triggered` inject faults, after which the client may be paused or down.
 
 use std::sync::Arc;
 
@@ -42,7 +45,7 @@ impl<B: Backend, S: Sink> World<B, S> {
                 WorkerInput::Timer
             }
             ClientItem::Timer { .. } => return Ok(()),
-            // The guard completes the request. If it is no longer outstanding, the item is late or a duplicate.
+            // The match guard marks the request as complete. If it already was, the item is late or a duplicate.
             ClientItem::Reply { request, .. }
             | ClientItem::ResourceReply { request, .. }
             | ClientItem::Disconnected { request }
@@ -58,12 +61,11 @@ impl<B: Backend, S: Sink> World<B, S> {
                 }
                 self.inject_at(InjectionPoint::Received(client))?;
                 if !self.is_running(client) {
-                    // A fault hit between the reply's arrival and its handling. Defer the reply until the client
-                    // resumes.
+                    // A fault hit between the reply's arrival and its handling. Defer the reply until a resume.
                     self.client(client).backlog.push(ClientItem::DeferredReply { node, phase, request, reply });
                     return Ok(());
                 }
-                // The server's reply cache usually holds a reference, so trying to unwrap the `Arc` is pointless.
+                // The server's reply cache usually shares this `Arc`, so clone the reply without trying to unwrap it.
                 WorkerInput::Reply { request, reply: Reply::clone(&reply) }
             }
             ClientItem::ResourceReply { request, response } => {
@@ -105,12 +107,13 @@ impl<B: Backend, S: Sink> World<B, S> {
                     if phase == Phase::Resource {
                         self.emit_resource_request(client, request, operation_of(&command));
                     }
+                    // A fault that breaks the connection here sets `just_reset`, which makes `send` fail. A crash
+                    // reads `sending_to`, and leaves that connection open so that the command still goes out.
                     self.client(client).just_reset = 0;
                     self.client(client).sending_to = Some(node);
                     self.inject_at(InjectionPoint::Sent(client))?;
                     self.client(client).sending_to = None;
                     self.send(client, node, Message { request, phase, command });
-                    // A crash at that point leaves this connection open until the command has been sent.
                     if !self.client(client).up {
                         self.close_connection(client, node)?;
                     }
@@ -124,6 +127,7 @@ impl<B: Backend, S: Sink> World<B, S> {
                 Ok(WorkerOutput::ShareToken { lock, token }) => self.share_token(client, lock, token)?,
                 Ok(WorkerOutput::Event(event)) => {
                     self.track_client_event(client, &event);
+                    // Only a search's adversary, which chooses its own faults, needs the injection point.
                     let point = self.adversary.is_some().then(|| InjectionPoint::after(client, &event));
                     self.emit(|| EventKind::Client { client, event });
                     self.inject_at(point.unwrap_or(InjectionPoint::None))?;
@@ -151,11 +155,12 @@ impl<B: Backend, S: Sink> World<B, S> {
         self.drop_abandoned_messages(client);
         let Some(node) = node else { return Ok(()) };
         self.emit(|| EventKind::RequestFailed { client, node, request, reason });
-        // Closing the connection ends a session, and keeps an abandoned BLPOP from taking an element.
-        // A real program has already closed that connection, and keeps its others.
+        // In Redis, every blocked command other than WAIT (which has `replicas`) is a list pop such as BLPOP.
         let mut pops = self.nodes[usize::from(node.0)].blocked.iter().filter(|blocked| blocked.replicas.is_none());
         let is_blocked_pop =
             self.plan.topology.is_redis() && pops.any(|pop| (pop.client, pop.request) == (client, request));
+        // Close the connection to end its session, or to keep an abandoned pop from taking an element. A real program
+        // has already closed the pop's connection itself, and its other connections must stay open.
         if self.plan.has_sessions || (is_blocked_pop && !self.backend.runs_programs()) {
             self.client(client).connected.retain(|connected| *connected != node);
             self.close_connection(client, node)?;
@@ -180,6 +185,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         }
     }
 
+    /// Replaces the client's timer. `until` is in microseconds on its monotonic clock, and `None` cancels the timer.
     fn set_timer(&mut self, client: ClientId, until: Option<i64>) {
         let now = self.now;
         let state = self.client(client);
@@ -189,8 +195,8 @@ impl<B: Backend, S: Sink> World<B, S> {
         state.wake_at = until;
         state.timer_generation += 1;
         let (generation, clock) = (state.timer_generation, state.clock);
-        if std::mem::replace(&mut state.has_queued_timer, until.is_some()) {
-            // Remove the superseded timer.
+        let has_old_timer = std::mem::replace(&mut state.has_queued_timer, until.is_some());
+        if has_old_timer {
             self.queue.retain(|item| !is_timer_of(item, client));
         }
         if let Some(until) = until {
@@ -207,7 +213,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         })
     }
 
-    /// Reschedules a client's timer after its clock has changed. A periodic client wakes to read its wall clock.
+    /// Reschedules a client's timer after a clock change. A periodic client wakes now, to reread its wall clock.
     pub(super) fn reset_timer(&mut self, client: ClientId) {
         let is_periodic = self.plan.clients[usize::from(client.0)].worker.every > Span::ZERO;
         let now = self.local_time(client).monotonic;

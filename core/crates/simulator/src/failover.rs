@@ -4,6 +4,9 @@
 //! has held for that long. A step is *due* while its condition holds, and the `due_*` methods return such steps with
 //! their delays. In a live run, real servers take these steps, and the world polls them instead.
 //!
+//! The *voters* are the Sentinels, which are modelled as one node, or the masters of a cluster. A *shard* is a master
+//! with its replicas. A *good* replica, in Redis's term, is one that counts towards `min-replicas-to-write`.
+//!
 //! Sources: "High availability with Redis Sentinel"; "Fault tolerance" in the Redis cluster specification.
 
 use std::cmp::Reverse;
@@ -26,7 +29,7 @@ const SENTINEL_DEMOTION: Span = Span::from_secs(8);
 const CLUSTER_START: Span = Span::from_secs(2);
 /// The longest time for which a cluster master rejects commands after it has rejoined the majority.
 const MAX_CLUSTER_REJOIN: Span = Span::from_secs(5);
-/// Not a round number, so that polls rarely coincide with other events.
+/// How often real servers are polled. Not a round number, so that polls rarely coincide with other events.
 const POLL_INTERVAL: Span = Span::from_millis(97);
 
 /// A reaction of Sentinel or Cluster to a fault or a recovery.
@@ -86,9 +89,10 @@ impl<B: Backend, S: Sink> World<B, S> {
         match step {
             FailoverStep::SetFailed { master, has_failed } => {
                 let shard = &mut self.shards[self.plan.shard_of(master)];
-                if shard.master != master || std::mem::replace(&mut shard.has_failed, has_failed) == has_failed {
+                if shard.master != master || shard.has_failed == has_failed {
                     return Ok(());
                 }
+                shard.has_failed = has_failed;
                 if has_failed {
                     self.emit(|| EventKind::Fault(FaultEvent::FailureDetected { node: master }));
                 }
@@ -98,8 +102,8 @@ impl<B: Backend, S: Sink> World<B, S> {
             FailoverStep::Follow { node, master } => self.follow(node, master)?,
             FailoverStep::SetIsolated { node, is_isolated } => self.node(node).is_isolated = is_isolated,
             FailoverStep::SetGood { master, replica, is_good } => {
-                let others = self.node(master).good_replicas & !(1 << replica.0);
-                self.node(master).good_replicas = others | (u16::from(is_good) << replica.0);
+                let other_bits = self.node(master).good_replicas & !(1 << replica.0);
+                self.node(master).good_replicas = other_bits | (u16::from(is_good) << replica.0);
                 self.backend.set_good_replica(master, replica, is_good);
             }
         }
@@ -130,8 +134,8 @@ impl<B: Backend, S: Sink> World<B, S> {
     fn due_steps(&self) -> Vec<(FailoverStep, Span)> {
         let isolations = self.node_ids().filter_map(|node| self.due_isolation(node));
         let pairs = self.node_ids().flat_map(|master| self.node_ids().map(move |replica| (master, replica)));
-        let counts = pairs.filter_map(|(master, replica)| self.due_replica_count(master, replica));
-        self.due_role_changes().chain(isolations).chain(counts).collect()
+        let good_replicas = pairs.filter_map(|(master, replica)| self.due_good_replica(master, replica));
+        self.due_role_changes().chain(isolations).chain(good_replicas).collect()
     }
 
     fn due_role_changes(&self) -> impl Iterator<Item = (FailoverStep, Span)> + '_ {
@@ -139,7 +143,8 @@ impl<B: Backend, S: Sink> World<B, S> {
         failovers.chain(self.node_ids().filter_map(|node| self.due_reconfiguration(node)))
     }
 
-    /// Promotes a replica of a failed master if there is one. Otherwise marks the master as failed, or as back.
+    /// Returns the step that promotes a replica if `master` is marked as failed and a quorum can reach the replica.
+    /// Otherwise returns the step that marks `master` as failed or as back, if a quorum agrees.
     fn due_failover(&self, master: NodeId, has_failed: bool) -> Option<(FailoverStep, Span)> {
         let replication = self.plan.replication;
         // The replica with the most data wins.
@@ -159,38 +164,41 @@ impl<B: Backend, S: Sink> World<B, S> {
         Some((FailoverStep::SetFailed { master, has_failed: !has_failed }, delay))
     }
 
-    /// Makes a former master, or a replica of one, follow the current master once some server can tell it to.
+    /// Returns the step that makes a former master, or its replica, follow the current master, if a node can tell it.
     fn due_reconfiguration(&self, node: NodeId) -> Option<(FailoverStep, Span)> {
         let master = self.shard(node).master;
         let is_outdated = self.master_of(node).unwrap_or(node) != master && Some(node) != self.plan.sentinels();
         let can_tell = |source: NodeId| {
             self.announces(source, master) && self.are_connected(source, master) && self.are_connected(source, node)
         };
-        let is_delayed = self.master_of(node).is_none() && !self.plan.replication.is_cluster();
-        let delay = if is_delayed { SENTINEL_DEMOTION } else { Span::ZERO };
+        let is_sentinel_demotion = self.master_of(node).is_none() && !self.plan.replication.is_cluster();
+        let delay = if is_sentinel_demotion { SENTINEL_DEMOTION } else { Span::ZERO };
         (is_outdated && self.node_ids().any(can_tell)).then_some((FailoverStep::Follow { node, master }, delay))
     }
 
+    /// Returns the step by which a cluster node stops serving after it has lost the majority, or resumes.
     fn due_isolation(&self, node: NodeId) -> Option<(FailoverStep, Span)> {
         let (replication, state) = (self.plan.replication, &self.nodes[usize::from(node.0)]);
         let is_isolated = !self.quorum_agrees(|voter| self.are_connected(voter, node));
-        let delay = match (is_isolated, state.master) {
+        let is_master = state.master.is_none();
+        let delay = match (is_isolated, is_master) {
             (true, _) => replication.down_after,
-            (false, None) => replication.down_after.min(MAX_CLUSTER_REJOIN),
-            (false, Some(_)) => Span::ZERO,
+            (false, true) => replication.down_after.min(MAX_CLUSTER_REJOIN),
+            (false, false) => Span::ZERO,
         };
         let changes = replication.is_cluster() && state.up && is_isolated != state.is_isolated;
         changes.then_some((FailoverStep::SetIsolated { node, is_isolated }, delay))
     }
 
-    /// A master notices a closed connection at once, but a partition only when the last acknowledgement is older than
-    /// `min-replicas-max-lag` in whole seconds.
-    fn due_replica_count(&self, master: NodeId, replica: NodeId) -> Option<(FailoverStep, Span)> {
+    /// Returns the step by which `master` starts or stops counting `replica` as good. A master notices a closed
+    /// connection at once, but a partition only when the last acknowledgement is older than `min-replicas-max-lag`. It
+    /// compares whole seconds, which adds one second to the delay.
+    fn due_good_replica(&self, master: NodeId, replica: NodeId) -> Option<(FailoverStep, Span)> {
         let (replication, state) = (self.plan.replication, &self.nodes[usize::from(master.0)]);
         let is_good = self.linked_master(replica) == Some(master);
         let was_good = state.good_replicas & (1 << replica.0) != 0;
-        let is_silent = self.is_partitioned(Machine::Node(master), Machine::Node(replica));
-        let delay = if is_silent { replication.min_replicas_max_lag + Span::from_secs(1) } else { Span::ZERO };
+        let is_partitioned = self.is_partitioned(Machine::Node(master), Machine::Node(replica));
+        let delay = if is_partitioned { replication.min_replicas_max_lag + Span::from_secs(1) } else { Span::ZERO };
         let changes = replication.min_replicas_to_write > 0 && state.up && is_good != was_good;
         changes.then_some((FailoverStep::SetGood { master, replica, is_good }, delay))
     }

@@ -16,7 +16,8 @@ use super::state::{DisconnectKind, Pending, Recovery};
 use super::world::World;
 
 impl<B: Backend, S: Sink> World<B, S> {
-    /// Injects the fault with this index. In a search it indexes the adversary's faults, otherwise the scenario's.
+    /// Injects the fault with this index, among the scenario's faults or, in a search, among those chosen by the
+    /// [adversary](crate::adversary). The adversary also chooses when its faults end, so they carry no duration.
     pub(super) fn inject(&mut self, fault: usize) -> Result<(), B::Error> {
         if let Some(kind) = self.injected_kind(fault) {
             return self.apply_fault(&kind).map(drop);
@@ -95,11 +96,11 @@ impl<B: Backend, S: Sink> World<B, S> {
             }
             FaultKind::ClockDrift { machine, ppm, duration } => {
                 self.replace_recovery(*duration, Recovery::EndDrift(*machine));
-                self.drift(*machine, *ppm)?;
+                self.set_drift(*machine, *ppm)?;
             }
             FaultKind::Slow { node, by, duration } => {
                 self.replace_recovery(*duration, Recovery::EndSlowdown(*node));
-                self.slow(*node, *by);
+                self.set_slowdown(*node, *by);
             }
             FaultKind::Evict { node, key } => {
                 self.emit(|| EventKind::Fault(FaultEvent::Evicted { node: *node, key: key.clone() }));
@@ -149,9 +150,9 @@ impl<B: Backend, S: Sink> World<B, S> {
             Recovery::EndSession(client, node) => {
                 self.break_connection(client, Machine::Node(node), DisconnectKind::Reset)
             }
-            Recovery::EndDrift(machine) => self.drift(machine, 0),
+            Recovery::EndDrift(machine) => self.set_drift(machine, 0),
             Recovery::EndSlowdown(node) => {
-                self.slow(node, Span::ZERO);
+                self.set_slowdown(node, Span::ZERO);
                 Ok(())
             }
         }
@@ -165,7 +166,7 @@ impl<B: Backend, S: Sink> World<B, S> {
 
     /// Schedules the end of a fault, and cancels the end of an earlier fault that this one overrides.
     fn replace_recovery(&mut self, duration: Option<Span>, recovery: Recovery) {
-        // An adversary's faults do not overlap, and it may have scheduled the end of this one already.
+        // In a search, cancel nothing: faults do not overlap there, so a queued recovery is this fault's own end.
         if self.adversary.is_none() {
             self.queue.retain(|pending| !matches!(pending, Pending::Recovery(earlier) if *earlier == recovery));
         }
@@ -187,7 +188,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         Ok(())
     }
 
-    fn drift(&mut self, machine: Machine, ppm: i64) -> Result<(), B::Error> {
+    fn set_drift(&mut self, machine: Machine, ppm: i64) -> Result<(), B::Error> {
         self.colocated(machine).into_iter().try_for_each(|machine| {
             self.emit(|| EventKind::Fault(FaultEvent::ClockDrifted { machine, ppm }));
             self.set_clock(machine, |clock, now| clock.set_drift(now, ppm))
@@ -220,7 +221,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         Ok(true)
     }
 
-    fn slow(&mut self, node: NodeId, by: Span) {
+    fn set_slowdown(&mut self, node: NodeId, by: Span) {
         self.emit(|| EventKind::Fault(FaultEvent::Slowed { node, by }));
         self.node(node).slowdown = by;
     }
@@ -243,7 +244,7 @@ impl<B: Backend, S: Sink> World<B, S> {
             }
             Machine::Node(node) => {
                 self.reload_records(node, ChangeCause::Expired)?;
-                // An expiry that is stored in a value moves with the clock, although no record changes.
+                // An expiry that is stored in a value moves with the clock, so a grant can end although no key changes.
                 self.update_grants(node, ChangeCause::Expired);
                 self.expire(node)
             }

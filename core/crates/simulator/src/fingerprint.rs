@@ -98,7 +98,7 @@ impl Hasher for Fingerprint {
         self.push(word, WORD_BYTES);
     }
 
-    /// Only a [`HashMark`] is written as an `i128`.
+    /// Only a [`HashMark`], which tags the parts of a state that refer to a server, is an `i128`. It needs few bytes.
     #[inline]
     fn write_i128(&mut self, mark: i128) {
         self.push(mark as u64, HashMark::BYTES);

@@ -1,6 +1,9 @@
 //! Gives each lock of a plan its holder rule, inferring it from trial runs if the lock is a user's own.
 //!
 //! A [`HolderRule`] derives the holders from a server's data, such as "the client whose token is in the key `lock`".
+//! A rule has a *layout* for each mode: the Redis *entry* (a key, field or member) that stands for a lease, and where
+//! its expiry is. A lock definition may *declare* the layout in its `holder:` section. [`Trials`] are short simulated
+//! runs of the lock, which fill in what is not declared and check the result.
 
 use std::sync::Arc;
 
@@ -18,7 +21,7 @@ use super::{ClientPlan, NotApplicable, Plan};
 impl Plan {
     /// Sets the holder rules. The header records the reason for each lock whose holders cannot be determined.
     pub(super) fn with_holder_rules(mut self, scenario: &Scenario) -> Result<Plan, NotApplicable> {
-        self.check_modes(scenario)?;
+        self.check_shared_mode(scenario)?;
         for index in 0..self.params.len() {
             let rule = match (self.lock.holder_rule(&self.params[index]), self.lock.implementation.clone()) {
                 (None, Implementation::Interpreted(definition)) => self.infer_rule(scenario, &definition, index),
@@ -32,7 +35,7 @@ impl Plan {
         Ok(self)
     }
 
-    fn check_modes(&self, scenario: &Scenario) -> Result<(), NotApplicable> {
+    fn check_shared_mode(&self, scenario: &Scenario) -> Result<(), NotApplicable> {
         let Some(reader) = scenario.first_reader() else { return Ok(()) };
         if self.params.iter().all(|params| self.lock.has_shared_mode(params)) {
             return Ok(());
@@ -46,6 +49,7 @@ impl Plan {
         })
     }
 
+    /// Infers the rule of the lock at `index`. The error tells the user why that failed and what to declare.
     fn infer_rule(&mut self, scenario: &Scenario, definition: &Definition, index: usize) -> Result<HolderRule, Text> {
         let params = &self.params[index];
         let uses = |client: &ClientPlan, mode| client.worker.locks.contains(&(LockId(index as u8), mode));
@@ -57,7 +61,7 @@ impl Plan {
         };
         let modes: Vec<Option<Mode>> = self.clients.iter().map(only_mode).collect();
         let mut trials = Trials::new(scenario, self, index);
-        // A lock that the simulator cannot run may still run live. Its declaration is then taken on trust.
+        // A lock that the simulator cannot run may still run live. If it declares its lease, use that without trials.
         let mut run_trials = |mode, definition: &Definition| match trials.run_all(mode) {
             Err(_) if definition.holder.layout(params).lease.is_some() => Ok(Evidence::default()),
             result => result,
@@ -71,12 +75,12 @@ impl Plan {
                 &writers.trials,
             )
             .map_err(|mismatch| advice(mismatch, "holder", &definition.holder.layout(params), &writers))?;
-        let mut runs = writers.trials;
+        let mut all_trials = writers.trials;
         if let Some(shared) = &definition.shared
             && self.clients.iter().any(|client| uses(client, Mode::Shared))
         {
             let readers = run_trials(Mode::Shared, shared)?;
-            let advice = |mismatch| advice(mismatch, "shared holder", &shared.holder.layout(params), &readers);
+            let shared_advice = |mismatch| advice(mismatch, "shared holder", &shared.holder.layout(params), &readers);
             rule = rule
                 .with_inferred_layout(
                     Mode::Shared,
@@ -84,20 +88,21 @@ impl Plan {
                     &readers.acquisition,
                     &readers.trials,
                 )
-                .map_err(advice)?;
-            runs.extend_from_slice(&readers.trials);
-            // For a client that uses both modes, the entries themselves must tell which is which.
+                .map_err(shared_advice)?;
+            all_trials.extend_from_slice(&readers.trials);
+            // If a client uses both modes, its name does not tell the mode of a lease. Check that the entries do.
             if modes.contains(&None) {
-                runs.iter().try_for_each(|run| rule.check(run)).map_err(advice)?;
+                all_trials.iter().try_for_each(|trial| rule.check(trial)).map_err(shared_advice)?;
             }
         }
         let clock = if self.lock.reads_clock() { self.client_clock() } else { ExpiryClock::Server };
-        self.redirect_faults(index, &rule, &runs);
-        self.header.locks[index].lease_keys = rule.lease_keys(&runs);
+        self.redirect_faults(index, &rule, &all_trials);
+        self.header.locks[index].lease_keys = rule.lease_keys(&all_trials);
         Ok(HolderRule::Entries(EntryRule { modes, clock, ..rule }))
     }
 
-    /// Returns the clock error that all clients share: 2 s for offsets of 2 s and 5 s, but none for -2 s and 5 s.
+    /// Returns the clock by which a stored expiry is judged if the clients read their own clocks. Its offset is the
+    /// error that all clients share: 2 s for offsets of 2 s and 5 s, but zero for -2 s and 5 s.
     fn client_clock(&self) -> ExpiryClock {
         let offsets = self.clients.iter().map(|client| client.clock.offset_at(Time::START));
         let (min, max) = (offsets.clone().min().unwrap_or(0), offsets.max().unwrap_or(0));
@@ -106,14 +111,15 @@ impl Plan {
 
     /// If the lock stores its lease under another key than the configured one, such as `lock:owner` for `lock`, makes
     /// faults such as `evict = "lock"` target that key.
-    fn redirect_faults(&mut self, index: usize, rule: &EntryRule, runs: &[InferenceTrial]) {
+    fn redirect_faults(&mut self, index: usize, rule: &EntryRule, trials: &[InferenceTrial]) {
         let name = &self.params[index].key;
-        let mut events = runs.iter().flat_map(|run| &run.history.events);
-        let is_stored = events.any(|event| matches!(&event.kind, EventKind::Key { key, .. } if key == name));
-        if is_stored {
+        let mut events = trials.iter().flat_map(|trial| &trial.history.events);
+        let is_name_used = events.any(|event| matches!(&event.kind, EventKind::Key { key, .. } if key == name));
+        if is_name_used {
             return;
         }
-        let Some(actual) = rule.layouts[0].lease.key.as_literal() else { return };
+        let exclusive_layout = &rule.layouts[0];
+        let Some(actual) = exclusive_layout.lease.key.as_literal() else { return };
         for fault in &mut self.faults {
             match &mut fault.kind {
                 FaultKind::Evict { key, .. } if **key == **name => *key = actual.into(),

@@ -26,11 +26,11 @@ impl<B: Backend, S: Sink> World<B, S> {
             Pending::Inject(fault) => Some(*fault),
             _ => None,
         });
-        let armed = self.armed.iter().filter_map(|armed| match armed.action {
+        let untriggered = self.armed.iter().filter_map(|armed| match armed.action {
             Action::Inject(fault) => Some(fault),
             Action::Start(_) => None,
         });
-        let mut unfired: Vec<usize> = armed.chain(scheduled).collect();
+        let mut unfired: Vec<usize> = untriggered.chain(scheduled).collect();
         unfired.sort_unstable();
         let without_message: Vec<usize> = (0..self.plan.faults.len())
             .filter(|fault| !unfired.contains(fault) && self.waits_for_message(*fault))

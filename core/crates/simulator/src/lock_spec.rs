@@ -23,7 +23,7 @@ const MAX_TRIAL_STEPS: u32 = 20_000;
 
 /// Resolves a lock name in the context of a scenario.
 ///
-/// A custom lock is simulated once first, to find a broken script at once, and before it can block a real Redis.
+/// A custom lock is first run in the simulator, so that a broken script is found before it can block a real Redis.
 ///
 /// # Errors
 ///

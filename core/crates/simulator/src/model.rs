@@ -1,4 +1,7 @@
 //! The simulated backend.
+//!
+//! Redis is driven directly, and the other servers through [`Service::apply`]. An *effect* is one write in the form in
+//! which Redis sends it to replicas, and a replication *offset* counts effects.
 
 use std::convert::Infallible;
 use std::hash::{Hash, Hasher};
@@ -30,9 +33,9 @@ pub struct Model {
     /// Indexed by node. Empty if there are no replicas.
     streams: Vec<Stream>,
     resource: Arc<Resource>,
-    /// The first command that a server could not execute.
+    /// The first command that a server model does not support, or whose script failed. The run then gets no verdict.
     pub(super) unsupported: Option<Arc<Unsupported>>,
-    /// The first value that the lock definition could not use.
+    /// The first value that the lock definition could not use. The run then gets no verdict either.
     pub(super) invalid_value: Option<InvalidValue>,
     /// The total cost of the Redis commands so far, in Lua instructions or their equivalent in data.
     cost: u64,
@@ -86,7 +89,7 @@ impl Model {
             replica.load(&snapshot);
             replica.set_link(redis::Link::Up);
         }
-        // The master only tracks the write offsets that WAIT needs while it has a replica attached.
+        // Attach the replica, because a master without one does not track the write offsets that WAIT needs.
         self.set_good_replica(master, node, true);
     }
 
@@ -128,7 +131,7 @@ impl Model {
         {
             redis.hash_script_cache(hasher);
         }
-        // The world hashes each server's master.
+        // Only a master has effects to hash. Which master a replica follows is left out, because the world hashes that.
         if let Some(Stream { master: None, start, effects }) = streams.get(usize::from(at.node.0)) {
             let replicas = servers.iter().zip(streams).filter(|(_, stream)| stream.master == Some(at.node));
             let min_offset = replicas.map(|(server, _)| server.offset()).min().unwrap_or(u64::MAX);
@@ -207,10 +210,10 @@ impl Backend for Model {
             return Ok(executed);
         };
         let execution = redis.execute(at.local(), client, command);
-        let changes = if execution.effects.is_empty() { Vec::new() } else { changes(redis, at, &execution) };
+        let changes = if execution.effects.is_empty() { Vec::new() } else { record_changes(redis, at, &execution) };
         let offset = redis.offset();
         let redis::RedisExecution { outcome, effects, deliveries, unsupported, cost } = execution;
-        // Keep the first problem. A script error in a reply counts only if a client, not an operator, ran the script.
+        // Keep the first problem. A script error counts only if a client ran the script, and not an injected fault.
         self.unsupported = self.unsupported.take().or(unsupported);
         if self.unsupported.is_none()
             && client.is_some()
@@ -304,7 +307,7 @@ impl Backend for Model {
     fn expire(&mut self, at: NodeContext<'_>) -> Result<Executed, Infallible> {
         let Some(redis) = self.redis(at.node) else { return Ok(self.server_mut(at.node).apply(at, Action::Expire)) };
         let execution = redis.active_expire(at.local());
-        let changes = changes(redis, at, &execution);
+        let changes = record_changes(redis, at, &execution);
         let offset = redis.offset();
         self.append_to_stream(at.node, execution.effects);
         Ok(Executed { changes, offset, ..Executed::default() })
@@ -330,7 +333,7 @@ impl Backend for Model {
             unsupported: None,
             cost: 0,
         };
-        Ok(changes(replica, at, &execution))
+        Ok(record_changes(replica, at, &execution))
     }
 
     fn promote(&mut self, at: NodeContext<'_>) -> Result<(), Infallible> {
@@ -388,7 +391,7 @@ impl Backend for Model {
     fn evict(&mut self, at: NodeContext<'_>, key: &str) -> Result<Vec<RecordChange>, Infallible> {
         let Some(redis) = self.redis(at.node) else { return Ok(Vec::new()) };
         let execution = redis.evict(at.local(), key.as_bytes());
-        let changes = changes(redis, at, &execution);
+        let changes = record_changes(redis, at, &execution);
         self.append_to_stream(at.node, execution.effects);
         Ok(changes)
     }
@@ -419,7 +422,7 @@ fn convert_delivery(client: ClientId, delivery: redis::RedisDelivery) -> Deliver
 }
 
 /// Converts Redis effects into record changes for the history.
-fn changes(redis: &Redis, at: NodeContext<'_>, execution: &redis::RedisExecution) -> Vec<RecordChange> {
+fn record_changes(redis: &Redis, at: NodeContext<'_>, execution: &redis::RedisExecution) -> Vec<RecordChange> {
     let mut changes: Vec<RecordChange> = Vec::new();
     for effect in &execution.effects {
         let Some(key) = effect.change.key() else { continue };

@@ -19,15 +19,15 @@ use super::world::World;
 impl<B: Backend, S: Sink> World<B, S> {
     /// Sends a command to a server.
     pub(super) fn send(&mut self, client: ClientId, node: NodeId, message: Message) {
-        // The message is still sent if a fault crashed the sender at this injection point.
+        // A fault may just have crashed the sender. The command still goes out, but nobody waits for its reply.
         let request = message.request;
         if self.client(client).up {
             self.client(client).outstanding.push((request, Some(node)));
         }
         let peer = Machine::Node(node);
-        let broken = self.detect_broken_connection(client, node);
+        let broke_while_idle = self.detect_broken_connection(client, node);
         let is_refused = self.refuses_connections(client, peer);
-        if broken || is_refused || self.client(client).was_just_reset(node) {
+        if broke_while_idle || is_refused || self.client(client).was_just_reset(node) {
             self.emit(|| EventKind::RequestFailed { client, node, request, reason: LossReason::Disconnected });
             let item = if is_refused { ClientItem::Refused { request } } else { ClientItem::Disconnected { request } };
             self.schedule_for_client(client, self.now, item);
@@ -40,6 +40,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         let Some(arrivals) = self.transmit(client, peer, request, message_fault, true) else { return };
         let arrivals = self.enforce_fifo(client, node, arrivals);
         let incarnation = self.client(client).incarnation;
+        // The two restart counters keep a restarted server from getting the command, and a restarted client the reply.
         let boot = self.nodes[usize::from(node.0)].boot;
         self.schedule_arrivals(
             client,
@@ -55,7 +56,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         Arrivals { at: at.max(earliest), duplicate_at: duplicate_at.map(|duplicate_at| duplicate_at.max(earliest)) }
     }
 
-    /// Returns the arrival time of the last in-flight message of a client's session, if any.
+    /// Returns the arrival time of the last in-flight message of a session: `NEVER` during a silent partition.
     fn last_session_arrival(&self, client: ClientId, node: NodeId) -> Option<Time> {
         if !self.plan.has_sessions {
             return None;
@@ -80,6 +81,7 @@ impl<B: Backend, S: Sink> World<B, S> {
 
     /// Handles a close that reaches a server. A slow server first finishes the commands that arrived before it.
     pub(super) fn handle_close(&mut self, client: ClientId, node: NodeId) -> Result<(), B::Error> {
+        // A request with `delay_elapsed` has arrived, and was queued again for when the slow server executes it.
         let unfinished = self.queue.iter().filter_map(|(at, _, item)| match item {
             Pending::Request { client: sender, node: to, delay_elapsed: true, .. } => {
                 ((*sender, *to) == (client, node)).then_some(at)
@@ -91,6 +93,7 @@ impl<B: Backend, S: Sink> World<B, S> {
     }
 
     /// Closes the connection now if `last` is `None`. Otherwise schedules the close behind the command due at `last`.
+    /// `has_arrived` is set if the close has already reached the server, and only waits for that command to execute.
     fn close_after(
         &mut self,
         client: ClientId,
@@ -103,7 +106,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         Ok(())
     }
 
-    /// Returns `true` once if a connection that the client depends on broke while it was idle.
+    /// Returns whether the client's session broke while it was idle, and clears that mark, so only one command fails.
     fn detect_broken_connection(&mut self, client: ClientId, node: NodeId) -> bool {
         let broken = &mut self.client(client).broken;
         let Some(position) = broken.iter().position(|other| *other == node) else { return false };
@@ -111,12 +114,12 @@ impl<B: Backend, S: Sink> World<B, S> {
         true
     }
 
-    /// Records whether the client depends on its connection after `command`. A database session does, and so does the
-    /// rest of a batch from `MULTI` to `EXEC`. Otherwise, clients reconnect transparently.
+    /// Records whether the client has a session after `command`: always with a database, and from `MULTI` to `EXEC`
+    /// with Redis. Without a session, a client replaces a broken connection and notices nothing.
     fn track_connection(&mut self, client: ClientId, node: NodeId, command: &Command) {
-        let depends_on_it = self.plan.topology == Topology::Database || command.arg(0) == Some("MULTI");
+        let starts_session = self.plan.topology == Topology::Database || command.arg(0) == Some("MULTI");
         let connected = &mut self.client(client).connected;
-        if depends_on_it && !connected.contains(&node) {
+        if starts_session && !connected.contains(&node) {
             connected.push(node);
         } else if matches!(command.arg(0), Some("EXEC" | "DISCARD")) {
             connected.retain(|other| *other != node);

@@ -1,8 +1,8 @@
 //! Connection resets, and the effect of partitions on a client's connections.
 //!
 //! An ordinary partition resets the connections and refuses new ones. A silent partition only drops packets. TCP
-//! retransmits them, so its messages wait in the queue at `Time::NEVER` and arrive when it heals, unless the client has
-//! closed their connection by then.
+//! retransmits them, so the messages are *parked* in the queue at `Time::NEVER` and arrive when the partition heals,
+//! unless the client has closed their connection by then. A client's *peer* is a server or the resource.
 
 use locklab_history::time::Span;
 use locklab_history::wire::{ClientId, NodeId, RequestId};
@@ -39,7 +39,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         self.is_silent(client, peer).then_some(client)
     }
 
-    /// Starts to drop the packets between a client and `peer`.
+    /// Starts to drop the packets between a client and `peer`. A database's keep-alive later ends the session.
     pub(super) fn silence(&mut self, client: ClientId, peer: Machine) {
         let is_broken = self.is_down(peer);
         self.client(client).silent_links.push(SilentLink { peer, is_broken });
@@ -58,8 +58,8 @@ impl<B: Backend, S: Sink> World<B, S> {
         let Some(index) = links.iter().position(|link| link.peer == peer) else { return Ok(()) };
         let is_broken = links.remove(index).is_broken;
         if let Machine::Node(node) = peer {
-            let keep_alive = Recovery::EndSession(client, node);
-            self.queue.retain(|item| !matches!(item, Pending::Recovery(recovery) if *recovery == keep_alive));
+            let session_end = Recovery::EndSession(client, node);
+            self.queue.retain(|item| !matches!(item, Pending::Recovery(recovery) if *recovery == session_end));
         }
         if is_broken {
             return self.break_connection(client, peer, DisconnectKind::Reset);
@@ -87,7 +87,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         }
     }
 
-    /// Resets the connections of a client's process to `node`, or to every server. Returns `false` if it is down.
+    /// Resets a client process's connections to `node`, or to every server. Returns `false` if the client is down.
     pub(super) fn reset(&mut self, client: ClientId, node: Option<NodeId>) -> Result<bool, B::Error> {
         if !self.client(client).up {
             return Ok(false);
@@ -113,6 +113,7 @@ impl<B: Backend, S: Sink> World<B, S> {
             Machine::Resource | Machine::Client(_) => None,
         };
         self.queue.retain(|item| in_flight(item).is_none_or(|(from, to, _)| (from, to) != (client, peer)));
+        // Behind a silent partition, the client learns of the break only when the partition heals.
         match self.client(client).silent_links.iter_mut().find(|link| link.peer == peer) {
             Some(link) => link.is_broken = true,
             None => self.fail_outstanding(client, target),
@@ -131,10 +132,12 @@ impl<B: Backend, S: Sink> World<B, S> {
             .collect();
         if let Some(node) = target {
             let state = self.client(client);
+            // Setting the server's bit also fails a command that is being sent or executed at this moment.
             state.just_reset |= 1 << node.0;
+            // `connected` lists the connections with state, such as a transaction, which cannot be replaced unnoticed.
             let was_connected = state.connected.contains(&node);
             state.connected.retain(|connected| *connected != node);
-            // Without an outstanding request, the client only detects the failure on its next command.
+            // Without an outstanding request, the client notices nothing yet, so make its next command fail.
             if was_connected && failed.is_empty() && !state.broken.contains(&node) {
                 state.broken.push(node);
             }

@@ -24,7 +24,7 @@ use locklab_worker::Worker;
 use super::resource;
 use super::shards::assign_shard;
 
-/// The number of owner tokens reserved for each incarnation of a client. The second incarnation starts at 1001.
+/// The owner tokens reserved for each *incarnation* (start or restart) of a client. The second starts at 1001.
 const TOKENS_PER_INCARNATION: u32 = 1_000;
 
 /// The scenario cannot be run with the given lock.
@@ -67,9 +67,9 @@ pub struct Plan {
     pub data_kept: bool,
     /// How long a restarted server rejects clients (Redlock's delayed restart).
     pub delayed_restart: Span,
-    /// The initial state of the standalone resource.
+    /// The initial state of the resource, if it is a machine of its own.
     pub resource: Resource,
-    /// The initial observer, if the resource is stored in the lock service.
+    /// `Some` if the lock's server stores the resource instead. It derives the resource's changes from the commands.
     pub resource_observer: Option<ResourceObserver>,
     /// The database configuration.
     pub database_settings: database::DatabaseConfig,
@@ -106,7 +106,7 @@ pub struct ClientPlan {
     pub previous_twin: Option<ClientId>,
     /// The initial clock.
     pub clock: LocalClock,
-    /// The resource cell that the client accesses.
+    /// The cell, one of the resource's independent values, that the client accesses.
     pub cell: CellId,
     /// The client's steps and error handling.
     pub worker: Arc<locklab_worker::WorkerPlan>,
@@ -115,8 +115,8 @@ pub struct ClientPlan {
 }
 
 impl ClientPlan {
-    /// Returns whether the client runs on a schedule by a clock that starts out wrong. For every other client,
-    /// [`ClientSettings::starts`] is a global time.
+    /// Returns whether the client is periodic and its clock starts out wrong. Its [`ClientSettings::starts`] is then a
+    /// time on that clock. For every other client, it is a global time.
     pub fn has_skewed_schedule(&self) -> bool {
         self.worker.every > Span::ZERO && self.clock != LocalClock::default()
     }
@@ -164,13 +164,13 @@ impl Plan {
         Plan { scripting, ..Plan::without_holder_rules(scenario, spec)? }.with_holder_rules(scenario)
     }
 
-    /// Like [`Plan::new`], but runs of the plan have no grants.
+    /// Like [`Plan::new`], but without holder rules, so runs of the plan do not record who holds the lock.
     pub(super) fn without_holder_rules(scenario: &Scenario, spec: &LockSpec) -> Result<Plan, NotApplicable> {
         scenario.validate().map_err(|error| NotApplicable { reason: error.reason })?;
         let topology = scenario.topology_for(spec);
         let names = topology.names();
         check_faults(scenario, spec, &topology)?;
-        let mut params = params(scenario, spec, &topology);
+        let mut params = params_per_lock(scenario, spec, &topology);
         for params in &mut params {
             spec.check(params).map_err(|error| NotApplicable { reason: error.message() })?;
             assign_shard(spec, params, &topology);
@@ -320,6 +320,7 @@ fn check_faults(scenario: &Scenario, spec: &LockSpec, topology: &Topology) -> Re
             Trigger::Executed { command, .. } => Some(command),
             Trigger::Start | Trigger::Client { .. } => None,
         };
+        // If the lock's server also stores the resource, the command may be one that accesses the resource.
         if let Some(command) = trigger_command
             && !spec.may_send(command)
             && !scenario.is_resource_colocated(spec)
@@ -341,15 +342,16 @@ fn reads_script_cache(scenario: &Scenario, spec: &LockSpec) -> bool {
     const COMMANDS: [&str; 3] = ["EVALSHA", "EVALSHA_RO", "SCRIPT"];
     let reads = |name: &str| COMMANDS.iter().any(|command| command.eq_ignore_ascii_case(name));
     let mut faults = scenario.faults.iter().map(|fault| &fault.kind);
-    // Errs on the side of `true` for the locks written in Rust.
+    // A lock written in Rust is assumed to read the cache, which is safe: the search only merges fewer states.
     matches!(spec.implementation, locklab_locks::Implementation::Native { .. })
         || COMMANDS.iter().any(|command| spec.may_send(command))
         || faults.any(|kind| matches!(kind, FaultKind::Operator { command, .. } if command.arg(0).is_some_and(reads)))
 }
 
-fn params(scenario: &Scenario, spec: &LockSpec, topology: &Topology) -> Vec<Params> {
+fn params_per_lock(scenario: &Scenario, spec: &LockSpec, topology: &Topology) -> Vec<Params> {
     let ignores_replicas =
         matches!(scenario.lock.extra.get("locks_on"), Some(LockParameter::Keyword(servers)) if servers == "masters");
+    // A quorum lock uses every server, even replicas unless `locks_on = "masters"`. Any other lock uses the first.
     let nodes: Vec<NodeId> = match (spec.requires, topology) {
         (ServerRequirement::IndependentRedis { .. }, Topology::Independent { nodes }) => {
             (0..*nodes).map(NodeId).collect()
@@ -406,6 +408,7 @@ fn clock(scenario: &Scenario, machine: Machine) -> LocalClock {
 }
 
 fn header(scenario: &Scenario, spec: &LockSpec, topology: &Topology, names: &[Arc<str>], params: &[Params]) -> Header {
+    // Each shard is a master followed by its replicas. One node after the last shard stands for the Sentinels.
     let role = |index: usize| match topology {
         Topology::Replicated { replication, .. } if index == replication.shards * topology.shard_size() => {
             NodeRole::Sentinel
@@ -418,6 +421,7 @@ fn header(scenario: &Scenario, spec: &LockSpec, topology: &Topology, names: &[Ar
         params.first().and_then(|params| spec.explicit_lease(params)).or(spec.has_lease.then_some(scenario.lock.ttl));
     let requested = scenario.clients.iter().flat_map(|client| &client.steps).filter_map(|step| step.ttl());
     let longest_ttl = requested.fold(scenario.lock.ttl, Span::max);
+    let default_liveness_timeout = Span(longest_ttl.0.saturating_mul(3));
     Header {
         version: VERSION,
         scenario: scenario.name.to_string(),
@@ -428,7 +432,7 @@ fn header(scenario: &Scenario, spec: &LockSpec, topology: &Topology, names: &[Ar
         ttl,
         has_watchdog: params.iter().any(|params| spec.build(params, Identity::new("")).supports(Capability::Watchdog)),
         guarantees: spec.guarantees,
-        liveness_timeout: scenario.liveness_timeout.unwrap_or(Span(longest_ttl.0.saturating_mul(3))),
+        liveness_timeout: scenario.liveness_timeout.unwrap_or(default_liveness_timeout),
         clients: scenario.clients.iter().map(client_info).collect(),
         nodes: names
             .iter()
@@ -516,13 +520,13 @@ fn client_plan(
 
 /// Computes [`ClientPlan::previous_twin`]. A thread, or a client with its own clock or link, has no twin.
 fn previous_twin(scenario: &Scenario, id: usize) -> Option<ClientId> {
-    let anonymous = |id: usize| {
-        let is_named = scenario.has_own_clock_or_link(ClientId(id as u16));
+    let comparable_settings = |id: usize| {
+        let has_own_clock_or_link = scenario.has_own_clock_or_link(ClientId(id as u16));
         let client = ClientSettings { name: Arc::default(), starts: Time::START, ..scenario.clients[id].clone() };
-        (!is_named && client.process.is_none()).then_some(client)
+        (!has_own_clock_or_link && client.process.is_none()).then_some(client)
     };
-    let own = anonymous(id)?;
-    (0..id).rfind(|other| anonymous(*other).as_ref() == Some(&own)).map(|other| ClientId(other as u16))
+    let own = comparable_settings(id)?;
+    (0..id).rfind(|other| comparable_settings(*other).as_ref() == Some(&own)).map(|other| ClientId(other as u16))
 }
 
 fn worker(
@@ -538,7 +542,7 @@ fn worker(
         let params = &params[usize::from(lock.0)];
         let build = |name: &Arc<str>| spec.build(params, Identity { name: name.clone(), acquisitions, mode: *mode });
         let client = build(&plan.name);
-        // A per-client token stands for a host name or process id, which threads have in common.
+        // A per-client token stands for a host name or process id, so threads of one process get the same token.
         let names_process = params.token == TokenFormat::PerClient && client.supports(Capability::SharedToken);
         match &plan.process {
             Some(process) if names_process => build(process),

@@ -1,4 +1,6 @@
 //! The life cycle of a client process. Starts, pauses and crashes affect all the clients that are its threads.
+//!
+//! An *incarnation* is one life of a process, from a start to a crash. The first is number 1.
 
 use std::sync::Arc;
 
@@ -77,13 +79,15 @@ impl<B: Backend, S: Sink> World<B, S> {
         }
         self.backend.kill(client)?;
         self.drop_abandoned_messages(client);
-        // A command that is just leaving is ahead of the close, so its sender closes that connection afterwards.
+        // If the crash struck while a command was being sent, the command must go out before its connection closes.
+        // `World::drain` therefore closes that connection, and only the others are closed here.
         let sending_to = self.client(client).sending_to;
         let mut others = (0..self.nodes.len() as u8).map(NodeId).filter(|node| Some(*node) != sending_to);
         others.try_for_each(|node| self.close_connection(client, node))
     }
 
-    /// Pauses a client's process, or only its own work. Returns `false` if it is down or already paused.
+    /// Pauses a client's process or, if `worker_only`, just the client's steps while its renewals go on. Returns
+    /// `false` if the client is down or already paused.
     pub(super) fn pause(
         &mut self,
         client: ClientId,
@@ -109,7 +113,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         Ok(true)
     }
 
-    /// Ends the pause of a client's process or work.
+    /// Ends either kind of pause.
     pub(super) fn resume(&mut self, client: ClientId) -> Result<(), B::Error> {
         let state = self.client(client);
         let paused = std::mem::replace(&mut state.paused, Paused::No);
@@ -125,12 +129,12 @@ impl<B: Backend, S: Sink> World<B, S> {
             self.emit(|| EventKind::Fault(FaultEvent::Resumed { client }));
             self.backend.set_paused(client, false)?;
         }
-        // The thread that the fault names runs first, so that a search can try each of them.
+        // `client` runs first, so a search can choose which thread wakes first by naming it in the fault.
         let others = self.threads(client).into_iter().filter(|thread| *thread != client);
         std::iter::once(client).chain(others).try_for_each(|thread| self.catch_up(thread))
     }
 
-    /// Lets a client finish its interrupted step and then handle the buffered inputs.
+    /// Processes a client's outputs that the pause held up, and then the inputs that arrived during the pause.
     fn catch_up(&mut self, client: ClientId) -> Result<(), B::Error> {
         if std::mem::take(&mut self.client(client).interrupted) {
             self.drain(client, None)?;

@@ -1,4 +1,7 @@
 //! The event queue.
+//!
+//! An *instant* is one value of the virtual clock. A *parked* event, such as a message that a partition holds back, has
+//! no time yet and waits at [`Time::NEVER`].
 
 use educe::Educe;
 use locklab_history::time::Time;
@@ -20,7 +23,7 @@ impl Rank {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Place {
     pub rank: Rank,
-    /// The number of events of that rank before it.
+    /// The position among the events of that rank, from 0.
     pub depth: u32,
 }
 
@@ -54,7 +57,7 @@ impl<T> Queue<T> {
 
     pub fn push(&mut self, at: Time, rank: Rank, item: T) {
         let entry = Entry { at, rank, item };
-        // Insert before equal keys, which are then popped first.
+        // The vector is popped from its end, so inserting before equal keys lets the older entries go first.
         let position = self.entries.iter().position(|other| other.key() <= entry.key());
         self.entries.insert(position.unwrap_or(self.entries.len()), entry);
     }

@@ -3,8 +3,8 @@
 use locklab_history::{ClientEvent, EventKind, History, Phase};
 use locklab_i18n::{Text, tr};
 
-/// One pass through the steps sends about this many commands at most, unless it repeats them.
-const COMMANDS_PER_RUN: usize = 50;
+/// About the most commands that one pass of a client through its steps sends. More indicate retries or renewals.
+const COMMANDS_PER_PASS: usize = 50;
 
 /// What a long run mostly consists of.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -20,19 +20,19 @@ pub enum Repetition {
 impl Repetition {
     /// Classifies a history.
     pub fn of(history: &History) -> Repetition {
-        let mut runs = 0;
+        let mut passes = 0;
         let mut attempts = 0;
         let mut renewals = 0;
         for event in &history.events {
             match event.kind {
-                EventKind::Client { event: ClientEvent::Started { .. }, .. } => runs += 1,
+                EventKind::Client { event: ClientEvent::Started { .. }, .. } => passes += 1,
                 EventKind::Sent { phase: Phase::Renew, .. } => renewals += 1,
                 EventKind::Sent { phase: Phase::Acquire, .. }
                 | EventKind::Client { event: ClientEvent::ResourceRequest { .. }, .. } => attempts += 1,
                 _ => {}
             }
         }
-        if attempts.max(renewals) <= runs * COMMANDS_PER_RUN {
+        if attempts.max(renewals) <= passes * COMMANDS_PER_PASS {
             Repetition::Runs
         } else if attempts >= renewals {
             Repetition::Retries

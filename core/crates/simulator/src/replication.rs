@@ -1,4 +1,7 @@
 //! Replication between Redis servers, and the role changes of a failover.
+//!
+//! A master's writes form its replication *stream*, and an *offset* is a position in that stream. A *shard* is a master
+//! with its replicas.
 
 use locklab_history::wire::{ClientId, NodeId};
 use locklab_history::{EventKind, FaultEvent, Machine};
@@ -31,7 +34,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         is_up(from) && is_up(to) && !self.is_partitioned(Machine::Node(from), Machine::Node(to))
     }
 
-    /// Returns the master of `replica` if their link is up.
+    /// Returns the master of `replica` if the two are connected and that server has not become a replica itself.
     pub(super) fn linked_master(&self, replica: NodeId) -> Option<NodeId> {
         let master = self.master_of(replica)?;
         (self.master_of(master).is_none() && self.are_connected(master, replica)).then_some(master)
@@ -39,7 +42,8 @@ impl<B: Backend, S: Sink> World<B, S> {
 
     /// Records a server's replication offset and replicates any new writes.
     pub(super) fn update_offset(&mut self, node: NodeId, offset: u64) {
-        if std::mem::replace(&mut self.node(node).offset, offset) != offset && self.plan.is_replicated {
+        let previous = std::mem::replace(&mut self.node(node).offset, offset);
+        if offset != previous && self.plan.is_replicated {
             self.schedule_replication();
         }
     }
@@ -114,6 +118,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         let offset = self.node(master).offset;
         self.node(replica).applied_offset = offset;
         self.node(replica).sent_offset = offset;
+        // The replica now counts towards the master's `min-replicas-to-write`.
         self.node(master).good_replicas |= 1 << replica.0;
         self.with_backend(replica, |backend, at| backend.full_sync(at, master))?;
         self.reload_records(replica, ChangeCause::DataLoss)?;
@@ -142,6 +147,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         self.reload_records(node, ChangeCause::DataLoss)?;
         self.update_grants(node, ChangeCause::DataLoss);
         self.disconnect_after_role_change(node)?;
+        // After a manual failover the other replicas follow at once. Sentinel and Cluster reconfigure them later.
         for replica in self.node_ids() {
             if !self.plan.replication.is_automatic() && self.master_of(replica).is_some() {
                 self.follow(replica, node)?;

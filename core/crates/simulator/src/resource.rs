@@ -46,7 +46,7 @@ pub(super) fn observer(scenario: &Scenario, spec: &LockSpec) -> Result<Option<Re
     }
 }
 
-/// Creates the standalone resource. If the data is colocated, it receives only the calls to a third party.
+/// Creates the standalone resource. It also exists if the data is colocated, to act as the third party of `call` steps.
 pub(super) fn standalone(scenario: &Scenario, spec: &LockSpec) -> Resource {
     let settings = &scenario.resource;
     let resource = Resource::new(settings.kind, settings.guard_for(spec), settings.initial, settings.cells.len());

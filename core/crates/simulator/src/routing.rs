@@ -3,6 +3,8 @@
 //! A client keeps using the master that it knows for as long as that server accepts its commands, even after another
 //! one has been promoted. Sources: "Sentinel client spec", and "Client connections and redirection handling" in the
 //! Redis cluster specification.
+//!
+//! A *shard* is a master with its replicas; only a cluster has several. Its *first master* is the one at the start.
 
 use locklab_history::wire::{ClientId, Command, NodeId, RequestId, hash_slot, hash_tag, key_slots, slot_shard};
 use locklab_history::{EventKind, Machine, Phase};
@@ -18,8 +20,9 @@ impl<B: Backend, S: Sink> World<B, S> {
     /// Resolves the destination of a command. In `to`, the first master of a shard stands for its current master.
     pub(super) fn route(&mut self, client: ClientId, to: NodeId, phase: Phase, command: &Command) -> NodeId {
         let replication = self.plan.replication;
-        let has_choice = self.plan.is_replicated || replication.is_cluster();
-        if !has_choice || self.plan.nodes[usize::from(to.0)].is_replica || self.clients_choose_servers() {
+        let needs_routing = self.plan.is_replicated || replication.is_cluster();
+        let addresses_replica = self.plan.nodes[usize::from(to.0)].is_replica;
+        if !needs_routing || addresses_replica || self.clients_choose_servers() {
             return to;
         }
         // The command itself selects a shard or a replica, except in a transaction, which stays on one server.
@@ -28,11 +31,13 @@ impl<B: Backend, S: Sink> World<B, S> {
             return self.find_master(client, self.plan.shard_of(to));
         }
         let master = self.find_master(client, self.key_shard(command).unwrap_or(self.plan.shard_of(to)));
-        if !replication.reads_from_replica || phase == Phase::Resource || !is_read_only(command.args()) {
+        let may_use_replica =
+            replication.reads_from_replica && phase != Phase::Resource && is_read_only(command.args());
+        if !may_use_replica {
             return master;
         }
         let mut replicas = self.node_ids().filter(|node| self.master_of(*node) == Some(master));
-        replicas.find(|replica| self.reaches(client, *replica)).unwrap_or(master)
+        replicas.find(|replica| self.can_reach(client, *replica)).unwrap_or(master)
     }
 
     /// Returns whether the clients are programs with their own Sentinel or Cluster client, which replaces this model.
@@ -60,14 +65,15 @@ impl<B: Backend, S: Sink> World<B, S> {
         }
     }
 
-    /// If the reply from `from` is MOVED, sends the command to the slot's master. Returns `false` if the lock must
-    /// handle the reply, as it must in a transaction, which cannot continue on another server.
+    /// If `from` answered `request` with MOVED, resends the command to the slot's master and returns `true`. On `false`
+    /// the caller must pass the reply on to the lock client.
     pub(super) fn follow_redirect(&mut self, client: ClientId, from: NodeId, request: RequestId, phase: Phase) -> bool {
         let redirected = &mut self.client(client).redirected;
         let Some((_, command)) = redirected.extract_if(.., |(id, _)| *id == request).last() else { return false };
         let shard = self.key_shard(&command);
         let node = self.shards[shard.unwrap_or(self.plan.shard_of(from))].master;
         self.remember_master(client, node);
+        // Resending needs a key and another server to try. A transaction cannot continue on another server.
         if shard.is_none() || node == from || self.client(client).routes.in_transaction {
             return false;
         }
@@ -89,7 +95,7 @@ impl<B: Backend, S: Sink> World<B, S> {
     /// Returns the server that the client takes for the master of `shard`, after looking it up again if necessary.
     fn find_master(&mut self, client: ClientId, shard: usize) -> NodeId {
         let (known, current) = (self.known_master(client, shard), self.shards[shard].master);
-        let is_usable = self.reaches(client, known) && self.master_of(known).is_none();
+        let is_usable = self.can_reach(client, known) && self.master_of(known).is_none();
         let is_stale = match self.plan.replication.failover {
             // A scripted failover redirects every client that can reach the new master.
             FailoverMode::Manual => {
@@ -97,8 +103,8 @@ impl<B: Backend, S: Sink> World<B, S> {
                 return if is_cut_off && is_usable { known } else { current };
             }
             FailoverMode::Sentinel => !is_usable,
-            // A demoted node answers with MOVED.
-            FailoverMode::Cluster => !self.reaches(client, known),
+            // A demoted node answers with MOVED, which updates the route, so only an unreachable one needs a lookup.
+            FailoverMode::Cluster => !self.can_reach(client, known),
         };
         if is_stale {
             self.refresh_master(client, shard);
@@ -109,11 +115,12 @@ impl<B: Backend, S: Sink> World<B, S> {
     /// Asks the Sentinels, or any cluster node that knows, for the master of a shard.
     fn refresh_master(&mut self, client: ClientId, shard: usize) {
         let master = self.shards[shard].master;
-        if self.node_ids().any(|node| self.announces(node, master) && self.reaches(client, node)) {
+        if self.node_ids().any(|node| self.announces(node, master) && self.can_reach(client, node)) {
             self.remember_master(client, master);
         }
     }
 
+    /// Returns the last master of `shard` that the client learned of. It is stored relative to the first master.
     fn known_master(&self, client: ClientId, shard: usize) -> NodeId {
         NodeId(self.plan.first_master(shard).0 + self.clients[usize::from(client.0)].routes.masters[shard])
     }
@@ -123,7 +130,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         self.client(client).routes.masters[shard] = master.0 - self.plan.first_master(shard).0;
     }
 
-    fn reaches(&self, client: ClientId, node: NodeId) -> bool {
+    fn can_reach(&self, client: ClientId, node: NodeId) -> bool {
         self.nodes[usize::from(node.0)].is_available()
             && !self.is_partitioned(Machine::Client(client), Machine::Node(node))
     }

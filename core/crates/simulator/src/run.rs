@@ -39,9 +39,10 @@ pub fn run(scenario: &Scenario, lock: &LockSpec, choices: Choices) -> Result<Run
 
 /// Simulates a plan for at most `max_steps` steps.
 ///
-/// If the run hits the limit, or [`MAX_STEPS`], while clients are only waiting, it is repeated with a time limit of
-/// [`idle_limit`] after the last significant event, so that it can still be checked. If a client is still working or a
-/// fault has yet to begin or end, the outcome is unknown and the run ends with [`EndReason::EventLimit`].
+/// A run that uses up `max_steps` or [`MAX_STEPS`] while its clients are only waiting is taken to wait forever. So that
+/// it can still be checked, it is repeated and stopped [`idle_limit`] after its last [significant](is_significant)
+/// event. If a client is still working at `max_steps`, or a fault has yet to begin or end, the outcome is unknown and
+/// the run ends with [`EndReason::EventLimit`].
 ///
 /// # Errors
 ///
@@ -85,10 +86,10 @@ pub fn simulate_once(plan: Arc<Plan>, choices: Choices, max_steps: u64) -> Resul
     Ok((take_run(&mut world, end), has_more_to_come))
 }
 
-/// Returns whether a queued item is the start or the end of a fault, or the start of a client.
+/// Returns whether a queued item starts or ends a fault, or starts a client. An item at `Time::NEVER` is never due.
 fn is_scripted(at: Time, item: &Pending) -> bool {
-    let is_timer = matches!(item, Pending::Recovery(Recovery::Failover(_) | Recovery::PollFailover));
-    at != Time::NEVER && matches!(item, Pending::Inject(_) | Pending::Recovery(_)) && !is_timer
+    let is_failover_timer = matches!(item, Pending::Recovery(Recovery::Failover(_) | Recovery::PollFailover));
+    at != Time::NEVER && matches!(item, Pending::Inject(_) | Pending::Recovery(_)) && !is_failover_timer
 }
 
 fn take_run<B: Backend>(world: &mut World<B, Recorder>, end: EndReason) -> Run {

@@ -2,6 +2,8 @@
 //!
 //! A *record* is a snapshot of one key. The world keeps a copy of each server's records, and derives the *grants* from
 //! them: which client holds which lock according to the servers.
+//!
+//! A client's `incarnation` and a server's `boot` increase with each restart, and so identify stale messages.
 
 use std::sync::Arc;
 
@@ -21,13 +23,13 @@ use super::{Backend, NodeContext};
 
 /// What a command that got no immediate reply is waiting for.
 struct Blocking {
-    /// See [`Blocked::replicas`].
+    /// For WAIT, the required replica count and replication offset.
     replicas: Option<(u64, u64)>,
     timeout: Option<Span>,
 }
 
 impl<B: Backend, S: Sink> World<B, S> {
-    /// Handles a command that arrives at a server.
+    /// Handles a command that arrives at a server. A slow server first requeues it, with `delay_elapsed` set.
     pub(super) fn handle_request(
         &mut self,
         client: ClientId,
@@ -77,17 +79,20 @@ impl<B: Backend, S: Sink> World<B, S> {
         }
         self.apply_changes(node, changes, ChangeCause::Command(Some(client)));
         self.update_offset(node, offset);
+        // A fault may strike between the execution and the reply. Note the state before it, to see what it changes.
         self.client(client).just_reset = 0;
         let is_connected = |world: &Self| {
             world.clients[usize::from(client.0)].up && !world.refuses_connections(client, Machine::Node(node))
         };
-        // If the sender has crashed, close its connection afterwards, so that it does not stay blocked or subscribed.
+        // Without sessions, a crashed sender's connection may have closed before this command arrived. It is closed
+        // again below, so that the sender does not stay blocked or subscribed.
         let outlives_sender = !self.client(client).up && self.plan.topology.is_redis() && !self.plan.has_sessions;
         let blocks_in_redis = blocking.is_some() && self.plan.topology.is_redis() && is_connected(self);
         self.inject_at(InjectionPoint::Executed(client, node))?;
         // Redis forgets a blocked command if the fault has just closed its connection.
         let is_forgotten = blocks_in_redis && !is_connected(self);
         if let Some(reply) = reply {
+            // The modelled cluster client resends the command when MOVED arrives. A real one does that itself.
             if is_moved && self.plan.replication.is_cluster() && !self.clients_choose_servers() {
                 self.client(client).redirected.push((request, command.clone()));
             }
@@ -115,7 +120,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         self.now = expiries.fold(self.now, Time::max);
     }
 
-    /// Executes an operator command. `reported` is `false` for setup commands, which the history omits.
+    /// Executes a command that comes from no client. `reported` is `false` for setup commands, which the history omits.
     pub(super) fn execute_as_operator(
         &mut self,
         node: NodeId,
@@ -136,6 +141,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         self.schedule_deadline(node)
     }
 
+    /// If the resource is stored on the lock's server, emits the effects that a command had on the resource.
     fn observe_resource(
         &mut self,
         client: ClientId,
@@ -177,8 +183,10 @@ impl<B: Backend, S: Sink> World<B, S> {
         }
     }
 
+    /// Sends the messages that a server produced on its own: replies to blocked commands, and pub/sub messages.
     fn deliver(&mut self, node: NodeId, deliveries: Vec<Delivery>) {
         for Delivery { client, message, is_reply } in deliveries {
+            // This step affects another client, so a search must not treat it as independent of that client's steps.
             self.mark_step_global();
             if is_reply {
                 let blocked = &mut self.node(node).blocked;
@@ -200,7 +208,7 @@ impl<B: Backend, S: Sink> World<B, S> {
     /// Applies record changes to the world's view of a server, emits them and updates the grants.
     pub(super) fn apply_changes(&mut self, node: NodeId, mut changes: Vec<RecordChange>, cause: ChangeCause) {
         if let ChangeCause::Command(_) = cause {
-            // Do not attribute lazy expiry to the command.
+            // Redis removes an expired key when a command touches it. Report that as an expiry, not as a deletion.
             let expired = changes.extract_if(.., |change| change.change == KeyChange::Expired).collect();
             self.apply_changes(node, expired, ChangeCause::Expired);
         }
@@ -321,6 +329,7 @@ impl<B: Backend, S: Sink> World<B, S> {
                 self.grants[lock].advance(self.now, &mut events);
                 self.emit_grant_events(lock, &mut events);
             }
+            // In a lock with a queue, an expiry grants the lock to the next waiter without changing any record.
             if self.plan.holder_rules.iter().any(|rule| rule.has_queue()) {
                 self.update_grants(NodeId(0), ChangeCause::Expired);
             }
@@ -387,11 +396,10 @@ impl<B: Backend, S: Sink> World<B, S> {
         /// About 9,000 years. A longer timeout never fires, because its deadline could overflow the clock.
         const MAX_TIMEOUT: Span = Span(1 << 58);
         if let Some(timeout) = timeout.filter(|timeout| *timeout <= MAX_TIMEOUT) {
-            // Servers compare whole milliseconds and time out only once the timeout is exceeded.
-            let state = self.node(node);
-            let clock = state.clock;
-            let deadline = (clock.read(self.now).monotonic.div_euclid(1_000) + timeout.as_millis() as i64 + 1) * 1_000;
-            let at = clock.time_at_monotonic(self.now, deadline);
+            // Servers compare whole milliseconds and time out only once the timeout is exceeded, hence 1 ms more.
+            let clock = self.node(node).clock;
+            let deadline_ms = clock.read(self.now).monotonic.div_euclid(1_000) + timeout.as_millis() as i64 + 1;
+            let at = clock.time_at_monotonic(self.now, deadline_ms * 1_000);
             let (client, request) = (blocked.client, blocked.request);
             self.queue.push(at, Rank::SERVER, Pending::BlockTimeout { node, client, request });
         }
@@ -455,6 +463,7 @@ impl<B: Backend, S: Sink> World<B, S> {
             DisconnectKind::Closed | DisconnectKind::Reset => backend.disconnect(at, client),
             DisconnectKind::Partitioned => backend.partition(at, client),
         })?;
+        // Closing a connection counts as the client's own release. Otherwise the client loses what its session held.
         let cause = match kind {
             DisconnectKind::Closed => ChangeCause::Command(Some(client)),
             DisconnectKind::Partitioned | DisconnectKind::Reset => ChangeCause::DataLoss,
@@ -466,6 +475,7 @@ impl<B: Backend, S: Sink> World<B, S> {
 
     /// Kills a server and resets its connections. Unless its data is kept, its records vanish immediately.
     pub(super) fn stop_server(&mut self, node: NodeId, data_kept: bool) -> Result<(), B::Error> {
+        // A fault that makes the server refuse writes ends with its process.
         self.refuse_writes(node, None)?;
         self.emit(|| EventKind::Fault(FaultEvent::Down { node }));
         self.node(node).up = false;
@@ -474,6 +484,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         self.queue.retain(|item| !matches!(item, Pending::ServerDeadline(owner) if *owner == node));
         let changes = self.with_backend(node, |backend, at: NodeContext<'_>| backend.stop_server(at))?;
         self.apply_changes(node, changes, ChangeCause::DataLoss);
+        // `Partitioned` is the kind that does not notify the server, which is down.
         for client in 0..self.clients.len() {
             self.break_connection(ClientId(client as u16), Machine::Node(node), DisconnectKind::Partitioned)?;
         }

@@ -66,7 +66,7 @@ impl Service {
             CommandOutcome::Reply(reply) => ServerResponse::Reply(reply),
             CommandOutcome::Blocked { timeout } => ServerResponse::Blocked { timeout },
         };
-        Executed { response, changes: changes(&before, self.records(at), removal), deliveries, offset: 0 }
+        Executed { response, changes: diff_records(&before, self.records(at), removal), deliveries, offset: 0 }
     }
 
     pub(super) fn records(&self, at: NodeContext<'_>) -> Records {
@@ -99,6 +99,7 @@ impl Service {
         }
     }
 
+    /// See [`Backend::hidden_expiries`](super::Backend::hidden_expiries).
     pub(super) fn hidden_expiries(&self, at: NodeContext<'_>) -> Vec<Time> {
         match self {
             Service::Redis(_) => Vec::new(),
@@ -156,7 +157,8 @@ impl Action<'_> {
     }
 }
 
-fn changes(before: &Records, after: Records, removal: KeyChange) -> Vec<RecordChange> {
+/// Returns the changes from `before` to `after`. A key that has disappeared is reported as `removal`.
+fn diff_records(before: &Records, after: Records, removal: KeyChange) -> Vec<RecordChange> {
     let removed = before.keys().filter(|key| !after.contains_key(*key));
     let mut changes: Vec<RecordChange> =
         removed.map(|key| RecordChange { key: key.as_str().into(), change: removal, record: None }).collect();

@@ -9,11 +9,11 @@ use locklab_scenario::{FailoverMode, FaultKind, Topology};
 
 use super::{NotApplicable, Plan};
 
-/// The number of a lock client's outputs within which its first key is expected.
+/// How many outputs of a lock client [`first_slot`] inspects before it gives up.
 const MAX_PROBED_OUTPUTS: usize = 32;
 
 impl Plan {
-    /// Returns the index of a server's shard.
+    /// Returns the index of a server's shard. The Sentinels' machine comes last, and counts as part of the last shard.
     pub fn shard_of(&self, node: NodeId) -> usize {
         (usize::from(node.0) / self.topology.shard_size()).min(self.replication.shards - 1)
     }
@@ -60,8 +60,8 @@ impl Plan {
     }
 }
 
-/// Points a lock at the shard of the first key that it sends, which may differ from its configured key by a prefix.
-/// Its commands without a key, such as WAIT and MULTI, then reach the same server as its other commands.
+/// In a cluster, makes the lock's default server the master of the first key that the lock sends, so that commands
+/// without a key, such as WAIT and MULTI, go there too. That key may be the configured key with a prefix.
 pub(super) fn assign_shard(spec: &LockSpec, params: &mut Params, topology: &Topology) {
     if topology.replication().is_cluster() {
         let slot = first_slot(spec, params).unwrap_or_else(|| hash_slot(params.key.as_bytes()));
@@ -75,17 +75,20 @@ fn first_slot(spec: &LockSpec, params: &Params) -> Option<u16> {
     let now = LocalTime::default();
     let mut client = spec.build(params, Identity { name: "A".into(), acquisitions: 0, mode: Mode::Exclusive });
     client.handle(now, Input::Acquire { ttl: None, wait: None });
-    let mut next_input = None;
+    let mut pending_reply = None;
     for _ in 0..MAX_PROBED_OUTPUTS {
         match client.poll() {
             Output::Send { request, command, .. } => {
                 if let Some(slot) = key_slots(command.args()).next() {
                     return Some(slot);
                 }
-                next_input = Some(Input::Reply { request, reply: Reply::ok() });
+                pending_reply = Some(Input::Reply { request, reply: Reply::ok() });
             }
             Output::Choose { .. } => client.handle(now, Input::Chosen(0)),
-            Output::Wait { .. } => client.handle(now, next_input.take()?),
+            Output::Wait { .. } => {
+                let Some(reply) = pending_reply.take() else { break };
+                client.handle(now, reply);
+            }
             Output::Cancel { .. } | Output::Event(_) => {}
         }
     }

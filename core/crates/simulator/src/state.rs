@@ -24,7 +24,8 @@ pub(super) enum Pending {
     /// A command arrives at a server, unless the server has restarted since `boot`. `delay_elapsed` is set once a slow
     /// server's extra delay has been applied.
     Request { client: ClientId, incarnation: u32, node: NodeId, boot: u32, message: Message, delay_elapsed: bool },
-    /// A client's connection closes after its in-flight messages. Once it `has_arrived`, it waits for a slow server.
+    /// A client's connection closes after its in-flight messages. `has_arrived` is set once the close has reached
+    /// the server, and only waits for a slow server to finish the earlier commands.
     CloseConnection { client: ClientId, node: NodeId, has_arrived: bool },
     /// A request arrives at the resource.
     ResourceRequest { client: ClientId, incarnation: u32, request: RequestId, resource_request: Arc<ResourceRequest> },
@@ -34,7 +35,7 @@ pub(super) enum Pending {
     ServerDeadline(NodeId),
     /// A blocked command times out.
     BlockTimeout { node: NodeId, client: ClientId, request: RequestId },
-    /// A fault is injected. Indexes the adversary's faults if there is an adversary, otherwise the plan's.
+    /// The fault with this index is injected: one that a search has chosen, or in an ordinary run one of the plan's.
     Inject(usize),
     /// A fault ends.
     Recovery(Recovery),
@@ -71,7 +72,7 @@ pub(super) enum ClientItem {
     },
     /// An input from within the process, which refers to no request.
     Local(Arc<WorkerInput>),
-    /// A reply whose arrival was already reported when the client was paused.
+    /// A reply that is already in the history, but that the client has yet to handle because a pause came in between.
     DeferredReply {
         node: NodeId,
         phase: Phase,
@@ -111,7 +112,7 @@ pub(super) struct Message {
     pub command: Arc<Command>,
 }
 
-/// The end of a fault.
+/// The end of a fault, or a step of the failover that it caused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) enum Recovery {
     Resume(ClientId),
@@ -125,7 +126,7 @@ pub(super) enum Recovery {
     Promote(NodeId),
     /// The model of Sentinel or Cluster reacts.
     Failover(FailoverStep),
-    /// Real Sentinels or a real cluster may have reacted.
+    /// In a live run, checks whether the real Sentinels or the real cluster have failed over.
     PollFailover,
     Heal(Machine, Machine),
     EndDrift(Machine),
@@ -177,9 +178,9 @@ pub(super) struct ClientState {
     pub wake_at: Option<i64>,
     /// Whether the queue may contain a timer for this client, possibly from an earlier incarnation.
     pub has_queued_timer: bool,
-    /// The server of the command that is leaving the client, while a fault can strike at that point.
+    /// The destination of the command that is being sent. Set only while faults are injected at that send.
     pub sending_to: Option<NodeId>,
-    /// The connections that cannot be replaced unnoticed: those to a database, and those inside `MULTI`.
+    /// The servers whose connection has state that a reconnect would lose: a database session, or an open `MULTI`.
     pub connected: Vec<NodeId>,
     /// The connections from `connected` that broke while idle. The next command on each fails.
     pub broken: Vec<NodeId>,
@@ -188,7 +189,7 @@ pub(super) struct ClientState {
     pub just_reset: u64,
     /// Whether the client has finished its current run.
     pub finished: bool,
-    /// The critical sections that the client is in, as lock id and hold number.
+    /// The critical sections that the client is in, each with its lock and the value of `holds` on entry.
     pub critical_sections: SmallVec<[(LockId, u32); 2]>,
     /// The number of critical sections entered by all incarnations.
     pub holds: u32,
@@ -266,7 +267,7 @@ pub(super) struct Blocked {
 pub(super) struct NodeState {
     pub clock: LocalClock,
     pub up: bool,
-    /// Whether the server is up but rejects clients because of a delayed restart.
+    /// Whether the server has restarted but still rejects clients, as in Redlock's "delayed restart".
     pub quarantined: bool,
     /// The number of restarts.
     pub boot: u32,
@@ -278,6 +279,7 @@ pub(super) struct NodeState {
     pub applied_offset: u64,
     /// The replication offset up to which the stream has been sent to a replica.
     pub sent_offset: u64,
+    /// How long a master's write takes to reach this replica.
     pub lag: Span,
     /// A master's replication offset.
     pub offset: u64,

@@ -1,8 +1,10 @@
 //! Canonical state hashing, which lets a search recognize a state that it has already visited.
 //!
-//! Times are hashed relative to now, and counters (requests, holds, replication offsets) relative to their latest
-//! value. Two worlds with the same hash input must behave identically up to a time shift and renumbering. The sink's
-//! state is hashed separately by its owner.
+//! Times are hashed relative to now, and counters (requests, critical sections, replication offsets) relative to their
+//! latest value: a request's *age* is the number of requests sent since. Two worlds with the same hash input must
+//! behave identically up to a time shift and renumbering. The sink's state is hashed separately by its owner.
+//!
+//! The [`Adversary`] chooses the faults in a search, and its *budget* is the number of faults that it may still inject.
 //!
 //! A missing field would merge distinct states and could produce a false "holds". Every struct is therefore
 //! destructured without `..`, with a reason for each ignored field. The tests of `locklab-search` check the result.
@@ -65,7 +67,7 @@ impl<S: Sink> World<Model, S> {
             reordered_at,
             adversary,
         } = self;
-        // Once the events of an instant have been reordered, a search can reorder the rest at no further cost.
+        // A search counts only the first reordering of an instant towards its limit, so hash whether there was one.
         (*reordered_at == Some(*now) && self.is_mid_instant()).hash(hasher);
         // Servers truncate time to milliseconds, so the offset within a millisecond affects when a new lease expires.
         ((now.0 % 1_000) as u16).hash(hasher);
@@ -80,7 +82,7 @@ impl<S: Sink> World<Model, S> {
             .iter()
             .map(|(at, rank, item)| ((self.micros_until(Some(at)), rank, discriminant(item)), item.route(), item));
         hash_in_batches(events, hasher, |item, hasher| self.hash_pending(item, hasher));
-        // Without replication, a lease never moves and no master changes.
+        // Without replication no lease moves and no master changes, so a lease's node and the shards are left out.
         let is_replicated = matches!(self.plan.topology, Topology::Replicated { .. });
         for tracker in grants {
             // Grant ids and creation numbers are only labels.
@@ -94,6 +96,7 @@ impl<S: Sink> World<Model, S> {
         if let Some(adversary) = adversary {
             self.hash_adversary(adversary, hasher);
         }
+        // The matcher only serves the fault triggers, so its state matters only while a trigger is armed.
         armed.iter().for_each(|armed| armed.hash(hasher));
         if !armed.is_empty() {
             let age = |client: ClientId, request| {
@@ -110,7 +113,8 @@ impl<S: Sink> World<Model, S> {
     pub fn hash_budget<H: Hasher>(&self, budget: FaultBudget, hasher: &mut H) {
         budget.hash(hasher);
         let Some(adversary) = &self.adversary else { return };
-        // A client's last event limits how early a bounded pause can start, so it matters only while one may follow.
+        // A pause of limited length may be taken to start as early as the client's last event. The time of that event
+        // therefore matters only while the budget allows such a pause.
         if adversary.durations.bounds(FaultClass::Pause).is_some() && budget.count(FaultClass::Pause) > 0 {
             adversary.last_event_at.iter().for_each(|last_event_at| self.now.since(*last_event_at).hash(hasher));
         }
@@ -121,7 +125,7 @@ impl<S: Sink> World<Model, S> {
             active,
             polls,
             last_dispatch,
-            // The start times that were chosen are part of the path.
+            // The choice of the clients' start times. The times already chosen are only the path to this state.
             arrivals: ArrivalState { offer, absent, started },
             // Hashed by `hash_budget`.
             budget: _,
@@ -135,8 +139,8 @@ impl<S: Sink> World<Model, S> {
             last_race: _,
             last_machine: _,
             local_client: _,
-            symmetry: _, // See `completing_client`.
-            // Depends only on whether the arrivals are free.
+            symmetry: _, // Hashed below, as `completing_client()`.
+            // Depends only on whether the adversary chooses the start times, which `arrivals` shows.
             profile: _,
         } = adversary;
         // The index and the earliest start only serve to describe the fault in a counterexample.
@@ -145,13 +149,14 @@ impl<S: Sink> World<Model, S> {
                 window.map(|EndWindow { from, to, earliest_start: _ }| (from.since(self.now), to.since(self.now)));
             match *end {
                 FaultEnd::Recovery(recovery) => (recovery, window).hash(hasher),
-                FaultEnd::Arrival(DelayedMessage { client, request }) => {
+                FaultEnd::Delivery(DelayedMessage { client, request }) => {
                     (client, self.backend.request_age(client, request), window).hash(hasher)
                 }
             }
         }
         (*last_dispatch == Some(self.now), self.completing_client()).hash(hasher);
         (offer.is_some(), absent, started.is_empty()).hash(hasher);
+        // Polls are only counted while the end of a fault or the start of a client has yet to be chosen.
         if adversary.has_open_times() {
             polls.hash(hasher);
         }
@@ -258,7 +263,7 @@ impl<S: Sink> World<Model, S> {
     fn hash_clock<H: Hasher>(&self, clock: &LocalClock, hasher: &mut H) {
         let error = clock.offset_at(self.now);
         let is_observable = self.adversary.as_ref().is_none_or(|adversary| adversary.wall_clocks_observable);
-        // An unobservable clock only measures durations, so only its offset within a millisecond matters.
+        // If wall clocks only measure durations, a constant error cancels out, except for its part of a millisecond.
         let error = if is_observable || clock.drift_ppm() != 0 { error } else { error.rem_euclid(1_000) };
         (error, clock.drift_ppm()).hash(hasher);
     }
@@ -333,9 +338,11 @@ impl<S: Sink> World<Model, S> {
     }
 }
 
-/// Hashes a sequence of `(key, route, item)`. Consecutive messages with the same key and phase form a batch, in which
-/// each message is a [part](NodeId::hash_part) of its node. A [`SymmetricHasher`](super::SymmetricHasher) then ignores
-/// the order of the nodes within a batch.
+/// Hashes a sequence of `(key, route, item)`, where `route` is the node and phase of a command or reply.
+///
+/// Consecutive messages with the same key and phase form a *batch*, such as the five `SET`s of a Redlock acquire. The
+/// key is hashed once for the batch, and each message as a [part](NodeId::hash_part) of its node, so that a
+/// [`SymmetricHasher`](super::SymmetricHasher) ignores the order of the nodes within a batch.
 fn hash_in_batches<K: Hash + PartialEq, T, H: Hasher>(
     items: impl Iterator<Item = (K, Option<(NodeId, Phase)>, T)>,
     hasher: &mut H,

@@ -1,4 +1,5 @@
 //! A fingerprint that is the same for states that differ only in the numbering of their nodes.
+//! For example, Redlock holding servers 1 and 2 is equivalent to Redlock holding servers 2 and 3.
 //!
 //! Each node has its own hasher, which receives the parts of the state that are [marked](HashMark) as that node's.
 //! The fingerprint combines the rest of the state with the *sorted* hashes of the nodes.
@@ -13,8 +14,9 @@ use super::Fingerprint;
 /// Hashes a state whose nodes are interchangeable.
 #[derive(Clone, Debug)]
 pub struct SymmetricHasher {
+    /// Receives the input that belongs to no node.
     shared: Fingerprint,
-    /// The number of writes to `shared`. It locates a node's parts within the state.
+    /// The number of writes to `shared`. It is hashed with each part of a node, to tell where in the state the part is.
     position: u32,
     nodes: SmallVec<[NodeHash; 7]>,
     /// The node whose part is being written.
@@ -27,7 +29,8 @@ pub struct SymmetricHasher {
 #[derive(Clone, Debug)]
 struct NodeHash {
     hasher: Fingerprint,
-    /// Request ids depend on the order of sending, so each is replaced by its index in this list.
+    /// The requests to this node, in order of appearance. The number in a [`HashMark::Request`] depends on the order
+    /// in which the nodes were contacted, so the index in this list is hashed instead.
     requests: SmallVec<[u32; 4]>,
 }
 
@@ -43,6 +46,7 @@ impl SymmetricHasher {
         let mut combined = self.shared;
         let mut hashes: SmallVec<[u64; 7]> = self.nodes.iter().map(|node| node.hasher.finish()).collect();
         if self.keeps_numbering {
+            // A request may also occur outside its node's part, so the numbers that the indexes replaced are needed.
             self.nodes.iter().flat_map(|node| &node.requests).for_each(|request| request.hash(&mut combined));
         } else {
             hashes.sort_unstable();
@@ -52,7 +56,7 @@ impl SymmetricHasher {
     }
 
     #[inline]
-    fn target(&mut self) -> &mut Fingerprint {
+    fn current_hasher(&mut self) -> &mut Fingerprint {
         match self.current {
             Some(node) => &mut self.nodes[usize::from(node.0)].hasher,
             None => {
@@ -62,8 +66,7 @@ impl SymmetricHasher {
         }
     }
 
-    /// Tells a node's hasher the current position.
-    fn locate(&mut self, node: NodeId) {
+    fn hash_position_into(&mut self, node: NodeId) {
         self.nodes[usize::from(node.0)].hasher.write_u32(self.position);
     }
 }
@@ -72,7 +75,7 @@ macro_rules! forward {
     ($($method:ident($type:ty)),+) => {
         $(#[inline]
         fn $method(&mut self, value: $type) {
-            self.target().$method(value);
+            self.current_hasher().$method(value);
         })+
     };
 }
@@ -83,15 +86,16 @@ impl Hasher for SymmetricHasher {
         match (HashMark::decode(word), self.current) {
             (HashMark::Enter(node), current) => {
                 assert!(current.is_none(), "the parts of nodes are not nested");
-                self.locate(node);
+                self.hash_position_into(node);
                 self.current = Some(node);
             }
             (HashMark::Leave, _) => self.current = None,
             (HashMark::Node(node), Some(current)) if node == current => {}
-            // Record the reference in the node's hasher. The two writes give it a position of its own.
+            // Shared state refers to a node. Its number must not be hashed, so the node's hasher gets the position of
+            // the reference. The dummy writes advance `position`, so that no neighbouring mark has the same one.
             (HashMark::Node(node), None) => {
                 self.write_u8(0);
-                self.locate(node);
+                self.hash_position_into(node);
                 self.write_u8(0);
             }
             (HashMark::Request(age), Some(node)) => {
@@ -104,7 +108,7 @@ impl Hasher for SymmetricHasher {
             }
             (HashMark::Node(_), Some(_)) | (HashMark::Request(_), None) => {
                 self.keeps_numbering = true;
-                self.target().write_i128(word);
+                self.current_hasher().write_i128(word);
             }
         }
     }

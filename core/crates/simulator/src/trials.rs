@@ -18,7 +18,8 @@ use locklab_scenario::{ClientSettings, Fault, FaultKind, FaultTime, Memory, Scen
 
 use super::{Model, Plan, Recorder, StepStatus, World};
 
-/// The gap between holders. All of them start, and a contender retries, within one millisecond of the server's clock.
+/// The time between the starts of two holders, 5 µs. It is so short that all holders start, and a contender retries,
+/// within one millisecond of the server's clock.
 const GAP: Span = Span(5);
 
 /// A lock that admits this many clients more than it declares is taken to exclude nobody.
@@ -26,12 +27,13 @@ const MAX_UNDECLARED_PERMITS: usize = 16;
 
 const MAX_STEPS: u32 = 20_000;
 
-/// The time between a first use of the lock and an experiment. Any timestamp differs between the two.
+/// The time between a warm-up use of the lock and an experiment, long enough that their timestamps differ.
 const AFTER_FIRST_USE: Span = Span::from_secs(1);
 
-/// What the trials in one mode have shown.
+/// What the trials have shown for holders in one mode, exclusive or shared.
 #[derive(Default)]
 pub(super) struct Evidence {
+    /// The changes that an acquire makes to the server's data, and what each is for.
     pub acquisition: Acquisition,
     pub trials: Vec<InferenceTrial>,
 }
@@ -44,7 +46,8 @@ pub(super) struct Trials<'a> {
     permits: usize,
     /// The time that an uncontended acquire takes. It is zero unless a command blocks, like `WAIT`.
     latency: Span,
-    /// Whether the tokens in the scenario name a process. The rule must then work without knowing any names.
+    /// Whether the scenario's owner tokens name a process, and so do not identify a client. The trials then change the
+    /// client names in their histories, so that the inferred rule cannot rely on finding a name in a token.
     hides_names: bool,
 }
 
@@ -68,45 +71,47 @@ impl<'a> Trials<'a> {
 
     /// Runs all trials with holders in `mode`, or says why the lock cannot run at all.
     pub fn run_all(&mut self, mode: Mode) -> Result<Evidence, Text> {
-        let alone = self.alone(mode)?;
-        let Some(latency) = waits(&alone).pop() else {
+        let alone = self.run_alone(mode)?;
+        let Some(latency) = waiting_times(&alone).pop() else {
             // Even a lone client never gets the lock, so the other trials would show nothing.
-            return Ok(Evidence { acquisition: self.examine(mode, 1, &alone)?, trials: vec![alone] });
+            return Ok(Evidence { acquisition: self.examine_acquire(mode, 1, &alone)?, trials: vec![alone] });
         };
         self.latency = latency;
-        let (crowd, capacity) = self.crowd(mode)?;
+        let (crowd, capacity) = self.run_crowd(mode)?;
         // One reader is enough to keep a writer out.
         let holders_to_exclude = if mode == Mode::Exclusive { capacity.unwrap_or(1).max(1) } else { 1 };
-        let acquisition = self.examine(mode, holders_to_exclude, &alone)?;
-        let mut trials = vec![alone, crowd, self.nested(mode)?];
+        let acquisition = self.examine_acquire(mode, holders_to_exclude, &alone)?;
+        let mut trials = vec![alone, crowd, self.run_nested(mode)?];
         let Some(holders) = capacity else { return Ok(Evidence { acquisition, trials }) };
-        trials.push(self.handover(mode, holders)?);
+        trials.push(self.run_handover(mode, holders)?);
         // Ignore a failure here: an unsupported renewal command does not affect a scenario that never renews.
-        trials.extend(self.long_work(mode, holders));
-        let abandoned = self.abandoned(mode, holders, &[], self.horizon())?;
-        trials.push(self.earliest_takeover(mode, holders, &abandoned)?);
+        trials.extend(self.run_long_work(mode, holders));
+        let abandoned = self.run_abandoned(mode, holders, &[], self.max_lease_millis())?;
+        trials.push(self.find_earliest_takeover(mode, holders, &abandoned)?);
         trials.push(abandoned);
         Ok(Evidence { acquisition, trials })
     }
 
     /// Finds out which of the changes made by the last holder's acquire are its lease. Each experiment undoes some of
     /// them, and is compared with a control run that undoes none.
-    fn examine(&self, mode: Mode, holders: usize, alone: &InferenceTrial) -> Result<Acquisition, Text> {
+    fn examine_acquire(&self, mode: Mode, holders: usize, alone: &InferenceTrial) -> Result<Acquisition, Text> {
         if let Some(obvious) = Acquisition::if_obvious(alone) {
             return Ok(obvious);
         }
         // The first use of a lock may set it up, for example by filling a pool of permits. Another client therefore
         // goes first, unless its release does not make room.
-        let mut scenario = self.scenario(mode, holders, self.latency + gaps(holders + 2));
+        let mut scenario = self.with_holders(mode, holders, self.latency + gaps(holders + 2));
         let mut warmed_up = scenario.clone();
         warmed_up.clients.iter_mut().for_each(|client| client.starts = client.starts + self.latency + AFTER_FIRST_USE);
         warmed_up.clients.push(self.client(holders, mode, Span::ZERO, GAP));
         let mut control = self.run(warmed_up.clone())?;
-        if self.admitted(&control) > holders {
+        let all_got_in = self.count_admitted(&control) > holders;
+        if all_got_in {
             scenario = warmed_up;
         } else {
             control = self.run(scenario.clone())?;
         }
+        // By this time even the last holder is in the critical section.
         let all_inside = scenario.clients[holders - 1].starts.since(Time::START) + self.latency + GAP;
         Acquisition::examine(&control, ClientId(holders as u16 - 1), &|undo, probe| {
             let mut scenario = scenario.clone();
@@ -120,65 +125,70 @@ impl<'a> Trials<'a> {
         })
     }
 
-    /// One client. If it fails, the scenario's operator commands may be what sets the lock up (`SCRIPT LOAD`).
-    fn alone(&mut self, mode: Mode) -> Result<InferenceTrial, Text> {
-        let trial = self.run(self.scenario(mode, 1, GAP))?;
-        if !waits(&trial).is_empty() {
+    /// Runs a single client. If it does not get the lock, the scenario's operator commands may be needed as setup
+    /// (`SCRIPT LOAD`), so this trial is repeated with those commands, and all later trials keep them.
+    fn run_alone(&mut self, mode: Mode) -> Result<InferenceTrial, Text> {
+        let trial = self.run(self.with_holders(mode, 1, GAP))?;
+        if !waiting_times(&trial).is_empty() {
             return Ok(trial);
         }
         let commands = self.plan.faults.iter().filter(|fault| matches!(fault.kind, FaultKind::Operator { .. }));
         self.base.faults = commands.map(|fault| fault_at(Span::ZERO, fault.kind.clone())).collect();
-        self.run(self.scenario(mode, 1, GAP))
+        self.run(self.with_holders(mode, 1, GAP))
     }
 
-    /// More clients than permits. Also returns the capacity: the number of holders that keeps the contender out, or
-    /// `None` if every client got in.
-    fn crowd(&self, mode: Mode) -> Result<(InferenceTrial, Option<usize>), Text> {
+    /// Runs more clients than there are permits. Also returns the capacity: the number of holders that keeps the
+    /// contender out, or `None` if every client got in.
+    fn run_crowd(&self, mode: Mode) -> Result<(InferenceTrial, Option<usize>), Text> {
         let run = |holders: usize| {
-            let trial = self.run(self.contended(mode, holders, gaps(holders + 2), self.latency + gaps(holders)))?;
-            let capacity = Some(self.admitted(&trial)).filter(|admitted| *admitted <= holders);
+            let trial =
+                self.run(self.with_contender(mode, holders, gaps(holders + 2), self.latency + gaps(holders)))?;
+            let admitted = self.count_admitted(&trial);
+            let capacity = (admitted <= holders).then_some(admitted);
             Ok::<_, Text>((trial, capacity))
         };
         let (trial, capacity) = run(if mode == Mode::Shared { 2 } else { self.permits })?;
         if capacity.is_none() && mode == Mode::Exclusive {
+            // The lock may have more permits than it declares, so try again with more holders.
             return run(self.permits + MAX_UNDECLARED_PERMITS);
         }
         Ok((trial, capacity))
     }
 
     /// A holder acquires again.
-    fn nested(&self, mode: Mode) -> Result<InferenceTrial, Text> {
-        let mut scenario = self.scenario(mode, 1, GAP);
+    fn run_nested(&self, mode: Mode) -> Result<InferenceTrial, Text> {
+        let mut scenario = self.with_holders(mode, 1, GAP);
         scenario.clients[0].steps.splice(1..1, [ClientStep::lock(0), ClientStep::unlock(0)]);
         self.run(scenario)
     }
 
     /// The contender waits until the holders release.
-    fn handover(&self, mode: Mode, holders: usize) -> Result<InferenceTrial, Text> {
+    fn run_handover(&self, mode: Mode, holders: usize) -> Result<InferenceTrial, Text> {
         let ttl = self.base.lock.ttl;
         // The holders work for 4 ticks. The contender arrives after 1, and retries every 2.
         let tick = Span(ttl.0 / 16).max(gaps(holders + 1));
-        let mut scenario = self.contended(mode, holders, Span(tick.0 * 4), tick);
+        let mut scenario = self.with_contender(mode, holders, Span(tick.0 * 4), tick);
         scenario.lock.retry = (tick + tick).min(Span::from_secs(3_600));
         scenario.clients[holders].wait = Some(ttl + ttl);
         self.run(scenario)
     }
 
     /// The holders work for 2 TTLs. The contender arrives after 1.75, when the leases have expired or been renewed.
-    fn long_work(&self, mode: Mode, holders: usize) -> Result<InferenceTrial, Text> {
+    fn run_long_work(&self, mode: Mode, holders: usize) -> Result<InferenceTrial, Text> {
         let ttl = self.base.lock.ttl.0;
-        self.run(self.contended(mode, holders, Span(ttl * 2), Span(ttl / 4 * 7)))
+        self.run(self.with_contender(mode, holders, Span(ttl * 2), Span(ttl / 4 * 7)))
     }
 
     /// The holders crash, after `commands` have run, and the contender arrives `millis` after the start.
-    fn abandoned(
+    fn run_abandoned(
         &self,
         mode: Mode,
         holders: usize,
         commands: &[FaultKind],
         millis: u64,
     ) -> Result<InferenceTrial, Text> {
-        let mut scenario = self.contended(mode, holders, gaps(holders + 1), Span::from_millis(millis) + gaps(holders));
+        let arrival = Span::from_millis(millis) + gaps(holders);
+        let mut scenario = self.with_contender(mode, holders, gaps(holders + 1), arrival);
         let crashes = (0..holders).map(|id| FaultKind::Crash { client: ClientId(id as u16), restart: None });
         scenario
             .faults
@@ -187,8 +197,8 @@ impl<'a> Trials<'a> {
     }
 
     /// Keeps the keys from expiring, and finds the first millisecond at which the contender gets in all the same. This
-    /// reveals an expiry in a value or score, even if the key has a TTL too.
-    fn earliest_takeover(
+    /// reveals an expiry time that the lock stores in a value or a sorted-set score, even if the key has a TTL too.
+    fn find_earliest_takeover(
         &self,
         mode: Mode,
         holders: usize,
@@ -200,7 +210,7 @@ impl<'a> Trials<'a> {
             }
             _ => None,
         });
-        let lifetime = (self.horizon() * 2).to_string();
+        let lifetime = (self.max_lease_millis() * 2).to_string();
         let commands: Vec<FaultKind> = BTreeSet::from_iter(expiring)
             .into_iter()
             .map(|(node, key)| FaultKind::Operator {
@@ -208,16 +218,16 @@ impl<'a> Trials<'a> {
                 command: Arc::new(Command::new(["PEXPIRE", &**key, &*lifetime])),
             })
             .collect();
-        let (mut refused_at, mut admitted_at) = (self.latency.as_millis(), self.horizon());
-        let mut earliest = self.abandoned(mode, holders, &commands, admitted_at)?;
+        let (mut refused_at, mut admitted_at) = (self.latency.as_millis(), self.max_lease_millis());
+        let mut earliest = self.run_abandoned(mode, holders, &commands, admitted_at)?;
         let ttl = self.base.lock.ttl.as_millis();
         // A binary search that first tries the times around the TTL.
-        while self.admitted(&earliest) > holders && admitted_at - refused_at > 1 {
+        while self.count_admitted(&earliest) > holders && admitted_at - refused_at > 1 {
             let likely =
                 [ttl, ttl + 1, ttl - 1].into_iter().find(|millis| (refused_at + 1..admitted_at).contains(millis));
             let millis = likely.unwrap_or(u64::midpoint(refused_at, admitted_at));
-            match self.abandoned(mode, holders, &commands, millis)? {
-                trial if self.admitted(&trial) > holders => (admitted_at, earliest) = (millis, trial),
+            match self.run_abandoned(mode, holders, &commands, millis)? {
+                trial if self.count_admitted(&trial) > holders => (admitted_at, earliest) = (millis, trial),
                 _ => refused_at = millis,
             }
         }
@@ -225,23 +235,23 @@ impl<'a> Trials<'a> {
     }
 
     /// Returns the milliseconds after which any lease has ended, even one with a hard-coded length or a wrong unit.
-    fn horizon(&self) -> u64 {
-        // Twice the TTL with its milliseconds taken for seconds, plus one day.
+    fn max_lease_millis(&self) -> u64 {
+        // Twice the TTL, times 1,000 in case the lock passes milliseconds where seconds are expected, plus one day.
         self.base.lock.ttl.as_millis() * 2_000 + 86_400_000
     }
 
     /// Returns the number of clients that entered the critical section without waiting for another.
-    fn admitted(&self, trial: &InferenceTrial) -> usize {
-        waits(trial).into_iter().filter(|wait| *wait < self.latency + GAP).count()
+    fn count_admitted(&self, trial: &InferenceTrial) -> usize {
+        waiting_times(trial).into_iter().filter(|wait| *wait < self.latency + GAP).count()
     }
 
-    fn contended(&self, mode: Mode, holders: usize, work: Span, arrival: Span) -> Scenario {
-        let mut scenario = self.scenario(mode, holders, work);
+    fn with_contender(&self, mode: Mode, holders: usize, work: Span, arrival: Span) -> Scenario {
+        let mut scenario = self.with_holders(mode, holders, work);
         scenario.clients.push(self.client(holders, Mode::Exclusive, arrival, GAP));
         scenario
     }
 
-    fn scenario(&self, mode: Mode, holders: usize, work: Span) -> Scenario {
+    fn with_holders(&self, mode: Mode, holders: usize, work: Span) -> Scenario {
         Scenario {
             clients: (0..holders).map(|id| self.client(id, mode, gaps(id), work)).collect(),
             ..self.base.clone()
@@ -290,7 +300,7 @@ impl<'a> Trials<'a> {
 }
 
 /// Returns how long each client that entered the critical section had waited.
-fn waits(trial: &InferenceTrial) -> Vec<Span> {
+fn waiting_times(trial: &InferenceTrial) -> Vec<Span> {
     let mut started = vec![Time::START; trial.history.header.clients.len()];
     let mut waits = Vec::new();
     for Event { at, kind } in &trial.history.events {

@@ -23,7 +23,7 @@ pub(super) enum Action {
 }
 
 impl Action {
-    /// Returns when `plan` has the action happen, unless it is a start at a fixed time.
+    /// Returns the action's trigger and delay in `plan`, or `None` for a client that starts at a fixed time.
     pub fn time(self, plan: &Plan) -> Option<&FaultTime> {
         match self {
             Action::Inject(fault) => Some(&plan.faults[fault].at),
@@ -191,7 +191,8 @@ pub fn last_trigger(events: &[Event]) -> Option<(Trigger, u32)> {
 /// `events` must start at the beginning of the run.
 pub fn triggers(events: &[Event]) -> Vec<Option<(Trigger, u32)>> {
     let own: Vec<_> = (0..events.len()).map(|index| trigger_of(&events[index], &events[..=index])).collect();
-    // An event can also match the trigger of a later one, so every trigger is counted from the start.
+    // An event can match more triggers than its own: an acquire's `SET` also matches `A.sent SET`. Every trigger is
+    // therefore counted over all events.
     let mut counts: Vec<(&Trigger, u32)> = Vec::new();
     for trigger in own.iter().flatten() {
         if counts.iter().all(|(known, _)| *known != trigger) {
@@ -223,6 +224,7 @@ pub fn occurrences(trigger: &Trigger, events: &[Event]) -> u32 {
     count
 }
 
+/// Returns the trigger that names `event`. For a reply, its request is looked up in `events`.
 fn trigger_of(event: &Event, events: &[Event]) -> Option<Trigger> {
     let at = |client: ClientId, milestone| Some(Trigger::Client { client, milestone });
     match &event.kind {

@@ -2,6 +2,8 @@
 //!
 //! An *instant* is one value of the virtual clock. Its events are dispatched in the order of their [`Rank`], unless a
 //! choice reorders them. The other modules of this crate add methods to [`World`], one topic each.
+//!
+//! In an ordinary run the faults come from the plan. In a search, an [`Adversary`] chooses them.
 
 use std::sync::Arc;
 
@@ -37,6 +39,7 @@ pub struct World<B, S> {
     pub(super) nodes: Vec<NodeState>,
     pub(super) shards: SmallVec<[Shard; 1]>,
     pub(super) partitions: Vec<(Machine, Machine)>,
+    /// For each lock, who holds it according to the servers' data.
     pub(super) grants: SmallVec<[GrantTracker; 1]>,
     /// The earliest expiry of any lease or record.
     pub(super) next_expiry: Time,
@@ -220,20 +223,23 @@ impl<B: Backend, S: Sink> World<B, S> {
     /// Removes the next event from the queue. The order of simultaneous events may be a choice point.
     ///
     /// The choice encodes a [`Place`] as `rank_index + count * depth`, where `count` is the number of ranks at this
-    /// instant. Only a replay has a depth above 0, which selects a later request of the rank's [`World::first_batch`].
+    /// instant. A depth of 0 is the rank's first event. A greater depth selects a later request of the rank's
+    /// [`World::first_batch`], and occurs only when replaying an order that a search has found.
     pub(super) fn pop(&mut self) -> Pending {
         let count = if self.plan.reorders_events { self.queue.simultaneous_ranks() } else { 1 };
+        // A local fault, such as a pause, affects only its own client, so a search need not try other orders.
         let is_order_fixed = count < 2 || self.next_is_local_fault();
         let index = if is_order_fixed { 0 } else { self.choices.choose_unrecorded(self.order_choice_kind(), count) };
         if index == 0 {
-            // A replay has no adversary and sees a choice point even before a local fault, so it must be counted.
+            // A replay makes a choice even before a local fault, so record the default to keep the numbering the same.
             self.choices.record(count, 0);
             return self.queue.pop().expect("the queue is not empty");
         }
         self.reordered_at = Some(self.now);
         let rank = self.queue.ranks().nth((index % count) as usize).expect("the index is below the count");
-        let depth = Some(index / count).filter(|depth| (*depth as usize) < self.first_batch(rank).count());
-        self.take(Place { rank, depth: depth.unwrap_or(0) })
+        let depth = index / count;
+        let is_in_batch = (depth as usize) < self.first_batch(rank).count();
+        self.take(Place { rank, depth: if is_in_batch { depth } else { 0 } })
     }
 
     /// Removes one of the simultaneous events, and records the choice that makes [`World::pop`] do the same.
@@ -253,11 +259,13 @@ impl<B: Backend, S: Sink> World<B, S> {
         })
     }
 
+    /// Distinguishes an instant's first reordering from later ones, which do not count towards a search's limit.
     pub(super) fn order_choice_kind(&self) -> ChoiceKind {
         if self.reordered_at == Some(self.now) { ChoiceKind::Reorder } else { ChoiceKind::Order }
     }
 
     pub(super) fn dispatch(&mut self, item: Pending) -> Result<(), B::Error> {
+        // A partition that silently drops packets holds the message back until it heals.
         if let Some(client) = self.silenced_client(&item) {
             self.queue.push(Time::NEVER, Rank::client(client), item);
             return Ok(());
@@ -294,6 +302,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         let event = Event { at: self.now, kind: make_event() };
         if let Some(adversary) = &mut self.adversary {
             adversary.footprint.add_event(&event.kind);
+            // After progress, a client's next retries may have a new outcome, so its polls are counted afresh.
             if adversary.has_open_times() && is_significant(&event.kind) {
                 adversary.polls.clear();
             }

@@ -1,8 +1,8 @@
 //! The Redis client between a lock and the network: applies a [`ConnectionPolicy`] to each command.
 //!
-//! A *call* is one command of the lock, and a *transmission* is one attempt to send it. Every transmission has its own
-//! request id, so the history shows a resend as a new command. The lock sees only the final result. Times are
-//! microseconds on the client's monotonic clock.
+//! *The lock* here is the [`LockClient`]. A *call* is one of its commands, and a *transmission* is one attempt to send
+//! a call. Every transmission has its own request id, so the history shows a resend as a new command. The lock sees
+//! only the final result. Times are microseconds on the client's monotonic clock.
 
 use std::collections::VecDeque;
 use std::hash::{Hash, Hasher};
@@ -16,14 +16,14 @@ use locklab_locks::{ConnectionPolicy, Input, LockClient, LockRequestId, Output};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Connection {
     policy: ConnectionPolicy,
-    /// [`ConnectionPolicy::retry_percent`] of the TTL.
+    /// How long after its start a call may be retried: [`ConnectionPolicy::retry_percent`] of the TTL.
     retry_window: Option<Span>,
     calls: Vec<Call>,
     transmissions: u32,
     /// Whether release commands belong to an unlock, rather than to the rollback of a failed attempt.
     is_unlocking: bool,
-    /// The servers on which the lock is in a batch, that is, between `MULTI` and `EXEC`.
-    batches: Vec<NodeId>,
+    /// The servers on which the lock has an open transaction, that is, is between `MULTI` and `EXEC`.
+    transactions: Vec<NodeId>,
     /// The timed-out transmissions whose connections have yet to be closed.
     timed_out: VecDeque<LockRequestId>,
 }
@@ -32,13 +32,14 @@ pub(super) struct Connection {
 struct Call {
     /// The id by which the lock knows the command.
     request: LockRequestId,
-    /// The lock's [`Output::Send`], with a request id of 0.
+    /// The lock's [`Output::Send`]. Its request id is zeroed, so that the id does not affect the state hash.
     send: Output,
     state: CallState,
     /// When the current state ends.
     deadline: Option<i64>,
     /// When the retry window closes. The call times out then, even if it has retries left.
     retry_until: Option<i64>,
+    /// How many of the policy's `reconnects` and `resends` are used up.
     reconnects: u16,
     resends: u16,
 }
@@ -72,7 +73,7 @@ impl Connection {
             calls: Vec::new(),
             transmissions: 0,
             is_unlocking: false,
-            batches: Vec::new(),
+            transactions: Vec::new(),
             timed_out: VecDeque::new(),
         }
     }
@@ -82,7 +83,8 @@ impl Connection {
         self.transmissions
     }
 
-    /// Completes a transmission that got a reply. Returns the id by which the lock knows it, unless it is retried.
+    /// Handles the reply to the transmission `sent`. Returns the lock's id for the call, or `None` if the call is
+    /// retried or has been abandoned.
     pub fn on_reply(&mut self, now: i64, sent: LockRequestId, reply: &Reply) -> Option<LockRequestId> {
         let index = self.calls.iter().position(|call| call.state == CallState::InFlight(sent))?;
         let may_retry = self.policy.retries_no_replicas && self.calls[index].reconnects < self.policy.reconnects;
@@ -108,6 +110,7 @@ impl Connection {
             // The retry window closes before the next retry is due.
             (_, Some(until)) if may_retry && until <= retry_at => (CallState::TimingOut, until.max(now)),
             _ if may_retry => (CallState::Queued, retry_at),
+            // Some Redis clients do not report a reset, so the call fails only when its read timeout expires.
             (Failure::Reset, _) if self.policy.waits_after_reset && !is_subscribe => {
                 (CallState::TimingOut, call.deadline.unwrap_or(now))
             }
@@ -155,38 +158,39 @@ impl Connection {
     }
 
     fn start_call(&mut self, now: i64, request: LockRequestId, phase: Phase, send: Output) -> Output {
+        // The retry window does not limit the retries of an unlock.
         let is_unlock = self.is_unlocking && phase == Phase::Release;
         let window = if is_unlock { None } else { self.retry_window };
-        // On a new connection, the rest of a batch would run outside its transaction. So it has no retries left.
-        let is_in_batch = self.continues_batch(&send);
+        // A retry on a new connection would run outside the transaction, so such a call starts with no retries left.
+        let is_in_transaction = self.track_transaction(&send);
         self.calls.push(Call {
             request,
             send: with_id(send, LockRequestId(0)),
             state: CallState::Queued,
             deadline: None,
             retry_until: window.map(|window| add_span(now, window)),
-            reconnects: if is_in_batch { self.policy.reconnects } else { 0 },
-            resends: if is_in_batch { self.policy.resends } else { 0 },
+            reconnects: if is_in_transaction { self.policy.reconnects } else { 0 },
+            resends: if is_in_transaction { self.policy.resends } else { 0 },
         });
         self.transmit(now, self.calls.len() - 1)
     }
 
     /// Tracks `MULTI` and its end, and returns whether `send` comes after a `MULTI`.
-    fn continues_batch(&mut self, send: &Output) -> bool {
+    fn track_transaction(&mut self, send: &Output) -> bool {
         let Output::Send { to, command, .. } = send else { return false };
-        let was_open = self.batches.contains(to);
+        let was_open = self.transactions.contains(to);
         match command.arg(0) {
-            Some("MULTI") if !was_open => self.batches.push(*to),
-            Some("EXEC" | "DISCARD") => self.batches.retain(|node| node != to),
+            Some("MULTI") if !was_open => self.transactions.push(*to),
+            Some("EXEC" | "DISCARD") => self.transactions.retain(|node| node != to),
             _ => {}
         }
         was_open
     }
 
-    /// Removes a call that got no reply. Its batch ends with its connection.
+    /// Removes a call that got no reply, and returns its last state. Its connection closes, which ends any transaction.
     fn abandon(&mut self, index: usize) -> CallState {
         let call = self.calls.remove(index);
-        self.batches.retain(|node| !matches!(call.send, Output::Send { to, .. } if to == *node));
+        self.transactions.retain(|node| !matches!(call.send, Output::Send { to, .. } if to == *node));
         call.state
     }
 
@@ -204,11 +208,12 @@ impl Connection {
         Some(Output::Cancel { request })
     }
 
-    /// Retransmits or fails one call while the lock waits `until` a deadline. Returns `None` if the lock got an input.
+    /// Retransmits or fails one call that is due. If none is due, returns a `Wait` for the earliest deadline, including
+    /// the lock's own, `until`. Returns `None` if a failure was passed to the lock, which must then be polled again.
     fn run_due_call(&mut self, now: LocalTime, lock: &mut impl LockClient, until: Option<i64>) -> Option<Output> {
         for (index, call) in self.calls.iter().enumerate().filter(|(_, call)| call.is_due(now.monotonic)) {
             let input = match call.state {
-                CallState::InFlight(_) => continue,
+                CallState::InFlight(_) => continue, // Left to `on_timer`.
                 CallState::Queued => return Some(self.transmit(now.monotonic, index)),
                 CallState::TimingOut => Input::TimedOut { request: call.request },
                 CallState::Disconnected => Input::Disconnected { request: call.request },
@@ -223,8 +228,9 @@ impl Connection {
     /// Hashes the state relative to `now` and to the lock's request counter, `requests`.
     pub fn hash_state(&self, now: i64, requests: u32, hasher: &mut impl Hasher) {
         // The policy and the window are constant.
-        let Connection { policy: _, retry_window: _, calls, transmissions, is_unlocking, batches, timed_out } = self;
-        (is_unlocking, batches, calls.len(), timed_out.len()).hash(hasher);
+        let Connection { policy: _, retry_window: _, calls, transmissions, is_unlocking, transactions, timed_out } =
+            self;
+        (is_unlocking, transactions, calls.len(), timed_out.len()).hash(hasher);
         timed_out.iter().for_each(|sent| HashMark::Request(transmissions - sent.0).hash(hasher));
         for Call { request, send, state, deadline, retry_until, reconnects, resends } in calls {
             let Output::Send { to, .. } = send else { unreachable!("a call starts with a send") };

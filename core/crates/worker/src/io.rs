@@ -20,7 +20,7 @@ pub enum WorkerInput {
         /// The reply.
         reply: Reply,
     },
-    /// The standalone resource replied.
+    /// The resource replied. One that is stored on the lock's server sends a [`WorkerInput::Reply`] instead.
     ResourceReply {
         /// The request id.
         request: RequestId,
@@ -46,7 +46,7 @@ pub enum WorkerInput {
     },
     /// Stop (`true`) or resume (`false`) the renewal timers. The steps keep running.
     StarveRenewal(bool),
-    /// Another thread of the process produced an [`WorkerOutput::ShareToken`].
+    /// Another thread of the process produced a [`WorkerOutput::ShareToken`].
     SharedToken {
         /// The lock.
         lock: LockId,
@@ -57,7 +57,7 @@ pub enum WorkerInput {
     Suspend(bool),
     /// The deadline of the last [`WorkerOutput::Wait`] has been reached.
     Timer,
-    /// The result of an [`WorkerOutput::Choose`].
+    /// The result of a [`WorkerOutput::Choose`].
     Chosen(u32),
 }
 
@@ -79,7 +79,7 @@ pub enum WorkerOutput {
         /// The command.
         command: Arc<Command>,
     },
-    /// Send a request to the standalone resource.
+    /// Send a request to the resource's own server.
     ResourceRequest {
         /// The request id.
         request: RequestId,

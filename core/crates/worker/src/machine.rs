@@ -43,8 +43,8 @@ pub(super) enum AfterSleep {
 
 /// Executes a client's steps using lock clients of type `L`.
 ///
-/// The contract is that of [`LockClient`], except that `poll` also takes the local time. The client may be paused
-/// between two outputs, and the next step then starts after the pause.
+/// The contract is that of [`LockClient`], except that `poll` also takes the local time. It needs the time because the
+/// client may be paused between two outputs, and the next step must then start after the pause.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Worker<L> {
     pub(super) plan: Arc<WorkerPlan>,
@@ -52,7 +52,7 @@ pub struct Worker<L> {
     pub(super) state: State,
     /// Whether the worker is skipping the remaining steps and only releasing its locks.
     pub(super) aborting: bool,
-    /// Whether that is because the job was already done, and not because of a failure.
+    /// Whether the worker is aborting because a read showed that this run's job is done, rather than after a failure.
     pub(super) is_already_done: bool,
     /// See [`WorkerInput::Suspend`].
     pub(super) suspended: bool,
@@ -66,10 +66,11 @@ pub struct Worker<L> {
     pub(super) holds: u32,
     /// The number of rejected writes in this run.
     pub(super) rejected: u32,
-    /// The result of the last accepted read, write or atomic update in this run.
+    /// The resource's value after the last accepted read, write or atomic update in this run. A write builds on it.
     pub(super) known: Option<KnownCell>,
-    /// What the write in flight stores. The reply of a colocated resource does not repeat it.
+    /// What the write in flight stores. Kept for a resource on the lock's server, whose reply does not repeat it.
     pub(super) written: Option<KnownCell>,
+    /// The number of the next request to the resource.
     pub(super) next_request: u32,
     pub(super) outputs: VecDeque<WorkerOutput>,
     /// The slot that is waiting for [`WorkerInput::Chosen`].
@@ -179,7 +180,7 @@ impl<L: LockClient> Worker<L> {
                 return output;
             }
             if let Some(slot) = self.slots.iter().position(|slot| !slot.drained) {
-                if let Some(output) = self.drain(slot, now) {
+                if let Some(output) = self.poll_slot(slot, now) {
                     return output;
                 }
                 continue;
@@ -195,7 +196,7 @@ impl<L: LockClient> Worker<L> {
 
     /// Polls a lock client once and translates its output. Returns `None` if the driver has nothing to do for it.
     /// A lock event is returned ahead of the worker events that it causes, which are queued.
-    fn drain(&mut self, slot: usize, now: LocalTime) -> Option<WorkerOutput> {
+    fn poll_slot(&mut self, slot: usize, now: LocalTime) -> Option<WorkerOutput> {
         let cancellation = self.slots[slot].cancellation;
         match self.slots[slot].poll(now) {
             locklab_locks::Output::Send { .. } if cancellation == Some(Cancellation::BeforeSending) => None,
@@ -277,9 +278,10 @@ impl<L: LockClient> Worker<L> {
         }
     }
 
-    /// Applies the part of the reaction that concerns the slot: `Continue` enters the critical section without the
-    /// lock, and both `Continue` and `Unlock` release the lock later.
+    /// Updates the slot for the plan's [`Reaction`] to a failed acquire: `Continue` enters the critical section without
+    /// the lock, and both `Continue` and `Unlock` send an unlock later.
     fn on_acquire_failed(&mut self, slot: usize) {
+        // A failed nested acquire leaves the outer hold as it is.
         if self.slots[slot].hold.is_some() {
             return;
         }
@@ -358,6 +360,7 @@ impl<L: LockClient> Worker<L> {
     }
 
     fn release(&mut self, slot: usize, now: LocalTime, cancel: Option<Span>) {
+        // Only the outermost release of a reentrant lock ends the critical section.
         if self.slots[slot].depth <= 1 {
             self.leave(slot, LeaveReason::Releasing);
         }
@@ -415,6 +418,7 @@ impl<L: LockClient> Worker<L> {
 
     pub(super) fn abort(&mut self) {
         self.aborting = true;
+        // A request to the resource cannot be taken back, so its result is awaited before the locks are released.
         if !matches!(self.state, State::AwaitingResource { .. }) {
             self.state = State::Ready;
         }

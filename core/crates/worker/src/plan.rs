@@ -11,7 +11,7 @@ use locklab_resource::{RedisCommands, Statements};
 /// The scenario settings that one worker needs.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct WorkerPlan {
-    /// The client name, which a write appends to a register.
+    /// The client's name. If the resource is a register, a write appends this name to its value.
     pub name: Arc<str>,
     /// The steps of one run.
     pub steps: Vec<ClientStep>,
@@ -19,10 +19,10 @@ pub struct WorkerPlan {
     pub runs: u32,
     /// The interval between run starts, on the client's wall clock. Zero runs them back to back.
     pub every: Span,
-    /// When the first periodic run is due on the wall clock, minus when it would start on the monotonic clock, in
-    /// microseconds. [`EPOCH`](locklab_history::time::EPOCH) if the client's clock starts out correct.
+    /// The microseconds to add to the first run's start on the monotonic clock to get its due time on the wall clock.
+    /// This is [`EPOCH`](locklab_history::time::EPOCH) if the client's clock starts out correct.
     pub schedule_shift: i64,
-    /// The lock id and mode of each slot.
+    /// The locks that the client uses, with their modes. A step's `slot` is an index into this list.
     pub locks: Vec<(LockId, Mode)>,
     /// The acquire timeout, or `None` to wait forever.
     pub wait: Option<Span>,
@@ -30,7 +30,7 @@ pub struct WorkerPlan {
     pub retry: Span,
     /// The timeout for resource requests, or `None` to wait forever.
     pub timeout: Option<Span>,
-    /// The behavior of the Redis client under the locks.
+    /// The timeouts and retries of the Redis client that sends the locks' commands.
     pub connection: ConnectionPolicy,
     /// The default lease duration.
     pub ttl: Span,
@@ -40,17 +40,17 @@ pub struct WorkerPlan {
     pub start_delay: Span,
     /// Whether the owner token is stored in a lock object that the threads of the process share.
     pub shares_token: bool,
-    /// The id and name of the resource cell to access.
+    /// The id and name of the cell to access. A cell is an independent part of the resource, such as one order.
     pub cell: (CellId, Arc<str>),
     /// The kind of resource.
     pub kind: ResourceKind,
-    /// The amount that a write adds to a ledger.
+    /// The amount that a write adds, if the resource is a ledger.
     pub amount: i64,
     /// The location of the resource.
     pub location: ResourceLocation,
-    /// If the guard compares timestamps, the precision to which the client truncates one that it has read.
+    /// If writes are guarded by a last-modified timestamp, the precision to which the client truncates that timestamp.
     pub timestamp_resolution: Option<Span>,
-    /// Whether the client skips its remaining steps if a read shows that this run of the job has been recorded.
+    /// Whether the client skips its remaining steps if a read shows that this run of a periodic job is already done.
     pub skip_if_done: bool,
     /// The reaction to a failed acquire.
     pub on_acquire_failure: Reaction,

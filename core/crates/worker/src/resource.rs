@@ -2,6 +2,7 @@
 //!
 //! A *standalone* resource is a server of its own, which takes a [`ResourceRequest`]. A *colocated* resource is stored
 //! in the lock's Redis or database, so each request is translated into a command for that server.
+//! A *cell* is the part of the resource that this client works on, such as one order.
 
 use std::sync::Arc;
 
@@ -32,7 +33,7 @@ impl<L: LockClient> Worker<L> {
         self.state = State::AwaitingResource { request, deadline };
         let output = match self.colocated_command(&resource_request) {
             Some((to, command)) => {
-                self.written = written(&resource_request);
+                self.written = cell_after_write(&resource_request);
                 WorkerOutput::Send { to, request, phase: Phase::Resource, code: None, command: Arc::new(command) }
             }
             None => WorkerOutput::ResourceRequest { request, resource_request: Arc::new(resource_request) },
@@ -49,11 +50,12 @@ impl<L: LockClient> Worker<L> {
             let unchanged_since_ms = base.map(|base| base.changed_ms / resolution * resolution);
             Timestamps { now_ms: now.wall_millis(), unchanged_since_ms }
         });
-        // All clients share the key for a run of a job. Other writes have a key per client.
-        let prefix = if plan.kind == ResourceKind::Job { &plan.cell.1 } else { &plan.name };
+        // Each run of a job must happen only once, so all clients use the same idempotency key, named after the cell.
+        let (cell, cell_name) = &plan.cell;
+        let prefix = if plan.kind == ResourceKind::Job { cell_name } else { &plan.name };
         ResourceRequest {
             hold,
-            cell: plan.cell.0,
+            cell: *cell,
             operation,
             token,
             write: base.map(|base| (base.version, next_value(plan.kind, &base.value, &plan.name, plan.amount))),
@@ -67,6 +69,7 @@ impl<L: LockClient> Worker<L> {
     fn colocated_command(&self, request: &ResourceRequest) -> Option<(NodeId, Command)> {
         let access = CommandInputs { request, cell: &self.plan.cell.1, client: &self.plan.name, run: self.run };
         match self.plan.location {
+            // A call goes to a third party, wherever the data is stored.
             _ if request.operation == Operation::Call => None,
             ResourceLocation::Standalone => None,
             ResourceLocation::Redis(node, commands) => Some((node, commands.command(access))),
@@ -145,10 +148,10 @@ impl<L: LockClient> Worker<L> {
 }
 
 /// Returns what a request leaves in the cell if it is a write, and is accepted.
-fn written(request: &ResourceRequest) -> Option<KnownCell> {
-    let (base, value) = request.write.clone()?;
+fn cell_after_write(request: &ResourceRequest) -> Option<KnownCell> {
+    let (base_version, value) = request.write.clone()?;
     let changed_ms = request.timestamps.map_or(0, |timestamps| timestamps.now_ms);
-    Some(KnownCell { value, version: base + 1, changed_ms })
+    Some(KnownCell { value, version: base_version + 1, changed_ms })
 }
 
 /// Returns the operation of a `read`, `write`, `atomic` or `call` step. The result is meaningless for other steps.

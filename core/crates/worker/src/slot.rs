@@ -1,4 +1,4 @@
-//! Per-lock worker state, and the request ids that multiplex several lock clients.
+//! A worker's state for one lock, called a *slot*. Request ids include the slot's index, so replies find their lock.
 
 use locklab_history::time::LocalTime;
 use locklab_history::wire::{LockId, Reply, RequestId};
@@ -15,7 +15,7 @@ pub(super) struct Slot<L> {
     pub client: L,
     /// `None` if the Redis client neither times out nor retries.
     pub connection: Option<Box<Connection>>,
-    /// Set until the outputs of a cancelled operation have been drained.
+    /// Set from the cancellation of an operation until the lock client next returns `Wait`.
     pub cancellation: Option<Cancellation>,
     /// The number of the current critical section, or `None` outside of one.
     pub hold: Option<u32>,

@@ -11,12 +11,12 @@ use super::Worker;
 use super::machine::State;
 use super::slot::{RESOURCE_SLOT, Slot, split_request};
 
-/// A canonical request id: the distance from a request to its sender's request counter.
+/// A request id that does not depend on earlier traffic: the sender's request counter minus the request's number.
 #[derive(Clone, Copy, Debug, Hash)]
 pub enum RequestAge {
     /// A request to the resource.
     Resource(u32),
-    /// A request of the lock in this slot.
+    /// A request of the worker's lock with this index. The age is wrapped in a [`HashMark::Request`].
     Lock(usize, HashMark),
 }
 
@@ -28,13 +28,14 @@ impl Worker<AnyLockClient> {
             return RequestAge::Resource(self.next_request.wrapping_sub(id.0));
         }
         let age = self.slots.get(index).map_or(0, |slot| {
+            // A connection gives each retry an id of its own, so its counter replaces that of the lock client.
             let transmissions = slot.connection.as_ref().map(|connection| connection.requests_sent());
             transmissions.unwrap_or_else(|| slot.client.requests_sent()).wrapping_sub(id.0)
         });
         RequestAge::Lock(index, HashMark::Request(age))
     }
 
-    /// Hashes the worker's state, with times relative to `now` and request and hold numbers relative to the latest.
+    /// Hashes the worker's state, with times relative to `now` and counters relative to their latest value.
     pub fn hash_state<H: Hasher>(&self, now: LocalTime, hasher: &mut H) {
         let Worker {
             plan,

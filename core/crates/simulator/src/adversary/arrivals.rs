@@ -1,9 +1,11 @@
-//! Lets the adversary choose when each client process starts.
+//! Lets a search's [adversary](super), which injects its faults, also choose when each client process starts.
 //!
-//! The first choice of a run is between the scenario's start times and free arrival. With free arrival, every process
-//! is *absent* until the adversary starts it, at one of the candidate times at which a fault could end, or so
-//! that one of its later steps meets a step or a lease expiry of another client. The first one
-//! starts at time zero, because shifting a whole run changes nothing.
+//! The start of a process is its *arrival*. The first choice of a run is between the scenario's start times and *free
+//! arrival*, in which every process is *absent* until the adversary starts it. A process can arrive whenever a fault
+//! could end, or at a time that makes one of its steps coincide with a step or a lease expiry of another client. The
+//! first process arrives at time zero, because shifting a whole run changes nothing.
+//!
+//! A process is identified by its first client, `threads[0]`. Its start is queued as a [`Recovery::Restart`].
 
 use std::sync::Arc;
 
@@ -28,18 +30,18 @@ impl<B: Backend, S: Sink> World<B, S> {
         self.adversary.as_mut().expect("an adversary is attached").arrivals.offer = Some(profile);
     }
 
-    /// Returns the start time of each client's process if the adversary chooses them, and otherwise nothing. A process
-    /// that is still absent starts at `later`.
-    pub fn chosen_starts(&self, later: Time) -> Vec<Time> {
+    /// Returns the chosen start time of each client's process, or `fallback` for a process that is still absent. The
+    /// result is empty if the run keeps the scenario's start times.
+    pub fn chosen_starts(&self, fallback: Time) -> Vec<Time> {
         let arrivals = self.adversary.as_ref().map(|adversary| &adversary.arrivals);
         let Some(ArrivalState { started, .. }) = arrivals.filter(|arrivals| !arrivals.started.is_empty()) else {
             return Vec::new();
         };
-        let start = |process| started.iter().find(|(other, _)| *other == process).map_or(later, |(_, at)| *at);
+        let start = |process| started.iter().find(|(other, _)| *other == process).map_or(fallback, |(_, at)| *at);
         self.plan.clients.iter().map(|client| start(client.threads[0])).collect()
     }
 
-    /// Makes the first choice of a run: whether to keep the scenario's start times.
+    /// Makes the first choice of a run: 0 keeps the scenario's start times, and 1 is free arrival.
     pub(super) fn choose_arrival_mode(&mut self) {
         let Some(adversary) = &mut self.adversary else { return };
         let Some(profile) = adversary.arrivals.offer.take() else { return };
@@ -57,12 +59,12 @@ impl<B: Backend, S: Sink> World<B, S> {
         self.adversary.as_ref().is_some_and(|adversary| adversary.arrivals.absent.contains(&process))
     }
 
-    /// Chooses which absent processes start next, all at one of `times`. Returns that time, if any do.
+    /// Chooses which absent processes start next, all at the same one of `times`. Returns that time, if any start.
     ///
-    /// With `must_arrive`, at least one starts: the last candidate is forced to if no earlier one was chosen.
+    /// With `must_arrive`, at least one process starts: if no other was chosen, the last that may arrive is forced to.
     pub(super) fn choose_arrivals(&mut self, times: &[Time], must_arrive: bool) -> Option<Time> {
         let absent = self.adversary.as_ref()?.arrivals.absent.clone();
-        let forced = absent.iter().copied().rfind(|process| must_arrive && self.may_arrive(*process));
+        let forced = if must_arrive { absent.iter().copied().rfind(|process| self.may_arrive(*process)) } else { None };
         let mut chosen: Option<Time> = None;
         for process in absent {
             if !self.may_arrive(process) {
@@ -93,21 +95,22 @@ impl<B: Backend, S: Sink> World<B, S> {
         if !clients().any(|(id, _)| self.is_absent(id)) {
             return;
         }
+        // The times to coincide with: the current lease expiries, and the coming steps and expiries of busy clients.
         let mut targets: Vec<Time> = self.lease_expiries().collect();
         for (id, client) in clients().filter(|(id, _)| self.is_running(*id)) {
             let Some(wake_at) = self.backend.busy_until(id) else { continue };
             let wake_at = self.clients[usize::from(id.0)].clock.time_at_monotonic(self.now, wake_at);
-            // The client may be in any of its work steps, or before its next run.
+            // Which step follows the wake-up is unknown, so try each one after a work step, and the start of a new run.
             let steps = &client.worker.steps;
             let after_work = (1..steps.len()).filter(|next| matches!(steps[next - 1], ClientStep::Work(_)));
-            let resumes_at = after_work.chain((client.worker.runs > 1).then_some(0));
-            for (offset, step) in resumes_at.flat_map(|next| offsets(&steps[next..])) {
+            let next_steps = after_work.chain((client.worker.runs > 1).then_some(0));
+            for (offset, step) in next_steps.flat_map(|next| steps_with_offsets(&steps[next..])) {
                 let lease = matches!(step, ClientStep::Lock { .. }).then(|| step.ttl().unwrap_or(client.worker.ttl));
                 targets.extend([Span::ZERO].into_iter().chain(lease).map(|lease| wake_at + offset + lease));
             }
         }
         for (_, client) in clients().filter(|(id, _)| self.is_absent(*id)) {
-            for (offset, step) in offsets(&client.worker.steps) {
+            for (offset, step) in steps_with_offsets(&client.worker.steps) {
                 // How many microseconds the step comes after its target. An acquire also tries a tie, and just over
                 // 1 ms, because a server rounds an expiry up to the next millisecond.
                 let slack: &[u64] = if matches!(step, ClientStep::Lock { .. }) { &[0, 1, 1_001] } else { &[1] };
@@ -123,14 +126,14 @@ impl<B: Backend, S: Sink> World<B, S> {
         }
     }
 
-    /// Of clients that differ only in name, the one listed first is the first to arrive.
+    /// Returns whether `process` may start yet. Clients that differ only in name (*twins*) start in scenario order.
     fn may_arrive(&self, process: ClientId) -> bool {
         self.plan.clients[usize::from(process.0)].previous_twin.is_none_or(|twin| !self.is_absent(twin))
     }
 }
 
 /// Returns each step that is not work, with the total duration of the work before it.
-fn offsets(steps: &[ClientStep]) -> impl Iterator<Item = (Span, ClientStep)> {
+fn steps_with_offsets(steps: &[ClientStep]) -> impl Iterator<Item = (Span, ClientStep)> {
     let mut elapsed = Span::ZERO;
     steps.iter().filter_map(move |step| match step {
         ClientStep::Work(work) => {
@@ -147,7 +150,7 @@ impl Plan {
         (0..).map(ClientId).zip(&self.clients).filter(|(id, client)| client.threads[0] == *id).map(|(id, _)| id)
     }
 
-    /// Returns the plan with the start time of each client's process replaced. Missing times stay as they are.
+    /// Returns the plan with the start time of each client's process replaced. Clients beyond `starts` keep theirs.
     pub fn with_starts(mut self, starts: impl IntoIterator<Item = Time>) -> Plan {
         self.clients.iter_mut().zip(starts).for_each(|(client, at)| client.starts = at);
         self

@@ -1,7 +1,8 @@
-//! Enumerates the faults that the adversary may inject at a choice point.
+//! Enumerates the faults from which a search's [adversary](super) chooses the next one to inject.
 //!
 //! Each `offer_*` method passes its candidates to an [`Offer`] callback. A fault starts either right after an event, at
-//! an [`InjectionPoint`], or just before the next event that it could affect, which makes it a *timed* fault.
+//! an [`InjectionPoint`], or just before the next event that it could affect, which makes it a *timed* fault. A timed
+//! fault is *scheduled* while it waits in the queue. Durations are left as `None`, since the end is chosen later.
 
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::{ClientId, NodeId};
@@ -15,6 +16,8 @@ use crate::Backend;
 use crate::sink::Sink;
 use crate::state::{ClientItem, Paused, Pending, Recovery};
 use crate::world::World;
+
+const MICROS_PER_MILLI: i64 = 1_000;
 
 impl<B: Backend, S: Sink> World<B, S> {
     /// Offers the timed faults that could affect the next event. `expiry_first` is set if that event is an expiry.
@@ -99,7 +102,9 @@ impl<B: Backend, S: Sink> World<B, S> {
             InjectionPoint::Received(client) => self.offer_client_faults(client, offer),
             InjectionPoint::BeforeResourceRequest(client) => {
                 self.offer_client_faults(client, offer);
-                if self.plan.resource_observer.is_none() {
+                // A request to a resource on the lock's server is a command, which gets its message faults at `Sent`.
+                let is_standalone_resource = self.plan.resource_observer.is_none();
+                if is_standalone_resource {
                     self.offer_message_faults(client, offer);
                 }
             }
@@ -116,6 +121,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         }
     }
 
+    /// Returns the size of a message delay or a clock step, if the search was given one.
     fn fixed_size(&self, class: FaultClass) -> Option<Span> {
         self.adversary.as_ref().and_then(|adversary| adversary.durations.bounds(class)).map(|(_, max)| max)
     }
@@ -125,7 +131,7 @@ impl<B: Backend, S: Sink> World<B, S> {
     }
 
     /// Returns whether a fault that ends with `recovery` is in effect.
-    fn awaits(&self, recovery: Recovery) -> bool {
+    fn awaits_recovery(&self, recovery: Recovery) -> bool {
         let mut active = self.adversary.iter().flat_map(|adversary| &adversary.active);
         active.any(|fault| matches!(fault.end, FaultEnd::Recovery(end) if end == recovery))
             || self.queue.iter().any(|(_, _, item)| matches!(item, Pending::Recovery(end) if *end == recovery))
@@ -135,14 +141,15 @@ impl<B: Backend, S: Sink> World<B, S> {
         if !self.is_running(client) {
             return;
         }
-        let is_working =
+        let has_no_paused_thread =
             || self.threads(client).iter().all(|thread| self.clients[usize::from(thread.0)].paused == Paused::No);
         for (class, worker_only) in [(FaultClass::Pause, false), (FaultClass::PauseWork, true)] {
-            if self.allows(class) && is_working() {
+            if self.allows(class) && has_no_paused_thread() {
                 offer(class, FaultKind::Pause { client, worker_only, duration: None });
             }
         }
-        if self.allows(FaultClass::PauseRenewal) && !self.awaits(Recovery::EndStarvation(self.threads(client)[0])) {
+        let is_renewal_paused = || self.awaits_recovery(Recovery::EndStarvation(self.threads(client)[0]));
+        if self.allows(FaultClass::PauseRenewal) && !is_renewal_paused() {
             offer(FaultClass::PauseRenewal, FaultKind::StarveRenewal { client, duration: None });
         }
         for class in [FaultClass::Crash, FaultClass::CrashRestart].into_iter().filter(|class| self.allows(*class)) {
@@ -191,6 +198,7 @@ impl<B: Backend, S: Sink> World<B, S> {
     fn faultable_nodes(&self) -> impl Iterator<Item = NodeId> + use<B, S> {
         use FaultClass::{ClockStep, CrashDataLoss, CrashServer, Evict, Failover, FlushScripts, RefuseWrites};
         let classes = [ClockStep, Failover, CrashServer, CrashDataLoss, Evict, FlushScripts, RefuseWrites];
+        // Only with Sentinel or Cluster can a partition separate two servers.
         let may_partition = self.plan.replication.is_automatic() && self.allows(FaultClass::Partition);
         let count =
             if may_partition || classes.into_iter().any(|class| self.allows(class)) { self.nodes.len() } else { 0 };
@@ -215,7 +223,8 @@ impl<B: Backend, S: Sink> World<B, S> {
         if self.plan.is_replicated && node == self.shard(node).master {
             self.offer_master_failures(node, offer);
         }
-        if self.master_of(node).is_none() && self.plan.sentinels() != Some(node) {
+        let acts_as_master = self.master_of(node).is_none() && self.plan.sentinels() != Some(node);
+        if acts_as_master {
             self.offer_redis_faults(node, offer);
         }
     }
@@ -229,13 +238,15 @@ impl<B: Backend, S: Sink> World<B, S> {
         if self.allows(FaultClass::FlushScripts) {
             offer(FaultClass::FlushScripts, FaultKind::FlushScripts { node });
         }
-        if self.allows(FaultClass::RefuseWrites) && !self.awaits(Recovery::AcceptWrites(node)) {
+        if self.allows(FaultClass::RefuseWrites) && !self.awaits_recovery(Recovery::AcceptWrites(node)) {
             for error in [WriteError::NoReplicas, WriteError::OutOfMemory] {
                 offer(FaultClass::RefuseWrites, FaultKind::RefuseWrites { node, error, duration: None });
             }
         }
     }
 
+    /// Offers the faults that lead to a failover. With manual failover, that is one fault for each replica that can
+    /// take over. Sentinel and Cluster pick the replica themselves, so the master only crashes or is partitioned.
     fn offer_master_failures(&self, master: NodeId, offer: &mut Offer<'_>) {
         let can_take_over = |node: &NodeId| {
             self.allows(FaultClass::Failover)
@@ -250,8 +261,8 @@ impl<B: Backend, S: Sink> World<B, S> {
             offer(FaultClass::Failover, FaultKind::Down { node: master, restart: None, data_kept: None });
         }
         // In a cluster, the replicas of other shards have no say in this master's failover.
-        let matters = |node: &NodeId| *node != master && self.master_of(*node).is_none_or(|other| other == master);
-        for to in self.node_ids().filter(matters).map(Machine::Node) {
+        let has_a_say = |node: &NodeId| *node != master && self.master_of(*node).is_none_or(|other| other == master);
+        for to in self.node_ids().filter(has_a_say).map(Machine::Node) {
             let from = Machine::Node(master);
             if self.allows(FaultClass::Partition) && !self.is_partitioned(from, to) {
                 offer(FaultClass::Partition, FaultKind::Partition { from, to, duration: None });
@@ -267,14 +278,14 @@ impl<B: Backend, S: Sink> World<B, S> {
         }
         let is_observable = self.adversary.as_ref().is_some_and(|adversary| adversary.wall_clocks_observable);
         let last_expiry = self.last_record_expiry(machine);
-        // If wall-clock values are not observable, a step can only affect the expiry of a server's records.
+        // If nothing reads a wall clock, a step can only change when a server's keys expire, so it needs such a key.
         if !is_observable && last_expiry.is_none() {
             return;
         }
         let fixed_size = self.fixed_size(FaultClass::ClockStep);
         let max_step = fixed_size.unwrap_or(self.plan.max_delay_and_clock_step()).0 as i64;
         let limit = match last_expiry {
-            // With unobservable wall clocks, every step beyond the last expiry is equivalent to the maximum step.
+            // Every step beyond the last expiry just expires all keys, as the maximum step does, so skip those.
             Some(last_expiry) if !is_observable => last_expiry.since(self.now).0 as i64,
             _ => i64::MAX,
         };
@@ -282,7 +293,8 @@ impl<B: Backend, S: Sink> World<B, S> {
         if fixed_size.is_none() {
             for expiry in self.lease_expiries() {
                 let remaining = expiry.since(self.now).0 as i64;
-                steps.extend([remaining - 1_000, remaining, remaining + 1_000].into_iter().filter(|by| *by < limit));
+                let around_expiry = [remaining - MICROS_PER_MILLI, remaining, remaining + MICROS_PER_MILLI];
+                steps.extend(around_expiry.into_iter().filter(|by| *by < limit));
             }
         }
         steps.retain(|by| *by != 0);

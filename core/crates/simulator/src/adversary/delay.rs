@@ -1,6 +1,6 @@
-//! Message delays whose duration is chosen by the adversary.
+//! Message delays whose duration is chosen by a search's [adversary](super).
 //!
-//! A delayed message is parked in the queue at [`Time::NEVER`] until the adversary chooses its arrival time.
+//! A delayed message is *parked*: it waits in the queue at [`Time::NEVER`] until its arrival time is chosen.
 
 use std::sync::Arc;
 
@@ -31,9 +31,11 @@ impl<B: Backend, S: Sink> World<B, S> {
     ) -> Time {
         let direction = if is_request { MessageDirection::Request } else { MessageDirection::Reply };
         let kind = FaultKind::Message { client: delayed.client, direction, fault: MessageFault::Delayed(by) };
-        let adversary =
-            self.adversary.as_mut().filter(|adversary| adversary.durations.bounds(FaultClass::Delay).is_none());
-        let Some(adversary) = adversary else { return normal_arrival + by };
+        let Some(adversary) = &mut self.adversary else { return normal_arrival + by };
+        let has_fixed_size = adversary.durations.bounds(FaultClass::Delay).is_some();
+        if has_fixed_size {
+            return normal_arrival + by;
+        }
         let Some(index) = adversary.injected.iter().rposition(|fault| fault.kind == kind) else {
             return normal_arrival + by;
         };
@@ -41,7 +43,7 @@ impl<B: Backend, S: Sink> World<B, S> {
             EndWindow { from: normal_arrival + Span(1), to: normal_arrival + by, earliest_start: normal_arrival };
         adversary.active.push(ActiveFault {
             index: index as u8,
-            end: FaultEnd::Arrival(delayed),
+            end: FaultEnd::Delivery(delayed),
             window: Some(window),
         });
         Time::NEVER
@@ -51,15 +53,16 @@ impl<B: Backend, S: Sink> World<B, S> {
     pub(crate) fn delayed_requests(&self, client: ClientId) -> Vec<RequestId> {
         let active = self.adversary.iter().flat_map(|adversary| &adversary.active);
         let requests = active.filter_map(|active| match active.end {
-            FaultEnd::Arrival(delayed) if delayed.client == client => Some(delayed.request),
+            FaultEnd::Delivery(delayed) if delayed.client == client => Some(delayed.request),
             _ => None,
         });
         requests.collect()
     }
 
-    /// Schedules a parked message to arrive `at` the given time, and records the resulting delay in its fault.
+    /// Schedules a parked message to arrive `at` the given time, and records the delay `by` in the injected fault.
     ///
-    /// Sessions are FIFO, so this also releases the messages queued after it, up to the next delayed one.
+    /// A session (a connection with state, as to a database) keeps its messages in order. The messages behind the
+    /// delayed one were therefore parked too, and are released with it, up to the next message with its own delay.
     pub(crate) fn deliver_delayed(&mut self, fault_index: u8, delayed: DelayedMessage, at: Time, by: Span) {
         let Some(adversary) = &mut self.adversary else { return };
         if let FaultKind::Message { fault, .. } =

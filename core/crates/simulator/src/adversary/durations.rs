@@ -1,7 +1,8 @@
 //! Optional bounds on fault durations.
 //!
-//! Pauses that start between the same two events of a client differ only in when they end. The adversary therefore
-//! injects one such pause with an [`EndWindow`], and computes the start time once it has chosen the end time.
+//! Pauses that start between the same two events of a client differ only in when they end. A search's
+//! [adversary](super) therefore injects one such pause with an [`EndWindow`], chooses its end later, and computes the
+//! start from that. For example, a 5 s pause of a client that is idle from 1 s to 3 s can end between 6 s and 8 s.
 
 use locklab_history::time::{Span, Time};
 
@@ -43,13 +44,15 @@ pub(crate) struct EndWindow {
     pub from: Time,
     /// The latest end time.
     pub to: Time,
-    /// The earliest equivalent start time.
+    /// The earliest start at which the fault has the same effect. For a message delay, the normal arrival time.
     pub earliest_start: Time,
 }
 
 impl EndWindow {
-    /// Returns the candidate end times after `now` and up to `latest`: the first and last allowed times, and any
-    /// `others` between them. The flag is set if the window closes by `latest`, so that one of them must be chosen.
+    /// Returns `(end_times, must_end)` for the gap between two events, after `now` and up to `latest`.
+    ///
+    /// The end times are the first and last times that are in both the gap and the window, and any `others` between
+    /// them. `must_end` is set if the window closes by `latest`, so that the fault cannot outlast the gap.
     pub fn candidates(self, now: Time, latest: Time, others: &[Time]) -> (Vec<Time>, bool) {
         if self.to <= now {
             return (vec![now], true);

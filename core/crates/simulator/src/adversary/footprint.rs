@@ -1,12 +1,13 @@
 //! What a search step touched, which decides whether it commutes with the simultaneous steps of other clients.
 //!
-//! The events of one instant form one sequence for each client: its timers, its requests as the servers execute them,
-//! and its replies. Two steps from different sequences *conflict* if their order can matter. They do not if
+//! A *search step* handles one event. The events at one virtual time form a *sequence* for each client: its timers, its
+//! requests as the servers execute them, and its replies. Two steps from different sequences *conflict* if their order
+//! can matter, in which case the search must try both orders. They do not conflict if
 //!
 //! - neither changes a server that the other uses, and
-//! - at most one of them emits an event whose order a property checker can see.
+//! - at most one of them is *visible*: it emits an event whose order can change a property's verdict.
 //!
-//! A step that is not known to be that simple conflicts with all others.
+//! A step whose effects are not tracked, such as a server crash, is *global*: it conflicts with all others.
 
 use locklab_history::choices::{ChoiceKind, ChoicePoint};
 use locklab_history::wire::{ClientId, NodeId};
@@ -15,7 +16,7 @@ use locklab_history::{ClientEvent, EventKind};
 use super::budget::{FaultBudget, FaultClass};
 use crate::state::{Pending, Recovery};
 
-/// The effects of one search step.
+/// The effects of one search step. The default is the footprint of a global step.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Footprint {
     /// The client in whose sequence the step is, or `None` if the step conflicts with all others.
@@ -24,7 +25,7 @@ pub struct Footprint {
     pub(crate) node: Option<NodeId>,
     /// Whether the command changed that server.
     pub(crate) writes: bool,
-    /// Whether a property checker can see the step's position.
+    /// Whether the step emitted an event whose order can change a property's verdict.
     pub(crate) is_visible: bool,
 }
 
@@ -47,6 +48,7 @@ impl Footprint {
     pub(crate) fn add_event(&mut self, kind: &EventKind) {
         use ClientEvent::{ResourceReply, ResourceRequest, Step};
         match kind {
+            // No property depends on the order of the events in these three arms.
             EventKind::Sent { .. } | EventKind::Received { .. } | EventKind::Pushed { .. } => {}
             EventKind::Client { event: Step { .. } | ResourceRequest { .. } | ResourceReply { .. }, .. } => {}
             EventKind::Executed { reply: Some(_), .. } if self.node.is_some() => {}
@@ -55,14 +57,16 @@ impl Footprint {
             EventKind::Key { .. } | EventKind::Grant { .. } if self.node.is_some() => {
                 (self.writes, self.is_visible) = (true, true);
             }
+            // Any other event, such as a fault, makes the step global.
             _ => self.client = None,
         }
     }
 
-    /// Makes the step conflict with all others, unless its choice points can only pause or crash a client. `budget` is
-    /// the fault budget before the step.
+    /// Makes the step global, unless the choices within it, `points`, could only have paused or crashed a client.
+    /// `budget` is the fault budget before the step.
     ///
-    /// A pause or a crash only cuts its client's sequence short. Any other alternative can change what the step does.
+    /// A pause or a crash only cuts its client's sequence short. Any other choice can change what the step touches, so
+    /// this footprint would not hold for the branches that choose differently.
     pub(crate) fn add_choices(&mut self, points: &[ChoicePoint], budget: FaultBudget) {
         let only_stops_clients =
             || budget.iter().all(|(class, _)| matches!(class, FaultClass::Pause | FaultClass::Crash));

@@ -1,8 +1,9 @@
 //! Fault injection for model checking.
 //!
-//! In a search, an adversary injects the faults instead of the scenario. Each of its decisions is a *choice point* in
-//! [`Choices`](locklab_history::choices::Choices), which an exhaustive search enumerates. A "holds" verdict
-//! means that no combination of the choices below violates the property for the given clients and parameters.
+//! In a search, the faults do not come from the scenario, but from the code in this module: the *adversary*. Each of
+//! its decisions is a *choice point* in [`Choices`](locklab_history::choices::Choices), which an exhaustive search
+//! enumerates. A "holds" verdict means that no combination of the choices below violates the property for the given
+//! clients and parameters. A *search step* handles one event or expiry, and an *instant* is one value of the clock.
 //!
 //! # Faults
 //!
@@ -15,7 +16,8 @@
 //!
 //! A fault can start wherever a scenario could trigger it, so every counterexample can be written as a scenario:
 //!
-//! - immediately after a client milestone, a send, the execution of a command or a reply ([`InjectionPoint`]), or
+//! - at an [`InjectionPoint`]: right after a client *milestone* (an event such as `acquired`), a send, the execution of
+//!   a command or a reply, or
 //! - just before the next event that it could affect (a *timed* fault).
 //!
 //! # End times
@@ -24,12 +26,12 @@
 //! time is about to advance, the adversary either keeps it or ends it at one of these *candidate end times*:
 //!
 //! - 1 µs after the previous event;
-//! - at the next event and, if that is the expiry of a lease or record, also 1 µs before it;
+//! - at the next event and, if that is the expiry of a lease or a key, also 1 µs before it;
 //! - at the times derived from the [`timing_profile`];
 //! - 1 ms after the last event, if nothing else is scheduled.
 //!
 //! Other end times are not explored. A delayed message always arrives; other faults may last forever unless
-//! [`FaultDurations`] bounds them. The [`arrivals`] of clients are chosen from the same times.
+//! [`FaultDurations`] bounds them. The start times of clients, their [`arrivals`], are chosen from the same times.
 //!
 //! # Reductions
 //!
@@ -112,7 +114,7 @@ pub(super) type Offer<'a> = dyn FnMut(FaultClass, FaultKind) + 'a;
 /// Candidate end times for a fault. There are usually two.
 pub(super) type EndTimes = SmallVec<[Time; 4]>;
 
-/// The offset of the final candidate end time from the last event of a run.
+/// How long after the last event of a run the last candidate end time is.
 const AFTER_LAST_EVENT: Span = Span::from_millis(1);
 
 impl<B: Backend, S: Sink> World<B, S> {
@@ -151,7 +153,7 @@ impl<B: Backend, S: Sink> World<B, S> {
     }
 
     /// Returns whether the latest fault is a clock step on the machine that handled the last search step. Such a fault
-    /// could also have been injected slightly later.
+    /// could also have been injected slightly later, so the search is likely to reach this state again.
     pub fn follows_clock_step(&self) -> bool {
         let Some(adversary) = &self.adversary else { return false };
         let stepped = |fault: &InjectedFault| match fault.kind {
@@ -218,9 +220,10 @@ impl<B: Backend, S: Sink> World<B, S> {
             }
             Some(queued) if queued < expiry => {
                 self.advance_to(queued)?;
-                // An instant is a race if several machines have, or have had, events in it.
+                // In a race, several machines have or have had events at this instant, so their order may matter.
                 let is_race = self.has_order_choice()
                     || self.adversary.as_ref().is_some_and(|adversary| adversary.last_race == Some(queued));
+                // With node symmetry, popping an event may first execute other clients' commands, which overtake it.
                 let commands_before = self.command_count;
                 let item = self.pop_with_symmetry()?;
                 let was_overtaken = self.command_count > commands_before;
@@ -238,7 +241,7 @@ impl<B: Backend, S: Sink> World<B, S> {
                 let start = self.begin_step(&item, is_race);
                 self.dispatch(item)?;
                 self.inject_triggered()?;
-                // If other clients' requests ran ahead of `item`, the step conflicts with all others.
+                // `start` does not cover the overtaking commands. `None` makes the step conflict with all others.
                 self.end_step(if was_overtaken { None } else { start });
             }
             _ => {
@@ -295,12 +298,14 @@ impl<B: Backend, S: Sink> World<B, S> {
         Some(chosen)
     }
 
+    /// Records an injected fault. If a recovery can end it, it also becomes active, so that its end is chosen later.
     fn record_fault(&mut self, class: FaultClass, mut fault: InjectedFault) {
         let recovery = match &fault.kind {
             FaultKind::Pause { client, .. } => Some(Recovery::Resume(*client)),
             FaultKind::Crash { client, .. } if class == FaultClass::CrashRestart => Some(Recovery::Restart(*client)),
             FaultKind::StarveRenewal { client, .. } => Some(Recovery::EndStarvation(self.threads(*client)[0])),
             FaultKind::RefuseWrites { node, .. } => Some(Recovery::AcceptWrites(*node)),
+            // Without `data_kept`, this is a master that crashes to cause a failover, and it stays down.
             FaultKind::Down { node, data_kept, .. } => {
                 data_kept.map(|data_kept| Recovery::Up { node: *node, data_kept })
             }
@@ -329,7 +334,8 @@ impl<B: Backend, S: Sink> World<B, S> {
         Arc::make_mut(&mut adversary.injected).push(fault);
     }
 
-    /// Returns the time of the last event that the fault could have affected. Later start times are equivalent.
+    /// Returns the time of the last earlier event that the fault could have affected. Every start after that time, up
+    /// to `fault.at`, has the same effect.
     fn start_lower_bound(&self, fault: &InjectedFault) -> Time {
         match (&fault.kind, &self.adversary) {
             _ if !fault.is_timed => fault.at,
@@ -365,6 +371,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         }
         let earliest = self.now + Span(1);
         let mut end_times: EndTimes = SmallVec::new();
+        // Add the candidates at both ends of the gap, unless the gap is just another round of a retry loop.
         if expiry_first || !self.all_clients_polling() {
             if earliest <= next {
                 end_times.push(earliest);
@@ -385,11 +392,12 @@ impl<B: Backend, S: Sink> World<B, S> {
         let mut end_times: EndTimes = smallvec![self.now + Span(1), self.now + AFTER_LAST_EVENT];
         self.add_profile_end_times(Time::NEVER, &mut end_times);
         let is_start_of_run = self.adversary.as_ref().is_some_and(|adversary| adversary.last_dispatch.is_none());
+        // The queue is empty at the start if no client has arrived yet. The first client arrives at time zero.
         if is_start_of_run {
             end_times = smallvec![self.now];
         }
         self.choose_open_times(&end_times, Time::NEVER);
-        // A run does not end while a client is absent.
+        // A run must not end before every client has arrived, so force an arrival if nothing else is left to happen.
         if self.queue.next_time().is_none() {
             let at = if is_start_of_run { self.now } else { self.now + AFTER_LAST_EVENT };
             self.choose_arrivals(&[at], true);
@@ -417,6 +425,7 @@ impl<B: Backend, S: Sink> World<B, S> {
             let bounded = active.window.map(|window| window.candidates(self.now, latest, end_times));
             let (ends, must_end) =
                 bounded.as_ref().map_or((end_times, false), |(ends, must_end)| (&ends[..], *must_end));
+            // A fault ends after it has started. The window of a bounded fault already rules out earlier times.
             let ends = || ends.iter().filter(|at| bounded.is_some() || **at > started);
             // Unless the fault must end, choice 0 keeps it active.
             let count = ends().count() as u32 + u32::from(!must_end);
@@ -438,7 +447,7 @@ impl<B: Backend, S: Sink> World<B, S> {
                     }
                     self.queue.push(at, Rank::FAULT, Pending::Recovery(recovery));
                 }
-                (FaultEnd::Arrival(message), window) => {
+                (FaultEnd::Delivery(message), window) => {
                     let normal_arrival = window.map_or(at, |window| window.earliest_start);
                     self.deliver_delayed(active.index, message, at, at.since(normal_arrival));
                 }

@@ -1,4 +1,7 @@
-//! Partial-order reduction for simultaneous events.
+//! Partial-order reduction: skips orders of simultaneous events that lead to the same result.
+//!
+//! A *step* of the search handles one event, and an *instant* is one value of the virtual clock. The
+//! [adversary](super), which injects the search's faults, also records what each step touched, as its [`Footprint`].
 //!
 //! A step is *local* if a client only wakes up, receives a reply or sends a request, and emits no event that is
 //! *visible* to the property checkers. No other machine reads the client's state, and the new request has no effect
@@ -6,11 +9,11 @@
 //! other machines at the same instant, and the search explores only one of those orders:
 //!
 //! - If the local step is first in the default order, no other step is tried before it.
-//! - Otherwise it is moved forward only together with the client's next visible step.
+//! - Otherwise the local step runs ahead of others only together with its client's next visible step.
 //!
 //! The search also tries no other event before a scheduled pause, resume or crash. Events of other machines commute
-//! with it, and handling one of the client's own events first is equivalent to a later fault, which is explored
-//! separately. The exceptions are pauses with a bounded duration, and crashes that affect other clients.
+//! with such a fault, and handling one of the client's own events first is equivalent to a later fault, which is
+//! explored separately. The exceptions are pauses with a bounded duration, and crashes that affect other clients.
 
 use locklab_history::choices::ChoiceKind;
 use locklab_history::wire::{ClientId, NodeId};
@@ -24,19 +27,21 @@ use crate::state::{NodeState, Pending, Recovery};
 use crate::world::World;
 use crate::{Backend, NodeContext};
 
-/// What is needed from before a step to classify it afterwards.
+/// The state before a step, which [`World::end_step`] needs to complete the step's footprint.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct StepStart {
     /// The number of choice points before the step.
     choice_count: usize,
     budget: FaultBudget,
-    /// The digest of the server that executes a command, if the instant is shared with another client.
+    /// A hash of the server that executes the step's command, to detect a change. Computed only if several machines
+    /// have events at this instant. Without it, the command counts as a write.
     digest: Option<u64>,
     /// Whether a fault may yet change what happens to a message that is sent at this instant.
     affects_delivery: bool,
 }
 
-/// The fault classes that leave the order of sends irrelevant.
+/// The fault classes whose effect on a message is the same in any order of simultaneous sends. A partition is not among
+/// them, because it can start between two sends.
 const NON_DELIVERY_FAULTS: [FaultClass; 9] = [
     FaultClass::Pause,
     FaultClass::Crash,
@@ -60,12 +65,12 @@ impl<B: Backend, S: Sink> World<B, S> {
         self.local_client().is_some_and(|client| self.queue.contains(self.now, Rank::client(client)))
     }
 
-    /// Returns the effects of the last search step.
+    /// Returns what the last search step touched.
     pub fn last_footprint(&self) -> Footprint {
         self.adversary.as_ref().map_or(Footprint::default(), |adversary| adversary.footprint)
     }
 
-    /// Records that the current step affects another client directly.
+    /// Records that the current step affects another client directly, so that it commutes with no other step.
     pub(crate) fn mark_step_global(&mut self) {
         self.adversary.iter_mut().for_each(|adversary| adversary.footprint = Footprint::default());
     }
@@ -122,7 +127,7 @@ impl<B: Backend, S: Sink> World<B, S> {
             || (self.is_mid_instant() && self.queue.at_next_time().any(affects_delivery))
     }
 
-    /// Completes the footprint of the finished step, and records whether it was local.
+    /// Completes the step's footprint, and records whether it was local. Without `start`, it conflicts with all others.
     pub(super) fn end_step(&mut self, start: Option<StepStart>) {
         let mut footprint = if start.is_some() { self.last_footprint() } else { Footprint::default() };
         let mut local_client = None;
@@ -132,7 +137,7 @@ impl<B: Backend, S: Sink> World<B, S> {
             if is_local && points.iter().all(|point| point.kind == ChoiceKind::Fault) {
                 local_client = footprint.client;
             }
-            // Subscriptions, watched keys and cached scripts change without an event.
+            // Subscriptions, watched keys and cached scripts change without an event, so compare the server's hash too.
             let may_have_changed = |node| digest.is_none() || self.server_digest(node) != digest;
             footprint.writes = footprint.writes || footprint.node.is_some_and(may_have_changed);
             footprint.add_choices(points, budget);

@@ -1,6 +1,7 @@
 //! The polling reduction: skips candidate fault end times inside retry loops.
 //!
-//! A client that waits for a lock repeats the same request with the same result. Once every active client has polled
+//! A search's [adversary](super) normally tries to end each fault in every gap between two events. But a client that
+//! waits for a lock *polls*: it repeats the same request with the same result. Once every active client has polled
 //! [`POLLING_ROUNDS`](super::POLLING_ROUNDS) times without a significant event, ending a fault one round later only
 //! changes the remaining lease times. From then on, faults end only around expiries and at the times derived from the
 //! [timing profile](super::timing_profile).
@@ -15,15 +16,17 @@ use crate::state::{ClientItem, Pending};
 use crate::world::World;
 
 impl<B: Backend, S: Sink> World<B, S> {
-    /// Updates the counts before `item` is dispatched. An event for a paused or crashed client resets them.
+    /// Counts a timer as one round of polling, before `item` is dispatched. An event for a paused or crashed client
+    /// resets all counts, and so does any client event while no fault end or client start is left to choose.
     ///
-    /// The reduction is off if the sink is disabled, since significant events cannot be detected then.
+    /// The reduction is off if the event sink is disabled, since significant events cannot be detected then.
     pub(crate) fn count_polls(&mut self, item: &Pending) {
         let Pending::Client { client, item, .. } = item else { return };
         let is_running = self.is_running(*client);
-        let adversary =
-            self.adversary.as_mut().filter(|adversary| S::ENABLED && !adversary.profile.polling_reduction_disabled);
-        let Some(adversary) = adversary else { return };
+        let Some(adversary) = &mut self.adversary else { return };
+        if !S::ENABLED || adversary.profile.polling_reduction_disabled {
+            return;
+        }
         match item {
             _ if !is_running || !adversary.has_open_times() => adversary.polls.clear(),
             ClientItem::Timer { .. } => adversary.polls.add(*client),
@@ -31,12 +34,12 @@ impl<B: Backend, S: Sink> World<B, S> {
         }
     }
 
-    /// Returns whether `client` has reached `POLLING_ROUNDS`.
+    /// Returns whether `client` has polled `POLLING_ROUNDS` times since the last significant event.
     pub(crate) fn is_polling(&self, client: ClientId) -> bool {
         self.adversary.as_ref().is_some_and(|adversary| adversary.polls.reached_limit(client))
     }
 
-    /// Returns whether all active clients are polling and the next events belong to their retry loops.
+    /// Returns whether all active clients are polling and the next events are only their retries, not the end of work.
     pub(crate) fn all_clients_polling(&self) -> bool {
         let mut clients = (0..).map(ClientId).zip(&self.clients);
         clients.all(|(client, state)| self.is_polling(client) || state.is_inactive() || self.is_absent(client))

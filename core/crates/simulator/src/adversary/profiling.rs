@@ -1,4 +1,7 @@
-//! Measures a [`TimingProfile`], and derives candidate end times of faults from it.
+//! Measures a [`TimingProfile`], and derives from it the times at which a search's [adversary](super) may end a fault.
+//!
+//! A profile has *waits*, the durations of the clients' timers, and *margins*, the amounts by which a client considers
+//! its lease expired before the server does. An expiry at 10 s and a wait of 3 s give end times on both sides of 7 s.
 
 use std::sync::Arc;
 
@@ -84,7 +87,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         })
     }
 
-    /// Returns the scheduled start and wake-up times of clients that are not merely polling.
+    /// Returns the scheduled start and wake-up times of clients, except those that are only repeating a retry loop.
     fn wake_ups(&self) -> impl Iterator<Item = (ClientId, Time)> + '_ {
         self.queue.iter().filter_map(|(at, _, item)| match item {
             Pending::Client { client, item: ClientItem::Timer { .. }, .. } => {
@@ -95,24 +98,23 @@ impl<B: Backend, S: Sink> World<B, S> {
         })
     }
 
-    /// Returns whether `client` has yet to start, or an active fault may be delaying it. That is any active fault
-    /// except the pause of another client.
+    /// Returns whether `client` has yet to start, or a fault that has not ended may be delaying it. Any such fault
+    /// may, except the pause of another client.
     fn may_be_delayed(&self, client: ClientId) -> bool {
         let mut faults = self.adversary.iter().flat_map(|adversary| &adversary.active);
-        self.is_absent(client)
-            || faults
-                .any(|fault| !matches!(fault.end, FaultEnd::Recovery(Recovery::Resume(paused)) if paused != client))
+        let pauses_another = |end| matches!(end, FaultEnd::Recovery(Recovery::Resume(paused)) if paused != client);
+        self.is_absent(client) || faults.any(|fault| !pauses_another(fault.end))
     }
 
     /// Adds the profile-derived candidate end times between now and `until`.
     pub(crate) fn add_profile_end_times(&self, until: Time, end_times: &mut EndTimes) {
-        let has_gap = until.since(self.now) > Span(3);
         let Some(Adversary { profile, .. }) = &self.adversary else { return };
-        if !has_gap {
+        // Fast path: `add_around` would reject every time in such a short gap.
+        if until.since(self.now) <= Span(3) {
             return;
         }
         // Adds the times 1 µs before and after `at`, if both lie strictly between `now + 1 µs` and `until`.
-        let mut add = |at: Time| {
+        let mut add_around = |at: Time| {
             if at > self.now + Span(2) && at + Span(1) < until && !end_times.contains(&(at + Span(1))) {
                 end_times.push(at - Span(1));
                 end_times.push(at + Span(1));
@@ -122,13 +124,14 @@ impl<B: Backend, S: Sink> World<B, S> {
             self.backend.hidden_expiries(NodeContext { node: NodeId(index as u8), now: self.now, clock: &state.clock })
         });
         for expiry in self.lease_expiries().chain(hidden_expiries) {
-            // The expiry of a lease or session that is in no record is not an event, so nothing else adds these times.
-            add(expiry);
+            // A hidden expiry, such as that of an etcd lease without keys, is not an event, so only this call adds it.
+            add_around(expiry);
             let waits = profile.waits.iter().map(|(_, wait)| wait);
-            waits.chain(profile.margins.iter()).for_each(|timing| add(expiry - *timing));
+            waits.chain(profile.margins.iter()).for_each(|timing| add_around(expiry - *timing));
         }
+        // Makes the delayed client's timer fire just before or just after another client wakes up.
         for (client, wait) in profile.waits.iter().filter(|(client, _)| self.may_be_delayed(*client)) {
-            self.wake_ups().filter(|(other, _)| other != client).for_each(|(_, at)| add(at - *wait));
+            self.wake_ups().filter(|(other, _)| other != client).for_each(|(_, at)| add_around(at - *wait));
         }
     }
 }

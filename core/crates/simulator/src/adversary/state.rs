@@ -1,4 +1,8 @@
-//! What the adversary remembers within one run. A [`World`](crate::World) owns it, and is cloned with it.
+//! The state of the [adversary](super) within one run.
+//!
+//! The *adversary* is the part of a search that decides which faults occur, when they end, and when each client starts.
+//! Its state is a field of the [`World`](crate::World), so each branch of the search has its own copy. A *search step*
+//! handles one queued event or one expiry.
 
 use std::sync::Arc;
 
@@ -17,7 +21,7 @@ use crate::state::Recovery;
 /// A fault injected by the adversary.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct InjectedFault {
-    /// The fault. Its duration is not filled in (see `ends`), except for a message delay.
+    /// The fault. Its duration field stays empty, because `ends` gives the end. Only a message delay has its size here.
     pub kind: FaultKind,
     /// The start time.
     pub at: Time,
@@ -25,8 +29,9 @@ pub struct InjectedFault {
     pub is_timed: bool,
     /// The number of events emitted before the fault was chosen.
     pub event_count: u32,
-    /// The end time. Until it is chosen, this is the latest allowed time, or `None` if the duration is unbounded.
-    /// Always `None` for instantaneous faults and message faults.
+    /// The time at which the fault ends, such as when a paused client resumes. The adversary chooses it later in the
+    /// run. Until then, this is the latest end that [`FaultDurations`] allows, or `None` if there is no such limit.
+    /// It stays `None` for a fault that has no end, such as a clock step, and for a fault on a message.
     pub ends: Option<Time>,
 }
 
@@ -40,28 +45,30 @@ pub(crate) struct Adversary {
     pub injected: Arc<Vec<InjectedFault>>,
     /// The faults whose end time has not been chosen yet.
     pub active: SmallVec<[ActiveFault; 1]>,
-    /// The time of each client's last event, which bounds how early an equivalent pause could have started. Empty
-    /// unless pause durations are bounded.
+    /// The time of each client's last event, indexed by client. A client does nothing between its events, so a pause
+    /// before its next event could have started at any time since then. That only matters if pauses have a limited
+    /// duration, so this is empty otherwise.
     pub last_event_at: SmallVec<[Time; 4]>,
     pub polls: PollCounts,
     /// The time of the last event taken from the queue.
     pub last_dispatch: Option<Time>,
-    /// The same as `last_dispatch` if several machines had events at that time, and otherwise `None`.
+    /// Equal to `last_dispatch` if several machines had events at that time (a *race*), and otherwise `None`. The last
+    /// event of a race has no rival left in the queue, so only this field shows that it was in one.
     pub last_race: Option<Time>,
     /// Caches [`Plan::wall_clocks_observable`](crate::Plan::wall_clocks_observable).
     pub wall_clocks_observable: bool,
-    /// The effects of the current or last search step.
+    /// What the current or last search step touched, which tells whether it commutes with other steps.
     pub footprint: Footprint,
     /// The machine that handled the last search step.
     pub last_machine: Option<Machine>,
-    /// The client that handled the last search step, if that step was [local](super::partial_order).
+    /// The client that handled the last search step, if no other machine could observe it (a *local* step).
     pub local_client: Option<ClientId>,
-    /// `None` unless node symmetry is enabled.
+    /// `None` unless the search treats the servers as interchangeable.
     pub symmetry: Option<Symmetry>,
 }
 
 impl Adversary {
-    /// Returns whether the end of a fault or the arrival of a client has yet to be chosen.
+    /// Returns whether the end of a fault or the start of a client has yet to be chosen.
     pub fn has_open_times(&self) -> bool {
         !self.active.is_empty() || !self.arrivals.absent.is_empty()
     }
@@ -80,10 +87,10 @@ pub(crate) struct ActiveFault {
 /// The action that ends an active fault.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum FaultEnd {
-    /// Schedule a recovery event.
+    /// Schedule a recovery event, such as the resumption of a paused client.
     Recovery(Recovery),
-    /// Deliver a delayed message.
-    Arrival(DelayedMessage),
+    /// Let a delayed message reach its receiver.
+    Delivery(DelayedMessage),
 }
 
 /// Identifies a delayed request, or the delayed reply to that request.
@@ -93,35 +100,39 @@ pub(crate) struct DelayedMessage {
     pub request: RequestId,
 }
 
-/// The state of the [`arrivals`](super::arrivals), the start times that the adversary chooses.
-/// A process is identified by its first client.
+/// The progress of choosing when each client process starts, or [*arrives*](super::arrivals).
+///
+/// A process is identified by its first client. All fields are empty in a run that keeps the scenario's start times.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct ArrivalState {
-    /// The timing profile for free arrival, until the run has made its first choice.
+    /// `Some` while the run has yet to choose between the scenario's start times and the adversary's. If it chooses
+    /// the adversary's, this profile replaces [`Adversary::profile`].
     pub offer: Option<TimingProfile>,
-    /// The processes that the adversary has yet to start.
+    /// The processes whose start time the adversary has yet to choose.
     pub absent: SmallVec<[ClientId; 4]>,
-    /// The processes that the adversary has started, with their times.
+    /// The other processes, with their chosen start times.
     pub started: Arc<Vec<(ClientId, Time)>>,
 }
 
 /// The state of the [`symmetry`](super::symmetry) reduction within one run.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Symmetry {
-    /// The client and the phase of the batch that is being completed.
+    /// The sender and the phase of the request that executed last. The search first executes the rest of that *batch*:
+    /// the requests that the client sent to all servers at once, such as the five `SET`s of a Redlock acquire.
     pub completing: Option<(ClientId, Phase)>,
-    /// Whether a request overtook another in the last step without making a difference.
+    /// Whether the last search step reordered requests on a server with no effect on the replies or the data. Another
+    /// branch then has the same result, so the search drops this one.
     pub was_redundant: bool,
 }
 
-/// The number of timer wake-ups of each client since the last [significant](crate::is_significant) event. Counted only
-/// while the end of a fault or the arrival of a client has yet to be chosen.
+/// The number of timer wake-ups of each client since the last [significant](crate::is_significant) event. Each wake-up
+/// is one round of a retry or renewal loop. Counted only while [`Adversary::has_open_times`].
 #[derive(Clone, Debug, Default, Hash)]
 pub(crate) struct PollCounts(SmallVec<[u8; 4]>);
 
 /// The number of polling rounds per client in which a search tries every candidate fault end time.
 ///
-/// One is not enough, because the first round may have started before the fault.
+/// The first round may have started before the fault, so only the second is sure to run entirely during the fault.
 pub const POLLING_ROUNDS: u8 = 2;
 
 impl PollCounts {

@@ -1,11 +1,11 @@
-//! Node symmetry, with a partial-order reduction for each node.
+//! Shrinks the search of a quorum lock such as Redlock, by ignoring which of its servers (*nodes*) is which.
 //!
 //! # Symmetry
 //!
 //! A quorum client sends a *batch* of requests, one to each node. While a fault can cut a batch short, the order of the
-//! nodes matters. Once the fault budget is spent, the search lets the requests of a batch execute in any order. The
-//! nodes are then *interchangeable*: states that differ only in their numbering have the same futures, and get one
-//! [fingerprint](SymmetricHasher).
+//! nodes matters. Once the [adversary](super) has no faults left to inject, the search lets the requests of a batch
+//! execute in any order. The nodes are then *interchangeable*: states that differ only in their numbering have the same
+//! futures, and get one [fingerprint](SymmetricHasher).
 //!
 //! # The order of requests
 //!
@@ -14,10 +14,11 @@
 //! requests of other clients *overtake*, that is, execute first. It drops the choice if one of them could as well have
 //! executed afterwards, with the same replies and the same effect on the server.
 //!
-//! The checker cannot tell a postponed request from a prompt one. The lock
-//! [promises](AnyLockClient::treats_nodes_alike) to change only its own records, so a batch starts or ends the same
-//! grants in any order. No monitor depends on the order of a grant and a simultaneous event of another client, other
-//! than a grant.
+//! Postponing a request cannot change a verdict. Each client [promises](AnyLockClient::treats_nodes_alike) to change
+//! only its own records, so a batch starts or ends the same grants in any order. A grant may move relative to the other
+//! kinds of simultaneous events of other clients, but no property depends on that order.
+//!
+//! In the event queue, each client has one [`Rank`]. An event's *depth* counts the earlier events of its rank and time.
 
 use std::sync::Arc;
 
@@ -78,14 +79,14 @@ impl<B: Backend, S: Sink> World<B, S> {
         let Some(adversary) = &self.adversary else { return false };
         let is_for_client =
             |end: &Recovery| matches!(end, Recovery::Resume(_) | Recovery::Restart(_) | Recovery::EndStarvation(_));
-        let is_fault = |item: &Pending| match item {
+        let prevents_symmetry = |item: &Pending| match item {
             Pending::Recovery(end) => !is_for_client(end),
             item => matches!(item, Pending::Inject(_)),
         };
         adversary.symmetry.is_some()
             && adversary.budget.is_empty()
             && adversary.active.iter().all(|fault| matches!(&fault.end, FaultEnd::Recovery(end) if is_for_client(end)))
-            && !self.queue.iter().any(|(_, _, item)| is_fault(item))
+            && !self.queue.iter().any(|(_, _, item)| prevents_symmetry(item))
             && self.clients.iter().all(|client| client.request_fault.is_none() && client.reply_fault.is_none())
             && self.nodes.iter().all(|node| node.is_available())
     }
@@ -95,7 +96,8 @@ impl<B: Backend, S: Sink> World<B, S> {
         self.symmetry().is_some_and(|symmetry| symmetry.was_redundant)
     }
 
-    /// Returns the client whose batch must be completed before any other event, if there are others.
+    /// Returns the client whose partly executed batch must be completed next. Returns `None` if no batch is partly
+    /// executed, or no other machine has an event at this instant.
     pub(crate) fn completing_client(&self) -> Option<ClientId> {
         let (client, phase) = self.symmetry()?.completing?;
         if !self.is_mid_instant() {
@@ -137,7 +139,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         Ok(self.take(Place { rank, depth: 0 }))
     }
 
-    /// Chooses the requests that `node` executes before the next one of `overtaken`, in order.
+    /// Chooses the requests that `node` executes before the next request of rank `overtaken`, in order.
     fn choose_overtakers(&mut self, overtaken: Rank, node: NodeId) -> SmallVec<[ReadyRequest; 4]> {
         let mut chosen: SmallVec<[ReadyRequest; 4]> = SmallVec::new();
         loop {
@@ -147,6 +149,7 @@ impl<B: Backend, S: Sink> World<B, S> {
             };
             let mut candidates: SmallVec<[ReadyRequest; 4]> =
                 self.queue.ranks().filter(|rank| *rank != overtaken).filter_map(next_of).collect();
+            // Choice 0 lets no further request overtake.
             match self.choose_order(candidates.len() as u32 + 1).checked_sub(1) {
                 Some(index) => chosen.push(candidates.swap_remove(index as usize)),
                 None => return chosen,
@@ -164,14 +167,15 @@ impl<B: Backend, S: Sink> World<B, S> {
         })
     }
 
-    /// Returns whether one of the requests can be moved behind the last without changing any reply or the server.
+    /// Returns whether some request overtakes needlessly: moving it behind the last of `order`, the overtaken request,
+    /// changes neither a reply nor the server.
     fn is_redundant(&self, node: NodeId, order: &[ReadyRequest]) -> bool {
         let at = NodeContext { node, now: self.now, clock: &self.nodes[usize::from(node.0)].clock };
         let last = order.len() - 1;
         if last == 0 {
             return false;
         }
-        // The server's digest and the replies, in the original order, if the request at `index` executes last.
+        // Executes the request at `index` last. Returns a hash of the server, and the replies listed as in `order`.
         let outcome_postponing = |index: usize| {
             let others = order[..index].iter().chain(&order[index + 1..]);
             let calls: SmallVec<[_; 4]> =

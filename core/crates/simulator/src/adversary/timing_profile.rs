@@ -2,9 +2,9 @@
 //!
 //! The end time of a fault matters even between two events. A client that resumes at `t` and then works for 3 s writes
 //! at `t + 3 s`, which may be before or after its lease expires. The outcome changes at `t = expiry - 3 s`, although no
-//! event is scheduled there. The adversary therefore also ends faults 1 µs before and 1 µs after:
+//! event is scheduled there. A search therefore also ends faults 1 µs before and 1 µs after:
 //!
-//! - each lease expiry minus each timer duration or lease margin, and
+//! - each lease expiry minus each timer duration or lease margin (how early a client gives up its lease), and
 //! - each wake-up time of another client minus each timer duration of the affected client.
 //!
 //! This is a heuristic. It misses sums of several durations, timers that only occur after a fault, and anything dropped

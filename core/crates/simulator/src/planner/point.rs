@@ -45,7 +45,7 @@ pub enum Activity {
 }
 
 impl InjectionPoint {
-    /// Returns whether `fault` can be injected here. A fault in a message needs such a message to be in flight.
+    /// Returns whether `fault` can be injected here. A message fault needs a request or reply that it can affect.
     pub fn admits(&self, fault: &FaultKind) -> bool {
         let FaultKind::Message { direction, .. } = fault else { return true };
         match self.activity {
