@@ -1,6 +1,7 @@
 //! A baseline is the fault-free run of a workload, from which the runs with faults are derived.
 //!
-//! There is one for each [`Variant`] (a choice of work and start times) of each [`Cell`] in the comparison.
+//! A [`Cell`] of the comparison is one mechanism under one failure mode, and its [`Setup`] is what all its runs share.
+//! The cell has one baseline for each [`Variant`], which is a choice of work and start times.
 
 use std::sync::Arc;
 
@@ -28,8 +29,8 @@ pub(super) struct Baseline<'a> {
 impl<'a> Setup<'a> {
     /// Chooses a topology in which the lock can be acquired.
     ///
-    /// The first attempt gives a single Redis replicas only for a failover. If no client acquires the lock, as with a
-    /// lock that uses WAIT, the second attempt adds replicas.
+    /// A lock for one Redis first runs without replicas, unless the failure mode is a failover. If no client acquires
+    /// the lock that way, as with a lock that uses WAIT, a second attempt adds replicas.
     pub fn new(cell: Cell<'a>, timing: Timing) -> Result<Setup<'a>, Rejection> {
         let is_redis = cell.mechanism.lock.requires == ServerRequirement::Redis;
         let needs_replicas = is_redis && cell.failure_mode.base() == FailureMode::Failover;
@@ -95,7 +96,7 @@ impl Baseline<'_> {
 
     fn classify(&self, history: &History) -> RunOutcome {
         let outcome = RunOutcome::new(history, self.setup.goal());
-        // A duplicated request competes with its own copy.
+        // A duplicated request competes with its own copy, so such a run is contended even without a second client.
         let contended = outcome.contended || self.setup.cell.failure_mode == FailureMode::Duplicate;
         RunOutcome { contended, ..outcome }
     }

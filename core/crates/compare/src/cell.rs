@@ -1,7 +1,8 @@
 //! Evaluates one mechanism under one failure mode.
 //!
 //! The workload has several variants, which differ in times such as the start of the second client. Each is first run
-//! without faults, as a [`Baseline`], and then once for each way to inject the fault.
+//! without faults, as a [`Baseline`], and then once for each way to inject the fault. The worst run decides the
+//! verdict, and is kept as the [`Witness`].
 
 use locklab_simulator::NotApplicable;
 
@@ -22,7 +23,8 @@ pub struct Cell<'a> {
 }
 
 impl<'a> Cell<'a> {
-    /// Injects the fault into each variant of the workload, and finds its safe size if it corrupts data.
+    /// Injects the fault into each variant of the workload. If data is corrupted, also searches for a threshold, such
+    /// as the longest pause that is still safe.
     ///
     /// # Errors
     /// Fails if a run uses a command that is not modelled.
@@ -49,8 +51,8 @@ impl<'a> Cell<'a> {
     /// Returns the result, and the first variant in which the fault corrupted data, if it did in any.
     fn run_variants(&self, timing: Timing) -> Result<(CellResult, Option<Baseline<'a>>), Rejection> {
         let setup = Setup::new(*self, timing)?;
-        // The user gave a work time below the TTL, although the failure mode is about work that outlasts the lease.
-        // Plain `LongWork` is still run, and is dismissed below only if it turns out to be safe.
+        // A failure mode with long work does not apply if the user gave a work time below the TTL. Plain `LongWork`
+        // is still run, in case the lease runs out anyway, and is reported as inapplicable below if it is safe.
         let long_work_fits_lease = self.failure_mode.has_long_work() && setup.work() < timing.ttl();
         if long_work_fits_lease && self.failure_mode != FailureMode::LongWork {
             return Err(Rejection::Inapplicable(Inapplicable::ShortWork));
@@ -82,13 +84,14 @@ impl<'a> Cell<'a> {
                 corrupting.get_or_insert_with(|| baseline.clone());
             }
         }
-        let without_fault = skips_fault && worst.severity == Severity::Corrupted;
-        let result = CellResult { without_fault, witness, ..tally.finish()? };
+        let corrupts_without_fault = skips_fault && worst.severity == Severity::Corrupted;
+        let result = CellResult { without_fault: corrupts_without_fault, witness, ..tally.finish()? };
         if result.verdict == CellVerdict::Safe {
             if long_work_fits_lease {
                 return Err(Rejection::Inapplicable(Inapplicable::ShortWork));
             }
-            // The faults are sized for the TTL, so they prove nothing about a lock that takes a longer lease.
+            // The faults are sized to outlast one TTL. If the lock takes a longer lease, they never made it expire, so
+            // the cell is untested rather than safe.
             if let Some(lease) = baselines[0].longest_lease().filter(|lease| *lease >= setup.past_expiry()) {
                 return Err(Rejection::Untested(Untested::LongerLease(lease)));
             }
@@ -106,7 +109,7 @@ struct Rank {
 }
 
 impl Rank {
-    /// Returns whether a run of this rank replaces the witness. The first run that corrupts data stays.
+    /// Returns whether a run of this rank replaces the witness. A witness that corrupts data is never replaced.
     fn is_worse_than(self, worst: Rank) -> bool {
         worst.severity != Severity::Corrupted && self > worst
     }

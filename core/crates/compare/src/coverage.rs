@@ -62,6 +62,7 @@ fn faults(setup: &Setup) -> Text {
         FailureMode::Evict | FailureMode::CommandDelete => tr!("each key"),
     };
     let faults = tr!("{variants}, injected at each applicable event of client A", variants);
+    // The middle of long work only repeats earlier renewals, so no faults are injected there.
     if setup.work() > setup.timing.ttl() + setup.timing.ttl() {
         return tr!("{faults} within one TTL of the start or the end of its work", faults);
     }

@@ -15,7 +15,7 @@ const PAST_EXPIRY: Fraction = Fraction::new(1, 6);
 /// A time, in TTLs, that outlasts both the lease and the next holder's work.
 const PAST_NEXT_HOLDER: Fraction = Fraction::new(5, 3);
 
-/// The message delay, in TTLs, that stands in for a permanent fault. It is longer than a client should have to wait.
+/// The delay, in TTLs, of a message that is held up "permanently": longer than another client should have to wait.
 const LASTING_DELAY: Fraction = Fraction::times(4);
 
 /// A clock jump, in TTLs, that expires even a fresh lease.
@@ -37,6 +37,8 @@ impl Setup<'_> {
     /// 1. One that ends during the next holder's work if it begins at the end of A's work.
     /// 2. One that ends during the next holder's work if it begins at the start of A's work.
     /// 3. One that ends after the next holder's work.
+    ///
+    /// With a TTL of 3 s and 1.5 s of work, they are 2 s, 3.5 s and 5 s.
     pub fn fault_durations(&self) -> [Span; 3] {
         [
             self.past_expiry() - self.timing.work_within_lease(self.cell.failure_mode),
@@ -86,8 +88,8 @@ impl Timing {
         DOWNTIME.of(self.work_within_lease(failure_mode))
     }
 
-    /// Returns how much of its lease A has used up when it writes. If the work outlasts the TTL, the lease is assumed
-    /// to have been renewed, and [`SHORT_WORK`] stands in for its age.
+    /// Returns how much of its lease A has used up when it writes. If the work outlasts the TTL, assumes that the lease
+    /// was last renewed [`SHORT_WORK`] before the write.
     fn work_within_lease(self, failure_mode: FailureMode) -> Span {
         let work = self.work_under(failure_mode);
         if work < self.ttl() { work } else { SHORT_WORK.of(self.ttl()) }

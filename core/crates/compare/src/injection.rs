@@ -39,6 +39,7 @@ impl Baseline<'_> {
         let failure_mode = self.setup.cell.failure_mode.base();
         self.check_applicable()?;
         if failure_mode.case().is_none() {
+            // The failure mode is only a difficult workload, so there is one run, with no faults.
             return Ok(vec![Vec::new()]);
         }
         let runs = self.at_each_point(&self.fault_sets(failure_mode, durations, clock_jump));
@@ -61,7 +62,8 @@ impl Baseline<'_> {
             if !is_relevant_point(failure_mode, point) || self.is_in_middle_of_long_work(point) {
                 continue;
             }
-            // One fault that fits the point is enough. A message fault in the same set hits the client's next message.
+            // A message fault needs a message in flight at this point. But a set is used if any of its faults can be
+            // injected here, and its message faults then hit the client's next message.
             let admitted = fault_sets.iter().filter(|set| set.iter().any(|kind| point.admits(kind)));
             let place = |kind: &FaultKind| Fault { kind: kind.clone(), at: point.at.clone() };
             runs.extend(admitted.map(|set| set.iter().map(place).collect()));
@@ -78,6 +80,7 @@ impl Baseline<'_> {
 
     /// Returns the fault sets to try at each injection point.
     fn fault_sets(&self, failure_mode: FailureMode, durations: &[Option<Span>], clock_jump: Span) -> Vec<FaultSet> {
+        // The servers that the lock uses: one master, or all the nodes of a quorum.
         let nodes = self.plan.params.first().map_or(&[][..], |params| &params.nodes);
         let majority = &nodes[..(nodes.len() / 2 + 1).min(nodes.len())];
         let forward = clock_jump.0.cast_signed();
@@ -122,7 +125,7 @@ impl Baseline<'_> {
             FailureMode::CrashMajority => self.outages(majority),
             FailureMode::ClockServer => nodes.iter().flat_map(|node| jumps(slice::from_ref(node), forward)).collect(),
             FailureMode::ClockMajority => jumps(majority, forward),
-            // A waiter whose clock is ahead can mistake a valid lease for an expired one.
+            // Also move the healthy client's clock: if it is ahead, that client can take a valid lease for expired.
             FailureMode::ClockClient => separately(
                 [(FAULTY_CLIENT, forward), (FAULTY_CLIENT, -forward), (HEALTHY_CLIENT, forward)]
                     .map(|(client, by)| FaultKind::ClockJump { machine: Machine::Client(client), by }),
@@ -141,8 +144,8 @@ impl Baseline<'_> {
     /// Returns the lock's `nodes` and, if the data is on another shard of the same cluster, the master of that shard.
     fn with_data_master(&self, nodes: &[NodeId]) -> Vec<NodeId> {
         let resource = &self.scenario.resource;
-        let cell = &resource.cells[usize::from(self.scenario.clients[usize::from(FAULTY_CLIENT.0)].cell.0)];
-        let master = self.plan.topology.slot_master(hash_slot(cell.as_bytes()));
+        let data_key = &resource.cells[usize::from(self.scenario.clients[usize::from(FAULTY_CLIENT.0)].cell.0)];
+        let master = self.plan.topology.slot_master(hash_slot(data_key.as_bytes()));
         let is_elsewhere = resource.stored_in == ResourceStore::Redis && !nodes.contains(&master);
         nodes.iter().copied().chain(is_elsewhere.then_some(master)).collect()
     }

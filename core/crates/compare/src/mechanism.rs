@@ -96,6 +96,7 @@ impl Protection {
             Protection::Script => resource.stored_in = ResourceStore::Redis,
             _ => {}
         }
+        // `resolution` is the precision of the timestamp guard, so no other protection may keep a custom value.
         if self != Protection::Timestamp {
             resource.resolution = ResourceSettings::default().resolution;
         }

@@ -10,7 +10,7 @@ use locklab_i18n::{Text, tr};
 
 /// Client A, the target of client faults.
 pub(super) const FAULTY_CLIENT: ClientId = ClientId(0);
-/// Client B, which should be able to finish regardless.
+/// Client B, the rival, which should be able to finish whatever happens to A.
 pub(super) const HEALTHY_CLIENT: ClientId = ClientId(1);
 
 /// The step limit. A run that reaches it without corrupting data is undecided.
@@ -100,7 +100,7 @@ impl RunOutcome {
         classifier.finish(&history.header)
     }
 
-    /// Classifies a user's own scenario, whose result counts whether or not its clients meet.
+    /// Classifies a user's own scenario, whose result counts even if its clients never compete.
     pub fn as_written(history: &History) -> RunOutcome {
         RunOutcome { contended: true, ..RunOutcome::new(history, Goal::AsWritten) }
     }

@@ -36,9 +36,9 @@ pub(super) struct Setup<'a> {
 /// The source of the clients and servers in a cell's runs.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Load<'a> {
-    /// The standard workload, in which a single Redis may get replicas.
+    /// The standard workload. `is_replicated` adds replicas to the server of a lock that uses one Redis.
     Standard { is_replicated: bool },
-    /// Two clients of a system under review.
+    /// Two clients from the user's scenario, in a design review.
     System(&'a Pairing),
 }
 
@@ -63,7 +63,7 @@ pub(super) enum Rejection {
 }
 
 impl<'a> Setup<'a> {
-    /// Creates the setup for a system, which has its own topology and timing.
+    /// Creates the setup for a design review, in which the user's scenario gives the topology and the timing.
     pub fn of_system(cell: Cell<'a>, pairing: &'a Pairing) -> Setup<'a> {
         Setup { cell, timing: pairing.timing, load: Load::System(pairing) }
     }
@@ -106,7 +106,7 @@ impl<'a> Setup<'a> {
 
     /// Returns the variants that decide the cell, simplest first. There is at least one.
     pub fn variants(&self) -> Vec<Variant> {
-        let [soon, together, late] = self.contended(self.work());
+        let [soon, together, late] = self.contended_variants(self.work());
         if let Load::System(pairing) = self.load {
             return pairing.variants(self, soon);
         }
@@ -128,11 +128,13 @@ impl<'a> Setup<'a> {
 
     /// Returns three variants in which B starts soon after A, together with A, and at the end of A's work. In the last,
     /// B's first attempt comes just before A's write, so the result does not depend on how often B polls.
-    pub fn contended(&self, work: Span) -> [Variant; 3] {
+    pub fn contended_variants(&self, work: Span) -> [Variant; 3] {
         let soon = STAGGER.of(self.timing.ttl()).min(Span(work.0 / 2));
         [soon, Span::ZERO, work].map(|stagger| Variant { work, stagger, timeout: None })
     }
 
+    /// Returns the built-in scenario to adapt. A duplicate is tested on a job that must run once, and a delayed release
+    /// with a third client that can take the wrongly released lock.
     pub fn workload(&self) -> Workload {
         match self.cell.failure_mode {
             FailureMode::Duplicate => Workload::Once,

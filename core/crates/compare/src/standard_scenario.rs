@@ -25,10 +25,10 @@ const THIRD_START: Fraction = Fraction::new(1, 15);
 /// The time, in TTLs, within which a waiting client must make progress once the faults have ended.
 pub(super) const LIVENESS_TIMEOUT: Fraction = Fraction::times(2);
 
-/// The same with a third client in the queue.
+/// Replaces [`LIVENESS_TIMEOUT`] in the workload with three clients, where the last waits longer.
 const QUEUE_LIVENESS_TIMEOUT: Fraction = Fraction::times(3);
 
-/// The lags of a fast and a slow replica.
+/// The replication lags of a fast and a slow replica.
 const REPLICA_LAGS: [Span; 2] = [Span::from_millis(50), Span::from_secs(2)];
 
 /// The additional latency from A to the nodes that B must reach first in [`split_vote`].
@@ -48,7 +48,7 @@ impl Setup<'_> {
         scenario.time_limit = Some(Time::START + self.time_limit(work));
         if let Some(timeout) = timeout {
             scenario.lock.timeout = Some(timeout);
-            // The fault lasts until the request times out.
+            // A client may wait this long for a lost reply, so allow that much more time for progress.
             scenario.liveness_timeout = Some(LIVENESS_TIMEOUT.of(self.timing.ttl()) + timeout);
         }
         if matches!(self.load, Load::Standard { is_replicated: true }) {

@@ -14,11 +14,11 @@ pub(super) struct Tally {
 }
 
 impl Tally {
-    /// Adds a run into which `faults` faults were injected, and returns whether it was counted.
+    /// Adds a run into which `fault_count` faults were injected, and returns whether it was counted.
     ///
     /// A run is ignored if all of its faults had no effect, or if it was safe but its clients never competed.
-    pub fn add(&mut self, run: &RunOutcome, faults: usize) -> bool {
-        let is_effective = faults == 0 || run.ineffective_faults < faults;
+    pub fn add(&mut self, run: &RunOutcome, fault_count: usize) -> bool {
+        let is_effective = fault_count == 0 || run.ineffective_faults < fault_count;
         if !is_effective || (run.severity == Severity::Safe && !run.contended) {
             return false;
         }

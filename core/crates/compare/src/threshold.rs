@@ -3,6 +3,8 @@
 //! The *size* of a fault is the length of a pause, a delay, a clock jump or the work. Client A suffers the fault, and
 //! client B competes for the lock. The safe size comes from the [`Margins`] of the fault-free runs, so it does not
 //! depend on B's timing. Runs with faults confirm that this size is safe, and find a larger one that corrupts data.
+//!
+//! A [`Baseline`] is the fault-free run of one [`Variant`], which is a choice of A's work time and B's start time.
 
 use locklab_history::Margins;
 use locklab_history::time::Span;
@@ -16,13 +18,13 @@ use super::outcome::{FAULTY_CLIENT, RunOutcome, Severity};
 use super::overhead::ROUND_TRIP;
 use super::setup::{Rejection, Variant};
 
-/// The unit of the sizes that are tried, in TTLs.
+/// The unit in which fault sizes are tried, in TTLs: 50 ms for a TTL of 3 s.
 const UNIT: Fraction = Fraction::new(1, 60);
-/// The distance between those sizes, in units.
+/// The step from one tried size to the next, in units.
 const STRIDE: usize = 10;
-/// The first sizes that are tried beyond the safe one, in units.
+/// The units by which the first attempts to corrupt data exceed the safe size. Later attempts advance by [`STRIDE`].
 const JUST_BEYOND: [u64; 3] = [1, 2, 4];
-/// How far beyond the safe size a corrupting one may lie, in units.
+/// The number of units beyond the safe size at which the search for a corrupting size gives up.
 const FARTHEST: u64 = 120;
 
 /// A safe and an unsafe size of a fault. Sizes in between depend on the other client's timing, or were not tried.
@@ -42,7 +44,8 @@ impl Baseline<'_> {
     pub(super) fn threshold(&self) -> Result<Option<Threshold>, Rejection> {
         let variants = self.setup.variants().into_iter().map(|variant| self.setup.baseline(variant));
         let variants = variants.collect::<Result<Vec<Baseline>, Rejection>>()?;
-        // The cell's own faults are sized to outlast a lease of one TTL. A longer lease should have survived them.
+        // Data was corrupted by faults that are sized for a lease of one TTL. If the margins claim that a fault longer
+        // than such a lease is safe, then expiry was not the cause, and there is no threshold.
         let is_plausible = |safe: &Span| Span::ZERO < *safe && *safe < self.setup.past_expiry();
         // `None` is less than any `Some`, so there is no safe size unless every variant has one.
         let smallest = variants.iter().map(Baseline::safe_size).min().flatten();
@@ -72,7 +75,7 @@ impl Baseline<'_> {
         }
     }
 
-    /// Returns whether a fault of size `safe` or less breaks the lock anyway, as it does a lock with a race condition.
+    /// Returns whether a fault of size `safe` or less breaks the lock anyway, for example through a race condition.
     fn fails_within(&self, safe: Span, variants: &[Baseline]) -> Result<bool, Rejection> {
         let smaller = (1..).step_by(STRIDE).map(|units| self.units(units)).take_while(|size| *size < safe);
         let trials = smaller.map(|size| (self, size)).chain(variants.iter().map(|variant| (variant, safe)));
@@ -103,7 +106,7 @@ impl Baseline<'_> {
     /// Returns whether any run with a fault of this size, or with this much work, satisfies `is_wanted`.
     fn any_run(&self, size: Span, is_wanted: impl Fn(RunOutcome) -> bool) -> Result<bool, Rejection> {
         if self.setup.cell.failure_mode == FailureMode::LongWork {
-            // If B starts at the end of A's work, it still does after the work time changes.
+            // If this variant starts B at the end of A's work, move B's start along with the new work time.
             let stagger = if self.variant.stagger == self.variant.work { size } else { self.variant.stagger };
             return Ok(is_wanted(self.setup.baseline(Variant { work: size, stagger, ..self.variant })?.outcome()));
         }

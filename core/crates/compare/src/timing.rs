@@ -56,7 +56,7 @@ impl Timing {
     }
 
     /// Fails if `ttl` exceeds [`MAX_TTL`]. For a lock without a lease, the caller derives `ttl` from the work time.
-    pub(super) fn check_longest(ttl: Span) -> Result<(), Text> {
+    pub(super) fn check_ttl_limit(ttl: Span) -> Result<(), Text> {
         if ttl > MAX_TTL { Err(tr!("its lease or its work is too long; the limit is 30 days")) } else { Ok(()) }
     }
 

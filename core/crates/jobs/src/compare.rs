@@ -1,6 +1,7 @@
 //! Evaluates a matrix of mechanisms and failure modes, with one task per cell.
 //!
-//! A [`Mechanism`] is a lock with a protection at the resource. A cell's *witness* is its worst run.
+//! A [`Mechanism`] is a lock with a protection at the resource, such as `etcd+fencing`. A [`FailureMode`] is a kind of
+//! fault, such as a pause. A *cell* is one mechanism under one failure mode, and its *witness* is its worst run.
 
 use locklab_compare::{Cell, CellResult, CellVerdict, FailureMode, Mechanism, Overhead, Protection, Timing};
 use locklab_i18n::Text;
@@ -125,9 +126,10 @@ impl CompareReport {
         self.rows.iter().flat_map(|row| row.cells.iter().map(move |cell| (row, cell)))
     }
 
-    /// Explains the cells in which one of the Redis locks `v1` to `v5` does worse than its predecessor.
+    /// Explains the cells in which one of the Redis locks `v1` to `v5` (see [`CompareRequest::SUMMARY_LOCKS`]) does
+    /// worse than its predecessor.
     pub fn trade_offs(&self) -> Vec<Text> {
-        // As in a terminal's table: the id in English, and the label in Chinese.
+        // Name a failure mode as the terminal's table does: by its id in English, and by its title in Chinese.
         let heading = |fault: FailureMode| Text::new(fault.name(), fault.title().chinese());
         locklab_compare::trade_offs(&self.faults, heading, |mechanism, fault| {
             let (_, cell) = self.cells().find(|(row, cell)| row.mechanism == mechanism && cell.fault == fault)?;
@@ -202,6 +204,7 @@ impl CompareCell {
 
     /// Returns whether the job was stopped before it evaluated this cell.
     pub fn is_skipped(&self) -> bool {
+        // An evaluated cell with an unknown verdict always has a reason in `undecided`.
         self.result.verdict == CellVerdict::Unknown && self.result.undecided.is_none()
     }
 
@@ -248,7 +251,7 @@ impl CompareJob {
         for selector in &request.locks {
             for mechanism in selector.resolve()? {
                 let is_new = mechanisms.iter().all(|other| other.as_mechanism() != mechanism.as_mechanism());
-                // Different custom locks can have the same name.
+                // Mechanisms are compared by name, which different custom locks can share, so keep every custom lock.
                 if is_new || matches!(selector, LockSelector::Custom { .. }) {
                     mechanisms.push(mechanism);
                 }
@@ -322,7 +325,8 @@ impl Job for CompareJob {
     type Report = CompareReport;
 
     fn next_batch(&mut self) -> Vec<usize> {
-        if !self.result.as_ref().is_ok_and(|result| result.stopped.is_none()) {
+        let is_running = self.result.as_ref().is_ok_and(|result| result.stopped.is_none());
+        if !is_running {
             return Vec::new();
         }
         let batch: Vec<usize> = self.cell_indexes().skip(self.issued).take(Self::BATCH_CELLS).collect();

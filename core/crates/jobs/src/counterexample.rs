@@ -1,4 +1,6 @@
 //! Turns a counterexample into an ordinary run with a replay code.
+//!
+//! A [`Counterexample`] is a violating run that a search found: its faults, its start times and its other choices.
 
 use locklab_checker::Property;
 use locklab_explain::RootCause;
@@ -25,7 +27,7 @@ pub struct CounterexampleReport {
     pub cost: Cost,
     /// Whether the violation corrupts data in this run.
     pub corrupts_data: bool,
-    /// For a stale write that leaves the data intact in this run, the reason.
+    /// If the violation is a stale write and the data stays intact in this run, what protected the data.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub harmless_because: Option<Text>,
     /// The root causes of the violations in this run.
@@ -47,7 +49,8 @@ impl CounterexampleReport {
 
 /// A counterexample in serializable form: the [`RunSpec`] that reproduces it.
 ///
-/// Shard files store this form, so the scenario parser validates their faults when they are merged.
+/// A search that is divided among machines writes this form to each machine's result file. Merging the files loads the
+/// spec like any scenario, so the faults in them need no validation of their own.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct StoredCounterexample {
     cost: Cost,
@@ -68,11 +71,11 @@ impl StoredCounterexample {
     /// Simulates the counterexample as an ordinary run, and describes that run.
     pub fn report(&self, property: Property) -> Result<CounterexampleReport, Error> {
         let (loaded, lock) = self.spec.load()?;
-        let moved = if self.moves_starts { &loaded.scenario.clients[..] } else { &[] };
+        let moved_clients = if self.moves_starts { &loaded.scenario.clients[..] } else { &[] };
         match loaded.run(&lock, self.spec.resolve_choices(&loaded))?.outcome {
             RunStatus::Checked(run) => Ok(CounterexampleReport {
                 faults: format_faults(&loaded.scenario.faults, &run.history.header),
-                starts: moved.iter().map(|it| (it.name.to_string(), it.starts.since(Time::START))).collect(),
+                starts: moved_clients.iter().map(|it| (it.name.to_string(), it.starts.since(Time::START))).collect(),
                 cost: self.cost,
                 corrupts_data: run.report.corrupting_properties.contains(&property),
                 harmless_because: (property == Property::NoStaleWrite && run.report.corrupting_properties.is_empty())

@@ -34,7 +34,7 @@ pub struct CoverageReport {
 impl CoverageReport {
     /// Describes the situations and the lines of the definition that some runs reached, without their faults.
     pub fn new(coverage: &Coverage, header: &Header) -> CoverageReport {
-        // A lock without a watchdog can still be renewed by its caller.
+        // A lock without a watchdog can still be renewed by its caller, so list a renewal whenever one occurred.
         let is_relevant = |situation: &Situation| {
             situation.applies_to(header) || (*situation == Situation::Renewal && coverage.has_reached(*situation))
         };
@@ -60,7 +60,7 @@ impl CoverageReport {
     }
 
     pub(super) fn of_search(coverage: &SearchCoverage, plan: &Plan, budget: FaultBudget) -> CoverageReport {
-        // The search deliberately injects no clock steps if nothing reads the wall clock, so they are not missing.
+        // The search deliberately injects no clock steps if nothing reads the wall clock, so do not list those.
         let is_missing = |class: &FaultClass| {
             !coverage.faults.contains(class) && (*class != FaultClass::ClockStep || plan.wall_clocks_observable())
         };
@@ -77,13 +77,13 @@ impl CoverageReport {
 
     /// Returns what was reached, what was not, and the ignored settings, as labelled lists. Omits empty lists.
     pub fn labelled(&self) -> Vec<(Text, Text)> {
-        let lists = self.situations().into_iter().chain([IgnoredSetting::labelled(&self.ignored_settings)]);
+        let lists = self.coverage_lists().into_iter().chain([IgnoredSetting::labelled(&self.ignored_settings)]);
         lists.filter(|(_, list)| !list.english().is_empty()).collect()
     }
 
     /// Adds what was reached and what was not to a report.
     pub fn write_situations(&self, doc: &mut Document) {
-        for (label, list) in self.situations() {
+        for (label, list) in self.coverage_lists() {
             doc.field(TextTone::Muted.text(label), list);
         }
     }
@@ -94,7 +94,7 @@ impl CoverageReport {
         doc.field(TextTone::Muted.text(label), list);
     }
 
-    fn situations(&self) -> [(Text, Text); 2] {
+    fn coverage_lists(&self) -> [(Text, Text); 2] {
         [
             (tr!("Reached"), describe(&self.reached, &self.faults_fired, &[])),
             (tr!("Not reached"), describe(&self.not_reached, &self.faults_not_fired, &self.lines_not_run)),
@@ -102,7 +102,7 @@ impl CoverageReport {
     }
 }
 
-/// Lists situations, faults and the line numbers of a definition.
+/// Lists situations, faults and the line numbers of a definition. A plain acquisition is too ordinary to list.
 fn describe(situations: &[Situation], faults: &[String], lines: &[u16]) -> Text {
     let notable = situations.iter().filter(|situation| **situation != Situation::Acquisition);
     let mut parts: Vec<Text> = notable.map(|situation| situation.title()).collect();

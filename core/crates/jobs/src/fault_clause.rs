@@ -11,7 +11,8 @@ pub fn fault_clause(kind: &FaultKind, header: &Header) -> Text {
     let event = match kind.clone() {
         // A timeline names both ends of the message, but only the client is known before the run.
         FaultKind::Message { client, direction, fault } => {
-            let (name, [effect, _]) = (names::client(header, client), message_fault(fault));
+            let name = names::client(header, client);
+            let [effect, _past_tense] = message_fault(fault);
             return match direction {
                 MessageDirection::Request => tr!("a request from {name} {effect}", name, effect),
                 MessageDirection::Reply => tr!("a reply to {name} {effect}", name, effect),

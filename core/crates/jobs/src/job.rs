@@ -58,7 +58,7 @@ pub struct TaskProgress {
     pub work: u64,
     /// The approximate memory use of the task in bytes.
     pub bytes: usize,
-    /// The size of the search frontier, or zero if the task is not a search.
+    /// The number of states that the search has yet to explore, or zero if the task is not a search.
     pub frontier: u64,
     /// The number of faults and scheduling changes in the runs being explored, or zero if the task is not a search.
     pub reached: Cost,

@@ -14,7 +14,7 @@ pub fn parse_properties(names: &[String]) -> Result<Vec<Property>, Error> {
     names.iter().map(parse).collect()
 }
 
-/// Returns whether a job tested enough to pass: `tested` is not empty, and has every property in `requested`.
+/// Returns whether a job tested enough to pass: `tested` is not empty and contains every property in `requested`.
 pub(super) fn are_tested(requested: &[Property], tested: &[Property]) -> bool {
     !tested.is_empty() && requested.iter().all(|property| tested.contains(property))
 }

@@ -24,15 +24,16 @@ struct ServerMap {
     /// The old server that becomes the first of the new ones.
     primary: NodeId,
     /// Whether `primary` was the only server that granted the lock.
-    was_alone: bool,
-    /// The new servers, or `None` if there are none.
+    was_only_server: bool,
+    /// The new servers, or `None` if the new system has no lock.
     target: Option<Topology>,
 }
 
-/// Gives `new`, which is `old` with another lock, the servers that this lock needs and the faults that apply to them.
+/// Gives `new` the servers that its lock needs, and translates clocks, links and faults to those servers. `old` is the
+/// same system before its lock was replaced.
 pub(super) fn servers(old: &System, new: &mut System) {
     let source = old.topology();
-    if old.uses_servers() && suits(&source, new) {
+    if old.uses_servers() && can_keep_servers(&source, new) {
         new.scenario.servers.topology = Some(source);
         return;
     }
@@ -41,7 +42,8 @@ pub(super) fn servers(old: &System, new: &mut System) {
     if target.as_ref().is_some_and(Topology::is_redis) && source.is_redis() {
         new.scenario.servers.persistence = old.scenario.servers.persistence;
     }
-    let map = ServerMap { primary: primary(old), was_alone: !matches!(source, Topology::Independent { .. }), target };
+    let was_only_server = !matches!(source, Topology::Independent { .. });
+    let map = ServerMap { primary: primary_node(old), was_only_server, target };
 
     let clocks = old.scenario.servers.clocks.iter();
     let clocks = clocks.filter_map(|(machine, offset, drift)| Some((map.machine(*machine)?, *offset, *drift)));
@@ -66,8 +68,8 @@ pub(super) fn lock_of(client: &ClientSettings, scenario: &Scenario) -> Vec<(Lock
     vec![(LockId(if has_lock_per_cell { client.cell.0 } else { 0 }), Mode::Exclusive)]
 }
 
-/// Returns whether a system's lock is meant for these servers.
-fn suits(topology: &Topology, system: &System) -> bool {
+/// Returns whether the old `topology` suits the system's new lock. With no lock, it is kept only to store the data.
+fn can_keep_servers(topology: &Topology, system: &System) -> bool {
     match system.lock.requires {
         _ if system.lock.is_no_op() => system.scenario.resource.stored_in == ResourceStore::Redis,
         ServerRequirement::Redis => topology.is_one_redis(),
@@ -77,7 +79,7 @@ fn suits(topology: &Topology, system: &System) -> bool {
 }
 
 /// Returns the master of the lock's key or, among independent nodes, the first one that a fault names.
-fn primary(system: &System) -> NodeId {
+fn primary_node(system: &System) -> NodeId {
     let topology = system.topology();
     if !matches!(topology, Topology::Independent { .. }) {
         return topology.slot_master(hash_slot(system.scenario.lock.keys[0].as_bytes()));
@@ -88,6 +90,7 @@ fn primary(system: &System) -> NodeId {
 }
 
 impl ServerMap {
+    /// Maps `primary` to the first new server. No other old server has an equivalent.
     fn node(&self, node: NodeId) -> Option<NodeId> {
         (node == self.primary && self.target.is_some()).then_some(NodeId(0))
     }
@@ -100,10 +103,10 @@ impl ServerMap {
     }
 
     /// Translates one end of a partition. A single lock server becomes all the nodes of a quorum.
-    fn peers(&self, machine: Machine) -> Option<Vec<Machine>> {
+    fn partition_ends(&self, machine: Machine) -> Option<Vec<Machine>> {
         let peer = self.machine(machine)?;
         Some(match (&self.target, peer) {
-            (Some(Topology::Independent { nodes }), Machine::Node(_)) if self.was_alone => {
+            (Some(Topology::Independent { nodes }), Machine::Node(_)) if self.was_only_server => {
                 (0..*nodes).map(|node| Machine::Node(NodeId(node))).collect()
             }
             _ => vec![peer],
@@ -118,6 +121,7 @@ impl ServerMap {
         Some(self.kinds(&fault.kind)?.into_iter().map(|kind| Fault { kind, at: at.clone() }).collect())
     }
 
+    /// Translates a fault by the table in the module documentation. Only a partition can become several faults.
     fn kinds(&self, kind: &FaultKind) -> Option<Vec<FaultKind>> {
         let mut kind = kind.clone();
         let is_redis = self.target.as_ref().is_some_and(Topology::is_redis);
@@ -152,6 +156,7 @@ impl ServerMap {
                 *machine = self.machine(*machine)?;
             }
             FaultKind::Reset { node: Some(node), .. } | FaultKind::Slow { node, .. } => *node = self.node(*node)?,
+            // These faults exist only on Redis.
             FaultKind::RefuseWrites { node, .. }
             | FaultKind::Evict { node, .. }
             | FaultKind::FlushScripts { node }
@@ -161,7 +166,7 @@ impl ServerMap {
     }
 
     fn links(&self, from: Machine, to: Machine) -> Option<Vec<(Machine, Machine)>> {
-        let (sources, targets) = (self.peers(from)?, self.peers(to)?);
+        let (sources, targets) = (self.partition_ends(from)?, self.partition_ends(to)?);
         Some(sources.iter().flat_map(|source| targets.iter().map(|target| (*source, *target))).collect())
     }
 }

@@ -16,7 +16,7 @@ pub enum DesignChange {
     SkipIfDone,
     /// The lock parameter of this name is removed, which lets the watchdog renew the lease.
     Renewal(String),
-    /// The setting of this name is removed from the lock and from its clients.
+    /// The setting of this name returns to its default, for the lock and for every client.
     Reset(String),
     /// The lease is longer.
     Ttl(Span),
@@ -54,8 +54,8 @@ impl DesignChange {
         }
     }
 
-    /// Returns the part of a system's name that stands for a changed setting.
-    pub(super) fn setting(&self) -> Option<String> {
+    /// Returns a label such as `ttl=30s` for the system's name, or `None` if the change is not to a setting.
+    pub(super) fn setting_label(&self) -> Option<String> {
         match self {
             DesignChange::SkipIfDone => Some("skip_if_done".to_owned()),
             DesignChange::Renewal(key) | DesignChange::Reset(key) => Some(format!("no {key}")),
@@ -98,7 +98,7 @@ impl System {
         }
     }
 
-    /// Sets the lease wherever the scenario states it.
+    /// Sets the TTL in the lock's settings and parameters, and raises any shorter TTL in a `lock` or `extend` step.
     fn set_ttl(&mut self, ttl: Span) {
         let settings = &mut self.scenario.lock;
         let explicit_leases = settings.extra.iter_mut().filter(|(name, _)| *name == LockSpec::EXPLICIT_LEASE);
@@ -112,6 +112,7 @@ impl System {
         }
     }
 
+    /// Configures the resource. If the protection is an atomic update, also turns each `write` step into `atomic`.
     fn set_protection(&mut self, protection: Protection) {
         protection.configure(&mut self.scenario.resource);
         if !matches!(protection, Protection::Atomic | Protection::Script) {
@@ -123,7 +124,8 @@ impl System {
         }
     }
 
-    /// Replaces the lock. It keeps the keys, the TTL, a stated timeout and the guard, and otherwise has its defaults.
+    /// Replaces the lock. The keys, the TTL and an explicit timeout are kept, and the other lock settings take the new
+    /// lock's defaults. The guard is kept too, unless it needs fencing tokens that the new lock does not issue.
     fn set_lock(&mut self, lock: &LockSpec) {
         let old = self.clone();
         let scenario = &mut self.scenario;
@@ -138,7 +140,7 @@ impl System {
         if scenario.resource.guard == Some(Guard::Fencing) && !lock.guarantees.fencing {
             scenario.resource.guard = Some(Guard::None);
         }
-        // Not every lock accepts a TTL in its `lock` step. `old.ttl()` has already taken those TTLs into account.
+        // Remove the TTLs from `lock` steps, because not every lock accepts them. `old.ttl()` above was the shortest.
         for step in scenario.clients.iter_mut().flat_map(|client| &mut client.steps) {
             if let ClientStep::Lock { ttl, .. } = step {
                 *ttl = None;
@@ -146,8 +148,8 @@ impl System {
         }
         // If the system had no lock, wrap the steps of its clients in `lock` and `unlock`.
         if old.lock.is_no_op() {
-            let unlocked = scenario.clients.iter_mut().filter(|client| client.steps.iter().all(|s| s.slot().is_none()));
-            for client in unlocked {
+            let uses_lock = |step: &ClientStep| step.slot().is_some();
+            for client in scenario.clients.iter_mut().filter(|client| !client.steps.iter().any(uses_lock)) {
                 client.steps = [&[ClientStep::lock(0)], &client.steps[..], &[ClientStep::unlock(0)]].concat();
                 client.locks = carry_over::lock_of(client, &old.scenario);
             }

@@ -15,7 +15,8 @@ use crate::setup::Rejection;
 use crate::tally::Tally;
 use crate::{CellResult, FailureMode, Inapplicable, Untested};
 
-/// The failure modes of a review, most instructive first. The others change the work, which the scenario fixes.
+/// The failure modes of a review, most instructive first. Those that change a client's steps or work time, such as
+/// `Reentry`, are left out, because a review takes both from the user's scenario.
 const FAILURE_MODES: [FailureMode; 20] = [
     FailureMode::Pause,
     FailureMode::CrashHolding,
@@ -39,7 +40,7 @@ const FAILURE_MODES: [FailureMode; 20] = [
     FailureMode::CommandDelete,
 ];
 
-/// One row of a review.
+/// What a system is tested under. Each condition is one row of the review's table.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Condition {
     /// No fault, with the scenario's start times and with the worst ones.
@@ -91,7 +92,7 @@ impl Condition {
         }
     }
 
-    /// Returns whether the scenario's author expects the condition to occur.
+    /// Returns whether the condition has no faults other than those in the user's scenario.
     pub fn is_expected(self) -> bool {
         !matches!(self, Condition::Mode(_))
     }
@@ -103,14 +104,14 @@ impl MeasuredSystem {
         let mut runs = Runs::default();
         let result = self.run(condition, &mut runs).and_then(|()| runs.tally.finish());
         let worst_run = if result.is_ok() { runs.worst.map(|(_, scenario)| scenario) } else { None };
-        // A command that is not modelled leaves the result open.
+        // If a run uses a command that is not modelled, the verdict is unknown.
         let unknown = |error: NotApplicable| CellResult { undecided: Some(error.reason), ..CellResult::default() };
         let result = result.or_else(CellResult::without_runs).unwrap_or_else(unknown);
         ConditionResult { condition, result, worst_run }
     }
 
-    /// Checks a margin by simulation. Returns whether a fault of this size, injected at any moment, neither corrupts
-    /// the data nor lets two clients into the critical section.
+    /// Checks a figure such as "safe for pauses of up to 28 s" by simulation. Returns whether a fault of this `size`,
+    /// injected at any moment, neither corrupts the data nor lets two clients into the critical section.
     pub fn survives(&self, mode: FailureMode, size: Span) -> bool {
         let mut runs = Runs::default();
         let result = self.baselines(&self.pairings, mode).and_then(|baselines| {
@@ -126,7 +127,8 @@ impl MeasuredSystem {
         match condition {
             Condition::NoFault => {
                 self.run_as_written(Scenario { faults: Vec::new(), ..scenario.clone() }, runs)?;
-                // `LongWork` injects nothing, and a pairing keeps the scenario's work time.
+                // Also try the worst start times. `LongWork` provides them: it injects no fault, and in a review it
+                // does not change the work time.
                 for baseline in self.baselines(&self.pairings, FailureMode::LongWork)? {
                     runs.add(baseline.outcome(), 0, || baseline.scenario.clone());
                 }
@@ -155,6 +157,7 @@ impl MeasuredSystem {
     fn inject(&self, mode: FailureMode, runs: &mut Runs) -> Result<(), Rejection> {
         let baselines = self.baselines(&self.pairings, mode)?;
         let injections: Vec<_> = baselines.iter().map(Baseline::injections).collect();
+        // The failure mode is inapplicable only if it can be injected into none of the baselines.
         if injections.iter().all(Result::is_err)
             && let Err(reason) = &injections[0]
         {
@@ -168,8 +171,8 @@ impl MeasuredSystem {
 
     /// Injects the scenario's own faults at every moment.
     fn inject_expected(&self, runs: &mut Runs) -> Result<(), Rejection> {
-        let (sets, time) = (self.system.expected_fault_sets(), self.system.fault_time());
-        let pairings: Vec<Pairing> = self.pairings.iter().map(|pairing| pairing.with_time_for(time)).collect();
+        let (sets, duration) = (self.system.expected_fault_sets(), self.system.total_fault_duration());
+        let pairings: Vec<Pairing> = self.pairings.iter().map(|pairing| pairing.with_extra_time(duration)).collect();
         for workload in self.system.expected_workloads() {
             for baseline in self.baselines(&pairings, workload)? {
                 runs.inject(&baseline, baseline.at_each_point(&sets))?;
@@ -178,6 +181,7 @@ impl MeasuredSystem {
         Ok(())
     }
 
+    /// Runs each pairing without faults, once for each start time of the rival that `mode` calls for.
     fn baselines<'a>(&'a self, pairings: &'a [Pairing], mode: FailureMode) -> Result<Vec<Baseline<'a>>, Rejection> {
         let setups = pairings.iter().map(|pairing| self.setup(pairing, mode));
         setups.flat_map(|setup| setup.variants().into_iter().map(move |variant| setup.baseline(variant))).collect()
@@ -188,7 +192,7 @@ fn follows_read(fault: &Fault) -> bool {
     matches!(fault.at.trigger, Trigger::Client { milestone: Milestone::Read, .. })
 }
 
-/// Returns whether the scenario says that messages can arrive twice, which they cannot on a TCP connection.
+/// Returns whether the scenario says that messages can arrive twice. If not, TCP is assumed to deliver them once.
 fn expects_duplicates(scenario: &Scenario) -> bool {
     let is_duplicate = |fault: &Fault| matches!(fault.kind, FaultKind::Message { fault: MessageFault::Duplicated, .. });
     let mut links = scenario.network.links.iter().map(|(.., link)| link).chain([&scenario.network.default]);
@@ -196,9 +200,11 @@ fn expects_duplicates(scenario: &Scenario) -> bool {
 }
 
 impl Runs {
-    /// Runs a baseline with each of `injections`, and again if the faults call for a later start of the rival.
+    /// Runs a baseline with each of `injections`. If the faults delay the holder's update, repeats that run with a
+    /// rival that starts correspondingly later.
     fn inject(&mut self, baseline: &Baseline, mut injections: Vec<Vec<Fault>>) -> Result<(), Rejection> {
-        // The first run that corrupts data becomes the example, and a fault during the work is the easiest to read.
+        // The report shows the first run that corrupts data. Start with the faults that come just after the holder's
+        // read, because those runs are the easiest to understand.
         injections.sort_by_key(|faults| !faults.iter().any(follows_read));
         for faults in injections {
             let outcome = baseline.run(&faults)?;
@@ -212,13 +218,13 @@ impl Runs {
         Ok(())
     }
 
-    /// Counts a run with this many faults, and keeps the worst. That is the first run that corrupts data. Other runs
-    /// rank by severity, then by whether a write was rejected, then by the longest wait.
-    fn add(&mut self, outcome: RunOutcome, faults: usize, scenario: impl FnOnce() -> Scenario) {
+    /// Counts a run, and keeps it if it is the worst so far. Runs rank by severity, then by whether a write was
+    /// rejected, then by the longest wait. The first run that corrupts data is never replaced.
+    fn add(&mut self, outcome: RunOutcome, fault_count: usize, scenario: impl FnOnce() -> Scenario) {
         let rank = |run: &RunOutcome| (run.severity, run.rejected, run.longest_wait);
         let is_worse =
             |(worst, _): &(RunOutcome, Scenario)| worst.severity != Severity::Corrupted && rank(&outcome) > rank(worst);
-        let is_counted = self.tally.add(&outcome, faults);
+        let is_counted = self.tally.add(&outcome, fault_count);
         if is_counted && self.worst.as_ref().is_none_or(is_worse) {
             self.worst = Some((outcome, scenario()));
         }

@@ -13,7 +13,7 @@ use crate::FailureMode;
 use crate::outcome::{FAULTY_CLIENT, HEALTHY_CLIENT};
 
 impl System {
-    /// Returns the longest pause of a whole client that the scenario has.
+    /// Returns the scenario's longest pause of a whole client process. Pauses of only its task are ignored.
     pub fn expected_pause(&self) -> Option<Span> {
         let pause = |kind: &FaultKind| match kind {
             FaultKind::Pause { worker_only: false, duration, .. } => *duration,
@@ -32,12 +32,15 @@ impl System {
     }
 
     /// Returns the time that the faults take if they come one after the other.
-    pub(super) fn fault_time(&self) -> Span {
+    pub(super) fn total_fault_duration(&self) -> Span {
         self.fault_kinds().filter_map(FaultKind::duration).fold(Span::ZERO, |total, duration| total + duration)
     }
 
-    /// Returns the sets of faults to inject: each group that the scenario injects together, and all of them at once.
-    /// These target the holder. Each clock jump is also tried alone on the rival.
+    /// Returns the sets of faults to inject, one set per run:
+    ///
+    /// - each group of consecutive faults with the same trigger, aimed at the holder
+    /// - all faults at once, aimed at the holder
+    /// - each clock jump alone, aimed at the rival
     pub(super) fn expected_fault_sets(&self) -> Vec<Vec<FaultKind>> {
         let faults = &self.scenario.faults;
         let groups = faults.chunk_by(|left, right| left.at == right.at).chain([&faults[..]]);
@@ -53,8 +56,11 @@ impl System {
         distinct
     }
 
-    /// Returns the failure modes whose workloads (start times and timeouts) to use with these faults. `DropReply` adds
-    /// a request timeout, `Failover` leaves time for an automatic failover, and `CrashServer` is the default.
+    /// Chooses the start times and timeouts of the runs, by naming the failure modes to borrow them from. The faults of
+    /// those modes are not injected.
+    ///
+    /// The default is `CrashServer`. If a request can hang, `DropReply` replaces it, because it has a request timeout.
+    /// A partition between two servers adds `Failover`, which leaves time for a replica to be promoted.
     pub(super) fn expected_workloads(&self) -> Vec<FailureMode> {
         let can_hang = |kind: &FaultKind| {
             matches!(kind, FaultKind::Message { fault: MessageFault::Lost, .. } | FaultKind::SilentPartition { .. })

@@ -1,10 +1,13 @@
-//! Two clients of a system as the workload of the failure modes.
+//! Builds the two-client scenarios into which a design review injects its faults.
 //!
-//! A scenario shows one arrival time for each client, and a verdict must not depend on that. So each kind of writer is
-//! paired with each kind that it competes with, including its own. One is the *holder*, which suffers the faults. The
-//! other is the *rival*, which stands for every other request: it tries again after a refusal, and arrives early, at
-//! the same instant, and just before the holder's update lands. A *stagger* is the time from the holder's start to
-//! the rival's, and each [`Variant`] of the workload has its own.
+//! The user's scenario has one start time for each client, but a verdict must hold for any start times. So the review
+//! pairs each [`Role`] (a kind of client) with each role that it competes with, including itself. The *holder*
+//! ([`FAULTY_CLIENT`]) suffers the faults. The *rival* ([`HEALTHY_CLIENT`]) stands for every other request, and retries
+//! if it is refused the lock.
+//!
+//! A *stagger* is the time from the holder's start to the rival's. Each [`Variant`] of a run has its own: the rival
+//! starts together with the holder, soon after it, or so late that it reads just before the holder's update.
+//! A [`Setup`] is a pairing under one failure mode, and a [`Baseline`] is the fault-free run of one variant.
 
 use locklab_history::time::{Span, Time};
 use locklab_history::{ClientStep, EventKind, Guard, History, Operation, ResourceKind};
@@ -15,7 +18,7 @@ use locklab_worker::Reaction;
 
 use super::System;
 use super::role::{Role, free_name, scenario_with};
-use super::system::work;
+use super::system::work_time;
 use crate::baseline::Baseline;
 use crate::outcome::{FAULTY_CLIENT, Goal, HEALTHY_CLIENT, RunOutcome, Severity};
 use crate::setup::{Load, MAX_TIMEOUT, Setup, Variant};
@@ -30,10 +33,10 @@ const HEAD_START: Span = Span::from_millis(1);
 /// The time, in TTLs, that a run allows for the longest fault and for the lease that it may leave behind.
 const TIME_FOR_FAULTS: Fraction = Fraction::times(8);
 
-/// The request timeout, in TTLs, of clients that have none. It outlasts the lease, which is the worse case.
+/// The request timeout, in TTLs, assumed for clients that have none. The worst case is one that outlasts the lease.
 const ASSUMED_TIMEOUT: Fraction = Fraction::times(2);
 
-/// The minimum of that timeout, which keeps it well above normal latency.
+/// The lower limit of [`ASSUMED_TIMEOUT`], which keeps it well above normal latency.
 const LEAST_ASSUMED_TIMEOUT: Span = Span::from_secs(1);
 
 /// The time from the moment that a master counts as failed until its replica surely serves clients.
@@ -48,7 +51,7 @@ const MAX_ATTEMPTS: u64 = 300;
 /// A holder and a rival, with the system's servers, lock and resource.
 #[derive(Clone, Debug)]
 pub(crate) struct Pairing {
-    /// The scenario of the two clients, without faults. They are not scheduled yet.
+    /// The scenario of the two clients, without faults. [`Pairing::scenario`] adds a variant's start times.
     scenario: Scenario,
     pub timing: Timing,
     pub goal: Goal,
@@ -61,7 +64,7 @@ pub(crate) struct Pairing {
 }
 
 impl Pairing {
-    /// Pairs two roles. `alone` has the history of each without the other, and `ttl` is the scale of the faults.
+    /// Pairs two roles. `alone` has the history of each role's run by itself. Fault durations are scaled to `ttl`.
     pub(super) fn new(system: &System, roles: [&Role; 2], alone: [&History; 2], ttl: Span) -> Pairing {
         let [holder_effects, rival_effects] = alone.map(effects);
         // The rival's read is the request before its first update, or the update itself if nothing precedes it.
@@ -70,7 +73,7 @@ impl Pairing {
         let holder_update = holder_effects.iter().rfind(|(_, operation)| *operation != Operation::Read);
         Pairing {
             scenario: scenario_with(system, &roles),
-            timing: Timing::of_system(ttl, work(&roles[0].client)),
+            timing: Timing::of_system(ttl, work_time(&roles[0].client)),
             goal: Goal::AnyUpdate,
             extra_time: Span::ZERO,
             holder_update: holder_update.map_or(Span::ZERO, |(time, _)| *time),
@@ -78,8 +81,8 @@ impl Pairing {
         }
     }
 
-    /// Returns the pairing with runs that are long enough for faults that take this time.
-    pub(super) fn with_time_for(&self, extra_time: Span) -> Pairing {
+    /// Returns the pairing with its time limit raised by `extra_time`.
+    pub(super) fn with_extra_time(&self, extra_time: Span) -> Pairing {
         Pairing { extra_time, ..self.clone() }
     }
 
@@ -87,15 +90,16 @@ impl Pairing {
     pub(super) fn with_persistent_rival(&self) -> Pairing {
         let mut pairing = self.clone();
         let resource = &self.scenario.resource;
-        let is_needed_once = matches!(resource.kind, ResourceKind::Job | ResourceKind::Stock)
+        let expects_one_update = matches!(resource.kind, ResourceKind::Job | ResourceKind::Stock)
             || resource.guard == Some(Guard::StateMachine);
         let rival = &mut pairing.scenario.clients[usize::from(HEALTHY_CLIENT.0)];
         if rival.on_acquire_failure != Reaction::Stop {
             return pairing;
         }
         rival.on_acquire_failure = Reaction::Retry;
-        // If only one update can or should succeed, the goal stays `AnyUpdate`.
-        if !is_needed_once {
+        // The rival's update must succeed too, so it also retries after a version or timestamp conflict. The exception
+        // is a resource that should accept only one update, such as a job or the last item in stock.
+        if !expects_one_update {
             pairing.goal = Goal::RivalUpdate;
             if matches!(resource.guard, Some(Guard::Version | Guard::Timestamp)) {
                 rival.on_write_rejected = Reaction::Retry;
@@ -118,10 +122,12 @@ impl Pairing {
     pub fn variants(&self, setup: &Setup, soon: Variant) -> Vec<Variant> {
         use FailureMode::{DelayRelease, DelayRequest, DropReply, Duplicate, LongWork, PartitionSilent};
         let failure_mode = setup.cell.failure_mode;
-        // No real request waits forever. Without a timeout, a lost reply would leave every renewed lock stuck.
+        // Assume a timeout if the scenario has none. Otherwise a holder would wait forever for a lost reply while its
+        // watchdog renews the lease, and every lock with a watchdog would be reported as stuck.
         let can_hang = matches!(failure_mode, DropReply | DelayRequest | DelayRelease | PartitionSilent);
         let timeout = (can_hang && self.scenario.lock.timeout.is_none()).then(|| self.assumed_timeout());
-        // Starting together matters if the clients can split a quorum's vote, and the fault then takes a vote away.
+        // Clients that start together (a zero stagger) can split the nodes of a quorum lock between them. The holder
+        // then has a bare majority, which a fault on a single server can take away.
         let is_quorum = matches!(self.scenario.topology_for(setup.lock()), Topology::Independent { nodes: 2.. });
         let mut staggers = match failure_mode {
             // The rival never starts, so only the duplicate can cause a second update.
@@ -131,7 +137,7 @@ impl Pairing {
             _ if is_quorum && failure_mode.changes_server() => vec![soon.stagger, self.late_stagger(), Span::ZERO],
             _ => vec![soon.stagger, self.late_stagger()],
         };
-        // Only a client that comes after the servers have recovered finds out that they forgot an update.
+        // If the servers can lose the holder's update, add a rival that starts after they recover, to expose the loss.
         if self.scenario.resource.stored_in == ResourceStore::Redis
             && matches!(failure_mode, FailureMode::Failover | FailureMode::CrashDataLoss)
         {
@@ -152,9 +158,10 @@ impl Pairing {
 
     /// Returns the time limit of a run, which lets every client work twice.
     fn time_limit(&self) -> Span {
-        let once = self.scenario.clients.iter().map(work).fold(self.failover_time(), |total, work| total + work);
+        let work_times = self.scenario.clients.iter().map(work_time);
+        let one_round = work_times.fold(self.failover_time(), |total, work| total + work);
         let timeout = self.scenario.lock.timeout.unwrap_or(self.assumed_timeout());
-        FIRST_START + once + once + timeout + self.extra_time + TIME_FOR_FAULTS.of(self.timing.ttl())
+        FIRST_START + one_round + one_round + timeout + self.extra_time + TIME_FOR_FAULTS.of(self.timing.ttl())
     }
 
     /// Returns the fault-free scenario of a variant.
@@ -162,13 +169,14 @@ impl Pairing {
         let mut scenario = self.scenario.clone();
         let ttl = self.timing.ttl();
         let start = Time::START + setup.first_start();
-        // Before a failover, the holder connects at the usual time and then idles.
+        // In a failover run, the holder connects at the usual time and then idles, so its master may be replaced first.
         if setup.first_start() > FIRST_START {
             let holder = &mut scenario.clients[usize::from(FAULTY_CLIENT.0)];
             holder.steps.insert(0, ClientStep::Work(setup.first_start() - FIRST_START));
         }
         scenario.clients[usize::from(HEALTHY_CLIENT.0)].starts = start + stagger;
-        // The third client takes a lock that a late release has freed, or a quorum after the rival has split the vote.
+        // Two cases need a third client to do damage. It takes the lock after the holder's late release has deleted the
+        // rival's key, or it wins a quorum after the holder and the rival have split the nodes between them.
         if stagger == Span::ZERO || setup.cell.failure_mode == FailureMode::DelayRelease {
             let (name, starts) = (free_name(&scenario, [], "third"), start + self.late_stagger());
             scenario.add_client(ClientSettings {
@@ -200,11 +208,12 @@ impl Baseline<'_> {
     pub(super) fn with_later_rival(&self, run: &RunOutcome) -> Option<Scenario> {
         let Load::System(pairing) = self.setup.load else { return None };
         let is_release = self.setup.cell.failure_mode == FailureMode::DelayRelease;
-        let moment = if is_release { run.last_release } else { run.last_update }?;
+        let moment = if is_release { run.last_release? } else { run.last_update? };
         let start = Time::START + self.setup.first_start();
         let stagger = pairing.stagger_before(moment.since(start));
         let is_first_variant = self.variant == self.setup.variants()[0];
-        // Rerunning one variant is enough, and only if no damage was done yet and no variant starts this late.
+        // Skip the extra run if it would show nothing new: the first variant stands for all of them, the data is
+        // already corrupted, or the variant with `late_stagger` starts the rival at least this late.
         if !is_first_variant || run.severity == Severity::Corrupted || stagger <= pairing.late_stagger() {
             return None;
         }
@@ -217,7 +226,8 @@ impl Baseline<'_> {
     }
 }
 
-/// Gives the clients a request timeout, but keeps a Redis client's own read timeout, which it would otherwise replace.
+/// Gives the clients a request timeout. An explicit timeout turns off the Redis client's default read timeout, so this
+/// makes the read timeout explicit too.
 fn add_timeout(scenario: &mut Scenario, lock: &LockSpec, timeout: Span) {
     let read_timeout = scenario.lock.connection_policy(lock).read_timeout;
     scenario.lock.timeout = Some(timeout);

@@ -81,15 +81,16 @@ impl Review {
 
     /// Returns the next tasks, which are independent of each other. There are none once the review is complete.
     pub fn next_tasks(&mut self) -> Vec<Task> {
-        let shown: Vec<Task> = (0..self.shown).flat_map(|entry| self.open_tasks(entry)).collect();
+        let shown: Vec<Task> = (0..self.shown).flat_map(|entry| self.pending_tasks(entry)).collect();
         if !shown.is_empty() {
             return shown;
         }
         while let Search::Needs(entry) = self.search() {
-            let mut tasks = self.open_tasks(entry);
+            let mut tasks = self.pending_tasks(entry);
             // Test one stage at a time. Most candidates fail in an early stage, and then skip the later ones.
             let first_stage = tasks.iter().map(|task| stage(task.condition)).min();
             tasks.retain(|task| Some(stage(task.condition)) == first_stage);
+            // There are no tasks if the entry turned out not to run. The next search then skips it.
             if !tasks.is_empty() {
                 return tasks;
             }
@@ -111,8 +112,7 @@ impl Review {
 
     /// Returns the decision, or `None` until the review is complete.
     pub fn decision(&self) -> Option<Decision> {
-        let is_complete =
-            |entry: &ReviewedSystem| entry.is_unsupported() || entry.findings.len() == self.conditions.len();
+        let is_complete = |entry: &ReviewedSystem| entry.cannot_run() || entry.findings.len() == self.conditions.len();
         match self.search() {
             Search::Done(decision) if self.entries[..self.shown].iter().all(is_complete) => Some(decision),
             Search::Done(_) | Search::Needs(_) => None,
@@ -126,7 +126,9 @@ impl Review {
             _ => CURRENT,
         };
         let mut reported = vec![CURRENT];
-        reported.extend((recommended != CURRENT).then_some(recommended));
+        if recommended != CURRENT {
+            reported.push(recommended);
+        }
         reported.extend((1..self.shown).filter(|entry| *entry != recommended));
         reported
     }
@@ -144,14 +146,14 @@ impl Review {
         })
     }
 
-    /// Prepares an entry, and returns the conditions under which it has not been tested.
-    fn open_tasks(&mut self, index: usize) -> Vec<Task> {
+    /// Prepares an entry, and returns a task for each condition without a finding. Empty if the entry cannot run.
+    fn pending_tasks(&mut self, index: usize) -> Vec<Task> {
         let entry = &mut self.entries[index];
         if entry.measured.get_or_insert_with(|| MeasuredSystem::new(entry.system.clone())).is_err() {
             return Vec::new();
         }
-        let open = self.conditions.iter().filter(|condition| entry.finding(**condition).is_none());
-        open.map(|condition| Task { entry: index, condition: *condition }).collect()
+        let untested = self.conditions.iter().filter(|condition| entry.finding(**condition).is_none());
+        untested.map(|condition| Task { entry: index, condition: *condition }).collect()
     }
 
     /// Looks for the first candidate that meets the strictest standard, and then tries the weaker standards.
@@ -159,7 +161,7 @@ impl Review {
         for &standard in self.standards() {
             for &index in &self.candidates {
                 let entry = &self.entries[index];
-                if !standard.can_use(&entry.system) || entry.is_unsupported() || entry.breaks(standard) {
+                if !standard.can_use(&entry.system) || entry.cannot_run() || entry.breaks(standard) {
                     continue;
                 }
                 if entry.findings.len() < self.conditions.len() {
@@ -168,7 +170,7 @@ impl Review {
                 if entry.meets(standard) {
                     return Search::Done(Decision::Recommend(index, standard));
                 }
-                // The entry neither meets nor breaks the standard. That is no reason to replace the current system.
+                // The entry neither meets nor breaks the standard. If it is the current system, recommend no change.
                 if index == CURRENT {
                     return Search::Done(Decision::Undecided);
                 }
@@ -199,7 +201,7 @@ impl ReviewedSystem {
         self.findings.iter().any(|finding| standard.is_broken_by(finding))
     }
 
-    fn is_unsupported(&self) -> bool {
+    fn cannot_run(&self) -> bool {
         matches!(self.measured, Some(Err(_)))
     }
 }

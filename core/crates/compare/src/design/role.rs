@@ -1,7 +1,9 @@
 //! Groups the clients that update a system's data into roles, and builds scenarios with only one or two of them.
 //!
-//! Ten buyers and one refund job are two roles. A review tests roles in pairs: the *holder* suffers the faults, and the
-//! *rival* competes with it. In this file, a *cell* is one value of the resource, such as one order.
+//! Ten buyers and one refund job are two roles. A design review tests roles in pairs: the *holder* suffers the faults,
+//! and the *rival* competes with it. Both can have the same role, as when one buyer competes with another.
+//!
+//! A [`System`] is the scenario under review, with its lock. A *cell* is one value of the resource, such as one order.
 
 use std::cmp::Reverse;
 use std::sync::Arc;
@@ -12,22 +14,24 @@ use locklab_history::{ClientStep, Machine, ResourceKind};
 use locklab_scenario::{ClientSettings, Scenario};
 
 use super::System;
-use super::system::{active_steps, work};
+use super::system::{active_steps, work_time};
 use crate::workload::FIRST_START;
 
-/// A kind of writer, represented by one client of the scenario, which runs once and in a process of its own.
+/// A group of clients that update the data in the same way. One of them represents the group.
 #[derive(Clone, Debug)]
 pub(super) struct Role {
+    /// The representative's id in the system's scenario.
     id: ClientId,
+    /// The representative's settings, changed so that it runs once and in a process of its own.
     pub client: ClientSettings,
-    /// Whether the scenario gives this client a clock or a link of its own, which makes it a role by itself.
-    is_singled_out: bool,
-    /// The name of another client with this role, if there is one. It names the rival if the role meets itself.
+    /// Whether the scenario gives this client its own clock or network link. Such a client shares its role with nobody.
+    has_own_clock_or_link: bool,
+    /// The name of another client in the group, if any. The rival gets this name if the holder has the same role.
     second_name: Option<Arc<str>>,
 }
 
-/// Returns the kinds of writer. Clients with equal [`Role::grouping_key`]s share a role, and the one that works
-/// longest represents it.
+/// Groups the clients that update the data. Clients with equal [`Role::grouping_key`]s share a role, and the client
+/// with the longest work time represents it.
 pub(super) fn roles(system: &System) -> Vec<Role> {
     let mut roles: Vec<Role> = Vec::new();
     for (id, client) in (0..).map(ClientId).zip(&system.scenario.clients) {
@@ -36,7 +40,7 @@ pub(super) fn roles(system: &System) -> Vec<Role> {
         }
         let role = Role::new(id, &system.scenario);
         match roles.iter_mut().find(|known| known.grouping_key() == role.grouping_key()) {
-            Some(known) if work(&role.client) > work(&known.client) => {
+            Some(known) if work_time(&role.client) > work_time(&known.client) => {
                 *known = Role { second_name: Some(known.client.name.clone()), ..role };
             }
             Some(known) => known.second_name = known.second_name.take().or(Some(role.client.name)),
@@ -46,17 +50,19 @@ pub(super) fn roles(system: &System) -> Vec<Role> {
     roles
 }
 
-/// Returns the `[holder, rival]` pairs that update the same cell, longest holder first. Pairs that differ only in the
-/// cell and the lock keys are equivalent, so only the first is kept.
+/// Returns the `[holder, rival]` pairs that update the same cell, in descending order of the holder's work time.
+///
+/// Equivalent pairs are returned only once: two buyers of item 1 would test the same as two buyers of item 2.
 pub(super) fn pairs(roles: &[Role]) -> Vec<[&Role; 2]> {
     let all = roles.iter().flat_map(|holder| roles.iter().map(move |rival| [holder, rival]));
     let mut pairs: Vec<[&Role; 2]> = all.filter(|[holder, rival]| holder.client.cell == rival.client.cell).collect();
-    pairs.sort_by_key(|[holder, _]| Reverse(work(&holder.client)));
+    pairs.sort_by_key(|[holder, _]| Reverse(work_time(&holder.client)));
     let mut seen = Vec::new();
     pairs.retain(|[holder, rival]| {
-        let kind = (holder.behavior(), rival.behavior(), holder.client.locks == rival.client.locks);
-        let is_new = !seen.contains(&kind);
-        seen.push(kind);
+        let use_same_locks = holder.client.locks == rival.client.locks;
+        let pair_key = (holder.behavior(), rival.behavior(), use_same_locks);
+        let is_new = !seen.contains(&pair_key);
+        seen.push(pair_key);
         is_new
     });
     pairs
@@ -69,19 +75,20 @@ impl Role {
         let ClientSettings { process, shares_token, starts, runs, every, .. } = ClientSettings::default();
         let steps = active_steps(original).to_vec();
         let client = ClientSettings { process, shares_token, starts, runs, every, steps, ..original.clone() };
-        Role { id, client, is_singled_out: scenario.has_own_clock_or_link(id), second_name: None }
+        Role { id, client, has_own_clock_or_link: scenario.has_own_clock_or_link(id), second_name: None }
     }
 
-    /// Returns the client without its amount and work times, and without its name unless it is singled out.
+    /// Returns the settings that all clients of a role share: all but the name, the work times and the amount written.
+    /// A client with its own clock or link keeps its name, so that its key equals no other.
     fn grouping_key(&self) -> ClientSettings {
         let untimed =
             |step: &ClientStep| if matches!(step, ClientStep::Work(_)) { ClientStep::Work(Span::ZERO) } else { *step };
         let steps = self.client.steps.iter().map(untimed).collect();
-        let name = if self.is_singled_out { self.client.name.clone() } else { Arc::default() };
+        let name = if self.has_own_clock_or_link { self.client.name.clone() } else { Arc::default() };
         ClientSettings { name, amount: 1, steps, ..self.client.clone() }
     }
 
-    /// Returns the grouping key without the cell and the lock keys.
+    /// Returns what the role does, whichever cell and locks it uses: its grouping key with those blanked out.
     fn behavior(&self) -> ClientSettings {
         let mut key = self.grouping_key();
         key.cell = Default::default();
@@ -90,7 +97,7 @@ impl Role {
     }
 
     /// Returns the system's scenario with this client alone.
-    pub fn alone(&self, system: &System) -> Scenario {
+    pub fn scenario_alone(&self, system: &System) -> Scenario {
         scenario_with(system, &[self])
     }
 
@@ -103,11 +110,11 @@ impl Role {
     }
 }
 
-/// Returns the system's scenario with only these clients and no faults, in its least favorable setting: every link is
-/// as slow as it can be, and a stock is down to its last item.
+/// Returns the system's scenario with one client for each of `roles`, and no faults. It assumes the worst case: every
+/// link has its maximum latency, and a stock is down to its last item.
 pub(super) fn scenario_with(system: &System, roles: &[&Role]) -> Scenario {
     let mut scenario = Scenario { seed: None, time_limit: None, liveness_timeout: None, ..system.scenario.clone() };
-    // The question is about the original run.
+    // `question` is the author's introduction to the full scenario, and would not describe this reduced copy.
     scenario.question = Default::default();
     scenario.faults.clear();
     scenario.clients.clear();
@@ -140,7 +147,7 @@ pub(super) fn scenario_with(system: &System, roles: &[&Role]) -> Scenario {
     scenario
 }
 
-/// Returns the first of `preferred` that no client has, or else a name that starts with `stem`.
+/// Returns the first of `preferred` that no client has, or else the first unused of `stem`, `stem2` and so on.
 pub(super) fn free_name(scenario: &Scenario, preferred: impl IntoIterator<Item = Arc<str>>, stem: &str) -> Arc<str> {
     let made_up = [stem.to_owned()].into_iter().chain((2..).map(|number| format!("{stem}{number}")));
     let mut names = preferred.into_iter().chain(made_up.map(Arc::from));

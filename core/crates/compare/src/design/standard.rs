@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::{ChangeSize, Condition, ConditionResult, DesignChange, System};
 use crate::{CellVerdict, Untested};
 
-/// The requirement by which a system is judged. Under each, an outage is allowed, and a lock that stays stuck is not.
+/// The requirement by which a system is judged. Each allows an outage during a fault, but no lock that stays stuck.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Standard {
@@ -39,7 +39,7 @@ impl Standard {
             Standard::AlwaysIntact | Standard::IntactAsExpected | Standard::IntactAsWritten => {
                 finding.result.corrupted > 0
             }
-            // The work before a rejected write was done twice.
+            // A rejected write counts too, because the work that led up to it was done twice.
             Standard::WorksWithoutFaults => finding.result.corrupted + finding.result.rejected > 0,
         };
         finding.result.stuck > 0 || (has_damage && self.covers(finding.condition))
@@ -54,6 +54,7 @@ impl Standard {
             CellVerdict::NotTested { .. } if finding.condition == Condition::AsWritten => {
                 self == Standard::IntactAsWritten && system.change_size() >= ChangeSize::Lock
             }
+            // A fault that never took effect while clients competed did no harm. Any other reason means a missing test.
             CellVerdict::NotTested { reason } => *reason != Untested::NotReached,
             _ => false,
         };

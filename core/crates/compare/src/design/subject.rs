@@ -1,7 +1,8 @@
 //! Prepares a [`System`] for a design review: measures its lease [`Margins`], and pairs its clients.
 //!
 //! Each [`Role`] (a kind of client that updates the data) first runs alone and without faults. Then each [`Pairing`]
-//! combines a holder, which will suffer the faults, with a rival that competes for the lock.
+//! combines a holder, which will suffer the faults, with a rival that competes for the lock. The margins say how much
+//! time the lease had to spare in the runs alone.
 
 use std::sync::Arc;
 
@@ -24,40 +25,43 @@ use crate::{Cell, FailureMode, Timing};
 pub struct MeasuredSystem {
     /// The system.
     pub system: System,
-    /// The margins of the writer that has the least to spare, or `None` if no lease can expire.
+    /// The margins of the role that has the least to spare, or `None` if no lease can expire.
     pub margins: Option<Margins>,
-    /// The longest time that a writer alone spends in its critical section, including its requests.
+    /// The longest time that a role alone spends in its critical section, including its requests.
     pub longest_hold: Span,
-    /// The time to which work steps are cut in the runs with injected faults, or `None` if no step was cut.
+    /// The length to which very long work steps are shortened in the pairings, or `None` if no step was shortened.
     pub work_limit: Option<Span>,
     pub(super) pairings: Vec<Pairing>,
 }
 
 impl MeasuredSystem {
-    /// Runs each kind of writer alone, and pairs them.
+    /// Runs each role alone, and then pairs the roles.
     ///
     /// # Errors
-    /// Returns the reason if the system cannot run, or if no write of it is accepted, so that nothing would be tested.
+    /// Returns the reason if the system cannot run, or if the resource accepts no write, so nothing would be tested.
     pub fn new(system: System) -> Result<MeasuredSystem, Text> {
         if !system.changes.is_empty() {
             check_as_file(&system.scenario)?;
         }
         let roles = roles(&system);
-        let alone = roles.iter().map(|role| system.simulate(&role.alone(&system)));
+        let alone = roles.iter().map(|role| system.simulate(&role.scenario_alone(&system)));
         let alone = alone.collect::<Result<Vec<History>, Text>>()?;
         if !alone.iter().any(has_accepted_update) {
             return Err(tr!("no update reaches the resource, even for one client without faults"));
         }
-        // The worst margins: a lease that ran out comes first, and then the one that survives the shortest pause.
+        // Keep the worst margins: those of a lease that ran out, or else those with the shortest safe pause.
         let margins = alone.iter().filter_map(Margins::measure).min_by_key(|it| (!it.ran_out, it.longest_pause));
-        // Without a lease, the TTL only scales the faults, which must outlast the work.
+        // Fault durations are multiples of `fault_unit`, which is normally the lease. If no lease can expire, it is at
+        // least twice the work time, so that faults outlast the work.
         let work = system.longest_work();
-        let ttl = margins.map_or(system.ttl().max(work + work), |margins| margins.lease);
-        Timing::check_longest(ttl)?;
+        let fault_unit = margins.map_or(system.ttl().max(work + work), |margins| margins.lease);
+        Timing::check_ttl_limit(fault_unit)?;
 
-        // Shorten very long work, which only repeats the same renewals, unless the watchdog gives up at some point.
-        let gives_up = alone.iter().any(|history| history.header.has_watchdog) && margins.is_some_and(|it| it.ran_out);
-        let limit = if gives_up { work } else { LONG_WORK.of(ttl) };
+        // Cut work down to `LONG_WORK`, a few leases, because more only repeats the same renewals. But if the lease ran
+        // out despite a watchdog, keep the full length, because shorter work could hide that.
+        let has_watchdog = alone.iter().any(|history| history.header.has_watchdog);
+        let watchdog_gives_up = has_watchdog && margins.is_some_and(|it| it.ran_out);
+        let limit = if watchdog_gives_up { work } else { LONG_WORK.of(fault_unit) };
         let shortened: Vec<Role> = roles.iter().map(|role| role.shortened(limit)).collect();
         let is_shortened = roles.iter().zip(&shortened).any(|(role, short)| role.client != short.client);
         let holds = alone.iter().map(|history| locklab_checker::check(history).metrics.longest_hold);
@@ -70,7 +74,7 @@ impl MeasuredSystem {
             pairings: Vec::new(),
         };
         for pair in pairs(&shortened) {
-            measured.pairings.push(measured.pair(pair, ttl)?);
+            measured.pairings.push(measured.pair(pair, fault_unit)?);
         }
         Ok(measured)
     }
@@ -82,6 +86,7 @@ impl MeasuredSystem {
 
     /// Returns the request timeout that the runs with lost and delayed messages assume, if the scenario has none.
     pub fn assumed_timeout(&self) -> Option<Span> {
+        // The variants of a setup differ only in when the rival starts, so any of them has the timeout.
         self.setup(&self.pairings[0], FailureMode::DropReply).variants()[0].timeout
     }
 
@@ -89,17 +94,22 @@ impl MeasuredSystem {
         Setup::of_system(Cell { mechanism: self.system.mechanism(), failure_mode }, pairing)
     }
 
-    /// Pairs a holder with a rival that retries until it gets the lock. The exception is a job that such a rival would
-    /// repeat even without a fault: there, the rival behaves as in the scenario.
-    fn pair(&self, roles: [&Role; 2], ttl: Span) -> Result<Pairing, Text> {
-        let [holder, rival] = roles.map(|role| self.system.simulate(&role.alone(&self.system)));
-        let as_written = Pairing::new(&self.system, roles, [&holder?, &rival?], ttl);
+    /// Pairs a holder with a *persistent* rival, which retries until it gets the lock.
+    ///
+    /// Some jobs run only once because the rival gives up. A persistent rival would repeat such a job even without a
+    /// fault, so the rival then stays as the scenario has it.
+    fn pair(&self, roles: [&Role; 2], fault_unit: Span) -> Result<Pairing, Text> {
+        let [holder, rival] = roles.map(|role| self.system.simulate(&role.scenario_alone(&self.system)));
+        let as_written = Pairing::new(&self.system, roles, [&holder?, &rival?], fault_unit);
         let persistent = as_written.with_persistent_rival();
         if !self.system.is_job() {
             return Ok(persistent);
         }
+        // `Setup` requires a failure mode, but only its fault-free baseline runs here.
         let setup = self.setup(&persistent, FailureMode::Pause);
-        let repeats_job = setup.baseline(setup.variants()[0]).is_ok_and(|baseline| {
+        let simplest_variant = setup.variants()[0];
+        let repeats_job = setup.baseline(simplest_variant).is_ok_and(|baseline| {
+            // A second run of the job either corrupts the data, or is rejected by the resource's guard.
             let outcome = baseline.outcome();
             outcome.severity == Severity::Corrupted || outcome.rejected
         });

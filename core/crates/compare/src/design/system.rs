@@ -1,4 +1,6 @@
-//! A system under review: a scenario, its lock and its guard.
+//! A system under design review: a scenario, its lock, and the [`Protection`] that its data has besides the lock.
+//!
+//! A protection is a guard at the resource (such as a version check), an atomic update or a transaction.
 
 use locklab_history::time::Span;
 use locklab_history::{ClientStep, Guard, ResourceKind};
@@ -25,8 +27,11 @@ impl System {
     /// Returns the system that `scenario` describes if it runs with `lock`.
     pub fn new(mut scenario: Scenario, lock: LockSpec) -> System {
         scenario.resource.guard = Some(scenario.resource.guard_for(&lock));
-        scenario.servers.topology = scenario.servers.topology.is_some().then(|| scenario.topology_for(&lock));
+        if scenario.servers.topology.is_some() {
+            scenario.servers.topology = Some(scenario.topology_for(&lock));
+        }
         scenario.set_lock(&lock);
+        // `takeaway` is the author's conclusion about the file's own run, and may be false of the review's runs.
         scenario.takeaway = Default::default();
         System { scenario, lock, changes: Vec::new(), dropped_faults: Vec::new() }
     }
@@ -39,7 +44,7 @@ impl System {
 
     /// Returns a short label for each changed setting, such as `ttl=30s`.
     pub fn changed_settings(&self) -> Vec<String> {
-        self.changes.iter().filter_map(DesignChange::setting).collect()
+        self.changes.iter().filter_map(DesignChange::setting_label).collect()
     }
 
     /// Returns the size of the largest change.
@@ -79,9 +84,9 @@ impl System {
         self.steps().any(|step| step.ttl().is_some())
     }
 
-    /// Returns the longest work of a client that updates the data.
+    /// Returns the longest work time of a client that updates the data.
     pub(super) fn longest_work(&self) -> Span {
-        self.writers().map(work).max().unwrap_or_default()
+        self.writers().map(work_time).max().unwrap_or_default()
     }
 
     /// Returns the servers.
@@ -89,7 +94,7 @@ impl System {
         self.scenario.topology_for(&self.lock)
     }
 
-    /// Returns whether any lock server takes part.
+    /// Returns whether a run uses the lock servers, either for the lock or to store the data.
     pub fn uses_servers(&self) -> bool {
         !self.lock.is_no_op() || self.scenario.resource.stored_in == ResourceStore::Redis
     }
@@ -128,7 +133,7 @@ pub(super) fn active_steps(client: &ClientSettings) -> &[ClientStep] {
 }
 
 /// Returns the time that a client works in one run.
-pub(super) fn work(client: &ClientSettings) -> Span {
+pub(super) fn work_time(client: &ClientSettings) -> Span {
     active_steps(client).iter().fold(Span::ZERO, |total, step| match step {
         ClientStep::Work(span) => total + *span,
         _ => total,

@@ -1,4 +1,7 @@
 //! Describes the user's system as a design review understood it. An asterisk marks a value that the file omits.
+//!
+//! A [`System`] is the user's scenario file with its lock. A [`MeasuredSystem`] adds what its fault-free runs showed,
+//! such as the `margins` of its lease, which are `None` if the lease cannot expire.
 
 use locklab_compare::design::{MeasuredSystem, System};
 use locklab_history::time::Span;
@@ -14,10 +17,11 @@ use super::wording::list;
 /// Writes the descriptions, and knows which values to mark.
 struct Describer<'a> {
     system: &'a System,
+    /// The keys that the file sets.
     stated: &'a StatedKeys,
 }
 
-/// Returns a label and a text for each part of the system. `faults` has a clause for each of its faults.
+/// Returns a label and a text for each part of the system. `faults` describes each fault of the scenario.
 pub(super) fn describe(
     measured: &MeasuredSystem,
     header: &Header,
@@ -26,7 +30,9 @@ pub(super) fn describe(
 ) -> Vec<(Text, Text)> {
     let describer = Describer { system: &measured.system, stated };
     let mut parts = vec![(tr!("Lock"), describer.lock(measured, header))];
-    parts.extend(measured.system.uses_servers().then(|| (tr!("Servers"), describer.servers())));
+    if measured.system.uses_servers() {
+        parts.push((tr!("Servers"), describer.servers()));
+    }
     parts.push((tr!("Clients"), describer.clients()));
     parts.push((tr!("Data"), describer.data()));
     let faults = if faults.is_empty() { tr!("none stated") } else { list(faults.to_vec()) };
@@ -35,8 +41,8 @@ pub(super) fn describe(
 }
 
 impl Describer<'_> {
-    /// Appends an asterisk to `text` unless the file sets `key` in `table`.
-    fn value(&self, table: &str, key: &str, text: Text) -> Text {
+    /// Marks `text` as assumed, with an asterisk, unless the file sets `key` in `table`.
+    fn mark(&self, table: &str, key: &str, text: Text) -> Text {
         if self.stated.contains(table, key) { text } else { tr!("assumed" => "{text}*", text) }
     }
 
@@ -46,11 +52,11 @@ impl Describer<'_> {
             return tr!("no lock");
         }
         let lease = match measured.margins {
-            // The file may give the lease in a parameter or a step instead of `ttl`.
+            // The file gives the lease in a lock parameter or a step instead of `ttl`, so it gets no asterisk.
             Some(margins) if margins.lease != settings.ttl || settings.extra.contains_key(LockSpec::EXPLICIT_LEASE) => {
                 tr!("lease {ttl}", ttl = margins.lease)
             }
-            Some(margins) => self.value("lock", "ttl", tr!("lease {ttl}", ttl = margins.lease)),
+            Some(margins) => self.mark("lock", "ttl", tr!("lease {ttl}", ttl = margins.lease)),
             None => tr!("no expiry"),
         };
         let renewal = if header.has_watchdog { tr!("renewed automatically") } else { tr!("not renewed automatically") };
@@ -58,8 +64,12 @@ impl Describer<'_> {
             Some(timeout) => tr!("request timeout {timeout}", timeout),
             None => tr!("no request timeout"),
         };
-        let parts = [Some(Text::same(&*lock.name)), Some(lease), measured.margins.map(|_| renewal)];
-        Text::join_clauses(parts.into_iter().flatten().chain([self.value("lock", "timeout", timeout)]))
+        let mut parts = vec![Text::same(&*lock.name), lease];
+        if measured.margins.is_some() {
+            parts.push(renewal);
+        }
+        parts.push(self.mark("lock", "timeout", timeout));
+        Text::join_clauses(parts)
     }
 
     fn servers(&self) -> Text {
@@ -77,25 +87,25 @@ impl Describer<'_> {
             Topology::Kubernetes => Text::same("Kubernetes"),
             Topology::Database => tr!("a SQL database"),
         };
-        let mut parts = vec![self.value("servers", if topology.is_redis() { "redis" } else { "service" }, kind)];
+        let mut parts = vec![self.mark("servers", if topology.is_redis() { "redis" } else { "service" }, kind)];
         if let Topology::Independent { nodes } = topology {
-            parts.push(self.value("servers", "nodes", tr!("{count} node" | "{count} nodes", count = u64::from(nodes))));
+            parts.push(self.mark("servers", "nodes", tr!("{count} node" | "{count} nodes", count = u64::from(nodes))));
         }
         if let Topology::Replicated { lags, replication } = &topology {
             let count = lags.len() as u64;
-            parts.push(self.value("servers", "replicas", tr!("{count} replica" | "{count} replicas", count)));
-            parts.extend(lags.iter().max().map(|lag| self.value("servers", "lag", tr!("lag {lag}", lag))));
+            parts.push(self.mark("servers", "replicas", tr!("{count} replica" | "{count} replicas", count)));
+            parts.extend(lags.iter().max().map(|lag| self.mark("servers", "lag", tr!("lag {lag}", lag))));
             let down_after = tr!("failover after {time}", time = replication.down_after);
-            parts.extend(replication.is_automatic().then(|| self.value("servers", "down_after", down_after)));
+            parts.extend(replication.is_automatic().then(|| self.mark("servers", "down_after", down_after)));
         }
         let persistence = match self.system.scenario.servers.persistence {
             Persistence::None => tr!("no persistence"),
             Persistence::Always => tr!("persistent"),
         };
-        parts.extend(topology.is_redis().then(|| self.value("servers", "persistence", persistence)));
+        parts.extend(topology.is_redis().then(|| self.mark("servers", "persistence", persistence)));
         let latency = self.system.scenario.network.default.latency_max;
         let latency = if latency == Span::ZERO { tr!("no latency") } else { tr!("latency up to {latency}", latency) };
-        parts.push(self.value("network", "latency", latency));
+        parts.push(self.mark("network", "latency", latency));
         Text::join_clauses(parts)
     }
 
@@ -117,13 +127,14 @@ impl Describer<'_> {
         let client = &self.system.scenario.clients[usize::from(id.0)];
         let steps = client.steps.iter().map(ToString::to_string).collect::<Vec<String>>().join(" → ");
         let mut parts = vec![Text::same(steps)];
-        if !self.system.lock.is_no_op() && client.steps.iter().any(|step| step.slot().is_some()) {
+        let uses_lock = !self.system.lock.is_no_op() && client.steps.iter().any(|step| step.slot().is_some());
+        if uses_lock {
             let wait = match client.wait {
                 None => tr!("waits for the lock"),
                 Some(Span::ZERO) => tr!("tries the lock once"),
                 Some(wait) => tr!("waits up to {wait}", wait),
             };
-            parts.push(if client.wait.is_some() { wait } else { self.value("client", "wait", wait) });
+            parts.push(if client.wait.is_some() { wait } else { self.mark("client", "wait", wait) });
         }
         if client.on_acquire_failure == Reaction::Continue {
             parts.push(tr!("goes on without the lock"));
@@ -134,7 +145,7 @@ impl Describer<'_> {
         match client.skip_if_done {
             true => parts.push(tr!("skips a job that is done")),
             false if self.system.is_job() => {
-                parts.push(self.value("client", "skip_if_done", tr!("does not check whether the job is done")));
+                parts.push(self.mark("client", "skip_if_done", tr!("does not check whether the job is done")));
             }
             false => {}
         }
@@ -164,10 +175,10 @@ impl Describer<'_> {
             _ => tr!("possible guards: {guards}", guards = Text::list(guards.iter().map(|guard| guard.name()))),
         };
         let current = Text::join_clauses([
-            self.value("resource", "kind", kind),
-            self.value("resource", "stored_in", store),
-            self.value("resource", "guard", self.system.protection().title()),
+            self.mark("resource", "kind", kind),
+            self.mark("resource", "stored_in", store),
+            self.mark("resource", "guard", self.system.protection().title()),
         ]);
-        list([current, self.value("resource", "duplicate", cost), self.value("resource", "possible_guards", possible)])
+        list([current, self.mark("resource", "duplicate", cost), self.mark("resource", "possible_guards", possible)])
     }
 }

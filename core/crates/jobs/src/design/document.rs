@@ -1,7 +1,10 @@
 //! Lays out a design review as a document: the recommendation first, and then its evidence.
 //!
 //! A full document (`-v`, Markdown or HTML) has a section for each part. Otherwise the report must fit on one screen,
-//! and each part is a field with a brief form. In the tables, a row is a test condition and a column is a system.
+//! and each part is a labelled field, often with a brief form for when there is no room.
+//!
+//! In the tables, a row is a *condition* (no fault, the user's faults, or a standard failure mode), and a column is a
+//! *system* (a lock with a guard and settings). `systems[0]` is the user's current system.
 
 use locklab_checker::{Amount, RunVerdict};
 use locklab_compare::design::Standard;
@@ -25,7 +28,7 @@ impl DesignReport {
     pub fn write(&self, doc: &mut Document) {
         let headline = self.tone().text(&self.recommendation.summary);
         doc.title(headline.clone());
-        // Partial results would make a system look better than it is.
+        // Partial results would make a system look better than it is, so a stopped review shows only its headline.
         if self.stopped.is_some() {
             return;
         }
@@ -33,10 +36,10 @@ impl DesignReport {
         doc.gap();
         self.write_system(doc);
         self.write_damage(doc);
-        part(doc, tr!("Margins"), &statements(&self.margins), BRIEF_MARGINS);
-        part(doc, tr!("Outages"), &self.outages, 1);
+        write_part(doc, tr!("Margins"), &statements(&self.margins), BRIEF_MARGINS);
+        write_part(doc, tr!("Outages"), &self.outages, 1);
         self.write_alternatives(doc);
-        part(doc, tr!("Still to do"), &statements(&self.duties), 1);
+        write_part(doc, tr!("Still to do"), &statements(&self.duties), 1);
         self.write_limits(doc);
         doc.in_full(|doc| self.write_evidence(doc));
         doc.conclude(headline);
@@ -51,6 +54,7 @@ impl DesignReport {
         table
     }
 
+    /// Returns the colour of the headline. It is an error if no system is known to be safe under every fault.
     fn tone(&self) -> TextTone {
         match (self.recommendation.action, self.recommendation.standard) {
             (RecommendationKind::Undecided, _) | (_, Some(Standard::IntactAsExpected | Standard::IntactAsWritten)) => {
@@ -104,7 +108,7 @@ impl DesignReport {
         let notes = self.systems.iter().filter_map(SystemReport::note);
         if doc.is_full() {
             return doc.section(tr!("Alternatives"), |doc| {
-                doc.table(self.differences(false));
+                doc.table(self.difference_table(false));
                 doc.paragraph(self.legend());
                 doc.bullets(notes);
             });
@@ -112,12 +116,12 @@ impl DesignReport {
         let notes = paragraph(notes);
         let matrix = |doc: &mut Document| {
             doc.gap();
-            doc.table(self.differences(true));
+            doc.table(self.difference_table(true));
             doc.paragraph(&notes);
             doc.gap();
         };
-        let scores = list(self.systems[1..].iter().map(|system| self.score(system)));
-        doc.shortenable(Priority::High, |doc| doc.field(tr!("Others"), scores), matrix);
+        let summaries = list(self.systems[1..].iter().map(|system| self.summarize(system)));
+        doc.shortenable(Priority::High, |doc| doc.field(tr!("Others"), summaries), matrix);
     }
 
     fn write_limits(&self, doc: &mut Document) {
@@ -130,7 +134,7 @@ impl DesignReport {
         doc.shortenable(Priority::Low, |doc| doc.field(&label, brief), |doc| doc.field(&label, full));
     }
 
-    /// Adds the collapsed parts: a run with a rejected write, every result, and the command that repeats each.
+    /// Adds the collapsed parts: a run with a rejected write, every result, and the commands that replay them.
     fn write_evidence(&self, doc: &mut Document) {
         if let Some(run) = self.example.as_deref().filter(|run| run.report.run_verdict != RunVerdict::DataCorrupted) {
             doc.details(tr!("A run in which the guard rejects a write"), false, |doc| doc.timeline(run.scene()));
@@ -143,8 +147,9 @@ impl DesignReport {
         }
     }
 
-    /// Returns the rows in which the systems differ, and their cost. `merges_rows` joins rows with equal outcomes.
-    fn differences(&self, merges_rows: bool) -> Table {
+    /// Returns a table of the conditions under which the systems differ, followed by what each system costs to run.
+    /// If `merges_rows` is set, conditions with the same outcomes share a row.
+    fn difference_table(&self, merges_rows: bool) -> Table {
         let mut rows: Vec<(Vec<&DesignCell>, Vec<Label>)> = Vec::new();
         for (row, cell) in self.systems[0].cells.iter().enumerate() {
             let labels = self.labels(row);
@@ -178,6 +183,7 @@ impl DesignReport {
         table
     }
 
+    /// Returns a table with only the column headings: the lock, the guard, and a line for each changed setting.
     fn empty_table(&self) -> Table {
         let mut table = Table::matrix();
         let lock = |(index, system): (usize, &SystemReport)| match index {
@@ -201,6 +207,7 @@ impl DesignReport {
         self.columns().map(|system| self.label(&system.cells[row].result)).collect()
     }
 
+    /// If a duplicate only wastes work, damage is a mere warning, so a stuck lock takes precedence over it.
     fn label(&self, result: &CellResult) -> Label {
         let is_waste = self.duplicate == DuplicateCost::WastesWork;
         match &result.verdict {
@@ -227,11 +234,12 @@ impl DesignReport {
     }
 
     /// Sums up a system and its cost in a few words.
-    fn score(&self, system: &SystemReport) -> Text {
+    fn summarize(&self, system: &SystemReport) -> Text {
         let name = &system.name;
         let is_damaged = |cell: &&DesignCell| is_damaged(&cell.result, self.duplicate);
         let modes = system.cells.iter().filter(|cell| cell.is_failure_mode && cell.result.runs > 0);
         let (count, total) = (modes.clone().filter(is_damaged).count() as u64, modes.count() as u64);
+        // The first condition is "no fault". A system that cannot run has no cells.
         let result = match system.cells.first() {
             None => return tr!("{name} cannot run", name),
             Some(_) if system.passes => tr!("passes"),
@@ -246,7 +254,7 @@ impl DesignReport {
 }
 
 impl SystemReport {
-    /// Says why the system has no column, or which faults of the file it did not get.
+    /// Says why the system has no column, which faults of the file do not apply to it, or that it moves the data.
     fn note(&self) -> Option<Text> {
         let name = &self.name;
         match (&self.unsupported, &self.inapplicable_faults[..]) {
@@ -265,16 +273,16 @@ impl DesignCell {
         doc.field_with(&self.title, |doc| {
             doc.paragraph(self.result.summary());
             let shows_wait = self.result.longest_wait > Span::ZERO && self.result.corrupted == 0;
-            let wait = shows_wait.then_some(self.result.longest_wait);
-            doc.paragraph(wait.map(|wait| tr!("Longest wait for the lock: {wait}", wait)).unwrap_or_default());
+            let wait = self.result.longest_wait;
+            doc.paragraph(if shows_wait { tr!("Longest wait for the lock: {wait}", wait) } else { Text::default() });
             self.replay_code.iter().for_each(|code| doc.command(&format!("locklab replay {code}")));
         });
     }
 }
 
-/// Adds a section with a bullet for each statement. On a screen, it is a field, which has only the first `brief`
-/// statements unless there is room.
-fn part(doc: &mut Document, label: Text, statements: &[ListSentence], brief: usize) {
+/// Adds one part of the report. In a full document, this is a section with a bullet for each statement. Otherwise it is
+/// a field, which is cut to its first `brief` statements if the screen has no room for all.
+fn write_part(doc: &mut Document, label: Text, statements: &[ListSentence], brief: usize) {
     if doc.is_full() {
         return doc.section(label, |doc| doc.bullets(statements.iter().map(|statement| &statement.text)));
     }
@@ -286,7 +294,7 @@ fn statements(texts: &[Text]) -> Vec<ListSentence> {
     texts.iter().cloned().map(ListSentence::from).collect()
 }
 
-/// Returns the labels in a form for comparison, in which both "ok" and "n/a" are `None`.
+/// Returns the labels in a form for comparison, in which "ok" and "n/a" are both `None` and so count as equal.
 fn outcomes(labels: &[Label]) -> Vec<Option<&Text>> {
     labels.iter().map(|(text, tone)| (!matches!(tone, TextTone::Success | TextTone::Muted)).then_some(text)).collect()
 }

@@ -1,6 +1,8 @@
 //! The "Still to do" and "Not modelled" parts of a design review.
 //!
-//! An `entry` is one reviewed system, and a `finding` is its result under one [`Condition`].
+//! An `entry` is one reviewed system: the user's lock and guard, or an alternative. A `finding` is its result under one
+//! [`Condition`]: no fault, the faults in the user's file, or a standard failure mode such as a failover.
+//! A system `is_job` if its resource is a job that must run once.
 
 use locklab_compare::design::{Condition, DesignChange, ReviewedSystem};
 use locklab_compare::{CellResult, CellVerdict, FailureMode, Protection};
@@ -9,12 +11,14 @@ use locklab_i18n::{Text, tr};
 use locklab_scenario::{DuplicateCost, ResourceStore};
 use locklab_worker::Reaction;
 
-use super::wording::{cost, list, title};
+use super::wording::{duplicate_cost, list, title};
 
 /// Returns what the team must do for the recommended system to work as tested, most important first.
 pub(super) fn duties(entry: &ReviewedSystem) -> Vec<Text> {
     let system = &entry.system;
+    // Whether any run is counted in a field of `CellResult`, such as `rejected` (the guard rejected a write).
     let any_run = |count: fn(&CellResult) -> u32| entry.findings.iter().any(|it| count(&it.result) > 0);
+    let duplicate_corrupts = duplicate_cost(system) == DuplicateCost::CorruptsData;
     let mut duties = Vec::new();
     if !system.is_job() && system.writers().any(|client| client.on_resource_timeout == Reaction::Retry) {
         duties.push(tr!(
@@ -22,14 +26,14 @@ pub(super) fn duties(entry: &ReviewedSystem) -> Vec<Text> {
              count applying it again as corruption."
         ));
     }
-    if any_run(|result| result.corrupted) && cost(system) == DuplicateCost::CorruptsData {
+    if any_run(|result| result.corrupted) && duplicate_corrupts {
         duties
             .push(tr!("Ask for an idempotency key or a conditional write; until then, detect and repair duplicates."));
     }
     if any_run(|result| result.rejected) {
-        duties.extend(rejected_writes(entry));
+        duties.extend(rejected_write_duty(entry));
     }
-    if system.has_step(ClientStep::Call) && cost(system) == DuplicateCost::CorruptsData {
+    if system.has_step(ClientStep::Call) && duplicate_corrupts {
         duties.push(tr!("No guard covers a `call`: send an idempotency key if the other system accepts one."));
     }
     if entry.runnable().is_some_and(|measured| measured.is_lease_too_short()) {
@@ -51,18 +55,19 @@ pub(super) fn duties(entry: &ReviewedSystem) -> Vec<Text> {
     if system.protection() != Protection::Nothing {
         duties.push(tr!("Use {guard} in every writer of this data.", guard = system.protection().title()));
     }
+    // If a holder whose work hangs blocks the others for longer than the TTL, the lease does not free the lock.
     let hang = entry.finding(Condition::Mode(FailureMode::PauseWork));
     if hang.is_some_and(|finding| finding.result.unavailable > 0 && finding.result.longest_wait > system.ttl()) {
         duties.push(tr!("Put a time limit on the work, because a task that hangs keeps the lock."));
     }
-    if system.is_job() && any_run(|result| result.unavailable) && cost(system) == DuplicateCost::CorruptsData {
+    if system.is_job() && any_run(|result| result.unavailable) && duplicate_corrupts {
         duties.push(tr!("Alert on a job that did not run."));
     }
     duties
 }
 
 /// Says how to handle a write that the guard rejects, unless the clients already do.
-fn rejected_writes(entry: &ReviewedSystem) -> Option<Text> {
+fn rejected_write_duty(entry: &ReviewedSystem) -> Option<Text> {
     let system = &entry.system;
     let is_retried = system.writers().all(|client| client.on_write_rejected == Reaction::Retry);
     match system.protection() {
@@ -86,7 +91,8 @@ pub(super) fn not_modelled(entry: &ReviewedSystem) -> Vec<Text> {
         }
         _ => None,
     });
-    let mut limits = Vec::from_iter(Some(list(untested)).filter(|text| !text.english().is_empty()));
+    let untested = list(untested);
+    let mut limits = if untested.english().is_empty() { Vec::new() } else { vec![untested] };
     limits.push(tr!("several faults at once (see `locklab explore`)"));
     limits.push(tr!("bugs in your code and libraries (see `locklab race`)"));
     limits.push(match scenario.resource.stored_in {

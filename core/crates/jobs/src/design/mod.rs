@@ -1,6 +1,8 @@
 //! The design review of a scenario: `locklab compare FILE`. See `docs/design-review.md`.
 //!
-//! `locklab_compare::design` runs the systems and decides. This module turns that into a job, and writes the report.
+//! A review tests the user's *system* (a scenario with its lock and guard) and alternatives to it under each
+//! *condition*: no fault, the scenario's own faults, and every standard failure mode. `locklab_compare::design` runs
+//! the tests and picks the system to recommend. This module wraps that in a [`Job`], and writes the report.
 
 mod description;
 mod document;
@@ -29,7 +31,7 @@ use crate::{Checkpoint, Error, Job, LoadedScenario, RunSpec, StopReason, TaskPro
 pub struct DesignRequest {
     /// The scenario, its lock and any overrides. The choices are ignored.
     pub spec: RunSpec,
-    /// The alternatives. Empty selects the usual ones.
+    /// The alternatives. Empty selects the default alternatives.
     pub alternatives: Vec<AlternativeSpec>,
 }
 
@@ -48,6 +50,7 @@ pub struct DesignJob {
     review: Review,
     /// The keys that the file sets. The report marks all other values as assumed.
     stated: StatedKeys,
+    /// The settings in the file that have no effect.
     ignored: Vec<IgnoredSetting>,
     /// The number of tasks that `next_batch` has returned so far.
     issued: u64,
@@ -55,7 +58,7 @@ pub struct DesignJob {
 }
 
 impl DesignRequest {
-    /// Creates a request with the usual alternatives.
+    /// Creates a request with the default alternatives.
     pub fn new(spec: RunSpec) -> DesignRequest {
         DesignRequest { spec, alternatives: Vec::new() }
     }
@@ -124,7 +127,9 @@ impl Job for DesignJob {
 
     fn report(&self) -> Result<DesignReport, Error> {
         let mut report = DesignReport::new(&self.review, &self.stated, self.stopped)?;
-        report.understood.extend((!self.ignored.is_empty()).then(|| IgnoredSetting::labelled(&self.ignored)));
+        if !self.ignored.is_empty() {
+            report.understood.push(IgnoredSetting::labelled(&self.ignored));
+        }
         Ok(report)
     }
 

@@ -1,7 +1,8 @@
 //! Turns the decision of a design review into a recommendation with reasons.
 //!
 //! `current` is the system in the user's file, and `chosen` is the recommended one. A `finding` is a system's result
-//! under one [`Condition`], and a [`Standard`] says which findings must be free of damage.
+//! under one [`Condition`]: no fault, the *expected* faults (those in the file), or a standard failure mode. A
+//! [`Standard`] says under which conditions the data must stay intact. The review uses the strictest that it can meet.
 
 use locklab_compare::Protection;
 use locklab_compare::design::{
@@ -12,7 +13,7 @@ use locklab_locks::LockSpec;
 use locklab_scenario::{DuplicateCost, ResourceStore, StatedKeys};
 use serde::Serialize;
 
-use super::wording::{cost, is_damaged, tested_modes};
+use super::wording::{duplicate_cost, is_damaged, tested_modes};
 
 /// What a team should do about its lock.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -21,7 +22,7 @@ pub struct Recommendation {
     pub action: RecommendationKind,
     /// The name of the recommended system, if there is one.
     pub system: Option<String>,
-    /// The standard that it meets.
+    /// The standard that the recommended system meets.
     pub standard: Option<Standard>,
     /// The recommendation in one line.
     pub summary: Text,
@@ -54,15 +55,15 @@ impl Recommendation {
             Some(Decision::Recommend(index, standard)) => recommend(review, &review.entries[index], standard),
             Some(Decision::NothingPasses) => undecided(
                 tr!("No recommendation: none of the designs that were tried passes"),
-                vec![failure(current), tr!("Other locks, guards and settings fail as well.")],
+                vec![why_it_fails(current), tr!("Other locks, guards and settings fail as well.")],
             ),
             Some(Decision::Undecided) => undecided(
                 tr!("No recommendation: some runs of your system have no verdict"),
-                open_questions(current, review.standards()),
+                why_undecided(current, review.standards()),
             ),
             None => undecided(tr!("No recommendation: the review was stopped before it finished"), Vec::new()),
         };
-        recommendation.reasons.extend(short_lease(current));
+        recommendation.reasons.extend(short_lease_warning(current));
         if current.system.scenario.resource.stored_in == ResourceStore::Redis {
             recommendation.reasons.push(tr!(
                 "The data is in Redis, which can lose it in a restart or a failover; no lock prevents that."
@@ -97,9 +98,9 @@ fn recommend(review: &Review, chosen: &ReviewedSystem, standard: Standard) -> Re
             tr!("No design is safe under every fault. Best option: {advice}", advice)
         }
     };
-    let mut reasons = Vec::from_iter((action != RecommendationKind::Stay).then(|| failure(current)));
-    reasons.push(merit(chosen, standard));
-    reasons.extend(other_locks(review, chosen, standard));
+    let mut reasons = if action == RecommendationKind::Stay { Vec::new() } else { vec![why_it_fails(current)] };
+    reasons.push(what_it_survives(chosen, standard));
+    reasons.extend(compare_other_locks(review, chosen, standard));
     Recommendation { action, system: Some(chosen.system.name()), standard: Some(standard), summary, reasons }
 }
 
@@ -137,9 +138,9 @@ fn advice(current: &System, chosen: &System) -> Text {
 }
 
 /// Says why the current system does not pass.
-fn failure(current: &ReviewedSystem) -> Text {
-    let cost = cost(&current.system);
-    let damaged = |is_wanted: fn(Condition) -> bool| {
+fn why_it_fails(current: &ReviewedSystem) -> Text {
+    let cost = duplicate_cost(&current.system);
+    let is_damaged_under = |is_wanted: fn(Condition) -> bool| {
         current.findings.iter().any(|finding| is_wanted(finding.condition) && is_damaged(&finding.result, cost))
     };
     let modes = tested_modes(current);
@@ -147,14 +148,17 @@ fn failure(current: &ReviewedSystem) -> Text {
     let count = modes.iter().filter(|finding| finding.result.corrupted > 0).count() as u64;
     let is_stuck = current.findings.iter().any(|finding| finding.result.stuck > 0);
     let damage = match cost {
-        DuplicateCost::WastesWork if damaged(|condition| condition == Condition::NoFault) => {
+        DuplicateCost::WastesWork if is_damaged_under(|condition| condition == Condition::NoFault) => {
             tr!("As it is, your system does work twice even without a fault.")
         }
+        // Wasted work is acceptable if it takes a fault to cause it.
         DuplicateCost::WastesWork => Text::default(),
-        _ if damaged(|condition| condition == Condition::NoFault) => {
+        _ if is_damaged_under(|condition| condition == Condition::NoFault) => {
             tr!("As it is, your system corrupts the data even without a fault.")
         }
-        _ if damaged(Condition::is_expected) => tr!("As it is, the faults that you expect can corrupt the data."),
+        _ if is_damaged_under(Condition::is_expected) => {
+            tr!("As it is, the faults that you expect can corrupt the data.")
+        }
         _ if count > 0 => tr!("As it is, {count} of {total} failure modes can corrupt the data.", count, total),
         _ => Text::default(),
     };
@@ -163,11 +167,11 @@ fn failure(current: &ReviewedSystem) -> Text {
 }
 
 /// Says what the recommended system was shown to do.
-fn merit(chosen: &ReviewedSystem, standard: Standard) -> Text {
+fn what_it_survives(chosen: &ReviewedSystem, standard: Standard) -> Text {
     let system = &chosen.system;
     let modes = tested_modes(chosen);
     let total = modes.len() as u64;
-    let count = modes.iter().filter(|finding| is_damaged(&finding.result, cost(system))).count() as u64;
+    let count = modes.iter().filter(|finding| is_damaged(&finding.result, duplicate_cost(system))).count() as u64;
     let name = system.name();
     match standard {
         Standard::AlwaysIntact => {
@@ -188,6 +192,7 @@ fn merit(chosen: &ReviewedSystem, standard: Standard) -> Text {
             count,
             total
         ),
+        // `Condition::AsWritten` is tested only if the file has faults.
         Standard::IntactAsExpected if chosen.finding(Condition::AsWritten).is_some() => tr!(
             "{name} survives the faults that you expect, but {count} of {total} failure modes still corrupt the data.",
             name,
@@ -211,7 +216,7 @@ fn merit(chosen: &ReviewedSystem, standard: Standard) -> Text {
 }
 
 /// Says what moving to one of the other locks in the report would do.
-fn other_locks(review: &Review, chosen: &ReviewedSystem, standard: Standard) -> Vec<Text> {
+fn compare_other_locks(review: &Review, chosen: &ReviewedSystem, standard: Standard) -> Vec<Text> {
     let others = review.reported().into_iter().map(|index| &review.entries[index]);
     let is_other_lock = |entry: &&ReviewedSystem| {
         entry.system.change_size() == ChangeSize::Lock && entry.system.name() != chosen.system.name()
@@ -225,10 +230,10 @@ fn other_locks(review: &Review, chosen: &ReviewedSystem, standard: Standard) -> 
     let passing = names(&|entry| entry.meets(strictest));
     let mut sentences = Vec::new();
     if !passing.is_empty() && standard == Standard::AlwaysIntact {
-        sentences.push(tr!("Moving to {names} would make the data no safer.", names = either(&passing)));
+        sentences.push(tr!("Moving to {names} would make the data no safer.", names = join_with_or(&passing)));
     }
     if !corrupting.is_empty() {
-        let names = either(&corrupting);
+        let names = join_with_or(&corrupting);
         sentences.push(match standard {
             Standard::WorksWithoutFaults => tr!("Moving to {names} would not rule out duplicates.", names),
             _ => tr!("Moving to {names} would not keep the data intact.", names),
@@ -248,15 +253,15 @@ fn other_locks(review: &Review, chosen: &ReviewedSystem, standard: Standard) -> 
     sentences
 }
 
-fn either(names: &[String]) -> Text {
+fn join_with_or(names: &[String]) -> Text {
     match names {
         [first @ .., last] if !first.is_empty() => tr!("{first} or {last}", first = Text::list(first), last),
         _ => Text::list(names),
     }
 }
 
-/// Describes the first finding that leaves the current system undecided, if there is one.
-fn open_questions(current: &ReviewedSystem, standards: &[Standard]) -> Vec<Text> {
+/// Describes the first finding that shows neither that the current system passes nor that it fails, if there is one.
+fn why_undecided(current: &ReviewedSystem, standards: &[Standard]) -> Vec<Text> {
     let is_open = |finding: &&_| standards.iter().any(|standard| standard.is_left_open_by(finding, &current.system));
     let first = current.findings.iter().find(is_open);
     Vec::from_iter(first.map(|finding| {
@@ -268,7 +273,8 @@ fn open_questions(current: &ReviewedSystem, standards: &[Standard]) -> Vec<Text>
     }))
 }
 
-fn short_lease(current: &ReviewedSystem) -> Option<Text> {
+/// Says that the lease runs out without any fault, if it does.
+fn short_lease_warning(current: &ReviewedSystem) -> Option<Text> {
     let measured = current.runnable()?;
     let margins = measured.margins.filter(|margins| margins.ran_out)?;
     Some(tr!(

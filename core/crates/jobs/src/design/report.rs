@@ -1,4 +1,7 @@
 //! The result of a design review, which tests the *current* system (the one in the file) and alternatives to it.
+//!
+//! A *system* is a lock with a guard and settings; the [`Review`] has an `entry` for each. A `finding` is a system's
+//! result under one [`Condition`]: no fault, the faults in the file, or a standard failure mode such as a failover.
 
 use locklab_checker::Ratio;
 use locklab_compare::design::{Condition, ConditionResult, Decision, Review, ReviewedSystem, System};
@@ -26,11 +29,11 @@ pub struct DesignReport {
     pub question: Text,
     /// What to do, and why.
     pub recommendation: Recommendation,
-    /// What it costs to do the work twice, which decides what it takes to pass.
+    /// Whether doing the work twice corrupts data or only wastes work. See [`SystemReport::passes`].
     pub duplicate: DuplicateCost,
-    /// The system as understood, as labels and texts. An asterisk marks a value that the file does not state.
+    /// A label and a description for each part of the current system. An asterisk marks a value that the file omits.
     pub understood: Vec<(Text, Text)>,
-    /// What corrupts the current system's data or, if a duplicate only wastes work, what causes one.
+    /// What corrupts the current system's data or, if a duplicate only wastes work, what causes duplicate work.
     pub damage: ListSentence,
     /// The pauses, work and clock jumps that the lease survives, compared with the faults in the file.
     pub margins: Vec<Text>,
@@ -40,12 +43,12 @@ pub struct DesignReport {
     pub duties: Vec<Text>,
     /// What the runs do not cover.
     pub not_modelled: Vec<Text>,
-    /// The current system, then the recommended one if it is another, and then the other alternatives.
+    /// The current system, then the recommended system if that is a different one, and then the other alternatives.
     pub systems: Vec<SystemReport>,
     /// The reason that the review is incomplete, if it is.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub stopped: Option<StopReason>,
-    /// A run of the current system that does the damage or, if there is none, in which the guard prevents it.
+    /// A run of the current system that corrupts the data or, if there is none, in which the guard rejects a write.
     #[serde(skip)]
     pub example: Option<Box<CheckedRun>>,
 }
@@ -72,13 +75,14 @@ pub struct SystemReport {
     pub guard: Protection,
     /// The settings that differ from the file.
     pub settings: Vec<String>,
-    /// Whether it keeps the data intact under every fault or, if a duplicate only wastes work, works without faults.
+    /// Whether the system keeps the data intact under every fault. If a duplicate only wastes work, it suffices that no
+    /// work is done twice without a fault.
     pub passes: bool,
-    /// The reason that it cannot run, in which case it has no cells.
+    /// The reason that the system cannot run, in which case it has no cells.
     pub unsupported: Option<Text>,
     /// The file's faults that do not apply to its servers.
     pub inapplicable_faults: Vec<Text>,
-    /// Whether its data is no longer in the lock's Redis, as it is in the file.
+    /// Whether the file keeps the data in the lock's Redis, but this system keeps it on a separate server.
     pub moves_data: bool,
     /// The margins of its lease, if it has one.
     pub margins: Option<Margins>,
@@ -118,8 +122,8 @@ impl DesignReport {
             Some(Decision::NothingPasses | Decision::Undecided) | None => current,
         };
         let system = |index: usize| SystemReport::new(&review.entries[index], review, &faults);
-        let own_run = replay(&current.system, scenario);
-        let own_conclusion = own_run.map(|(history, _)| locklab_checker::check(&history).conclusion(&history));
+        let scripted_run = replay(&current.system, scenario);
+        let run_conclusion = scripted_run.map(|(history, _)| locklab_checker::check(&history).conclusion(&history));
         let mut report = DesignReport {
             scenario: scenario.name.to_string(),
             title: scenario.title.clone(),
@@ -129,13 +133,14 @@ impl DesignReport {
             understood: description::describe(measured, &header, &faults, stated),
             damage: risks::damage(current),
             margins: risks::margins(current, recommended),
-            outages: risks::outages(current, own_conclusion),
+            outages: risks::outages(current, run_conclusion),
             duties: duties::duties(recommended),
             not_modelled: duties::not_modelled(recommended),
             systems: review.reported().into_iter().map(system).collect(),
             stopped,
-            example: example(current)?,
+            example: example_run(current)?,
         };
+        // Partial results would make the system look better than it is, so a stopped review draws no conclusions.
         if stopped.is_some() {
             report.damage = ListSentence::default();
             (report.margins, report.outages, report.duties) = Default::default();
@@ -152,7 +157,9 @@ impl DesignReport {
 impl SystemReport {
     fn new(entry: &ReviewedSystem, review: &Review, faults: &[Text]) -> SystemReport {
         let system = &entry.system;
-        let (conditions, own_run) = match entry.runnable() {
+        let is_fully_tested = entry.findings.len() == review.conditions.len();
+        let strictest_standard = review.standards()[0];
+        let (conditions, scripted_run) = match entry.runnable() {
             Some(_) => (review.conditions.iter(), replay(system, &system.scenario)),
             None => ([].iter(), None),
         };
@@ -161,13 +168,13 @@ impl SystemReport {
             lock: system.lock.name.to_string(),
             guard: system.protection(),
             settings: system.changed_settings(),
-            passes: entry.findings.len() == review.conditions.len() && entry.meets(review.standards()[0]),
+            passes: is_fully_tested && entry.meets(strictest_standard),
             unsupported: entry.measured.as_ref().and_then(|measured| measured.as_ref().err().cloned()),
             inapplicable_faults: system.dropped_faults.iter().map(|index| faults[*index].clone()).collect(),
             moves_data: system.has_left_redis(&review.entries[0].system),
             margins: entry.runnable().and_then(|measured| measured.margins),
             servers: if system.lock.is_no_op() { 0 } else { server_count(&system.topology()) },
-            messages_per_acquisition: own_run
+            messages_per_acquisition: scripted_run
                 .map(|(history, _)| locklab_checker::check(&history).metrics.messages_per_acquisition),
             cells: conditions.map(|condition| DesignCell::new(system, *condition, entry.finding(*condition))).collect(),
         }
@@ -197,7 +204,7 @@ fn replay(system: &System, scenario: &Scenario) -> Option<(History, String)> {
 }
 
 /// Repeats the worst run of the first condition that corrupts data or, failing that, that has a rejected write.
-fn example(entry: &ReviewedSystem) -> Result<Option<Box<CheckedRun>>, Error> {
+fn example_run(entry: &ReviewedSystem) -> Result<Option<Box<CheckedRun>>, Error> {
     let findings = &entry.findings;
     let corrupting = findings.iter().find(|finding| finding.result.verdict == CellVerdict::Corrupted);
     let guarded = || findings.iter().find(|finding| finding.result.rejected > 0);

@@ -1,7 +1,8 @@
 //! Describes what can go wrong with a system: damage to its data, the margins of its lease, and outages.
 //!
 //! An `entry` is one reviewed system, and a `finding` is its result under one [`Condition`]. The *expected* faults are
-//! those in the user's scenario file, as opposed to the standard failure modes.
+//! those in the user's scenario file, as opposed to the standard failure *modes*. They are tested both at their written
+//! times (`AsWritten`) and at every other moment (`WorstMoment`).
 
 use locklab_compare::design::{Condition, ConditionResult, MeasuredSystem, ReviewedSystem};
 use locklab_compare::{CellVerdict, FailureMode};
@@ -11,17 +12,17 @@ use locklab_i18n::{Text, tr};
 use locklab_scenario::DuplicateCost;
 
 use super::ListSentence;
-use super::wording::{cost, is_damaged, paragraph, tested_modes, title, titles};
+use super::wording::{duplicate_cost, is_damaged, paragraph, tested_modes, title, titles};
 
-/// Lists what corrupts the data, or causes duplicate work if that is all it costs.
+/// Lists the conditions that corrupt the data or, if a duplicate only wastes work, that cause duplicate work.
 pub(super) fn damage(entry: &ReviewedSystem) -> ListSentence {
-    let cost = cost(&entry.system);
+    let cost = duplicate_cost(&entry.system);
     let is_damaged = |finding: &ConditionResult| is_damaged(&finding.result, cost);
-    if entry.finding(Condition::NoFault).is_some_and(is_damaged) {
+    let does_damage = |condition| entry.finding(condition).is_some_and(is_damaged);
+    if does_damage(Condition::NoFault) {
         return tr!("It happens without any fault.").into();
     }
-    let does_damage = |condition| entry.finding(condition).is_some_and(is_damaged);
-    let expected = if does_damage(Condition::AsWritten) {
+    let expected_damage = if does_damage(Condition::AsWritten) {
         Some(tr!("It happens in your scenario as written."))
     } else {
         does_damage(Condition::WorstMoment)
@@ -30,7 +31,7 @@ pub(super) fn damage(entry: &ReviewedSystem) -> ListSentence {
     let modes = titles(entry, |finding| !finding.condition.is_expected() && is_damaged(finding));
     let unknown = titles(entry, |finding| finding.result.verdict == CellVerdict::Unknown);
     let (count, total) = (modes.len() as u64, tested_modes(entry).len() as u64);
-    let mut statements = Vec::from_iter(expected.clone().map(ListSentence::from));
+    let mut statements = Vec::from_iter(expected_damage.clone().map(ListSentence::from));
     statements.extend(ListSentence::listing(&modes, |list| {
         tr!("{count} of {total} failure modes: {list}.", count, total, list)
     }));
@@ -38,7 +39,7 @@ pub(super) fn damage(entry: &ReviewedSystem) -> ListSentence {
     if statements.is_empty() {
         let runs = entry.findings.iter().map(|finding| finding.result.runs).sum::<u32>();
         statements.push(tr!("None in {runs} runs under {total} failure modes.", runs, total).into());
-    } else if expected.is_none() && !modes.is_empty() && has_tested_expected_faults(entry) {
+    } else if expected_damage.is_none() && !modes.is_empty() && has_tested_expected_faults(entry) {
         statements.push(match cost {
             DuplicateCost::CorruptsData => tr!("The faults that you expect do no harm.").into(),
             DuplicateCost::WastesWork => tr!("The faults that you expect cause none.").into(),
@@ -65,10 +66,11 @@ pub(super) fn margins(current: &ReviewedSystem, recommended: &ReviewedSystem) ->
             let work = measured.longest_hold;
             vec![tr!("None: the work takes {work}, and the lease runs out before it ends.", work)]
         }
+        // A margin is computed from the lease alone, so state it only if `survives` confirms it by simulation.
         Some(margins) if fails_without_faults || !measured.survives(FailureMode::Pause, margins.longest_pause) => {
             vec![tr!("No pause is known to be safe: this system can fail while its lease is still valid.")]
         }
-        Some(margins) => vec![pause(current, margins), work(margins), clock(measured, margins)],
+        Some(margins) => vec![pause_margin(current, margins), work_margin(margins), clock_margin(measured, margins)],
     };
     if let Some(other) = recommended.runnable()
         && other.margins != measured.margins
@@ -82,7 +84,7 @@ pub(super) fn margins(current: &ReviewedSystem, recommended: &ReviewedSystem) ->
     sentences
 }
 
-fn pause(entry: &ReviewedSystem, margins: Margins) -> Text {
+fn pause_margin(entry: &ReviewedSystem, margins: Margins) -> Text {
     let margin = margins.longest_pause;
     match entry.system.expected_pause() {
         Some(size) if size > margin => {
@@ -93,7 +95,7 @@ fn pause(entry: &ReviewedSystem, margins: Margins) -> Text {
     }
 }
 
-fn work(margins: Margins) -> Text {
+fn work_margin(margins: Margins) -> Text {
     match margins.renewal {
         RenewalMargin::Kept => tr!("The watchdog renews it during the work."),
         RenewalMargin::NotReached => tr!("If the work grows, the watchdog renews the lease, but this margin shrinks."),
@@ -102,30 +104,32 @@ fn work(margins: Margins) -> Text {
 }
 
 /// Gives the margin for the clock jumps that the file expects, if it expects any.
-fn clock(measured: &MeasuredSystem, margins: Margins) -> Text {
+fn clock_margin(measured: &MeasuredSystem, margins: Margins) -> Text {
     let limits =
         [(FailureMode::ClockServer, margins.server_clock_jump), (FailureMode::ClockClient, margins.client_clock_jump)];
     paragraph(limits.into_iter().filter_map(|(mode, margin)| {
-        let is_its_clock = |machine: Machine| machine.client().is_some() == (mode == FailureMode::ClockClient);
-        let (size, margin) = (measured.system.expected_clock_jump(is_its_clock)?, margin?);
+        // `ClockClient` concerns the clocks of clients, and `ClockServer` those of all other machines.
+        let is_affected = |machine: Machine| machine.client().is_some() == (mode == FailureMode::ClockClient);
+        let (size, margin) = (measured.system.expected_clock_jump(is_affected)?, margin?);
         measured
             .survives(mode, margin)
             .then(|| tr!("You expect clock jumps of {size}; the lease survives {margin}.", size, margin))
     }))
 }
 
-/// Lists what keeps clients from working, worst first. `own_conclusion` is what `locklab run` says of the scenario.
-pub(super) fn outages(entry: &ReviewedSystem, own_conclusion: Option<Text>) -> Vec<ListSentence> {
+/// Lists what keeps clients from working, worst first. `run_conclusion` is what `locklab run` says of the scenario.
+pub(super) fn outages(entry: &ReviewedSystem, run_conclusion: Option<Text>) -> Vec<ListSentence> {
     let is_mode = |finding: &ConditionResult| !finding.condition.is_expected();
+    // A stuck lock stays blocked after the fault has ended. An outage ends with the fault.
     let stuck = titles(entry, |finding| finding.result.stuck > 0);
     let has_outage = |finding: &ConditionResult| finding.result.stuck == 0 && finding.result.unavailable > 0;
     let blocked = titles(entry, |finding| has_outage(finding) && is_mode(finding) && waited_too_long(finding));
     let failed = titles(entry, |finding| has_outage(finding) && is_mode(finding) && !waited_too_long(finding));
-    let has_own_outage = entry.finding(Condition::AsWritten).is_some_and(has_outage);
+    let has_scripted_outage = entry.finding(Condition::AsWritten).is_some_and(has_outage);
 
     let mut outages = Vec::new();
     outages.extend(ListSentence::listing(&stuck, |list| tr!("Stuck until someone deletes the lock: {list}.", list)));
-    if has_own_outage && let Some(conclusion) = own_conclusion {
+    if has_scripted_outage && let Some(conclusion) = run_conclusion {
         outages.push(tr!("Your scenario: {conclusion}.", conclusion).into());
     }
     outages.extend(ListSentence::listing(&blocked, |list| tr!("Blocked while the fault lasts: {list}.", list)));
@@ -142,7 +146,7 @@ pub(super) fn outages(entry: &ReviewedSystem, own_conclusion: Option<Text>) -> V
     outages
 }
 
-/// Returns whether a client's wait for the lock reached the liveness timeout, within which a recovery should end.
+/// Returns whether a client waited for the lock for the whole liveness timeout, which means that it was blocked.
 fn waited_too_long(finding: &ConditionResult) -> bool {
     let timeout = finding.worst_run.as_ref().and_then(|scenario| scenario.liveness_timeout);
     timeout.is_some_and(|timeout| finding.result.longest_wait >= timeout)

@@ -1,6 +1,7 @@
 //! Names and lists that several parts of a design review share.
 //!
-//! An `entry` is one reviewed system, and a `finding` is its result under one [`Condition`].
+//! An `entry` is one reviewed system: the user's lock and guard, or an alternative. A `finding` is its result under one
+//! [`Condition`]: no fault, the faults in the user's file, or a standard failure mode such as a failover.
 
 use locklab_compare::design::{Condition, ConditionResult, ReviewedSystem, System};
 use locklab_compare::{CellResult, FailureMode};
@@ -18,7 +19,7 @@ pub(super) fn title(condition: Condition) -> Text {
         Condition::NoFault => tr!("no fault"),
         Condition::AsWritten => tr!("your scenario as written"),
         Condition::WorstMoment => tr!("your faults at the worst moment"),
-        // The usual title, "failover before replication", fits only the servers of the standard comparison.
+        // The usual title, "failover before replication", is wrong for a user's servers that may replicate in time.
         Condition::Mode(FailureMode::Failover) => tr!("master fails over"),
         Condition::Mode(mode) => mode.title(),
     }
@@ -29,13 +30,14 @@ pub(super) fn tested_modes(entry: &ReviewedSystem) -> Vec<&ConditionResult> {
     entry.findings.iter().filter(|finding| !finding.condition.is_expected() && finding.result.runs > 0).collect()
 }
 
-/// Returns whether data was corrupted. If the cost is wasted work, a rejected write also counts as damage.
+/// Returns whether data was corrupted. If the cost is wasted work, a rejected write also counts as damage,
+/// because the work before that write was done twice.
 pub(super) fn is_damaged(result: &CellResult, cost: DuplicateCost) -> bool {
     result.corrupted > 0 || (cost == DuplicateCost::WastesWork && result.rejected > 0)
 }
 
 /// Returns what it costs the system to do the work twice.
-pub(super) fn cost(system: &System) -> DuplicateCost {
+pub(super) fn duplicate_cost(system: &System) -> DuplicateCost {
     system.scenario.resource.duplicate
 }
 
@@ -44,7 +46,7 @@ pub(super) fn titles(entry: &ReviewedSystem, is_wanted: impl Fn(&ConditionResult
     entry.findings.iter().filter(|finding| is_wanted(finding)).map(|finding| title(finding.condition)).collect()
 }
 
-/// Joins items that may contain commas.
+/// Joins items with semicolons, because the items may contain commas.
 pub(super) fn list(items: impl IntoIterator<Item = Text>) -> Text {
     items.into_iter().reduce(|left, right| tr!("{left}; {right}", left, right)).unwrap_or_default()
 }
@@ -68,7 +70,7 @@ impl ListSentence {
         (!items.is_empty()).then(|| ListSentence { text: sentence(list(items.to_vec())), brief: sentence(brief) })
     }
 
-    /// Joins statements into one.
+    /// Joins sentences into a paragraph, in both the full and the brief form.
     pub(super) fn join(statements: impl IntoIterator<Item = ListSentence>) -> ListSentence {
         let (texts, briefs): (Vec<Text>, Vec<Text>) = statements.into_iter().map(|it| (it.text, it.brief)).unzip();
         ListSentence { text: paragraph(texts), brief: paragraph(briefs) }

@@ -1,4 +1,7 @@
-//! What a search assumes that `locklab run` and `locklab compare` do not, so that their answers can be reconciled.
+//! Explains why a search can give a better answer than `locklab run` or `locklab compare` for the same scenario.
+//!
+//! A search replaces the scenario's faults with a *budget* (how many faults of each kind to try), and covers only the
+//! runs within its limits, each of which is a [`Bound`]. The *scripted run* is the scenario as written, for comparison.
 
 use std::sync::Arc;
 
@@ -18,7 +21,7 @@ pub struct ScriptedRun {
     pub faults: u64,
     /// The verdict of `locklab run`.
     pub verdict: RunVerdict,
-    /// The properties that it violates.
+    /// The properties that the run violates.
     pub violated: Vec<Property>,
 }
 
@@ -51,6 +54,7 @@ impl ExploreReport {
         }
         let holding = self.properties_with(SearchVerdict::Holds);
         let violates_holding = run.violated.iter().any(|property| holding.contains(property));
+        // A search of all properties that passes suggests that nothing is wrong, so any violation contradicts it.
         let is_all_clear = self.verdict == SearchVerdict::Holds && self.properties.len() == Property::ALL.len();
         (violates_holding || (is_all_clear && !run.violated.is_empty()))
             .then(|| tr!("the scenario as written has other violations"))
@@ -67,8 +71,9 @@ impl ExploreReport {
             )
         }));
         assumptions.extend(self.missed_violations());
+        // No answer is worse than corrupted data, so in that case the bounds need no explanation.
         if self.run_verdict != RunVerdict::DataCorrupted {
-            assumptions.extend(self.bounds.iter().filter_map(|bound| self.assumption(bound)));
+            assumptions.extend(self.bounds.iter().filter_map(|bound| self.explain_bound(bound)));
         }
         assumptions
     }
@@ -84,7 +89,7 @@ impl ExploreReport {
     }
 
     /// Explains a bound of the search that `locklab run` or `locklab compare` does not have.
-    fn assumption(&self, bound: &Bound) -> Option<Text> {
+    fn explain_bound(&self, bound: &Bound) -> Option<Text> {
         let faults = match bound {
             Bound::Faults(budget) => tr!("Only {budget} was tried", budget = budget.to_string()),
             Bound::NoFaults => tr!("No faults were tried"),

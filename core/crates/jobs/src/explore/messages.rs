@@ -1,4 +1,6 @@
 //! User-visible text for search reports.
+//!
+//! A [`Bound`] is a limit on the runs that the search covered, and a [`Situation`] is something that a run can reach.
 
 use locklab_checker::{Property, RunVerdict, Situation};
 use locklab_i18n::{Text, tr};
@@ -11,8 +13,8 @@ impl ExploreReport {
     /// Returns the one-line conclusion, such as "Data corrupted: lost update".
     pub fn headline(&self) -> Text {
         match self.contradiction() {
-            Some(contradiction) => tr!("{finding}, but {contradiction}", finding = self.finding(), contradiction),
-            None => self.finding(),
+            Some(contradiction) => tr!("{finding}, but {contradiction}", finding = self.conclusion(), contradiction),
+            None => self.conclusion(),
         }
     }
 
@@ -30,14 +32,14 @@ impl ExploreReport {
         self.untracked.iter().cloned().chain(unconfirmed).chain(stopped).collect()
     }
 
-    /// Returns the conclusion of the search itself.
-    fn finding(&self) -> Text {
+    /// Returns the conclusion of the search alone, without regard to what `locklab run` finds.
+    fn conclusion(&self) -> Text {
         let title = self.run_verdict.title();
         let detail = match (self.verdict, self.stopped) {
             (SearchVerdict::Holds, _) if self.coverage.not_reached.contains(&Situation::Contention) => {
                 return tr!("{title} within the search bounds (clients never contended)", title);
             }
-            // Contention with another process does not show that two threads ever met.
+            // The threads of one process may never have competed with each other, so name that limit in the headline.
             (SearchVerdict::Holds, _) if self.bounds.contains(&Bound::ThreadStarts) => {
                 return tr!(
                     "{title} within the search bounds (threads started only at their scripted distances)",
@@ -46,6 +48,7 @@ impl ExploreReport {
             }
             (SearchVerdict::Holds, _) => return tr!("{title} within the search bounds", title),
             (SearchVerdict::Violated, _) => {
+                // If any counterexample corrupts data, name only those that do.
                 let is_corrupted = self.run_verdict == RunVerdict::DataCorrupted;
                 let most_severe =
                     self.counterexamples().filter(|(_, counterexample)| counterexample.corrupts_data == is_corrupted);
@@ -60,6 +63,7 @@ impl ExploreReport {
             (SearchVerdict::Unknown, None) => {
                 tr!("a possible violation could not be reproduced")
             }
+            // The remaining verdicts are "not tested" and "not applicable". Say what the runs failed to reach.
             _ if self.coverage.not_reached.contains(&Situation::Acquisition) => {
                 tr!("no client ever acquired the lock; run the scenario to see the server's replies")
             }
@@ -75,14 +79,14 @@ impl ExploreReport {
         tr!("{title}: {detail}", title, detail)
     }
 
-    /// Says why the stale writes that the search found are harmless, if it has shown that they are.
+    /// Says why the stale writes that the search found are harmless, if no run within the bounds corrupts the data.
     pub fn why_harmless(&self) -> Option<Text> {
         let reason = self.counterexamples().find_map(|(_, counterexample)| counterexample.harmless_because.as_ref())?;
         // The verdicts up to `Holds` are "not applicable", "not tested" and "holds".
-        let is_cleared = |property| {
+        let is_never_violated = |property| {
             self.properties.iter().any(|result| result.property == property && result.verdict <= SearchVerdict::Holds)
         };
-        Property::INTEGRITY.into_iter().all(is_cleared).then(|| {
+        Property::INTEGRITY.into_iter().all(is_never_violated).then(|| {
             tr!(
                 "A stale write gets through, but corrupts the data in no run within the bounds. In the smallest such \
                  run: {reason}.",
@@ -134,11 +138,13 @@ impl SearchVerdict {
 }
 
 impl CounterexampleReport {
-    /// Returns the number of scheduling changes. The cost counts changed start times as one more, which is left out.
+    /// Returns the number of *scheduling changes*: non-default choices, such as another order of simultaneous events.
     ///
     /// A scenario file cannot express these changes, so only the replay code reproduces them.
     pub fn scheduling_changes(&self) -> u32 {
-        self.cost.choices().saturating_sub((!self.starts.is_empty()).into())
+        // The cost also counts changed start times as one choice, but a scenario file can express those.
+        let start_time_choices = u32::from(!self.starts.is_empty());
+        self.cost.choices().saturating_sub(start_time_choices)
     }
 
     /// Describes the number of faults and scheduling changes, and the time of the violation.

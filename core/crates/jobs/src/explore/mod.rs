@@ -1,8 +1,10 @@
 //! Model-checks a scenario and reports a minimal counterexample for each violated property.
 //!
-//! Each batch is one round of the search, with a task for each [`SearchLane`] (a work queue with part of the frontier).
+//! The *frontier* is the set of states that are still to be explored. The search works through it in *rounds*. Each
+//! round is one batch of the [`Job`], with a task for each [`SearchLane`] (a work queue with part of the frontier).
+//!
 //! If the search is divided among machines, every [`Shard`] runs the same rounds up to [`ExploreRequest::split_after`]
-//! states, and then keeps only its share of the frontier.
+//! states; this is the *common* part. Each shard then keeps only its share of the frontier.
 
 mod assumptions;
 mod messages;
@@ -38,7 +40,7 @@ pub fn explore(request: &ExploreRequest) -> Result<ExploreReport, Error> {
 pub struct ExploreJob {
     /// The scenario as `locklab run` executes it.
     written: LoadedScenario,
-    /// The scenario that is searched.
+    /// The scenario that is searched, which may have more clients and a longer retry delay.
     loaded: LoadedScenario,
     lock: LockSpec,
     /// The properties that the user named.
@@ -62,6 +64,7 @@ pub struct ExploreShard {
     pub stopped: Option<StopReason>,
     /// The results before the split, which are the same in all shards. `None` if the search ended earlier.
     common: Option<Summary<StoredCounterexample>>,
+    /// The results at the end of this shard's search.
     summary: Summary<StoredCounterexample>,
 }
 
@@ -126,7 +129,11 @@ impl ExploreJob {
             return Err(inconsistent_shards());
         }
         let summaries: Vec<_> = shards.iter().map(|shard| shard.summary.clone()).collect();
-        let summary = first.common.clone().map_or_else(|| first.summary.clone(), |common| common.merge(&summaries));
+        let summary = match first.common.clone() {
+            Some(common) => common.merge(&summaries),
+            // The search ended before the split, so every shard did the same work.
+            None => first.summary.clone(),
+        };
         if let Some(message) = summary.unsupported {
             return Err(Error::new(message));
         }
@@ -151,6 +158,7 @@ impl Job for ExploreJob {
             self.stopped = None;
         }
         if self.stopped.is_some() {
+            // Report the counterexamples found so far, although cheaper ones may exist.
             self.search.accept_best();
             return Vec::new();
         }

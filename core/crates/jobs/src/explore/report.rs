@@ -1,4 +1,6 @@
 //! Ranks the counterexamples of a search and derives its overall verdict.
+//!
+//! A search tries the runs with the lowest [`Cost`] first: the fewest faults, and then the fewest scheduling changes.
 
 use locklab_checker::{Property, RunVerdict, Situation};
 use locklab_i18n::Text;
@@ -20,7 +22,7 @@ pub struct ExploreReport {
     pub title: Text,
     /// The lock's canonical name.
     pub lock: String,
-    /// The verdict over all properties. It holds only if each named property was tested and each kind of fault fired.
+    /// The verdict over all properties. `Holds` requires that every requested property and kind of fault was tested.
     pub verdict: SearchVerdict,
     /// The verdict refined by the effect on the data. [`RunVerdict::DataSafe`] means that some runs put the data at
     /// risk, but none within the bounds corrupted it.
@@ -31,7 +33,7 @@ pub struct ExploreReport {
     pub states: u64,
     /// Whether `states` is a sum over shards, in which a state counts once for each shard that reached it.
     pub states_include_repeats: bool,
-    /// The number of unexplored frontier entries, which is zero for a complete search.
+    /// The number of entries still in the search's work queue, which is zero for a complete search.
     pub frontier: u64,
     /// The number of faults and scheduling changes that the search got to. All cheaper runs were explored.
     pub reached: Cost,
@@ -46,7 +48,7 @@ pub struct ExploreReport {
     /// The retry delay of the search, if it is not the scenario's.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub longer_retry: Option<LongerRetry>,
-    /// The limits of the verdict.
+    /// The limits on the runs that the search covered, such as the number of faults.
     pub bounds: Vec<Bound>,
     /// Violations that corrupt data, then other violations, each by increasing cost, then the remaining properties.
     pub properties: Vec<PropertyResult>,
@@ -77,7 +79,6 @@ pub enum SearchVerdict {
     /// The search stopped early or could not confirm a violation.
     Unknown,
     /// A counterexample exists.
-    #[serde(rename = "violated")]
     Violated,
 }
 
@@ -120,7 +121,7 @@ impl ExploreReport {
             _ if are_tested(&job.requested, &holding) && coverage.faults_not_fired.is_empty() => SearchVerdict::Holds,
             _ => SearchVerdict::NotTested,
         };
-        let needs_holders = properties.iter().any(|result| result.property.is_untracked(header));
+        let needs_unknown_holder = properties.iter().any(|result| result.property.is_untracked(header));
         let retry = LongerRetry { stated: job.written.scenario.lock.retry, used: job.loaded.scenario.lock.retry };
         Ok(ExploreReport {
             scenario: job.loaded.scenario.name.to_string(),
@@ -133,7 +134,7 @@ impl ExploreReport {
                 SearchVerdict::Unknown => RunVerdict::Unknown,
                 SearchVerdict::Violated => effect_on_data(&properties, &coverage),
             },
-            untracked: if needs_holders { header.untracked().cloned() } else { None },
+            untracked: if needs_unknown_holder { header.untracked().cloned() } else { None },
             coverage,
             states: summary.states,
             states_include_repeats,
@@ -160,8 +161,8 @@ impl ExploreReport {
 
 /// Classifies a search that found a violation.
 ///
-/// A harmless counterexample says nothing about other runs, so "data safe" requires a verdict on every integrity
-/// property.
+/// A harmless counterexample says nothing about other runs, so "data safe" requires that the integrity
+/// properties (no lost update, no oversell, exactly once) hold where they were tested, and that none is unknown.
 fn effect_on_data(results: &[PropertyResult], coverage: &CoverageReport) -> RunVerdict {
     if results.iter().flat_map(|result| &result.counterexample).any(|counterexample| counterexample.corrupts_data) {
         return RunVerdict::DataCorrupted;

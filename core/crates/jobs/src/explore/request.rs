@@ -16,9 +16,9 @@ use crate::{Error, LoadedScenario, RunSpec, properties};
 pub struct ExploreRequest {
     /// The scenario and lock. The spec's choices are ignored.
     pub spec: RunSpec,
-    /// The fault budget. Defaults to the kinds and counts of the scenario's faults.
+    /// How many faults of each kind a run may have. Defaults to the kinds and counts of the scenario's faults.
     pub faults: Option<FaultBudget>,
-    /// When the clients start.
+    /// Whether the search chooses the clients' start times, or keeps those of the scenario.
     #[serde(default)]
     pub arrivals: Arrivals,
     /// The total number of clients, if copies of the last one are to be added.
@@ -26,7 +26,7 @@ pub struct ExploreRequest {
     pub clients: Option<usize>,
     /// The properties to check, or all of them if empty.
     pub properties: Vec<Property>,
-    /// The number of states after which the frontier is divided among shards. Has no effect without shards.
+    /// If the search is divided among machines (shards), the number of states after which they split the work.
     pub split_after: u64,
 }
 
@@ -77,7 +77,7 @@ impl ExploreRequest {
         }
     }
 
-    /// Returns the scenario to search: with the requested clients, and a longer retry delay if the lease needs one.
+    /// Returns the scenario to search: with the requested clients, and a longer retry delay if the lease is long.
     pub(super) fn adapt(&self, written: &LoadedScenario, lock: &LockSpec) -> Result<LoadedScenario, Error> {
         let present = written.scenario.clients.len();
         let count = self.clients.unwrap_or(present);

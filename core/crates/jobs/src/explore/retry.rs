@@ -46,6 +46,7 @@ fn polls_too_often(scenario: &Scenario, lock: &LockSpec, lease: Span) -> bool {
     let crash =
         Fault { kind: faults::crash(client, None), at: FaultTime { trigger, occurrence: 1, delay: Span::ZERO } };
     let mut probe = Scenario { faults: vec![crash], time_limit: Some(Time::START + lease), ..scenario.clone() };
+    // The first client starts a second before the others, so that it is the one to get the lock and crash.
     for (index, client) in probe.clients.iter_mut().enumerate() {
         client.starts = Time::START + if index == 0 { Span::ZERO } else { Span::from_secs(1) };
     }

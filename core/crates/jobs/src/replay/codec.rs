@@ -139,7 +139,8 @@ fn encode_body(code: &ReplayCode) -> Vec<u8> {
     writer.finish()
 }
 
-/// Writes the choices with delta-encoded positions, which usually fit in one byte.
+/// Writes each choice as the number of choice points skipped since the previous one, and then its index. Unlike the
+/// position itself, that difference usually fits in one byte.
 fn write_choices(recorded: &[Choice], writer: &mut CodeWriter) {
     writer.varint(recorded.len() as u64);
     let mut next = 0;
@@ -154,9 +155,9 @@ fn write_choices(recorded: &[Choice], writer: &mut CodeWriter) {
 fn decode_body(body: &[u8]) -> Result<ReplayCode, ReplayCodeError> {
     let mut reader = CodeReader::new(body);
     let scenario = match reader.byte()? {
-        BUILT_IN => ScenarioRef::BuiltIn { name: reader.string()?, checksum: checksum(&mut reader)? },
+        BUILT_IN => ScenarioRef::BuiltIn { name: reader.string()?, checksum: read_checksum(&mut reader)? },
         EMBEDDED => ScenarioRef::Embedded { name: reader.string()?, text: reader.string()? },
-        FILE => ScenarioRef::File { path: reader.string()?, checksum: checksum(&mut reader)? },
+        FILE => ScenarioRef::File { path: reader.string()?, checksum: read_checksum(&mut reader)? },
         _ => return Err(ReplayCodeError::Malformed),
     };
     let lock = reader.string()?;
@@ -170,14 +171,14 @@ fn decode_body(body: &[u8]) -> Result<ReplayCode, ReplayCodeError> {
         RECORDED => ChoiceSpec::Recorded(read_choices(&mut reader)?),
         _ => return Err(ReplayCodeError::Malformed),
     };
-    let checksum = checksum(&mut reader)?;
+    let checksum = read_checksum(&mut reader)?;
     if reader.remaining() > 0 {
         return Err(ReplayCodeError::Malformed);
     }
     Ok(ReplayCode { scenario, lock, overrides, choices, checksum })
 }
 
-fn checksum(reader: &mut CodeReader<'_>) -> Result<Checksum, ReplayCodeError> {
+fn read_checksum(reader: &mut CodeReader<'_>) -> Result<Checksum, ReplayCodeError> {
     let mut checksum = [0; size_of::<Checksum>()];
     checksum.copy_from_slice(reader.raw(size_of::<Checksum>())?);
     Ok(Checksum(checksum))

@@ -1,4 +1,8 @@
 //! Finds the faults and settings that a root cause depends on, by simulating the run again without each of them.
+//!
+//! A [`RootCause`] explains some violated properties. Its `trigger` is the text that this module writes, such as
+//! "Requires fault 1 (A is paused for 15s). Without it, the problem disappears." A cause without any violated property
+//! is only a warning, and gets no trigger.
 
 use std::sync::Arc;
 
@@ -25,9 +29,9 @@ struct Variant {
     /// The fault in words, or the setting in scenario syntax.
     removed: Text,
     removal: Removal,
-    /// Whether the setting is one of the lock's own.
+    /// Whether the removed setting is in the scenario's `[lock]` table.
     changes_lock: bool,
-    /// The description of the setting, if it is a lock parameter that replaces a feature of the lock.
+    /// What the setting does, if it is a parameter that turns off a feature, as Redisson's `lease` turns off renewal.
     effect: Option<Text>,
     scenario: Scenario,
 }
@@ -42,16 +46,16 @@ enum Removal {
 /// The result of a re-run.
 struct Rerun {
     report: Report,
-    /// The root causes of its violations.
+    /// The kinds of the root causes of its violations.
     kinds: Vec<CauseKind>,
     /// Whether it ended before the event limit.
     is_complete: bool,
 }
 
-/// The re-runs of one run.
+/// All re-runs of one run.
 struct Experiment {
     variants: Vec<(Variant, Rerun)>,
-    /// The re-run without any fault, if the scenario has several. If it has one, that re-run is in `variants`.
+    /// The re-run without any fault, if the scenario has several. With a single fault, it is in `variants`.
     fault_free: Option<Rerun>,
     has_faults: bool,
     /// Whether every fault and setting was tested within [`MAX_RERUNS`].
@@ -79,11 +83,11 @@ pub(super) fn add_triggers(run: &mut CheckedRun, scenario: &Scenario, plan: &Pla
         let kinds = causes.iter().filter(|cause| !cause.properties.is_empty()).map(|cause| cause.kind).collect();
         Some(Rerun { is_complete: run.end != EndReason::EventLimit, report, kinds })
     };
-    // The re-runs are simulated, so they explain a live run only if the unchanged scenario has the same cause there.
+    // The re-runs are simulated, so they explain a live run only if a simulation of it has the same cause.
     let is_live = run.history.header.environment != Environment::Simulator;
     let unchanged = if is_live { rerun(scenario) } else { None };
-    let mut all = without_each_fault(scenario, &plan.header).chain(without_each_setting(scenario, &plan.lock));
-    let tried = all.by_ref().take(MAX_RERUNS);
+    let mut variants = without_each_fault(scenario, &plan.header).chain(without_each_setting(scenario, &plan.lock));
+    let tried = variants.by_ref().take(MAX_RERUNS);
     let experiment = Experiment {
         variants: tried.filter_map(|variant| rerun(&variant.scenario).map(|rerun| (variant, rerun))).collect(),
         fault_free: match scenario.faults.len() {
@@ -91,11 +95,12 @@ pub(super) fn add_triggers(run: &mut CheckedRun, scenario: &Scenario, plan: &Pla
             _ => rerun(&Scenario { faults: Vec::new(), ..scenario.clone() }),
         },
         has_faults: !scenario.faults.is_empty(),
-        is_exhaustive: all.next().is_none(),
+        is_exhaustive: variants.next().is_none(),
     };
     let corrupted = &run.report.corrupting_properties;
     for cause in run.explanation.causes.iter_mut().filter(|cause| !cause.properties.is_empty()) {
-        if !is_live || unchanged.as_ref().is_some_and(|rerun| rerun.has(cause) == Some(true)) {
+        let is_simulated_too = unchanged.as_ref().is_some_and(|rerun| rerun.has_cause(cause) == Some(true));
+        if !is_live || is_simulated_too {
             let corrupts = cause.properties.iter().any(|property| corrupted.contains(property));
             experiment.annotate(cause, corrupts);
         }
@@ -104,15 +109,15 @@ pub(super) fn add_triggers(run: &mut CheckedRun, scenario: &Scenario, plan: &Pla
 
 impl Rerun {
     /// Returns whether the re-run has a cause of this kind, or `None` if it was cut off too early to tell.
-    fn has(&self, cause: &RootCause) -> Option<bool> {
+    fn has_cause(&self, cause: &RootCause) -> Option<bool> {
         let is_found = self.kinds.contains(&cause.kind);
         if is_found || self.is_complete { Some(is_found) } else { None }
     }
 
     /// Returns whether the cause and at least one of its violations are gone. A re-run in which a request hangs for
-    /// lack of a timeout is no cure.
+    /// lack of a timeout does not count, so that the report never suggests that as a fix.
     fn is_cured_of(&self, cause: &RootCause) -> bool {
-        self.has(cause) == Some(false)
+        self.has_cause(cause) == Some(false)
             && !self.kinds.contains(&CauseKind::NoTimeout)
             && cause.properties.iter().any(|property| !self.report.verdict(*property).is_violated())
     }
@@ -120,20 +125,21 @@ impl Rerun {
 
 impl Experiment {
     /// Lists the faults or the settings whose removal gave a re-run that satisfies `predicate`.
-    fn removed(&self, removal: Removal, predicate: impl Fn(&Rerun) -> bool) -> Vec<&Text> {
+    fn removals(&self, removal: Removal, predicate: impl Fn(&Rerun) -> bool) -> Vec<&Text> {
         let matching = self.variants.iter().filter(|(variant, rerun)| variant.removal == removal && predicate(rerun));
         matching.map(|(variant, _)| &variant.removed).collect()
     }
 
     /// Sets the trigger of `cause`, and adds to its fix the lock settings whose removal cures it.
     fn annotate(&self, cause: &mut RootCause, corrupts_data: bool) {
-        let faults = self.removed(Removal::Fault, |rerun| rerun.has(cause) == Some(false));
-        let settings = self.removed(Removal::Setting, |rerun| rerun.is_cured_of(cause));
+        let faults = self.removals(Removal::Fault, |rerun| rerun.has_cause(cause) == Some(false));
+        let settings = self.removals(Removal::Setting, |rerun| rerun.is_cured_of(cause));
         let needed = [&faults[..], &settings].concat();
         let still_violates =
             |rerun: &Rerun| cause.properties.iter().all(|property| rerun.report.verdict(*property).is_violated());
-        // The faults without which another cause violates the same properties.
-        let replaced = self.removed(Removal::Fault, |rerun| rerun.has(cause) == Some(false) && still_violates(rerun));
+        // The faults whose removal only replaces this cause with another that violates the same properties.
+        let replaced =
+            self.removals(Removal::Fault, |rerun| rerun.has_cause(cause) == Some(false) && still_violates(rerun));
         let needs = (!needed.is_empty()).then(|| match needed.len() {
             _ if !replaced.is_empty() => tr!(
                 "This cause requires {needed}. Without {fault}, the same properties are still violated for another reason.",
@@ -150,19 +156,21 @@ impl Experiment {
             ),
         });
         // The settings without which the cause remains, but no longer corrupts the data.
-        let harmful = self.removed(Removal::Setting, |rerun| {
-            corrupts_data && rerun.has(cause) == Some(true) && rerun.report.run_verdict == RunVerdict::DataSafe
+        let harmful = self.removals(Removal::Setting, |rerun| {
+            corrupts_data && rerun.has_cause(cause) == Some(true) && rerun.report.run_verdict == RunVerdict::DataSafe
         });
         let damage = harmful.first().map(|setting| tr!("Without {setting}, the data stays safe.", setting));
         // The fault-free re-run matters only if no single fault is necessary.
         let fault_free = if faults.is_empty() { self.fault_free.as_ref() } else { None };
         let mut reruns = self.variants.iter().map(|(_, rerun)| rerun).chain(fault_free);
-        let is_partial = !self.is_exhaustive || reruns.any(|rerun| rerun.has(cause).is_none());
+        let is_partial = !self.is_exhaustive || reruns.any(|rerun| rerun.has_cause(cause).is_none());
         let caveat = is_partial.then(|| tr!("The run is too large to test every fault and setting."));
+        // Incomplete re-runs cannot show that the other faults are unnecessary, so say nothing about those.
         let others = if is_partial && self.has_faults { None } else { self.other_faults(cause, !faults.is_empty()) };
         let join = |left: Text, right: Text| tr!("{left} {right}", left, right);
         cause.trigger = [needs, damage, others, caveat].into_iter().flatten().reduce(join);
 
+        // Begin the fix with the lock settings to reconsider, and with what each of them does.
         let options = self.variants.iter().filter(|(variant, rerun)| variant.changes_lock && rerun.is_cured_of(cause));
         let effects = options.clone().filter_map(|(variant, _)| variant.effect.clone());
         let options: Vec<&Text> = options.map(|(variant, _)| &variant.removed).collect();
@@ -171,18 +179,18 @@ impl Experiment {
         }
     }
 
-    /// Says what the re-runs show about the faults that are not necessary.
+    /// Says what the re-runs show about the faults that are not necessary. `needs_a_fault` is whether any one fault is.
     fn other_faults(&self, cause: &RootCause, needs_a_fault: bool) -> Option<Text> {
-        let unnecessary = self.removed(Removal::Fault, |rerun| rerun.has(cause) == Some(true));
+        let unnecessary = self.removals(Removal::Fault, |rerun| rerun.has_cause(cause) == Some(true));
         if needs_a_fault {
             return (!unnecessary.is_empty()).then(|| tr!("No other single fault is necessary."));
         }
-        let only_fault = self
+        let without_only_fault = self
             .variants
             .iter()
             .find(|(variant, _)| variant.removal == Removal::Fault && variant.scenario.faults.is_empty());
-        let fault_free = self.fault_free.as_ref().or(only_fault.map(|(_, rerun)| rerun));
-        let happens_without_faults = if self.has_faults { fault_free?.has(cause)? } else { true };
+        let fault_free = self.fault_free.as_ref().or(without_only_fault.map(|(_, rerun)| rerun));
+        let happens_without_faults = if self.has_faults { fault_free?.has_cause(cause)? } else { true };
         Some(match happens_without_faults {
             true => tr!("It happens without any injected fault."),
             false => tr!("Requires some of the faults, but no particular one."),

@@ -1,6 +1,7 @@
 //! A run as a document: the conclusion and its cause, then the evidence, then the scenario's key point.
 //!
 //! A *full* document (`-v`, Markdown or HTML) has everything. Otherwise the report is shortened to fit on one screen.
+//! The *key point* is the lesson that the scenario's author wrote, and the *expectation* is its `[expect]` table.
 
 use locklab_checker::{Property, RunVerdict, Verdict};
 use locklab_explain::{Explanation, RootCause};
@@ -18,7 +19,7 @@ impl RunResult {
         let Some(run) = self.checked() else { return (tr!("Not applicable"), TextTone::Muted) };
         let (text, verdict) = (run.report.headline(), run.report.run_verdict);
         let text = if run.lateness.is_some() { tr!("{text} (the run was late)", text) } else { text };
-        // This happens if a fault had no effect, a live run was late or the expectation was not met.
+        // A run also fails if a fault had no effect, a live run fell behind schedule, or the expectation was not met.
         let fails_without_violation = verdict == RunVerdict::NoViolations && self.passed() == Some(false);
         (text, if fails_without_violation { TextTone::Warning } else { verdict.into() })
     }
@@ -44,12 +45,12 @@ impl RunResult {
         match &self.outcome {
             RunStatus::NotApplicable { reason, .. } => doc.paragraph(reason),
             RunStatus::Checked(run) => {
-                setup(doc, run);
-                findings(doc, run);
+                write_setup(doc, run);
+                write_findings(doc, run);
                 run.write_cause_and_timeline(doc);
-                doc.in_full(|doc| metrics(doc, run));
-                doc.if_room(Priority::High, |doc| key_point(doc, self));
-                replay(doc, run, replay_flags);
+                doc.in_full(|doc| write_metrics(doc, run));
+                doc.if_room(Priority::High, |doc| write_key_point(doc, self));
+                write_replay(doc, run, replay_flags);
             }
         }
         doc.conclude(self.conclusion());
@@ -68,12 +69,12 @@ impl CheckedRun {
         if doc.is_full() {
             let heading = if self.report.run_verdict.is_violation() { tr!("Cause") } else { tr!("Summary") };
             doc.section(heading, |doc| {
-                full_causes(doc, causes);
+                write_full_causes(doc, causes);
                 steps.iter().for_each(|step| doc.step(|doc| doc.paragraph(&step.text)));
             });
             doc.heading(tr!("Timeline"));
         } else {
-            short_causes(doc, causes);
+            write_short_causes(doc, causes);
             doc.gap();
         }
         doc.player(self.scene(), self.history.clone());
@@ -81,9 +82,9 @@ impl CheckedRun {
     }
 }
 
-fn full_causes(doc: &mut Document, causes: &[RootCause]) {
+fn write_full_causes(doc: &mut Document, causes: &[RootCause]) {
     for cause in causes {
-        fields(doc, &cause.labelled());
+        write_fields(doc, &cause.labelled());
         if causes.len() > 1 {
             let names = Text::join_clauses(cause.properties.iter().map(|property| property.violation()));
             doc.field(tr!("Explains"), names);
@@ -92,23 +93,25 @@ fn full_causes(doc: &mut Document, causes: &[RootCause]) {
     }
 }
 
-/// Adds the first cause with its fix. The others get at least their titles.
-fn short_causes(doc: &mut Document, causes: &[RootCause]) {
+/// Adds the first cause with its fix. Each further cause is cut to its title if the screen has no room.
+fn write_short_causes(doc: &mut Document, causes: &[RootCause]) {
     for (index, cause) in causes.iter().enumerate() {
+        // `background` is the broken rule and the trigger, where the cause has them.
         let [description, background @ .., fix] = &cause.labelled()[..] else { continue };
         if index == 0 {
-            fields(doc, [description]);
-            doc.if_room(Priority::Low, |doc| fields(doc, background));
-            fields(doc, [fix]);
+            write_fields(doc, [description]);
+            doc.if_room(Priority::Low, |doc| write_fields(doc, background));
+            write_fields(doc, [fix]);
         } else {
             let label = if cause.properties.is_empty() { tr!("Warning") } else { tr!("Also") };
             let title = tr!("{title} [{id}]", title = cause.kind.title(), id = cause.kind.id());
-            doc.shortenable(Priority::High, |doc| doc.field(label, title), |doc| fields(doc, [description, fix]));
+            let write_in_full = |doc: &mut Document| write_fields(doc, [description, fix]);
+            doc.shortenable(Priority::High, |doc| doc.field(label, title), write_in_full);
         }
     }
 }
 
-fn fields<'a>(doc: &mut Document, labelled: impl IntoIterator<Item = &'a (Text, Text)>) {
+fn write_fields<'a>(doc: &mut Document, labelled: impl IntoIterator<Item = &'a (Text, Text)>) {
     for (label, text) in labelled {
         doc.field(label, text);
     }
@@ -134,8 +137,9 @@ pub struct Verdicts<'a> {
 impl Verdicts<'_> {
     /// Adds the violations, the undecided properties and the ignored settings.
     ///
-    /// A full report adds the other verdicts and the coverage. A short one does so only if nothing was violated, to
-    /// show how much the pass is worth. If only the lock was violated, it lists the untested data properties.
+    /// A full report adds the other verdicts and the coverage. A short report adds them only if nothing was violated,
+    /// to show how much the pass is worth. If only lock properties were violated, a short report lists the untested
+    /// data properties, so that the reader does not assume that the data is safe.
     pub fn write(&self, doc: &mut Document) {
         doc.gap();
         self.write_violations(doc);
@@ -203,11 +207,11 @@ fn title_details(run: &CheckedRun) -> Option<Text> {
     })
 }
 
-fn setup(doc: &mut Document, run: &CheckedRun) {
+fn write_setup(doc: &mut Document, run: &CheckedRun) {
     let header = &run.history.header;
     let overrides: Vec<String> =
         run.replay_code.iter().flat_map(|code| &code.overrides).map(Override::to_string).collect();
-    // The scenario's introductory question quotes its original values, so overrides can make it wrong.
+    // The scenario's question quotes its original values, so if there are overrides, show those instead.
     if overrides.is_empty() {
         doc.paragraph(&header.question);
     } else {
@@ -222,7 +226,7 @@ fn setup(doc: &mut Document, run: &CheckedRun) {
 }
 
 /// Lists the verdicts of the applicable properties, ineffective faults, and differences from the expectation.
-fn findings(doc: &mut Document, run: &CheckedRun) {
+fn write_findings(doc: &mut Document, run: &CheckedRun) {
     let verdicts = Verdicts {
         violated: run.report.violated().collect(),
         unknown: run.report.properties_with(&Verdict::Unknown),
@@ -252,7 +256,7 @@ fn property_list(properties: &[Property]) -> Text {
     })
 }
 
-fn metrics(doc: &mut Document, run: &CheckedRun) {
+fn write_metrics(doc: &mut Document, run: &CheckedRun) {
     let mut table = Table::listing();
     for (info, value) in run.report.metrics.notable_metrics() {
         table.row(info.label(), [Inline::from(value), info.description().into()]);
@@ -260,8 +264,8 @@ fn metrics(doc: &mut Document, run: &CheckedRun) {
     doc.section(tr!("Metrics"), |doc| doc.table(table));
 }
 
-fn key_point(doc: &mut Document, result: &RunResult) {
-    // The text describes the scenario's intended result, which other runs may not have.
+fn write_key_point(doc: &mut Document, result: &RunResult) {
+    // The text describes the scenario's intended result, so a run that may differ from that gets a neutral heading.
     let heading = match result.as_expected() {
         Some(true) => tr!("Key point"),
         Some(false) | None => tr!("About this scenario"),
@@ -273,7 +277,7 @@ fn key_point(doc: &mut Document, result: &RunResult) {
     }
 }
 
-fn replay(doc: &mut Document, run: &CheckedRun, flags: &str) {
+fn write_replay(doc: &mut Document, run: &CheckedRun, flags: &str) {
     let Some(command) = run.replay_command(flags) else { return };
     if !doc.is_full() {
         return doc.field_with(tr!("Replay"), |doc| doc.command(&command));

@@ -1,4 +1,6 @@
 //! Loads a scenario, applies overrides and selects the locks to run.
+//!
+//! An *override* is a `--set KEY=VALUE`. An *expectation* is an `[expect]` table: the result that one lock should get.
 
 use std::borrow::Cow;
 
@@ -42,7 +44,7 @@ impl LoadedScenario {
             (source.parse()?, None)
         } else {
             let lock_names: Vec<&str> = lock_names.iter().map(AsRef::as_ref).collect();
-            // A mistake in the file itself is reported without the overrides.
+            // If the file is invalid even without the overrides, report that error instead.
             let (scenario, text) = parse_with_overrides(source, &overrides, &lock_names)
                 .map_err(|error| source.parse().err().map_or(error, Error::File))?;
             (scenario, Some(text))
@@ -60,6 +62,7 @@ impl LoadedScenario {
         let overrides =
             changed.overrides_from(&self.scenario, lock).into_iter().map(|(key, value)| Override { key, value });
         let overrides = self.overrides.iter().cloned().chain(overrides).collect();
+        // Apply the overrides to the source text, and check that they really produce `changed`.
         if self.source.is_file()
             && let Ok(derived) = LoadedScenario::new(&self.source, overrides, &[&lock.name])
             && without_expectations(derived.scenario.clone()) == changed
@@ -123,7 +126,8 @@ impl LoadedScenario {
     pub fn ignored_settings(&self, lock: &LockSpec, execution: ExecutionMode) -> Vec<IgnoredSetting> {
         let Scenario { expectations, seed, .. } = &self.scenario;
         let mut ignored = self.scenario.ignored_settings(lock, execution);
-        if ignored.is_empty() || expectations.iter().all(|expectation| expectation.lock != lock.name) {
+        let has_expectation = expectations.iter().any(|expectation| expectation.lock == lock.name);
+        if ignored.is_empty() || !has_expectation {
             return ignored;
         }
         // An override may omit the `lock.` prefix, or name a key inside the setting.
@@ -157,15 +161,16 @@ impl LoadedScenario {
         }
     }
 
-    /// Checks the history of a real program that took the place of the scenario's lock, or reports why there is none.
+    /// Checks the history of the user's own program, which ran in place of the scenario's lock.
     ///
+    /// An `Err` is the reason that the program could not run, and gives [`RunStatus::NotApplicable`].
     /// Only an `[expect]` table that names no lock applies. There is no replay code.
     pub fn program_result(&self, history: Result<History, Text>) -> RunResult {
         let outcome = match history {
             Ok(history) => {
                 let applies = |expectation: &&Expectation| expectation.is_plain && self.overrides.is_empty();
                 let mut run = CheckedRun { timing: Reproducibility::WallClock, ..CheckedRun::new(history) };
-                run.expectation = compare_with(self.scenario.expectations.iter().find(applies), &run);
+                run.expectation = check_expectation(self.scenario.expectations.iter().find(applies), &run);
                 RunStatus::Checked(Box::new(run))
             }
             Err(reason) => RunStatus::NotApplicable { reason, expected_to_run: false },
@@ -198,11 +203,11 @@ impl LoadedScenario {
         self.scenario.expectations.iter().find(|expectation| expectation.lock == lock.name)
     }
 
-    /// Lists the scenario's primary lock first and the others in registry order.
+    /// Returns the locks to run if none is requested: `lock.kind` first, and then the others in registry order.
     fn default_lock_names(&self) -> Vec<&str> {
         let primary = &*self.scenario.lock.kind;
-        let overridden = self.overrides.iter().any(|Override { key, .. }| key == "kind" || key == "lock.kind");
-        if overridden || self.scenario.expectations.is_empty() {
+        let is_kind_overridden = self.overrides.iter().any(|Override { key, .. }| key == "kind" || key == "lock.kind");
+        if is_kind_overridden || self.scenario.expectations.is_empty() {
             return vec![primary];
         }
         let mut names: Vec<&str> = self.scenario.expectations.iter().map(|expectation| &*expectation.lock).collect();
@@ -221,7 +226,8 @@ impl From<Scenario> for LoadedScenario {
     }
 }
 
-pub(super) fn compare_with(expectation: Option<&Expectation>, run: &CheckedRun) -> ExpectationResult {
+/// Compares a run with its expectation, if it has one.
+pub(super) fn check_expectation(expectation: Option<&Expectation>, run: &CheckedRun) -> ExpectationResult {
     let Some(mut expectation) = expectation.cloned() else { return ExpectationResult::Absent };
     if run.timing == Reproducibility::WallClock {
         // Keep only `grants = 0`. Other expected metrics are exact values, which real timing cannot reproduce.
@@ -252,13 +258,12 @@ fn parse_with_overrides(
 /// Rejects an override of a lock parameter that none of the selected locks has, since it would be silently ignored.
 fn reject_unused_parameter(key: &str, scenario: &Scenario, lock_names: &[&str]) -> Result<(), Error> {
     let name = key.strip_prefix("lock.").unwrap_or(key);
-    // `None` as soon as one lock has the parameter, or is not built in.
+    // An "unknown parameter" error for each lock, or `None` if any lock has the parameter or is not built in.
     let errors: Option<Vec<_>> =
         lock_names.iter().map(|lock| locklab_locks::lookup(lock)?.parameter(name).err()).collect();
+    let is_lock_parameter = scenario.lock.extra.contains_key(name);
     match errors.as_deref() {
-        Some([first, ..]) if scenario.lock.extra.contains_key(name) => {
-            Err(Error::Invalid { message: first.message(), hint: first.hint() })
-        }
+        Some([first, ..]) if is_lock_parameter => Err(Error::Invalid { message: first.message(), hint: first.hint() }),
         _ => Ok(()),
     }
 }

@@ -9,7 +9,7 @@ use locklab_scenario::ExecutionMode;
 use locklab_servers::redis::Scripting;
 use locklab_simulator::{NotApplicable, Plan};
 
-use super::loaded::compare_with;
+use super::loaded::check_expectation;
 use super::{CheckedRun, LoadedScenario, Reproducibility, RunResult, RunStatus, counterfactual};
 use crate::replay::{Checksum, ChoiceSpec, ReplayCode};
 
@@ -60,6 +60,7 @@ impl<'a> PreparedRun<'a> {
     /// Checks the run's history, compares it with the expectation and creates the replay code.
     pub fn finish(&self, history: History, timing: Reproducibility) -> RunResult {
         let mut run = CheckedRun { timing, ..CheckedRun::new(history) };
+        // Rerun without each fault and setting, to tell which of them each root cause needs.
         counterfactual::add_triggers(&mut run, &self.loaded.scenario, &self.plan, &self.choices);
         let execution = match self.choices {
             ChoiceSpec::Defaults => ExecutionMode::Unseeded,
@@ -68,7 +69,7 @@ impl<'a> PreparedRun<'a> {
         };
         run.ignored_settings = self.loaded.ignored_settings(self.lock, execution);
         run.implied_guard = self.loaded.scenario.implied_guard(self.lock).map(str::to_owned);
-        run.expectation = compare_with(self.loaded.expectation(self.lock), &run);
+        run.expectation = check_expectation(self.loaded.expectation(self.lock), &run);
         run.replay_code = Some(self.replay_code(self.checksum(&run)));
         self.loaded.result(self.lock, RunStatus::Checked(Box::new(run)))
     }
@@ -89,8 +90,8 @@ impl<'a> PreparedRun<'a> {
         self.loaded.result(self.lock, RunStatus::NotApplicable { reason, expected_to_run: false })
     }
 
-    /// Wall-clock histories never repeat, so their replay codes use the checksum of the equivalent simulation, or a
-    /// constant if the run cannot be simulated.
+    /// Returns the checksum for the run's replay code. A wall-clock history never repeats, so it gets the checksum of
+    /// the equivalent simulation, or a constant if the run cannot be simulated.
     fn checksum(&self, run: &CheckedRun) -> Checksum {
         match run.timing {
             Reproducibility::Deterministic => history_checksum(&run.history),

@@ -49,7 +49,7 @@ impl RunResult {
         self
     }
 
-    /// Returns the lock's name with the guard that it implied, such as `etcd+fencing`.
+    /// Returns the lock's name, followed by its [implied guard](CheckedRun::implied_guard) if any: `etcd+fencing`.
     pub fn lock_label(&self) -> String {
         match self.checked().and_then(|run| run.implied_guard.as_ref()) {
             Some(guard) => format!("{}+{guard}", self.lock),
@@ -84,8 +84,8 @@ impl RunResult {
 
     /// Returns whether the run passes as a test, or `None` if it was skipped. Exit codes and JUnit both follow this.
     ///
-    /// A run passes if it meets its expectation or, without one, if it tested a property, violated none, every
-    /// fault fired, and it was not a late live run.
+    /// A run with an expectation passes if it meets that expectation. Any other run passes if it tested a property and
+    /// violated none, every fault took effect, and it was not a live run that fell behind schedule.
     pub fn passed(&self) -> Option<bool> {
         let Some(run) = self.checked() else { return self.as_expected() };
         let is_clean = run.report.run_verdict == RunVerdict::NoViolations && run.report.ineffective_faults.is_empty();
@@ -144,9 +144,9 @@ pub struct CheckedRun {
     pub timing: Reproducibility,
     /// Describes the lag of a live run that fell behind schedule in every attempt.
     pub lateness: Option<Text>,
-    /// Says how the external deployment of a live run differs from the scenario's servers, if it does.
+    /// For a live run on the user's own servers, how those differ from the scenario's servers, if they do.
     pub other_deployment: Option<Text>,
-    /// The name of the resource's guard, if the scenario sets none and the lock implies one, as `etcd` does fencing.
+    /// The guard that the resource got by default, because the scenario sets none: `fencing` for the lock `etcd`.
     pub implied_guard: Option<String>,
     /// The settings of the scenario that had no effect.
     pub ignored_settings: Vec<IgnoredSetting>,

@@ -70,7 +70,7 @@ impl RunSpec {
         Ok((loaded, lock))
     }
 
-    /// Removes the scenario's local path, so that shards from different machines have equal specs.
+    /// Removes the scenario's local path, so that machines that share one search produce equal specs.
     pub fn strip_path(&mut self) {
         self.scenario.label.clone_from(&self.scenario.name);
     }
@@ -185,8 +185,8 @@ impl ScenarioSource {
         library::find(&self.name).is_some_and(|scenario| scenario.text == self.text())
     }
 
-    /// Returns the source with the definition of a custom lock embedded, so that `--set` and replay codes apply to
-    /// both. Does nothing for a built-in lock. For a scenario that is a value, use [`Scenario::set_lock`].
+    /// Returns the source with the definition of a custom lock embedded, so that `--set` and replay codes cover the
+    /// lock too. Does nothing for a built-in lock. For a scenario that is a value, use [`Scenario::set_lock`].
     ///
     /// # Errors
     /// Fails if the scenario is not valid TOML.
@@ -206,7 +206,7 @@ impl ScenarioSource {
         } else if self.is_file() {
             ScenarioRef::custom(&self.name, &self.text())
         } else {
-            // A value has no file to refer to, however large it is.
+            // A value has no file to refer to, so it is embedded however large it is.
             ScenarioRef::Embedded { name: self.name.clone(), text: self.text().into_owned() }
         }
     }
