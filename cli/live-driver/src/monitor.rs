@@ -48,7 +48,7 @@ pub enum CaptureEnd {
     Failed(LiveError),
 }
 
-/// Captures the commands of every master for up to `duration` and `max_bytes`, or until `is_stopped`. Writes nothing.
+/// Captures the commands of every master for up to `duration` and `max_bytes`, or until `is_stopped`. Changes no data.
 ///
 /// # Errors
 /// Fails if a master cannot be reached, or forbids `MONITOR`.
@@ -88,7 +88,7 @@ pub fn capture(
 
 /// Runs a shell command with `REDIS_URL` set to a temporary server, and captures all that this server receives.
 ///
-/// The command's output goes to stderr, and its descendants end with it. Returns its exit status, unless it succeeded.
+/// The command's output goes to stderr, and its descendants end with it. Returns its exit status if it failed.
 ///
 /// # Errors
 /// Fails if the server cannot be started, or exits.
@@ -109,10 +109,10 @@ pub fn capture_program(command: &str, binary: Option<&Path>, sink: LogSink<'_>) 
     let (output, id) = (reaper.stdout.take().expect("stdout is piped"), reaper.id());
 
     let result = thread::scope(|scope| {
-        let program = scope.spawn(|| {
+        let relay = scope.spawn(|| {
             let status = relay_output(output);
             tree::kill_tree(id);
-            // If this fails, so does the connection that waits for the marker.
+            // If this fails, the server is gone. The `MONITOR` connection then fails too, which ends the loop below.
             let _ = server.connect().and_then(|mut connection| connection.command(&["ECHO", END_MARKER]));
             status
         });
@@ -122,13 +122,14 @@ pub fn capture_program(command: &str, binary: Option<&Path>, sink: LogSink<'_>) 
                 line => sink(0, line.as_bytes()),
             }
         }
-        Ok(program.join().expect("the relay does not panic").filter(|status| tree::exit_code(status) != Some(0)))
+        Ok(relay.join().expect("the relay does not panic").filter(|status| tree::exit_code(status) != Some(0)))
     });
     reaper.wait().map_err(LiveError::helper_io)?;
     result
 }
 
-/// Copies a program's output to stderr until it exits, and returns its status.
+/// Copies a program's output to stderr until it exits, and returns its status. The reaper (the helper process that runs
+/// the program) reports the start and the exit as marked lines in that output.
 fn relay_output(output: ChildStdout) -> Option<String> {
     for line in BufReader::new(output).split(b'\n').map_while(Result::ok) {
         let text = String::from_utf8_lossy(&line);

@@ -5,6 +5,10 @@
 //! the proxy handles whole messages, a fault can occur exactly between a command's execution and its reply.
 //!
 //! A *push* is any message that answers no command. Pushes and replies reach the client in the server's order.
+//!
+//! A *node* is a server of the simulation, and a [`RedisEndpoint`] is a real server that stands for it. A client runs
+//! either a Locklab lock, whose commands the driver expects ([`Proxy::read_command`]), or an *adapter*: the user's
+//! program, which connects and sends at any time ([`Proxy::try_accept`], [`Proxy::try_read_command`]).
 
 use std::collections::{BTreeMap, VecDeque};
 use std::net::{Ipv4Addr, SocketAddr, TcpListener, TcpStream};
@@ -37,11 +41,11 @@ pub struct Proxy {
     accepted: u16,
     /// Each command sent so far, with its connection.
     pub sent: Vec<(Arc<Command>, ConnectionId)>,
-    /// The server and connection of each blocked command.
+    /// The node and connection of each blocked command.
     pub blocked: Vec<(NodeId, ConnectionId)>,
-    /// The server and connection of each subscription, and of any other connection that can get pushes.
+    /// The node and connection of each subscription, and of any other connection that can get pushes.
     pub listening: Vec<(NodeId, ConnectionId)>,
-    /// The replacements for the ports in replies that name servers.
+    /// Replaces the servers' ports in replies with the proxy's, so that the client cannot bypass the proxy.
     pub ports: PortMap,
 }
 
@@ -51,8 +55,9 @@ struct ConnectionPair {
     downstream: Option<RespConnection>,
     /// One connection per server, with the current one last. On a cluster, a client alternates between masters.
     upstreams: Vec<(RedisEndpoint, RespConnection)>,
+    /// Tells replies from pushes, and knows when a reply is complete.
     conversation: RespConversation,
-    /// Whether the last command asks where servers are.
+    /// Whether the last command asks for the addresses of servers, as `CLUSTER SLOTS` does.
     is_discovery: bool,
     /// The frames of the last command's reply so far.
     replies: Vec<Reply>,
@@ -66,7 +71,7 @@ struct ConnectionPair {
 struct Undelivered {
     frame: Frame,
     is_reply: bool,
-    /// Whether the driver has released it to the client. It is sent as soon as all earlier messages have been sent.
+    /// Whether the driver has released the message, which is then sent as soon as all earlier messages have been.
     is_due: bool,
 }
 
@@ -109,13 +114,14 @@ impl Proxy {
         }
         let pair = self.connections.entry(id).or_default();
         match pair.upstreams.iter().position(|(endpoint, _)| endpoint == server) {
+            // Move the existing connection to the end, which makes it the current one.
             Some(index) => pair.upstreams[index..].rotate_left(1),
             None => pair.upstreams.push((server.clone(), server.connect_raw()?)),
         }
         pair.conversation.send(command);
         pair.is_discovery = ["CLUSTER", "ROLE", "SENTINEL"].contains(&command.name().as_str());
         pair.replies.clear();
-        // If the network has duplicated a request, the client must still get only one reply.
+        // Drop any undelivered reply: if the network has duplicated a request, the client must still get only one.
         pair.undelivered.retain(|message| !message.is_reply);
         if pair.conversation.is_listening {
             self.listening.push((node, id));
@@ -147,16 +153,17 @@ impl Proxy {
         self.connections.get(&id).is_some_and(|pair| pair.conversation.is_answered() && pair.replies.is_empty())
     }
 
-    /// Reads the reply to the last command. The confirmations of a subscription form one array. Returns `None` if the
-    /// server has sent nothing for `timeout`.
+    /// Reads the reply to the last command. `SUBSCRIBE a b` gets one frame per channel, and these are returned as one
+    /// array. Returns `None` if the server has sent nothing for `timeout`.
     pub fn try_reply(&mut self, id: ConnectionId, timeout: Duration) -> Result<Option<Reply>, LiveError> {
         loop {
             // A connection that was reset during a blocking command has ended that command without a result.
             let Some(pair) = self.connections.get_mut(&id) else { return Ok(Some(Reply::NilArray)) };
             if pair.conversation.is_answered() {
                 let mut replies = std::mem::take(&mut pair.replies);
-                let is_group = pair.conversation.is_subscription() && matches!(replies.last(), Some(Reply::Array(_)));
-                let reply = if is_group { Some(Reply::Array(replies)) } else { replies.pop() };
+                let has_frame_per_channel =
+                    pair.conversation.is_subscription() && matches!(replies.last(), Some(Reply::Array(_)));
+                let reply = if has_frame_per_channel { Some(Reply::Array(replies)) } else { replies.pop() };
                 return Ok(Some(reply.unwrap_or_else(|| Reply::Status("(no reply)".into()))));
             }
             if !self.receive(id, timeout)? {
@@ -215,7 +222,10 @@ impl Proxy {
     pub fn try_read_command(&mut self, id: ConnectionId) -> Option<Command> {
         let downstream = &mut self.connections.get_mut(&id)?.downstream;
         let command = downstream.as_mut()?.receive_command(Duration::ZERO);
-        command.inspect_err(|_| *downstream = None).ok()?
+        if command.is_err() {
+            *downstream = None;
+        }
+        command.ok()?
     }
 
     /// Returns whether the client side of a connection is open.
@@ -235,7 +245,7 @@ impl Proxy {
         self.listening.retain(|(_, connection)| *connection != id);
     }
 
-    /// Sends a reply to the client, unless it has disconnected.
+    /// Encodes `reply` and sends it to the client, if connected, in place of any undelivered messages from the server.
     pub fn deliver(&mut self, id: ConnectionId, reply: &Reply) {
         let Some(pair) = self.connections.get_mut(&id) else { return };
         pair.undelivered.clear();
@@ -272,7 +282,7 @@ impl Proxy {
         upstream.map(|(server, upstream)| (&*server, upstream)).ok_or_else(not_connected)
     }
 
-    /// Accepts connections until `id` is connected.
+    /// Accepts connections until `id` is connected. Each is numbered by the client's port, which the client also knows.
     fn accept(&mut self, id: ConnectionId) -> io::Result<()> {
         let deadline = Deadline::after(IO_TIMEOUT);
         loop {

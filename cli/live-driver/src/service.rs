@@ -1,8 +1,9 @@
 //! The interface to servers other than Redis.
 //!
-//! These servers run on the wall clock. Clients send the model's commands (`lease grant 10`, `BEGIN`) through the
-//! proxy, and a service translates them to the server's protocol and translates the replies back. The driver handles
-//! clients, faults, the resource and time.
+//! These servers run on the wall clock. Clients send the commands of the simulator's model of the server, such as
+//! `lease grant 10` or `BEGIN`, through the proxy. A *service* translates them to the server's protocol and translates
+//! the replies back. It reports the server's keys, znodes or rows as *records*. The driver handles clients, faults, the
+//! resource and time.
 //!
 //! # Adding a service
 //!
@@ -69,7 +70,7 @@ pub trait LiveService: fmt::Debug {
     /// Real servers expire records late, so each expiry time must be an upper bound and later than `now`.
     fn records(&mut self, now: Time) -> Result<Records, LiveError>;
 
-    /// Returns when to check for expired records next. If one is overdue, that must be a few milliseconds from `now`.
+    /// Returns when to check for expired records next. While a record is overdue, that is shortly after `now`.
     fn next_poll(&self, now: Time) -> Option<Time>;
 
     /// Kills the server and drops all its connections.
@@ -84,7 +85,8 @@ pub fn next_expiry_poll(expiries: impl Iterator<Item = Time>, now: Time) -> Opti
     expiries.map(|expiry| if expiry > now { expiry } else { now + EXPIRY_POLL_INTERVAL }).min()
 }
 
-/// Returns the expiry to report for a record that should be gone by `latest`. It is always after the next poll.
+/// Returns the expiry to report for a record that should be gone by `latest`. For an overdue record, it is two polling
+/// intervals away, so that the next poll comes before the record counts as expired.
 pub fn reported_expiry(latest: Time, now: Time) -> Time {
     latest.max(now + EXPIRY_POLL_INTERVAL + EXPIRY_POLL_INTERVAL)
 }

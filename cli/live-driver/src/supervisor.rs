@@ -61,7 +61,7 @@ pub enum CleanupItem {
     /// The keys on external Redis servers.
     Keys(RunKeys),
     Process(ProcessIdentity),
-    /// An adapter's processes, identified by the [reaper](tree) that is their ancestor.
+    /// The processes of a user's program: all descendants of this [reaper](tree), the helper that started the program.
     Tree(ProcessIdentity),
 }
 
@@ -69,7 +69,7 @@ impl CleanupItem {
     /// Removes the item, and returns what may remain of it on external servers.
     fn remove(&self) -> Vec<Leftover> {
         match self {
-            // The run may have removed it already.
+            // Ignore an error, because the run may have removed the directory already.
             CleanupItem::Directory(dir) => drop(fs::remove_dir_all(dir)),
             CleanupItem::Keys(keys) => {
                 let leftover =
@@ -110,13 +110,13 @@ impl Supervisor {
 
     /// Registers processes for cleanup, unless they have exited.
     pub fn register_processes(&mut self, ids: impl IntoIterator<Item = u32>) -> Result<(), LiveError> {
-        let mut processes = ids.into_iter().filter_map(ProcessIdentity::of);
+        let mut processes = ids.into_iter().filter_map(ProcessIdentity::look_up);
         processes.try_for_each(|process| self.register(&CleanupItem::Process(process)))
     }
 
     /// Registers a [reaper](tree) and its descendants for cleanup, unless it has exited.
     pub fn register_tree(&mut self, reaper: u32) -> Result<(), LiveError> {
-        ProcessIdentity::of(reaper).map_or(Ok(()), |reaper| self.register(&CleanupItem::Tree(reaper)))
+        ProcessIdentity::look_up(reaper).map_or(Ok(()), |reaper| self.register(&CleanupItem::Tree(reaper)))
     }
 
     /// Registers an item for cleanup. Call this before or immediately after creating it.
@@ -163,7 +163,7 @@ mod tests {
         let mut sleeper = Command::new("sleep").arg("600").spawn().unwrap();
         let mut bystander = Command::new("sleep").arg("600").spawn().unwrap();
         let reused_pid = CleanupItem::Process(ProcessIdentity { id: bystander.id(), started: "earlier".into() });
-        let running = CleanupItem::Process(ProcessIdentity::of(sleeper.id()).unwrap());
+        let running = CleanupItem::Process(ProcessIdentity::look_up(sleeper.id()).unwrap());
         let items = [CleanupItem::Directory(dir.clone()), running, reused_pid];
         let lines: Vec<String> = items.iter().map(|item| serde_json::to_string(item).unwrap()).collect();
 

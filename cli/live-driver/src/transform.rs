@@ -29,7 +29,7 @@ impl Transform {
     }
 }
 
-/// Divides every duration in the scenario, including the defaults that parsing filled in.
+/// Divides the durations in the scenario, including defaults. The timers of Sentinel and Cluster are not scaled.
 fn scale_durations(scenario: &mut Scenario, scale: u64) {
     let scale_span = |span: &mut Span| span.0 /= scale;
     let scale_time = |time: &mut Time| time.0 /= scale;
@@ -45,7 +45,7 @@ fn scale_durations(scenario: &mut Scenario, scale: u64) {
     if let Some(Topology::Replicated { lags, .. }) = &mut scenario.servers.topology {
         lags.iter_mut().for_each(scale_span);
     }
-    for (_, offset, _) in &mut scenario.servers.clocks {
+    for (_machine, offset, _drift) in &mut scenario.servers.clocks {
         *offset /= scale.cast_signed();
     }
     let lock = &mut scenario.lock;

@@ -20,13 +20,14 @@ use crate::proxy::Proxy;
 
 /// A process from its start until it crashes or the run ends. A restart creates a new value.
 ///
-/// Its threads take turns to make a call. A Redis command does not show its thread, so it is attributed to the one
-/// whose call is in progress, or else to one that holds the lock.
+/// Its threads take turns to make a lock call, such as an acquire. A Redis command does not show which thread sent it,
+/// so it is attributed to the thread whose call is in progress, or else to a thread that holds the lock.
 #[derive(Debug)]
 pub struct AdapterClient {
     pub process: AdapterProcess,
+    /// The process's Redis connections.
     pub sessions: Sessions,
-    /// The messages that no worker has seen yet.
+    /// The messages that the process has printed, and that no worker has seen yet.
     pub inbox: VecDeque<AdapterMessage>,
     threads: Vec<Thread>,
     /// The index of the thread that made the last call.
@@ -47,11 +48,13 @@ impl AdapterClient {
         AdapterClient { process, sessions: Sessions::default(), inbox: VecDeque::new(), threads, caller: 0 }
     }
 
-    /// Reads the pipes and then the sockets, so that an answer is never seen before the commands that preceded it.
+    /// Reads the program's answers, and then its Redis commands. In this order, any command that was sent before an
+    /// answer is read together with that answer.
     pub fn read(&mut self, proxy: &mut Proxy, routes: &[Route], servers: &AdapterServers) -> Result<(), LiveError> {
         while let Some(message) = self.process.receive()? {
-            // One report of a loss is enough, and a flood of them must not delay the limit on the output.
-            if message != AdapterMessage::Lost || self.inbox.back() != Some(&message) {
+            // Drop repeated `Lost` messages. Processing a flood of them would only delay the error for too much output.
+            let is_repeated_loss = message == AdapterMessage::Lost && self.inbox.back() == Some(&message);
+            if !is_repeated_loss {
                 self.inbox.push_back(message);
             }
         }
@@ -59,7 +62,8 @@ impl AdapterClient {
         self.sessions.read(proxy, routes, servers, |command, address| lock.phase_of(command, address))
     }
 
-    /// Returns a client that has done something that the simulator has not seen, or whose turn for a call has come.
+    /// Returns a client that the simulator should drive next: one with a new command or message, or else one whose
+    /// queued call can now be sent.
     pub fn ready_client(&self) -> Option<ClientId> {
         if !self.inbox.is_empty() || self.sessions.has_output() {
             return Some(self.threads[self.active_thread()].client);
@@ -83,7 +87,7 @@ impl AdapterClient {
         match input {
             Some(WorkerInput::Reply { request, .. }) => self.sessions.reply(proxy, request),
             Some(WorkerInput::Disconnected { request } | WorkerInput::Refused { request })
-                if self.sessions.has_sent(request) =>
+                if self.sessions.is_redis_request(request) =>
             {
                 self.sessions.fail(proxy, request);
                 lock.request_failed(LockFailure::Disconnected);
@@ -112,13 +116,15 @@ impl AdapterClient {
                 return output;
             }
             if let Some(output) = self.sessions.next_output(proxy) {
+                // The program closed a connection before its reply, which counts as a timeout.
                 if matches!(output, WorkerOutput::Cancel { .. }) {
                     lock.request_failed(LockFailure::TimedOut);
                 }
                 return output;
             }
             let Some(message) = self.inbox.pop_front() else { return output };
-            // A call that fails on a connection that is already dead sends nothing that the proxy could see.
+            // A call on a connection that was reset earlier fails without any command reaching the proxy. So if this
+            // message is an error, blame that reset.
             if self.sessions.was_reset {
                 lock.request_failed(LockFailure::Disconnected);
             }

@@ -1,4 +1,7 @@
 //! The adapter processes of one run: starts them, warms them up and waits for their commands and answers.
+//!
+//! An adapter is the user's program, which calls its lock on request and prints each result as an *answer*. Before the
+//! run, each adapter acquires and releases the lock once: the *warm-up*.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -45,6 +48,7 @@ const RELEASE_GRACE_PERIOD: Duration = Duration::from_millis(50);
 pub struct AdapterSpec {
     /// The shell command.
     pub command: String,
+    /// The commands with which the program renews its lease in the background.
     pub watchdog: Watchdog,
     /// Whether the program connects to the servers directly. The history then has only the results of its calls.
     pub bypasses_proxy: bool,
@@ -55,7 +59,7 @@ pub struct AdapterSpec {
 pub struct Transcript {
     /// The end of each adapter's output.
     pub log: String,
-    /// The calls that they declared.
+    /// The optional calls, such as `extend`, that the adapters support.
     pub calls: OptionalCalls,
     /// The source of each script that they sent, by digest.
     pub scripts: BTreeMap<String, String>,
@@ -97,6 +101,7 @@ impl AdapterGroup {
             next_poll: None,
         };
         let mut masters: Vec<&mut Node> = servers.nodes.iter_mut().filter(|node| node.master().is_none()).collect();
+        // The warm-up ends before any renewal, so it would not put the renewal scripts into the server's cache.
         for master in &mut masters {
             for source in spec.watchdog.scripts() {
                 master.command(&["SCRIPT", "LOAD", source])?;
@@ -201,15 +206,15 @@ impl AdapterGroup {
     /// classes and cached scripts, as in a long-running application.
     fn warm_up(&mut self, index: usize, proxies: &mut [Proxy]) -> Result<(), LiveError> {
         let (ttl, nodes) = (self.plan.params[0].ttl, self.plan.params[0].nodes.len());
-        let mut used = BTreeSet::new();
+        let mut used_addresses = BTreeSet::new();
         let acquire = protocol::acquire(&self.plan.params[0].key, ttl, ttl);
         for (operation, request) in [("acquire", acquire), ("release", protocol::release())] {
             self.process(index).send(&request);
-            let problem = match self.relay_until_message(index, proxies, IO_TIMEOUT, &mut used)? {
+            let problem = match self.relay_until_message(index, proxies, IO_TIMEOUT, &mut used_addresses)? {
                 None => messages::no_answer(operation, IO_TIMEOUT.as_secs()),
                 // A failed release is a flaw of the lock, which the run will report, and not a protocol error.
                 Some(_) if operation == "release" => continue,
-                // An acquire whose keys are in different hash slots is also a flaw of the lock.
+                // Keys in different hash slots are also a flaw for the run to report. There is nothing to release.
                 Some(AdapterMessage::Answer(CallResult::Error(_) | CallResult::Failed))
                     if self.errors(index).any(|(_, code)| code == "CROSSSLOT") =>
                 {
@@ -218,16 +223,16 @@ impl AdapterGroup {
                 Some(AdapterMessage::Answer(CallResult::Error(error))) => {
                     messages::acquire_error(&error, self.plan.replication.is_cluster())
                 }
-                // The acquire must reach a majority of the nodes.
-                Some(_) if used.len() * 2 <= nodes && !self.spec.bypasses_proxy => {
-                    messages::bypassed_proxy(used.len() as u64, nodes as u64)
+                // The acquire must have reached a majority of the nodes through the proxy.
+                Some(_) if used_addresses.len() * 2 <= nodes && !self.spec.bypasses_proxy => {
+                    messages::bypassed_proxy(used_addresses.len() as u64, nodes as u64)
                 }
                 Some(AdapterMessage::Answer(CallResult::Failed)) => messages::acquire_failed(),
                 Some(_) => continue,
             };
             return Err(self.process(index).with_log(problem));
         }
-        self.relay_until_message(index, proxies, RELEASE_GRACE_PERIOD, &mut used)?;
+        self.relay_until_message(index, proxies, RELEASE_GRACE_PERIOD, &mut used_addresses)?;
         self.check_clock(index)
     }
 
@@ -238,9 +243,10 @@ impl AdapterGroup {
 
     /// Adds a hint about `--topology` to `error` if a standalone server rejected the adapter's `CLUSTER` or `SENTINEL`.
     fn mention_topology(&self, index: usize, error: LiveError) -> LiveError {
-        // Some libraries only probe for a cluster, and then send their lock commands to the standalone server.
-        let has_reached_server = self.clients[index].as_ref().is_some_and(|client| client.sessions.has_reached_server);
-        if self.plan.replication.is_automatic() || has_reached_server {
+        let is_standalone = !self.plan.replication.is_automatic();
+        // A library that went on to send lock commands was only probing for a cluster, so the hint would mislead.
+        let sent_lock_command = self.clients[index].as_ref().is_some_and(|client| client.sessions.has_reached_server);
+        if !is_standalone || sent_lock_command {
             return error;
         }
         match self.errors(index).find(|(command, _)| command == "CLUSTER" || command == "SENTINEL") {
@@ -265,14 +271,14 @@ impl AdapterGroup {
         &mut self.clients[index].as_mut().expect("all adapters run during the setup").process
     }
 
-    /// Relays the traffic of all adapters until the one with index `awaited` is ready or answers. Adds the index of
-    /// each proxy address to which that adapter sent a lock command to `used`.
+    /// Relays the traffic of all adapters until the one with index `awaited` is ready or answers. `used_addresses`
+    /// collects the index of each proxy address to which that adapter sends a lock command.
     fn relay_until_message(
         &mut self,
         awaited: usize,
         proxies: &mut [Proxy],
         timeout: Duration,
-        used: &mut BTreeSet<usize>,
+        used_addresses: &mut BTreeSet<usize>,
     ) -> Result<Option<AdapterMessage>, LiveError> {
         let routes = self.servers.initial_routes();
         let deadline = Deadline::after(timeout);
@@ -281,9 +287,10 @@ impl AdapterGroup {
                 let Some(client) = client else { continue };
                 client.read(proxy, &routes, &self.servers)?;
                 let addresses = client.sessions.relay(proxy, &routes, &self.servers, /* is_setup */ true)?;
+                // A lost lock is irrelevant before the run, and must not be taken for the awaited answer.
                 client.inbox.retain(|message| *message != AdapterMessage::Lost);
                 if index == awaited {
-                    used.extend(addresses);
+                    used_addresses.extend(addresses);
                     if let Some(message) = client.inbox.pop_front() {
                         return Ok(Some(message));
                     }
@@ -295,6 +302,7 @@ impl AdapterGroup {
     }
 
     /// Waits until a running client's adapter has output. Returns that client and the time, or `None` at `until`.
+    /// `views` says for each client whether it is running, and which servers it can reach.
     pub fn wait(
         &mut self,
         until: Time,
@@ -303,6 +311,7 @@ impl AdapterGroup {
         clock: &mut ClockSource,
     ) -> Result<Option<(ClientId, Time)>, LiveError> {
         while !clock.time_until(until).is_zero() {
+            // If this poll comes later than planned, the driver itself was stalled.
             let due = self.next_poll.replace(Instant::now());
             clock.record_stall(due.map_or(Duration::ZERO, |due| due.elapsed()));
             for (index, (client, proxy)) in self.clients.iter_mut().zip(proxies.iter_mut()).enumerate() {

@@ -1,4 +1,7 @@
 //! Implements [`LockClient`] for an adapter, and attributes its Redis commands to an acquire, a renewal or a release.
+//!
+//! A *call* is one request to the adapter: acquire, extend or release. Between calls, the library's *watchdog* may
+//! renew the lease in the background.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -33,14 +36,14 @@ struct CallState {
     latest: Option<Phase>,
     /// The number of acquires that have succeeded and whose release has not begun.
     depth: u32,
-    /// Whether a release was cancelled before the adapter saw it, so that its watchdog may still run.
+    /// Whether a release was cancelled before the adapter saw it, so that the watchdog may still be renewing.
     was_abandoned: bool,
     /// Whether the adapter has reported the loss of the lock since the outermost acquire began.
     is_lost: bool,
     /// The timeout or disconnect that a Redis command suffered during the current call, if any.
     transport_failure: Option<LockFailure>,
     events: VecDeque<LockEvent>,
-    /// The phase of each distinct command since the acquire began, and the addresses that it was sent to.
+    /// For each distinct command since the outermost acquire began: its latest phase, and the addresses it was sent to.
     commands: BTreeMap<Arc<Command>, (Phase, BTreeSet<usize>)>,
 }
 
@@ -81,7 +84,7 @@ impl AdapterLock {
             AdapterMessage::Lost if state.is_lost => {}
             AdapterMessage::Lost => {
                 state.is_lost = true;
-                // During an `extend`, the worker would mistake the event for the result of that call.
+                // Emit no event during an `extend`, because the worker would mistake it for the result of that call.
                 if state.depth > 0 && state.pending != Some(Phase::Renew) {
                     state.events.push_back(LockEvent::Lost);
                 }
@@ -92,20 +95,20 @@ impl AdapterLock {
 
     /// Returns the phase of a command that has just arrived at the proxy address with this index.
     ///
-    /// That is normally the call in progress, or renewal while the lock is held. But a library can return before it
-    /// has reached every node, and its watchdog can overlap or outlive the release.
+    /// That is normally the call in progress, or renewal while the lock is held. The exceptions arise because an
+    /// acquire can return before it has reached every node, and the watchdog can overlap or outlive the release.
     pub fn phase_of(&self, command: &Arc<Command>, address: usize) -> Phase {
         let state = &mut *self.0.borrow_mut();
         let is_held = state.depth > 0;
-        let current = match state.pending {
+        let usual_phase = match state.pending {
             Some(call) => call,
             None if is_held => Phase::Renew,
             None => state.latest.unwrap_or(Phase::Acquire),
         };
-        let may_renew = is_held || state.was_abandoned || current == Phase::Release;
+        let watchdog_may_run = is_held || state.was_abandoned || usual_phase == Phase::Release;
         let is_idle = state.pending.is_none();
-        let earlier = state.commands.get(command);
-        let phase = match earlier {
+        let earlier_use = state.commands.get(command);
+        let phase = match earlier_use {
             // A client subscribes only to wait for the lock.
             _ if command.name().ends_with("SUBSCRIBE") => Phase::Acquire,
             // The acquire has returned, and its command is only now reaching another node.
@@ -114,8 +117,8 @@ impl AdapterLock {
             // two words, because the call itself may send a generic one such as `GET key` or `MULTI`.
             Some((Phase::Renew, _)) if is_idle || command.args().len() > 2 => Phase::Renew,
             // The watchdog fires for the first time during a call, or after the release.
-            _ if may_renew && state.watchdog.sends(command) => Phase::Renew,
-            _ => current,
+            _ if watchdog_may_run && state.watchdog.recognizes(command) => Phase::Renew,
+            _ => usual_phase,
         };
         let (last_phase, addresses) = state.commands.entry(command.clone()).or_insert((phase, BTreeSet::new()));
         *last_phase = phase;
@@ -152,7 +155,7 @@ impl CallState {
             (_, CallResult::Failed) => LockEvent::ReleaseFailed { reason: LockFailure::NotHolder },
             (_, CallResult::Error(error)) => LockEvent::ReleaseFailed { reason: failure(error) },
         });
-        // A library can report the loss before its acquire returns.
+        // If the library reported the loss before its acquire returned, `receive` emitted no event. Emit it now.
         if has_acquired && count == 1 && self.is_lost {
             self.events.push_back(LockEvent::Lost);
         }
@@ -184,7 +187,7 @@ impl LockClient for AdapterLock {
             Input::Check => {
                 state.events.push_back(LockEvent::OwnershipChecked { is_owner: state.depth > 0 && !state.is_lost })
             }
-            // The program has its own sockets and timers.
+            // Other inputs are irrelevant, because the program has its own sockets and timers.
             _ => {}
         }
     }

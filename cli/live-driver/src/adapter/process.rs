@@ -1,4 +1,7 @@
 //! One running adapter: its pipes, its log and its signals.
+//!
+//! The adapter runs under a helper process, the *reaper*, which adds two lines to its stdout: [`STARTED`] with the
+//! adapter's process group, and [`EXITED`] with its exit status.
 
 use std::collections::VecDeque;
 use std::ffi::OsString;
@@ -86,7 +89,7 @@ impl AdapterProcess {
             }
             match protocol::parse(&line) {
                 Ok(Some(AdapterMessage::Answer(answer))) if !self.awaits_answer => match answer {
-                    // An error without a request can be a library's structured log.
+                    // An `{"error":...}` line without a request can be a library's JSON log, so only log it.
                     CallResult::Error(_) => self.append_to_log(&line),
                     _ => return Err(self.with_log(messages::unrequested_answer(&excerpt(&line)))),
                 },
@@ -101,6 +104,7 @@ impl AdapterProcess {
                     }
                     return Ok(Some(message));
                 }
+                // A line with an invalid field is an error only while a message is expected.
                 Err(line) if self.awaits_answer => return Err(self.with_log(messages::invalid_answer(&line))),
                 Err(line) if !self.is_ready => return Err(self.with_log(messages::invalid_declaration(&line))),
                 Ok(None) | Err(_) => self.append_to_log(&line),
@@ -163,7 +167,7 @@ impl AdapterProcess {
 
 impl Drop for AdapterProcess {
     fn drop(&mut self) {
-        // The reaper exits after its last descendant, including any that it has only just started.
+        // The reaper exits only after its last descendant. Keep killing until then, as new processes may still start.
         while matches!(self.reaper.try_wait(), Ok(None)) {
             match self.group.take() {
                 Some(group) => _ = kill_process_group(group, Signal::KILL),

@@ -6,7 +6,8 @@ use locklab_core::history::{EventKind, History, Phase, Script};
 
 /// Adds the scripts that ran in `history` to `known`. `sources` has the source of each digest that the run revealed.
 ///
-/// A script keeps the name of its first use, so a rollback shows as `@release`.
+/// A script keeps the name of its first use. For example, the release script is still `@release` when a failed acquire
+/// later runs it to roll back.
 pub fn name_scripts(known: &mut Vec<Script>, history: &History, sources: &BTreeMap<String, String>) {
     for event in &history.events {
         let EventKind::Sent { phase, command, .. } = &event.kind else { continue };

@@ -22,7 +22,7 @@ use crate::resp::ports::PortMap;
 pub struct AdapterServers {
     /// Where each server listens.
     pub addresses: Vec<SocketAddr>,
-    /// The port by which the others know each server. Empty unless there are Sentinels or a cluster.
+    /// The port under which each server is known to the other servers. Empty without Sentinels or a cluster.
     announced: Vec<u16>,
     failover: FailoverMode,
     /// The one node id that the simulator uses for all Sentinels. It is also the index of their first address.
@@ -54,7 +54,8 @@ impl AdapterServers {
         })
     }
 
-    /// Returns the variables that lead a program to the servers at `addresses`: its proxy's, or their own.
+    /// Returns the environment variables that tell a program where to connect. `addresses` are either those of its
+    /// proxy, or those of the servers themselves.
     pub fn environment(&self, addresses: &[SocketAddr]) -> Vec<(&'static str, OsString)> {
         let urls: Vec<String> = self.seeds.iter().map(|index| format!("redis://{}", addresses[*index])).collect();
         let mut variables = vec![("REDIS_URL", urls[0].clone().into()), ("REDIS_URLS", urls.join(",").into())];
@@ -70,7 +71,7 @@ impl AdapterServers {
         variables
     }
 
-    /// Maps each announced port to that of the proxy, which listens on `addresses`.
+    /// Maps each server's announced port to the corresponding port of a proxy that listens on `addresses`.
     pub fn port_map(&self, addresses: &[SocketAddr]) -> PortMap {
         PortMap::new(self.announced.iter().copied().zip(addresses.iter().map(SocketAddr::port)))
     }
@@ -87,6 +88,7 @@ impl AdapterServers {
 
     /// Returns the routes before the run starts.
     pub fn initial_routes(&self) -> Vec<Route> {
+        // Without Sentinels or a cluster, a replica has no address of its own in the program.
         let count = if self.failover == FailoverMode::Manual { self.seeds.len() } else { self.addresses.len() };
         let node = |address: usize| match self.sentinels {
             Some(sentinels) if self.is_sentinel(address) => sentinels,

@@ -3,6 +3,9 @@
 //! Each connection has one command in flight at a time, which keeps a pipeline in order under any fault. Handshakes,
 //! health checks and discovery are *housekeeping*, and go straight to the server. All other commands are *lock
 //! commands*, which become outputs for the simulator.
+//!
+//! An `address` is an index into the proxy's listening addresses. Its [`Route`] says which server it leads to, and
+//! whether that server is currently reachable.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -50,6 +53,7 @@ struct Session {
 }
 
 impl Session {
+    /// Returns the first queued command, unless an earlier one still awaits its reply.
     fn next_command(&self) -> Option<&Command> {
         if self.in_flight.is_some() {
             return None;
@@ -57,7 +61,7 @@ impl Session {
         self.queue.front().map(|(command, _)| &**command)
     }
 
-    fn has_lock_command(&self) -> bool {
+    fn is_lock_command_next(&self) -> bool {
         !self.is_sentinel && self.next_command().is_some_and(|command| !is_housekeeping(command))
     }
 }
@@ -96,10 +100,11 @@ impl Sessions {
                 }
                 session.queue.push_back((command.clone(), phase_of(&command, id.address)));
             }
+            // The connection was closed, or its address no longer leads to the same server, as after a failover.
             let is_broken = !proxy.is_open(id) || target(id.address) != Some(session.node);
             // If a broken connection still has a lock command to send, keep it until `next_output` has passed that
             // command to the simulator. The history then shows the attempt.
-            if is_broken && !session.has_lock_command() {
+            if is_broken && !session.is_lock_command_next() {
                 self.abandoned.extend(session.in_flight);
                 closed.push(id);
             }
@@ -123,13 +128,13 @@ impl Sessions {
             self.open.iter_mut().filter(|(id, session)| routes[id.address] == Route::Open(session.node))
         {
             while let Some(command) = session.next_command()
-                && (is_setup || !session.has_lock_command())
+                && (is_setup || !session.is_lock_command_next())
             {
                 proxy.forward(id, session.node, &servers.endpoint(id.address, session.node), command)?;
                 let reply = proxy.try_reply(id, IO_TIMEOUT)?;
                 proxy.deliver_reply(id);
                 self.errors.extend(reply.and_then(|reply| Some((command.name(), reply.error_code()?.to_owned()))));
-                if session.has_lock_command() {
+                if session.is_lock_command_next() {
                     lock_addresses.push(id.address);
                 }
                 session.queue.pop_front();
@@ -148,7 +153,7 @@ impl Sessions {
 
     /// Returns whether [`next_output`](Self::next_output) would return an output.
     pub fn has_output(&self) -> bool {
-        !self.abandoned.is_empty() || self.open.values().any(Session::has_lock_command)
+        !self.abandoned.is_empty() || self.open.values().any(Session::is_lock_command_next)
     }
 
     /// Returns the next request that the program has abandoned or sent.
@@ -156,7 +161,7 @@ impl Sessions {
         if let Some(request) = self.abandoned.pop() {
             return Some(WorkerOutput::Cancel { request, reason: LossReason::TimedOut });
         }
-        let (&id, session) = self.open.iter_mut().find(|(_, session)| session.has_lock_command())?;
+        let (&id, session) = self.open.iter_mut().find(|(_, session)| session.is_lock_command_next())?;
         let (command, phase) = session.queue.pop_front()?;
         let request = *session.in_flight.insert(RequestId(self.request_count));
         self.request_count += 1;
@@ -165,7 +170,7 @@ impl Sessions {
     }
 
     /// Returns whether a request is a Redis command, as opposed to one for the resource.
-    pub fn has_sent(&self, request: RequestId) -> bool {
+    pub fn is_redis_request(&self, request: RequestId) -> bool {
         // Redis commands are numbered from 0; requests to the resource have higher ids.
         request.0 < self.request_count
     }
@@ -192,6 +197,7 @@ impl Sessions {
         self.open.retain(|id, session| {
             let is_affected = is_affected(id, session);
             if is_affected {
+                // A connection that the program has closed itself does not count as a reset.
                 self.was_reset |= proxy.is_open(*id);
                 proxy.reset(*id);
             }

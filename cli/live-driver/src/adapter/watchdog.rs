@@ -1,6 +1,6 @@
 //! Recognizes the commands of an adapter's watchdog: the background task with which a library renews its lease.
 //!
-//! They are learned in a separate, longer run, because the warm-up before each run releases the lock before a renewal.
+//! The commands are learned from a separate run in which a client holds the lock long enough to renew it.
 
 use std::collections::BTreeSet;
 
@@ -30,12 +30,13 @@ impl Watchdog {
                 others.insert(signature(command));
             }
         }
-        // A command's key changes directly follow its execution in the history.
-        let is_renewal = |pair: &[Event]| {
+        // In the history, key changes directly follow the command that made them, so look at adjacent events.
+        let is_renewal_write = |pair: &[Event]| {
             matches!(pair[0].kind, EventKind::Executed { phase: Phase::Renew, .. })
                 && matches!(pair[1].kind, EventKind::Key { record: Some(_), by: Some(_), .. })
         };
-        Watchdog { scripts, signatures: &renewals - &others, is_active: history.events.windows(2).any(is_renewal) }
+        let is_active = history.events.windows(2).any(is_renewal_write);
+        Watchdog { scripts, signatures: &renewals - &others, is_active }
     }
 
     /// Returns the Lua scripts that a long-running application would have in the server's cache.
@@ -44,14 +45,14 @@ impl Watchdog {
     }
 
     /// Returns whether only the watchdog is known to send such a command.
-    pub fn sends(&self, command: &Command) -> bool {
+    pub fn recognizes(&self, command: &Command) -> bool {
         self.signatures.contains(&signature(command))
     }
 }
 
 /// Identifies a script by its digest, a function by its name, and any other command by the command name.
 fn signature(command: &Command) -> String {
-    let loaded = || Some(script_digest(command.script_source()?.as_bytes()));
-    let function = || if command.name() == "FCALL" { command.arg(1).map(str::to_ascii_lowercase) } else { None };
-    command.script_digest().or_else(loaded).or_else(function).unwrap_or_else(|| command.name())
+    let source_digest = || Some(script_digest(command.script_source()?.as_bytes()));
+    let fcall_name = || if command.name() == "FCALL" { command.arg(1).map(str::to_ascii_lowercase) } else { None };
+    command.script_digest().or_else(source_digest).or_else(fcall_name).unwrap_or_else(|| command.name())
 }

@@ -70,7 +70,8 @@ impl LiveContext {
         }
     }
 
-    /// Starts or restarts a client's process, unless it was started in advance. See `Backend::spawn` for the arguments.
+    /// Starts or restarts a client's process, unless it was started in advance. `incarnation` counts the client's
+    /// starts from 1, and `holds` is the number of critical sections that it entered before this start.
     pub fn spawn(&mut self, client: ClientId, incarnation: u32, holds: u32) -> Result<(), LiveError> {
         let index = self.proxy_index(client);
         let (proxy, supervisor) = (&self.proxies[index], &mut self.supervisor);
@@ -107,8 +108,9 @@ impl LiveContext {
         input: Option<WorkerInput>,
     ) -> Result<WorkerOutput, LiveError> {
         // If the lock sends timestamps to Redis, shift the client's clock so that it agrees with the server's.
-        let shift =
-            if self.plan.topology.is_redis() && self.plan.lock.reads_clock() { self.epoch() - EPOCH } else { 0 };
+        // A simulated clock starts at `EPOCH`, and the server's at `self.epoch()`.
+        let sends_timestamps = self.plan.topology.is_redis() && self.plan.lock.reads_clock();
+        let shift = if sends_timestamps { self.epoch() - EPOCH } else { 0 };
         let index = self.proxy_index(client);
         let proxy = &mut self.proxies[index];
         match &mut self.clients {

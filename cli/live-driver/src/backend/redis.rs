@@ -3,6 +3,10 @@
 //! The simulator decides when each message arrives. The proxy holds a command until then, and the server's clock is set
 //! to the simulated time before the command runs. On the virtual clock, a live run therefore matches the simulation to
 //! the microsecond.
+//!
+//! Replication is held back in the same way: a replica receives its master's stream through a *gate*, which the driver
+//! can close at an offset. A *deployment* is a set of Sentinels or a cluster. Its failover timers need real time, so
+//! around a fault the driver *paces* the virtual clock, which then advances no faster than real time.
 
 use std::sync::Arc;
 use std::thread;
@@ -38,7 +42,7 @@ pub struct RedisBackend {
     nodes: Vec<Node>,
     /// Present if Locklab has started Sentinels or a cluster.
     deployment: Option<LiveDeployment>,
-    /// Present only with external servers.
+    /// Health checks, present only with external servers.
     heartbeat: Option<Heartbeat>,
     pub context: LiveContext,
 }
@@ -76,13 +80,14 @@ impl RedisBackend {
         })
     }
 
-    /// Returns whether `node` is a cluster replica that clients read from, which they must announce with `READONLY`.
+    /// Returns whether `node` is a cluster replica that clients read from, so that `READONLY` must precede a command.
     fn needs_read_only(&self, node: NodeId) -> bool {
         let replication = self.deployment.as_ref().map(|deployment| deployment.replication);
-        replication.is_some_and(|replication| replication.is_cluster() && replication.reads_from_replica)
-            && self.nodes[usize::from(node.0)].applied().is_some()
+        let is_replica = self.nodes[usize::from(node.0)].applied().is_some();
+        is_replica && replication.is_some_and(|replication| replication.is_cluster() && replication.reads_from_replica)
     }
 
+    /// Sets the real server's clock to the simulated time and clock in `at`.
     fn sync_clock(&mut self, at: NodeContext<'_>) {
         if let Some(deployment) = &mut self.deployment {
             deployment.clocks[usize::from(at.node.0)] = *at.clock;
@@ -170,8 +175,10 @@ impl RedisBackend {
         connection: ConnectionId,
     ) -> Result<ServerResponse, LiveError> {
         let blocking = parse_blocking(command);
+        // A blocking command may get no reply yet, and `CLIENT REPLY` can suppress a reply altogether.
         if blocking.is_some() || self.proxy(client).is_silent(connection) {
-            // After two round trips on another connection, the command has run and any immediate reply is written.
+            // So wait with two round trips on another connection. By then the command has run, and has replied if it
+            // was going to.
             self.node(node).command(&["PING"])?;
             self.node(node).command(&["PING"])?;
         }
@@ -250,6 +257,7 @@ impl Backend for RedisBackend {
         // A failed cluster must reject a client's reads. They are allowed again below, for the driver's own queries.
         self.allow_reads_while_down(node, false)?;
         let response = match client {
+            // The scenario itself sent the command, during setup or as an operator.
             None => ServerResponse::Reply(self.node(node).run(command)?),
             Some(client) => {
                 let connection = self.forward(node, client, command)?;
@@ -308,7 +316,7 @@ impl Backend for RedisBackend {
     fn expire(&mut self, at: NodeContext<'_>) -> Result<Executed, LiveError> {
         self.sync_clock(at);
         let mut changes = self.observe(at, None, KeyChange::Expired)?;
-        // On the wall clock, the server can expire a key slightly later than the simulator.
+        // On the wall clock, the server can expire a key slightly later than the simulator, so wait for overdue keys.
         for _ in 0..MAX_EXPIRY_POLLS {
             if !self.node(at.node).has_overdue(at) {
                 break;
@@ -350,6 +358,7 @@ impl Backend for RedisBackend {
 
     fn promote(&mut self, at: NodeContext<'_>) -> Result<(), LiveError> {
         self.sync_clock(at);
+        // Sentinels or a cluster have already promoted the replica themselves.
         if self.deployment.is_none() {
             self.node(at.node).command(&["REPLICAOF", "NO", "ONE"])?;
         }

@@ -1,4 +1,7 @@
 //! The simulator backend for servers other than Redis.
+//!
+//! A *record* is a key, row or lock on the server. The driver finds changes by comparing snapshots of all records.
+//! These servers have no replicas, eviction or script cache here, so the methods for those do nothing.
 
 use std::sync::Arc;
 use std::time::Instant;
@@ -40,6 +43,7 @@ impl ServiceBackend {
     fn snapshot(&mut self, at: NodeContext<'_>, client: Option<ClientId>) -> Result<Records, LiveError> {
         let mut records = self.service.records(self.context.clock.now(at.now))?;
         for (key, record) in records.iter_mut() {
+            // A different generation means that the record was deleted and created again.
             let earlier = self.reported.get(key).filter(|reported| reported.generation == record.generation);
             record.created_by = match earlier {
                 Some(reported) => reported.created_by,
@@ -109,6 +113,7 @@ impl Backend for ServiceBackend {
             servers::CommandOutcome::Blocked { timeout } => ServerResponse::Blocked { timeout },
         };
         let command: &Command = command;
+        // A record that this command cannot have removed must have expired.
         let classify =
             |service: &dyn LiveService, key: &str| service.may_remove(command, key).then_some(KeyChange::Deleted);
         Ok(Executed { response, ..self.observe(at, client, classify)? })

@@ -65,6 +65,7 @@ impl RemoteClient {
         match (&mut output, port) {
             (WorkerOutput::Send { to, request, command, .. }, Some(port)) => {
                 let connection = ConnectionId { address: usize::from(to.0), number: port };
+                // Use the command as it arrived over TCP, instead of the copy that came through the pipe.
                 *command = Arc::new(proxy.read_command(connection).map_err(LiveError::helper_io)?);
                 proxy.sent.push((command.clone(), connection));
                 self.pending.insert(*request, connection);
@@ -98,7 +99,7 @@ impl RemoteClient {
         })
     }
 
-    /// Closes the connection of a request. There is none if it was for the resource, or has been reset already.
+    /// Closes the connection of a request. Does nothing if the request was for the resource, or is already closed.
     fn close_request(&mut self, proxy: &mut Proxy, request: RequestId) {
         if let Some(connection) = self.pending.remove(&request) {
             proxy.close_downstream(connection);

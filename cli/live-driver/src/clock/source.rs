@@ -73,7 +73,7 @@ impl ClockSource {
         Duration::from_micros(planned.0).saturating_sub(start.get_or_insert_with(Start::now).instant.elapsed())
     }
 
-    /// Counts the real duration of a step that is instantaneous in the simulation toward [`max_lag`](Self::max_lag).
+    /// Records `duration` as lag. It is real time spent on a step that is instantaneous in the simulation.
     pub fn record_stall(&mut self, duration: Duration) {
         if let ClockSource::Wall { start: Some(_), lag } = self {
             *lag = duration.max(*lag);

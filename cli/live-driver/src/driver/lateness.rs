@@ -14,8 +14,8 @@ use crate::error::LiveError;
 
 const MAX_ATTEMPTS: u32 = 5;
 
-/// Sleeps and round trips between processes take about this long on an idle machine. A run that tolerates less would be
-/// late again, so it is not repeated.
+/// The lag that sleeps and round trips between processes cause even on an idle machine. A run that tolerates less would
+/// be late again, so it is not repeated.
 pub(super) const MIN_ATTAINABLE_LAG: Duration = Duration::from_millis(20);
 
 /// The largest lag of a late run, and the lag that the run could have tolerated. Values sort by the lag.

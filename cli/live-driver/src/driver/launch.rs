@@ -1,4 +1,4 @@
-//! Starts the supervisor, the servers and the clients of a run, and executes it.
+//! Starts the servers and the clients of a run, and executes it. A [`Supervisor`] process cleans up after the run.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -39,7 +39,7 @@ pub struct Launch<'a> {
     pub plan: Arc<Plan>,
     pub choices: &'a Choices,
     pub clock: Clock,
-    /// How far the driver may fall behind schedule. On the virtual clock, it never does.
+    /// How far the driver may fall behind schedule. Irrelevant on the virtual clock, which has no lag.
     pub tolerance: Duration,
     pub servers: &'a Servers<'a>,
     pub clients: ClientCode,
@@ -109,6 +109,7 @@ impl Launch<'_> {
 
     fn finish(&self, Run { mut history, .. }: Run, servers: String, context: &LiveContext) -> LiveRun {
         history.header.environment = Environment::Servers { servers, clock: self.clock };
+        // The header omits the simulator's default epoch.
         history.header.epoch = Some(context.epoch()).filter(|epoch| *epoch != EPOCH);
         let transcript = match &context.clients {
             Clients::Workers(_) => Transcript::default(),
@@ -128,8 +129,8 @@ impl Launch<'_> {
         let mut servers = self.start_servers(&clock, &mut supervisor)?;
         // The plan counts the Sentinels as one machine, but a program can connect to each of them.
         let further_sentinels = if self.plan.sentinels().is_some() { sentinel::COUNT - 1 } else { 0 };
-        let addresses = self.plan.nodes.len() + further_sentinels;
-        let proxies = self.plan.clients.iter().map(|_| Proxy::open(addresses));
+        let address_count = self.plan.nodes.len() + further_sentinels;
+        let proxies = self.plan.clients.iter().map(|_| Proxy::open(address_count));
         let mut proxies = proxies.collect::<Result<Vec<_>, _>>().map_err(LiveError::listen)?;
         let clients = match (&self.clients, &mut servers) {
             (ClientCode::Lock(spec), _) => {
@@ -172,7 +173,8 @@ impl Launch<'_> {
         Ok(RunningServers::Redis { group, name: redis.version().to_owned(), other_deployment: None })
     }
 
-    /// Checks the run's commands, then connects to the external Redis servers.
+    /// Checks the run's commands, then connects to the external Redis servers. `original` is the plan with the
+    /// scenario's own masters and replicas, which `self.plan` has merged into one server.
     fn connect_redis(
         &self,
         servers: &ExternalRedis,

@@ -52,6 +52,7 @@ impl Outcome {
         let history = History { header, events: world.into_sink().events };
         let report = check(&history);
         let expectation = scenario.expectations.iter().find(|expectation| *expectation.lock == *lock.name);
+        // Metrics are left out, because any delay can change them.
         let expected = expectation.map(|expectation| Expectation { metrics: Vec::new(), ..expectation.clone() });
         Ok(Outcome {
             meets_expectation: expected.is_some_and(|expected| expected.compare(&report, &history).as_expected()),
@@ -97,6 +98,7 @@ pub fn tolerance(scenario: &Scenario, scale: u32, lock: &LockSpec, choices: &Cho
 }
 
 /// Tries the candidate delays at one time scale, longest first, until one leaves the `expected` outcome unchanged.
+/// At a scale above 1, delays below [`MIN_SCALED_TOLERANCE_MS`] are not tried.
 fn sensitivity(
     scenario: &Scenario,
     scale: u32,
@@ -119,7 +121,7 @@ fn sensitivity(
     Ok(result)
 }
 
-/// Returns a part of the outcome that random delays change. Every second trial also postpones the faults.
+/// Returns a part of the outcome that random delays change. Half of the trials also postpone the faults.
 fn change_under_delay(
     scenario: &Scenario,
     lock: &LockSpec,
@@ -135,7 +137,8 @@ fn change_under_delay(
     Ok(None)
 }
 
-/// Adds up to `max_delay` of random latency to messages, and postpones timed faults by `fault_delay`.
+/// Adds up to `max_delay` of random latency to messages, and postpones timed faults by `fault_delay`. A fault without
+/// a delay is tied to its triggering event, so lag cannot postpone it.
 fn with_delays(scenario: &Scenario, max_delay: Span, fault_delay: Span) -> Scenario {
     let mut delayed = scenario.clone();
     for trigger in delayed.faults.iter_mut().map(|fault| &mut fault.at).filter(|trigger| trigger.delay > Span::ZERO) {

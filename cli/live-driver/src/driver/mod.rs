@@ -46,8 +46,7 @@ pub struct LiveRequest<'a> {
     pub scenario: &'a Scenario,
     /// The lock under test.
     pub lock: &'a LockSpec,
-    /// Whether the [`Choices`] determine the order of simultaneous events. If not, they follow the scenario file's
-    /// order.
+    /// Whether the [`Choices`] determine the order of simultaneous events. If not, the scenario file's order applies.
     pub reorders_events: bool,
 }
 
@@ -170,8 +169,8 @@ fn simulate(plan: &Arc<Plan>, choices: &Choices) -> Run {
 fn expected_duration(plan: &Arc<Plan>, choices: &Choices) -> Result<Span, LiveError> {
     let simulated = simulate(plan, choices);
     if simulated.end == EndReason::EventLimit {
-        // `simulator::simulate` adds a time limit to a run in which a client waits forever. If the run still reaches
-        // the step limit, it is simply too long.
+        // To tell an endless run from a long one, repeat it with `simulator::simulate`, which adds a time limit if a
+        // client waits forever. If the run still reaches the step limit, it is simply too long.
         let shortened = simulator::simulate(plan.clone(), choices.clone(), MAX_STEPS);
         return Err(LiveError::not_applicable(if shortened.is_ok_and(|run| run.end != EndReason::EventLimit) {
             tr!("this run does not terminate, because a client waits forever; set `time_limit` in the scenario")

@@ -92,7 +92,7 @@ impl<'a> Servers<'a> {
         }
     }
 
-    /// Returns where the first failure of an external server is recorded for all runs that use it.
+    /// Returns the failure record that all runs on the same external server share, or `None` for local servers.
     pub fn shared_failure(&self) -> Option<&FirstFailure> {
         match self {
             Servers::Redis { .. } | Servers::Postgres | Servers::Etcd | Servers::ZooKeeper => None,

@@ -31,8 +31,10 @@ pub fn check_local(plan: &Plan, choices: &Choices, redis: &RedisProgram, dir: &P
     rejection(&suspect.command, &reply).map_or(Ok(()), |missing| Err(cannot_execute(redis.version(), &missing)))
 }
 
-/// Fails if the lock uses a command that the models know, but not in the `version` that an external server reports.
-/// The server itself is not asked, because the command might write.
+/// Fails if the lock uses a command that is missing from the Redis `version` that an external server reports.
+///
+/// The server itself is not asked, because the command might write. So the model decides, and it is trusted only if
+/// it knows all of the lock's commands when no version is set.
 pub fn check_external(plan: &Plan, choices: &Choices, version: &str) -> Result<(), LiveError> {
     let Some(missing) = first_unsupported(plan, choices, Version::parse(version).unwrap_or_default()) else {
         return Ok(());
@@ -56,12 +58,14 @@ pub fn check_history(history: &History) -> Result<(), LiveError> {
     error.map_or(Ok(()), Err)
 }
 
+/// Simulates the run on the model of a Redis version, and returns the first command that the model lacks.
 fn first_unsupported(plan: &Plan, choices: &Choices, version: Version) -> Option<Unsupported> {
     let mut plan = plan.clone();
     plan.redis_settings.version = version;
     simulator::first_unsupported(plan, choices.clone())
 }
 
+/// Returns the command and its error, if `reply` says that the server does not support the command.
 fn rejection(command: &Command, reply: &Reply) -> Option<Unsupported> {
     let Reply::Error(error) = reply else { return None };
     let is_unknown = UNSUPPORTED_ERROR_PREFIXES.iter().any(|prefix| error.to_ascii_lowercase().starts_with(prefix));

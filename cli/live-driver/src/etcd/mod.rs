@@ -1,7 +1,8 @@
 //! Live runs against a local single-member etcd.
 //!
 //! The simulator's etcd commands become requests to the JSON [`gateway`]; etcd assigns the lease ids. Keys can expire
-//! later than simulated: the leader checks leases twice per second, and a new one extends them by its election timeout.
+//! later than simulated: the leader checks leases twice per second, and a new leader extends every lease by its
+//! election timeout.
 
 mod gateway;
 #[cfg(test)]
@@ -53,7 +54,7 @@ pub struct LiveEtcd {
     leases: BTreeMap<u64, Lease>,
     /// The keys that the last call of `records` read.
     keys: BTreeMap<String, RangeEntry>,
-    /// The most recent lease of each key, including deleted keys.
+    /// The most recent lease of each key. Deleted keys stay, so that `may_remove` can tell which ones a revoke removed.
     key_leases: BTreeMap<String, u64>,
     watches: Vec<Watch>,
 }
@@ -66,7 +67,7 @@ struct Lease {
     expiry: Option<(Time, Span)>,
 }
 
-/// A client's wait for the deletion of a key that was created at or before `revision`.
+/// A client's wait for the deletion of a key. A key of the same name that was created after `revision` does not count.
 #[derive(Debug)]
 struct Watch {
     client: ClientId,
@@ -150,6 +151,7 @@ impl LiveEtcd {
         })
     }
 
+    /// Runs `then` if the key's creation revision equals `create_revision` (0 for a missing key), or else `otherwise`.
     fn transact(
         &self,
         key: &str,
@@ -181,6 +183,7 @@ impl LiveEtcd {
         Ok(Reply::Array(replies))
     }
 
+    /// Blocks the client until the key is deleted, or replies at once if it already has been.
     fn watch(&mut self, client: ClientId, key: &str, start_revision: u64) -> Result<CommandOutcome, LiveError> {
         let to_error = LiveError::connection(self.address);
         let create =
@@ -275,9 +278,8 @@ impl LiveService for LiveEtcd {
     }
 
     fn deliveries(&mut self) -> Result<Vec<Delivery>, LiveError> {
-        let (fired, waiting): (Vec<Watch>, Vec<Watch>) = std::mem::take(&mut self.watches)
-            .into_iter()
-            .partition(|watch| !self.keys.get(&watch.key).is_some_and(|entry| watch.matches(entry)));
+        let key_exists = |watch: &Watch| self.keys.get(&watch.key).is_some_and(|entry| watch.matches(entry));
+        let (waiting, fired): (Vec<_>, Vec<_>) = std::mem::take(&mut self.watches).into_iter().partition(key_exists);
         self.watches = waiting;
         let deliveries = fired.into_iter().map(|mut watch| {
             let message = watch.await_deletion().map_err(LiveError::connection(self.address))?;

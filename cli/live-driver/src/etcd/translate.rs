@@ -25,7 +25,8 @@ pub fn request(operation: KeyValueOperation<'_>) -> (&'static str, &'static str,
         KeyValueOperation::Get { key } => range(json!({ "key": to_base64(key) })),
         KeyValueOperation::First { prefix } => range(prefix_range(prefix, "ASCEND", None)),
         KeyValueOperation::LastBefore { prefix, revision } => {
-            // etcd treats a maximum revision of 0 as unlimited. Use 1 instead, at which the store had no keys.
+            // The maximum is inclusive, hence `revision - 1`. It must be at least 1, because 0 means unlimited.
+            // No key has revision 1, so that maximum matches nothing.
             range(prefix_range(prefix, "DESCEND", Some(revision.saturating_sub(1).max(1))))
         }
     }

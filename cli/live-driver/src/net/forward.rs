@@ -58,7 +58,7 @@ impl Listener {
         let should_stop = Arc::clone(&is_closed);
         let acceptor = thread::Builder::new().spawn(move || {
             for stream in socket.incoming().take_while(|_| !should_stop.load(Ordering::SeqCst)) {
-                // The client sees the closed connection.
+                // An error needs no report, because the client sees its connection close.
                 let _ = stream.and_then(&accept);
             }
         })?;
@@ -73,7 +73,7 @@ impl Listener {
 impl Drop for Listener {
     fn drop(&mut self) {
         self.is_closed.store(true, Ordering::SeqCst);
-        // The connection wakes the thread, so that it exits.
+        // The acceptor thread is blocked in `accept`, so connect once to wake it. It then sees the flag and exits.
         if TcpStream::connect_timeout(&self.address, IO_TIMEOUT).is_ok() {
             self.acceptor.take().map(JoinHandle::join);
         }
@@ -123,7 +123,7 @@ impl ProxiedConnection {
         let target = Arc::clone(target);
         thread::Builder::new().spawn(move || {
             let delivered = receiver.into_iter().try_for_each(|message| gate.deliver(message, &target));
-            // A client that has only stopped sending still gets its replies.
+            // Close only this direction, so that a client that has stopped sending still gets its replies.
             if delivered.and_then(|()| target.shutdown(Shutdown::Write)).is_err() {
                 connection.close();
             }
@@ -139,7 +139,7 @@ fn read_all<G: Gate>(mut source: &TcpStream, gate: &G, queue: &mpsc::SyncSender<
             Err(error) if error.kind() == io::ErrorKind::Interrupted => continue,
             result => result.unwrap_or(0),
         };
-        // If nothing delivers any more, the connection has been closed, and the next read ends the loop.
+        // Sending fails only after the delivering thread has closed the connection. The next read then ends the loop.
         let _ = gate.receive(&buffer[..length]).into_iter().try_for_each(|message| queue.send(message));
         if length == 0 {
             return;

@@ -161,6 +161,7 @@ impl PostgresConnection {
                 // After a fatal error, the server closes the connection without `ReadyForQuery`.
                 Some(0) if self.response.error.is_some() => return Ok(Some(std::mem::take(&mut self.response))),
                 Some(0) => return Err(ErrorKind::UnexpectedEof.into()),
+                // Waiting data is read even after `deadline`, so `final_deadline` stops an endless response.
                 Some(length) if !final_deadline.has_passed() => self.response.bytes_received += length,
                 _ => return Ok(None),
             }
@@ -205,7 +206,8 @@ impl Response {
     fn decode_row(&self, body: &DataRowBody) -> io::Result<Vec<Reply>> {
         let mut ranges = body.ranges();
         let decode = |oid| {
-            let Some(range) = ranges.next()?.ok_or(ErrorKind::InvalidData)? else { return Ok(Reply::Nil) };
+            let range_unless_null = ranges.next()?.ok_or(ErrorKind::InvalidData)?;
+            let Some(range) = range_unless_null else { return Ok(Reply::Nil) };
             let text = String::from_utf8_lossy(&body.buffer()[range]).into_owned();
             Ok(match text.parse() {
                 Ok(number) if INTEGER_TYPES.contains(oid) => Reply::Integer(number),

@@ -3,6 +3,8 @@
 //! Each client has its own connection, and the driver has another for observing rows and locks. The driver detects
 //! blocked statements through `pg_locks`. This is free of races, because a backend (the server process of a connection)
 //! grants a released lock to the next waiter before it sends its own reply.
+//!
+//! If the scenario pools connections, the clients connect through a *pooler*, PgBouncer.
 
 #[cfg(test)]
 mod conformance;
@@ -71,7 +73,9 @@ pub struct LivePostgres {
     /// The pids of blocked backends whose client has disconnected. They exit once they are granted the lock.
     orphaned: BTreeSet<u32>,
     sessions_opened: u32,
+    /// Reads the rows and locks, and turns them into the simulator's records.
     observer: PostgresObserver,
+    /// The replies to formerly blocked statements that the simulator has not collected yet.
     deliveries: Vec<Delivery>,
 }
 
@@ -186,6 +190,7 @@ impl LivePostgres {
     fn run(&mut self, client: Option<ClientId>, text: &str) -> Result<Option<Reply>, LiveError> {
         let session = self.session(client)?;
         session.detect_termination();
+        // If the server has terminated the session, its error becomes the reply. The next statement reconnects.
         if let Some(reply) = session.termination.take() {
             self.sessions.remove(&client);
             return Ok(Some(reply));
@@ -272,6 +277,7 @@ impl LiveService for LivePostgres {
         command: &Command,
     ) -> Result<CommandOutcome, LiveError> {
         let text = sql_text(command);
+        // Note the timeouts, tables and advisory locks that the statement names, in order to observe them later.
         if let Ok(statement) = SqlStatement::parse(&text) {
             self.session(client)?.track_timeout(&statement);
             self.observer.track_table(&statement);
@@ -302,9 +308,8 @@ impl LiveService for LivePostgres {
 
     /// Any statement can release locks, but only a write or its commit removes a row.
     fn may_remove(&self, command: &Command, key: &str) -> bool {
-        key.ends_with(" FOR UPDATE")
-            || key.starts_with("advisory/")
-            || matches!(command.name().as_str(), "UPDATE" | "DELETE" | "COMMIT")
+        let is_lock = key.ends_with(" FOR UPDATE") || key.starts_with("advisory/");
+        is_lock || matches!(command.name().as_str(), "UPDATE" | "DELETE" | "COMMIT")
     }
 
     fn deliveries(&mut self) -> Result<Vec<Delivery>, LiveError> {
@@ -342,10 +347,12 @@ impl LiveService for LivePostgres {
     fn records(&mut self, now: Time) -> Result<Records, LiveError> {
         let timed_out = self.partitioned.iter().filter(|partitioned| partitioned.until <= Instant::now());
         let timed_out: Vec<u32> = timed_out.filter_map(|partitioned| partitioned.pid).collect();
+        // This poll closes the timed-out connections, so that their backends exit.
         self.poll_sessions()?;
         for pid in timed_out {
             self.await_exit(pid)?;
         }
+        // The exits may have unblocked other statements.
         self.poll_sessions()?;
         if self.control.is_none() {
             return Ok(Records::new());
@@ -363,15 +370,17 @@ impl LiveService for LivePostgres {
             Some(pooler) if self.observer.has_advisory_locks() => pooler.next_connection_expiry(),
             _ => None,
         };
-        let next = session_deadlines
+        let next_timer = session_deadlines
             .chain(self.partitioned.iter().map(|partitioned| partitioned.until))
             .chain(connection_expiry)
             .min();
-        let next = next.map(|at| {
+        // Convert to simulation time. A timer or expiry that is already due is polled after a short interval.
+        let next_timer = next_timer.map(|at| {
             let remaining = at.saturating_duration_since(Instant::now()).as_micros();
             now + Span(u64::try_from(remaining).unwrap_or(u64::MAX)).max(TIMER_POLL_INTERVAL)
         });
-        next.into_iter().chain(self.observer.next_expiry().map(|expiry| expiry.max(now + TIMER_POLL_INTERVAL))).min()
+        let next_expiry = self.observer.next_expiry().map(|expiry| expiry.max(now + TIMER_POLL_INTERVAL));
+        next_timer.into_iter().chain(next_expiry).min()
     }
 
     fn crash(&mut self) {

@@ -1,5 +1,6 @@
 //! Reads the rows and locks of a real PostgreSQL server as [`Records`], the format that the simulator also uses.
 //! In a table with the columns `locked_by` and `lock_until`, each row is a lease, and is omitted once it has expired.
+//! A record's name has the form `TABLE/PRIMARY_KEY`, `TABLE/PRIMARY_KEY FOR UPDATE` (a row lock) or `advisory/NAME`.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -16,7 +17,8 @@ use crate::error::LiveError;
 /// Added to a lease's expiry to allow for query latency.
 const EXPIRY_SLACK: Span = Span::from_millis(2);
 
-/// Timestamps earlier than `EPOCH` plus this interval are assumed to come from a client's simulated clock.
+/// A client's simulated clock starts at [`EPOCH`], in the past. A timestamp earlier than `EPOCH` plus this interval is
+/// assumed to come from such a clock, and a later timestamp from the server's real clock.
 const MAX_RUN_INTERVAL: &str = "7 days";
 
 /// Maps the pid of each backend (server process) to its session.
@@ -28,9 +30,9 @@ pub struct PostgresObserver {
     tables: Vec<TableSchema>,
     /// The name of each advisory lock key.
     advisory_names: BTreeMap<i64, Arc<str>>,
-    /// The client of each transaction id.
-    transactions: BTreeMap<String, Option<ClientId>>,
-    /// The last `lock_until` value of each lease and the corresponding simulation time.
+    /// The client that ran each write transaction seen so far, by transaction id. It identifies a row's writer.
+    transaction_clients: BTreeMap<String, Option<ClientId>>,
+    /// For each lease's record, the last `lock_until` value read, and the estimate of that expiry in simulation time.
     expiries: BTreeMap<String, (String, Time)>,
     has_advisory_locks: bool,
     record_ids: RecordIds,
@@ -68,7 +70,7 @@ impl PostgresObserver {
         self.tables.iter().map(|table| table.name.clone()).collect()
     }
 
-    /// Forces all expiry times to be read again, after a clock jump.
+    /// Moves all estimated expiries into the past, so that the next snapshot measures them again. For clock jumps.
     pub fn invalidate_expiries(&mut self) {
         self.expiries.values_mut().for_each(|(_, expiry)| *expiry = Time::START);
     }
@@ -113,9 +115,9 @@ impl PostgresObserver {
         let query = "SELECT backend_xid::text, pid FROM pg_stat_activity WHERE backend_xid IS NOT NULL";
         let mut open_transactions = BTreeMap::new();
         for row in connection.rows(query)? {
-            let Some((transaction, pid)) = row.first().and_then(Reply::text).zip(number(&row, 1)) else { continue };
+            let Some((transaction, pid)) = row.first().and_then(Reply::text).zip(int_at(&row, 1)) else { continue };
             let session = session_of(sessions, pid);
-            self.transactions.insert(transaction.clone(), session.client);
+            self.transaction_clients.insert(transaction.clone(), session.client);
             open_transactions.insert(transaction, session);
         }
         Ok(open_transactions)
@@ -134,6 +136,7 @@ impl PostgresObserver {
         let schema = &self.tables[table];
         let text = |index: usize| values.get(index).and_then(Reply::text);
         let key = format!("{}/{}", schema.name, text(schema.primary_key).unwrap_or_default());
+        // The row is locked if its `xmax` names a transaction that is still open.
         if let Some((transaction, holder)) = xmax.text().and_then(|xmax| open_transactions.get_key_value(&xmax)) {
             let name = format!("{key} FOR UPDATE");
             let generation = self.record_ids.id(&name, transaction);
@@ -158,15 +161,16 @@ impl PostgresObserver {
             let cached = self
                 .expiries
                 .get(&key)
-                .filter(|(seen, expiry)| *seen == until && *expiry > now)
+                .filter(|(previous_until, expiry)| *previous_until == until && *expiry > now)
                 .map(|(_, expiry)| *expiry);
             let expiry = cached.unwrap_or(measured);
             self.expiries.insert(key.clone(), (until, expiry));
+            // Report `lock_until` in simulation time, as the simulator does.
             let micros = i64::try_from(expiry.0).unwrap_or(i64::MAX);
             fields.insert(schema.columns[lock_until].to_string(), Datum::Timestamp(micros).to_string());
             (expires_at, lease_holder) = (Some(expiry), text(locked_by).unwrap_or_default());
         }
-        let created_by = xmin.text().and_then(|xid| self.transactions.get(&xid).copied()).flatten();
+        let created_by = xmin.text().and_then(|xid| self.transaction_clients.get(&xid).copied()).flatten();
         let generation = self.record_ids.id(&key, &lease_holder);
         records.insert(key, Record { value: RecordValue::Fields(fields), expires_at, created_by, generation });
     }
@@ -183,8 +187,8 @@ impl PostgresObserver {
                         AND database = (SELECT oid FROM pg_database WHERE datname = current_database())";
         self.has_advisory_locks = false;
         for row in connection.rows(query)? {
-            let Some((key, pid)) = number(&row, 0).zip(number(&row, 1)) else { continue };
-            // The name is unknown if the model cannot parse the statement that took the lock.
+            let Some((key, pid)) = int_at(&row, 0).zip(int_at(&row, 1)) else { continue };
+            // Skip a lock without a name: the simulator's SQL parser did not understand the statement that took it.
             let Some(name) = self.advisory_names.get(&key).map(|name| format!("advisory/{name}")) else { continue };
             self.has_advisory_locks = true;
             let generation = self.record_ids.id(&name, &pid.to_string());
@@ -235,6 +239,6 @@ fn session_of(sessions: &SessionsByPid, pid: i64) -> SessionId {
     u32::try_from(pid).ok().and_then(|pid| sessions.get(&pid)).copied().unwrap_or_default()
 }
 
-fn number(row: &[Reply], index: usize) -> Option<i64> {
+fn int_at(row: &[Reply], index: usize) -> Option<i64> {
     row.get(index).and_then(Reply::integer)
 }

@@ -1,7 +1,7 @@
 //! Runs PgBouncer in transaction mode in front of a local PostgreSQL server.
 //!
 //! PgBouncer chooses the server session for each transaction and sets its `application_name` to the client's. The
-//! driver uses that name to attribute locks and lock waits to clients.
+//! driver uses that name to attribute locks and lock waits to clients. A *backend* is the server process of a session.
 
 use std::collections::BTreeMap;
 use std::env;
@@ -24,7 +24,7 @@ use crate::process::server::{ServerProcess, find_on_path, version_line};
 
 /// A client's application name is this prefix followed by its id.
 const CLIENT_PREFIX: &str = "locklab-client-";
-/// The application name for operator and setup statements.
+/// The application name of the *operator*, who sends the statements that come from no client, such as the setup.
 const OPERATOR: &str = "locklab-operator";
 
 /// Lists the pooled sessions with the application name of their most recent client.
@@ -110,7 +110,7 @@ impl Pooler {
         PostgresEndpoint { application: application_name(client), ..self.endpoint.clone() }
     }
 
-    /// Maps backends to clients, given the result of [`SESSIONS_QUERY`].
+    /// Maps backends to clients, given the result of [`SESSIONS_QUERY`]. Numbers new sessions and forgets closed ones.
     pub fn sessions(&mut self, rows: &[Vec<Reply>]) -> SessionsByPid {
         let mut sessions = SessionsByPid::new();
         for row in rows {
@@ -161,7 +161,7 @@ fn render_config(server: &PostgresEndpoint, port: u16, lifetime: Duration, clien
     )
 }
 
-/// The pooler may run as another user, who must be able to read the file.
+/// Writes a file that every user can read, because the pooler may run as another user.
 fn write_world_readable(file: &Path, text: &str) -> std::io::Result<()> {
     fs::write(file, text)?;
     fs::set_permissions(file, fs::Permissions::from_mode(0o644))

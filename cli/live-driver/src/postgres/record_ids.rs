@@ -1,4 +1,6 @@
 //! Assigns ids to database records, so that a recreated record can be distinguished from an updated one.
+//!
+//! A record's *holder* is any text that identifies its owner, such as a lease's `locked_by` or a lock's process id.
 
 use std::collections::BTreeMap;
 

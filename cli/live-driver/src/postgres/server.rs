@@ -24,7 +24,7 @@ pub struct PostgresServer {
     port: u16,
     endpoint: PostgresEndpoint,
     settings: DatabaseConfig,
-    /// Present only if the scenario has clock faults.
+    /// The control of the server's clock. Present only if the scenario has clock faults.
     clock: Option<ServerClock>,
     process: ServerProcess,
 }
@@ -100,7 +100,7 @@ impl PostgresServer {
         self.process.id()
     }
 
-    /// Stops the server without a checkpoint. Unlike `SIGKILL`, `SIGQUIT` also stops its backends immediately.
+    /// Stops the server without a checkpoint. Unlike `SIGKILL`, `SIGQUIT` also stops its child processes at once.
     pub fn crash(&mut self) {
         let process = self.process.id().and_then(|id| Pid::from_raw(id.cast_signed()));
         if process.is_some_and(|process| kill_process(process, Signal::QUIT).is_ok()) {

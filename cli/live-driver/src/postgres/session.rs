@@ -22,6 +22,7 @@ pub struct PostgresSession {
     /// The reply to the next statement, if the server has terminated the session.
     pub termination: Option<Reply>,
     idle_since: Instant,
+    /// The timeouts that the client has `SET`. Zero disables a timeout.
     timeouts: Vec<(SessionParameter, Duration)>,
 }
 
@@ -47,6 +48,7 @@ impl PostgresSession {
 
     /// Checks whether the server has terminated this idle session, and if so stores its error in `termination`.
     pub fn detect_termination(&mut self) {
+        // An idle session expects no reply, so readable data is taken to be the server's last error or the end of file.
         if self.termination.is_none() && self.connection.is_readable() {
             let reply = self.connection.receive(IO_TIMEOUT).ok().flatten();
             // Without a readable error, assume SQLSTATE `admin_shutdown`.
@@ -66,7 +68,7 @@ impl PostgresSession {
         };
         match self.blocked_since {
             Some(since) => {
-                // The deadlock check runs only once per wait.
+                // The server checks for a deadlock only once per wait, so a check that is long past is no deadline.
                 let deadlock_check =
                     Some(since + deadlock_timeout).filter(|check| *check + GRACE_PERIOD > Instant::now());
                 let lock = timeout(SessionParameter::LockTimeout).map(|span| since + span);

@@ -23,7 +23,7 @@ pub fn helper_command(subcommand: &str) -> Result<Command, LiveError> {
 
 /// Makes the kernel kill the child when the spawning thread exits.
 ///
-/// This only works on Linux. Other platforms rely on the supervisor.
+/// This only works on Linux. Other platforms rely on the supervisor, the process that cleans up after a run.
 pub fn die_with_parent(command: &mut Command) {
     #[cfg(target_os = "linux")]
     {

@@ -19,13 +19,13 @@ pub struct ProcessIdentity {
 
 impl ProcessIdentity {
     /// Returns `None` if no such process is running.
-    pub fn of(id: u32) -> Option<ProcessIdentity> {
+    pub fn look_up(id: u32) -> Option<ProcessIdentity> {
         let entry = if cfg!(target_os = "linux") { read_proc(id) } else { run_ps(&["-p", &id.to_string()]).pop() };
         entry.map(|entry| entry.process)
     }
 
     pub fn is_running(&self) -> bool {
-        ProcessIdentity::of(self.id).as_ref() == Some(self)
+        ProcessIdentity::look_up(self.id).as_ref() == Some(self)
     }
 }
 
@@ -43,7 +43,8 @@ pub fn descendants(root: u32) -> Vec<u32> {
     while let Some(index) = remaining.iter().position(|entry| found.contains(&entry.parent)) {
         found.push(remaining.remove(index).process.id);
     }
-    found.split_off(1)
+    found.remove(0); // The root is not its own descendant.
+    found
 }
 
 /// Sends `SIGKILL` to a process, unless it has exited.
@@ -96,7 +97,7 @@ mod tests {
     #[test]
     fn a_child_is_found_until_it_exits() {
         let mut child = Command::new("sleep").arg("600").spawn().unwrap();
-        let identity = ProcessIdentity::of(child.id()).unwrap();
+        let identity = ProcessIdentity::look_up(child.id()).unwrap();
         assert!(identity.is_running() && descendants(std::process::id()).contains(&child.id()));
         kill(child.id());
         child.wait().unwrap();

@@ -48,7 +48,7 @@ pub fn exit_code(status: &str) -> Option<i32> {
 
 /// Runs `command` with this process's standard streams, and returns once all descendants have exited.
 ///
-/// It first waits for the byte that [`start`] sends.
+/// This is the reaper's main function. It first waits for the byte that [`start`] sends.
 pub fn reap(command: &str) -> io::Result<()> {
     #[cfg(target_os = "linux")]
     rustix::process::set_child_subreaper(Some(rustix::process::getpid()))?;
@@ -60,6 +60,7 @@ pub fn reap(command: &str) -> io::Result<()> {
     let status = Command::new("/bin/sh").args(["-c", &script]).process_group(0).status()?;
     // Ignore a write error: even if the driver has exited, the reaper must stay so that the orphans can be found.
     let _ = writeln!(io::stdout(), "\n{EXITED}{status}");
+    // `wait` fails once no child is left.
     while wait(WaitOptions::empty()).is_ok() {}
     Ok(())
 }

@@ -15,8 +15,9 @@ use crate::error::{LiveError, invalid_message, login_timeout, no_reply};
 /// A logged-in connection. It never retries, and is unusable after an I/O error.
 pub struct RedisConnection {
     endpoint: RedisEndpoint,
+    /// `None` after a command has failed with an I/O error.
     inner: Option<redis::Connection>,
-    /// Whether the read timeout has been lifted.
+    /// Whether [`next_status`](Self::next_status) has removed the read timeout.
     is_listening: bool,
 }
 
@@ -144,6 +145,7 @@ fn with_timeout<T: Send + 'static>(
     };
     result.map_err(|error: RedisError| {
         let source = match error.code() {
+            // A command's error reply is an ordinary value, so an error with a code comes from the login.
             Some(code) => return endpoint.login_error(&error_line(code, error.detail())),
             None if error.kind() == redis::ErrorKind::Parse => return malformed(endpoint),
             None if error.is_timeout() => timeout_error(),
@@ -155,7 +157,7 @@ fn with_timeout<T: Send + 'static>(
     })
 }
 
-/// Returns `None` for RESP3 types, which the connection has not asked for.
+/// Converts a value of the `redis` crate. Returns `None` for RESP3 types, which the connection has not asked for.
 fn to_reply(value: Value) -> Option<Reply> {
     Some(match value {
         Value::Nil => Reply::Nil,

@@ -53,7 +53,7 @@ impl RedisEndpoint {
             }
             path => (ListenAddress::Unix(path.to_string()), None),
         };
-        // The `redis` crate ignores other parameters, so `?db=1` or `?ssl=true` would silently have no effect.
+        // Reject the parameters that the `redis` crate ignores, or `?db=1` and `?ssl=true` would silently do nothing.
         let is_known = |name: &str| {
             name == "protocol" || matches!((&address, name), (ListenAddress::Unix(_), "db" | "user" | "pass"))
         };
@@ -92,6 +92,7 @@ impl RedisEndpoint {
         Ok(connection)
     }
 
+    /// Builds a client of the `redis` crate with the same address, login and TLS settings.
     pub(super) fn client(&self) -> RedisResult<Client> {
         let Endpoint { address, tls, password, .. } = &self.server;
         let address = match (address.clone(), tls) {
@@ -116,7 +117,8 @@ impl RedisEndpoint {
         Client::build_with_tls(info, TlsCertificates { client_tls, root_cert: tls.roots.clone() })
     }
 
-    /// Reports a rejected login. Drops the arguments, including the password, that a server without `AUTH` echoes.
+    /// Reports a rejected login. A server that does not know `AUTH` echoes its arguments, including the password, so
+    /// that part of the reply is removed.
     pub(super) fn login_error(&self, reply: &str) -> LiveError {
         messages::refused(self, reply.split(", with args").next().unwrap_or_default())
     }

@@ -110,6 +110,7 @@ fn reply_hint(reply: &str) -> Option<Text> {
         }
         "OOM" => tr!("free some memory or raise maxmemory"),
         "NOREPLICAS" => tr!("reconnect the replicas that min-replicas-to-write requires"),
+        // A script can return these words too, but the server's own messages also name the product.
         "LOADING" | "BUSY" | "MISCONF" | "DENIED" if reply.contains(" Redis ") || reply.contains(" Valkey ") => {
             tr!("check the server's log, and retry when it accepts commands")
         }
@@ -123,7 +124,8 @@ fn reply_hint(reply: &str) -> Option<Text> {
     })
 }
 
-/// Returns the first word of an error, or the specific code for one that scripts and old versions report as `ERR`.
+/// Returns an error's code, which is its first word. Scripts and old versions report permission and password errors as
+/// `ERR`, so those are recognized by a phrase and get their specific code.
 fn error_code(reply: &str) -> &str {
     let phrases = [
         ("ACL failure in script", "NOPERM"),

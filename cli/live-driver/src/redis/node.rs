@@ -1,8 +1,10 @@
 //! The driver's view of one Redis server: its process, clock, key observer and replication state.
 //!
-//! Replication offsets count bytes since the start of the run and, unlike the server's offsets, survive restarts. A
-//! replica receives its master's stream through a [`Relay`], whose [`Limit`] holds back the bytes beyond an offset.
-//! *Closing the gate* sets that limit, and *opening* it removes the limit.
+//! An *offset* is a position in the replication stream, in bytes since the start of the run. The server has its own
+//! count, the *server offset*, which starts at another value and is reset by a restart.
+//!
+//! The simulator decides when a write reaches a replica. So a replica receives its master's stream through a [`Relay`],
+//! whose [`Limit`] holds back the bytes beyond an offset. *Closing the gate* sets that limit, and *opening* removes it.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -32,13 +34,13 @@ pub struct Node {
     /// The driver's own connection to a local server. `None` while the server is down.
     connection: Option<RedisConnection>,
     observer: KeyObserver,
-    /// Present only for an external server.
+    /// The run's keys on an external server, and the connections to it. `None` for a local server.
     keyspace: Option<Keyspace>,
-    /// The server's replication offset minus the run's.
+    /// The server offset that corresponds to offset 0.
     base_offset: i64,
     /// The most recently read replication offset.
     offset: u64,
-    /// The key changes in the replication stream, used to attribute keys on replicas.
+    /// The key changes in the replication stream, from which a replica learns which client created a key.
     journal: Vec<JournalEntry>,
     replication: Option<ReplicationLink>,
     /// Links to earlier masters. They stay open, because a partitioned master must not see its replica disconnect.
@@ -59,7 +61,7 @@ struct JournalEntry {
 struct ReplicationLink {
     master: NodeId,
     relay: Relay,
-    /// The relay's byte count minus the run's replication offset.
+    /// The relay's count of forwarded bytes that corresponds to offset 0.
     relay_base: i64,
     /// The offset up to which the stream has been released and applied.
     applied: u64,
@@ -81,7 +83,7 @@ impl Node {
         Node { keyspace: Some(keyspace), ..node }
     }
 
-    /// Returns what to forward for a client's command, and where. See [`Keyspace::route`].
+    /// Returns the commands to forward for a client's command, each with its server. See [`Keyspace::route`].
     pub fn route(
         &mut self,
         client: ClientId,
@@ -184,13 +186,13 @@ impl Node {
 
     /// Defines the server's current replication position as `offset`.
     pub fn rebase_offset(&mut self, offset: u64) -> Result<(), LiveError> {
-        self.base_offset = self.stream_offset()? - signed(offset);
+        self.base_offset = self.server_offset()? - signed(offset);
         Ok(())
     }
 
     /// Reads the current replication offset.
     pub fn offset(&mut self) -> Result<u64, LiveError> {
-        self.offset = u64::try_from(self.stream_offset()? - self.base_offset).unwrap_or(0);
+        self.offset = u64::try_from(self.server_offset()? - self.base_offset).unwrap_or(0);
         Ok(self.offset)
     }
 
@@ -207,7 +209,8 @@ impl Node {
 
     /// Becomes a replica of `master` and waits for the full sync. Leaves the relay without a limit.
     ///
-    /// With Sentinel or Cluster, the server is already trying to connect, and only needs a `route` to the relay.
+    /// With Sentinel or Cluster, the server is already trying to connect to its master, and `route` is given: it
+    /// redirects that connection to the relay's address. Otherwise, this sends `REPLICAOF`.
     pub fn replicate_from(
         &mut self,
         master_id: NodeId,
@@ -218,12 +221,14 @@ impl Node {
         self.leave_master();
         if let Some(route) = route {
             route(relay.address());
+            // The new link replaces any earlier link to the same master.
             self.former_links.retain(|link| link.master != master_id);
             wait_for("replica sync", || Ok(relay.forwarded() > 0 && self.is_master_link_up()?))?;
         } else {
             start_replication(self.local_process()?, relay.address(), master.local_process()?)?;
         }
         let applied = master.offset()?;
+        // After a full sync, a replica has the same server offsets as its master.
         self.base_offset = master.base_offset;
         self.await_offset(applied)?;
         self.observer.copy_origins(&master.observer);
@@ -232,6 +237,7 @@ impl Node {
         Ok(())
     }
 
+    /// Returns the master that this server replicates, if any.
     pub fn master(&self) -> Option<NodeId> {
         self.replication.as_ref().map(|replication| replication.master)
     }
@@ -243,7 +249,7 @@ impl Node {
         }
     }
 
-    /// Applies the master's stream up to an offset and returns the resulting changes.
+    /// Lets this replica receive the master's stream up to `offset`, waits for it, and returns the key changes.
     pub fn apply(
         &mut self,
         at: NodeContext<'_>,
@@ -259,7 +265,7 @@ impl Node {
             .cloned()
             .collect();
         replication.applied = offset;
-        // Once the replica has caught up, the gate stays open so that `REPLCONF GETACK` gets through.
+        // Once the replica has caught up, the gate stays open for `REPLCONF GETACK`, on which `WAIT` relies.
         if offset >= latest {
             replication.relay.set_limit(Limit::None);
         } else {
@@ -278,7 +284,7 @@ impl Node {
         self.observe(at, None, KeyChange::Deleted)
     }
 
-    /// Reopens the gate if the replica is at `offset`, as it is after a read-only command.
+    /// Reopens the gate if the replica has reached `offset`, as when the master's last command wrote nothing.
     pub fn open_gate_if_caught_up(&self, offset: u64) {
         if let Some(replication) = &self.replication
             && replication.applied >= offset
@@ -319,12 +325,12 @@ impl Node {
         }
         process.restart()?;
         self.connection = Some(self.endpoint.connect()?);
-        // The new process resets its replication offset.
+        // The restart has reset the server offset, so continue counting from the last offset read.
         self.rebase_offset(self.offset)
     }
 
     /// Reads the replication offset as the server counts it.
-    fn stream_offset(&mut self) -> Result<i64, LiveError> {
+    fn server_offset(&mut self) -> Result<i64, LiveError> {
         let info = self.connection()?.info("replication")?;
         Ok(info.number("slave_repl_offset").or(info.number("master_repl_offset")).unwrap_or(0))
     }

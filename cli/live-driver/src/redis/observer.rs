@@ -1,7 +1,7 @@
 //! Detects key changes on a real Redis server by comparing snapshots.
 //!
-//! A Lua script takes each snapshot atomically. Its only side effect is to trigger lazy expiry. Expiry times come from
-//! the server's clock, so network latency does not affect them.
+//! A Lua script takes each snapshot atomically. Its only side effect is to *touch* keys: to access them so that Redis
+//! deletes those that have expired. Expiry times come from the server's clock, so network latency does not affect them.
 //!
 //! On the wall clock, a key can expire between a command and the next snapshot. The observer distinguishes this from a
 //! deletion by the `expired_keys` counter in `INFO stats`.
@@ -19,7 +19,7 @@ use super::connection::{RedisConnection, items};
 use crate::error::LiveError;
 
 /// Returns `{now_ms, expired_keys or -1, {{key, type, expiry_ms, value}, ...}}` for the keys in `ARGV`, or for all keys
-/// if it is empty. First accesses `KEYS`, so that Redis deletes the expired ones. Falls back to `PTTL` before Redis 7.
+/// if it is empty. First touches the keys in the script's `KEYS` table. Falls back to `PTTL` before Redis 7.
 /// A cluster replica cannot read a key before it has learned that its master owns the slot, so that key is left out.
 const SNAPSHOT_SCRIPT: &str = "\
 for _, key in ipairs(KEYS) do redis.call('EXISTS', key) end
@@ -70,8 +70,8 @@ struct KeyState {
 }
 
 impl KeyState {
-    /// Returns whether two sorted sets have no member in common. Redis deletes a key when it becomes empty, so a
-    /// script that removes expired members and then adds its own creates a new key.
+    /// Returns whether two sorted sets have no member in common, in which case the key counts as recreated: a script
+    /// that removes the expired members and then adds its own empties the set in between, and Redis deletes empty keys.
     fn is_disjoint_from(&self, next: &KeyState) -> bool {
         let (RecordValue::Scores(old), RecordValue::Scores(new)) = (&self.value, &next.value) else { return false };
         old.iter().all(|(member, _)| new.iter().all(|(other, _)| other != member))
@@ -98,7 +98,7 @@ pub struct KeyStates {
 }
 
 impl KeyStates {
-    /// Returns the command that triggers lazy expiry for `touched`, then reads `keys` (all keys if that is empty).
+    /// Returns the command that touches the keys in `touched`, then reads `keys` (all keys if that is empty).
     pub fn command(touched: &[Bytes], keys: &[Bytes]) -> Command {
         let head = ["EVAL", SNAPSHOT_SCRIPT, &touched.len().to_string()].map(Bytes::from);
         head.iter().chain(touched).chain(keys).cloned().collect()
@@ -114,7 +114,7 @@ impl KeyStates {
         Ok(KeyStates { keys, expired_count: u64::try_from(*expired).ok(), now: *now })
     }
 
-    /// Adds the keys of another hash slot, whose server's clock is `lag` milliseconds behind.
+    /// Adds another hash slot's snapshot, correcting its times for a server clock that is `lag` milliseconds behind.
     pub fn merge(&mut self, mut other: KeyStates, lag: i64) {
         for state in other.keys.values_mut() {
             state.expires_at = state.expires_at.map(|expiry| expiry.saturating_add(lag));
@@ -130,7 +130,7 @@ impl KeyStates {
 pub struct KeyOrigin {
     /// `None` for an operator or setup command.
     pub client: Option<ClientId>,
-    /// A per-server sequence number.
+    /// A per-server sequence number, which distinguishes a recreated key from its predecessor.
     pub generation: u64,
 }
 
@@ -139,7 +139,7 @@ pub struct KeyOrigin {
 pub struct KeyObserver {
     scope: ObservedKeys,
     is_wall_clock: bool,
-    /// How far the server's clock is ahead of its simulated one, in microseconds.
+    /// The server's real Unix time minus the time that the simulator assumes for its clock, in microseconds.
     pub clock_shift: i64,
     keys: BTreeMap<String, KeyState>,
     /// The `expired_keys` counter of the last snapshot.
@@ -155,7 +155,8 @@ impl KeyObserver {
 
     /// Returns the changes since the last snapshot, with removals first.
     ///
-    /// New keys are attributed to `client`. Missing keys are reported as `removal` unless they expired.
+    /// New keys are attributed to `client`. Missing keys are reported as `removal` unless they expired. `at` holds the
+    /// current time and the server's simulated clock, with which expiry times are converted.
     pub fn observe(
         &mut self,
         mut snapshot: KeyStates,
@@ -237,8 +238,8 @@ impl KeyObserver {
 
     /// Reads all keys of a local server.
     pub fn take_snapshot(&self, connection: &mut RedisConnection) -> Result<KeyStates, LiveError> {
-        // On the virtual clock, keys cannot expire between snapshots, and touching them would change the replication
-        // stream.
+        // Touch keys only on the wall clock. On the virtual clock, they cannot expire between snapshots, and touching
+        // them would change the replication stream.
         let mut touched: Vec<Bytes> =
             if self.is_wall_clock { self.keys.keys().map(|key| key.as_str().into()).collect() } else { Vec::new() };
         if self.scope == ObservedKeys::ClusterNode && self.is_wall_clock {
@@ -255,10 +256,11 @@ impl KeyObserver {
 
     /// Returns the keys that expired since the last snapshot.
     ///
-    /// The candidates are overdue keys that are missing or replaced. If `expired_keys` grew by n, the n candidates with
-    /// the earliest expiry are chosen.
+    /// The candidates are the keys whose expiry time has passed and that are now missing or replaced. If the server's
+    /// `expired_keys` counter grew by n, the n with the earliest expiry are chosen. Without the counter, all are.
     fn expired_keys(&self, snapshot: &KeyStates) -> BTreeSet<String> {
-        // An external server's counter includes unrelated keys, so an unchanged value is treated as a renewal.
+        // On an external server, the counter also counts other users' keys, so it cannot tell a renewal from an expiry
+        // followed by a new `SET`. There, a key counts as replaced only if its value has changed.
         let is_replaced = |old: &KeyState, new: &KeyState| match self.scope {
             ObservedKeys::All | ObservedKeys::ClusterNode => old != new,
             ObservedKeys::Run => old.value != new.value,
@@ -271,7 +273,7 @@ impl KeyObserver {
             .collect();
         removed.sort();
         let count = match (self.expired_count, snapshot.expired_count) {
-            // A restart resets the counter.
+            // If the counter has decreased, a restart has reset it, and it has grown by `after` since.
             (Some(before), Some(after)) => after.checked_sub(before).unwrap_or(after),
             _ => u64::MAX,
         };
@@ -313,6 +315,7 @@ fn parse_key(item: &Reply) -> Option<(String, KeyState)> {
         (_, Reply::Array(items)) => RecordValue::List(items.iter().map(text).collect()),
         (_, value) => RecordValue::Text(text(value)),
     };
+    // The script reports a negative expiry for a key without a TTL.
     let expires_at = (*expiry >= 0).then_some(*expiry);
     Some((String::from_utf8_lossy(key).into_owned(), KeyState { value, expires_at }))
 }

@@ -42,7 +42,7 @@ struct State {
     forwarded: u64,
 }
 
-/// The master's side of one connection.
+/// Applies the [`Limit`] to the bytes that the master sends on one connection.
 struct LagGate {
     shared: Arc<Shared>,
     generation: u64,
@@ -111,7 +111,7 @@ impl LagGate {
     /// Waits until some of the next `wanted` bytes may pass, counts them as forwarded, and returns their number.
     ///
     /// The counter is updated before the write. Otherwise, the driver could see the replica apply bytes that are not
-    /// counted yet, and compute wrong limits. Bytes within the limit still arrive after the master dies.
+    /// counted yet, and compute wrong limits.
     fn release(&self, wanted: usize) -> io::Result<usize> {
         let mut state = self.shared.state();
         loop {
@@ -119,7 +119,10 @@ impl LagGate {
                 Limit::None => wanted,
                 Limit::UpTo(limit) => limit.saturating_sub(state.forwarded).min(wanted as u64) as usize,
             };
-            if state.generation != self.generation || (allowed == 0 && self.has_master_closed.load(Ordering::SeqCst)) {
+            let is_disconnected = state.generation != self.generation;
+            // When the master dies, the bytes within the limit still arrive, and the bytes beyond it are lost.
+            let is_rest_lost = allowed == 0 && self.has_master_closed.load(Ordering::SeqCst);
+            if is_disconnected || is_rest_lost {
                 return Err(io::ErrorKind::ConnectionAborted.into());
             }
             if allowed > 0 {

@@ -164,30 +164,31 @@ impl RedisServer {
         let mut command = self.program.command();
         command.args(["--port", &self.port.to_string(), "--bind", "127.0.0.1"]);
         command.args(["--save", "", "--daemonize", "no", "--protected-mode", "no", "--hz", "100"]);
-        // A diskless synchronization can start a second late.
+        // Synchronize replicas through a file, because a diskless synchronization can start a second late.
         command.args(["--repl-diskless-sync", "no"]);
         // Replication must neither time out nor send pings when the clock jumps: use about 25 days and one day.
         command.args(["--repl-timeout", "2147483", "--repl-ping-replica-period", "86400"]);
         command.args(["--appendonly", if self.persistence == LivePersistence::AppendOnly { "yes" } else { "no" }]);
         command.args(&self.extra_args);
         use_clock(&mut command, self.clock.as_ref());
-        // `make_expiry_exact` needs `DEBUG`. Redis 6, which has no model, lacks this option and needs no adjustment.
+        // On the virtual (frozen) clock, `make_expiry_exact` runs below, and needs `DEBUG`. Redis 6 has no option to
+        // enable `DEBUG` and needs no adjustment, so it is skipped: `model` returns `None` for it.
         let is_frozen = self.clock.as_ref().is_some_and(ServerClock::is_frozen);
-        let version = if is_frozen { self.program.model() } else { None };
-        if version.is_some() {
+        let version_to_adjust = if is_frozen { self.program.model() } else { None };
+        if version_to_adjust.is_some() {
             command.args(["--enable-debug-command", "local"]);
         }
         self.process.launch(&mut command, |pid| is_ready(self.port, pid))?;
         match (&self.clock, self.process.id()) {
             (Some(clock), Some(pid)) if !clock.is_loaded_by(pid) => Err(messages::shim_not_loaded()),
-            _ => version.map_or(Ok(()), |version| self.make_expiry_exact(version)),
+            _ => version_to_adjust.map_or(Ok(()), |version| self.make_expiry_exact(version)),
         }
     }
 
     /// Ensures that only the virtual clock, which stands still between the driver's steps, decides when keys expire.
     fn make_expiry_exact(&self, version: Version) -> Result<(), LiveError> {
         let mut connection = self.connect()?;
-        // Redis 8's background cycle may delete a key during its last millisecond, in which commands still see it.
+        // Turn off background expiry: Redis 8 may delete a key in its last millisecond, while commands still see it.
         connection.query(&["DEBUG", "SET-ACTIVE-EXPIRE", "0"])?;
         // Valkey 9.1 and later derive the time from a processor counter, which the shim prevents only on x86-64.
         if matches!(version, Version::Valkey(major, minor) if (major, minor) >= (9, 1))
@@ -217,7 +218,7 @@ pub fn start_replication(replica: &RedisServer, address: SocketAddr, master: &Re
 pub(super) fn use_clock(command: &mut ProcessCommand, clock: Option<&ServerClock>) {
     let Some(clock) = clock else { return };
     command.envs(clock.environment());
-    // jemalloc's thread sleeps until a time on the wall clock. If the shim holds that back, the thread spins.
+    // Turn off jemalloc's background thread, whose timed sleeps become a busy loop if the shim holds the clock back.
     command.args(["--jemalloc-bg-thread", "no"]);
 }
 

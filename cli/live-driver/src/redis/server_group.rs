@@ -1,4 +1,6 @@
 //! The Redis servers of a run.
+//!
+//! The *shim* is the preloaded library through which the driver sets a local server's clock.
 
 use std::io;
 use std::path::Path;
@@ -25,9 +27,9 @@ use crate::net::heartbeat::Heartbeat;
 #[derive(Debug)]
 pub struct ServerGroup {
     pub nodes: Vec<Node>,
-    /// Present with Sentinel or Cluster.
+    /// The network, clocks and Sentinels of local servers that fail over by themselves (Sentinel or Cluster).
     pub deployment: Option<LiveDeployment>,
-    /// Present with external servers.
+    /// The background health checks of external servers.
     pub heartbeat: Option<Heartbeat>,
 }
 
@@ -89,6 +91,7 @@ fn start_nodes(
         .iter()
         .any(|fault| matches!(fault.kind, FaultKind::Down { restart: Some(_), data_kept: None | Some(true), .. }));
     let persistence = if needs_data_after_restart { LivePersistence::AppendOnly } else { LivePersistence::Disabled };
+    // One node of the plan stands for the Sentinels, which are started separately.
     let servers = (0..).map(NodeId).zip(&plan.nodes).filter(|(id, _)| Some(*id) != plan.sentinels());
     let servers = servers.map(|(id, server)| {
         let name = format!("node-{}", id.0);
@@ -122,6 +125,7 @@ fn create_clock(shim: &Shim, name: &str, clock_source: &ClockSource, offset: i64
     }
 }
 
+/// Makes each replica replicate its master, which precedes it in `nodes`. A master's replication offset starts at 0.
 fn connect_replicas(plan: &Plan, nodes: &mut [Node], deployment: Option<&LiveDeployment>) -> Result<(), LiveError> {
     for id in (0..).map(NodeId).take(nodes.len()) {
         let (earlier, rest) = nodes.split_at_mut(usize::from(id.0));

@@ -21,7 +21,7 @@ const MAX_LINE_BYTES: usize = 64 << 10;
 const MAX_NUMBER_BYTES: usize = 24;
 const MAX_DEPTH: usize = 32;
 
-/// Commands that manage a connection and never touch a lock.
+/// The space-separated names of the commands that manage a connection and never touch a lock.
 pub const HOUSEKEEPING: &str =
     "ASKING AUTH CLIENT CLUSTER COMMAND CONFIG ECHO HELLO INFO PING QUIT READONLY READWRITE ROLE SELECT SENTINEL";
 
@@ -87,6 +87,9 @@ impl Frame {
 }
 
 /// Decodes frames from input that arrives in arbitrary chunks.
+///
+/// A frame is a sequence of *elements*, each a scalar value or the header of an array. RESP3 sets, maps and pushes
+/// are read as arrays. So are *attributes*, metadata that precedes a value: that value becomes the array's last item.
 #[derive(Debug, Default)]
 pub struct Decoder {
     bytes: Vec<u8>,
@@ -136,7 +139,8 @@ impl Decoder {
                 Some(found) if self.position <= MAX_FRAME_BYTES => found,
                 _ => return Err(too_large(MAX_FRAME_BYTES, &self.bytes)),
             };
-            // A push starts with `>`. Attributes can precede it, and are then open arrays that lack only their value.
+            // The frame is a push if its outermost value starts with `>`. An element is outermost if the only open
+            // arrays are attributes that are waiting for the value that they describe.
             let is_outermost = self.open_arrays.iter().all(|array| array.has_attributes && array.remaining == 1);
             self.is_push |= is_outermost && self.bytes[self.position] == b'>';
             let frame = match element {
@@ -230,6 +234,7 @@ fn parse_element(bytes: &[u8]) -> io::Result<Option<(Element, usize)>> {
         _ => match usize::try_from(number()?) {
             Err(_) => Reply::NilArray,
             Ok(length) if length > MAX_FRAME_BYTES => return Err(malformed(tr!("array too long"), bytes)),
+            // Attributes consist of key-value pairs and the value that they describe.
             Ok(pairs) if *kind == b'|' => return Ok(Some((Element::Array(2 * pairs + 1), header_length))),
             Ok(0) => Reply::Array(Vec::new()),
             Ok(pairs) if *kind == b'%' => return Ok(Some((Element::Array(2 * pairs), header_length))),

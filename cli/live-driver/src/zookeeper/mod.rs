@@ -2,8 +2,8 @@
 //!
 //! Commands are those of the simulator's ZooKeeper model: paths have no leading `/`, and a final `@ID` names the
 //! session. The server assigns the session ids and zxids (transaction ids). As in the Curator client library, parent
-//! znodes are created on demand. They are omitted from the records. The server expires sessions once per tick, so a
-//! session can last up to one tick longer than in the model.
+//! znodes are created on demand. They are omitted from the records, the snapshot that the driver gets. The server
+//! expires sessions once per tick, so a session can last up to one tick longer than in the model.
 
 mod jute;
 mod program;
@@ -52,7 +52,7 @@ pub struct LiveZooKeeper {
     parents: BTreeSet<String>,
     /// The znodes that the last call of `records` read.
     znodes: BTreeMap<String, ZnodeData>,
-    /// The most recent owning session of each znode, including deleted ones.
+    /// The session that last owned each path. Deleted znodes stay, so that `may_remove` can blame a `close`.
     owners: BTreeMap<String, i64>,
     watches: Vec<Watch>,
 }
@@ -61,7 +61,7 @@ pub struct LiveZooKeeper {
 struct ClientSession {
     client: Option<ClientId>,
     session: ZooKeeperSession,
-    /// The earliest expiry. `None` from a restart until `records` runs.
+    /// The earliest time at which the session can expire. `None` after a server restart, until `records` sets it again.
     expiry: Option<Time>,
 }
 
@@ -108,6 +108,7 @@ impl LiveZooKeeper {
     fn launch(&mut self) -> Result<(), LiveError> {
         let mut command = self.program.command(&self.dir.join("zoo.cfg"));
         let (address, control) = (self.address, &mut self.control);
+        // The server is ready once the driver has opened its session or, after a restart, resumed it.
         self.process.launch(&mut command, |_| match control {
             Some(session) => session.connect(HANDSHAKE_TIMEOUT).unwrap_or(false),
             None => {
@@ -121,6 +122,7 @@ impl LiveZooKeeper {
         self.control.as_mut().expect("launch opens the control session")
     }
 
+    /// Opens a session for a client, and replies with its id.
     fn connect(&mut self, now: Time, client: Option<ClientId>, timeout_ms: i32) -> Result<Reply, LiveError> {
         let session = ZooKeeperSession::open(self.address, timeout_ms, IO_TIMEOUT)
             .map_err(LiveError::connection(self.address))?;
@@ -130,8 +132,8 @@ impl LiveZooKeeper {
         Ok(Reply::bulk(id.to_string()))
     }
 
-    /// Runs a command in session `id`, or in the driver's session if there is none. The inner error is the
-    /// request's own; the outer one means that the driver could not create the parent znodes.
+    /// Runs a command in session `id`, or in the driver's session if `id` is `None`. The inner error is the
+    /// request's own; the outer error means that the driver could not create the parent znodes.
     fn dispatch(
         &mut self,
         client: Option<ClientId>,
@@ -157,6 +159,7 @@ impl LiveZooKeeper {
             ["create", path, data] => session.create(&absolute_path(path), data).map(create_reply),
             ["ls", path] => session.children(&absolute_path(path)).or_else(ignore_missing).map(children_reply),
             ["exists", path] => session.read(&absolute_path(path), NO_WATCH).map(exists_reply),
+            // If the znode exists, a client's command blocks until `deliveries` reports the deletion.
             ["exists", "-w", path] => match (session.read(&absolute_path(path), client.is_some()), client, id) {
                 (Ok(Some(znode)), Some(client), Some(session)) => {
                     self.watches.push(Watch { client, session, path: path.to_owned(), czxid: znode.czxid });
@@ -196,13 +199,14 @@ impl LiveZooKeeper {
         };
         for name in children {
             let child = if path.is_empty() { name } else { format!("{path}/{name}") };
-            // ZooKeeper's own bookkeeping.
+            // Skip the subtree that ZooKeeper uses for its own bookkeeping.
             if child == "zookeeper" {
                 continue;
             }
             if let Some(znode) = self.control().read(&absolute_path(&child), NO_WATCH)? {
-                // Ephemeral znodes cannot have children.
-                if znode.owner == 0 {
+                // Only persistent znodes can have children.
+                let is_persistent = znode.owner == 0;
+                if is_persistent {
                     self.walk(&child, found)?;
                 }
                 found.insert(child, znode);
@@ -238,6 +242,7 @@ impl LiveService for LiveZooKeeper {
         let session_id = args.last().and_then(|last| last.strip_prefix('@')).and_then(|id| id.parse().ok());
         let args = if session_id.is_some() { &args[..args.len() - 1] } else { &args[..] };
         let outcome = self.dispatch(client, args, session_id)?;
+        // Every request restarts its session's timeout.
         if let Some(entry) = session_id.and_then(|id| self.sessions.get_mut(&id)) {
             entry.expiry = Some(now + session_timeout(&entry.session));
         }
@@ -263,6 +268,7 @@ impl LiveService for LiveZooKeeper {
     }
 
     fn deliveries(&mut self) -> Result<Vec<Delivery>, LiveError> {
+        // A watch has fired if its znode was missing from the last snapshot.
         let (fired, waiting): (Vec<Watch>, Vec<Watch>) = std::mem::take(&mut self.watches)
             .into_iter()
             .partition(|watch| !self.znodes.get(&watch.path).is_some_and(|znode| watch.matches(znode)));
@@ -281,7 +287,7 @@ impl LiveService for LiveZooKeeper {
         Ok(deliveries)
     }
 
-    /// A session outlives its connection; a watch does not.
+    /// Drops the client's connections and watches. Its sessions remain until they time out.
     fn disconnect(&mut self, client: ClientId) -> Result<(), LiveError> {
         self.watches.retain(|watch| watch.client != client);
         self.sessions

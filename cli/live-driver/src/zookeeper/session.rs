@@ -1,7 +1,7 @@
 //! A minimal ZooKeeper client with one request in flight.
 //!
 //! Client libraries send heartbeats and reconnect in the background. A scenario must control both, so this client does
-//! nothing between requests.
+//! nothing between requests. An *xid* matches a response to its request, and a *zxid* is the id of a transaction.
 
 use std::io::{self, ErrorKind, Read, Write};
 use std::net::{SocketAddr, TcpStream};
@@ -181,6 +181,7 @@ impl ZooKeeperSession {
         self.exchange(opcode, &body)
     }
 
+    /// Sends a request on the current connection and reads its response. Records the watch events that precede it.
     fn exchange(&mut self, opcode: i32, body: &JuteWriter) -> Result<Vec<u8>, RequestError> {
         let closed = || io::Error::from(ErrorKind::NotConnected);
         let xid = if opcode == PING {
@@ -235,7 +236,8 @@ impl ZooKeeperSession {
         let response = receive(&mut stream)?;
         let mut response = JuteReader::new(&response);
         let (_version, timeout_ms, id) = (response.int()?, response.int()?, response.long()?);
-        if id == 0 || timeout_ms <= 0 {
+        let has_expired = id == 0 || timeout_ms <= 0;
+        if has_expired {
             return Ok(false);
         }
         (self.timeout_ms, self.id, self.password) = (timeout_ms, id, response.buffer()?.to_vec());
@@ -251,7 +253,7 @@ impl From<io::Error> for RequestError {
     }
 }
 
-/// Parses a `Stat` structure.
+/// Parses a znode's `Stat` structure, and combines it with the znode's `data`.
 fn read_znode(data: String, stat: &mut JuteReader<'_>) -> io::Result<ZnodeData> {
     let czxid = u64::try_from(stat.long()?).unwrap_or(0);
     let (_mzxid, _ctime, _mtime) = (stat.long()?, stat.long()?, stat.long()?);

@@ -1,4 +1,7 @@
 //! Learns from a few short runs how a program stores and renews its lock, and whether it issues fencing tokens.
+//!
+//! Four fixed [`scenarios`] always run. If an acquire writes several entries, each [`experiment`] then undoes some of
+//! those writes, to find out which of them are the lease.
 
 use std::thread;
 
@@ -22,7 +25,7 @@ const TTL: Span = Span::from_secs(2);
 const LIMIT_SECONDS: u64 = 4;
 /// The time that the first client spends in the critical section.
 const SHORT_WORK: Span = Span::from_millis(500);
-/// Just under the TTL, so that any watchdog renews the lease.
+/// Just under the TTL, so that any watchdog (a library's background renewal) has time to renew the lease.
 const LONG_WORK: Span = Span::from_millis(1_900);
 /// The holder's work in an [`experiment`]. It leaves a rival time for several attempts, and ends well before the lease.
 const EXPERIMENT_WORK: Span = Span::from_millis(1_200);
@@ -84,9 +87,11 @@ impl Calibration {
         let (watchdog, calls) = (Watchdog::learn(&long_work.history), alone.transcript.calls);
         let trials =
             [alone, handover, takeover].map(|LiveRun { history, epoch, .. }| InferenceTrial { history, epoch });
-        let acquisition = match Acquisition::if_obvious(&trials[0]) {
+        let [alone, ..] = &trials;
+        // Determine which of the acquire's writes are the lease.
+        let acquisition = match Acquisition::if_obvious(alone) {
             Some(obvious) => obvious,
-            None => Acquisition::examine(&trials[0], ClientId(0), &|undo, probe| {
+            None => Acquisition::examine(alone, ClientId(0), &|undo, probe| {
                 run(&experiment(scenario, undo, probe))
                     .map(|LiveRun { history, epoch, .. }| InferenceTrial { history, epoch })
             })?,
@@ -112,8 +117,8 @@ impl Calibration {
             Err(reason) => plan.header.locks[0].untracked = Some(reason.clone()),
         }
         if let HolderRule::Entries(rule) = &mut plan.holder_rules[0] {
-            // A nonzero offset means that the program stores the start of its lease, not the end. The offset is then
-            // the TTL, so replace the calibration's TTL with this run's.
+            // `expiry_offset` is the time from a stored timestamp to the end of the lease. It is nonzero if the program
+            // stores the start of its lease, and then equals the calibration's TTL. Replace that with this run's TTL.
             let stores_start = rule.layouts.iter_mut().filter(|layout| layout.expiry_offset != 0);
             stores_start.for_each(|layout| layout.expiry_offset = plan.params[0].ttl.0.cast_signed());
         }
@@ -122,17 +127,18 @@ impl Calibration {
 
 /// Returns whether an adapter accepts a second acquire although it never received the release of the first.
 ///
-/// If its library runs the critical section in a callback, the adapter treats any request as the release. That shows
-/// as a removed key or a release command.
+/// An adapter cannot do so if its library runs the critical section in a callback: any request then ends the callback,
+/// which releases the lock. So the answer is `false` if the run shows a removed key or a release command.
 pub fn can_skip_release(scenario: &Scenario, run: impl Fn(&Scenario) -> Result<LiveRun, LiveError>) -> bool {
     let [mut probe, ..] = scenarios(scenario);
+    // The release is cancelled before it is sent.
     probe.clients[0].steps =
         vec![ClientStep::lock(0), ClientStep::Unlock { slot: 0, cancel: Some(Span::ZERO) }, ClientStep::lock(0)];
     probe.clients[0].wait = Some(Span::ZERO);
-    let is_removal = |kind: &EventKind| {
+    let shows_release = |kind: &EventKind| {
         matches!(kind, EventKind::Key { record: None, by: Some(_), .. } | EventKind::Sent { phase: Phase::Release, .. })
     };
-    run(&probe).is_ok_and(|run| !run.history.events.iter().any(|event| is_removal(&event.kind)))
+    run(&probe).is_ok_and(|run| !run.history.events.iter().any(|event| shows_release(&event.kind)))
 }
 
 /// Returns four scenarios: a single client; a holder that releases while another client waits (handover); a holder that
@@ -159,8 +165,8 @@ fn scenarios(original: &Scenario) -> [Scenario; 4] {
     [single_client(SHORT_WORK), handover, takeover, single_client(LONG_WORK)]
 }
 
-/// Returns a scenario in which an operator undoes some writes of the holder's acquire. Whether a rival then gets the
-/// lock, or the holder can still release it, shows what those writes are for. See [`Acquisition::examine`].
+/// Returns a scenario in which an operator undoes some writes of the holder's acquire. `probe` selects what follows: a
+/// rival tries to acquire the lock, or the holder releases it. The result shows what the undone writes are for.
 fn experiment(original: &Scenario, undo: &[Undo], probe: Probe) -> Scenario {
     let [alone, mut handover, ..] = scenarios(original);
     handover.clients[0].steps = vec![ClientStep::lock(0), ClientStep::Work(EXPERIMENT_WORK), ClientStep::unlock(0)];

@@ -1,6 +1,6 @@
 //! The control experiment: a program that fails without any fault runs once more, without the proxy.
 //!
-//! If it then works, the failure is Locklab's own, and must not become a finding.
+//! If the program then works, the proxy caused the failure, which must not be reported as a flaw of the lock.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,6 @@
 //! Runs scenarios with the user's program in place of their lock.
+//!
+//! The program is first *calibrated*: a few short runs show how it stores and renews its lock. See [`calibration`].
 
 mod calibration;
 mod control;
@@ -26,7 +28,8 @@ use crate::clock::source::Clock;
 use crate::error::{FirstFailure, LiveError, LiveErrorKind};
 use crate::transform::Transform;
 
-/// A program's run tolerates a lag of the TTL divided by this. Unlike a lock's tolerance, it cannot be simulated.
+/// The driver may fall behind schedule by the TTL divided by this. For Locklab's own locks the tolerance is found by
+/// simulation, but a program cannot be simulated.
 const TOLERANCE_DIVISOR: u32 = 10;
 
 /// The file descriptor limit to request, which is the maximum on macOS. Parallel runs exceed the usual 1,024.
@@ -51,7 +54,7 @@ pub struct Adapter {
 #[derive(Clone)]
 struct Attempt<'a> {
     scenario: &'a Scenario,
-    /// See [`Program::run`].
+    /// For each client, the event that triggers its start, or `None` to start at the scenario's time.
     starts: &'a [Option<FaultTime>],
     calibration: &'a Calibration,
     scale: u32,
@@ -79,10 +82,10 @@ impl Adapter {
     /// Fails if the protocol cannot express the scenario, if the adapter or a server fails, or if the machine is too
     /// busy to calibrate the program.
     pub fn run_scenario(&self, scenario: &Scenario, scale: u32, choices: &Choices) -> Result<LiveRun, LiveError> {
-        self.run_ordered(scenario, &[], scale, choices.clone())
+        self.run_with_starts(scenario, &[], scale, choices.clone())
     }
 
-    fn run_ordered(
+    fn run_with_starts(
         &self,
         scenario: &Scenario,
         starts: &[Option<FaultTime>],
@@ -98,11 +101,13 @@ impl Adapter {
         run.history.events.iter_mut().for_each(truncate_to_millis);
         let mut scripts = calibration.scripts;
         name_scripts(&mut scripts, &run.history, &run.transcript.scripts);
+        // A time difference within this run's lag, plus the noise of an idle machine, must not lead to a finding.
         let timing_margin = Span::from_millis((run.lag + MIN_ATTAINABLE_LAG).as_millis() as u64);
         (run.history.header.scripts, run.history.header.timing_margin) = (scripts, timing_margin);
         Ok(run)
     }
 
+    /// Returns the calibration for the scenario's key and nodes, measuring it on first use.
     fn calibration(&self, scenario: &Scenario) -> Result<Calibration, LiveError> {
         let mut known = self.calibrations.lock().expect("a calibration panicked");
         let key = (scenario.lock.keys[0].clone(), plan::node_count(scenario));
@@ -114,11 +119,12 @@ impl Adapter {
         Ok(known.entry(key).or_insert(calibration).clone())
     }
 
-    /// Runs an attempt, and fails if the program works only without the proxy. See [`control`].
+    /// Runs an attempt. If a lock call fails although there is no fault, repeats the attempt without the proxy. If the
+    /// program works that way, the error blames the proxy instead of the program.
     fn checked_run(&self, attempt: &Attempt<'_>) -> Result<LiveRun, LiveError> {
         let scenario = attempt.scenario;
-        // Many libraries accept only whole seconds. A failure with any other TTL therefore skips just this run, and is
-        // not recorded in `self.failure`, which would stop all later runs.
+        // Many libraries accept only whole seconds. A failure with a fractional TTL therefore skips just this run, and
+        // is not recorded in `self.failure`, which would stop all later runs.
         let has_fractional_ttl = !scenario.lock.ttl.0.is_multiple_of(Span::from_secs(1).0);
         let run_unrecorded = || self.launch(attempt, &FirstFailure::default());
         let run_directly = || self.launch(&Attempt { bypasses_proxy: true, ..attempt.clone() }, &self.direct_failure);
@@ -165,7 +171,7 @@ impl Adapter {
 
 impl Program for Adapter {
     fn run(&self, scenario: &Scenario, starts: &[Option<FaultTime>]) -> Result<ProgramRun, TrialError> {
-        match self.run_ordered(scenario, starts, 1, Choices::defaults()).and_then(reject_if_late) {
+        match self.run_with_starts(scenario, starts, 1, Choices::defaults()).and_then(reject_if_late) {
             Ok(LiveRun { history, transcript, .. }) => Ok(ProgramRun { history, log: transcript.log }),
             Err(error) => Err(match error.kind {
                 LiveErrorKind::NotApplicable => TrialError::NotTried(error.message),
@@ -177,8 +183,8 @@ impl Program for Adapter {
 
     fn optional_calls(&self, scenario: &Scenario) -> OptionalCalls {
         let Ok(calibration) = self.calibration(scenario) else { return OptionalCalls::default() };
-        let probe = |probe: &Scenario| self.launch(&Attempt::new(probe, &calibration), &FirstFailure::default());
-        let skip_release = calibration.watchdog.is_active && calibration::can_skip_release(scenario, probe);
+        let run = |probe: &Scenario| self.launch(&Attempt::new(probe, &calibration), &FirstFailure::default());
+        let skip_release = calibration.watchdog.is_active && calibration::can_skip_release(scenario, run);
         OptionalCalls { skip_release, ..calibration.calls }
     }
 }

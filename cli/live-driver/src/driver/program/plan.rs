@@ -20,46 +20,50 @@ pub fn node_count(scenario: &Scenario) -> u8 {
     }
 }
 
-/// Builds the plan in which a program replaces the scenario's lock.
+/// Builds the plan in which a program replaces the scenario's lock. `calibration` is what earlier runs have shown about
+/// that program, such as whether it issues fencing tokens.
 pub fn plan(scenario: &Scenario, calibration: &Calibration) -> Result<Plan, LiveError> {
     let lock = LockSpec::program(node_count(scenario), calibration.issues_fencing_tokens);
     let mut plan = Plan::new(scenario, &lock)?;
-    if let Some(feature) = unsupported(scenario, &plan, calibration.calls) {
+    if let Some(feature) = unsupported_feature(scenario, &plan, calibration.calls) {
         return Err(LiveError::not_applicable(tr!("a run of real code does not support {feature}", feature)));
     }
     calibration.apply(&mut plan);
-    plan.time_limit = plan.time_limit.or_else(|| Some(time_limit(&plan)));
+    plan.time_limit = plan.time_limit.or_else(|| Some(default_time_limit(&plan)));
     Ok(plan)
 }
 
 /// Names the first feature of the scenario that an adapter with the optional `calls` cannot run.
-fn unsupported(scenario: &Scenario, plan: &Plan, calls: OptionalCalls) -> Option<Text> {
+fn unsupported_feature(scenario: &Scenario, plan: &Plan, calls: OptionalCalls) -> Option<Text> {
     let steps = || scenario.clients.iter().flat_map(|client| &client.steps);
-    let is_unsupported_call = |step: &ClientStep| match *step {
+    let has_unsupported_option = |step: &ClientStep| match *step {
+        // Only a plain `lock` step is supported: on the first lock, and without `ttl=` or `cancel=`.
         ClientStep::Lock { .. } => *step != ClientStep::lock(0),
-        // A release that is cancelled at once is never sent.
-        _ => step.cancel().is_some_and(|after| after > Span::ZERO),
+        // The protocol cannot interrupt a call. A zero `cancel=` is supported, because the release is then never sent.
+        ClientStep::Unlock { cancel, .. } => cancel.is_some_and(|after| after > Span::ZERO),
+        _ => false,
     };
     let undeclared = |call: &str| tr!("this scenario unless the adapter declares \"{call}\"", call);
     let affects_client_timers = |kind: &FaultKind| match kind {
         FaultKind::ClockJump { machine, .. } | FaultKind::ClockDrift { machine, .. } => {
             matches!(machine, Machine::Client(_))
         }
-        other => matches!(other, FaultKind::StarveRenewal { .. }),
+        FaultKind::StarveRenewal { .. } => true,
+        _ => false,
     };
+    let disturbs_client_timers = plan.faults.iter().any(|fault| affects_client_timers(&fault.kind))
+        || plan.clients.iter().any(|client| client.clock.drift_ppm() != 0);
+    let lock_count = plan.params.len();
+    // The plan has an observer only for a resource that is stored in the lock service.
+    let is_resource_on_lock_server = plan.resource_observer.is_some();
     let features = [
-        // `params` has one entry per lock.
-        (plan.params.len() > 1, tr!("several locks")),
+        (lock_count > 1, tr!("several locks")),
         (plan.has_threads() && !calls.threads, undeclared("threads")),
         (steps().any(|step| matches!(step, ClientStep::Extend { .. })) && !calls.extend, undeclared("extend")),
         (scenario.clients.iter().any(|client| is_nested(&client.steps)) && !calls.reenter, undeclared("reenter")),
-        (plan.resource_observer.is_some(), tr!("a resource on the lock's server")),
-        (steps().any(is_unsupported_call), tr!("`cancel=`, or `ttl=` in a `lock` step")),
-        (
-            plan.faults.iter().any(|fault| affects_client_timers(&fault.kind))
-                || plan.clients.iter().any(|client| client.clock.drift_ppm() != 0),
-            tr!("faults in a client's timers or clock, other than a fixed offset"),
-        ),
+        (is_resource_on_lock_server, tr!("a resource on the lock's server")),
+        (steps().any(has_unsupported_option), tr!("`cancel=`, or `ttl=` in a `lock` step")),
+        (disturbs_client_timers, tr!("faults in a client's timers or clock, other than a fixed offset")),
     ];
     features.into_iter().find_map(|(is_used, feature)| is_used.then_some(feature))
 }
@@ -72,14 +76,17 @@ fn is_nested(steps: &[ClientStep]) -> bool {
 
 /// Returns a time by which all clients could have worked one after another, all faults have ended and
 /// [`simulator::idle_limit`] has passed. A program can wait forever, and only this limit ends such a run.
-fn time_limit(plan: &Plan) -> Time {
-    let work = plan.clients.iter().map(|client| {
-        let steps = client.worker.steps.iter().map(|step| if let ClientStep::Work(span) = step { span.0 } else { 0 });
-        steps.sum::<u64>().max(client.worker.every.0).saturating_mul(client.worker.runs.into())
+fn default_time_limit(plan: &Plan) -> Time {
+    let work_micros = |step: &ClientStep| if let ClientStep::Work(span) = step { span.micros() } else { 0 };
+    // A client performs its steps `runs` times. One round lasts as long as its work, but at least the interval `every`.
+    let client_micros = plan.clients.iter().map(|client| {
+        let round = client.worker.steps.iter().map(work_micros).sum::<u64>().max(client.worker.every.micros());
+        round.saturating_mul(client.worker.runs.into())
     });
-    let faults = plan.faults.iter().map(|fault| fault.at.delay.0 + fault.kind.duration().map_or(0, Span::micros));
+    // A fault starts `delay` after the event that triggers it, and then lasts for its duration, if it has one.
+    let fault_micros =
+        plan.faults.iter().map(|fault| fault.at.delay.micros() + fault.kind.duration().map_or(0, Span::micros));
+    let total = Span(client_micros.chain(fault_micros).fold(0, u64::saturating_add));
     let last_start = plan.clients.iter().map(|client| client.starts).max().unwrap_or(Time::START);
-    last_start
-        + Span(work.chain(faults).fold(0, u64::saturating_add))
-        + simulator::idle_limit(plan.header.liveness_timeout)
+    last_start + total + simulator::idle_limit(plan.header.liveness_timeout)
 }

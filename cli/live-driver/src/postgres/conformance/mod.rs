@@ -183,9 +183,11 @@ impl<'a> Harness<'a> {
         self.deliver(deliveries)
     }
 
+    /// Checks that the server sends the replies that the model has sent to unblocked clients. Ends the comparison
+    /// instead if several clients are blocked and PostgreSQL could resume them in any order.
     fn deliver(&mut self, deliveries: Vec<Delivery>) -> Result<(), String> {
-        let races = self.blocked.len() > 1 && self.blocked.values().any(|statement| can_race(statement));
-        if races && !deliveries.is_empty() {
+        let may_race = self.blocked.len() > 1 && self.blocked.values().any(|statement| can_race(statement));
+        if may_race && !deliveries.is_empty() {
             self.is_racy = true;
             return Ok(());
         }

@@ -39,6 +39,7 @@ pub fn configure(dir: &Path, nodes: &[Ports], shard_size: usize, myself: usize) 
     let text = format!("{lines}vars currentEpoch {shards} lastVoteEpoch 0\n");
     fs::write(dir.join(&name), text).map_err(LiveError::temp_file(dir))?;
     let Ports { data, bus } = nodes[myself];
+    // No shard can have as many replicas as the migration barrier, so no replica moves to another master.
     Ok(format!(
         "--cluster-enabled yes --cluster-config-file ../{name} --cluster-announce-ip 127.0.0.1 \
          --cluster-announce-port {data} --cluster-announce-bus-port {bus} --cluster-migration-barrier {shard_size}"

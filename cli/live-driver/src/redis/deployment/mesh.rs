@@ -2,6 +2,7 @@
 //!
 //! Sentinels and cluster nodes tell each other where to connect, so a server cannot have one proxy per peer. Instead,
 //! it announces one port of the mesh, and the mesh recognizes each peer by its source address in 127.0.0.0/8.
+//! A *route* says where the mesh forwards one peer's connections to one port.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -28,7 +29,7 @@ struct State {
     owners: BTreeMap<u16, IpAddr>,
     /// The destination for each source address and port.
     routes: BTreeMap<(IpAddr, u16), SocketAddr>,
-    /// For each source address and port without a route yet, the latest connection, which waits for one.
+    /// The latest connection from each source address to each port, if it is still waiting for a route.
     waiting: BTreeMap<(IpAddr, u16), TcpStream>,
     /// The pairs of servers that cannot communicate. Each pair is stored in both orders.
     partitions: BTreeSet<(IpAddr, IpAddr)>,
@@ -51,7 +52,7 @@ impl Mesh {
         self.0.state().routes.insert((source, port), target);
         let waiting = self.0.state().waiting.remove(&(source, port));
         if let Some(stream) = waiting {
-            // The peer may have given up.
+            // Ignore an error, because the peer may have closed the connection while it waited.
             let _ = connect(&self.0, stream);
         }
     }
@@ -75,7 +76,7 @@ impl Mesh {
 
 impl Drop for Mesh {
     fn drop(&mut self) {
-        // The listeners close outside the lock, which their threads may be waiting for.
+        // Close the listeners only after unlocking the mutex, because their threads may be waiting for it.
         let state = std::mem::take(&mut *self.0.state());
         self.0.partitions_changed.notify_all();
         drop(state);
@@ -119,7 +120,8 @@ impl Gate for PartitionGate {
     type Message = Vec<u8>;
 
     fn receive(&self, bytes: &[u8]) -> Vec<Vec<u8>> {
-        if bytes.is_empty() && self.shared.state().partitions.contains(&self.link) {
+        let has_sender_closed = bytes.is_empty();
+        if has_sender_closed && self.shared.state().partitions.contains(&self.link) {
             self.is_abandoned.store(true, Ordering::SeqCst);
         }
         Open.receive(bytes)

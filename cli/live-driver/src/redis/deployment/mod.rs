@@ -31,7 +31,8 @@ use crate::process::ports::free_port;
 
 /// The largest step of the paced clock.
 const TICK: Span = Span::from_millis(20);
-/// The most paced time between two polls. A poll waits for every server, so a busy machine causes no false timeouts.
+/// The most paced time between two polls. A poll waits for every server to answer, so the clock cannot run ahead of a
+/// server on a busy machine and make it look failed.
 const MAX_POLL_GAP: Span = Span::from_millis(250);
 /// How far the paced clock may run ahead at once after it has fallen behind real time.
 const MAX_CATCH_UP: Duration = Duration::from_millis(100);
@@ -53,13 +54,15 @@ pub struct LiveDeployment {
     mesh: Mesh,
     /// The ports that each server announces. They belong to the [`mesh`], the proxies between the servers.
     ports: Vec<Ports>,
-    /// The master that each server last reported.
+    /// The master that each server last reported, or `None` if the server is itself a master.
     masters: Vec<Option<NodeId>>,
     /// The simulated clock of each server.
     pub clocks: Vec<LocalClock>,
+    /// Whether the run uses the virtual clock instead of the wall clock.
     is_virtual: bool,
     now: Time,
-    /// The Sentinels' Unix time in microseconds. It counts only paced time: a jump suspends failovers (TILT mode).
+    /// The Sentinels' Unix time in microseconds. It advances only in paced steps, because a Sentinel that sees its
+    /// clock jump suspends failovers (TILT mode).
     sentinel_time: i64,
     /// The time by which the servers have reacted to the last fault or recovery.
     settled_at: Time,
@@ -70,7 +73,7 @@ pub struct LiveDeployment {
 }
 
 impl LiveDeployment {
-    /// Opens the network.
+    /// Opens a data port and a cluster bus port in the mesh for each server. Starts no server.
     pub fn new(plan: &Plan, clock: &ClockSource) -> Result<LiveDeployment, LiveError> {
         let mesh = Mesh::default();
         let servers: Vec<NodeId> = (0..plan.replication.shards).flat_map(|shard| plan.shard_members(shard)).collect();
@@ -122,6 +125,7 @@ impl LiveDeployment {
         let master = self.masters[usize::from(id.0)];
         self.mesh.route(Ipv4Addr::LOCALHOST.into(), self.port(id), node.local_process()?.address());
         if self.replication.is_cluster() {
+            // Let the driver read the node's keys even if it is a replica or the cluster is down.
             node.command(&["READONLY"])?;
             self.allow_reads_while_down(node, true)?;
         } else if let Some(master) = master {
@@ -165,13 +169,14 @@ impl LiveDeployment {
         self.ports.iter().map(|ports| ports.data).chain(sentinels).collect()
     }
 
-    /// Returns a function that routes a replica's connection to its master through a relay.
+    /// Returns a function that routes a replica's connection to its master through a relay, which injects lag.
     pub fn replication_route(&self, replica: NodeId, master: NodeId) -> impl FnOnce(SocketAddr) {
         move |relay| self.mesh.route(source_address(replica), self.port(master), relay)
     }
 
     /// Partitions or reconnects two servers, or a server and the Sentinels.
     pub fn set_link(&self, from: NodeId, to: NodeId, is_up: bool) {
+        // The node id after the last server stands for the Sentinels.
         let address = |node: NodeId| match usize::from(node.0) < self.ports.len() {
             true => source_address(node),
             false => Ipv4Addr::LOCALHOST.into(),
@@ -188,7 +193,8 @@ impl LiveDeployment {
         Ok(())
     }
 
-    /// Starts pacing the clock. Call this before a server or a link fails, and when it recovers.
+    /// Starts pacing the clock, and replaces `IDLE_NODE_TIMEOUT_MS` with the real timeout so that a cluster detects
+    /// failures. Call this before a server or a link fails, and when it recovers.
     pub fn start_pacing_clock(&mut self, nodes: &mut [Node]) -> Result<(), LiveError> {
         let down_after = self.replication.down_after;
         self.settled_at = self.now + down_after + down_after + SETTLING_TIME;
@@ -234,6 +240,7 @@ impl LiveDeployment {
             self.masters[usize::from(id.0)] = master;
             match master {
                 Some(master) => roles.push(FailoverStep::Follow { node: id, master }),
+                // List the masters before the replicas that follow them.
                 None => roles.insert(0, FailoverStep::Promote(id)),
             }
         }
@@ -241,23 +248,25 @@ impl LiveDeployment {
             self.prevent_split_votes(nodes)?;
         }
         let failure = |master| FailoverStep::SetFailed { master, has_failed: failed.contains(&self.port(master)) };
-        Ok((self.now <= self.settled_at).then(|| self.servers().map(failure).chain(roles).collect()))
+        let is_settling = self.now <= self.settled_at;
+        Ok(is_settling.then(|| self.servers().map(failure).chain(roles).collect()))
     }
 
-    /// Disables failover on a cluster replica if one with a lower id has as much data and can reach the other nodes.
+    /// Disables failover on a cluster replica if a *rival* should win: a replica of the same master that has a lower
+    /// id and at least as much data, and that can reach every node, except perhaps that master.
     ///
     /// Redis separates replicas with equal data only by a random delay. If they split the vote, the failover comes at
-    /// least four seconds later. The simulator also promotes the one with the lowest id.
+    /// least four seconds later. The simulator also promotes the replica with the lowest id.
     fn prevent_split_votes(&self, nodes: &mut [Node]) -> Result<(), LiveError> {
         for (index, master) in self.masters.iter().enumerate() {
-            let (Some(master), Some(_)) = (*master, nodes[index].process_id()) else { continue };
-            let is_preferred = |(rival, node): (NodeId, &Node)| {
+            let (Some(master), Some(_running_pid)) = (*master, nodes[index].process_id()) else { continue };
+            let should_win = |(rival, node): (NodeId, &Node)| {
                 let is_cut_off = |peer| self.mesh.is_partitioned(source_address(rival), source_address(peer));
                 node.master() == Some(master)
                     && node.applied() >= nodes[index].applied()
                     && !self.servers().filter(|peer| *peer != master).any(is_cut_off)
             };
-            let value = if self.servers().zip(&nodes[..index]).any(is_preferred) { "yes" } else { "no" };
+            let value = if self.servers().zip(&nodes[..index]).any(should_win) { "yes" } else { "no" };
             nodes[index].command(&["CONFIG", "SET", "cluster-replica-no-failover", value])?;
         }
         Ok(())
@@ -274,6 +283,7 @@ impl LiveDeployment {
         }
     }
 
+    /// Asks a server which master it replicates. Returns `None` for a master.
     fn reported_master(&self, node: &mut Node) -> Result<Option<NodeId>, LiveError> {
         let port = node.connection()?.info("replication")?.number("master_port");
         Ok(self.servers().find(|server| port == Some(self.port(*server).into())))

@@ -1,4 +1,6 @@
 //! Three local Sentinels with a quorum of two.
+//!
+//! `down_after` is Sentinel's `down-after-milliseconds`: how long a master may be silent before it counts as failed.
 
 use std::fs;
 use std::net::{Ipv4Addr, SocketAddr};
@@ -36,7 +38,8 @@ const INFO_PERIOD_MS: &str = "500";
 /// that began with the old master applies to the new one. With the default of 1 s, it can outlast a short `down_after`
 /// and cause a second failover. It must not be much shorter: a replica that is silent for five periods is not promoted.
 const PING_PERIOD_MS: &str = "300";
-/// How long a connection may be idle before a Sentinel reopens it: one day, since no hello messages arrive on it.
+/// How long a Sentinel keeps an idle Pub/Sub connection to a server before it reconnects. This is one day, because
+/// [`SERVER_ARGS`] blocks the hello messages, so that connection is always idle.
 const RECONNECT_PERIOD_MS: &str = "86400000";
 
 /// Sentinel processes, running or crashed. Killed on drop.

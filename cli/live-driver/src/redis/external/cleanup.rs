@@ -1,4 +1,7 @@
 //! Removes a run's keys from external servers.
+//!
+//! A failover or resharding can move the keys, so both the *old* masters (those at the start of the run) and any *new*
+//! masters are cleaned.
 
 use std::thread;
 use std::time::Duration;
@@ -37,8 +40,7 @@ impl RunKeys {
     /// servers do not add up.
     pub fn remove(&self) -> Vec<RedisEndpoint> {
         let try_clean = |master: &RedisEndpoint| matches!(self.remove_from(master), Ok(true));
-        // After a failover or resharding, the keys are on other servers. This returns a seed's current masters, and the
-        // new ones among them that could not be cleaned.
+        // Returns a seed's current masters and the new masters that could not be cleaned, or `None` if discovery fails.
         let clean_new_masters = |seed: &Seed| {
             let current = ExternalDeployment::discover(seed).ok()?.endpoints();
             let new = current.iter().filter(|master| !self.masters.contains(master));
@@ -48,18 +50,19 @@ impl RunKeys {
         thread::scope(|scope| {
             let old_jobs: Vec<_> = self.masters.iter().map(|old| (old, scope.spawn(move || try_clean(old)))).collect();
             let new_jobs: Vec<_> = self.seeds.iter().map(|seed| scope.spawn(move || clean_new_masters(seed))).collect();
-            let results: Vec<_> = new_jobs.into_iter().map(|job| job.join().ok().flatten()).collect();
-            // A failure on a demoted master does not matter, because it copies its data from the new master.
+            let per_seed: Vec<_> = new_jobs.into_iter().map(|job| job.join().ok().flatten()).collect();
+            // An old master is demoted if every seed answered and none lists it any more. A failure to clean it does
+            // not matter, because it now copies its data from the new master.
             let is_demoted =
-                |old| results.iter().all(|result| result.as_ref().is_some_and(|(current, _)| !current.contains(old)));
+                |old| per_seed.iter().all(|result| result.as_ref().is_some_and(|(current, _)| !current.contains(old)));
             let old_results = old_jobs.into_iter().map(|(old, job)| (old, job.join().unwrap_or(false)));
             let old_failures = old_results.filter(|(_, is_clean)| !is_clean).map(|(old, _)| old);
-            let new_failures = results.iter().flatten().flat_map(|(_, failed)| failed);
+            let new_failures = per_seed.iter().flatten().flat_map(|(_, failed)| failed);
             old_failures.filter(|old| !is_demoted(*old)).chain(new_failures).cloned().collect()
         })
     }
 
-    /// Returns whether the server deleted all keys in time.
+    /// Deletes the keys on one master. Returns `false` if a `DEL` fails or the scan does not finish in time.
     fn remove_from(&self, master: &RedisEndpoint) -> Result<bool, LiveError> {
         let mut connection = master.connect()?;
         let mut cursor = Some(String::from("0"));

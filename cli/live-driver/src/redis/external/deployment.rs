@@ -24,7 +24,7 @@ const MAX_SHOWN_CHARS: usize = 80;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Seed {
     pub endpoint: RedisEndpoint,
-    /// The same address with the login to try if it is a Sentinel, which has its own users and no databases.
+    /// `endpoint` with another login, in case the server is a Sentinel, which has its own users and no databases.
     pub sentinel: RedisEndpoint,
     /// The master to ask a Sentinel for. Optional if it monitors only one.
     pub master_name: Option<String>,
@@ -48,6 +48,7 @@ pub enum ExternalTopology {
     Cluster(Vec<(RangeInclusive<i64>, usize)>),
 }
 
+/// A connected master. During discovery, this type also holds the seed's server, whatever its role.
 #[derive(Debug)]
 pub struct Master {
     pub connection: RedisConnection,
@@ -73,7 +74,7 @@ impl ExternalDeployment {
         Ok(ExternalDeployment { seed: seed.clone(), topology, masters })
     }
 
-    /// Returns the index of a slot's master. An unassigned slot goes to the first, which replies with an error.
+    /// Returns the index of a slot's master. An unassigned slot goes to master 0, which replies with an error.
     pub fn master_of(&self, slot: u16) -> usize {
         let ExternalTopology::Cluster(ranges) = &self.topology else { return 0 };
         ranges.iter().find(|(range, _)| range.contains(&slot.into())).map_or(0, |(_, master)| *master)
@@ -94,7 +95,7 @@ impl ExternalDeployment {
         if let ExternalTopology::Sentinel(initial) = &self.topology {
             let (initial, mut sentinel) = (initial.clone(), log_in(&self.seed)?.connection);
             checks.push(Box::new(move || {
-                // The run can continue without the Sentinel.
+                // An unreachable Sentinel is not an error, because the run talks only to the master.
                 let reply = sentinel.query(&["SENTINEL", "MASTER", initial.text("name").unwrap_or_default()]);
                 let Ok(state) = reply.as_ref().map(Info::from_pairs) else { return Ok(()) };
                 let has_moved = ["ip", "port"].into_iter().any(|field| state.text(field) != initial.text(field));
@@ -104,7 +105,7 @@ impl ExternalDeployment {
         Ok(checks)
     }
 
-    /// Returns whether the two have a server process in common.
+    /// Returns whether two deployments have a server process in common.
     pub fn overlaps(&self, other: &ExternalDeployment) -> bool {
         self.masters.iter().any(|ours| other.masters.iter().any(|theirs| ours.is_same_process(theirs)))
     }
@@ -123,7 +124,7 @@ impl Master {
 
     /// Returns the name and version, such as `valkey 8.1.0`.
     pub fn version(&self) -> Option<String> {
-        // Valkey also reports a fixed `redis_version`.
+        // Try Valkey's field first, because Valkey also reports a fixed `redis_version` for compatibility.
         let named = |name| Some(format!("{name} {}", printable(self.info.text(&format!("{name}_version"))?)));
         named("valkey").or_else(|| named("redis"))
     }
@@ -210,7 +211,7 @@ fn discover_sentinel(
         None if monitored.len() == 1 => monitored.first(),
         None => None,
     };
-    let endpoint = state.and_then(|state| announced(&seed.endpoint, state.text("ip")?, state.number("port")?));
+    let endpoint = state.and_then(|state| master_endpoint(&seed.endpoint, state.text("ip")?, state.number("port")?));
     let Some((state, endpoint)) = state.zip(endpoint) else {
         let known: Vec<String> = monitored.iter().filter_map(|state| state.text("name")).map(printable).collect();
         return Err(messages::unknown_master(&seed.endpoint, seed.master_name.as_deref(), &known));
@@ -241,13 +242,16 @@ fn discover_cluster(node: &mut RedisConnection) -> Result<(ExternalTopology, Vec
 fn parse_slot_range(seed: &RedisEndpoint, range: &Reply) -> Option<(RangeInclusive<i64>, RedisEndpoint)> {
     let [first, last, master, ..] = items(range) else { return None };
     let [host, port, ..] = items(master) else { return None };
-    Some((first.integer()?..=last.integer()?, announced(seed, &host.text().unwrap_or_default(), port.integer()?)?))
+    let endpoint = master_endpoint(seed, &host.text().unwrap_or_default(), port.integer()?)?;
+    Some((first.integer()?..=last.integer()?, endpoint))
 }
 
 /// Returns the endpoint of a master that the seed announced. It has the seed's login and TLS settings.
-fn announced(seed: &RedisEndpoint, host: &str, port: i64) -> Option<RedisEndpoint> {
+/// Returns `None` if the port is out of range or the host contains a control character.
+fn master_endpoint(seed: &RedisEndpoint, host: &str, port: i64) -> Option<RedisEndpoint> {
     let seed_host = seed.server.address.host();
-    // Servers announce IP addresses by default, but a TLS certificate is for the name in the URL.
+    // Servers announce IP addresses by default, but a TLS certificate is for the name in the URL. So use that name if
+    // it resolves to the announced address. An empty host also stands for the seed's host.
     let needs_name_for_tls =
         seed.server.tls.is_some() && host.parse::<std::net::IpAddr>().is_ok() && is_same_host(host, seed_host);
     let is_seed_host = host.is_empty() || needs_name_for_tls;

@@ -1,4 +1,7 @@
 //! Presents an external deployment as one server that holds only the run's keys.
+//!
+//! The [`Namespace`] adds the run's prefix to each key. On a cluster, each command also goes to the master that owns
+//! its first key. A master is identified by its index in `deployment.masters`.
 
 use std::collections::BTreeMap;
 
@@ -24,10 +27,10 @@ pub struct Keyspace {
     namespace: Namespace,
     /// Each master's clock minus this machine's, in microseconds.
     clock_offsets: Vec<i64>,
-    /// The master that received the last command, as an index into `deployment.masters`.
+    /// The master that received the last command. The driver's commands without keys go there too.
     current: usize,
-    /// The master of each client's last key. The client's new connections start there, so that a subscription gets the
-    /// lock's release message directly, without the delay of the cluster bus.
+    /// The master of the last key that each client used. The client's new connections start there, so that a
+    /// subscription gets the lock's release message directly, without the delay of the cluster bus.
     client_masters: BTreeMap<ClientId, usize>,
     sessions: BTreeMap<(ClientId, ConnectionId), Session>,
 }
@@ -35,7 +38,7 @@ pub struct Keyspace {
 /// The routing state of a client connection.
 #[derive(Debug)]
 struct Session {
-    /// The master of the last key, which also gets commands without keys, such as `WAIT`.
+    /// The master of the last key that the connection used. Commands without keys, such as `WAIT`, go there too.
     master: usize,
     transaction: Transaction,
 }
@@ -88,8 +91,8 @@ impl Keyspace {
         self.call(self.current, &command)
     }
 
-    /// Returns what to send for a client's command, and where. Only the last reply is for the client: the commands
-    /// before it move an open transaction to the master of its first key.
+    /// Returns the commands to send for a client's command, each with its server. The last is the client's own, and
+    /// only its reply goes to the client. Any others move an open transaction to the master of its first key.
     pub fn route(
         &mut self,
         client: ClientId,
@@ -106,8 +109,8 @@ impl Keyspace {
         Ok(steps.into_iter().map(|(master, command)| (self.endpoint(master).clone(), command)).collect())
     }
 
-    /// Prepares a reply for its client. Fails on an error that the deployment caused, which must not become a verdict
-    /// about the lock.
+    /// Removes the run's prefix from a reply. Fails on an error that the deployment caused, such as `OOM`, which must
+    /// not become a verdict about the lock.
     pub fn prepare_reply(&mut self, reply: &mut Reply) -> Result<(), LiveError> {
         match deployment_error(reply) {
             Some(error) => Err(messages::refused(&self.deployment.seed.endpoint, error)),
@@ -115,7 +118,7 @@ impl Keyspace {
         }
     }
 
-    /// Reads every key that the run has named. On a cluster, a script can read only one slot at a time.
+    /// Reads every key that the run has named. On a cluster, a script can read only one slot, so one runs per slot.
     pub fn snapshot(&mut self) -> Result<KeyStates, LiveError> {
         let mut groups: BTreeMap<u16, Vec<Bytes>> = BTreeMap::new();
         for key in &self.namespace.keys {
@@ -126,7 +129,8 @@ impl Keyspace {
         for (slot, keys) in groups {
             let master = self.deployment.master_of(slot);
             let part = KeyStates::parse(&self.call(master, &KeyStates::command(&keys, &keys))?)?;
-            snapshot.merge(part, self.clock_offset().saturating_sub(self.clock_offsets[master]) / 1_000);
+            let clock_lag_ms = self.clock_offset().saturating_sub(self.clock_offsets[master]) / 1_000;
+            snapshot.merge(part, clock_lag_ms);
         }
         Ok(snapshot)
     }
@@ -160,6 +164,7 @@ impl Session {
             (Transaction::Movable(queued), None, _) => queued.push(command.clone()),
             (Transaction::Movable(queued), Some(owner), _) => {
                 if owner != self.master {
+                    // The transaction began on the wrong master, so discard it there and resend it to the owner.
                     steps.push((self.master, Command::new(["DISCARD"])));
                     steps.extend(queued.drain(..).map(|command| (owner, command)));
                 }

@@ -1,7 +1,10 @@
 //! Runs on external (user-supplied) Redis deployments.
 //!
-//! A run never reconfigures, flushes or monitors a server, injects faults into it, or reads other keys. It is simulated
-//! first and rejected if [`namespace`] cannot confine it to a unique key prefix. Only an audit uses `MONITOR`.
+//! A run never reconfigures, flushes or monitors a server, injects faults into it, or reads other keys. The run is
+//! simulated first, and rejected if [`namespace`] cannot confine it to a unique key prefix. Only audits use `MONITOR`.
+//!
+//! Each URL (a `Seed`) leads to one deployment: a server, a Sentinel's master or a cluster. A [`Keyspace`] presents
+//! that deployment as one node of the run, so a scenario's masters and replicas are merged into one node.
 
 pub mod cleanup;
 mod deployment;
@@ -99,6 +102,7 @@ impl ExternalRedis {
     pub(crate) fn check_plan(&self, plan: &Plan) -> Result<(), LiveError> {
         check_faults(plan)?;
         if plan.is_replicated {
+            // The masters and replicas will be merged into one node, so one URL is enough.
             return if distinguishes_nodes(plan) { Err(needs_replication_control()) } else { Ok(()) };
         }
         if plan.nodes.len() > self.seeds.len() {
@@ -112,6 +116,8 @@ impl ExternalRedis {
     }
 
     /// Opens a keyspace for each node, and returns the keys to delete after the run. Writes nothing.
+    ///
+    /// `simulated` is a run of the original scenario. In `plan`, its masters and replicas are merged into one node.
     pub(crate) fn open(
         &self,
         plan: &Plan,
@@ -120,7 +126,6 @@ impl ExternalRedis {
     ) -> Result<(Vec<Keyspace>, RunKeys), LiveError> {
         let is_wait =
             |event: &Event| matches!(&event.kind, EventKind::Sent { command, .. } if command.name() == "WAIT");
-        // `simulated` is a run of the original scenario. In `plan`, its masters and replicas are merged into one node.
         let has_replicas = simulated.header.nodes.len() > plan.nodes.len();
         let waits_for_replicas = has_replicas && simulated.events.iter().any(is_wait);
         if plan.is_replicated || waits_for_replicas {
@@ -164,20 +169,22 @@ pub fn versions(keyspaces: &[Keyspace]) -> BTreeSet<String> {
 
 /// Returns whether a plan with replicas depends on individual nodes, so that they cannot be treated as one server.
 fn distinguishes_nodes(plan: &Plan) -> bool {
-    let concerns_client = |fault: &Fault| {
-        matches!(
+    let names_no_node = |fault: &Fault| {
+        let targets_client = matches!(
             fault.kind,
             FaultKind::Pause { .. }
                 | FaultKind::Crash { .. }
                 | FaultKind::Message { .. }
                 | FaultKind::StarveRenewal { .. }
                 | FaultKind::Reset { node: None, .. }
-        ) && !matches!(fault.at.trigger, Trigger::Executed { .. })
+        );
+        let is_triggered_by_node = matches!(fault.at.trigger, Trigger::Executed { .. });
+        targets_client && !is_triggered_by_node
     };
     plan.replication.reads_from_replica
         || plan.replication.min_replicas_to_write > 0
         || !plan.network.links.is_empty()
-        || !plan.faults.iter().all(concerns_client)
+        || !plan.faults.iter().all(names_no_node)
 }
 
 fn needs_replication_control() -> LiveError {
@@ -187,6 +194,7 @@ fn needs_replication_control() -> LiveError {
     ))
 }
 
+/// Rejects a plan that changes a server: by a fault, by skewing its clock or by filling its memory.
 fn check_faults(plan: &Plan) -> Result<(), LiveError> {
     let has_skew = plan.initial_clock_offsets().iter().any(|(machine, _)| matches!(machine, Machine::Node(_)));
     if has_skew
@@ -209,6 +217,7 @@ fn expected_keys(mut namespace: Namespace, simulated: &History) -> Result<BTreeS
     for event in &simulated.events {
         match &event.kind {
             EventKind::Key { key, .. } => drop(keys.insert(key.as_bytes().to_vec())),
+            // Translate the command only to check that it is allowed.
             EventKind::Sent { command, .. } => drop(namespace.translate(command)?),
             EventKind::Received { reply, .. }
                 if matches!(

@@ -21,7 +21,7 @@ const NO_KEYS: KeySpec = KeySpec(1, 0, 1);
 const FIRST_ARGUMENT: KeySpec = KeySpec(1, 1, 1);
 const SHA1_HEX_DIGITS: usize = 40;
 
-/// Generates a prefix with 48 random bits that leaves every key in its hash slot.
+/// Generates a prefix with 48 random bits. Adding it does not change the hash slot of any key.
 ///
 /// The prefix has no braces, so it does not affect hash tags. Its CRC16 is zero, which is also the initial state of
 /// the checksum, so it does not affect the slot of a key without a tag either.
@@ -76,7 +76,7 @@ impl Namespace {
                 self.digests.insert(script_digest(script.as_slice()), script_digest(wrapped.as_bytes()));
                 args[1] = wrapped.into();
             }
-            // Scripts that this run did not load are not confined, so force a `NOSCRIPT` error.
+            // A script that this run did not send is not confined, so an all-zero digest forces a `NOSCRIPT` error.
             ("EVALSHA" | "EVALSHA_RO", Some(digest)) => {
                 let known = self.digests.get(&digest.to_string_lossy().to_lowercase());
                 args[1] = known.cloned().unwrap_or_else(|| "0".repeat(SHA1_HEX_DIGITS)).into();
@@ -91,7 +91,7 @@ impl Namespace {
         let prefix = self.prefix.as_bytes();
         match reply {
             Reply::Array(items) => match items.as_slice() {
-                // `sandbox.lua` wraps a script's result in an array that starts with the prefix.
+                // `sandbox.lua` returns `[prefix, keys that the script used, forbidden name or nil, script's result]`.
                 [Reply::Bulk(marker), Reply::Array(keys), denied, result @ ..] if marker == prefix => {
                     if let Some(name) = denied.text() {
                         return Err(not_allowed(&name));
@@ -101,7 +101,7 @@ impl Namespace {
                 }
                 _ => items.iter_mut().try_for_each(|item| self.restore(item))?,
             },
-            // The lock does not know the prefix, so it occurs only in names, as in `BLPOP` replies and messages.
+            // The lock never sees the prefix, so a string that has it is a key or channel name, as in a `BLPOP` reply.
             Reply::Bulk(name) if name.starts_with(prefix) => drop(name.drain(..prefix.len())),
             // `sandbox.lua` raises the error `locklab<NAME>` when a script uses something that is not allowed.
             Reply::Error(message) => {
@@ -120,10 +120,11 @@ impl Namespace {
         let calls =
             code_lines(script).flat_map(|line| ["redis.call(", "redis.pcall("].map(|call| line.split(call).skip(1)));
         for arguments in calls.flatten() {
+            // `arguments` is the rest of the line, such as `'get', KEYS[1])`. Extract the quoted command name.
             let literal = arguments.split([',', ')']).next().and_then(|name| name.trim().strip_prefix(['\'', '"']));
             let name = literal.and_then(|name| name.strip_suffix(['\'', '"']));
             if let Some(name) = name.filter(|name| name.chars().all(char::is_alphabetic)) {
-                name_positions(&Command::new([name]))?;
+                name_positions(&Command::new([name]))?; // Fails if the command is not allowed.
             }
         }
         // A shebang must stay on the first line.

@@ -39,6 +39,7 @@ struct Settings {
     max_memory: Option<i64>,
     append_only: Option<bool>,
     append_fsync: Option<String>,
+    /// The schedule of RDB snapshots; empty if they are off.
     save: Option<String>,
     min_replicas: Option<i64>,
     /// `min-replicas-max-lag` in seconds; 0 turns `min_replicas` off.
@@ -51,6 +52,7 @@ impl Diagnosis {
         let mut facts = vec![(tr!("Topology"), vec![describe_topology(&deployment)])];
         facts.extend(merge_facts(&deployment, &masters));
         let (risks, unchecked) = risk::assess(&deployment.topology, &masters);
+        // A command counts as forbidden if a value that it should have returned is missing.
         let forbidden = [
             ("INFO", masters.iter().any(|master| master.version.is_none())),
             ("CONFIG GET", masters.iter().any(|master| master.min_replicas.is_none() || master.append_fsync.is_none())),
@@ -61,10 +63,11 @@ impl Diagnosis {
 }
 
 impl Settings {
-    /// Prefers `INFO`, which managed services allow, to `CONFIG GET`.
+    /// Reads each setting from `INFO` if it is there, because managed services often forbid `CONFIG GET`.
     fn read(master: &mut Master) -> Result<Settings, LiveError> {
         let (version, is_replica) = (master.version(), master.replica_of().is_some());
         let Master { connection, info } = master;
+        // The reply has a null for each unknown command, so its first array describes the first one that exists.
         let commands = connection.command(&["COMMAND", "INFO", "DELEX", "DELIFEQ", "EVAL"])?;
         let mut setting = |name: &str| -> Result<Option<String>, LiveError> {
             Ok(match info.text(&name.replace('-', "_")) {

@@ -17,6 +17,7 @@ pub struct Risk {
     pub scenario: &'static str,
 }
 
+/// The known risks. [`Kind::description`] explains each.
 #[derive(Clone, Copy)]
 enum Kind {
     Replica,
@@ -62,6 +63,7 @@ impl Kind {
 
     /// Returns whether the risk applies, or `None` if that depends on a setting that the server does not reveal.
     fn applies(self, topology: &ExternalTopology, master: &Settings) -> Option<bool> {
+        // `min-replicas-max-lag 0` turns `min-replicas-to-write` off.
         let required_replicas = if master.max_lag == Some(0) { Some(0) } else { master.min_replicas };
         Some(match self {
             Kind::Replica => master.is_replica,
