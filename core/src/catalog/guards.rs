@@ -1,4 +1,4 @@
-//! Descriptions of resource guards. The long texts are in `content`.
+//! Descriptions of guards, the checks that a resource makes on each write. The long texts are in the folder `content`.
 
 use locklab_history::Guard;
 use locklab_i18n::{Message, Text, msg};

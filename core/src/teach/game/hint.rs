@@ -26,7 +26,9 @@ impl Level {
             let targets: Vec<Text> = fault.kind.machines().into_iter().map(|id| names::machine(header, id)).collect();
             // The search finds a duration to the microsecond, so round it up to whole seconds for the hint.
             let mut kind = fault.kind.clone();
-            kind.duration_mut().into_iter().for_each(|span| *span = Span::from_secs(span.micros().div_ceil(1_000_000)));
+            if let Some(duration) = kind.duration_mut() {
+                *duration = Span::from_secs(duration.micros().div_ceil(Span::from_secs(1).micros()));
+            }
             hints.push(tr!("Target {targets}.", targets));
             hints.push(tr!("A fault like this one works: {fault}.", fault = fault_clause(&kind, header)));
             let (without_fault, with_fault) = (replay_first(index), replay_first(index + 1));
@@ -38,16 +40,17 @@ impl Level {
     }
 }
 
-/// Returns the playback step after which to inject `fault`: the last that starts before the two runs diverge.
+/// Returns the playback step (a row of the timeline) after which to inject `fault`: the last step that starts before
+/// the two runs diverge.
 fn step_before(fault: &FaultKind, without_fault: &History, with_fault: &History) -> Option<PlaybackStep> {
-    let common = without_fault.events.iter().zip(&with_fault.events).take_while(|(one, other)| one == other).count();
+    let shared = without_fault.events.iter().zip(&with_fault.events).take_while(|(one, other)| one == other).count();
     let scene = locklab_view::scene(without_fault, Vec::new());
-    // An exchange (a request and its reply) starts when the request is sent, because only a fault on the message itself
-    // can then keep it from being executed.
+    // For most faults, a step that shows an exchange (a request and its reply) starts when the request is sent: any
+    // later, the fault could not stop the command. A message fault still can, so it uses the step's own position.
     let start = |step: &PlaybackStep| match (step.element, fault) {
         (_, FaultKind::Message { .. }) => step.at,
         (Some(Element::Exchange(index)), _) => scene.exchanges[index as usize].sent,
         _ => step.at,
     };
-    locklab_view::steps(&scene).into_iter().take_while(|step| (start(step).event as usize) < common).last()
+    locklab_view::steps(&scene).into_iter().take_while(|step| (start(step).event as usize) < shared).last()
 }

@@ -108,8 +108,8 @@ pub const LEVELS: &[Level] = &[
         description: msg!("The same three nodes. You may restart one without its data and make one clock jump."),
         lock: "redlock",
         servers: Servers::Independent(3),
-        // If A's work ended just as B retries, the cheapest solution would need a reordering, which players cannot
-        // make.
+        // A works for 4 s so that it does not finish just as B retries. The cheapest solution would then reorder the
+        // two events, which players cannot do.
         work: [Span::from_secs(4), Span::from_secs(2)],
         budget: "crash-data-loss=1,clock-step=1",
         goal: Property::NoStaleWrite,

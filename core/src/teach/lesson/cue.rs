@@ -19,7 +19,7 @@ pub struct Cue {
     pub events: Vec<String>,
     /// If set, playback continues until just before this event instead.
     pub before: Option<String>,
-    /// What a projector shows: the timeline, unless the cue ends with words such as `in diagram`.
+    /// What the page shows in projector mode: the timeline, unless the cue ends with words such as `in diagram`.
     pub picture: Picture,
 }
 

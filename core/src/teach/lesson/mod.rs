@@ -44,7 +44,7 @@ pub struct Lesson {
 pub struct Introduction {
     /// The paragraph.
     pub text: String,
-    /// What a projector shows: the diagram, unless a comment such as `<!-- in code -->` ends the paragraph.
+    /// What the page shows in projector mode: the diagram, unless the paragraph ends with, say, `<!-- in code -->`.
     pub picture: Picture,
 }
 

@@ -1,15 +1,15 @@
-//! The pictures of a run, of which a projector shows one at a time.
+//! The pictures of a run. The page's projector mode, which is for classrooms, shows one at a time.
 
 use serde::{Deserialize, Serialize};
 
 /// A way to show a run. A lesson asks for one with `in timeline`, `in diagram` or `in code`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Picture {
-    /// The timelines of the primary and compared runs.
+    /// The timeline of the run, and of any runs that it is compared with.
     Timeline,
-    /// The state diagram of the primary run.
+    /// The state diagram of the run.
     Diagram,
-    /// The code of the primary run.
+    /// The code of the run.
     Code,
 }
 
