@@ -20,6 +20,7 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> ExitCode {
     let arguments = env::args_os().skip(1).map(|argument| argument.to_string_lossy().into_owned());
+    // A live run starts copies of this binary as its client and cleanup processes.
     if let Some(code) = platform::run_helper_process(arguments) {
         return code;
     }

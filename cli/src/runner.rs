@@ -40,6 +40,7 @@ impl RunMode {
         language: Language,
     ) -> Result<RunResult, CliError> {
         let RunMode::Live(runner) = self else { return Ok(loaded.run(lock, choices)?) };
+        // This keeps the timer on the screen until the run returns.
         let mut progress = None;
         runner.run(loaded, lock, choices, |duration| {
             let label = tr!("of {duration} (wall clock)", duration);

@@ -33,6 +33,7 @@ enum Starter {
     Definition,
 }
 
+/// Embeds files of a folder in `examples/` as `(name, content)` pairs.
 macro_rules! example {
     ($dir:literal: $($file:literal),+) => {
         &[$(($file, include_str!(concat!("../../../examples/", $dir, "/", $file)))),+]

@@ -56,16 +56,16 @@ fn document(topics: &[Topic], extent: Extent) -> Document {
     doc.shortenable(
         Priority::High,
         |doc| match topics {
-            [topic] => names(doc, *topic),
-            _ => index(doc, topics),
+            [topic] => add_names(doc, *topic),
+            _ => add_topic_index(doc, topics),
         },
-        |doc| topics.iter().for_each(|topic| entries(doc, *topic)),
+        |doc| topics.iter().for_each(|topic| add_entries(doc, *topic)),
     );
     doc
 }
 
 /// Adds every entry of a topic with its summary.
-fn entries(doc: &mut Document, topic: Topic) {
+fn add_entries(doc: &mut Document, topic: Topic) {
     let mut table = Table::listing();
     for CatalogEntry { name, aliases, mut summary } in topic.entries() {
         if !aliases.is_empty() {
@@ -77,12 +77,12 @@ fn entries(doc: &mut Document, topic: Topic) {
     doc.section(topic.heading(), |doc| doc.table(table));
 }
 
-/// Adds the names of a topic. Those in a folder, such as `expiry/gc-pause`, get one line for the folder.
-fn names(doc: &mut Document, topic: Topic) {
+/// Adds only the names of a topic's entries. Names in one folder, such as `expiry/gc-pause`, share a line.
+fn add_names(doc: &mut Document, topic: Topic) {
     let entries = topic.entries();
     let mut table = Table::listing();
     for (folder, names) in group_by_key(entries.iter().filter_map(|entry| entry.name.split_once('/'))) {
-        table.row(format!("{folder}/"), sample(&names));
+        table.row(format!("{folder}/"), count_and_first_names(&names));
     }
     let others = entries.iter().map(|entry| &entry.name).filter(|name| !name.contains('/'));
     doc.section(topic.heading(), |doc| {
@@ -94,12 +94,12 @@ fn names(doc: &mut Document, topic: Topic) {
 }
 
 /// Adds a line for each topic.
-fn index(doc: &mut Document, topics: &[Topic]) {
+fn add_topic_index(doc: &mut Document, topics: &[Topic]) {
     let mut table = Table::listing();
     for topic in topics {
         let entries = topic.entries();
         let names: Vec<&str> = entries.iter().map(|entry| entry.name.as_str()).collect();
-        table.row(topic.name(), sample(&names));
+        table.row(topic.name(), count_and_first_names(&names));
     }
     doc.table(table);
     doc.gap();
@@ -107,7 +107,7 @@ fn index(doc: &mut Document, topics: &[Topic]) {
 }
 
 /// Returns two table cells: the number of `names`, and as many of them as fit on a line.
-fn sample(names: &[&str]) -> [Inline; 2] {
+fn count_and_first_names(names: &[&str]) -> [Inline; 2] {
     [TextTone::Muted.text(names.len().to_string()), terminal::first_names(names.iter().copied()).into()]
 }
 

@@ -1,4 +1,7 @@
 //! Runs jobs on a thread pool, enforcing limits and showing progress.
+//!
+//! A [`Job`] hands out batches of independent tasks. The tasks of a batch run in parallel, and each regularly calls a
+//! checkpoint function, which updates the progress and tells the task whether to stop.
 
 use std::sync::Mutex;
 use std::time::Duration;
@@ -29,7 +32,9 @@ pub struct Executor {
 /// The resource use of a job, shared by its tasks.
 struct Usage {
     progress: ProgressLine,
+    /// The units of work done so far, such as states or runs.
     work: u64,
+    /// The memory that all running tasks use together.
     task_bytes: usize,
 }
 
@@ -66,7 +71,7 @@ impl Executor {
             if batch.is_empty() {
                 return;
             }
-            // A job may learn its size only after its first batches.
+            // A job may learn its size only after its first batches, so ask again for each batch.
             let Usage { progress, work, .. } = usage.get_mut().expect("a task panicked");
             let total = job.total_work();
             if let Some(total) = total {
@@ -105,8 +110,9 @@ impl Executor {
             {
                 progress.log(*work, total, unit);
             }
-            // When memory runs out, only tasks that use more than their share are stopped.
-            let is_too_large = *task_bytes >= available && own_bytes >= available / self.pool.current_num_threads();
+            // When memory runs out, only the tasks that use at least their share are stopped.
+            let share = available / self.pool.current_num_threads();
+            let is_too_large = *task_bytes >= available && own_bytes >= share;
             self.stop_reason(elapsed).or(is_too_large.then_some(StopReason::Memory))
         });
         lock().task_bytes -= own_bytes;

@@ -16,8 +16,8 @@ impl Interrupt {
     pub fn install() -> Interrupt {
         let requested = Arc::new(AtomicBool::new(false));
         for signal in [SIGINT, SIGTERM] {
-            // Handlers run in registration order, so the first signal checks the flag before setting it. If
-            // registration fails, the signal keeps its default action.
+            // Handlers run in registration order: the first exits if the flag is already set, with the shell's usual
+            // code of 128 + signal, and the second sets the flag. If registration fails, the default action stays.
             let _ = flag::register_conditional_shutdown(signal, 128 + signal, Arc::clone(&requested));
             let _ = flag::register(signal, Arc::clone(&requested));
         }

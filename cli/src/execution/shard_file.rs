@@ -12,7 +12,7 @@ use crate::output::{ReportOutput, data};
 /// The only supported version of the file format.
 pub const FORMAT_VERSION: u32 = 4;
 
-/// The request and result of one shard.
+/// The request and result of one shard, which is one of the N parts of a job that `--shard I/N` selects.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ShardFile<R, T> {
     /// The version of the file format.

@@ -15,7 +15,7 @@ use crate::error::CliError;
 /// Larger than the parser's size limit, so that the parser reports an oversized file.
 const MAX_DEFINITION_BYTES: u64 = 1 << 20;
 
-/// Long enough to show a renewal at half the default TTL, but short enough to finish without one.
+/// The work time in a trial run: long enough to show a renewal at half the default TTL, but shorter than that TTL.
 const TRIAL_WORK: Span = Span::from_millis(5_500);
 
 /// Returns whether a lock argument is a file path. Built-in lock names take precedence.
@@ -55,7 +55,7 @@ pub fn embed(source: ScenarioSource, locks: &[String]) -> Result<(ScenarioSource
         [file] => file.as_str(),
         _ => return Err(messages::multiple_lock_files()),
     };
-    // The scenario's own errors come first, with their original line numbers.
+    // Check the scenario before embedding the lock, which would shift the line numbers in its errors.
     source.parse().map_err(CliError::File)?;
     let lock = read(file)?;
     let label = format!("{} ({file})", source.label);
@@ -68,6 +68,7 @@ pub fn embed_each(source: ScenarioSource, locks: &[String]) -> Result<Vec<(Scena
     if locks.iter().filter(|name| is_file(name)).count() < 2 {
         return Ok(vec![embed(source, locks)?]);
     }
+    // Each file forms a group of its own, and consecutive built-in locks share a group.
     let groups = locks.chunk_by(|left, right| !is_file(left) && !is_file(right));
     groups.map(|locks| embed(source.clone(), locks)).collect()
 }

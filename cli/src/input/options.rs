@@ -148,14 +148,15 @@ const MAX_SIZE: usize = 1 << 40;
 /// Parses a size from `1KB` to `1024GB` into bytes. Units are powers of 1024.
 pub fn parse_size(text: &str) -> Result<usize, InvalidOptionValue> {
     let invalid = || InvalidOptionValue(tr!("expected an integer followed by KB, MB or GB, such as 500MB"));
-    let digits = text.find(|char: char| !char.is_ascii_digit()).ok_or_else(invalid)?;
-    let (number, unit) = text.split_at(digits);
+    let unit_start = text.find(|char: char| !char.is_ascii_digit()).ok_or_else(invalid)?;
+    let (number, unit) = text.split_at(unit_start);
     let unit: usize = match unit.to_ascii_uppercase().as_str() {
         "KB" => 1 << 10,
         "MB" => 1 << 20,
         "GB" => 1 << 30,
         _ => return Err(invalid()),
     };
+    // A number that overflows saturates, so that it is reported as out of range.
     let bytes = number.parse::<usize>().map_or(usize::MAX, |number| number.saturating_mul(unit));
     match bytes {
         _ if number.is_empty() => Err(invalid()),

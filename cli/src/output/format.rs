@@ -48,7 +48,7 @@ pub fn resolve_all<F: ValueEnum + Default + Copy>(
     files: &[PathBuf],
     defaults_to_stdout: bool,
 ) -> Result<Vec<(Option<&Path>, F)>, CliError> {
-    let stdout = (files.is_empty() && defaults_to_stdout).then_some(None);
+    let stdout = if files.is_empty() && defaults_to_stdout { vec![None] } else { Vec::new() };
     let paths = files.iter().map(|path| Some(path.as_path())).chain(stdout);
     let outputs = paths.map(|path| Ok((path, resolve(requested, path)?))).collect::<Result<_, CliError>>()?;
     // Skip named pipes and devices: opening one can block, and closing it ends its reader's input.

@@ -134,9 +134,11 @@ fn is_input(path: &Path, args: impl Iterator<Item = OsString>) -> bool {
     let mut after_output_flag = false;
     args.into_iter().any(|argument| {
         let text = argument.to_string_lossy();
-        let is_output_path = std::mem::replace(&mut after_output_flag, matches!(&*text, "-o" | "--output"));
+        let is_output_path = after_output_flag || text.starts_with("--output=");
+        after_output_flag = matches!(&*text, "-o" | "--output");
+        // In `--lock=my.lock`, the file is the part after the `=`.
         let file = text.split_once('=').filter(|(option, _)| option.starts_with("--")).map_or(&*text, |(_, file)| file);
-        !is_output_path && !text.starts_with("--output=") && refers_to(file, &target)
+        !is_output_path && refers_to(file, &target)
     })
 }
 

@@ -39,7 +39,7 @@ impl ProgressLine {
 
     /// Shows a progress bar with rate and ETA, at `done` of `count` items. `unit` names them, such as "runs".
     pub fn set_total(&self, done: u64, count: u64, unit: &Text) {
-        // The values are placeholders of `indicatif`.
+        // This builds a template: `indicatif` fills in the quoted placeholders each time it draws the bar.
         let status = tr!(
             "{done} of {count} {unit}, {rate}/s, {time} left",
             done = "{human_pos}",

@@ -29,10 +29,10 @@ pub fn audit(args: &AuditArgs, language: Language) -> Result<Exit, CliError> {
     }
 
     let mut audit = Audit::new(&args.keys).accepting(&args.accept)?;
-    let mut sink = |server, bytes: &[u8]| audit.push(server, bytes);
+    let mut sink = |server_index, bytes: &[u8]| audit.push(server_index, bytes);
     let (mut capture_error, mut has_program_failed) = (None, false);
     if let Some(file) = &args.file {
-        input::stream(file, &mut |bytes| sink(0, bytes))?;
+        input::stream(file, &mut |bytes| sink(/* server_index */ 0, bytes))?;
     } else if let Some(command) = &args.exec {
         has_program_failed = !platform::capture_program(command, args.server_binary.as_deref(), &mut sink, language)?;
     } else {

@@ -1,4 +1,4 @@
-//! Renders the description of each kind of item.
+//! The pages of `locklab explain`. Each public function appends the description of one kind of item to a [`Document`].
 
 use std::path::Path;
 
@@ -35,6 +35,7 @@ pub fn lock(doc: &mut Document, lock: &LockSpec, language: Language) {
     related_scenarios(doc, |scenario| scenario.expectations.iter().any(|expected| expected.lock == lock.name));
 }
 
+/// Describes a guard such as `fencing`, or a client step such as `atomic` that writes without a guard.
 pub fn guard(doc: &mut Document, info: &GuardInfo, language: Language) {
     title(doc, info.name, &info.summary());
     markdown::append(doc, info.explanation().in_language(language));
@@ -80,7 +81,8 @@ pub fn reference_lock(doc: &mut Document) {
     code_section(doc, tr!("Code"), REFERENCE_LOCK);
 }
 
-/// Describes a fault type, followed by its cases in a search and in the comparison.
+/// Describes a fault type such as `crash`, and then its special cases: the [`FaultClass`]es that `explore` injects, and
+/// the [`FailureMode`]s that `compare` injects. For both, `case` returns the fault type and a qualifier.
 pub fn fault(doc: &mut Document, fault: FaultType) {
     title(doc, fault.key(), &fault.description());
     code_section(doc, tr!("Example"), &format!("[[fault]]\n{}", fault.example()));
@@ -172,6 +174,7 @@ fn parameters(doc: &mut Document, lock: &LockSpec) {
     }
 }
 
+/// Adds the one-line form of a section, for a screen that has no room for the full one.
 fn short_list(doc: &mut Document, label: Text, names: Text) {
     doc.gap();
     doc.field(label, names);

@@ -12,10 +12,11 @@ use unicode_width::UnicodeWidthChar;
 pub fn append(doc: &mut Document, markdown: &str) {
     let events = Parser::new(markdown).into_offset_iter();
     let headings = events.filter(|(event, _)| matches!(event, Event::Start(Tag::Heading { .. })));
+    // A section ends at the next heading. The first section also includes any text before the first heading.
     let ends: Vec<usize> = headings.map(|(_, range)| range.start).skip(1).chain([markdown.len()]).collect();
     append_blocks(doc, &mut Parser::new(&markdown[..ends[0]]), false);
-    for section in ends.windows(2) {
-        let section = &markdown[section[0]..section[1]];
+    for bounds in ends.windows(2) {
+        let section = &markdown[bounds[0]..bounds[1]];
         doc.if_room(Priority::High, |doc| append_blocks(doc, &mut Parser::new(section), false));
     }
 }
@@ -25,17 +26,18 @@ fn append_blocks(doc: &mut Document, events: &mut Parser, is_numbered: bool) {
     // The current block is `finished` followed by `text`, which becomes bold if an emphasis ends after it.
     let (mut finished, mut text) = (Inline::default(), String::new());
     while let Some(event) = events.next() {
-        if matches!(
+        let ends_paragraph = matches!(
             event,
             Event::Start(Tag::List(_) | Tag::CodeBlock(_)) | Event::End(TagEnd::Paragraph | TagEnd::Item)
-        ) {
+        );
+        if ends_paragraph {
             doc.paragraph(take(&mut finished) + take(&mut text).trim_end());
         }
         match event {
-            // Placeholders such as `<key>` parse as HTML.
+            // Placeholders such as `<key>` parse as HTML, so HTML is kept as text.
             Event::Text(fragment) | Event::InlineHtml(fragment) | Event::Html(fragment) => text.push_str(&fragment),
             Event::Code(code) => text.push_str(&format!("`{code}`")),
-            // Chinese lines are joined without a space.
+            // Chinese lines, whose characters are two columns wide, are joined without a space.
             Event::SoftBreak if !text.ends_with(|last: char| last.width() == Some(2)) => text.push(' '),
             Event::HardBreak => text.push('\n'),
             Event::Start(Tag::Emphasis | Tag::Strong) => finished = finished + take(&mut text),

@@ -41,7 +41,7 @@ pub fn explain(args: &ExplainArgs, language: Language) -> Result<Exit, CliError>
 fn describe_name(doc: &mut Document, name: &str, language: Language) -> Result<(), CliError> {
     if let Ok(lock) = locks::find(name) {
         describe::lock(doc, lock, language);
-        // An alias of a lock can also be the name of a guard, as `fencing` is.
+        // An alias of a lock can also be the name of a guard, as `fencing` is. Describe both in that case.
         if let Some(guard) = catalog::guard(name) {
             describe::guard(doc, guard, language);
         }

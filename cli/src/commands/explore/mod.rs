@@ -77,6 +77,7 @@ fn search(request: &ExploreRequest, shard: Shard, executor: &Executor) -> Result
     Ok(job)
 }
 
+/// Searches only `shard`, one of N parts of each search, and writes the results as a file for `locklab merge`.
 fn write_shard(
     mut requests: Vec<ExploreRequest>,
     shard: Shard,
@@ -86,12 +87,13 @@ fn write_shard(
     let mut results = Vec::new();
     for request in &mut requests {
         results.push(search(request, shard, executor)?.shard_result());
+        // `merge` requires equal requests, but each machine may have the scenario at a different path.
         request.spec.strip_path();
     }
     ShardFile::new(JobKind::Explore, shard, requests, results).write(output)
 }
 
-/// Prints the speed to a terminal. It is not part of the report, which must be reproducible.
+/// Prints the speed if stderr is a terminal. The speed is not part of the report, which must be reproducible.
 fn print_speed(states: u64, elapsed: Duration, language: Language) {
     if std::io::stderr().is_terminal() {
         let millis = elapsed.as_millis() as u64;

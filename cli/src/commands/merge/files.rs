@@ -1,4 +1,4 @@
-//! Reads shard files and checks that they form one complete job.
+//! Reads shard files and checks that they form one complete job. A shard is the part of a job that `--shard I/N` runs.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -54,6 +54,8 @@ impl RawShard {
 }
 
 /// Parses the files and returns each shard once, in order. Fails if a shard is missing, corrupt or from another job.
+///
+/// `R` is the type of the job's request, and `T` the type of a shard's result.
 pub fn parse_shards<R, T>(files: &[RawShard]) -> Result<Vec<ShardFile<R, T>>, CliError>
 where
     R: Serialize + DeserializeOwned + PartialEq,
@@ -71,7 +73,8 @@ where
         if !shard.is_intact() {
             return Err(messages::checksum_mismatch(&file.path));
         }
-        // A shard may have been run more than once. A complete result takes precedence over a stopped one.
+        // A shard may have been run more than once. A complete result takes precedence over one that was
+        // stopped early, and two complete results must be equal.
         if let Some(complete) = shards.get(&shard.shard).filter(|other| other.result.is_complete()) {
             if shard.result.is_complete() && *complete != shard {
                 return Err(messages::conflicting_results(shard.shard));

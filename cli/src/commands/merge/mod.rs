@@ -1,4 +1,4 @@
-//! `locklab merge`: combines the shard files of `explore` or `compare`.
+//! `locklab merge`: combines the shard files of `explore` or `compare`, each the result of one `--shard I/N`.
 
 mod args;
 pub use args::MergeArgs;
@@ -41,6 +41,7 @@ pub fn merge(args: &MergeArgs, language: Language) -> Result<Exit, CliError> {
     }
 }
 
+/// Merges and reports the search of each lock. Every file lists its requests and results in the same order of locks.
 fn merge_searches(
     shards: &[ShardFile<Vec<ExploreRequest>, Vec<ExploreShard>>],
     mut reporter: SearchReporter,
@@ -56,7 +57,8 @@ fn merge_searches(
     reporter.finish()
 }
 
-/// Selects one of the sharded command's formats from `--format` or the output file's extension.
+/// Selects a format from `--format` or the output file's extension. `F` is the format enum of the command that wrote
+/// the shards, to which `--format` is converted by name.
 fn report_format<F: ValueEnum + Default>(args: &MergeArgs) -> Result<F, CliError> {
     let requested = args.format.map(|format| format::parse(&format::name_of(format))).transpose()?;
     format::resolve(requested, args.output.as_deref())

@@ -7,8 +7,10 @@ use locklab_core::view::document::Remark;
 
 use crate::output::junit::{self, JunitCase, JunitStatus};
 
-/// Renders the XML document. A trial is marked as skipped if it was inconclusive, or failed but is not a race.
+/// Renders the XML document, with `class` as the class name of each test case. A trial is marked as skipped if it was
+/// inconclusive, or failed but is not a race.
 pub fn render(report: &RaceReport, class: &str, language: Language) -> String {
+    // `limits` are the failures that need a lease to expire, and so are not races.
     let findings = report.races.iter().chain(&report.limits).flat_map(describe);
     let details: Vec<Text> = findings.chain(report.warnings.iter().map(Remark::full_text)).collect();
     let search = JunitCase {
@@ -28,8 +30,10 @@ pub fn render(report: &RaceReport, class: &str, language: Language) -> String {
     junit::render([search].into_iter().chain(report.trials.iter().map(|trial| case(trial, class))), language)
 }
 
+/// Returns the lines of a finding. Its *window* is the range of steps at which a pause triggers the failure.
 fn describe(finding: &RaceFinding) -> Vec<Text> {
     let mut lines = vec![finding.message.clone()];
+    // The message already describes the first difference.
     lines.extend(finding.differences.iter().skip(1).map(|difference| difference.description.clone()));
     lines.extend(finding.differences.iter().flat_map(|difference| difference.diff.iter().map(Text::same)));
     lines.extend(finding.place.iter().map(|place| tr!("Window: {window}", window = place.window)));

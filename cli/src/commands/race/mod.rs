@@ -18,7 +18,7 @@ use crate::{input, platform};
 
 const DEFAULT_BUDGET: Span = Span::from_secs(120);
 
-/// This exceeds the usual lock time-outs of 10 s.
+/// Longer than the usual lock time-out of 10 s, so that a request that waits for a lock gives up during the pause.
 const DEFAULT_LONG_PAUSE: Span = Span::from_secs(12);
 
 const MAX_FILE_BYTES: u64 = 1 << 20;

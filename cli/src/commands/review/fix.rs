@@ -25,9 +25,10 @@ pub fn split_arguments(args: &ReviewArgs) -> Result<(Option<&str>, Option<&Path>
     }
 }
 
-/// Writes the patched definition, and says what it fixes. Nothing is written if findings fail and none was fixed.
+/// Writes the patched definition, and says what it fixes. A failing finding is one that makes the review fail. If there
+/// are such findings and the patch fixes none of them, nothing is written.
 ///
-/// Succeeds if no failing finding remains. An incomplete review that fixed nothing also fails.
+/// The command succeeds if no failing finding remains, unless the review was incomplete and fixed nothing.
 pub fn write(report: &ReviewReport, file: &Path, language: Language) -> Result<Exit, CliError> {
     let failing: Vec<String> =
         report.findings.iter().filter(|finding| report.fails(finding)).map(|finding| finding.key()).collect();
@@ -48,5 +49,6 @@ pub fn write(report: &ReviewReport, file: &Path, language: Language) -> Result<E
     if failing.is_empty() {
         note::note(&report.headline(), language);
     }
-    Ok(Exit::success_if(remaining.is_empty() && (report.incomplete.is_empty() || !fixed.is_empty())))
+    let is_inconclusive = !report.incomplete.is_empty() && fixed.is_empty();
+    Ok(Exit::success_if(remaining.is_empty() && !is_inconclusive))
 }

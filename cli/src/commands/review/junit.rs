@@ -6,7 +6,7 @@ use locklab_core::tr;
 
 use crate::output::junit::{self, JunitCase, JunitStatus};
 
-/// Renders the XML document. The findings that do not fail the review are skipped.
+/// Renders the XML document. A finding that does not fail the review is marked as skipped.
 pub fn render(report: &ReviewReport, language: Language) -> String {
     let case = |name: &str, status, message, details| JunitCase {
         class: report.subject.clone(),

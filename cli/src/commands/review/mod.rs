@@ -19,14 +19,14 @@ use crate::input::lock_file;
 use crate::output::{ReportOutput, format, terminal};
 use crate::platform;
 
-/// A real trial mostly sleeps, so many can share a CPU.
+/// The default number of threads with `--exec`. A trial of a real program mostly sleeps, so many can share a CPU.
 const REAL_TRIALS_AT_ONCE: u16 = 12;
 
 /// Reviews the lock and writes the report to each output.
 pub fn review(args: &ReviewArgs, language: Language) -> Result<Exit, CliError> {
     let (lock, fix_file) = fix::split_arguments(args)?;
     let request = request(args, lock)?;
-    // With --fix, the definition takes the report's place.
+    // With --fix, stdout is for the patched definition, so the report is written only if -o names a file.
     let outputs = format::resolve_all(args.format, &args.output, fix_file.is_none())?;
 
     let report = execute(args, &request, language)?;
@@ -84,7 +84,8 @@ fn execute(args: &ReviewArgs, request: &ReviewRequest, language: Language) -> Re
         return Ok(job.report()?);
     };
     let mut job = ReviewJob::for_program(request, platform::review_program(command, args.server_binary.clone())?)?;
-    // Ctrl-C also kills the servers, so it ends the command at once. The supervisors clean up.
+    // Ctrl-C also kills the servers, so the trials could not finish. No handler is installed: the command ends at once,
+    // and the live driver's supervisor processes clean up.
     Executor::new(args.threads.or(Some(REAL_TRIALS_AT_ONCE)), Interrupt::default(), language)
         .with_progress_log()
         .run(&mut job, &tr!("runs"));

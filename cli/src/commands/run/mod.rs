@@ -23,7 +23,7 @@ use crate::runner::RunMode;
 /// Runs each scenario with each selected lock. All inputs are validated before the first run.
 pub fn run(args: &RunArgs, language: Language) -> Result<Exit, CliError> {
     let output = ReportOutput::new(&args.output)?;
-    let server = args.open.then(|| PageServer::bind(PageServer::FREE_LOCAL_PORT)).transpose()?;
+    let page = args.open.then(|| PageServer::bind(PageServer::FREE_LOCAL_PORT)).transpose()?;
     let mode = match &args.exec {
         Some(command) => RunMode::program(command, args.nodes, &args.live)?,
         None => RunMode::new(&args.live)?,
@@ -31,7 +31,7 @@ pub fn run(args: &RunArgs, language: Language) -> Result<Exit, CliError> {
     let (cases, batch) = load_cases(args)?;
     let mut reporter = Reporter::new(output, &args.output, batch, mode.replay_flags(), language)?;
     let mut server_errors = ServerErrors::default();
-    let mut last_code = None;
+    let mut last_replay_code = None;
     let mut executed = 0;
     for Case { loaded, locks } in &cases {
         for lock in locks {
@@ -39,7 +39,7 @@ pub fn run(args: &RunArgs, language: Language) -> Result<Exit, CliError> {
                 let seed = args.seed.or(loaded.scenario.seed).map(|seed| seed.wrapping_add(repetition));
                 match mode.run(loaded, lock, loaded.choices(seed), language) {
                     Ok(result) => {
-                        last_code = result.replay_code().cloned();
+                        last_replay_code = result.replay_code().cloned();
                         executed += usize::from(result.checked().is_some());
                         reporter.add(&result)?;
                     }
@@ -60,7 +60,7 @@ pub fn run(args: &RunArgs, language: Language) -> Result<Exit, CliError> {
         note(&tr!("without a seed, --runs repeats the same run; add --seed 1"), language);
     }
     // With --open, this serves the page until the process is interrupted.
-    server.map_or(Ok(exit), |server| server.open(last_code.as_ref(), language))
+    page.map_or(Ok(exit), |page| page.open(last_replay_code.as_ref(), language))
 }
 
 /// A scenario and the locks to run it with.
@@ -69,6 +69,7 @@ struct Case {
     locks: Vec<LockSpec>,
 }
 
+/// Loads the scenarios with their locks. The [`Batch`] has the totals and column widths that the report needs.
 fn load_cases(args: &RunArgs) -> Result<(Vec<Case>, Batch), CliError> {
     let overrides = jobs::parse_overrides(&args.overrides)?;
     let sources = input::read_scenarios(&args.files)?;
@@ -76,6 +77,7 @@ fn load_cases(args: &RunArgs) -> Result<(Vec<Case>, Batch), CliError> {
     let embedded = collect_all(sources.into_iter().map(|source| lock_file::embed_each(source, &args.locks)))?;
     let cases = collect_all(embedded.iter().flatten().map(|(source, lock_names)| {
         let loaded = LoadedScenario::new(source, overrides.clone(), lock_names)?;
+        // The user's program has no lock definition, so a placeholder (one node, no fencing) stands for it.
         let locks = if args.exec.is_some() { vec![LockSpec::program(1, false)] } else { loaded.locks(lock_names)? };
         Ok(Case { locks, loaded })
     }))?;

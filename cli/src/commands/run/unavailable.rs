@@ -1,4 +1,4 @@
-//! Collects server errors during a batch, so that one unavailable server does not prevent the other runs.
+//! Collects the server errors of `locklab run`, so that one unavailable server does not prevent the other runs.
 
 use locklab_core::i18n::Text;
 use locklab_core::tr;
@@ -21,7 +21,7 @@ struct ErrorGroup {
 }
 
 impl ServerErrors {
-    /// Records a server error for `run`. Any other error is returned, which aborts the batch.
+    /// Records a server error for `run`. Any other error is returned, which aborts the remaining runs.
     pub fn record(&mut self, run: String, error: CliError) -> Result<(), CliError> {
         let CliError::Server { message, hint } = error else { return Err(error) };
         match self.groups.iter_mut().find(|group| group.message == message) {

@@ -1,4 +1,7 @@
 //! Renders search reports: the conclusion, the verdicts, the counterexamples and the bounds.
+//!
+//! A report's `verdict` says whether the properties hold within the bounds, which are the limits of the search. Its
+//! `run_verdict` also considers the effect on the data, and ranks the reports from worst to best.
 
 use locklab_core::checker::Property;
 use locklab_core::i18n::{Language, Text};
@@ -9,7 +12,7 @@ use locklab_core::tr;
 use locklab_core::view::document::{Document, Extent, Inline, TextTone};
 use serde_json::json;
 
-use super::{group_by_key, reproduction};
+use super::{group_by_key, write_reproduction};
 use crate::error::{CliError, Exit};
 use crate::input::options::PlainFormat;
 use crate::output::{ReportOutput, data, terminal};
@@ -17,6 +20,7 @@ use crate::output::{ReportOutput, data, terminal};
 /// Writes the reports of the searches of one scenario, one for each lock.
 pub struct SearchReporter {
     format: PlainFormat,
+    /// One screen of output, or everything with `-v`.
     extent: Extent,
     output: ReportOutput,
     language: Language,
@@ -63,6 +67,7 @@ impl SearchReporter {
 }
 
 fn headline(report: &ExploreReport) -> Inline {
+    // Warn if a plain `locklab run` of the scenario finds something worse than the search did, or contradicts it.
     let tone = if report.contradiction().is_some() { TextTone::Warning } else { report.run_verdict.into() };
     tone.text(report.headline())
 }
@@ -81,7 +86,8 @@ fn document(report: &ExploreReport, source: &ScenarioSource, extent: Extent) -> 
     let mut doc = Document::new(extent);
     doc.title(headline(report));
     doc.line(subject(&report.title, &report.scenario, &report.lock));
-    doc.paragraph(report.extent());
+    let how_far_explored = report.extent();
+    doc.paragraph(how_far_explored);
     if report.bounds.contains(&Bound::NoFaults) {
         doc.paragraph(
             TextTone::Warning
@@ -103,8 +109,9 @@ fn document(report: &ExploreReport, source: &ScenarioSource, extent: Extent) -> 
         let heading = tr!("{heading}: {name}", heading = report.counterexample_heading(), name = property.violation());
         doc.section(heading, |doc| {
             doc.paragraph(counterexample.summary());
+            // The full report has the reproduction below, with those of the other counterexamples.
             if !doc.is_full() {
-                reproduction(doc, counterexample);
+                write_reproduction(doc, counterexample);
             }
         });
         doc.gap();
@@ -112,7 +119,7 @@ fn document(report: &ExploreReport, source: &ScenarioSource, extent: Extent) -> 
             run.write_cause_and_timeline(&mut doc);
         }
         doc.in_full(|doc| {
-            doc.section(tr!("Counterexample for each violation"), |doc| counterexamples(doc, report));
+            doc.section(tr!("Counterexample for each violation"), |doc| write_counterexamples(doc, report));
             write_bounds(doc, report);
         });
     } else {
@@ -127,12 +134,13 @@ fn write_bounds(doc: &mut Document, report: &ExploreReport) {
     doc.section(heading, |doc| doc.bullets(report.bounds.iter().map(Bound::description)));
 }
 
-fn counterexamples(doc: &mut Document, report: &ExploreReport) {
+/// Lists each distinct counterexample once, with all the violations that it shows.
+fn write_counterexamples(doc: &mut Document, report: &ExploreReport) {
     let by_run = report.counterexamples().map(|(property, counterexample)| (counterexample, property.violation()));
     for (counterexample, names) in group_by_key(by_run) {
         let (names, summary) = (Text::join_clauses(names), counterexample.summary());
         doc.paragraph(tr!("{names}: {summary}", names, summary));
-        reproduction(doc, counterexample);
+        write_reproduction(doc, counterexample);
     }
     if report.counterexamples().any(|(_, counterexample)| counterexample.scheduling_changes() > 0) {
         doc.paragraph(tr!(
@@ -161,12 +169,12 @@ fn write_locks(doc: &mut Document, reports: &[ExploreReport]) {
 fn compare_locks(doc: &mut Document, reports: &[ExploreReport]) {
     let count =
         |property, verdict| reports.iter().filter(|report| report.properties_with(verdict).contains(&property)).count();
-    // The violations in `report` that exactly `locks` locks have. A property that is unknown for any lock is left out,
-    // because that lock might violate it too.
-    let violations = |report: &ExploreReport, locks: usize| {
+    // The violations in `report` that exactly `lock_count` locks have. A property that is unknown for any lock is left
+    // out, because that lock might violate it too.
+    let violations = |report: &ExploreReport, lock_count: usize| {
         let mut properties = report.properties_with(SearchVerdict::Violated);
         properties.retain(|&property| {
-            count(property, SearchVerdict::Violated) == locks && count(property, SearchVerdict::Unknown) == 0
+            count(property, SearchVerdict::Violated) == lock_count && count(property, SearchVerdict::Unknown) == 0
         });
         properties
     };

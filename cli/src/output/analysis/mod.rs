@@ -6,7 +6,7 @@ use locklab_core::jobs::CounterexampleReport;
 use locklab_core::view::document::Document;
 
 /// Adds the start times and faults of a counterexample and the command that replays it.
-fn reproduction(doc: &mut Document, counterexample: &CounterexampleReport) {
+fn write_reproduction(doc: &mut Document, counterexample: &CounterexampleReport) {
     let starts: String = counterexample.starts.iter().map(|(name, at)| format!("{name}.starts = \"{at}\"\n")).collect();
     doc.code(&format!("{starts}fault = {}\nlocklab replay {}", counterexample.faults, counterexample.replay_code));
 }

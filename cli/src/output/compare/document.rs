@@ -57,7 +57,7 @@ impl<'a> FinishedComparison<'a> {
         let mut doc = Document::default();
         doc.title(tr!("Lock comparison"));
         self.write_overview(&mut doc, None);
-        self.report.cells().for_each(|(row, cell)| details(&mut doc, row, cell, /* verbose */ true));
+        self.report.cells().for_each(|(row, cell)| write_details(&mut doc, row, cell, /* verbose */ true));
         doc
     }
 
@@ -67,7 +67,7 @@ impl<'a> FinishedComparison<'a> {
         let cells: Vec<_> = self.report.cells().collect();
         if let [(row, cell)] = cells[..] {
             self.write_warning(&mut doc);
-            details(&mut doc, row, cell, /* verbose */ false);
+            write_details(&mut doc, row, cell, /* verbose */ false);
             if let Some(code) = &cell.replay_code
                 && let Some(run) = jobs::run(&replay::load(code, language)?.0)?.checked()
             {
@@ -83,7 +83,7 @@ impl<'a> FinishedComparison<'a> {
         if cells.len() <= MAX_DETAILED_CELLS {
             for (row, cell) in cells {
                 let priority = if cell.result.verdict.is_failure() { Priority::High } else { Priority::Low };
-                doc.if_room(priority, |doc| details(doc, row, cell, /* verbose */ false));
+                doc.if_room(priority, |doc| write_details(doc, row, cell, /* verbose */ false));
             }
         } else {
             doc.paragraph(tr!("Details of one cell:  locklab compare --lock v4 --faults pause"));
@@ -97,7 +97,7 @@ impl<'a> FinishedComparison<'a> {
 
     /// Names the mechanisms that fail under the fewest faults.
     fn conclusion(&self) -> Inline {
-        if let Some(warning) = messages::stopped(self.report) {
+        if let Some(warning) = messages::stop_warning(self.report) {
             return TextTone::Error.text(warning);
         }
         let columns = self.report.rows.iter().zip(self.headings());
@@ -134,7 +134,7 @@ impl<'a> FinishedComparison<'a> {
 
     /// Adds a warning if the comparison was stopped early.
     fn write_warning(&self, doc: &mut Document) {
-        doc.paragraph(TextTone::Error.text(messages::stopped(self.report).unwrap_or_default()));
+        doc.paragraph(TextTone::Error.text(messages::stop_warning(self.report).unwrap_or_default()));
         doc.gap();
     }
 
@@ -151,7 +151,7 @@ impl<'a> FinishedComparison<'a> {
         let headings = self.headings();
         let mut table = Table::matrix();
         table.header(tr!("Fault"), headings.iter().map(|(name, _)| name));
-        // The flag takes the ids of failure modes. A terminal shows those only in English, so Chinese omits the flag.
+        // The flag takes the ids of the rows. A terminal shows no ids in Chinese, so the Chinese text here is empty.
         let option = Text::new(option.map(|option| format!("({option})")).unwrap_or_default(), "");
         table.header(option, headings.iter().map(|(_, detail)| detail));
         for (index, mode) in self.report.faults.iter().enumerate() {
@@ -180,11 +180,12 @@ impl<'a> FinishedComparison<'a> {
     }
 }
 
-/// Returns the number of faults that were shown to be tolerated or not.
+/// Returns the number of cells with a definite verdict: safe, or one of the failures.
 fn decided_cells(row: &CompareRow) -> usize {
     row.failures() + row.cells.iter().filter(|cell| cell.result.verdict == CellVerdict::Safe).count()
 }
 
+/// Returns the values for the rows of [`messages::overhead_labels`].
 fn overhead(row: &CompareRow) -> [Inline; 3] {
     let Some(cost) = &row.cost else { return ["-"; 3].map(Inline::from) };
     [
@@ -195,7 +196,7 @@ fn overhead(row: &CompareRow) -> [Inline; 3] {
 }
 
 /// Adds the result of a cell. `verbose` adds the steps of its example run.
-fn details(doc: &mut Document, row: &CompareRow, cell: &CompareCell, verbose: bool) {
+fn write_details(doc: &mut Document, row: &CompareRow, cell: &CompareCell, verbose: bool) {
     doc.anchor(anchor(row, cell));
     doc.section(messages::cell_heading(row, cell), |doc| {
         doc.line(tone(cell).text(cell.result.summary()));

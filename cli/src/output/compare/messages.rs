@@ -24,12 +24,13 @@ pub fn overhead_note() -> Text {
 }
 
 /// Returns a warning if the comparison was stopped early.
-pub fn stopped(report: &CompareReport) -> Option<Text> {
+pub fn stop_warning(report: &CompareReport) -> Option<Text> {
+    let cause = report.stopped?;
     Some(tr!(
         "Incomplete ({reason}): {skipped} of {total} cell was skipped"
             | "Incomplete ({reason}): {skipped} of {total} cells were skipped",
         total = report.cells().count() as u64,
-        reason = report.stopped?.description(),
+        reason = cause.description(),
         skipped = report.cells().filter(|(_, cell)| cell.is_skipped()).count() as u64
     ))
 }

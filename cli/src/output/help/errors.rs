@@ -38,8 +38,8 @@ pub fn localize(error: &Error, language: Language) -> Option<CliError> {
         return None;
     }
     let hint = match language {
-        // In English, only an error from a value parser is reworded.
-        Language::English => constraint(error)?,
+        // In English, only an error from a value parser is reworded. Any other error returns `None` here.
+        Language::English => describe_valid_input(error)?,
         Language::Chinese => hint(error),
     };
     Some(CliError::input(message(error)).hint(hint))
@@ -75,12 +75,12 @@ fn hint(error: &Error) -> Text {
     match suggestions.find(|suggestion| *suggestion != Text::default()) {
         Some(name) => tr!("did you mean \"{name}\"?", name),
         None if all != Text::default() => tr!("expected one of: {all}", all),
-        None => constraint(error).unwrap_or_else(|| tr!("for usage, see locklab --help")),
+        None => describe_valid_input(error).unwrap_or_else(|| tr!("for usage, see locklab --help")),
     }
 }
 
 /// Returns the value parser's description of valid input, if it has one.
-fn constraint(error: &Error) -> Option<Text> {
+fn describe_valid_input(error: &Error) -> Option<Text> {
     let source = error.source()?;
     if let Some(InvalidOptionValue(constraint)) = source.downcast_ref() {
         return Some(constraint.clone());

@@ -30,6 +30,7 @@ fn translate_command(command: Command) -> Command {
         section(command.get_positionals().next().is_some(), tr!("Arguments:"), "\n{positionals}\n\n"),
         section(true, tr!("Options:"), "\n{options}{after-help}"),
     ];
+    // The text of clap's own `--help` flag is English, so a translated flag replaces it.
     let help = Arg::new("help").short('h').long("help").action(ArgAction::Help);
     let [about, long_about, after_help] = descriptions(&command).map(|text| text.map(lookup).map(StyledStr::from));
     command
@@ -66,6 +67,7 @@ fn translate_arg(arg: Arg) -> Arg {
     arg.help(help).long_help(None).hide_possible_values(takes_values).hide_default_value(takes_values)
 }
 
+/// Translates the placeholders in the usage line of each command, such as `[OPTIONS]`.
 fn translate_usage(root: Command) -> Command {
     // Usage lines are complete only after `build`, which prevents further changes, so they come from a copy.
     let mut built = root.clone();

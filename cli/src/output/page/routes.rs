@@ -36,7 +36,7 @@ pub fn router(address: SocketAddr, files: FileLookup) -> Router {
 }
 
 /// Prevents DNS rebinding: another site can point its domain at 127.0.0.1, but cannot forge the `Host` header.
-/// A server that was opened to the network is reached under names that it cannot know, so it accepts any.
+/// A server on a non-loopback address cannot know the names under which it is reached, so it accepts any host.
 async fn check_host(State(address): State<SocketAddr>, request: Request, next: Next) -> Response {
     match request.headers().get(header::HOST).and_then(|host| host.to_str().ok()?.rsplit_once(':')) {
         _ if !address.ip().is_loopback() => next.run(request).await,
@@ -53,7 +53,7 @@ async fn static_file(State(files): State<FileLookup>, uri: Uri, headers: HeaderM
         path => path,
     };
     let description = [(header::CONTENT_TYPE, content_type(path)), (header::VARY, "accept-encoding")];
-    // The page's build writes a zlib copy of each file.
+    // The page's build writes a compressed copy of each file as `NAME.zz`, in the format that HTTP calls `deflate`.
     if accepts_deflate(&headers)
         && let Some(body) = files(&format!("{path}.zz"))
     {

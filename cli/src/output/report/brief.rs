@@ -9,7 +9,7 @@ use unicode_width::UnicodeWidthStr;
 use super::tally::Batch;
 use crate::output::junit::{JunitCase, JunitStatus};
 
-/// Returns a run's pass/fail mark, its lock and its verdict. In a suite, it also names the scenario.
+/// Returns a run's pass/fail mark, its lock and its verdict. With several scenarios, it names the scenario too.
 pub fn line(result: &RunResult, batch: &Batch) -> Inline {
     let mark = match result.passed() {
         Some(true) => TextTone::Success.text("✓"),

@@ -32,20 +32,26 @@ pub struct JsonRun {
     coverage: Option<CoverageReport>,
     metrics: Map<String, Value>,
     passed: Option<bool>,
+    /// Whether the run matches the scenario's `[expect]` table, if one applies. `differences` lists the mismatches.
     expected: Option<bool>,
     differences: Vec<Text>,
     ineffective_faults: Vec<Value>,
     root_causes: Vec<RootCause>,
     explanation: Vec<Text>,
     not_applicable: Option<Text>,
+    /// Why the history does not say who holds the lock.
     #[serde(skip_serializing_if = "Option::is_none")]
     untracked: Option<Text>,
+    /// A warning that a live run fell behind its schedule.
     #[serde(skip_serializing_if = "Option::is_none")]
     late: Option<Text>,
+    /// How the external servers of a live run differ from the scenario's.
     #[serde(skip_serializing_if = "Option::is_none")]
     other_deployment: Option<Text>,
+    /// A warning that the run reached the step limit.
     #[serde(skip_serializing_if = "Option::is_none")]
     cut_off: Option<Text>,
+    /// The resource's guard, such as `fencing`, if only the lock implies it.
     #[serde(skip_serializing_if = "Option::is_none")]
     implied_guard: Option<String>,
     environment: Option<String>,
@@ -100,11 +106,13 @@ struct PropertyVerdict {
 struct Evidence {
     from: u64,
     until: Option<u64>,
+    /// Whether the violation was still going on when the run was cut off.
     open: bool,
     clients: Vec<String>,
     lock: Option<String>,
     grant: Option<u32>,
     cell: Option<String>,
+    /// The index of the history event that revealed the violation.
     event: usize,
 }
 

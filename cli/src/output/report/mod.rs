@@ -1,4 +1,4 @@
-//! Writes run results in each output format.
+//! Writes run results in each output format. A batch is all the runs of one command.
 
 mod brief;
 mod json;
@@ -95,7 +95,8 @@ impl Reporter {
     /// Completes the report and returns the exit status.
     pub fn finish(mut self) -> Result<Exit, CliError> {
         let exit = self.counts.exit();
-        // CI systems show a suite without a failed case as green, so add one if runs are missing or all were skipped.
+        // CI systems show a JUnit report without failures as green. Add a failed case if runs are missing, or if all
+        // were skipped, which is when `exit` is an error.
         let not_run = (self.counts.total() < self.batch.runs).then(|| tr!("some runs could not be executed"));
         if let Some(message) = not_run.or_else(|| exit.is_err().then(nothing_tested)) {
             let (class, name, status) = ("locklab".into(), "complete".into(), junit::JunitStatus::Failed);

@@ -1,4 +1,4 @@
-//! Counts the runs of a batch, and sums them up in one line.
+//! Counts the results of a batch, which is all the runs of one command, and sums them up in one line.
 
 use locklab_core::checker::DataOutcome;
 use locklab_core::i18n::Text;
@@ -23,7 +23,7 @@ pub struct Batch {
     pub lock_width: usize,
 }
 
-/// The results of a batch so far.
+/// The results of a batch so far. Each run is passed, failed or not applicable; the other counts overlap with these.
 #[derive(Default)]
 pub struct Counts {
     passed: usize,

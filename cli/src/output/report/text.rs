@@ -1,11 +1,12 @@
-//! The text report of a batch of runs.
+//! The text report of a batch, which is all the runs of one command.
 //!
 //! | Batch | By default | With `-v` |
 //! | --- | --- | --- |
-//! | One scenario | One run on a screen, and a line for each run that matters | Every run in full |
+//! | One scenario | The main run in detail, then a list with a line for each other run | Every run in full |
 //! | Several scenarios (a suite) | A line for each run | Every run in full |
 //!
-//! The one run on the screen is the main run. A batch is a selection if the user passed `--lock` or `--runs`.
+//! A batch is a *selection* if the user passed `--lock` or `--runs`. The list then has every run, including the main
+//! one. Otherwise it leaves out the runs that match the scenario's `[expect]` table.
 
 use std::cmp::Ordering;
 
@@ -18,15 +19,15 @@ use super::brief;
 use super::tally::{Batch, Counts};
 use crate::output::terminal;
 
-/// The most different results that are listed under the report of one scenario.
+/// The maximum number of lines in the list below the main run.
 const MAX_OTHER_RUNS: usize = 8;
 
-/// Renders runs as they finish, except those of one scenario that must share a screen.
+/// Renders runs as they finish. The runs of a single scenario without `-v` are held until the main run is known.
 pub(super) struct TextReport {
     batch: Batch,
     extent: Extent,
     replay_flags: String,
-    /// The run to show in detail. A failed run is preferred to a passed one, and that to a skipped one.
+    /// The run to show in detail. The order of preference is failed, passed, skipped.
     main: Option<RunResult>,
     /// The one-line results to list below the main run.
     others: Vec<OtherRun>,
@@ -49,7 +50,7 @@ enum Relevance {
 }
 
 impl Relevance {
-    fn of(result: &RunResult) -> Relevance {
+    fn of_run(result: &RunResult) -> Relevance {
         match result.passed() {
             Some(false) => Relevance::Failed,
             Some(true) => Relevance::Passed,
@@ -87,7 +88,7 @@ impl TextReport {
         };
         let mut doc = Document::new(self.extent);
         let Some(main) = self.main.take() else {
-            // A single run has its own conclusion.
+            // All runs were written as they finished. A single run's report already ends with a conclusion.
             if self.batch.runs == 1 {
                 return String::new();
             }
@@ -107,7 +108,7 @@ impl TextReport {
         terminal::render(&doc, language)
     }
 
-    /// Adds the line of a run. A failed run also says what differs from the expectation, and how to see it.
+    /// Adds the line of a run. A failed run also says what differs from the expectation, and how to replay it.
     fn write_suite_entry(&self, doc: &mut Document, result: &RunResult) {
         doc.line(brief::line(result, &self.batch));
         let mut notes: Vec<Inline> = result.ignored_note().map(|note| TextTone::Muted.text(note)).into_iter().collect();
@@ -125,29 +126,30 @@ impl TextReport {
         }
     }
 
-    /// Keeps a run for [`TextReport::finish`], as the main one or as a line. A selection has a line for every run.
+    /// Keeps a run for [`TextReport::finish`], as the main run or as a line of the list.
     fn hold(&mut self, result: &RunResult) {
-        let is_main = self.main.as_ref().is_none_or(|main| self.replaces(result, main));
+        let is_main = self.main.as_ref().is_none_or(|main| self.should_replace_main(result, main));
         let displaced = if is_main { self.main.replace(result.clone()) } else { None };
+        // A selection lists every run as it arrives. Otherwise a main run is listed only once another displaces it.
         if self.batch.is_selection || !is_main {
-            self.list(result);
+            self.add_to_list(result);
         } else if let Some(previous) = displaced {
-            self.list(&previous);
+            self.add_to_list(&previous);
         }
     }
 
     /// Returns whether `result` should be the main run instead of the earlier `main`.
-    fn replaces(&self, result: &RunResult, main: &RunResult) -> bool {
-        match Relevance::of(result).cmp(&Relevance::of(main)) {
+    fn should_replace_main(&self, result: &RunResult, main: &RunResult) -> bool {
+        match Relevance::of_run(result).cmp(&Relevance::of_run(main)) {
             Ordering::Less => true,
-            // Without a selection, the first run stays: the scenario's title and key point are about its first lock.
+            // Without a selection, the first run stays: the scenario's title and takeaway are about its first lock.
             Ordering::Equal => self.batch.is_selection && is_worse(result, main),
             Ordering::Greater => false,
         }
     }
 
     /// Adds a run to the list. Outside a selection, a run that matches the scenario's `[expect]` table is left out.
-    fn list(&mut self, result: &RunResult) {
+    fn add_to_list(&mut self, result: &RunResult) {
         if !self.batch.is_selection && result.as_expected() == Some(true) {
             return;
         }
@@ -157,7 +159,7 @@ impl TextReport {
         }
         match self.others.iter_mut().find(|other| other.line == line) {
             Some(other) => other.count += 1,
-            None => self.others.push(OtherRun { line, relevance: Relevance::of(result), count: 1 }),
+            None => self.others.push(OtherRun { line, relevance: Relevance::of_run(result), count: 1 }),
         }
     }
 

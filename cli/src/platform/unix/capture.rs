@@ -1,4 +1,4 @@
-//! Captures the traffic for `locklab audit`, and tells the user about its cost and its end.
+//! Captures Redis traffic for `locklab audit`. Warns that `MONITOR` slows the server, and says if a capture ends early.
 
 use std::path::Path;
 use std::time::Duration;
@@ -28,7 +28,8 @@ pub fn capture(
             .hint(tr!("for a quorum lock, audit one of its nodes")));
     }
     let redis = external_redis(args)?.expect("clap requires a source");
-    let duration = Span::from_millis(limits.0.as_millis() as u64);
+    let (max_duration, _) = limits;
+    let duration = Span::from_millis(max_duration.as_millis() as u64);
     note(
         &tr!(
             "MONITOR slows a busy server by up to a half. Capturing for {duration}; press Ctrl-C to stop sooner.",
@@ -47,7 +48,8 @@ pub fn capture(
     Ok(None)
 }
 
-/// Captures the commands of a program, and returns whether it succeeded. Fails if it sends none.
+/// Runs a program against a temporary Redis and passes its Redis commands to `sink`. Returns whether the program
+/// succeeded, and fails if it sent no command.
 pub fn capture_program(
     command: &str,
     binary: Option<&Path>,

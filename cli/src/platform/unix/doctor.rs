@@ -1,4 +1,7 @@
 //! `locklab doctor`: checks which servers are installed for live runs, or inspects external Redis deployments.
+//!
+//! A [`Diagnosis`] has the settings (`facts`) of one deployment and its [`Risk`]s, the ways in which a lock can fail on
+//! it. A risk is `unchecked` if it depends on a setting that the server does not reveal.
 
 use std::collections::BTreeSet;
 
@@ -35,6 +38,7 @@ fn deployments(doc: &mut Document, diagnoses: &[Diagnosis]) {
             }
         }
     }
+    // A risk is identified by the scenario that demonstrates it, and counts once even if several deployments have it.
     let count = |risks: fn(&Diagnosis) -> &Vec<Risk>| {
         diagnoses.iter().flat_map(risks).map(|risk| &risk.scenario).collect::<BTreeSet<_>>().len() as u64
     };

@@ -20,7 +20,7 @@ pub fn external_redis(args: &ExternalArgs) -> Result<Option<ExternalRedis>, CliE
     };
     let redis = (!redis.is_empty()).then(|| ExternalRedis::parse(redis, &options)).transpose()?;
     let uses_tls = redis.iter().any(ExternalRedis::uses_tls);
-    // Do not send a password in plain text if the user expects TLS.
+    // TLS options show that the user expects encryption, so fail rather than send a password in plain text.
     if options.tls != TlsOptions::default() && !uses_tls {
         return Err(CliError::input(tr!("TLS options were given, but no URL uses TLS"))
             .hint(tr!("use rediss:// instead of redis://")));

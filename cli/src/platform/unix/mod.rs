@@ -33,7 +33,7 @@ use crate::input::options::{ClockKind, LiveArgs};
 pub enum LiveRunner {
     /// Each client is a process that runs one of Locklab's locks.
     Lock(Box<LiveOptions>),
-    /// The user's program takes the place of the lock.
+    /// The user's program takes the place of the lock. `nodes` is from `--nodes`, and `scale` from `--time-scale`.
     Program { adapter: Box<Adapter>, nodes: Option<u8>, scale: u32 },
 }
 
@@ -43,6 +43,7 @@ impl LiveRunner {
         let external = external_redis(&args.external)?.map(External::new);
         let needs_wall_clock = external.is_some() || args.time_scale.is_some();
         let clock = match (args.clock, needs_wall_clock) {
+            // The live driver chooses: the virtual clock for Redis, and the wall clock for other servers.
             (None, false) => None,
             (Some(ClockKind::Wall), _) | (None, true) => Some(Clock::Wall { scale: args.time_scale.unwrap_or(1) }),
             (Some(ClockKind::Virtual), false) => Some(Clock::Virtual),
@@ -64,7 +65,7 @@ impl LiveRunner {
         Ok(LiveRunner::Program { adapter, nodes, scale: args.time_scale.unwrap_or(1) })
     }
 
-    /// Executes and checks one run. Calls `on_wall_clock` with its duration if it is known to take real time.
+    /// Executes and checks one run. If the run is known to take real time, calls `on_wall_clock` with its duration.
     pub fn run(
         &self,
         loaded: &LoadedScenario,
@@ -140,7 +141,8 @@ fn run_lock(
     })
 }
 
-/// Passes the history of a run, or the reason why it is not applicable, to `check`, and adds its warnings.
+/// Builds a result with `check`, which gets the history or the reason why the run is not applicable. The result also
+/// gets the live driver's warnings: that the run fell behind schedule, or that its servers differ from the scenario's.
 fn into_result(
     run: Result<LiveRun, LiveError>,
     check: impl FnOnce(Result<History, Text>) -> RunResult,

@@ -25,6 +25,7 @@ pub fn race(spec: &Spec, options: &RaceOptions, language: Language) -> Result<Ra
     Ok(locklab_live_driver::race(spec, options, &terminal)?)
 }
 
+/// The live driver's [`Console`]: it shows progress and prompts on stderr, and reads answers from stdin.
 struct Terminal {
     language: Language,
     interrupt: Interrupt,
