@@ -13,8 +13,8 @@ fn main() {
         ..State::new(storage::preferred_language())
     };
     state.game.restore_scores(storage::load_scores());
-    let is_new = state.view == View::Run && storage::record_visit();
-    if let Some(route) = location::route().or(is_new.then(|| TOUR_ROUTE.to_owned())) {
+    let is_first_visit = state.view == View::Run && storage::record_visit();
+    if let Some(route) = location::route().or(is_first_visit.then(|| TOUR_ROUTE.to_owned())) {
         state = state.apply(Action::Navigate(route));
         // Undo must not lead from a linked run to the default scenario.
         state.undo_tree = UndoTree::new(state.loaded.source.clone());

@@ -40,6 +40,7 @@ pub fn scroll_to(selector: &str) {
 
 /// Scrolls down until the bottom of an element is visible.
 pub fn reveal_bottom(selector: &str) {
+    // `client_height` is rounded, so allow one more pixel.
     let height = f64::from(document_element().client_height() + 1);
     let Some(element) = select(selector) else { return };
     if element.get_bounding_client_rect().bottom() > height {
@@ -63,11 +64,12 @@ pub fn reveal_list_item(list: &HtmlElement, id: &str) {
     }
     let (top, bottom) = (item.offset_top(), item.offset_top() + item.offset_height());
     if top < list.scroll_top() || bottom > list.scroll_top() + list.client_height() {
-        list.set_scroll_top(top - list.client_height() / 3);
+        let space_above = list.client_height() / 3;
+        list.set_scroll_top(top - space_above);
     }
 }
 
-/// Scrolls a list so that the items from `first` to `last` are in its middle, or as many of them as fit.
+/// Centers the items with the ids `first` to `last` in `list`, unless they are all visible already.
 pub fn reveal_list_items(list: &HtmlElement, first: &str, last: &str) {
     let item = |id| by_id(id).filter(|item| list.contains(Some(item)));
     let Some((first, last)) = item(first).zip(item(last)) else { return };

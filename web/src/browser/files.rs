@@ -80,7 +80,8 @@ pub fn on_drop(handler: impl Fn(File) + 'static) -> [EventListener; 3] {
             }
         }),
         listen(&window(), "dragleave", move |event: &DragEvent| {
-            if event.related_target().is_none() {
+            let has_left_window = event.related_target().is_none();
+            if has_left_window {
                 highlight(false);
             }
         }),
@@ -95,7 +96,7 @@ pub fn on_drop(handler: impl Fn(File) + 'static) -> [EventListener; 3] {
     ]
 }
 
-/// Returns `None` unless the drag carries files. The list is empty until they are dropped.
+/// Returns the dragged files, or `None` if something else is dragged. The list is empty until the files are dropped.
 fn dragged_files(event: &DragEvent) -> Option<FileList> {
     let transfer = Reflect::get(event, &"dataTransfer".into()).ok().filter(|transfer| transfer.is_truthy())?;
     let types = Array::from(&Reflect::get(&transfer, &"types".into()).ok()?);

@@ -7,7 +7,7 @@ use web_sys::{Element, Event, HtmlElement, HtmlInputElement, HtmlSelectElement, 
 use super::{event_target, listen};
 
 /// Calls `handler` for keys that the focused control does not use, with names such as `Shift+ArrowLeft` or `Ctrl+z`.
-/// If it returns `true`, the default action is prevented.
+/// If `handler` returns `true`, the default action is prevented.
 pub fn on_shortcut(handler: impl Fn(&str) -> bool + 'static) -> EventListener {
     listen(&window(), "keydown", move |event: &KeyboardEvent| {
         let key = event.key();
@@ -19,7 +19,7 @@ pub fn on_shortcut(handler: impl Fn(&str) -> bool + 'static) -> EventListener {
             (false, _) => key,
         };
         let is_reserved = event_target(event).is_some_and(|element| uses_key(&element, &name));
-        // The default action of Escape closes an open menu.
+        // Escape keeps its default action, which closes an open menu.
         if !event.alt_key() && !is_reserved && handler(&name) && name != "Escape" {
             event.prevent_default();
         }
@@ -29,9 +29,10 @@ pub fn on_shortcut(handler: impl Fn(&str) -> bool + 'static) -> EventListener {
 /// Returns whether the focused element handles `key` itself, so that it must not act as a shortcut.
 fn uses_key(element: &Element, key: &str) -> bool {
     match element.tag_name().as_str() {
+        // Page Up and Page Down scroll the side panel and the scenario list.
         _ if key.starts_with("Page") && matches!(element.closest(".panel, .topics"), Ok(Some(_))) => true,
         "TEXTAREA" | "SELECT" => true,
-        // Shortcuts move the time slider by whole steps, and Escape closes the enclosing panel.
+        // Two exceptions: Escape closes the enclosing panel, and shortcuts move the time slider by whole steps.
         "INPUT" => key != "Escape" && !element.class_list().contains("time-slider"),
         "BUTTON" | "SUMMARY" | "A" => key == " ",
         _ => false,

@@ -1,4 +1,4 @@
-//! The page URL and session history.
+//! The page URL and session history. A route is the URL's fragment without the `#`, such as `lessons/01-setnx`.
 
 use gloo::events::EventListener;
 use gloo::utils::{history, window};
@@ -7,6 +7,9 @@ use wasm_bindgen::JsValue;
 use web_sys::HashChangeEvent;
 
 use super::{dom, listen};
+
+/// The state of every history entry that the page has written. An entry that a link has just created has no state.
+const VISITED: JsValue = JsValue::TRUE;
 
 /// Returns the full URL.
 pub fn url() -> String {
@@ -27,7 +30,7 @@ pub fn route() -> Option<String> {
 
 /// Replaces the URL fragment and marks the current history entry as visited.
 pub fn replace_route(route: &str) {
-    let _ = history().replace_state_with_url(&JsValue::TRUE, "", Some(&format!("#{route}")));
+    let _ = history().replace_state_with_url(&VISITED, "", Some(&format!("#{route}")));
 }
 
 /// Updates `?lang=` if the URL has it. Otherwise the old value would override the saved choice after a reload.
@@ -37,13 +40,13 @@ pub fn replace_language(language: Language) {
     parameters.retain(|parameter| parameter.strip_prefix("lang=").and_then(Language::from_tag) != Some(old));
     parameters.insert(0, format!("lang={}", language.tag()));
     let url = format!("?{}#{}", parameters.join("&"), route().unwrap_or_default());
-    let _ = history().replace_state_with_url(&JsValue::TRUE, "", Some(&url));
+    let _ = history().replace_state_with_url(&VISITED, "", Some(&url));
 }
 
 /// Adds a history entry, unless the current one already has this fragment.
 pub fn push_route(new: &str) {
     if route().as_deref() != Some(new) {
-        let _ = history().push_state_with_url(&JsValue::TRUE, "", Some(&format!("#{new}")));
+        let _ = history().push_state_with_url(&VISITED, "", Some(&format!("#{new}")));
     }
 }
 

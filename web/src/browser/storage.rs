@@ -1,4 +1,4 @@
-//! Preferences, game scores and the presenter's position, in the browser's storage.
+//! Preferences, game scores and the state of a presentation, in the browser's storage.
 
 use std::collections::BTreeMap;
 
@@ -84,7 +84,7 @@ pub fn save_session(session: &SavedSession) {
     }
 }
 
-/// Publishes the current lesson and stage to the browser's other windows.
+/// Publishes the current lesson and its [`Stage`], so that the teacher's notes in another window can follow.
 pub fn publish_lesson_position(position: (&str, Stage)) {
     save(LESSON_KEY, position);
 }
@@ -110,7 +110,7 @@ fn save(key: &str, value: impl Serialize) {
     }
 }
 
-/// gloo throws if access to storage is denied, as it can be in a third-party iframe.
+/// Returns whether storage may be used. A third-party iframe can be denied access, and gloo would then throw.
 fn is_available() -> bool {
     matches!(window().local_storage(), Ok(Some(_)))
 }

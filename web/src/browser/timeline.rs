@@ -1,4 +1,6 @@
 //! Hit testing and direct DOM updates for the timeline, whose SVG is too large to re-render on every frame.
+//!
+//! The plot is the part of the SVG beside the lane names. The cursor is the vertical line at the playback position.
 
 use gloo::events::EventListener;
 use gloo::utils::document;
@@ -7,6 +9,16 @@ use web_sys::{Element, HtmlElement, MouseEvent, PointerEvent, SvgElement, WheelE
 
 use super::{event_target, listen};
 use crate::state::{DragHandle, TRACK_LENGTH};
+
+/// The least distance between a tooltip and the sides of its parent, in pixels.
+const TOOLTIP_MARGIN: i64 = 4;
+
+/// The distance between a point and a tooltip above or below it, in pixels.
+const GAP_ABOVE: i64 = 16;
+const GAP_BELOW: i64 = 20;
+
+/// The size of a wheel step that the browser reports in lines instead of pixels.
+const PIXELS_PER_LINE: f64 = 16.0;
 
 /// Scales the timelines in `frame` to `percent` of their size.
 pub fn set_zoom(frame: &HtmlElement, percent: u32) {
@@ -30,7 +42,7 @@ pub fn show_cursor(container: &Element, x: i64, id: Option<&str>) {
     }
 }
 
-/// Returns the cursor. After each render it is transferred to an overlay, where it can move without repainting the SVG.
+/// Returns the cursor, after moving it from a newly rendered SVG to an overlay, where it moves without a repaint.
 fn overlay_cursor(container: &Element) -> Option<Element> {
     let overlay = container.query_selector("svg.cursor-overlay").ok()??;
     if let Some(group) = container.query_selector("svg[role=img] > .cursor-group").ok()? {
@@ -44,7 +56,7 @@ fn overlay_cursor(container: &Element) -> Option<Element> {
     overlay.query_selector(".cursor").ok()?
 }
 
-/// Marks the element with the given id as the only pinned one.
+/// Marks the element whose tooltip is pinned open, and unmarks all others.
 pub fn mark_pinned(container: &Element, id: Option<&str>) {
     while let Ok(Some(previous)) = container.query_selector(".element.pinned") {
         let _ = previous.class_list().remove_1("pinned");
@@ -108,36 +120,39 @@ pub fn capture_pointer(element: &Element, event: &PointerEvent) {
 pub fn position_tooltip(tooltip: &HtmlElement, x: i64, y: i64) {
     let Some(parent) = tooltip.parent_element() else { return };
     let (width, height) = (i64::from(tooltip.offset_width()), i64::from(tooltip.offset_height()));
-    let left = (x - width / 2).clamp(4, (i64::from(parent.client_width()) - width - 4).max(4));
-    let top = if y > height + 24 { y - height - 16 } else { y + 20 };
+    let max_left = (i64::from(parent.client_width()) - width - TOOLTIP_MARGIN).max(TOOLTIP_MARGIN);
+    let left = (x - width / 2).clamp(TOOLTIP_MARGIN, max_left);
+    let top_if_above = y - height - GAP_ABOVE;
+    let top = if top_if_above > 2 * TOOLTIP_MARGIN { top_if_above } else { y + GAP_BELOW };
     let _ = tooltip.style().set_property("transform", &format!("translate({left}px, {top}px)"));
     let _ = tooltip.class_list().add_1("positioned");
 }
 
 /// Aligns the time slider with the plot, and marks the visible range on it.
 ///
-/// The timeline's `total` width and the plot's `left` and `width` are in pixels. The range is in track units.
+/// The timeline's `total` width and the plot's `left` and `width` are in pixels. The range is in track units,
+/// of which the whole time axis has `TRACK_LENGTH`.
 pub fn align_slider(total: u32, left: i64, width: i64, (from, length): (i64, i64)) {
     let slider = document().query_selector(".time-slider").ok().flatten();
-    let share = |pixels: i64| format!("{}%", pixels as f64 * 100.0 / f64::from(total.max(1)));
+    let percent_of_width = |pixels: i64| format!("{}%", pixels as f64 * 100.0 / f64::from(total.max(1)));
     let Some(slider) = slider.and_then(|slider| slider.dyn_into::<HtmlElement>().ok()) else { return };
-    let percent = |units: i64| format!("{}%", units as f64 * 100.0 / f64::from(TRACK_LENGTH));
-    // The content security policy forbids `style` attributes but allows this API. Setting the variables on the card
-    // instead of the slider would restyle the whole SVG.
+    let percent_of_track = |units: i64| format!("{}%", units as f64 * 100.0 / f64::from(TRACK_LENGTH));
+    // The content security policy forbids `style` attributes but allows this API. The variables are set on the slider,
+    // because setting them on an ancestor would restyle the whole SVG.
     let style = slider.style();
-    let _ = style.set_property("--plot-left", &share(left));
-    let _ = style.set_property("--plot-width", &share(width));
-    let _ = style.set_property("--visible-from", &percent(from));
-    let _ = style.set_property("--visible-until", &percent(from + length));
+    let _ = style.set_property("--plot-left", &percent_of_width(left));
+    let _ = style.set_property("--plot-width", &percent_of_width(width));
+    let _ = style.set_property("--visible-from", &percent_of_track(from));
+    let _ = style.set_property("--visible-until", &percent_of_track(from + length));
 }
 
 /// Calls `handler` with the pointer's x position, the wheel delta in pixels and whether Ctrl is pressed.
-/// If it returns `true`, the page does not scroll.
+/// If `handler` returns `true`, the page does not scroll.
 pub fn on_wheel(element: &Element, handler: impl Fn(i64, (i64, i64), bool) -> bool + 'static) -> EventListener {
     let container = element.clone();
     listen(element, "wheel", move |event: &WheelEvent| {
         let (x, _) = pointer_position(&container, event);
-        let scale = if event.delta_mode() == WheelEvent::DOM_DELTA_PIXEL { 1.0 } else { 16.0 };
+        let scale = if event.delta_mode() == WheelEvent::DOM_DELTA_PIXEL { 1.0 } else { PIXELS_PER_LINE };
         let (dx, dy) = ((event.delta_x() * scale) as i64, (event.delta_y() * scale) as i64);
         // Not all browsers report Shift+wheel as horizontal.
         let delta = if event.shift_key() && dx == 0 { (dy, 0) } else { (dx, dy) };

@@ -38,6 +38,7 @@ enum Status {
 impl WorkerHandle {
     fn start() -> Option<WorkerHandle> {
         let options = WorkerOptions::new();
+        // The script is an ES module.
         let _ = js_sys::Reflect::set(&options, &"type".into(), &"module".into());
         let worker = Worker::new_with_options(SCRIPT, &options).ok()?;
         let status = Rc::new(Cell::new(Status::Loading));
@@ -68,7 +69,7 @@ pub fn serve() -> bool {
     true
 }
 
-/// Starts a worker for the next job. Loading the module takes longer than many searches.
+/// Starts a worker ahead of the next job, because loading the module takes longer than many searches.
 pub fn preload() {
     PRELOADED.set(PRELOADED.take().or_else(WorkerHandle::start));
 }
@@ -84,6 +85,7 @@ pub fn spawn(job: &JobRequest, on_message: impl Fn(WorkerMessage) + 'static) -> 
     };
     let (worker, json) = (handle.worker.clone(), serde_json::to_string(job).expect("jobs are serializable"));
     let post_job = move || drop(worker.post_message(&json.as_str().into()));
+    // A worker that is still loading gets the job when it sends `READY`.
     if handle.status.get() == Status::Ready {
         post_job();
     }

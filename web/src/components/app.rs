@@ -30,7 +30,8 @@ pub fn App(properties: &AppProperties) -> Html {
     if state.view == View::Embed {
         return embed::view(&state, &dispatch);
     }
-    if state.projected.is_some() {
+    let is_presentation_mode = state.projected.is_some();
+    if is_presentation_mode {
         return html! { <Projector state={(*state).clone()} {dispatch} /> };
     }
     html! {

@@ -18,7 +18,9 @@ pub struct MarkedLine {
     pub title: Option<String>,
 }
 
-/// Renders `input`, which must show `text` in a `textarea.code-input`. The first mark of each line counts.
+/// Renders `input`, a `textarea.code-input` that contains `text`, over a highlighted copy of the text.
+///
+/// If a line has several marks, only the first is shown.
 pub fn code_field(text: &str, tokenize: fn(&str) -> Vec<(TokenKind, &str)>, marks: &[MarkedLine], input: Html) -> Html {
     let (tokens, lines) = match text.len() <= MAX_DECORATED_BYTES {
         true => (tokenize(text), text.split('\n').count()),

@@ -41,6 +41,7 @@ pub fn link(language: Language) -> Html {
 }
 
 fn progress_bar(progress: &JobProgress, language: Language) -> Html {
+    // Without a value, the browser shows an indeterminate bar.
     let value = progress.total.map(|_| progress.work.to_string());
     html! {
         <label role="status">
@@ -51,9 +52,9 @@ fn progress_bar(progress: &JobProgress, language: Language) -> Html {
 }
 
 fn report(page: &Rc<DesignPage>, language: Language) -> Html {
-    let download = |label: &'static str, file: &'static str, mime: &'static str, select: fn(&DesignPage) -> &Text| {
+    let download = |label: &'static str, file: &'static str, mime: &'static str, content: fn(&DesignPage) -> &Text| {
         let page = page.clone();
-        let onclick = move |_| browser::files::download(file, mime, select(&page).in_language(language));
+        let onclick = move |_| browser::files::download(file, mime, content(&page).in_language(language));
         html! { <button type="button" data-file={file} {onclick}>{ label }</button> }
     };
     html! {

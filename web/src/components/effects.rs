@@ -38,15 +38,15 @@ pub fn use_effects(state: &State, dispatch: &Callback<Action>) {
     use_jobs(state, dispatch);
     use_import(state, dispatch);
     use_subscription((state.playing, state.presentation.is_some()), dispatch, |&(playing, has_slides), dispatch| {
-        // The timer's interval, and the time by which each tick advances playback.
-        let (interval, millis) = match (dom::prefers_reduced_motion(), has_slides) {
+        let (interval, millis_per_tick) = match (dom::prefers_reduced_motion(), has_slides) {
             (false, _) => (FRAME_MILLIS, FRAME_MILLIS),
-            // Jump to the next slide.
+            // One huge tick jumps straight to the next slide.
             (true, true) => (FRAME_MILLIS, u32::MAX),
             (true, false) => (REDUCED_MOTION_FRAME_MILLIS, REDUCED_MOTION_FRAME_MILLIS),
         };
-        playing.then(|| Interval::new(interval, move || dispatch.emit(Action::Tick(millis))))
+        playing.then(|| Interval::new(interval, move || dispatch.emit(Action::Tick(millis_per_tick))))
     });
+    // A lesson has its own shortcuts, and so does presentation mode (`projected`).
     let mode = (state.view, state.is_in_lesson(), state.projected.is_some());
     use_subscription(mode, dispatch, |&(view, is_lesson, is_projected), dispatch| {
         input::on_shortcut(move |key| {
@@ -75,12 +75,14 @@ where
 
 #[hook]
 fn use_scrolling(state: &State) {
-    // Scenarios and lessons open at the top. The lesson list opens at the previous lesson.
+    // Scenarios and lessons open at the top. The lesson list opens at the previous lesson, whose link ends with the
+    // stem of its file name.
     let previous = state.lessons.previous.map(|chapter| chapter.stem);
     use_effect_with((state.picker_open, state.open_stem()), move |(_, open)| match (previous, open) {
         (Some(stem), None) => dom::scroll_to(&format!(".course a[href$='{stem}']")),
         _ => dom::scroll_to("html"),
     });
+    // The teacher's notes follow the lesson in the other window. They start at the top, with the question.
     use_effect_with((state.open_stem(), state.lessons.notes), |(_, notes)| {
         if notes.is_some_and(|stage| stage != Stage::Question) {
             dom::scroll_to(CURRENT_NOTES_SECTION);
@@ -91,6 +93,7 @@ fn use_scrolling(state: &State) {
 #[hook]
 fn use_routing(state: &State, dispatch: &Callback<Action>) {
     let route = state.route();
+    // `visits` counts the actions that need their own history entry, such as selecting a scenario.
     use_effect_with(state.visits, move |visits| {
         if let Some(route) = route
             && *visits > 0
@@ -108,7 +111,7 @@ fn use_routing(state: &State, dispatch: &Callback<Action>) {
     use_subscription(state.route(), dispatch, |route, _| {
         let (route, before) = (route.clone()?, location::route());
         Some(Timeout::new(URL_DEBOUNCE_MILLIS, move || {
-            // The user may have followed a link whose event is still in the queue.
+            // If the URL has changed, the user followed a link whose event is still queued. Do not overwrite it.
             if location::route() == before {
                 location::replace_route(&route);
             }
@@ -147,11 +150,11 @@ fn use_jobs(state: &State, dispatch: &Callback<Action>) {
     use_job(state.audit_job(), dispatch, |message| Action::Audit(AuditAction::Worker(message)));
     let level = if state.view == View::Game { state.game.pending_search() } else { None };
     use_job(level.map(JobRequest::SolveLevel), dispatch, |message| Action::Game(GameAction::Worker(message)));
-    // Keyed by the filter: the job itself changes with every result, which would restart the worker.
+    // The matrix's job changes with every result. `use_job` would restart the worker each time, so use another key.
     let matrix = state.matrix.clone();
     use_subscription(state.matrix_job_key(), dispatch, move |key, dispatch| {
-        let job = key.is_some().then(|| matrix.job());
-        worker::spawn(&job?, move |message| dispatch.emit(Action::Matrix(MatrixAction::Worker(message))))
+        let job = if key.is_some() { matrix.job() } else { return None };
+        worker::spawn(&job, move |message| dispatch.emit(Action::Matrix(MatrixAction::Worker(message))))
     });
 }
 

@@ -13,7 +13,7 @@ pub struct HeaderProperties {
     pub language: Language,
     pub theme: Theme,
     pub view: View,
-    /// The route of the current run.
+    /// The URL fragment of the current run. The timeline view links to it, because that view has no slug.
     pub run: Option<String>,
     pub dispatch: Callback<Action>,
 }
@@ -22,8 +22,8 @@ pub struct HeaderProperties {
 pub fn Header(properties: &HeaderProperties) -> Html {
     let HeaderProperties { language, theme: selected, view, run, dispatch } = properties;
     let messages = messages(*language);
-    let other = language.other();
-    let (next, theme_icon) = match selected {
+    let other_language = language.other();
+    let (next_theme, theme_icon) = match selected {
         Theme::Auto => (Theme::Light, Icon::Auto),
         Theme::Light => (Theme::Dark, Icon::Light),
         Theme::Dark => (Theme::Auto, Icon::Dark),
@@ -33,25 +33,23 @@ pub fn Header(properties: &HeaderProperties) -> Html {
         <header class="masthead">
             <h1>{ "Locklab" }</h1>
             <p>{ messages.tagline }</p>
-            if View::NAVIGATION.len() > 1 {
-                <nav class="views" aria-label={messages.views}>
-                    { for View::NAVIGATION.into_iter().map(|target| {
-                        let route = target.slug().or(run.as_deref()).unwrap_or_default();
-                        html! {
-                            <a href={format!("#{route}")} aria-current={(target == *view).then_some("page")}>
-                                { target.name(*language) }
-                            </a>
-                        }
-                    }) }
-                </nav>
-            }
+            <nav class="views" aria-label={messages.views}>
+                { for View::NAVIGATION.into_iter().map(|target| {
+                    let route = target.slug().or(run.as_deref()).unwrap_or_default();
+                    html! {
+                        <a href={format!("#{route}")} aria-current={(target == *view).then_some("page")}>
+                            { target.name(*language) }
+                        </a>
+                    }
+                }) }
+            </nav>
             <button type="button" class="theme" aria-label={theme_label.clone()} title={theme_label}
-                onclick={dispatch.reform(move |_| Action::SetTheme(next))}>
+                onclick={dispatch.reform(move |_| Action::SetTheme(next_theme))}>
                 { icon(theme_icon) }
             </button>
-            <button type="button" class="language" lang={other.tag()}
-                onclick={dispatch.reform(move |_| Action::SetLanguage(other))}>
-                { other.native_name() }
+            <button type="button" class="language" lang={other_language.tag()}
+                onclick={dispatch.reform(move |_| Action::SetLanguage(other_language))}>
+                { other_language.native_name() }
             </button>
         </header>
     }

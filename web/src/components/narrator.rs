@@ -15,11 +15,12 @@ use crate::state::{Action, Presentation, SlideAction, SlideKind, State, View};
 const CONTINUE_ID: &str = "continue";
 
 pub fn narrator(state: &State, dispatch: &Callback<Action>) -> Html {
-    let Some(shown) = &state.presentation else { return Html::default() };
-    let (language, slide) = (state.language, shown.slide());
+    let Some(presentation) = &state.presentation else { return Html::default() };
+    let (language, slide) = (state.language, presentation.slide());
     let messages = messages(language);
     let is_question = slide.kind == SlideKind::Question;
-    let label = match shown.next() {
+    let slide_number = format!("{} / {}", presentation.index + 1, presentation.deck.slides.len());
+    let label = match presentation.next() {
         Some(_) if is_question => tr!("Show me"),
         Some(next) => next.action.clone().unwrap_or_else(|| tr!("Continue")),
         None if state.view != View::Lessons => tr!("Done"),
@@ -27,7 +28,7 @@ pub fn narrator(state: &State, dispatch: &Callback<Action>) -> Html {
         None => tr!("All lessons →"),
     };
     let class = (!is_question).then_some("primary");
-    let previous = (shown.index > 0).then_some(Action::Slide(SlideAction::Previous));
+    let previous = (presentation.index > 0).then_some(Action::Slide(SlideAction::Previous));
     html! {
         <section class={classes!("narrator", state.playing.then_some("is-moving"))} aria-label={messages.narration}>
             <div class="slide" aria-live="polite">
@@ -41,17 +42,17 @@ pub fn narrator(state: &State, dispatch: &Callback<Action>) -> Html {
                         </strong>
                     }
                     if slide.gives_answer {
-                        { feedback(shown, language) }
+                        { feedback(presentation, language) }
                     }
                 </p>
-                { prose_about(slide.text.in_language(language), &client_names(shown)) }
+                { prose_about(slide.text.in_language(language), &client_names(presentation)) }
                 if is_question {
-                    { answers(shown, language, dispatch) }
+                    { answers(presentation, language, dispatch) }
                 }
             </div>
             <div class="slide-controls">
                 { control(messages.previous_slide, Icon::Back, "previous-slide", previous, dispatch) }
-                <span class="muted slide-number">{ format!("{} / {}", shown.index + 1, shown.deck.slides.len()) }</span>
+                <span class="muted slide-number">{ slide_number }</span>
                 <button type="button" id={CONTINUE_ID} class={classes!("continue", class)} title={messages.lesson_keys}
                     onclick={dispatch.reform(|_| Action::Slide(SlideAction::Next))}>
                     { label.in_language(language).to_owned() }
@@ -61,39 +62,41 @@ pub fn narrator(state: &State, dispatch: &Callback<Action>) -> Html {
     }
 }
 
-fn client_names(shown: &Presentation) -> Vec<&str> {
-    let clients = shown.slide().loaded.run().into_iter().flat_map(|run| &run.history.header.clients);
+fn client_names(presentation: &Presentation) -> Vec<&str> {
+    let clients = presentation.slide().loaded.run().into_iter().flat_map(|run| &run.history.header.clients);
     clients.map(|client| client.name.as_str()).collect()
 }
 
-fn answers(shown: &Presentation, language: Language, dispatch: &Callback<Action>) -> Html {
+fn answers(presentation: &Presentation, language: Language, dispatch: &Callback<Action>) -> Html {
     let answer = |(index, (text, _)): (usize, &(Text, bool))| {
-        // The button disappears, so hand the focus to one that stays.
+        // The clicked answer disappears with its slide, so move the focus to the continue button.
         let onclick = dispatch.reform(move |_| {
             dom::focus(CONTINUE_ID);
             Action::Slide(SlideAction::Predict(index))
         });
+        let is_predicted = presentation.prediction == Some(index);
         html! {
-            <button type="button" class="answer" aria-pressed={(shown.prediction == Some(index)).to_string()} {onclick}>
-                { inline_about(text.in_language(language), &client_names(shown)) }
+            <button type="button" class="answer" aria-pressed={is_predicted.to_string()} {onclick}>
+                { inline_about(text.in_language(language), &client_names(presentation)) }
             </button>
         }
     };
     html! {
         <div class="answers" role="group" aria-label={messages(language).predict}>
-            { for shown.deck.answers.iter().enumerate().map(answer) }
+            { for presentation.deck.answers.iter().enumerate().map(answer) }
         </div>
     }
 }
 
-/// Renders the correct answer, after the user's prediction if that was wrong.
-fn feedback(shown: &Presentation, language: Language) -> Html {
+/// Renders the user's prediction if it was wrong, and then the correct answer.
+fn feedback(presentation: &Presentation, language: Language) -> Html {
     let messages = messages(language);
-    let answers = shown.deck.answers.iter().enumerate();
-    let wrong = answers.clone().filter(|(index, (_, is_correct))| !is_correct && shown.prediction == Some(*index));
+    let answers = presentation.deck.answers.iter().enumerate();
+    let prediction = presentation.prediction;
+    let wrong = answers.clone().filter(|(index, (_, is_correct))| !is_correct && prediction == Some(*index));
     let right = answers.filter(|(_, (_, is_correct))| *is_correct);
     let mark = |(index, (text, is_correct)): (usize, &(Text, bool))| {
-        let (class, symbol, label) = match (is_correct, shown.prediction == Some(index)) {
+        let (class, symbol, label) = match (is_correct, prediction == Some(index)) {
             (false, _) => ("is-incorrect", "✕ ", messages.your_answer),
             (true, true) => ("is-correct", "✓ ", messages.you_were_right),
             (true, false) => ("is-correct", "✓ ", messages.the_answer),

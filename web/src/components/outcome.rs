@@ -1,4 +1,6 @@
 //! One-line run summaries: the lock, its verdict and the differences from the primary run.
+//!
+//! The primary run is the one that the user opened. Compared runs repeat its scenario with other locks.
 
 use std::rc::Rc;
 
@@ -42,7 +44,7 @@ pub fn Outcome(properties: &OutcomeProperties) -> Html {
             if let Some(data_summary) = data_summary {
                 <span class="data-summary">{ data_summary.in_language(*language).to_owned() }</span>
             }
-            // A compared run that was executed lists only its differences, below.
+            // A compared run lists its differences instead, unless its lock does not apply to the scenario.
             if primary.is_none() || loaded.run().is_err() {
                 <span class="muted small">{ details }</span>
             }
@@ -136,6 +138,7 @@ fn differences(properties: &OutcomeProperties, primary: &str) -> Html {
     }
 }
 
+/// Joins the names of these properties' violations into one line.
 pub fn violation_list(properties: impl Iterator<Item = Property>, language: Language) -> String {
     let names: Vec<String> = properties.map(|property| property.violation().in_language(language).to_owned()).collect();
     names.join(" · ")

@@ -1,4 +1,4 @@
-//! The buttons that simplify, present and save the picture.
+//! The buttons that simplify, present and save the picture, which is the timeline or the state diagram.
 
 use locklab_core::view::svg::Detail;
 use yew::{Callback, Html, html};

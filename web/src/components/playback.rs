@@ -1,4 +1,6 @@
 //! The timelines of the primary and compared runs, with a shared axis, cursor, legend and playback controls.
+//!
+//! Compared runs repeat the primary run's scenario with other locks.
 
 use yew::{Callback, Html, Properties, classes, component, html, use_effect_with, use_memo, use_node_ref};
 
@@ -24,7 +26,7 @@ pub fn Playback(properties: &PlaybackProperties) -> Html {
     // Avoid comparing the runs again on every cursor move.
     let comparison = use_memo(runs.clone(), |runs| RunComparison::new(runs));
     let frame = use_node_ref();
-    // The text of a slide determines how much room is left.
+    // The text of a slide determines how much room is left, so measure the frame again for each slide.
     let slide = state.presentation.as_ref().map(|shown| shown.index);
     let size = use_size(&frame, (runs.clone(), language, slide));
     let input = state.layout_input(size);
@@ -60,6 +62,7 @@ pub fn Playback(properties: &PlaybackProperties) -> Html {
             <div {class} ref={frame} tabindex="0" role="group" aria-label={messages(language).timeline}>
                 { for timelines }
             </div>
+            // Presentation mode has its own controls.
             if state.projected.is_none() {
                 { player(state, dispatch) }
             }

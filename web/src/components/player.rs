@@ -19,15 +19,14 @@ pub fn player(state: &State, dispatch: &Callback<Action>) -> Html {
     let step = if state.presentation.is_none() { run.steps.get(cursor.step) } else { None };
     let description = step.map(|step| step.description.in_language(*language)).unwrap_or_default();
     let violated = step.is_some_and(|step| step.is_violation).then_some("is-violated");
-    let until = state.linear_end();
+    // `None` if the time axis is not drawn to scale.
+    let linear_end = state.linear_end();
     // A presentation rounds the time if the axis is to scale or is labelled with round times.
-    let at = match state.presentation {
-        Some(_) if until.is_some() || run.scene.has_round_times => Rounded(Span(cursor.at.0)).localize(*language),
-        _ => cursor.at.localize(*language),
-    };
+    let is_rounded = state.presentation.is_some() && (linear_end.is_some() || run.scene.has_round_times);
+    let at = if is_rounded { Rounded(Span(cursor.at.0)).localize(*language) } else { cursor.at.localize(*language) };
     let on_scrub = dispatch.reform(move |event: InputEvent| {
         let position = browser::input::value(&event).and_then(|value| value.parse().ok()).unwrap_or(0);
-        Action::MoveCursor(Move::to_position(position, until, Viewport::default()))
+        Action::MoveCursor(Move::to_position(position, linear_end, Viewport::default()))
     });
     let go = |label, glyph, class, to| control(label, glyph, class, Some(Action::MoveCursor(to)), dispatch);
     let (play, play_icon) = if *playing { (messages.pause, Icon::Pause) } else { (messages.play, Icon::Play) };
@@ -64,6 +63,8 @@ fn view_options(state: &State, dispatch: &Callback<Action>) -> Html {
         Action::SetSpeed(Speed::ALL.into_iter().find(|speed| speed.label() == label).unwrap_or_default())
     });
     let is_stretched = state.linear_end().is_none();
+    // Compared runs share one axis, which must be to scale.
+    let is_comparing = state.common_end().is_some();
     let other_axis = if is_stretched { AxisMode::Linear } else { AxisMode::Adaptive };
     let zoom = |label, glyph, class, action| {
         let is_enabled = action == ViewportAction::ZoomIn || !state.viewport.is_full();
@@ -81,7 +82,7 @@ fn view_options(state: &State, dispatch: &Callback<Action>) -> Html {
             }
             { detail_toggle(state, dispatch) }
             <button type="button" class="stretch" title={messages.stretch_hint} aria-pressed={is_stretched.to_string()}
-                disabled={state.common_end().is_some()} onclick={dispatch.reform(move |_| Action::SetAxis(other_axis))}>
+                disabled={is_comparing} onclick={dispatch.reform(move |_| Action::SetAxis(other_axis))}>
                 { messages.stretch }
             </button>
             if state.view == View::Lessons {

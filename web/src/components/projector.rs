@@ -64,7 +64,7 @@ fn options(state: &State, dispatch: &Callback<Action>) -> Html {
     let turn = |label, glyph, class, action| control(label, glyph, class, Some(Action::Slide(action)), dispatch);
     let pictures =
         [(Picture::Timeline, messages.timeline), (Picture::Diagram, messages.diagram), (Picture::Code, messages.code)];
-    // A button that took the focus on a click would also take the space key.
+    // A click must not focus a button. Otherwise the space key would press that button instead of turning the slide.
     let keep_focus = Callback::from(|event: MouseEvent| event.prevent_default());
     html! {
         <nav class="projector-options" aria-label={messages.controls} onmousedown={keep_focus}>

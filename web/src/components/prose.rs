@@ -26,14 +26,15 @@ pub fn inline(source: &str) -> Html {
 
 /// Like [`inline`], with the colors of [`prose_about`].
 pub fn inline_about(source: &str, clients: &[&str]) -> Html {
-    // Headings only have inline content, so a quiz answer such as "2." is not parsed as a list.
+    // Parse the text as a heading, which has only inline content. Otherwise the quiz answer "2." would be a list.
     render(&format!("# {}", source.replace('\n', " ")), clients)
 }
 
 /// Renders plain text in which backticks mark code. Unlike Markdown, it leaves `*` and `_` in commands alone.
 pub fn with_code(text: &str) -> Html {
     let part = |(index, part): (usize, &str)| {
-        if index % 2 == 1 {
+        let is_between_backticks = index % 2 == 1;
+        if is_between_backticks {
             html! { <code>{ part }</code> }
         } else {
             typeset(part).into()
@@ -53,7 +54,7 @@ pub fn definitions(items: Vec<(Text, Text)>, language: Language, render: impl Fn
     }
 }
 
-/// Renders what the runs behind a verdict did and did not reach.
+/// Renders the coverage of a verdict: which situations its runs did and did not reach.
 pub fn coverage(report: &CoverageReport, language: Language) -> Html {
     let lines = report.labelled().into_iter().map(|(label, text)| tr!("{label}: {text}", label, text));
     html! { for line in lines { <p class="muted small coverage">{ line.in_language(language).to_owned() }</p> } }
@@ -75,7 +76,7 @@ fn render(source: &str, clients: &[&str]) -> Html {
     render_children(&mut Parser::new(source).into_offset_iter(), source, clients)
 }
 
-/// Consumes events up to the end of the enclosing element.
+/// Renders the parser's events up to the end of the enclosing element. Adjacent text is joined before [`typeset`].
 fn render_children(events: &mut OffsetIter<'_>, source: &str, clients: &[&str]) -> Html {
     let mut nodes = Vec::new();
     let mut text = String::new();

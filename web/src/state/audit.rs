@@ -1,10 +1,10 @@
-//! State of the audit of a dropped log, which the review view shows above its form.
+//! State of the audit of a `MONITOR` log that the user opened, which the review view shows above its form.
 
 use std::rc::Rc;
 
 use locklab_core::time::Span;
 
-use super::review::pasted;
+use super::review::pasted_definition;
 use super::{JobStatus, ReviewAction, ReviewState, State};
 use crate::worker::{AuditPage, JobRequest, WorkerMessage};
 
@@ -44,7 +44,7 @@ impl State {
                 let draft = &page.drafts[index];
                 let [ttl, work] = [draft.ttl, draft.work].map(|span| span.as_ref().map(Span::to_string));
                 self.review = Rc::new(ReviewState {
-                    subject: pasted(draft.definition.in_language(self.language).to_owned()),
+                    subject: pasted_definition(draft.definition.in_language(self.language).to_owned()),
                     ttl: ttl.unwrap_or_default(),
                     work: work.unwrap_or_default(),
                     ..ReviewState::default()

@@ -1,4 +1,6 @@
 //! Differences in timelines and verdicts between runs shown side by side.
+//!
+//! The primary run is the one that the user opened. The others repeat its scenario with different locks.
 
 use std::rc::Rc;
 
@@ -18,7 +20,7 @@ pub struct RunComparison {
     pub symbols: Symbols,
 }
 
-/// The differences between a run and the primary run. The primary run is compared with all the others.
+/// How a run differs from the primary run. For the primary run itself, how it differs from any of the others.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct RunDiff {
     /// Timeline elements to mark as different.
@@ -60,7 +62,7 @@ impl RunComparison {
     }
 }
 
-/// Returns the elements of `one` that differ in `other`. Empty if either lock is not applicable.
+/// Returns the timeline elements of `one` that differ in `other`. Empty if either lock is not applicable.
 fn scene_differences(one: &LoadedRun, other: &LoadedRun) -> Vec<TimelineDifference> {
     match (one.run(), other.run()) {
         (Ok(one), Ok(other)) => differences(&one.scene, &other.scene),

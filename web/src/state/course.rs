@@ -86,9 +86,9 @@ pub struct TourStop {
     pub name: Text,
     /// The stem of its lesson, or [`TABLE`].
     pub stem: &'static str,
-    /// The Markdown of further slides before the lesson, which sum up the stops that were skipped.
+    /// The Markdown of extra slides before the lesson, which sum up the stops that were skipped.
     pub before: Vec<Text>,
-    /// The Markdown of a further slide after the lesson. It reuses the picture of the slide that gave the answer.
+    /// The Markdown of an extra slide after the lesson. It reuses the picture of the slide that answers the question.
     pub after: Option<Text>,
 }
 
@@ -151,7 +151,7 @@ impl TourLength {
     }
 }
 
-/// The stop that shows the comparison table instead of a lesson.
+/// The stem of the stop that shows the comparison table instead of a lesson.
 pub const TABLE: &str = "table";
 
 /// The stops of the full tour, ordered so that every term is introduced before it is used.

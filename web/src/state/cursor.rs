@@ -1,6 +1,9 @@
 //! The playback cursor and its movements.
 //!
 //! A step is one row of the run's text timeline ([`PlaybackStep`]). The cursor is at a step or between two steps.
+//!
+//! The time axis is either linear, or adaptive: spread out so that each event has room. Positions on both are measured
+//! in track units; see [`TRACK_LENGTH`].
 
 use locklab_core::checker::Property;
 use locklab_core::time::{Span, Time};
@@ -18,6 +21,9 @@ const STEP_MILLIS: u64 = 900;
 /// Minimum and maximum playback time of a whole run at normal speed.
 const PLAYBACK_MILLIS: (u64, u64) = (8_000, 60_000);
 
+/// The assumed width of the axis in pixels. Times are rounded to about one such pixel.
+const TYPICAL_WIDTH: u64 = 500;
+
 /// A position in a run.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Cursor {
@@ -27,7 +33,7 @@ pub struct Cursor {
     pub events: usize,
     /// The time in the run.
     pub at: Time,
-    /// The position in track units, from 0 to [`TRACK_LENGTH`].
+    /// The position on the adaptive axis in track units, from 0 to [`TRACK_LENGTH`].
     pub x: i64,
 }
 
@@ -44,7 +50,7 @@ pub enum Move {
     Last,
     /// To the step with this index.
     To(usize),
-    /// To a position in track units.
+    /// To a position on the adaptive axis, in track units.
     Scrub(i64),
     /// To a time in the run.
     At(Time),
@@ -60,14 +66,13 @@ pub enum Move {
 }
 
 impl Move {
-    /// Returns the movement to a track position. On a linear axis that ends at `until`, the time is rounded to about a
-    /// pixel of `viewport`.
+    /// Returns the movement to a track position. On a linear axis that ends at `until`, the time is rounded up to
+    /// about a pixel of `viewport`. Without `until`, the axis is adaptive.
     pub fn to_position(position: i64, until: Option<Time>, viewport: Viewport) -> Move {
         let position = position.clamp(0, i64::from(TRACK_LENGTH));
         let Some(until) = until else { return Move::Scrub(position) };
         let micros = |units: i64| (u128::from(until.0) * units as u128 / u128::from(TRACK_LENGTH)) as u64;
-        // A pixel is taken to be 1/500 of the visible range.
-        let precision = floor_power_of_ten(Span(micros(viewport.length) / 500));
+        let precision = floor_power_of_ten(Span(micros(viewport.length) / TYPICAL_WIDTH));
         Move::At(Time(micros(position).div_ceil(precision).saturating_mul(precision)))
     }
 }
@@ -144,7 +149,7 @@ impl Cursor {
             Move::Scrub(x) => at_position(run, x),
             Move::Event(event) => at_event(run, event),
             Move::At(at) => at_time(run, at),
-            Move::Before(point) => before(run, point),
+            Move::Before(point) => just_before(run, point),
             Move::Advance { millis } => at_position(run, self.x + playback_distance(run, millis)),
         }
     }
@@ -159,7 +164,8 @@ impl Cursor {
         loaded.run().is_ok_and(|run| self.step + 1 >= run.steps.len())
     }
 
-    /// Recounts the events by timestamp, because track units are coarser than microseconds.
+    /// Counts every event up to the cursor's time. Counting by position could miss some, because track units can be
+    /// coarser than microseconds.
     fn include_simultaneous_events(self, run: &ShownRun) -> Cursor {
         let event_count = run.scene.times.partition_point(|time| *time <= self.at);
         let step = run.steps.partition_point(|step| step.at.time <= self.at).saturating_sub(1);
@@ -172,7 +178,7 @@ fn at_step(run: &ShownRun, index: usize) -> Cursor {
     Cursor { step: index, events: *events, at: at.time, x: run.track.x(*at) }
 }
 
-/// Returns the step of this event, or else a simultaneous step that includes it, or else the event's time.
+/// Returns the cursor at this event's step, or else at a simultaneous step that includes it, or else at its time.
 fn at_event(run: &ShownRun, event: usize) -> Cursor {
     let at = run.scene.times.get(event).copied().unwrap_or(run.scene.end);
     let exact = run.steps.iter().position(|step| step.at.event as usize == event);
@@ -184,11 +190,12 @@ fn at_position(run: &ShownRun, x: i64) -> Cursor {
     let x = x.clamp(0, i64::from(TRACK_LENGTH));
     let event_count = run.track.event_at(x).map_or(0, |event| event as usize + 1);
     let step = run.steps.partition_point(|step| (step.at.event as usize) < event_count).saturating_sub(1);
+    // A step can cover several events, and the cursor passes them together.
     let events = run.steps.get(step).map_or(event_count, |step| step.events.max(event_count));
     // Rounding must not move the time before the last event that the cursor has passed.
     let last_event_time = events.checked_sub(1).and_then(|last| run.scene.times.get(last)).copied().unwrap_or_default();
     // Between events, show a round time.
-    let precision = floor_power_of_ten(Span(run.scene.end.0 / 500));
+    let precision = floor_power_of_ten(Span(run.scene.end.0 / TYPICAL_WIDTH));
     Cursor { step, events, at: Time(run.track.time_at(x).0 / precision * precision).max(last_event_time), x }
 }
 
@@ -197,7 +204,7 @@ fn at_time(run: &ShownRun, at: Time) -> Cursor {
     Cursor { at, ..at_position(run, run.track.x_of_time(at)) }.include_simultaneous_events(run)
 }
 
-fn before(run: &ShownRun, point: Point) -> Cursor {
+fn just_before(run: &ShownRun, point: Point) -> Cursor {
     Cursor {
         step: run.steps.partition_point(|step| step.at.event < point.event).saturating_sub(1),
         events: point.event as usize,

@@ -20,6 +20,7 @@ impl State {
             (Some(design), _) => design.status.clone(),
             // No worker has reported on this run yet. `Running` makes `design_job` start one.
             (None, Some(_)) if self.loaded.run().is_ok() => JobStatus::Running(JobProgress::default()),
+            // The history was imported, or the lock does not apply to the scenario.
             (None, _) => JobStatus::Failed(messages::nothing_to_review()),
         }
     }

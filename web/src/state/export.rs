@@ -1,4 +1,6 @@
-//! Exports the picture on the screen.
+//! Exports the timelines or the state diagram as they are on the screen.
+//!
+//! The file is a [`Sheet`]: a title above a grid of [`Figure`]s, one for each run.
 
 use locklab_core::tr;
 use locklab_core::view::svg::{Options, height_of, plot_of};
@@ -17,6 +19,7 @@ impl State {
         let title = self.picture_title();
         let mut sheet =
             Sheet { title, language, theme: self.theme, columns: 1, column_width: DIAGRAM_WIDTH, figures: Vec::new() };
+        // The state diagram is exported only if it is selected in presentation mode.
         if let (Some(Picture::Diagram), Ok(run)) = (self.projected, self.loaded.run()) {
             let svg = run.with_diagram(&self.cursor, self.focus(), |diagram| diagram.svg(language));
             sheet.figures.push(Figure { heading: self.heading(&self.loaded), svg, height: DIAGRAM_HEIGHT });
@@ -44,7 +47,7 @@ impl State {
         Figure { heading, svg, height: height_of(&run.scene, &options) }
     }
 
-    /// Names a run's lock, and its verdict unless the screen still hides that.
+    /// Returns a figure's heading: the run's lock, and its verdict unless playback has not revealed it yet.
     fn heading(&self, loaded: &LoadedRun) -> String {
         let mut parts = vec![tr!("Lock: {lock}", lock = loaded.lock.as_str())];
         match loaded.run() {

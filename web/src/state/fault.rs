@@ -1,4 +1,6 @@
 //! Editing faults on the timeline: maps timeline elements to scenario faults, and edits to scenario changes.
+//!
+//! The timeline has a lane for each machine. It draws a fault as a bar if it lasts for some time, or else as a mark.
 
 use locklab_core::history::{EventKind, Machine};
 use locklab_core::i18n::Text;
@@ -89,6 +91,7 @@ impl LoadedRun {
     /// Returns each fault's timing, with the index of the event that injected it or reported it as ineffective.
     pub fn fault_timings(&self) -> Vec<(u32, FaultTiming)> {
         let Ok(run) = self.run() else { return Vec::new() };
+        // A lesson's run is read-only, so it offers no faults to edit.
         if self.is_lesson {
             return Vec::new();
         }
@@ -101,16 +104,16 @@ impl LoadedRun {
             *unmatched = false;
             timings.push((event_index, FaultTiming { number: fault as usize, at: event.at, triggered, until: None }));
         }
-        // An injection event has no fault number. It goes to a fault that can cause it, preferably one that is
-        // scheduled for exactly that time.
+        // An injection event has no fault number. Match each event to a remaining fault that can cause it, preferring
+        // a fault that is scheduled for exactly that time.
         for (event_index, event) in (0..).zip(&run.history.events) {
             let EventKind::Fault(fault_event) = &event.kind else { continue };
             let is_match = |index: &usize| unmatched[*index] && faults[*index].kind.matches_event(fault_event);
-            let exact = |index: &usize| {
+            let is_due = |index: &usize| {
                 faults[*index].at.trigger == Trigger::Start && Time(faults[*index].at.delay.0) == event.at
             };
             let candidates: Vec<usize> = (0..faults.len()).filter(is_match).collect();
-            let Some(index) = candidates.iter().find(|index| exact(index)).or(candidates.first()) else { continue };
+            let Some(index) = candidates.iter().find(|index| is_due(index)).or(candidates.first()) else { continue };
             unmatched[*index] = false;
             let until = duration_field(&faults[*index].kind).map(|(_, duration)| event.at + duration);
             timings.push((event_index, FaultTiming { number: index + 1, at: event.at, triggered: true, until }));
@@ -121,7 +124,7 @@ impl LoadedRun {
     /// Returns the fault that a timeline element represents, if any.
     pub fn fault_of(&self, element: Element) -> Option<FaultTiming> {
         let run = self.run().ok()?;
-        // A bar may start one event after its fault, as the clock skew bar does.
+        // `tolerance` is a number of events. A bar may start one event after its fault, as a clock offset bar does.
         let (point, tolerance) = match element {
             Element::Mark(index) => (run.scene.marks.get(index as usize)?.at, 0),
             Element::Bar(index) => {
@@ -166,7 +169,7 @@ impl LoadedRun {
             }
             FaultEdit::ResizeTo(until) => {
                 let (name, _) = duration_field(&fault.kind)?;
-                // A zero-length bar could not be dragged again.
+                // Keep at least 1 ms, because a zero-length bar could not be dragged again.
                 let duration = until.since(timing?.at).max(Span::from_millis(1));
                 Some(Override { key: key(name), value: format!("\"{duration}\"") })
             }
@@ -177,7 +180,8 @@ impl LoadedRun {
     pub(super) fn with_fault(&self, kind: LaneFault, owner: LaneOwner, at: Time) -> Result<RunSource, Error> {
         let kind = match (kind, owner) {
             (LaneFault::Pause, LaneOwner::Client(client)) => {
-                FaultKind::Pause { client, worker_only: false, duration: Some(round_duration(Span(self.end().0 / 8))) }
+                let eighth_of_run = round_duration(Span(self.end().0 / 8));
+                FaultKind::Pause { client, worker_only: false, duration: Some(eighth_of_run) }
             }
             (LaneFault::Crash, LaneOwner::Client(client)) => FaultKind::Crash { client, restart: None },
             (LaneFault::Crash, LaneOwner::Node(node)) => FaultKind::Down { node, restart: None, data_kept: None },
@@ -200,16 +204,6 @@ impl LoadedRun {
         self.with_edited_text(scenario::without_fault(&self.text, table))
     }
 
-    /// Returns the name of a client or server in the scenario.
-    pub fn name_of(&self, owner: LaneOwner) -> Option<String> {
-        let header = &self.run().ok()?.history.header;
-        match owner {
-            LaneOwner::Client(client) => Some(header.clients.get(usize::from(client.0))?.name.to_string()),
-            LaneOwner::Node(node) => Some(header.nodes.get(usize::from(node.0))?.name.to_string()),
-            LaneOwner::Faults | LaneOwner::Lock(_) | LaneOwner::Resource => None,
-        }
-    }
-
     /// Rounds a time to the nearest multiple of the snap interval.
     pub fn snap(&self, at: Time) -> Time {
         let interval = self.snap_interval().0;
@@ -226,7 +220,7 @@ impl LoadedRun {
     }
 
     fn with_edited_text<E>(&self, text: Result<String, E>) -> Result<RunSource, Error> {
-        // Only an imported history lacks valid scenario text.
+        // An edit fails only for an imported history, which has no scenario text. Leave such a source unchanged.
         match text {
             Ok(text) if !self.is_imported() => self.source.with_text(&text, &self.scenario),
             _ => Ok(self.source.clone()),
@@ -264,7 +258,7 @@ fn shift_trigger(fault_time: &FaultTime, from: Option<Time>, to: Time) -> FaultT
 fn round_duration(span: Span) -> Span {
     let power = floor_power_of_ten(span).max(1);
     let digit = [5, 2, 1].into_iter().find(|digit| digit * power <= span.0).unwrap_or(1);
-    Span((digit * power).max(1_000))
+    Span(digit * power).max(Span::from_millis(1))
 }
 
 /// Rounds down to a power of ten, in microseconds.

@@ -1,4 +1,7 @@
 //! State of the "Break this lock" game: the open level, hints and scores.
+//!
+//! The player solves a level by injecting faults that violate its goal property, or by correctly declaring it
+//! unbreakable. A worker searches the level for its [`Solution`].
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -118,7 +121,7 @@ impl State {
         }
     }
 
-    /// `faults` is a TOML array from a link. If it is invalid, the level starts without faults, with an error.
+    /// Starts a level with `faults`, a TOML array from a link. An invalid array gives an error and no faults.
     fn start_level(mut self, level: &Level, faults: Option<String>) -> State {
         self.game.hints_shown = 0;
         self.game.declared_unbreakable = false;
@@ -139,10 +142,8 @@ impl State {
         let source = self.loaded.with_added_fault(&Fault { kind, at: self.time_at_cursor() });
         let state = self.load(source);
         // Loading moves the cursor to the first violation. If there is none, keep the player's position.
-        match state.loaded.run().is_ok_and(|run| run.scene.highlights.is_empty()) {
-            true => State { cursor: before.apply(&state.loaded, Move::At(before.at)), ..state },
-            false => state,
-        }
+        let is_unbroken = state.loaded.run().is_ok_and(|run| run.scene.highlights.is_empty());
+        if is_unbroken { State { cursor: before.apply(&state.loaded, Move::At(before.at)), ..state } } else { state }
     }
 
     /// Returns a fault trigger for the cursor position, in scenario syntax.
@@ -155,7 +156,7 @@ impl State {
         let events = self.loaded.run().map_or(&[][..], |run| &run.history.events);
         let events = events.get(..self.cursor.events).unwrap_or(events);
         let is_at_event = events.last().is_some_and(|event| event.at == self.cursor.at);
-        // Prefer a trigger event to a time: it can place a fault between two simultaneous steps.
+        // Prefer an event to a time as the trigger, because an event can place a fault between two simultaneous steps.
         match simulator::last_trigger(events) {
             Some((trigger, occurrence)) if is_at_event => FaultTime::on(trigger).nth(occurrence),
             _ => FaultTime::at(Span(self.cursor.at.0)),
@@ -184,7 +185,7 @@ impl State {
 
     /// Updates the best score if the level is solved.
     fn record_score(mut self, level: &Level) -> State {
-        let solved = match self.game.solution().map(|solution| &**solution) {
+        let score = match self.game.solution().map(|solution| &**solution) {
             Some(Solution::Unbreakable { .. }) => self.game.declared_unbreakable.then_some(0),
             _ => level
                 .attempt(&self.loaded.scenario)
@@ -192,7 +193,7 @@ impl State {
                 .filter(|attempt| attempt.violates_goal)
                 .map(|attempt| attempt.faults),
         };
-        if let Some(faults) = solved {
+        if let Some(faults) = score {
             let best = self.game.solved.entry(level.name.to_owned()).or_insert(faults);
             *best = faults.min(*best);
         }

@@ -27,6 +27,7 @@ pub enum TokenKind {
 /// Splits TOML into tokens whose concatenation is the input.
 pub fn tokenize(text: &str) -> Vec<(TokenKind, &str)> {
     let mut tokens = Vec::new();
+    // The multi-line string of a `definition` key is highlighted as lock code.
     let mut is_lock_definition = false;
     for (kind, range) in classify(text) {
         let token = &text[range];
@@ -46,14 +47,16 @@ fn classify(text: &str) -> Vec<(TokenKind, Range<usize>)> {
     let mut tokens: Vec<(TokenKind, Range<usize>)> = Vec::new();
     let mut at_line_start = true;
     for lexeme in Source::new(text).lex() {
-        // The lexer skips a byte order mark, so a token starts where the previous one ended.
+        // The lexer skips a byte order mark, so start each token where the previous one ended, to lose no text.
         let (previous, start) = tokens.last().map_or((None, 0), |(kind, range)| (Some(*kind), range.end));
         let end = lexeme.span().end();
         let kind = match lexeme.kind() {
             Lexeme::Comment => TokenKind::Comment,
             Lexeme::Newline => TokenKind::Plain,
+            // A header extends to the end of its line, or to a comment.
             _ if previous == Some(TokenKind::Header) => TokenKind::Header,
             Lexeme::LeftSquareBracket if at_line_start => TokenKind::Header,
+            // An atom is an unquoted word. It is a key if `=` or `.` follows.
             Lexeme::Atom if text[end..].trim_start_matches([' ', '\t']).starts_with(['=', '.']) => TokenKind::Key,
             Lexeme::Atom => TokenKind::Value,
             Lexeme::BasicString | Lexeme::LiteralString | Lexeme::MlBasicString | Lexeme::MlLiteralString => {

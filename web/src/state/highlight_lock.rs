@@ -18,6 +18,7 @@ pub fn tokenize_lock(text: &str) -> Vec<(TokenKind, &str)> {
             _ if is_section => tokens.push((TokenKind::Header, line)),
             comment if comment.starts_with('#') => tokens.push((TokenKind::Comment, line)),
             _ if is_script => tokenize_lua(line, &mut tokens),
+            // An indented label, such as `again:`.
             label if label.trim_end().ends_with(':') => tokens.push((TokenKind::Header, line)),
             _ => tokenize_command(line, &mut tokens),
         }
@@ -25,7 +26,7 @@ pub fn tokenize_lock(text: &str) -> Vec<(TokenKind, &str)> {
     tokens
 }
 
-/// Tokenizes a command, a test or an outcome: the name, its placeholders and what happens next.
+/// Tokenizes a line outside a script. Its outcomes, such as `-> OK: next`, become one token.
 fn tokenize_command<'t>(line: &'t str, tokens: &mut Vec<(TokenKind, &'t str)>) {
     let outcomes_at = match line.trim_start() {
         // `if {n} < 2: done`
@@ -38,7 +39,7 @@ fn tokenize_command<'t>(line: &'t str, tokens: &mut Vec<(TokenKind, &'t str)>) {
         {
             Some(0)
         }
-        // Only pseudocode has a comment after a command.
+        // A command. In the pseudocode of a lock that is written in Rust, a comment can follow instead of outcomes.
         _ => line.find("->").or_else(|| Some(line.find(" # ")? + 1)),
     };
     let (command, outcomes) = line.split_at(outcomes_at.unwrap_or(line.len()));
@@ -62,8 +63,10 @@ fn tokenize_lua<'t>(mut rest: &'t str, tokens: &mut Vec<(TokenKind, &'t str)>) {
         let word = rest.split(|char| !is_word(char)).next().unwrap_or_default();
         let (kind, length) = match first {
             '-' if rest.starts_with("--") => (TokenKind::Comment, rest.len()),
+            // The length includes both quotes.
             '"' | '\'' => (TokenKind::Value, rest[1..].find(first).map_or(rest.len(), |end| end + 2)),
             _ if KEYWORDS.split(' ').any(|keyword| keyword == word) => (TokenKind::Key, word.len()),
+            // Any other word, or a single character.
             _ => (TokenKind::Plain, word.len().max(first.len_utf8())),
         };
         let (token, after) = rest.split_at(length);
@@ -72,7 +75,7 @@ fn tokenize_lua<'t>(mut rest: &'t str, tokens: &mut Vec<(TokenKind, &'t str)>) {
     }
 }
 
-/// Returns the kind and length of the first token: a placeholder, a keyword, a command name, or the text up to one.
+/// Returns the kind and length of the first token: a placeholder, a keyword, a command name or literal text.
 fn next_token(text: &str) -> (TokenKind, usize) {
     if text.starts_with('{') {
         return (TokenKind::Value, text.find('}').map_or(text.len(), |end| end + 1));
@@ -87,6 +90,7 @@ fn next_token(text: &str) -> (TokenKind, usize) {
     if name_len > 1 {
         return (TokenKind::Key, name_len);
     }
+    // Literal text ends after ` = `, or where a placeholder or a command name may begin.
     let end = text
         .char_indices()
         .skip(1)

@@ -1,5 +1,7 @@
 //! File import. A history or a review report is displayed, a scenario is run, a lock definition is reviewed, and any
 //! other file is audited as a log.
+//!
+//! A history or report is first validated in a worker, so that a hostile file cannot freeze the page.
 
 use std::rc::Rc;
 
@@ -7,7 +9,7 @@ use locklab_core::history::History;
 use locklab_core::jobs::Error;
 use locklab_core::review::ReviewedLock;
 
-use super::review::pasted;
+use super::review::pasted_definition;
 use super::{AuditState, JobStatus, ReviewAction, ReviewState, RunSource, State, View, messages};
 use crate::worker::{JobProgress, WorkerMessage};
 
@@ -61,6 +63,7 @@ impl State {
                     let review = ReviewState::clone(&self.review);
                     State { audit: Some(audit), ..self }.show_review(review)
                 }
+                // A history or a report. Setting `import` starts the worker that validates it.
                 None => State {
                     view: if self.view == View::Review { View::Review } else { View::Run },
                     import: Some(Rc::new(PendingImport { name, text })),
@@ -92,7 +95,7 @@ impl State {
                 let mut review = ReviewState { status, is_edited: false, ..ReviewState::clone(&self.review) };
                 // Clear a built-in lock from the form, or the imported report would seem to be about that lock.
                 if let ReviewedLock::BuiltIn(_) = review.subject {
-                    review.subject = pasted(String::new());
+                    review.subject = pasted_definition(String::new());
                 }
                 self.show_review(review)
             }

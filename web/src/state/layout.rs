@@ -1,4 +1,7 @@
-//! Decides how the pictures are drawn. The screen and the exports both take their options from here.
+//! Chooses the drawing options of the timelines and the state diagram, for both the screen and exported files.
+//!
+//! The frame is the screen area for the timelines: the primary run's, and those of any runs compared with it. To fill
+//! the frame, a timeline is drawn narrower and then enlarged with CSS zoom. "Projected" means in presentation mode.
 
 use std::rc::Rc;
 
@@ -11,7 +14,7 @@ use locklab_core::view::{Axis, AxisMode, Diagram, Element, Point, Scene};
 
 use super::{Cursor, LoadedRun, RunComparison, ShownRun, SlideKind, State, TRACK_LENGTH, View, Viewport};
 
-/// A timeline is enlarged only as far as its width before scaling stays at least this many pixels.
+/// Limits the zoom: a timeline that will be enlarged is drawn at least this many pixels wide.
 const MIN_ENLARGED_WIDTH: u32 = 700;
 
 /// Below this width in pixels, the page scrolls and the timelines have no frame of fixed height.
@@ -23,6 +26,12 @@ const MAX_PROJECTED_HEIGHT: u32 = 380;
 
 /// The approximate height of a compared run's heading, in pixels.
 const HEADING_HEIGHT: i64 = 44;
+
+/// Spare pixels that are added to the height of each timeline before it is enlarged.
+const SLACK: i64 = 2;
+
+/// No timeline is drawn narrower than this many pixels.
+const MIN_WIDTH: u32 = 200;
 
 /// A timeline with more lanes than this needs most of a small screen.
 const MAX_SHORT_LANES: usize = 6;
@@ -86,7 +95,7 @@ impl State {
             mentioned: slides.flat_map(|slide| slide.focus.iter().copied()).collect(),
             present: self.hides_future().then_some(Point { time: self.cursor.at, event: events as u32 }),
             focus: if index == 0 { self.focus().to_vec() } else { Vec::new() },
-            // Anything that has happened may be needed to answer a question.
+            // A question's slide does not dim past events, because any of them may be needed for the answer.
             dims_past: self.presentation.as_ref().is_none_or(|shown| shown.slide().kind != SlideKind::Question),
             ..layout.options[index].clone()
         }
@@ -99,14 +108,14 @@ impl ShownRun {
         let mut snapshot = self.snapshots.after(cursor.events);
         snapshot.at = cursor.at;
         // Of several steps at one instant, show the request that caused the others.
-        let current =
+        let latest_first =
             self.steps.iter().take(cursor.step + 1).rev().filter(|step| (step.at.event as usize) < cursor.events);
-        let mut current = current.take_while(|step| step.at.time == cursor.at);
+        let mut simultaneous = latest_first.take_while(|step| step.at.time == cursor.at);
         let diagram = Diagram {
             header: &self.history.header,
             scene: &self.scene,
             snapshot: &snapshot,
-            step: current.find(|step| matches!(step.element, Some(Element::Exchange(_)))),
+            step: simultaneous.find(|step| matches!(step.element, Some(Element::Exchange(_)))),
             focus,
             max_records: self.snapshots.max_records(),
         };
@@ -127,7 +136,7 @@ impl LayoutInput {
         scenes(&self.runs).any(|scene| scene.lanes.len() > MAX_SHORT_LANES)
     }
 
-    /// Returns the largest layout that fits. Text never shrinks: timelines that are too high even when compact scroll.
+    /// Returns the largest layout that fits. Text never shrinks: if even a compact layout is too high, it scrolls.
     pub fn fit(&self, comparison: &RunComparison) -> Layout {
         // Only these views have a frame of fixed height.
         let (Some((width, height)), View::Run | View::Lessons) = (self.frame, self.view) else {
@@ -156,10 +165,10 @@ impl LayoutInput {
     fn layout(&self, comparison: &RunComparison, zoom: u32, columns: usize, spacing: Spacing) -> Layout {
         let has_legend = !self.is_projected && self.view != View::Lessons;
         let width = self.frame.map_or(Options::default().width, |(width, _)| width * 100 / zoom / columns as u32);
-        let alone = Options {
+        let base = Options {
             language: self.language,
             theme: self.theme,
-            width: width.max(200),
+            width: width.max(MIN_WIDTH),
             axis: self.axis,
             style: StyleSheet::External,
             hover: Hover::Page,
@@ -169,9 +178,10 @@ impl LayoutInput {
             ..Options::default()
         };
         if self.runs.len() == 1 {
-            return Layout { zoom, columns, options: vec![alone] };
+            return Layout { zoom, columns, options: vec![base] };
         }
-        let min_left = scenes(&self.runs).map(|scene| plot_of(scene, &alone).0).max().unwrap_or(0);
+        // Start all plots at the same x position, so that their time axes line up.
+        let min_left = scenes(&self.runs).map(|scene| plot_of(scene, &base).0).max().unwrap_or(0);
         let options = comparison.runs.iter().enumerate().map(|(index, diff)| {
             let is_at_bottom = index + columns >= self.runs.len();
             Options {
@@ -183,23 +193,23 @@ impl LayoutInput {
                 first_difference: if has_legend { comparison.first_difference() } else { None },
                 tick_labels: is_at_bottom,
                 min_left,
-                ..alone.clone()
+                ..base.clone()
             }
         });
         Layout { zoom, columns, options: options.collect() }
     }
 
-    /// Returns the height that a layout needs on the screen, in pixels.
+    /// Returns the height in pixels that a layout needs for the current runs, or for any of `other_runs` if greater.
     fn height(&self, layout: &Layout) -> i64 {
-        let zoomed = |scene, options: &Options| (height_of(scene, options) + 2) * i64::from(layout.zoom) / 100;
+        let zoomed = |scene, options: &Options| (height_of(scene, options) + SLACK) * i64::from(layout.zoom) / 100;
         let heading = if self.runs.len() > 1 { HEADING_HEIGHT } else { 0 };
         let runs = self.runs.iter().zip(&layout.options);
         let heights: Vec<i64> =
             runs.map(|(loaded, options)| heading + loaded.run().map_or(0, |run| zoomed(&run.scene, options))).collect();
-        let shown = heights.chunks(layout.columns).filter_map(|row| row.iter().max()).sum();
+        let current_height = heights.chunks(layout.columns).filter_map(|row| row.iter().max()).sum();
         scenes(&self.other_runs)
             .map(|scene| zoomed(scene, &Options { axis: AxisMode::suited_to(scene), ..layout.options[0].clone() }))
-            .fold(shown, i64::max)
+            .fold(current_height, i64::max)
     }
 }
 

@@ -28,7 +28,7 @@ pub struct LessonsState {
 }
 
 impl LessonsState {
-    /// Builds the slides of a lesson, and connects them to the tour if the user is on it.
+    /// Builds the slides of a lesson. On the tour, it adds the stop's extra slides and the previous stop's last run.
     fn deck(&self, chapter: &Chapter) -> Result<Deck, Error> {
         let mut deck = Deck::of_lesson(chapter)?;
         let stops = self.tour_length.stops();
@@ -37,8 +37,9 @@ impl LessonsState {
         }
         let Some(index) = stops.iter().position(|stop| stop.stem == chapter.stem) else { return Ok(deck) };
         let previous = stops[..index].last().and_then(|stop| Chapter::find(stop.stem));
-        let demo = previous.and_then(|previous| previous.lesson(Language::English).variations.last());
-        deck.preceding_run = demo.map(|demo| run_demo(demo, &[])).transpose()?;
+        // The first slides show how their code differs from that of the previous lesson's last run.
+        let last_demo = previous.and_then(|previous| previous.lesson(Language::English).variations.last());
+        deck.preceding_run = last_demo.map(|demo| run_demo(demo, &[])).transpose()?;
         for text in stops[index].before.iter().rev() {
             deck.slides.insert(0, Slide { text: text.clone(), ..deck.slides[0].clone() });
         }
@@ -96,10 +97,13 @@ impl State {
 
     /// Returns the lesson and stage being presented, for the teacher's notes in another window.
     pub fn presented_stage(&self) -> Option<(&'static str, Stage)> {
-        let shown =
-            self.presentation.as_ref().filter(|_| self.view == View::Lessons && self.lessons.notes.is_none())?;
+        if self.view != View::Lessons || self.lessons.notes.is_some() {
+            return None;
+        }
+        let shown = self.presentation.as_ref()?;
         let passed = &shown.deck.slides[..shown.index];
-        let stage = if !Rc::ptr_eq(&shown.slide().loaded, &shown.deck.slides[0].loaded) {
+        let is_first_run = Rc::ptr_eq(&shown.slide().loaded, &shown.deck.slides[0].loaded);
+        let stage = if !is_first_run {
             Stage::Variation
         } else if passed.iter().any(|slide| slide.kind == SlideKind::Question) {
             Stage::Reveal
@@ -137,6 +141,7 @@ impl State {
         match action {
             LessonAction::Follow(stem, stage) if self.view == View::Lessons && self.lessons.notes.is_some() => {
                 self = self.navigate(&format!("lessons/{stem}/notes"));
+                // Navigation resets the notes to the first stage.
                 if self.lessons.notes.is_some() {
                     self.lessons.notes = Some(stage);
                 }
@@ -148,7 +153,7 @@ impl State {
 
     /// Opens the next lesson, or the last slide of the previous one. After the last lesson, it opens the lesson list,
     /// except in presentation mode.
-    pub(super) fn turn_lesson(self, is_forward: bool) -> State {
+    pub(super) fn open_neighbor_lesson(self, is_forward: bool) -> State {
         let route = match (self.neighbor_route(is_forward), is_forward) {
             (Some(route), true) => route,
             // A slide number that is too high selects the last slide.
@@ -156,6 +161,7 @@ impl State {
             (None, true) if self.open_stem().is_some() && self.projected.is_none() => "lessons".to_owned(),
             (None, _) => return self,
         };
+        // Counting a visit adds an entry to the browser's history.
         State { visits: self.visits + 1, ..self }.navigate(&route)
     }
 
@@ -165,7 +171,8 @@ impl State {
         self.navigate_to_lessons(path, true)
     }
 
-    /// Opens the route `lessons/{path}`, or that path in the tour. A lesson that is not a stop opens outside the tour.
+    /// Opens a `path` such as `01-setnx/3` (a slide) or `01-setnx/notes`, in the course or in the tour. A lesson that
+    /// is not a stop opens outside the tour.
     pub(super) fn navigate_to_lessons(mut self, path: &str, is_tour: bool) -> State {
         let (stem, rest) = path.split_once('/').unwrap_or((path, ""));
         let stem = if is_tour && stem.is_empty() { self.lessons.tour_length.stops()[0].stem } else { stem };

@@ -79,22 +79,24 @@ impl SlideCode {
         let definition = CodeLine::definition(run, language);
         let lock_lines = |run: &ShownRun, definition: &[CodeLine], events: usize, focus: &[u32]| {
             let lines = used_sections(run, definition);
-            if loaded.is_lesson { as_sent(&lines, &SentCommands::new(run, events, focus), language) } else { lines }
+            if loaded.is_lesson { as_commands(&lines, &SentCommands::new(run, events, focus), language) } else { lines }
         };
+        // The lock's lines, as a diff if the previous run had another definition.
         let mut lock = lock_lines(run, &definition, events, focus);
         if let Some(old) = previous.and_then(|previous| previous.run().ok())
             && old.history.header.definition != run.history.header.definition
             && !lock.is_empty()
         {
-            lock = compare(&lock_lines(old, &CodeLine::definition(old, language), 0, &[]), &lock);
+            lock = diff_lines(&lock_lines(old, &CodeLine::definition(old, language), 0, &[]), &lock);
             lock.retain(|line| events == 0 || line.change != ChangeTag::Delete);
         }
 
+        // Each client's steps. Mark the client's current step, and its current line in the lock.
         let mut programs: Vec<ClientProgram> = Vec::new();
         for (client, settings) in loaded.scenario.clients.iter().enumerate() {
             let mut steps = program(loaded, client)?;
             if let Some(old) = previous.and_then(|previous| program(previous, client)) {
-                steps = compare(&old, &steps);
+                steps = diff_lines(&old, &steps);
                 steps.retain(|step| step.change != ChangeTag::Delete);
             }
             let place = Place::after(run.history.events.get(..events)?, client, &settings.steps);
@@ -102,7 +104,8 @@ impl SlideCode {
                 line.clients.push(client);
             }
             let current = steps.iter().position(|step| step.number == place.step);
-            let row = programs.iter().position(|other| text(&other.steps) == text(&steps)).unwrap_or(programs.len());
+            let same_program = programs.iter().position(|other| source_text(&other.steps) == source_text(&steps));
+            let row = same_program.unwrap_or(programs.len());
             if row == programs.len() {
                 programs.push(ClientProgram { clients: Vec::new(), steps });
             }
@@ -112,6 +115,7 @@ impl SlideCode {
             }
         }
 
+        // Expand the scripts that matter to this slide, and find the line that the slide is about.
         let focus = Focus::new(&run.scene, focus);
         let requests = focus.exchanges().filter_map(|exchange| run.history.events.get(exchange.sent.event as usize));
         let focused_line = executed_lines(requests).next_back();
@@ -156,12 +160,13 @@ impl Place {
                 }
                 EventKind::Client { client, event } if usize::from(client.0) == index => match event {
                     ClientEvent::Step { step: ClientStep::Work(_) } => {}
+                    // Step numbers start at 1, so `place.step` is also the index of the next step.
                     ClientEvent::Step { step } => place = Place::find(steps, place.step, |next| next == *step),
                     // Once time has passed since a renewal, the watchdog is asleep and at no line.
                     ClientEvent::Lock { event: LockEvent::Renewed { .. }, .. } if is_past => place.line = None,
                     // A validity check comes after the last command, and has no line number in the history.
                     ClientEvent::Lock { event: LockEvent::ValidityChecked, .. } => place.line = None,
-                    // A client that gives up unlocks without announcing the step.
+                    // A client that gives up unlocks without a `Step` event, so look for the unlock step here.
                     ClientEvent::Left { reason: LeaveReason::Releasing, .. } => {
                         place = Place::find(steps, place.step.saturating_sub(1), |next| {
                             matches!(next, ClientStep::Unlock { .. })
@@ -177,21 +182,23 @@ impl Place {
     }
 
     /// Finds the first wanted step at or after the index `start`. If there is none, the client has gone back to retry,
-    /// so this takes the nearest earlier one.
+    /// so this takes the nearest wanted step before `start`.
     fn find(steps: &[ClientStep], start: usize, is_wanted: impl Fn(ClientStep) -> bool) -> Place {
         let index = (start..steps.len()).chain((0..start).rev()).find(|index| is_wanted(steps[*index]));
         Place { step: index.map_or(0, |index| index + 1), line: None }
     }
 }
 
-/// Returns a client's steps without its work, and without its lock calls if they send nothing.
+/// Returns a client's steps without its work. Lock calls are left out too if the lock sends no commands.
 fn program(loaded: &LoadedRun, client: usize) -> Option<Vec<CodeLine>> {
     let history = &loaded.run().ok()?.history;
     let settings = loaded.scenario.clients.get(client)?;
     let has_lock = executed_lines(history.events.iter()).next().is_some();
     let mut lines = Vec::new();
     for (number, step) in (1..).zip(&settings.steps) {
-        if matches!(step, ClientStep::Work(_)) || (step.slot().is_some() && !has_lock) {
+        // A slot is an index into the client's locks. Only lock calls have one.
+        let is_lock_call = step.slot().is_some();
+        if matches!(step, ClientStep::Work(_)) || (is_lock_call && !has_lock) {
             continue;
         }
         // Name the lock's key only if there are several locks.
@@ -203,7 +210,7 @@ fn program(loaded: &LoadedRun, client: usize) -> Option<Vec<CodeLine>> {
     Some(lines)
 }
 
-/// Returns the line of each command among the events.
+/// Returns the line number in the definition of each command that is sent in `events`.
 pub fn executed_lines<'e>(
     events: impl DoubleEndedIterator<Item = &'e Event>,
 ) -> impl DoubleEndedIterator<Item = usize> {
@@ -229,12 +236,12 @@ fn used_sections(run: &ShownRun, definition: &[CodeLine]) -> Vec<CodeLine> {
 }
 
 /// Displays each line as the command that it sends, and leaves out the lines and sections that have none.
-fn as_sent(lines: &[CodeLine], commands: &SentCommands<'_>, language: Language) -> Vec<CodeLine> {
+fn as_commands(lines: &[CodeLine], commands: &SentCommands<'_>, language: Language) -> Vec<CodeLine> {
     let display = |line: &CodeLine, text: String| CodeLine::new(line.number, &line.source, &tokenize_lock(&text));
     let mut shown = Vec::new();
     for (heading, body) in sections(lines).filter_map(<[CodeLine]>::split_first) {
         let sent = body.iter().filter_map(|line| {
-            let command = commands.of_line(line.number, &line.source, language)?;
+            let command = commands.command_of_line(line.number, &line.source, language)?;
             Some(display(line, format!("  {command}\n")))
         });
         let sent: Vec<CodeLine> = sent.collect();
@@ -262,10 +269,10 @@ fn with_script(line: &CodeLine, definition: &[CodeLine], shows_script: bool) -> 
     lines
 }
 
-/// Merges two versions, as a unified diff does.
-fn compare(old: &[CodeLine], new: &[CodeLine]) -> Vec<CodeLine> {
-    let old_text = text(old);
-    let new_text = text(new);
+/// Returns the lines of both versions, each marked as equal, inserted or deleted, as in a unified diff.
+fn diff_lines(old: &[CodeLine], new: &[CodeLine]) -> Vec<CodeLine> {
+    let old_text = source_text(old);
+    let new_text = source_text(new);
     let diff = TextDiff::from_lines(&old_text, &new_text);
     let lines = diff.iter_all_changes().filter_map(|change| {
         let line = change.new_index().map(|index| &new[index]).or(change.old_index().map(|index| &old[index]))?;
@@ -274,7 +281,7 @@ fn compare(old: &[CodeLine], new: &[CodeLine]) -> Vec<CodeLine> {
     lines.collect()
 }
 
-fn text(lines: &[CodeLine]) -> String {
+fn source_text(lines: &[CodeLine]) -> String {
     lines.iter().flat_map(|line| [line.source.as_str(), "\n"]).collect()
 }
 
@@ -282,8 +289,8 @@ fn text(lines: &[CodeLine]) -> String {
 fn compact(line: &str) -> String {
     let indent = line.len() - line.trim_start_matches(' ').len();
     let line = &line[indent / 2..];
-    let padded = [" -> ", "  # "].into_iter().find_map(|start| line.find(start));
-    match padded.map(|at| line.split_at(at)).filter(|(command, _)| !command.trim().is_empty()) {
+    let suffix_start = [" -> ", "  # "].into_iter().find_map(|start| line.find(start));
+    match suffix_start.map(|at| line.split_at(at)).filter(|(command, _)| !command.trim().is_empty()) {
         Some((command, rest)) => format!("{} {}\n", command.trim_end(), rest.trim_start()),
         None => format!("{line}\n"),
     }

@@ -15,7 +15,7 @@ use locklab_core::msg;
 use super::{State, View};
 use crate::worker::{CellKey, JobRequest, WorkerMessage};
 
-/// The rows of the small table, each with the label that it has during the tour.
+/// The rows of the small table, each with its label during the tour. `v1` to `v5` are versions of a Redis lock.
 const MAIN_MECHANISMS: [(&str, Label); 8] = [
     ("v1", msg!("no expiry")),
     ("v2", msg!("a TTL in a second command")),
@@ -27,8 +27,8 @@ const MAIN_MECHANISMS: [(&str, Label); 8] = [
     ("etcd+fencing", msg!("fencing tokens from etcd")),
 ];
 
-/// The columns of the small table. Each of v2 to v5 fails in fewer of them than the version before it, as in the
-/// summary of `locklab compare`.
+/// The columns of the small table. They are chosen so that each of the locks v2 to v5 fails in fewer columns than the
+/// version before it, as in the summary of `locklab compare`.
 const MAIN_FAILURE_MODES: [FailureMode; 7] = [
     FailureMode::CrashHolding,
     FailureMode::CrashMidCall,
@@ -134,13 +134,14 @@ impl MatrixState {
 }
 
 impl State {
-    /// Returns the description that replaces the name of a row during the tour, which does not introduce the names.
+    /// Returns the description that replaces a row's name during the tour, whose readers do not know the lock names.
     pub fn tour_label(&self, row: usize) -> Option<Label> {
         let (_, label) = MAIN_MECHANISMS.get(row)?;
         self.lessons.is_tour.then_some(*label)
     }
 
-    /// Returns the table's size and filter if a job should be running. A change restarts the job with new priorities.
+    /// Returns `is_full` and the filter if a job should be running. The job restarts when either changes, so that it
+    /// evaluates the newly visible rows first.
     pub fn matrix_job_key(&self) -> Option<(bool, String)> {
         let is_needed = self.view == View::Matrix && self.matrix.error.is_none() && !self.matrix.missing().is_empty();
         is_needed.then(|| (self.matrix.is_full, self.matrix.filter.clone()))

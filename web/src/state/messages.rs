@@ -20,18 +20,22 @@ pub fn changes(spec: &RunSpec, scenario: &Scenario) -> Text {
         _ => Vec::new(),
     };
     clauses.extend(settings.iter().map(|change| Text::same(change.to_string())));
+    // A counterexample from a search can differ from the original only in its recorded choices.
     if clauses.is_empty() && matches!(spec.choices, Some(ChoiceSpec::Recorded(_))) {
         clauses.push(tr!("the order of simultaneous events"));
     }
     tr!("Modified: {changes}", changes = Text::join_clauses(clauses))
 }
 
-/// Lists the changed fault counts, or a generic note if there are none.
+/// Lists the changed fault counts, such as "client pauses 1 → 2", or a generic note if there are none.
 fn text_edits(original: &Scenario, edited: &Scenario) -> Vec<Text> {
     let mut clauses = Vec::new();
+    // A server restart counts as keeping its data, unless the fault says otherwise.
+    let keeps_data = true;
     for class in FaultClass::ALL {
-        let [before, after] = [original, edited]
-            .map(|scenario| scenario.faults.iter().filter(|fault| fault_class(fault, true) == Some(class)).count());
+        let [before, after] = [original, edited].map(|scenario| {
+            scenario.faults.iter().filter(|fault| fault_class(fault, keeps_data) == Some(class)).count()
+        });
         if before != after {
             clauses.push(Text::from_fn(|language| {
                 format!("{} {before} → {after}", crate::messages::fault_class(class, language))

@@ -2,6 +2,9 @@
 //!
 //! The page always has one primary run. Compared runs use the same scenario with other locks, and are drawn beside it.
 //! Positions on the time axis are in track units, which go from 0 to [`TRACK_LENGTH`] at every zoom level.
+//!
+//! A [`Presentation`] steps through a run as slides, in the run view or in a lesson. Presentation mode
+//! ([`State::projected`]) is a separate setting, in which those slides fill the window.
 
 mod audit;
 mod comparison;
@@ -91,7 +94,7 @@ pub struct State {
     pub axis: AxisMode,
     /// How much the timelines show.
     pub detail: Detail,
-    /// The picture of presentation mode, or `None` outside that mode.
+    /// What presentation mode shows (timeline, diagram or code), or `None` outside that mode.
     pub projected: Option<Picture>,
     /// The primary run.
     pub loaded: Rc<LoadedRun>,
@@ -241,7 +244,7 @@ pub enum Action {
     Hover(Option<Selection>),
     /// Pins a tooltip. `None` or the currently pinned target unpins it.
     Pin(Option<Selection>),
-    /// Closes the first that is open: presentation mode, the scenario picker, the pinned tooltip or a run's slides.
+    /// Closes the first of these that is open: presentation mode, the picker, the pinned tooltip, a run's slides.
     Escape,
     /// Starts or pauses playback.
     TogglePlayback,
@@ -320,6 +323,7 @@ impl State {
             Action::SetTheme(theme) => State { theme, ..state },
             Action::TogglePicker => State { picker_open: !self.picker_open, ..state },
             Action::SelectScenario(name) => state.select_scenario(name),
+            // Slides show only the state panel, so opening another panel ends them.
             Action::ShowPanel(Panel::State) => State { panel: Panel::State, ..state },
             Action::ShowPanel(panel) => State { panel, ..state }.end_presentation(),
             Action::SetAxis(axis) => State { axis, viewport: Viewport::default(), ..state }.close_tooltips(),
@@ -397,6 +401,7 @@ impl State {
         self.draft.as_ref().filter(|draft| draft.error.is_some())
     }
 
+    /// Like `load`. Consecutive changes with the same `merge_key` share an undo entry.
     fn load_and_record(self, source: Result<RunSource, Error>, merge_key: Option<&str>) -> State {
         let invalid_draft = self.invalid_draft().cloned();
         let mut state = self.load_without_undo(source);
@@ -473,7 +478,8 @@ impl State {
             }
         }
         // Starting or ending a comparison changes the axis scale, which invalidates the viewport.
-        let viewport = if (count == 0) == self.compared.is_empty() { self.viewport } else { Viewport::default() };
+        let (was_comparing, is_comparing) = (count > 0, !self.compared.is_empty());
+        let viewport = if was_comparing == is_comparing { self.viewport } else { Viewport::default() };
         State { viewport, ..self }.close_tooltips().end_presentation()
     }
 
@@ -506,7 +512,7 @@ impl State {
 
     fn move_cursor(self, to: Move) -> State {
         State { cursor: self.cursor.apply(&self.loaded, to), playing: false, cursor_moved: true, ..self }
-            .follow_cursor()
+            .select_slide_at_cursor()
             .scroll_to_cursor()
     }
 

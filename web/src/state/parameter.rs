@@ -66,8 +66,8 @@ const DRIFT_STOPS: [i64; 9] = [20, 50, 200, 1_000, 5_000, 10_000, 50_000, 100_00
 /// Slider stops for the node count.
 const NODE_STOPS: [u8; 6] = [1, 2, 3, 4, 5, 7];
 
-/// The smallest slider stops in milliseconds: for a duration that may be zero, one that may not, and a lease, which
-/// some locks only accept in whole seconds.
+/// Lower limits of a duration slider, in milliseconds. A lease starts at one second, because some locks accept only
+/// whole seconds.
 const FROM_ZERO: u64 = 0;
 const POSITIVE: u64 = 1;
 const WHOLE_SECONDS: u64 = 1_000;
@@ -87,10 +87,11 @@ impl LoadedRun {
             let count = parameter("servers.nodes", tr!("Nodes"), ParameterValue::Count(*nodes), stops);
             parameters.push(self.with_valid_stops(count));
         }
-        if network.default.latency == network.default.latency_max {
+        let has_fixed_latency = network.default.latency == network.default.latency_max;
+        if has_fixed_latency {
             parameters.push(duration_parameter("network.latency", tr!("Latency"), network.default.latency, FROM_ZERO));
         }
-        // A lock without a lease rejects `ttl`, for example.
+        // Drop the parameters that cannot be set in this scenario, such as `ttl` for a lock without a lease.
         parameters.retain(|parameter| self.accepts(&parameter.key, parameter.override_at(parameter.position()).value));
         parameters
     }
@@ -125,19 +126,19 @@ impl LoadedRun {
                 fault.kind.duration().map(|duration| duration_parameter(&key(field), label, duration, POSITIVE));
             parameters.extend(duration.map(|duration| self.with_valid_stops(duration)));
         }
-        // A partition from several machines is one table but several faults.
+        // A partition from several machines is one `[[fault]]` table but several faults. Keep one slider for it.
         parameters.dedup_by(|later, earlier| later.key == earlier.key);
         parameters
     }
 
-    /// Returns the durations of the lock and the servers that are set. Uncommon ones are called by their key.
+    /// Returns a slider for each duration that is set for the lock or the servers. Most are labelled with their key.
     fn setting_parameters(&self) -> Vec<ScenarioParameter> {
         let Scenario { lock, servers, .. } = &self.scenario;
         let mut parameters = Vec::new();
         if lock.spec().is_some_and(|spec| spec.defaults.retry != lock.retry) {
             parameters.push(duration_parameter("lock.retry", tr!("Retry"), lock.retry, POSITIVE));
         }
-        let own = lock.extra.iter().filter_map(|(field, value)| match value {
+        let lock_specific = lock.extra.iter().filter_map(|(field, value)| match value {
             LockParameter::Span(span) => Some(("lock", field.as_str(), *span)),
             _ => None,
         });
@@ -149,10 +150,11 @@ impl LoadedRun {
             ("servers", "delayed_restart", servers.delayed_restart),
             ("servers", "keep_alive", servers.database.keep_alive),
         ];
-        for (table, field, value) in own.chain(common).filter(|(.., value)| *value > Span::ZERO) {
+        for (table, field, value) in lock_specific.chain(common).filter(|(.., value)| *value > Span::ZERO) {
             parameters.push(duration_parameter(&format!("{table}.{field}"), Text::same(field), value, POSITIVE));
         }
         if let Some(Topology::Replicated { lags, replication }) = &servers.topology {
+            // One slider sets the lag of all replicas, so it is offered only if their lags are equal.
             let lag = lags.first().filter(|first| lags.iter().all(|lag| lag == *first));
             parameters.extend(lag.map(|lag| duration_parameter("servers.lag", tr!("Replica lag"), *lag, FROM_ZERO)));
             if replication.is_automatic() {
@@ -163,7 +165,7 @@ impl LoadedRun {
         parameters.into_iter().map(|parameter| self.with_valid_stops(parameter)).collect()
     }
 
-    /// Returns the clocks that have either an offset or a drift.
+    /// Returns a slider for each clock with an offset or a drift. A clock with both gets none.
     fn clock_parameters(&self, header: &Header) -> Vec<ScenarioParameter> {
         let clocks = self.scenario.servers.clocks.iter().filter_map(|(machine, offset, ppm)| {
             let name = header.machine_name(*machine);
@@ -177,12 +179,13 @@ impl LoadedRun {
         clocks.collect()
     }
 
-    /// Returns the work and the period of each group of clients, and then their start times.
+    /// Returns sliders for the durations of each `[[client]]` table (a group of clients), with the start times last.
     fn client_parameters(&self) -> Vec<ScenarioParameter> {
         let (mut parameters, mut starts) = (Vec::new(), Vec::new());
         for (name, members) in self.scenario.client_groups() {
             let client = &self.scenario.clients[members.start];
             let key = |field: &str| format!("{name}.{field}");
+            // The standard steps have a `work` key. With custom steps, the slider changes the longest work step.
             parameters.extend(
                 match ClientStep::usual_work(&client.steps).filter(|work| self.accepts(&key("work"), work)) {
                     Some(work) => Some(duration_parameter(&key("work"), tr!("{name} work", name), work, FROM_ZERO)),
@@ -235,10 +238,8 @@ impl LoadedRun {
     pub(super) fn with_override(&self, change: Override) -> Result<RunSource, Error> {
         let Override { key, value } = &change;
         let is_number = value.parse::<f64>().is_ok();
-        match is_number && !self.accepts(key, value) && self.accepts(key, format!("{value}s")) {
-            true => Err(messages::missing_unit(value)),
-            false => Ok(self.source.with_override(change)),
-        }
+        let lacks_unit = is_number && !self.accepts(key, value) && self.accepts(key, format!("{value}s"));
+        if lacks_unit { Err(messages::missing_unit(value)) } else { Ok(self.source.with_override(change)) }
     }
 
     /// Returns whether the scenario is valid with this override.

@@ -2,6 +2,7 @@
 //!
 //! The game and a comparison of runs have no slides, so their playback continues to the end.
 
+use std::cmp::Reverse;
 use std::rc::Rc;
 
 use locklab_core::view::{AxisMode, Point};
@@ -14,7 +15,7 @@ const CROSSING_MILLIS: i64 = 10_000;
 /// The longest time from one slide to the next, at normal speed. The cursor speeds up to stay within it.
 const MAX_TRANSITION_MILLIS: i64 = 2_000;
 
-/// A deck that is being presented. During playback, the cursor is on its way to the next slide.
+/// A deck of slides that is being presented. During playback, the cursor is on its way to the next slide.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Presentation {
     /// The slides.
@@ -76,9 +77,10 @@ impl State {
     }
 
     pub(super) fn apply_slide_action(mut self, action: SlideAction) -> State {
+        // Without slides, the keys move between lessons (the tour's table counts as one), or control playback.
         let Some(shown) = &mut self.presentation else {
             return match (self.view, action) {
-                (View::Matrix | View::Lessons, _) => self.turn_lesson(action != SlideAction::Previous),
+                (View::Matrix | View::Lessons, _) => self.open_neighbor_lesson(action != SlideAction::Previous),
                 (_, SlideAction::Next) => self.toggle_playback(),
                 (_, SlideAction::Previous | SlideAction::Predict(_)) => self,
             };
@@ -90,14 +92,15 @@ impl State {
                 self.apply_slide_action(SlideAction::Next)
             }
             SlideAction::Predict(_) => self,
-            SlideAction::Next if is_last && self.view == View::Lessons => self.turn_lesson(true),
+            SlideAction::Next if is_last && self.view == View::Lessons => self.open_neighbor_lesson(true),
+            // Presentation mode stays on the last slide.
             SlideAction::Next if is_last && self.projected.is_some() => self,
             SlideAction::Next if is_last => self.end_presentation(),
             SlideAction::Next if self.playing => self.show_slide(index + 1),
             SlideAction::Next => State { playing: true, ..self }.advance_playback(0),
             SlideAction::Previous if self.playing => self.show_slide(index),
             SlideAction::Previous if index > 0 => self.show_slide(index - 1),
-            SlideAction::Previous if self.view == View::Lessons => self.turn_lesson(false),
+            SlideAction::Previous if self.view == View::Lessons => self.open_neighbor_lesson(false),
             SlideAction::Previous => self,
         }
     }
@@ -117,7 +120,8 @@ impl State {
         let Some(shown) = self.presentation.take().map(|shown| Presentation { index, ..shown }) else { return self };
         let slide = shown.slide();
         if !Rc::ptr_eq(&slide.loaded, &self.loaded) {
-            // Also record the run for undo, which keeps any draft in the editor.
+            // `load` adds an undo entry, which saves any invalid editor text. Then use the slide's own copy of the
+            // run, because slides are matched to runs by pointer.
             self = State { compared: Vec::new(), ..self }.load(Ok(slide.loaded.source.clone()));
             self.axis = slide.loaded.run().map_or(AxisMode::Linear, |run| AxisMode::suited_to(&run.scene));
             self.loaded = slide.loaded.clone();
@@ -127,7 +131,7 @@ impl State {
             .scroll_to_cursor()
     }
 
-    /// Playback starts from the beginning if the cursor is at the end or the user has not moved it yet.
+    /// Pauses or starts playback. It starts from the beginning if the cursor is at the end or has not been moved yet.
     pub(super) fn toggle_playback(self) -> State {
         if self.playing {
             return State { playing: false, ..self };
@@ -140,7 +144,7 @@ impl State {
         let has_slides = self.view != View::Game && self.compared.is_empty();
         let deck = if has_slides { Deck::of_run(&self.loaded) } else { None };
         let state = match deck {
-            Some(deck) => State { cursor, ..self.present(deck, 0) }.follow_cursor(),
+            Some(deck) => State { cursor, ..self.present(deck, 0) }.select_slide_at_cursor(),
             None => State { cursor: if restart { cursor.apply(&self.loaded, Move::First) } else { cursor }, ..self },
         };
         State { playing: true, cursor_moved: true, ..state }.scroll_to_cursor()
@@ -150,6 +154,7 @@ impl State {
         if !self.playing {
             return self;
         }
+        // Without a next slide, play to the end of the run.
         let Some((shown, next)) = self.presentation.as_ref().and_then(|shown| Some((shown, shown.next()?))) else {
             let cursor = self.cursor.apply(&self.loaded, Move::Advance { millis });
             return State { playing: !cursor.is_at_end(&self.loaded), cursor, ..self }.scroll_to_cursor();
@@ -161,18 +166,20 @@ impl State {
         let speed = (i64::from(TRACK_LENGTH) / CROSSING_MILLIS).max(distance / MAX_TRANSITION_MILLIS);
         let position = self.cursor_on_axis() + i64::from(millis) * speed;
         let cursor = match millis {
+            // `Move::to_position` rounds, which would move the cursor although no time has passed.
             0 => self.cursor.clone(),
             _ => self.cursor.apply(&self.loaded, Move::to_position(position, until, Viewport::default())),
         };
         let has_arrived = cursor.position(until) >= next.cursor().position(until);
-        if has_arrived || !Rc::ptr_eq(&next.loaded, &self.loaded) {
+        let starts_another_run = !Rc::ptr_eq(&next.loaded, &self.loaded);
+        if has_arrived || starts_another_run {
             return self.show_slide(index + 1);
         }
         State { cursor, ..self }.scroll_to_cursor()
     }
 
     /// Selects the slide that the cursor has reached, after the user has moved it.
-    pub(super) fn follow_cursor(mut self) -> State {
+    pub(super) fn select_slide_at_cursor(mut self) -> State {
         let position = match self.cursor.events {
             0 => Position::Start,
             _ if self.cursor.is_at_end(&self.loaded) => Position::End,
@@ -182,8 +189,8 @@ impl State {
             let slides = shown.deck.slides.iter().enumerate();
             let reached =
                 slides.filter(|(_, slide)| Rc::ptr_eq(&slide.loaded, &self.loaded) && slide.position <= position);
-            // Several slides can share a position. Stay at the current one, or else take the first.
-            let best = reached.max_by_key(|(index, slide)| (slide.position, *index == shown.index, usize::MAX - index));
+            // Take the latest position. If several slides share it, prefer the current slide, and then the first.
+            let best = reached.max_by_key(|(index, slide)| (slide.position, *index == shown.index, Reverse(*index)));
             shown.index = best.map_or(shown.index, |(index, _)| index);
         }
         self

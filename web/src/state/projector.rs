@@ -1,4 +1,6 @@
 //! Presentation mode, in which a slide's text and one picture fill the window.
+//!
+//! The [`Picture`] is the timeline, the state diagram or the code. [`State::projected`] is `Some` in this mode.
 
 use locklab_core::view::svg::Detail;
 use serde::{Deserialize, Serialize};
@@ -39,6 +41,7 @@ impl State {
         State { projected: session.projected, detail, ..self }.ensure_slides(slide)
     }
 
+    /// Enters presentation mode, which starts with simplified timelines, or changes its picture.
     pub(super) fn project(self, picture: Picture) -> State {
         let detail = if self.projected.is_some() { self.detail } else { Detail::Simple };
         State {
@@ -52,6 +55,7 @@ impl State {
         .close_tooltips()
     }
 
+    /// Leaves presentation mode. A lesson keeps its slides, but the run view closes them.
     pub(super) fn stop_projecting(self) -> State {
         let state = State { projected: None, detail: Detail::Full, ..self };
         if state.view == View::Run { state.end_presentation() } else { state }

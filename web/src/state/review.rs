@@ -23,8 +23,8 @@ pub struct ReviewState {
     pub work: String,
     /// The progress, or a computed or imported report.
     pub status: JobStatus<ReviewReport>,
-    /// Whether the user has edited the definition that the report is about. This tells an outdated report from an
-    /// imported one about another lock.
+    /// Whether the user has edited the definition that the report is about. If the definitions differ, this tells
+    /// whether the report is outdated, or was imported and is about another lock.
     pub is_edited: bool,
 }
 
@@ -78,17 +78,17 @@ impl ReviewState {
     }
 
     /// Returns the report if it is about this definition, as it is now or before the user's edits.
-    pub fn own_report(&self) -> Option<&ReviewReport> {
+    pub fn report_of_definition(&self) -> Option<&ReviewReport> {
         let JobStatus::Done(report) = &self.status else { return None };
-        (self.is_edited || self.is_subject_of(report)).then_some(report)
+        (self.is_edited || self.has_definition_of(report)).then_some(report)
     }
 
     /// Returns whether the user has changed the definition since its report.
     pub fn is_stale(&self) -> bool {
-        self.own_report().is_some_and(|report| !self.is_subject_of(report))
+        self.report_of_definition().is_some_and(|report| !self.has_definition_of(report))
     }
 
-    fn is_subject_of(&self, report: &ReviewReport) -> bool {
+    fn has_definition_of(&self, report: &ReviewReport) -> bool {
         report.definition.trim_end() == self.definition().trim_end()
     }
 
@@ -97,7 +97,8 @@ impl ReviewState {
         if self.status.is_running() { self.request().ok().map(JobRequest::Review) } else { None }
     }
 
-    /// Returns the part of the URL fragment after `review`: the fields that are filled in, and `start`.
+    /// Returns the part of the URL fragment after `review`: the fields that are filled in, and `start` if opening
+    /// the link should run the review.
     pub(super) fn route(&self) -> String {
         let (field, text) = match &self.subject {
             ReviewedLock::BuiltIn(name) => ("lock", name.as_str()),
@@ -122,7 +123,7 @@ impl ReviewState {
             let value = unescape(value);
             match field {
                 "lock" => review.subject = ReviewedLock::BuiltIn(value),
-                "definition" => review.subject = pasted(value),
+                "definition" => review.subject = pasted_definition(value),
                 "ttl" => review.ttl = value,
                 "work" => review.work = value,
                 _ => {}
@@ -137,6 +138,7 @@ impl ReviewState {
     fn start(&mut self) {
         self.is_edited = false;
         self.status = match self.request() {
+            // The user has pasted a whole scenario instead of a lock definition.
             _ if Scenario::parse("pasted", self.definition()).is_ok() => {
                 JobStatus::Failed(messages::not_a_definition())
             }
@@ -151,9 +153,9 @@ impl ReviewState {
             return;
         }
         let Some(text) = report.findings.get(index).and_then(|finding| finding.patched.clone()) else { return };
-        // The fix was verified with these times, which a built-in lock or an imported report may have chosen.
+        // Copy the report's lease and work time to the form, because the fix was verified with those values.
         (self.ttl, self.work) = (report.settings.ttl.to_string(), report.settings.work.to_string());
-        self.subject = pasted(text);
+        self.subject = pasted_definition(text);
         self.start();
     }
 
@@ -173,7 +175,7 @@ impl ReviewState {
 impl State {
     pub(super) fn apply_review_action(mut self, action: ReviewAction) -> State {
         let review = Rc::make_mut(&mut self.review);
-        // All other actions cancel a running review and discard the report.
+        // Most actions cancel a running review and discard the report. These are the exceptions.
         match (&action, &review.status) {
             (ReviewAction::ApplyFix(_) | ReviewAction::LoadFinding(_) | ReviewAction::Worker(_), _)
             | (ReviewAction::EditDefinition(_), JobStatus::Done(_)) => {}
@@ -182,8 +184,8 @@ impl State {
         match action {
             ReviewAction::SelectLock(name) => review.subject = ReviewedLock::BuiltIn(name),
             ReviewAction::EditDefinition(text) => {
-                review.is_edited = review.own_report().is_some();
-                review.subject = pasted(text);
+                review.is_edited = review.report_of_definition().is_some();
+                review.subject = pasted_definition(text);
             }
             ReviewAction::SetTtl(ttl) => review.ttl = ttl,
             ReviewAction::SetWork(work) => review.work = work,
@@ -223,6 +225,6 @@ impl State {
 }
 
 /// Gives a pasted definition a file name, for errors and reproduction commands.
-pub(super) fn pasted(text: String) -> ReviewedLock {
+pub(super) fn pasted_definition(text: String) -> ReviewedLock {
     ReviewedLock::Definition { name: "my-lock.lock".to_owned(), text }
 }

@@ -1,6 +1,9 @@
 //! Executes a run through `core::jobs` and prepares it for display.
 //!
 //! Runs execute on the UI thread so that dragging a slider updates the timeline immediately.
+//!
+//! A [`LoadedRun`] is a valid scenario with a lock. It contains a [`ShownRun`], the result, unless that lock does not
+//! apply to the scenario.
 
 use std::rc::Rc;
 
@@ -56,7 +59,7 @@ pub struct ShownRun {
     pub steps: Vec<PlaybackStep>,
     /// The state of every machine after each event.
     pub snapshots: Snapshots<Rc<History>>,
-    /// The mapping between times and track units.
+    /// The adaptive time axis, on which each event has room. It maps times to positions from 0 to [`TRACK_LENGTH`].
     pub track: Axis,
     /// The history's digest, as printed by the CLI.
     pub digest: String,
@@ -123,8 +126,8 @@ impl LoadedRun {
         }
     }
 
-    /// Prepares the run for a lesson about the properties in `focus`. Only those and mutual exclusion are marked,
-    /// unless the run violates none of them.
+    /// Prepares the run for a lesson about the properties in `focus`. The timeline marks only violations of those
+    /// and of mutual exclusion. If there are no such violations, it keeps all the others.
     pub(super) fn for_lesson(mut self, focus: &[Property]) -> LoadedRun {
         if let Ok(run) = self.run.as_mut().map(Rc::make_mut) {
             let is_taught = |property| property == Property::MutualExclusion || focus.contains(&property);
@@ -133,7 +136,7 @@ impl LoadedRun {
                 run.steps = view::steps(&run.scene);
             }
             run.scene.has_round_times = true;
-            // The narration says what a client is doing.
+            // Remove the labels of work bars, because the slides already say what a client is doing.
             run.scene
                 .bars
                 .iter_mut()
@@ -214,7 +217,7 @@ impl ShownRun {
     pub fn html(&self, language: Language) -> String {
         let mut result = RunResult::from_history(History::clone(&self.history));
         if let RunStatus::Checked(run) = &mut result.outcome {
-            // The history alone does not show which faults and settings were necessary.
+            // The history alone does not show which faults and settings were necessary, so copy that from this run.
             run.explanation = self.explanation.clone();
             run.ignored_settings = self.coverage.ignored_settings.clone();
         }

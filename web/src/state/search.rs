@@ -19,7 +19,7 @@ pub struct SearchState {
     pub replay_code: String,
     /// The fault budget.
     pub faults: FaultBudget,
-    /// When the clients start.
+    /// Whether the clients start only at the scenario's times, or also at times that the search chooses.
     pub arrivals: Arrivals,
     /// The property to check, or `None` for all properties.
     pub property: Option<Property>,

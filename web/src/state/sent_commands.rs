@@ -1,4 +1,6 @@
 //! The commands that a lesson shows in place of the lines of a lock definition, such as `SET lock A-1 NX PX 6000`.
+//!
+//! A line can run many times, with different arguments. A slide shows the execution that is most relevant to it.
 
 use locklab_core::explain::names;
 use locklab_core::history::{EventKind, History};
@@ -13,47 +15,48 @@ use super::ShownRun;
 pub(super) struct SentCommands<'r> {
     run: &'r ShownRun,
     /// All commands that come from a line of the definition, the most relevant to the slide first.
-    sendings: Vec<Sending>,
+    ranked: Vec<SentCommand>,
 }
 
 /// A command that a client sends, with the index of its event and its line number in the definition.
-struct Sending {
+struct SentCommand {
     event: usize,
     client: ClientId,
     line: usize,
 }
 
 impl<'r> SentCommands<'r> {
-    /// Ranks the commands for a slide that is about the events in `focus`, after the first `events` events.
+    /// Ranks the commands for a slide that is about the events in `focus`, and stops after `past_events` events.
     ///
     /// Past commands come first: those in focus, then the others, latest first. Future commands follow, starting with
     /// those of the client that sent the top-ranked command.
-    pub fn new(run: &'r ShownRun, events: usize, focus: &[u32]) -> SentCommands<'r> {
+    pub fn new(run: &'r ShownRun, past_events: usize, focus: &[u32]) -> SentCommands<'r> {
         let all = run.history.events.iter().enumerate().filter_map(|(index, event)| match &event.kind {
             EventKind::Sent { client, location: Some(location), .. } => {
-                Some(Sending { event: index, client: *client, line: location.line.into() })
+                Some(SentCommand { event: index, client: *client, line: location.line.into() })
             }
             _ => None,
         });
-        let (mut sendings, mut future): (Vec<_>, Vec<_>) = all.partition(|sending| sending.event < events);
+        let (mut ranked, mut future): (Vec<_>, Vec<_>) = all.partition(|sent| sent.event < past_events);
         let focus = Focus::new(&run.scene, focus);
-        sendings.reverse();
+        ranked.reverse();
         let is_in_focus = |event: usize| focus.exchanges().any(|exchange| exchange.sent.event as usize == event);
-        sendings.sort_by_key(|sending| !is_in_focus(sending.event));
-        let client = sendings.first().or(future.first()).map(|sending| sending.client);
-        future.sort_by_key(|sending| Some(sending.client) != client);
-        sendings.extend(future);
-        SentCommands { run, sendings }
+        ranked.sort_by_key(|sent| !is_in_focus(sent.event));
+        let client = ranked.first().or(future.first()).map(|sent| sent.client);
+        future.sort_by_key(|sent| Some(sent.client) != client);
+        ranked.extend(future);
+        SentCommands { run, ranked }
     }
 
     /// Returns the command of the line with this number and source, or `None` if the line has none to show.
-    pub fn of_line(&self, number: usize, source: &str, language: Language) -> Option<String> {
+    pub fn command_of_line(&self, number: usize, source: &str, language: Language) -> Option<String> {
         let ShownRun { history, scene, .. } = self.run;
-        let Some(sending) = self.sendings.iter().find(|sending| sending.line == number) else {
+        let Some(sent) = self.ranked.iter().find(|sent| sent.line == number) else {
             return unsent_command(history, source);
         };
-        let EventKind::Sent { command, location, .. } = &history.events[sending.event].kind else { return None };
+        let EventKind::Sent { command, location, .. } = &history.events[sent.event].kind else { return None };
         let command = names::command(&history.header, command, *location);
+        // An exchange is a request with its reply. It has a `fan` if the request also went to other nodes.
         let mut broadcasts = scene.exchanges.iter().filter(|exchange| exchange.fan.is_some());
         Some(match broadcasts.any(|exchange| self.line_of(exchange.sent.event as usize) == Some(number)) {
             true => format!("{command} # {}", tr!("to every node").in_language(language)),
@@ -62,7 +65,7 @@ impl<'r> SentCommands<'r> {
     }
 
     fn line_of(&self, event: usize) -> Option<usize> {
-        self.sendings.iter().find(|sending| sending.event == event).map(|sending| sending.line)
+        self.ranked.iter().find(|sent| sent.event == event).map(|sent| sent.line)
     }
 }
 

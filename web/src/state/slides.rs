@@ -25,7 +25,7 @@ pub struct Deck {
     pub preceding_run: Option<Rc<LoadedRun>>,
 }
 
-/// A stop of the playback.
+/// A moment at which playback stops, with its text.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Slide {
     /// The run to show.
@@ -92,12 +92,13 @@ impl Slide {
     }
 
     /// Creates a slide that stops after the cue's events, or just before its `before` event if it has one.
-    fn cued(loaded: &Rc<LoadedRun>, cue: &Cue, text: Text) -> Result<Slide, Error> {
-        let run = checked(loaded)?;
+    fn at_cue(loaded: &Rc<LoadedRun>, cue: &Cue, text: Text) -> Result<Slide, Error> {
+        let run = require_run(loaded)?;
         let find = |name: &String| Cue::find(&run.history, name).ok_or_else(|| unknown_name(name));
         let events = cue.events.iter().map(find).collect::<Result<_, _>>()?;
         let slide = Slide { picture: cue.picture, ..Slide::about(loaded, run, events, text) };
         let Some(event) = cue.before.as_ref().map(find).transpose()? else { return Ok(slide) };
+        // If the event is part of a request and its reply, stop before the request is sent.
         let next = match run.scene.owners[event as usize] {
             Element::Exchange(index) => run.scene.exchanges[index as usize].sent,
             _ => Point { time: run.scene.times[event as usize], event },
@@ -112,7 +113,7 @@ impl Slide {
 }
 
 impl Deck {
-    /// Narrates the key moments of any run, and asks for its verdict before the decisive one.
+    /// Creates a slide for each key moment of a run. Before the decisive moment, it asks how the run will end.
     pub(super) fn of_run(loaded: &Rc<LoadedRun>) -> Option<Deck> {
         let run = loaded.run().ok()?;
         let mut deck = Deck { answers: verdict_answers(run), ..Deck::default() };
@@ -122,59 +123,59 @@ impl Deck {
         deck.slides.push(Slide::new(loaded, Position::Start, question.unwrap_or_else(|| tr!("The run begins."))));
         for moment in key_moments(&run.scene) {
             if moment.is_decisive && !deck.answers.is_empty() {
-                deck.keep_picture(SlideKind::Question, tr!("How will this run end?"));
+                deck.add_with_last_picture(SlideKind::Question, tr!("How will this run end?"));
             }
             deck.slides.push(Slide::about(loaded, run, moment.events, moment.sentence));
         }
         deck.slides.push(Slide { gives_answer: true, ..Slide::verdict(loaded, run, conclusion(loaded, run)) });
-        deck.let_intervals_grow();
+        deck.reveal_starting_bars();
         Some(deck)
     }
 
-    /// Runs all parts of a lesson, and checks its answers against the first.
+    /// Runs all demos of a lesson and creates its slides. The first run decides which answers are correct.
     ///
     /// # Errors
     /// Fails if the lesson names an unknown scenario, lock, setting or event.
     pub fn of_lesson(chapter: &Chapter) -> Result<Deck, Error> {
         let lesson = chapter.lesson(Language::English);
-        let focus: Vec<Property> = lesson.answers.iter().flat_map(|answer| answer.claim.properties()).collect();
-        let first = run_demo(&lesson.reveal, &focus)?;
+        let properties: Vec<Property> = lesson.answers.iter().flat_map(|answer| answer.claim.properties()).collect();
+        let first = run_demo(&lesson.reveal, &properties)?;
         let mut deck = Deck::default();
-        let run = checked(&first)?;
+        let run = require_run(&first)?;
         for (index, answer) in lesson.answers.iter().enumerate() {
             let is_correct = answer.claim.is_true(&run.history, &run.report).map_err(unknown_name)?;
             deck.answers.push((chapter.text(|lesson| &lesson.answers[index].text), is_correct));
         }
 
-        deck.introduce(chapter, &first, |lesson| &lesson.reveal);
-        deck.narrate(chapter, &first, |lesson| &lesson.lead_up)?;
+        deck.add_introduction(chapter, &first, |lesson| &lesson.reveal);
+        deck.add_narration(chapter, &first, |lesson| &lesson.lead_up)?;
         let question = chapter.text(|lesson| &lesson.question);
         match &lesson.question_cue {
-            Some(cue) => deck.slides.push(Slide { kind: SlideKind::Question, ..Slide::cued(&first, cue, question)? }),
-            None => deck.keep_picture(SlideKind::Question, question),
+            Some(cue) => deck.slides.push(Slide { kind: SlideKind::Question, ..Slide::at_cue(&first, cue, question)? }),
+            None => deck.add_with_last_picture(SlideKind::Question, question),
         }
         let after_question = deck.slides.len();
-        deck.play_out(chapter, &first, |lesson| &lesson.reveal)?;
+        deck.add_rest_of_run(chapter, &first, |lesson| &lesson.reveal)?;
         // The first narrated slide after the question gives the answer. Without narration, the verdict slide does.
         let answer = if lesson.reveal.narration.is_empty() { deck.slides.len() - 1 } else { after_question };
         deck.slides[answer].gives_answer = true;
 
         for (index, variation) in lesson.variations.iter().enumerate() {
-            let loaded = run_demo(variation, &focus)?;
-            let change = deck.slides.len();
-            deck.introduce(chapter, &loaded, |lesson| &lesson.variations[index]);
-            deck.play_out(chapter, &loaded, |lesson| &lesson.variations[index])?;
-            deck.slides[change].action =
+            let loaded = run_demo(variation, &properties)?;
+            let first_slide = deck.slides.len();
+            deck.add_introduction(chapter, &loaded, |lesson| &lesson.variations[index]);
+            deck.add_rest_of_run(chapter, &loaded, |lesson| &lesson.variations[index])?;
+            deck.slides[first_slide].action =
                 Some(chapter.text(|lesson| lesson.variations[index].action.as_deref().unwrap_or_default()));
         }
-        deck.keep_picture(SlideKind::KeyPoints, chapter.text(|lesson| &lesson.key_points));
-        deck.let_intervals_grow();
+        deck.add_with_last_picture(SlideKind::KeyPoints, chapter.text(|lesson| &lesson.key_points));
+        deck.reveal_starting_bars();
         Ok(deck)
     }
 
     /// Moves a slide slightly later if a timeline bar begins at its position, so that the bar is visible. It never
     /// reaches the position of a later slide.
-    fn let_intervals_grow(&mut self) {
+    fn reveal_starting_bars(&mut self) {
         for slides in self.slides.chunk_by_mut(|slide, next| Rc::ptr_eq(&slide.loaded, &next.loaded)) {
             let positions: Vec<Position> = slides.iter().map(|slide| slide.position).collect();
             for slide in slides {
@@ -188,42 +189,43 @@ impl Deck {
         }
     }
 
-    /// Adds a slide with the picture of the last one.
-    fn keep_picture(&mut self, kind: SlideKind, text: Text) {
+    /// Adds a slide that shows the same moment and picture as the last slide.
+    fn add_with_last_picture(&mut self, kind: SlideKind, text: Text) {
         let next = |last: &Slide| Slide { kind, text, gives_answer: false, action: None, ..last.clone() };
         self.slides.extend(self.slides.last().map(next));
     }
 
-    fn introduce(&mut self, chapter: &Chapter, loaded: &Rc<LoadedRun>, demo: impl Fn(&Lesson) -> &Demo) {
+    /// Adds a slide for each introductory paragraph. `demo` selects the same demo in the lesson of each language.
+    fn add_introduction(&mut self, chapter: &Chapter, loaded: &Rc<LoadedRun>, demo: impl Fn(&Lesson) -> &Demo) {
         for (index, paragraph) in demo(chapter.lesson(Language::English)).introduction.iter().enumerate() {
             let text = chapter.text(|lesson| &demo(lesson).introduction[index].text);
             self.slides.push(Slide { picture: paragraph.picture, ..Slide::new(loaded, Position::Start, text) });
         }
     }
 
-    fn narrate(
+    fn add_narration(
         &mut self,
         chapter: &Chapter,
         loaded: &Rc<LoadedRun>,
         part: impl Fn(&Lesson) -> &Vec<Narration>,
     ) -> Result<(), Error> {
         for (index, narration) in part(chapter.lesson(Language::English)).iter().enumerate() {
-            self.slides.push(Slide::cued(loaded, &narration.cue, chapter.text(|lesson| &part(lesson)[index].text))?);
+            self.slides.push(Slide::at_cue(loaded, &narration.cue, chapter.text(|lesson| &part(lesson)[index].text))?);
         }
         Ok(())
     }
 
     /// Adds the rest of a run and its conclusion.
-    fn play_out(
+    fn add_rest_of_run(
         &mut self,
         chapter: &Chapter,
         loaded: &Rc<LoadedRun>,
         demo: impl Fn(&Lesson) -> &Demo,
     ) -> Result<(), Error> {
-        self.narrate(chapter, loaded, |lesson| &demo(lesson).narration)?;
-        let mut verdict = Slide::verdict(loaded, checked(loaded)?, chapter.text(|lesson| &demo(lesson).conclusion));
+        self.add_narration(chapter, loaded, |lesson| &demo(lesson).narration)?;
+        let mut verdict = Slide::verdict(loaded, require_run(loaded)?, chapter.text(|lesson| &demo(lesson).conclusion));
         if let Some(cue) = &demo(chapter.lesson(Language::English)).conclusion_cue {
-            verdict.focus = Slide::cued(loaded, cue, Text::default())?.focus;
+            verdict.focus = Slide::at_cue(loaded, cue, Text::default())?.focus;
             verdict.picture = cue.picture;
         }
         self.slides.push(verdict);
@@ -231,7 +233,7 @@ impl Deck {
     }
 }
 
-/// Returns the scenario's takeaway if it is about this run, or else what happened to the data or to the lock.
+/// Returns the scenario's takeaway if the scenario and its lock are unchanged, or else a summary of the outcome.
 fn conclusion(loaded: &LoadedRun, run: &ShownRun) -> Text {
     let takeaway = &loaded.scenario.takeaway;
     let is_as_written = !loaded.is_changed() && loaded.featured_locks().first() == Some(&loaded.lock.as_str());
@@ -261,14 +263,14 @@ fn verdict_answers(run: &ShownRun) -> Vec<(Text, bool)> {
     answers.into_iter().enumerate().map(|(index, answer)| (answer, index == correct)).collect()
 }
 
-/// Runs a demo for a lesson about the properties in `focus`.
-pub(super) fn run_demo(demo: &Demo, focus: &[Property]) -> Result<Rc<LoadedRun>, Error> {
+/// Runs a demo for a lesson about these properties.
+pub(super) fn run_demo(demo: &Demo, properties: &[Property]) -> Result<Rc<LoadedRun>, Error> {
     let source = RunSource::built_in(&demo.scenario)?.with_lock(&demo.lock);
     let source = parse_overrides(&demo.settings)?.into_iter().fold(source, |source, each| source.with_override(each));
-    Ok(Rc::new(LoadedRun::new(&source)?.for_lesson(focus)))
+    Ok(Rc::new(LoadedRun::new(&source)?.for_lesson(properties)))
 }
 
-fn checked(loaded: &LoadedRun) -> Result<&Rc<ShownRun>, Error> {
+fn require_run(loaded: &LoadedRun) -> Result<&Rc<ShownRun>, Error> {
     loaded.run().map_err(|reason| Error::new(reason.clone()))
 }
 

@@ -11,10 +11,10 @@ use super::messages;
 
 const PASTED_SCENARIO_NAME: &str = "scenario";
 
-/// A spec to simulate or an imported history. Edits have no effect on an imported history.
+/// A scenario and lock to simulate, or an imported history. Edits have no effect on an imported history.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RunSource {
-    /// A run to simulate.
+    /// A run to simulate: a scenario with its lock, overrides (as with `--set`) and choices.
     Simulated(RunSpec),
     /// A history from a file.
     Imported {
@@ -91,6 +91,7 @@ impl RunSource {
         };
         Ok(self.edit(|spec| {
             spec.scenario = ScenarioSource::new(name, text);
+            // Without an explicit lock, the run uses the new text's default.
             spec.lock.take_if(|lock| **lock == *previous.lock.kind);
             spec.overrides.clear();
         }))

@@ -19,7 +19,7 @@ struct Node {
     merge_key: Option<String>,
     parent: Option<usize>,
     /// The child that redo leads to: the most recently visited one.
-    next: Option<usize>,
+    redo_child: Option<usize>,
     /// Invalid editor text to restore when the user returns to this entry.
     draft: Option<Draft>,
 }
@@ -27,7 +27,8 @@ struct Node {
 impl UndoTree {
     /// Creates a tree with a single entry.
     pub fn new(source: RunSource) -> UndoTree {
-        UndoTree { nodes: vec![Node { source, merge_key: None, parent: None, next: None, draft: None }], current: 0 }
+        let root = Node { source, merge_key: None, parent: None, redo_child: None, draft: None };
+        UndoTree { nodes: vec![root], current: 0 }
     }
 
     /// Returns the index of the current entry.
@@ -38,10 +39,11 @@ impl UndoTree {
     /// Adds an entry, or replaces the current one if it is a leaf with the same `merge_key`.
     pub fn push(&mut self, source: RunSource, merge_key: Option<&str>) {
         let entry = &mut self.nodes[self.current];
+        // An unchanged run needs no entry, unless undo must be able to return to the saved draft.
         if entry.source == source && entry.draft.is_none() {
             return;
         }
-        if merge_key.is_some() && entry.merge_key.as_deref() == merge_key && entry.next.is_none() {
+        if merge_key.is_some() && entry.merge_key.as_deref() == merge_key && entry.redo_child.is_none() {
             entry.source = source;
             return;
         }
@@ -49,12 +51,12 @@ impl UndoTree {
             *self = UndoTree::new(self.nodes[self.current].source.clone());
         }
         let new = self.nodes.len();
-        self.nodes[self.current].next = Some(new);
+        self.nodes[self.current].redo_child = Some(new);
         self.nodes.push(Node {
             source,
             merge_key: merge_key.map(str::to_owned),
             parent: Some(self.current),
-            next: None,
+            redo_child: None,
             draft: None,
         });
         self.current = new;
@@ -73,13 +75,13 @@ impl UndoTree {
     /// Moves to the parent entry, if there is one.
     pub fn undo(&mut self) -> Option<RunSource> {
         let parent = self.nodes[self.current].parent?;
-        self.nodes[parent].next = Some(self.current);
+        self.nodes[parent].redo_child = Some(self.current);
         self.move_to(parent)
     }
 
     /// Moves to the most recently visited child, if there is one.
     pub fn redo(&mut self) -> Option<RunSource> {
-        self.nodes[self.current].next.and_then(|next| self.move_to(next))
+        self.nodes[self.current].redo_child.and_then(|child| self.move_to(child))
     }
 
     /// Cycles to the next sibling of the current entry.
@@ -88,14 +90,14 @@ impl UndoTree {
         let position = siblings.iter().position(|node| *node == self.current)?;
         let other = siblings[(position + 1) % siblings.len()];
         let parent = self.nodes[other].parent?;
-        self.nodes[parent].next = Some(other);
+        self.nodes[parent].redo_child = Some(other);
         self.move_to(other)
     }
 
     /// Returns whether undo, redo and switching branches are possible, in that order.
     pub fn undo_options(&self) -> (bool, bool, bool) {
         let node = &self.nodes[self.current];
-        (node.parent.is_some(), node.next.is_some(), self.siblings().len() > 1)
+        (node.parent.is_some(), node.redo_child.is_some(), self.siblings().len() > 1)
     }
 
     fn siblings(&self) -> Vec<usize> {

@@ -1,7 +1,8 @@
 //! Views and URL routing.
 //!
 //! The URL fragment is either a replay code (`L1-…`, optionally followed by `&step=…` or `&at=…`, `&with=…`,
-//! `&axis=events` and `&draft=…`) or the name of a view with an optional path, such as `lessons/01-setnx`.
+//! `&axis=events` and `&draft=…`) or the name of a view with an optional path, such as `lessons/01-setnx`. Either
+//! kind of fragment is called a route.
 
 use std::rc::Rc;
 
@@ -50,7 +51,7 @@ pub enum Panel {
     Editor,
 }
 
-/// The route that shows whichever run is loaded. An imported history has no other.
+/// The route that shows whichever run is loaded. An imported history needs it, having no replay code.
 pub const LOADED_RUN_ROUTE: &str = "file";
 
 /// The route of the tour's first stop, where a first visit starts.
@@ -75,7 +76,7 @@ impl View {
 }
 
 impl Action {
-    /// Returns whether Back should return to the state before this action. Smaller changes are left to undo.
+    /// Returns whether this action adds an entry to the browser's history. Smaller changes are left to undo.
     pub(super) fn opens_page(&self) -> bool {
         matches!(
             self,
@@ -121,33 +122,34 @@ impl State {
 
     /// Returns the document title.
     pub fn title(&self) -> String {
-        format!("{} · Locklab", self.subject())
+        format!("{} · Locklab", self.content_title())
     }
 
     /// Returns the title of an exported or projected picture. It lists the changes made to the scenario, because its
     /// own title may no longer be true.
     pub fn picture_title(&self) -> String {
+        // In a lesson, the change is the label of the button that led to this run.
         let changes = match &self.presentation {
             _ if !self.loaded.is_lesson => self.loaded.changes.as_ref(),
             Some(shown) => shown.run_so_far().find_map(|slide| slide.action.as_ref()),
             None => None,
         };
         match changes {
-            Some(changes) => format!("{} · {}", self.subject(), changes.in_language(self.language)),
-            None => self.subject(),
+            Some(changes) => format!("{} · {}", self.content_title(), changes.in_language(self.language)),
+            None => self.content_title(),
         }
     }
 
     /// Returns the title of the open scenario, lesson or level, or else the view name.
-    fn subject(&self) -> String {
+    fn content_title(&self) -> String {
         let language = self.language;
-        let subject = match self.view {
+        let title = match self.view {
             View::Run | View::Embed => Some(self.loaded.scenario.title.in_language(language).to_owned()),
             View::Lessons => self.lessons.chapter.map(|chapter| chapter.lesson(language).title.clone()),
             View::Game => self.game.level().map(|level| level.title().in_language(language).to_owned()),
             View::Search | View::Matrix | View::Review | View::Design => None,
         };
-        subject.unwrap_or_else(|| self.view.name(language).to_owned())
+        title.unwrap_or_else(|| self.view.name(language).to_owned())
     }
 
     /// Returns the route of the timeline view for the current run.
@@ -155,7 +157,7 @@ impl State {
         if self.loaded.is_imported() {
             return Some(LOADED_RUN_ROUTE.to_owned());
         }
-        // A replay code has only valid text, so Back and reload would lose an unfinished edit.
+        // A replay code holds only a valid scenario. Append invalid editor text, so that Back and reload keep it.
         let draft = self.invalid_draft().filter(|draft| draft.text.len() <= MAX_LINKED_BYTES);
         Some(self.permalink()? + &draft.map_or_else(String::new, |draft| format!("&draft={}", escape(&draft.text))))
     }
@@ -163,6 +165,7 @@ impl State {
     /// Returns the replay code, followed by the cursor position and the compared locks.
     pub fn permalink(&self) -> Option<String> {
         let mut link = self.loaded.replay_code()?;
+        // Leave out the cursor if it is where the run opens anyway, or if a lesson's slide has placed it.
         if !self.loaded.is_lesson && self.cursor != Cursor::at_first_violation(&self.loaded) {
             let is_at_step = self.cursor == self.cursor.apply(&self.loaded, Move::To(self.cursor.step));
             link.push_str(&match is_at_step {
@@ -226,11 +229,12 @@ impl State {
         let before = self.loaded.clone();
         let is_shown = before.replay_code().as_deref() == Some(replay_code);
         let state = if is_shown { self.reset_playback() } else { self.open_replay_code(replay_code) };
+        // A code that cannot be opened leaves the previous run in place.
         let has_failed = !is_shown && Rc::ptr_eq(&before, &state.loaded);
         if has_failed {
             return state;
         }
-        // The `with` option replaces the current comparison.
+        // Start from the defaults, because the link has `with` and `axis` options if it needs anything else.
         let state = State { compared: Vec::new(), axis: AxisMode::Linear, ..state };
         options.split('&').fold(state, |state, option| match option.split_once('=') {
             Some(("step", step)) => match step.parse::<usize>() {

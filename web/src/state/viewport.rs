@@ -74,7 +74,7 @@ impl Viewport {
         (self.from..=self.from + self.length).contains(&x)
     }
 
-    /// Scrolls `x` into view if necessary, leaving most of the width for later events.
+    /// Scrolls `x` into view if necessary. It ends up a fifth from the left edge, which leaves room for later events.
     pub fn scroll_to(self, x: i64) -> Viewport {
         match self.contains(x) {
             true => self,
@@ -95,9 +95,10 @@ impl Viewport {
             return last;
         }
         let ahead = if self.from < last.from { self.from - self.length } else { self.from + self.length };
-        // Keep the margins within the track.
-        let first = self.length.min(FULL_LENGTH - self.length);
-        Viewport { from: ahead.clamp(first, first.max(FULL_LENGTH - 2 * self.length)), ..self }
+        // Stay one viewport width from each end of the track if possible, so that no rendered margin is wasted.
+        let min_from = self.length.min(FULL_LENGTH - self.length);
+        let max_from = min_from.max(FULL_LENGTH - 2 * self.length);
+        Viewport { from: ahead.clamp(min_from, max_from), ..self }
     }
 
     /// Returns whether a rendering for this viewport also covers `other`.
@@ -127,8 +128,8 @@ impl Viewport {
 
     fn zoom_around(self, x: i64, percent: u32) -> Viewport {
         let length = (self.length * i64::from(percent.clamp(1, 10_000)) / 100).clamp(MIN_LENGTH, FULL_LENGTH);
-        let before = (x - self.from) * length / self.length;
-        Viewport { from: x - before, length }.clamp_to_track()
+        let left_of_x = (x - self.from) * length / self.length;
+        Viewport { from: x - left_of_x, length }.clamp_to_track()
     }
 
     fn clamp_to_track(self) -> Viewport {

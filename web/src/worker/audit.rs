@@ -33,7 +33,9 @@ pub struct FamilyDraft {
 
 pub fn audit(log: &str) -> Result<AuditPage, Error> {
     let mut audit = Audit::new(&[]);
-    audit.push(0, log.as_bytes());
+    // The page takes a single log, so there is only one server.
+    let server = 0;
+    audit.push(server, log.as_bytes());
     let report = audit.finish()?;
     let document = report.document(Extent::Full);
     let drafts = report.families.into_iter().map(|family| FamilyDraft {

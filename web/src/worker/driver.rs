@@ -22,9 +22,9 @@ pub struct JobProgress {
     pub work: u64,
     /// The total work, if it is known in advance.
     pub total: Option<u64>,
-    /// The frontier size of the current search task.
+    /// The number of states that the current search task has yet to explore.
     pub frontier: u64,
-    /// The cost below which a search has covered all runs.
+    /// A search has covered all runs that are cheaper than this, such as all runs with fewer faults.
     pub reached: Cost,
     /// The approximate memory use in bytes.
     pub bytes: usize,
@@ -32,6 +32,7 @@ pub struct JobProgress {
     pub elapsed_millis: u64,
 }
 
+/// Runs a job with a clock in milliseconds (`now`), and reports to the page through `send`.
 pub(super) struct Driver<'a> {
     now: &'a dyn Fn() -> u64,
     send: &'a mut dyn FnMut(WorkerMessage),
@@ -53,12 +54,13 @@ impl<'a> Driver<'a> {
             }
             progress.total = job.total_work();
             let job_bytes = job.bytes();
+            // A task calls this regularly, and stops if it returns a reason.
             let mut checkpoint = |step: TaskProgress| {
                 progress.work += step.work;
                 progress.frontier = step.frontier;
                 progress.bytes = job_bytes + step.bytes;
                 progress.reached = step.reached;
-                if self.tick() {
+                if self.take_due_update() {
                     progress.elapsed_millis = self.last_update - start;
                     (self.send)(WorkerMessage::Progress(progress));
                 }
@@ -71,7 +73,7 @@ impl<'a> Driver<'a> {
         }
     }
 
-    /// Sends cells in batches so that the matrix fills in gradually. Returns the last batch.
+    /// Evaluates cells of the comparison matrix, and sends them as it goes. Returns the cells not yet sent.
     pub fn stream_cells(mut self, keys: Vec<CellKey>) -> Result<WorkerMessage, Error> {
         let mechanisms = compare::mechanisms();
         let mut batch = Vec::new();
@@ -79,15 +81,15 @@ impl<'a> Driver<'a> {
             let Some(&mechanism) = mechanisms.iter().find(|mechanism| mechanism.name() == name) else { continue };
             let cell = CompareCell::evaluate(Cell { mechanism, failure_mode })?;
             batch.push(((name, failure_mode), Rc::new(cell)));
-            if self.tick() {
+            if self.take_due_update() {
                 (self.send)(WorkerMessage::Cells(std::mem::take(&mut batch)));
             }
         }
         Ok(WorkerMessage::Cells(batch))
     }
 
-    /// Returns `true` at most once per update interval.
-    fn tick(&mut self) -> bool {
+    /// Returns whether an update is due, and if so starts the next interval.
+    fn take_due_update(&mut self) -> bool {
         let now = (self.now)();
         let is_due = now >= self.last_update + UPDATE_INTERVAL_MILLIS;
         if is_due {

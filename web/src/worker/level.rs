@@ -28,7 +28,8 @@ pub enum Solution {
 pub(super) fn solve(index: usize) -> Result<Solution, JobError> {
     let level = LEVELS.get(index).ok_or(JobError::UnknownLevel)?;
     let mut search = level.search();
-    while search.advance(1_000) == SearchProgress::Running {}
+    let states_per_call = 1_000;
+    while search.advance(states_per_call) == SearchProgress::Running {}
     Ok(match search.answers().next() {
         Some((_, SearchAnswer::Violated(counterexample))) => Solution::Breakable {
             faults: counterexample.faults.len(),

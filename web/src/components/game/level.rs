@@ -1,4 +1,7 @@
 //! A game level: its goal, timeline, fault buttons and score.
+//!
+//! The player wins by injecting faults that violate the level's goal property, or by correctly declaring the level
+//! unbreakable. A worker finds the level's [`Solution`] in the background.
 
 use locklab_core::i18n::Localize;
 use locklab_core::simulator::FaultClass;
@@ -29,7 +32,7 @@ pub fn LevelView(properties: &LevelProperties) -> Html {
     let (loaded, cursor) = (state.loaded.clone(), state.cursor.clone());
     // Scoring runs the scenario, so avoid repeating it on every render.
     let attempt = use_memo((level.name, loaded.clone()), |(_, loaded)| level.attempt(&loaded.scenario));
-    // On a small screen, the result may be out of view.
+    // On a small screen the result may be out of view, so scroll to it when the player wins.
     use_effect_with(matches!(&*attempt, Ok(attempt) if attempt.violates_goal), |violates_goal| {
         if *violates_goal {
             browser::dom::reveal_bottom(".fault-panel .verdict");
@@ -95,7 +98,7 @@ pub fn LevelView(properties: &LevelProperties) -> Html {
                     </p>
                     { hints(properties) }
                 </section>
-                // The lock's summary would give away its weakness.
+                // Hide the lock's summary until the level is solved, because it would give away the weakness.
                 <Code {language} loaded={loaded.clone()} {cursor} hides_summary={!is_solved} />
             </div>
             <Explanation {language} {loaded} dispatch={dispatch.clone()} />
@@ -110,7 +113,8 @@ fn score(properties: &LevelProperties, attempt: &Result<Attempt, AttemptError>) 
     let violates_goal = attempt.as_ref().is_ok_and(|attempt| attempt.violates_goal);
     // `None` while the worker is still searching the level.
     let solution = state.game.solution().map(|solution| &**solution);
-    let status = match (attempt, solution, state.game.declared_unbreakable) {
+    let declared_unbreakable = state.game.declared_unbreakable;
+    let status = match (attempt, solution, declared_unbreakable) {
         (Err(_), ..) => messages.over_budget,
         (Ok(_), Some(Solution::Unbreakable { .. }), true) => messages.unbreakable_correct,
         (Ok(_), Some(Solution::Breakable { .. }), true) if !violates_goal => messages.unbreakable_incorrect,
@@ -119,18 +123,18 @@ fn score(properties: &LevelProperties, attempt: &Result<Attempt, AttemptError>) 
         _ => messages.not_broken_yet,
     };
     let is_unbreakable = matches!(solution, Some(Solution::Unbreakable { .. }));
-    let is_won = violates_goal || (is_unbreakable && state.game.declared_unbreakable);
+    let is_won = violates_goal || (is_unbreakable && declared_unbreakable);
     let minimum = match solution {
         None => messages.still_searching.to_owned(),
         Some(Solution::Breakable { faults, .. }) => format!("{}: {faults}", messages.minimum_faults),
-        // Do not reveal that the level is unbreakable.
-        Some(Solution::Unbreakable { states }) if state.game.declared_unbreakable => {
+        Some(Solution::Unbreakable { states }) if declared_unbreakable => {
             format!("{}: {states}", messages.states_searched)
         }
+        // Do not reveal that the level is unbreakable before the player has said so.
         Some(Solution::Unbreakable { .. }) => format!("{}: ?", messages.minimum_faults),
     };
     let next = LEVELS.iter().position(|other| other.name == level.name).and_then(|index| LEVELS.get(index + 1));
-    let is_solved = state.game.solved.contains_key(level.name);
+    let next = if state.game.solved.contains_key(level.name) { next } else { None };
     html! {
         <div class={classes!("verdict", is_won.then_some("is-solved verdict-ok"))}>
             <p class="outcome" role="status">{ status }</p>
@@ -139,7 +143,7 @@ fn score(properties: &LevelProperties, attempt: &Result<Attempt, AttemptError>) 
                     { format!("{}: {}", messages.faults_used, state.loaded.scenario.faults.len()) }
                 </span>
                 <span class="muted">{ " · " }{ minimum }</span>
-                if let Some(next) = next.filter(|_| is_solved) {
+                if let Some(next) = next {
                     { " " }
                     <a class="next-level" href={format!("#game/{}", next.name)}>{ messages.next_level }</a>
                 }

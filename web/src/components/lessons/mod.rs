@@ -1,4 +1,6 @@
 //! The lessons view: the list, a lesson or the teacher's notes.
+//!
+//! A [`Chapter`] is one lesson in both languages. The tour is a guided selection of the lessons.
 
 mod list;
 mod notes;
@@ -18,12 +20,14 @@ use crate::state::{Action, Chapter, State};
 
 pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
     let language = state.language;
-    match (state.lessons.chapter.zip(state.presentation.as_ref()), state.lessons.notes) {
-        (None, _) => html! { <main key="lessons" class="lessons">{ list(language) }</main> },
-        (Some((chapter, shown)), Some(stage)) => {
-            html! { <main key="notes" class="lessons">{ notes(language, chapter, &shown.deck, stage) }</main> }
+    let (Some(chapter), Some(presentation)) = (state.lessons.chapter, &state.presentation) else {
+        return html! { <main key="lessons" class="lessons">{ list(language) }</main> };
+    };
+    match state.lessons.notes {
+        Some(stage) => {
+            html! { <main key="notes" class="lessons">{ notes(language, chapter, &presentation.deck, stage) }</main> }
         }
-        (Some((chapter, _)), None) => lesson(state, chapter, dispatch),
+        None => lesson(state, chapter, dispatch),
     }
 }
 

@@ -7,7 +7,7 @@ use crate::components::prose::{inline, prose};
 use crate::messages::messages;
 use crate::state::{Chapter, Deck, Stage};
 
-/// Renders the notes and highlights the section for `stage`.
+/// Renders the notes, and highlights the section for `stage`, the part of the lesson that is being presented.
 pub fn notes(language: Language, chapter: &Chapter, deck: &Deck, stage: Stage) -> Html {
     let messages = messages(language);
     let document = chapter.lesson(language);

@@ -17,6 +17,7 @@ pub struct DetailProperties {
     pub language: Language,
     /// The title of the row.
     pub title: String,
+    /// The cell's row and column.
     pub open: CellKey,
     pub entry: Rc<CompareCell>,
     pub dispatch: Callback<Action>,

@@ -1,4 +1,6 @@
 //! The comparison matrix of locks and failure modes.
+//!
+//! It is also a stop of the guided tour. There it is brief: a cell shows only its verdict.
 
 mod detail;
 mod row;
@@ -34,17 +36,17 @@ pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
     };
     let rows = matrix.rows();
     let is_brief = state.lessons.is_tour;
-    // The note says where fencing tokens come from. During the tour, the introduction says that in simpler words.
-    let has_counter = !state.lessons.is_tour && rows.iter().any(|row| row.fencing_counter().is_some());
-    let counter = has_counter.then(counter_note);
+    // `counter_note` says where fencing tokens come from. The tour omits it, because its introduction says the same.
+    let needs_counter_note = !state.lessons.is_tour && rows.iter().any(|row| row.fencing_counter().is_some());
+    let next_tour_stop = state.neighbor_route(true);
     let notes = matrix
         .trade_offs()
         .into_iter()
-        .chain(counter)
+        .chain(needs_counter_note.then(counter_note))
         .chain([workload_note(Timing::default()), failover_note(Timing::default())]);
     html! {
         <main key="matrix" class="matrix">
-            if let Some(next) = state.neighbor_route(true) {
+            if let Some(next) = next_tour_stop {
                 <div class="lesson-nav">
                     { tour::stops(state.lessons.tour_length, Some(TABLE), language) }
                     <a class="primary continue" href={format!("#{next}")}>{ messages.last_stop }</a>
@@ -91,7 +93,7 @@ pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
                             <tbody>
                                 { for rows.iter().enumerate().map(|(index, mechanism)| {
                                     let name = mechanism.name();
-                                    let open = matrix.open.as_ref().filter(|open| open.0 == name);
+                                    let open = matrix.open.as_ref().filter(|(row, _)| *row == name);
                                     html! {
                                         <Row key={name} {language} mechanism={*mechanism} {index} columns={matrix.columns()}
                                             {is_brief} entries={matrix.entries(mechanism)}

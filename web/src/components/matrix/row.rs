@@ -1,4 +1,6 @@
-//! One row of the matrix. It is a separate component so that new results only re-render their own row.
+//! One row of the matrix: the results of a [`Mechanism`], which is a lock with or without a guard such as fencing.
+//!
+//! It is a separate component so that new results only re-render their own row.
 
 use std::rc::Rc;
 
@@ -39,13 +41,15 @@ pub fn Row(properties: &RowProperties) -> Html {
         let index = columns.iter().position(|failure_mode| *failure_mode == open.1)?;
         Some((open, entries.get(index)?.as_ref()?))
     });
+    // A label already says where the fencing tokens come from.
+    let counter_service = if properties.label.is_none() { mechanism.fencing_counter() } else { None };
     html! {
         <>
         <tr>
             <th scope="row">
                 { lock_version(&mechanism.lock.name) }
                 { title(properties) }
-                if let Some(service) = mechanism.fencing_counter().filter(|_| properties.label.is_none()) {
+                if let Some(service) = counter_service {
                     <small>{ tr!("counter kept in {service}", service).in_language(*language) }</small>
                 }
             </th>
@@ -89,6 +93,7 @@ fn cell(properties: &RowProperties, column: usize, failure_mode: FailureMode, en
     };
     let (column_title, summary) = (failure_mode.title().localize(*language), summary.localize(*language));
     let key = (name.clone(), failure_mode);
+    let shown_threshold = if *is_brief { None } else { result.threshold };
     html! {
         <td class={format!("cell-{}", result.verdict.name())}>
             <button type="button" id={cell_id(*index, column)} data-cell={format!("{name}-{failure_mode}")}
@@ -98,11 +103,11 @@ fn cell(properties: &RowProperties, column: usize, failure_mode: FailureMode, en
                 aria-pressed={open.as_ref().is_some_and(|open| open.1 == failure_mode).to_string()}
                 onclick={dispatch.reform(move |_| Action::Matrix(MatrixAction::ToggleDetails(Some(key.clone()))))}>
                 <span aria-hidden="true">
-                    <span class="cell-word">{ word(result, *is_brief, *language) }</span>
+                    <span class="cell-word">{ verdict_text(result, *is_brief, *language) }</span>
                     if result.runs > 0 && !is_brief {
                         <small>{ run_counts(result) }</small>
                     }
-                    if let Some(threshold) = result.threshold.filter(|_| !is_brief) {
+                    if let Some(threshold) = shown_threshold {
                         <small class="cell-threshold">
                             { tr!("ok ≤ {span}", span = threshold.safe).in_language(*language) }
                         </small>
@@ -115,7 +120,7 @@ fn cell(properties: &RowProperties, column: usize, failure_mode: FailureMode, en
 }
 
 /// Returns a verdict's symbol and name. Unless `is_brief`, an asterisk is added if critical sections overlapped.
-fn word(result: &CellResult, is_brief: bool, language: Language) -> String {
+fn verdict_text(result: &CellResult, is_brief: bool, language: Language) -> String {
     let symbol = match result.verdict {
         CellVerdict::Safe => "✓",
         CellVerdict::Corrupted => "✕",

@@ -27,12 +27,12 @@ pub fn editor(review: &ReviewState, language: Language, update: &Callback<Review
     code_field(text, tokenize_lock, &marks(review, language), input)
 }
 
-/// Returns the lines with errors, or else the lines with defects and warnings that are unchanged since the report.
+/// Returns the lines with errors, or else those with defects and warnings. Lines edited since the report get no mark.
 fn marks(review: &ReviewState, language: Language) -> Vec<MarkedLine> {
     if let JobStatus::Failed(error) = &review.status {
         return error_marks(error);
     }
-    let Some(report) = review.own_report() else { return Vec::new() };
+    let Some(report) = review.report_of_definition() else { return Vec::new() };
     let is_unchanged = |number: &&u16| {
         let index = usize::from(**number).saturating_sub(1);
         report.definition.lines().nth(index) == review.definition().lines().nth(index)

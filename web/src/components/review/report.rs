@@ -1,4 +1,6 @@
-//! A review's report. Core lays it out, and the page adds the controls of each finding.
+//! A review's report. Core lays it out as HTML, and the page adds the controls of each finding.
+//!
+//! Raw HTML cannot have Yew listeners, so one handler around the report tells the controls apart by their ids.
 
 use std::rc::Rc;
 
@@ -14,7 +16,7 @@ use crate::state::{Action, LOADED_RUN_ROUTE, ReviewAction};
 /// The width of a timeline beside the form, in pixels.
 const TIMELINE_WIDTH: u32 = 680;
 
-/// Renders the report. The fixes of a stale one are disabled, because they would replace the user's edits.
+/// Renders the report. If the user has edited the lock since (`is_stale`), fixes are disabled to protect the edits.
 pub fn report(report: &Rc<ReviewReport>, is_stale: bool, language: Language, dispatch: &Callback<Action>) -> Html {
     let download =
         |label: &'static str, file: &'static str, mime: &'static str, render: fn(&ReviewReport, Language) -> String| {
@@ -22,7 +24,7 @@ pub fn report(report: &Rc<ReviewReport>, is_stale: bool, language: Language, dis
             let onclick = move |_| browser::files::download(file, mime, &render(&report, language));
             html! { <button type="button" data-file={file} {onclick}>{ label }</button> }
         };
-    let on_control = dispatch.filter_reform(|event: MouseEvent| action_of(&browser::input::target_id(&event)?));
+    let on_control = dispatch.filter_reform(|event: MouseEvent| control_action(&browser::input::target_id(&event)?));
     html! {
         <section class="card">
             <p class="visually-hidden" role="status">{ report.headline().in_language(language) }</p>
@@ -55,7 +57,7 @@ fn Article(ArticleProperties { report, language }: &ArticleProperties) -> Html {
     Html::from_html_unchecked(report.document(Extent::Full).html_article(*language, &embedding).into())
 }
 
-/// Returns the markup of a finding's controls. It contains no text from the report.
+/// Returns the markup of a finding's controls. It contains no text from the report, so nothing needs escaping.
 fn controls(index: usize, has_fix: bool, language: Language) -> String {
     let messages = messages(language);
     let mut markup = String::new();
@@ -68,7 +70,7 @@ fn controls(index: usize, has_fix: bool, language: Language) -> String {
 }
 
 /// Returns what the control with this id does.
-fn action_of(id: &str) -> Option<Action> {
+fn control_action(id: &str) -> Option<Action> {
     let (control, index) = id.split_once('-')?;
     let index = index.parse().ok()?;
     match control {

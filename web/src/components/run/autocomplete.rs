@@ -38,7 +38,8 @@ impl Suggestions {
     /// Highlights the next or previous suggestion, wrapping around.
     pub fn cycle(self, forward: bool) -> Suggestions {
         let count = self.completion.names.len();
-        let selected = if forward { self.selected + 1 } else { self.selected + count - 1 } % count;
+        let step = if forward { 1 } else { count - 1 };
+        let selected = (self.selected + step) % count;
         Suggestions { selected, ..self }
     }
 
@@ -80,6 +81,7 @@ pub fn SuggestionList(properties: &SuggestionListProperties) -> Html {
             }
         }
     });
+    // Preventing the default action of `mousedown` keeps the focus in the editor.
     html! {
         <ul ref={list} id={LIST_ID} class="suggestions" role="listbox" aria-label={*label}>
             { for suggestions.completion.names.iter().enumerate().map(|(index, name)| html! {

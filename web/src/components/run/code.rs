@@ -14,10 +14,10 @@ use crate::components::code_field::highlight_token;
 use crate::messages::messages;
 use crate::state::{CodeLine, Cursor, LoadedRun, ShownRun, State, TokenKind, executed_lines};
 
-/// The number of lines that fit under the diagram even if some of them wrap.
+/// The number of lines that fit under a lesson's state diagram, even if some of them wrap.
 const LINES_UNDER_DIAGRAM: usize = 6;
 
-/// The number of lines to keep in view after the running one, which is enough for a short script.
+/// The number of lines to keep in view after the current line, which is enough for a short script.
 const LINES_AHEAD: usize = 4;
 
 #[derive(PartialEq, Properties)]
@@ -57,8 +57,9 @@ pub fn slide_code(state: &State) -> Html {
     let State { language, loaded, cursor, .. } = state;
     let (Ok(run), Some(excerpt)) = (loaded.run(), state.excerpt()) else { return Html::default() };
     let is_changed = excerpt.lines().any(|line| line.change != ChangeTag::Equal);
-    // Nothing has happened in the diagram yet, so a long diff can have its space.
+    // Before the first event the state diagram shows nothing new, so a long diff may take the diagram's space.
     let is_expanded = cursor.events == 0 && is_changed && excerpt.lock.len() > LINES_UNDER_DIAGRAM;
+    // `subject` is the line that the slide's text is about.
     let revealed = excerpt.subject.or_else(|| line_to_reveal(&excerpt.lock, run, cursor));
     html! {
         <section class={classes!("slide-code", is_expanded.then_some("is-expanded"))}>
@@ -71,9 +72,9 @@ pub fn slide_code(state: &State) -> Html {
             for program in &excerpt.programs {
                 <div class="program">
                     if excerpt.programs.len() > 1 {
-                        <span class="owners">{ for program.clients.iter().map(|client| owner(*client, run)) }</span>
+                        <span class="owners">{ for program.clients.iter().map(|id| client_name(*id, run)) }</span>
                     }
-                    <ol>{ for program.steps.iter().map(|step| item(step, None, run)) }</ol>
+                    <ol>{ for program.steps.iter().map(|step| line_item(step, None, run)) }</ol>
                 </div>
             }
             if !excerpt.lock.is_empty() {
@@ -92,7 +93,7 @@ struct ListingProperties {
     lines: Vec<CodeLine>,
 }
 
-/// Lists lines of a lock, and scrolls to the one that runs.
+/// Lists the lines of a lock, and scrolls to the line `revealed`.
 #[component]
 fn Listing(properties: &ListingProperties) -> Html {
     let ListingProperties { language, loaded, revealed, lines } = properties;
@@ -107,7 +108,7 @@ fn Listing(properties: &ListingProperties) -> Html {
     let Ok(run) = loaded.run() else { return Html::default() };
     html! {
         <ol class="lock-source" ref={list} tabindex="0" title={messages(*language).code_hint}>
-            { for lines.iter().enumerate().map(|(index, line)| item(line, Some(format!("line-{index}")), run)) }
+            { for lines.iter().enumerate().map(|(index, line)| line_item(line, Some(format!("line-{index}")), run)) }
         </ol>
     }
 }
@@ -121,12 +122,12 @@ fn line_to_reveal(lines: &[CodeLine], run: &ShownRun, cursor: &Cursor) -> Option
     }
 }
 
-/// Renders the name of a client that runs a program.
-fn owner(client: usize, run: &ShownRun) -> Html {
+/// Renders a client's name in its color.
+fn client_name(client: usize, run: &ShownRun) -> Html {
     html! { <b class={client_class(client)}>{ &run.history.header.clients[client].name }</b> }
 }
 
-fn item(line: &CodeLine, id: Option<String>, run: &ShownRun) -> Html {
+fn line_item(line: &CodeLine, id: Option<String>, run: &ShownRun) -> Html {
     let clients = &run.history.header.clients;
     let tag = match line.change {
         ChangeTag::Equal => "code",
@@ -141,7 +142,7 @@ fn item(line: &CodeLine, id: Option<String>, run: &ShownRun) -> Html {
     }
 }
 
-/// Renders a token. The replies of a command, and a comment after it, wrap as one piece.
+/// Renders a token. The text after a command, such as `-> OK: next` or a comment, wraps as one piece.
 fn token((kind, text): (TokenKind, &str)) -> Html {
     match text.starts_with("->") || (kind == TokenKind::Plain && text.starts_with("# ")) {
         true => html! { <span class="replies">{ text.trim_end() }</span> },

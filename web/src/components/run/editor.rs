@@ -20,6 +20,7 @@ use crate::state::{Action, Draft, LoadedRun, tokenize};
 pub struct EditorProperties {
     pub language: Language,
     pub loaded: Rc<LoadedRun>,
+    /// The edited text and its error, or `None` if the user has not edited the run's scenario.
     pub draft: Option<Draft>,
     pub dispatch: Callback<Action>,
 }
@@ -32,7 +33,7 @@ pub fn Editor(properties: &EditorProperties) -> Html {
     let error = draft.as_ref().and_then(|draft| draft.error.as_ref());
     let lines = text.split('\n').count();
     let suggestions = use_state_eq(|| None::<Suggestions>);
-    // After a completion, the caret can only be placed once the new text has been rendered.
+    // The text after a completion, and the caret's offset in it. The caret can only move once that text is rendered.
     let caret = use_state_eq(|| None::<(String, usize)>);
     let field = use_node_ref();
     use_effect_with(((*caret).clone(), text.clone()), {
@@ -132,7 +133,8 @@ pub fn Editor(properties: &EditorProperties) -> Html {
 
 /// Renders one line of a diagnostic, emphasizing lines that are not part of the source snippet.
 fn diagnostic_line(line: &str) -> Html {
-    let is_detail =
+    // A snippet line is indented, or starts with a line number as in `12 | ttl = 10`.
+    let is_snippet =
         line.starts_with(' ') || line.trim_start_matches(|char: char| char.is_ascii_digit()).starts_with(" |");
-    html! { <span class={classes!((!is_detail).then_some("message-text"))}>{ line.to_owned() }</span> }
+    html! { <span class={classes!((!is_snippet).then_some("message-text"))}>{ line.to_owned() }</span> }
 }

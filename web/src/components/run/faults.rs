@@ -1,4 +1,6 @@
 //! The fault list: a keyboard-accessible way to add, move, resize and delete faults.
+//!
+//! A fault is identified by its 1-based number in the scenario. A lane is a timeline row, such as a client's.
 
 use std::rc::Rc;
 

@@ -60,25 +60,26 @@ pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
             if let Some(error) = &state.error {
                 { notice(language, error, dispatch) }
             }
-            { stage(state, dispatch) }
+            { run_card(state, dispatch) }
             { panels::side_panel(state, dispatch) }
         </main>
     }
 }
 
 /// Renders the heading, verdict, timelines, playback controls and parameters.
-fn stage(state: &State, dispatch: &Callback<Action>) -> Html {
+fn run_card(state: &State, dispatch: &Callback<Action>) -> Html {
     let (language, loaded) = (state.language, &state.loaded);
+    let (can_undo, ..) = state.undo_tree.undo_options();
     html! {
         <section class="card stage">
             <div class="intro">
                 <h2>{ loaded.scenario.title.in_language(language) }</h2>
                 if loaded.is_imported() {
-                    { import_info(language, loaded, state.undo_tree.undo_options().0, dispatch) }
+                    { import_info(language, loaded, can_undo, dispatch) }
                 } else {
                     <LockPicker {language} loaded={loaded.clone()} compared={state.compared.clone()}
                         dispatch={dispatch.clone()} />
-                    // After a change, the question may not apply. It keeps its space, so that no slider moves.
+                    // A change may make the question obsolete. It keeps its space, so that the sliders do not shift.
                     <div class="narration">
                         <p class={classes!("question", loaded.is_changed().then_some("is-stale"))}>
                             { typeset(loaded.scenario.question.in_language(language)) }
@@ -103,7 +104,7 @@ fn stage(state: &State, dispatch: &Callback<Action>) -> Html {
                 }
                 <Playback state={state.clone()} dispatch={dispatch.clone()} />
             }
-            // Stays mounted when the lock is not applicable: a slider may be passing through an invalid value.
+            // The sliders stay even if the lock is not applicable, because a drag may pass through such a value.
             if !loaded.is_imported() {
                 <Parameters {language} loaded={loaded.clone()} undo_options={state.undo_tree.undo_options()}
                     dispatch={dispatch.clone()} />

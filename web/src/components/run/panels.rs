@@ -19,7 +19,7 @@ pub fn side_panel(state: &State, dispatch: &Callback<Action>) -> Html {
     let is_editable = loaded.is_editable();
     let shown = match state.panel {
         Panel::Editor if !is_editable => Panel::State,
-        // The explanation would give away the end.
+        // Slides show only the state, because the explanation would give away how the run ends.
         _ if state.presentation.is_some() => Panel::State,
         panel => panel,
     };

@@ -63,7 +63,7 @@ fn slider(parameter: &ScenarioParameter, language: Language, dispatch: &Callback
             Action::Override(parameter.override_at(slider.map_or(0, |slider| slider.value_as_number() as usize)))
         })
     };
-    // The text field accepts values between the slider's stops.
+    // The text field accepts values between the slider's discrete values (its stops).
     let on_type = {
         let (parameter, dispatch) = (parameter.clone(), dispatch.clone());
         Callback::from(move |event: Event| {
@@ -72,11 +72,11 @@ fn slider(parameter: &ScenarioParameter, language: Language, dispatch: &Callback
             }
         })
     };
-    // Revert the inputs if their value was rejected.
-    let (entered, position) = (parameter.value.to_string(), parameter.position().to_string());
+    // When the user leaves an input, reset it to the scenario's value, in case the user's value was rejected.
+    let (text, position) = (parameter.value.to_string(), parameter.position().to_string());
     let on_blur = {
-        let entered = entered.clone();
-        Callback::from(move |event: FocusEvent| browser::input::set_value(&event, &entered))
+        let text = text.clone();
+        Callback::from(move |event: FocusEvent| browser::input::set_value(&event, &text))
     };
     let on_release = {
         let position = position.clone();
@@ -88,7 +88,7 @@ fn slider(parameter: &ScenarioParameter, language: Language, dispatch: &Callback
             <span class="muted" aria-hidden="true">{ name.clone() }</span>
             <input type="text" class="parameter-value" data-value={parameter.key.clone()} aria-label={name.clone()}
                 size="6" spellcheck="false"
-                autocomplete="off" value={entered} onchange={on_type} onblur={on_blur} />
+                autocomplete="off" value={text} onchange={on_type} onblur={on_blur} />
             <input type="range" data-key={parameter.key.clone()} min="0" max={(parameter.stops.len() - 1).to_string()}
                 step="1"
                 value={position} aria-label={name} aria-valuetext={value} oninput={on_slide} onchange={on_release} />

@@ -40,11 +40,11 @@ impl Entry {
     /// Returns whether the name, topic, title or question contains each word of the lowercase `query`, in either
     /// language.
     fn matches(&self, query: &str) -> bool {
-        let title = [Language::English, Language::Chinese].map(|language| topic(self.topic, language));
+        let topic_titles = [Language::English, Language::Chinese].map(|language| topic(self.topic, language));
         let texts = [&self.title, &self.question]
             .into_iter()
             .flat_map(|text| Language::ALL.map(|language| text.in_language(language)));
-        let texts: Vec<String> = texts.chain(title).chain([self.name]).map(str::to_lowercase).collect();
+        let texts: Vec<String> = texts.chain(topic_titles).chain([self.name]).map(str::to_lowercase).collect();
         query.split_whitespace().all(|word| texts.iter().any(|text| text.contains(word)))
     }
 }
@@ -93,7 +93,8 @@ pub fn ScenarioPicker(properties: &ScenarioPickerProperties) -> Html {
                     if entries.is_empty() {
                         <p class="muted">{ messages(*language).no_scenario }</p>
                     }
-                    // Yew matches siblings from the end, so a list of varying length would replace the input.
+                    // Yew matches siblings from the end. Without this fragment, a list of another length would
+                    // recreate the input above, which would lose the focus.
                     <>{ for entries.chunk_by(|one, next| one.topic == next.topic).map(|group| html! {
                         <section>
                             <h2>{ topic(group[0].topic, *language) }</h2>

@@ -59,13 +59,13 @@ pub fn Share(properties: &ShareProperties) -> Html {
     let ShareProperties { language, loaded, picture_buttons } = properties;
     let replay_code = &loaded.replay_code();
     let messages = messages(*language);
-    let copied = use_state_eq(|| None::<String>);
-    let is_copied = copied.is_some() && *copied == *replay_code;
+    let copied_code = use_state_eq(|| None::<String>);
+    let is_copied = copied_code.is_some() && *copied_code == *replay_code;
     let copy = {
         let replay_code = replay_code.clone();
         Callback::from(move |_| {
             browser::files::copy_to_clipboard(&browser::location::url());
-            copied.set(replay_code.clone());
+            copied_code.set(replay_code.clone());
         })
     };
     let is_embed_copied = use_state_eq(|| false);
@@ -109,7 +109,10 @@ pub fn Share(properties: &ShareProperties) -> Html {
     }
 }
 
-/// Returns the `<iframe>` markup. The CSS `clamp` switches to the taller phone layout below 600 px.
+/// Returns the `<iframe>` markup, given its height in each of [`EMBED_LAYOUTS`].
+///
+/// An inline style cannot have a media query. Instead, `(600px - 100vw)*999` is huge in a window narrower than 600 px
+/// and negative in a wider one, so `clamp` picks the phone's height or the smaller height.
 fn embed_code(link: &str, title: &str, [phone, column, page]: [i64; 3]) -> String {
     let height = column.max(page);
     let max_height = phone.max(height);

@@ -56,14 +56,14 @@ pub fn Steps(properties: &StepsProperties) -> Html {
             dispatch.emit(Action::MoveCursor(to));
         })
     };
-    let first = cursor.step / PAGE_SIZE * PAGE_SIZE;
+    let page_start = cursor.step / PAGE_SIZE * PAGE_SIZE;
     html! {
         <details class="card steps" ontoggle={on_toggle}>
             <summary>{ messages.steps }{ " " }<span class="muted">{ run.steps.len() }</span></summary>
             if *is_open {
                 <p class="muted small">{ messages.steps_keys }</p>
                 <ol ref={list} class="steps-list" onkeydown={on_keydown}>
-                    { for run.steps.iter().enumerate().skip(first).take(PAGE_SIZE).map(|(index, step)| {
+                    { for run.steps.iter().enumerate().skip(page_start).take(PAGE_SIZE).map(|(index, step)| {
                         item(run, index, step, index == cursor.step, properties)
                     }) }
                 </ol>

@@ -78,8 +78,8 @@ pub fn PropertyList(properties: &PropertyListProperties) -> Html {
 
 /// Renders a badge for each violated property, with a description of its first violation.
 fn violations(run: &ShownRun, language: Language) -> Html {
-    // `scene.highlights` is parallel to `report.violations`.
-    let first = |property: Property| {
+    // The timeline has one highlight for each violation, in the same order. It holds the violation's description.
+    let first_highlight = |property: Property| {
         let mut marked = run.report.violations.iter().zip(&run.scene.highlights);
         marked.find(|(violation, _)| violation.property == property).map(|(_, highlight)| highlight)
     };
@@ -92,7 +92,7 @@ fn violations(run: &ShownRun, language: Language) -> Html {
             { for matching.into_iter().map(|property| html! {
                 <li data-property={property.name()} title={property.description().in_language(language).to_owned()}>
                     <strong>{ property.violation().in_language(language) }</strong>
-                    if let Some(highlight) = first(property) {
+                    if let Some(highlight) = first_highlight(property) {
                         <span class="message-text">{ highlight.detail.in_language(language) }</span>
                     }
                 </li>

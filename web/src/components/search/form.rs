@@ -36,6 +36,7 @@ pub fn Form(properties: &FormProperties) -> Html {
         true => ("stop", messages.stop_search, SearchAction::Cancel),
         false => ("primary start", messages.start_search, SearchAction::Start),
     };
+    // With free arrivals, the search also chooses when each client starts.
     let is_free = search.arrivals == Arrivals::Free;
     let toggle = SearchAction::SetArrivals(if is_free { Arrivals::Scripted } else { Arrivals::Free });
     html! {

@@ -28,6 +28,7 @@ pub fn SearchView(properties: &SearchViewProperties) -> Html {
     let language = state.language;
     let messages = messages(language);
     let search = state.search();
+    // The limits of the search, or the reason why this run cannot be searched.
     let bounds = use_memo(state.search_request(), |request| ExploreJob::new(&request.clone()?).map(|job| job.bounds()));
     html! {
         <main class="search">

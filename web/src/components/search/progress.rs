@@ -7,6 +7,8 @@ use yew::{Html, html};
 use crate::messages::messages;
 use crate::worker::{JobProgress, MAX_MEMORY};
 
+const MEGABYTE: usize = 1 << 20;
+
 pub fn card(language: Language, progress: &JobProgress) -> Html {
     let messages = messages(language);
     let stats = tr!(
@@ -16,7 +18,7 @@ pub fn card(language: Language, progress: &JobProgress) -> Html {
         queued = progress.frontier
     );
     let coverage = tr!("Fully covered: {runs}.", runs = progress.reached.coverage());
-    let (used, limit) = (progress.bytes >> 20, MAX_MEMORY >> 20);
+    let (used, limit) = (progress.bytes / MEGABYTE, MAX_MEMORY / MEGABYTE);
     html! {
         <section class="card search-progress">
             <h3 role="status">{ messages.searching }</h3>

@@ -22,7 +22,7 @@ pub struct SearchResultsProperties {
 pub fn SearchResults(properties: &SearchResultsProperties) -> Html {
     let (language, report) = (properties.language, &properties.report);
     let (symbol, color) = verdict_style(report.run_verdict);
-    let first = use_memo(report.clone(), |report| {
+    let first_counterexample = use_memo(report.clone(), |report| {
         let (_, counterexample) = report.counterexamples().next()?;
         LoadedRun::replay(&counterexample.replay_code.to_string())
     });
@@ -49,8 +49,8 @@ pub fn SearchResults(properties: &SearchResultsProperties) -> Html {
                     <p class="muted small">{ report.extent().in_language(language) }</p>
                 </div>
             </section>
-            if let Some(first) = &*first {
-                { explanation(report, first, language) }
+            if let Some(counterexample) = &*first_counterexample {
+                { explanation(report, counterexample, language) }
             }
             if report.counterexamples().count() > 1 {
                 { counterexample_links(report, language) }

@@ -1,6 +1,8 @@
 //! The rendered SVG of a timeline, and conversions between pixels, track units and time.
 //!
-//! Track units measure the whole time axis, from 0 to [`TRACK_LENGTH`] at every zoom level.
+//! Track units measure the whole time axis, from 0 to [`TRACK_LENGTH`] at every zoom level. The viewport is the
+//! visible range of them, and the plot is the part of the SVG that shows it. The axis is either linear in time, or
+//! adaptive: spread out so that each event has room, as given by [`ShownRun::track`].
 
 use locklab_core::time::{Span, Time};
 use locklab_core::view::svg::{Options, plot_of};
@@ -14,7 +16,7 @@ use crate::state::{LoadedRun, Move, PointerTarget, ShownRun, TRACK_LENGTH, Viewp
 pub struct DrawingInput {
     pub options: Options,
     pub loaded: std::rc::Rc<LoadedRun>,
-    /// The end of the time axis if it is drawn to scale.
+    /// The end of a linear axis, or `None` for the adaptive axis.
     pub until: Option<Time>,
     /// The range to render.
     pub viewport: Viewport,
@@ -23,6 +25,7 @@ pub struct DrawingInput {
 /// A rendered timeline and its geometry.
 pub struct Drawing {
     pub markup: AttrValue,
+    /// The prefix of this timeline's DOM ids, which tells it from other timelines on the page.
     prefix: String,
     /// The plot's offset from the left edge, in pixels.
     pub left: i64,
@@ -76,6 +79,7 @@ pub struct Scale {
     pub left: i64,
     pub plot_width: i64,
     pub viewport: Viewport,
+    /// The end of a linear axis, or `None` for the adaptive axis.
     pub until: Option<Time>,
 }
 
@@ -94,8 +98,8 @@ impl Scale {
     /// can be extended beyond the run.
     pub fn extrapolated_time_at(&self, x: i64, run: &ShownRun) -> Time {
         let end = self.left + self.viewport.to_pixels(i64::from(TRACK_LENGTH) - self.viewport.from, self.plot_width);
-        let beyond = (x - end).max(0) as u64;
-        self.time_at(x, run) + Span(run.scene.end.0 / 100 * beyond)
+        let pixels_beyond = (x - end).max(0) as u64;
+        self.time_at(x, run) + Span(run.scene.end.0 / 100 * pixels_beyond)
     }
 
     /// Returns the duration that `pixels` would cover on a linear axis.
@@ -104,7 +108,7 @@ impl Scale {
         Span((u128::from(run.scene.end.0) * units / u128::from(TRACK_LENGTH)) as u64)
     }
 
-    /// Returns the pixel position of an event. On the non-linear axis, simultaneous events have distinct positions.
+    /// Returns the pixel position of an event. On the adaptive axis, simultaneous events have distinct positions.
     pub fn x_of_point(&self, point: Point, run: &ShownRun) -> i64 {
         match self.until {
             Some(_) => self.x_of(point.time, run),

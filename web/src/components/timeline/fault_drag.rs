@@ -1,4 +1,7 @@
 //! Dragging a fault to move or resize it.
+//!
+//! The timeline draws a fault as a bar if it lasts for some time, and otherwise as a mark. Every move reruns the
+//! scenario with the new timing.
 
 use std::rc::Rc;
 
@@ -17,11 +20,11 @@ const RESIZE_HANDLE_PIXELS: i64 = 10;
 pub struct FaultDrag {
     timing: FaultTiming,
     handle: DragHandle,
-    pointer: i32,
+    pointer_id: i32,
     scale: Scale,
     run: Rc<ShownRun>,
     /// The pointer's initial x position.
-    start: i64,
+    start_x: i64,
     /// The initial x position of the dragged edge.
     edge_x: i64,
     is_moving: bool,
@@ -33,7 +36,7 @@ impl FaultDrag {
         loaded: &LoadedRun,
         elements: &[Element],
         scale: Scale,
-        (pointer, x): (i32, i64),
+        (pointer_id, x): (i32, i64),
     ) -> Option<FaultDrag> {
         let run = loaded.run().ok()?.clone();
         let faults = || elements.iter().filter_map(|element| Some((*element, loaded.fault_of(*element)?)));
@@ -41,21 +44,23 @@ impl FaultDrag {
             // Only a bar with an editable duration can be resized.
             let (Some(_), Some(end)) = (timing.until, end_point(&run, element)) else { return None };
             let end = scale.x_of_point(end, &run);
-            // Shrink the resize handle on short bars so that they can still be moved.
-            let before = ((end - scale.x_of(timing.at, &run)) / 3).clamp(2, RESIZE_HANDLE_PIXELS);
-            (-before..=RESIZE_HANDLE_PIXELS).contains(&(x - end)).then_some((timing, DragHandle::End, end))
+            // The handle covers about a third of a short bar, so that the rest can still be dragged to move the bar.
+            let bar_width = end - scale.x_of(timing.at, &run);
+            let reach_into_bar = (bar_width / 3).clamp(2, RESIZE_HANDLE_PIXELS);
+            let is_on_handle = (end - reach_into_bar..=end + RESIZE_HANDLE_PIXELS).contains(&x);
+            is_on_handle.then_some((timing, DragHandle::End, end))
         };
         let move_handle = |(element, timing): (Element, FaultTiming)| {
             let start = start_point(&run, element).map(|point| scale.x_of_point(point, &run));
             (timing, DragHandle::Body, start.unwrap_or_else(|| scale.x_of(timing.at, &run)))
         };
         let (timing, handle, edge_x) = faults().find_map(resize_handle).or_else(|| faults().next().map(move_handle))?;
-        Some(FaultDrag { timing, handle, pointer, scale, run, start: x, edge_x, is_moving: false })
+        Some(FaultDrag { timing, handle, pointer_id, scale, run, start_x: x, edge_x, is_moving: false })
     }
 
     /// Returns the pointer's id and initial x position.
     pub fn pointer(&self) -> (i32, i64) {
-        (self.pointer, self.start)
+        (self.pointer_id, self.start_x)
     }
 
     pub fn handle(&self) -> DragHandle {
@@ -64,15 +69,16 @@ impl FaultDrag {
 
     /// Returns the fault number and the edit for a new pointer position, once past the drag threshold.
     pub fn on_move(&mut self, loaded: &LoadedRun, x: i64) -> Option<(usize, FaultEdit)> {
-        self.is_moving |= (x - self.start).abs() >= DRAG_THRESHOLD;
+        self.is_moving |= (x - self.start_x).abs() >= DRAG_THRESHOLD;
         if !self.is_moving {
             return None;
         }
         // Keep the dragged edge under the pointer, even if the axis is not linear.
-        let pointer_time = self.scale.extrapolated_time_at(self.edge_x + x - self.start, &self.run);
-        // Simultaneous events take up width but no time, so enforce a minimum change per pixel.
-        let min_change = Span(self.scale.linear_duration(x.abs_diff(self.start), &self.run).0 / 2);
-        let (initial_time, is_later) = (self.initial_time(), x > self.start);
+        let pointer_time = self.scale.extrapolated_time_at(self.edge_x + x - self.start_x, &self.run);
+        // On such an axis, simultaneous events take up width but no time, so a drag across them would do nothing.
+        // Change the time by at least half of what the same drag would on a linear axis.
+        let min_change = Span(self.scale.linear_duration(x.abs_diff(self.start_x), &self.run).0 / 2);
+        let (initial_time, is_later) = (self.initial_time(), x > self.start_x);
         let to = if is_later {
             pointer_time.max(initial_time + min_change)
         } else {

@@ -1,4 +1,6 @@
 //! Recognizes click, drag, pinch and wheel gestures on a timeline.
+//!
+//! A drag scrubs (moves the playback cursor) if the whole run is visible, and pans if the timeline is zoomed in.
 
 use super::drawing::Scale;
 use crate::state::{Action, ViewportAction};
@@ -45,7 +47,7 @@ impl Gesture {
         match self.pointers[..] {
             [_] => {
                 let distance = (x - self.start).abs();
-                // The move that starts a drag includes the distance below the threshold.
+                // The first pan of a drag also covers the movement that was ignored below the threshold.
                 let from = if self.max_distance < DRAG_THRESHOLD { self.start } else { before };
                 self.max_distance = self.max_distance.max(distance);
                 if self.max_distance < DRAG_THRESHOLD {
@@ -57,11 +59,13 @@ impl Gesture {
                     false => Action::Viewport(ViewportAction::Pan(scale.viewport.to_units(from - x, scale.plot_width))),
                 })
             }
+            // Two fingers pinch.
             [_, _] => {
                 let other = self.pointers[1 - index].1;
                 let (old_gap, new_gap) = ((before - other).abs().max(1), (x - other).abs().max(1));
-                // Let movements of less than 1% accumulate.
+                // The new width of the viewport, relative to the old. One move zooms by a factor of at most 5.
                 let percent = (old_gap * 100 / new_gap).clamp(20, 500) as u32;
+                // Keep the old position if the change rounds to nothing, so that small movements accumulate.
                 if percent == 100 {
                     return None;
                 }
@@ -89,7 +93,8 @@ impl Gesture {
 /// scroll.
 pub fn wheel_action(x: i64, (dx, dy): (i64, i64), ctrl: bool, scale: &Scale) -> Option<Action> {
     if ctrl && dy != 0 {
-        let percent = (100 + dy.clamp(-100, 100) / 2).clamp(40, 250) as u32;
+        // Each pixel of wheel movement changes the viewport's width by 0.5%, up to 50% for one event.
+        let percent = (100 + dy.clamp(-100, 100) / 2) as u32;
         return Some(Action::Viewport(ViewportAction::ZoomAt { x: scale.position_at(x), percent }));
     }
     let is_pan = dx.abs() > dy.abs() && !scale.viewport.is_full();

@@ -1,4 +1,7 @@
 //! Hooks for a timeline's pointer and wheel events.
+//!
+//! A press on a fault starts a [`FaultDrag`]. Any other press is a [`Gesture`], which moves the cursor, pans or zooms.
+//! Only the first timeline shows the primary run, whose faults can be edited; the others are there for comparison.
 
 use std::rc::Rc;
 
@@ -15,7 +18,10 @@ use crate::state::{Action, LaneFault, LoadedRun, PointerTarget, Selection, Viewp
 /// Idle time after which the timeline is re-rendered for the exact viewport.
 const SETTLE_MILLIS: u32 = 140;
 
-/// Returns the viewport to render, which lags behind the visible one during panning and scrubbing.
+/// The left mouse button, or a touch.
+const MAIN_BUTTON: i16 = 0;
+
+/// Returns the viewport to render, which lags behind the visible one until panning and cursor movement stop.
 #[hook]
 pub fn use_render_range(viewport: Viewport, cursor: i64) -> Viewport {
     let settled = use_state_eq(|| viewport);
@@ -61,11 +67,13 @@ pub fn use_pointers(
 ) -> Callback<PointerEvent> {
     let gesture = use_mut_ref(Gesture::default);
     let drag = use_mut_ref(|| None::<FaultDrag>);
-    // The width at the start of a drag. Each rerun can change the zoom, and with it the size of a pixel.
+    // The container's width at the start of a fault drag. Each move reruns the scenario, which can change the CSS
+    // zoom, so later pointer positions are scaled back to this width.
     let drag_width = use_mut_ref(|| 1);
     // The start of a touch that may still turn out to be a page scroll.
     let touch_start = use_mut_ref(|| None::<(i64, i64)>);
     let hovered = use_mut_ref(|| None::<Selection>);
+    let is_primary = timeline_index == 0;
     let (container, drawing, loaded, dispatch) = (container.clone(), drawing.clone(), loaded.clone(), dispatch.clone());
     Callback::from(move |event: PointerEvent| {
         let (Some(container), Some(drawing)) = (container.cast::<web_sys::Element>(), &*drawing) else { return };
@@ -73,10 +81,13 @@ pub fn use_pointers(
         let mut gesture = gesture.borrow_mut();
         let selection = || {
             let target = drawing.resolve_id(&browser::timeline::id_under(&event)?)?;
-            let accepts_faults =
-                |owner| timeline_index == 0 && loaded.is_editable() && !LaneFault::for_lane(owner).is_empty();
-            let has_tooltip = matches!(target, PointerTarget::Element(_))
-                || matches!(target, PointerTarget::Lane(owner) if accepts_faults(owner));
+            let has_tooltip = match target {
+                PointerTarget::Element(_) => true,
+                // The tooltip of a lane is a menu that adds faults.
+                PointerTarget::Lane(owner) => {
+                    is_primary && loaded.is_editable() && !LaneFault::for_lane(owner).is_empty()
+                }
+            };
             has_tooltip.then(|| Selection { timeline_index, target, x: scale.position_at(x), y })
         };
         let elements = || -> Vec<Element> {
@@ -87,13 +98,13 @@ pub fn use_pointers(
         let is_touch = event.pointer_type() == "touch";
         let mut touch_start = touch_start.borrow_mut();
         match &*event.type_() {
-            "pointerdown" if event.button() == 0 && !browser::timeline::is_on_tooltip(&event) => {
+            "pointerdown" if event.button() == MAIN_BUTTON && !browser::timeline::is_on_tooltip(&event) => {
                 browser::timeline::capture_pointer(&container, &event);
                 *touch_start = (is_touch && !gesture.is_active()).then_some((x, y));
-                // A second finger turns a fault drag into a pinch. Faults can only be dragged on the primary timeline.
+                // A second finger turns a fault drag into a pinch, so hand the first finger to the gesture.
                 if let Some((first, start)) = drag.take().map(|drag| drag.pointer()) {
                     gesture.on_down(first, start, &scale);
-                } else if timeline_index == 0 && !gesture.is_active() {
+                } else if is_primary && !gesture.is_active() {
                     *drag_width.borrow_mut() = i64::from(container.client_width());
                     *drag = FaultDrag::begin(&loaded, &elements(), scale, (event.pointer_id(), x));
                     if drag.is_some() {
@@ -124,8 +135,8 @@ pub fn use_pointers(
             // Only a mouse can hover. Touch users tap to open a tooltip.
             "pointermove" if event.pointer_type() == "mouse" && !browser::timeline::is_on_tooltip(&event) => {
                 let selection = selection().filter(|selection| selection.element().is_some());
-                let draggable =
-                    if timeline_index == 0 { FaultDrag::begin(&loaded, &elements(), scale, (0, x)) } else { None };
+                // Find the drag that a press would start here, only to choose the mouse cursor.
+                let draggable = if is_primary { FaultDrag::begin(&loaded, &elements(), scale, (0, x)) } else { None };
                 browser::timeline::set_drag_cursor(&container, draggable.map(|drag| drag.handle()));
                 let mut hovered = hovered.borrow_mut();
                 if hovered.map(|selection| selection.target) != selection.map(|selection| selection.target) {

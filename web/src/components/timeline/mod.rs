@@ -1,4 +1,7 @@
 //! The interactive timeline. Core renders the SVG; cursor moves and short pans only update transforms.
+//!
+//! The primary run has one timeline, and so does each run that is compared with it. The viewport is the visible part
+//! of the time axis.
 
 mod drawing;
 mod fault;
@@ -41,8 +44,8 @@ pub struct TimelineProperties {
 pub fn Timeline(properties: &TimelineProperties) -> Html {
     let TimelineProperties { options, loaded, until, index, viewport, .. } = properties;
     let container = use_node_ref();
-    let rendered = use_render_range(*viewport, properties.cursor.x);
-    let input = DrawingInput { options: options.clone(), loaded: loaded.clone(), until: *until, viewport: rendered };
+    let range = use_render_range(*viewport, properties.cursor.x);
+    let input = DrawingInput { options: options.clone(), loaded: loaded.clone(), until: *until, viewport: range };
     let drawing = use_memo(input, Drawing::render);
     use_dom_updates(&container, &drawing, properties);
     let scale = match &*drawing {
@@ -96,6 +99,7 @@ fn use_dom_updates(container: &yew::NodeRef, drawing: &Rc<Option<Drawing>>, prop
     let (container, drawing, loaded, until, index) =
         (container.clone(), drawing.clone(), loaded.clone(), *until, properties.index);
     let width = properties.options.width;
+    // A key that is cheap to compare, and changes with each new SVG.
     let drawing_id = MarkupProperties { drawing: drawing.clone() };
     let pinned = if properties.is_pinned { properties.selection } else { None };
     yew::use_effect_with((drawing_id.clone(), pinned), {
@@ -118,7 +122,7 @@ fn use_dom_updates(container: &yew::NodeRef, drawing: &Rc<Option<Drawing>>, prop
     });
     yew::use_effect_with((drawing_id, cursor.clone()), move |(_, cursor)| {
         let (Some(container), Some(drawing)) = (container.cast::<web_sys::Element>(), &*drawing) else { return };
-        // The cursor's step index refers to the primary run.
+        // The cursor's step index refers to the primary run, so only that timeline highlights the step's element.
         let step = if index == 0 { loaded.run().ok().and_then(|run| run.steps.get(cursor.step)) } else { None };
         let element = step.and_then(|step| step.element).map(|element| drawing.id(element));
         browser::timeline::show_cursor(

@@ -1,4 +1,6 @@
 //! The tooltip for a timeline element or lane.
+//!
+//! Hovering shows an element's tooltip, and a click pins it open. An exchange is a request with its reply.
 
 use std::rc::Rc;
 
@@ -69,15 +71,16 @@ pub fn Tooltip(properties: &TooltipProperties) -> Html {
 /// Describes an element. A pinned fault also gets edit buttons.
 fn element_details(properties: &TooltipProperties, run: &ShownRun, element: Element) -> Html {
     let TooltipProperties { language, loaded, selection, is_pinned, dispatch, .. } = properties;
-    let Some((from, until)) = time_range(&run.scene, element) else { return Html::default() };
-    let fault = if *is_pinned && selection.timeline_index == 0 { loaded.fault_of(element) } else { None };
+    let Some((start, end)) = time_range(&run.scene, element) else { return Html::default() };
+    let is_primary_run = selection.timeline_index == 0;
+    let fault = if *is_pinned && is_primary_run { loaded.fault_of(element) } else { None };
     html! {
         <>
             <p class="timestamp">
-                { from.localize(*language) }
-                if until > from {
-                    { " – " }{ until.localize(*language) }
-                    <span class="muted">{ " · " }{ until.since(from).localize(*language) }</span>
+                { start.localize(*language) }
+                if end > start {
+                    { " – " }{ end.localize(*language) }
+                    <span class="muted">{ " · " }{ end.since(start).localize(*language) }</span>
                 }
             </p>
             <p>{ run.scene.description(element).in_language(*language).to_owned() }</p>
