@@ -60,7 +60,8 @@ impl Tracker {
         // Label the read as a part of a release for now. If a write follows, the read gets the phase of that write.
         let step = Hold::observe(self.holder.as_ref(), &self.entry, request, Phase::Release);
         self.classify_reads(family, |read| {
-            // A repeated read replaces the earlier one, unless two clients on one connection may be racing to acquire.
+            // The connection reads again without having written, so its earlier read can be classified now. If both
+            // found the key free in quick succession, keep both: two clients may share the connection, and be racing.
             let may_race = found == Found::Nothing && read.found == Found::Nothing && read.is_just_before(request);
             let is_same_kind = read.step.returns_value() == step.returns_value();
             read.step.request.shares_connection(request) && is_same_kind && !may_race
@@ -76,9 +77,12 @@ impl Tracker {
 
     /// Classifies the reads on `attempt`'s connection. Its client has begun a new acquire, so no write will follow.
     pub(super) fn classify_reads_before(&mut self, attempt: &Request, family: &mut Family) {
-        // A read that finds nothing before an attempt is a cache miss, unless it is a former holder's owner check.
+        // A `GET` that finds nothing and is followed by an acquire usually means that a cache is being filled. It may
+        // instead be a failed owner check, if this lock checks owners, has a former holder, and has never looked like a
+        // cache. In that case, the read stays in the list.
         let may_be_check = family.has(Count::OwnerChecks) && !family.has(Count::CacheMisses) && !self.lapses.is_empty();
-        if !may_be_check && self.take_test(attempt).is_some_and(|read| read.returns_value()) {
+        let test = if may_be_check { None } else { self.take_test(attempt) };
+        if test.is_some_and(|read| read.returns_value()) {
             family.count(Count::CacheMisses);
             family.count(Count::Reads);
         }
@@ -134,6 +138,9 @@ impl Tracker {
     }
 
     /// Adds a read to the former holder that may have sent it, and returns whether there is one.
+    ///
+    /// The candidates are the former holders that have not been seen since their leases ended. The latest one on the
+    /// read's connection is preferred. Otherwise it is the latest on any connection, which is weaker evidence.
     fn attribute_read(&mut self, step: &Step, found: Found, family: &Family) -> bool {
         let request = &step.request;
         let on_connection = self.lapses.iter().rposition(|lapse| {
@@ -164,6 +171,7 @@ impl Tracker {
     pub(super) fn take_owner_check(&mut self, request: &Request) -> Option<Step> {
         let is_free = self.holder.is_none();
         self.take_read(request, |read| {
+            // Another connection that was just refused was only asking who holds the lock.
             let is_waiter = read.follows_refusal && !read.step.request.shares_connection(request);
             // A read that found nothing cannot have checked the lease that the key has now.
             read.step.returns_value() && !is_waiter && (is_free || read.found != Found::Nothing)
@@ -172,7 +180,8 @@ impl Tracker {
 
     /// Removes and returns the read with which the sender of `request` found the lock free.
     pub(super) fn take_test(&mut self, request: &Request) -> Option<Step> {
-        // If the holder read twice before it acquired, the leftover read must not make its next write an acquire.
+        // A holder that read twice before it acquired has left one read in the list. Only a very recent read counts for
+        // it, or else its renewal would look like a new acquire.
         let is_holder = self.holder.as_ref().is_some_and(|hold| hold.shares_connection(request));
         self.take_read(request, |read| read.found == Found::Nothing && (!is_holder || read.is_just_before(request)))
     }

@@ -52,6 +52,7 @@ fn changed_rows(old_rows: &[String], table: &TableRows, ignore: &mut Ignore) -> 
         let parts: Option<Vec<&str>> = table.primary_key.iter().map(|index| values.get(*index).copied()).collect();
         parts.filter(|parts| !parts.is_empty()).map(|parts| parts.join("\t"))
     };
+    // The new rows by primary key, or all under `None` if there is no key. Those that stay unpaired are inserts.
     let mut added: BTreeMap<Option<String>, Vec<&str>> = BTreeMap::new();
     without(&table.rows, old_rows).for_each(|row| added.entry(primary_key(row)).or_default().push(row));
     let mut items = Vec::new();
@@ -80,6 +81,7 @@ fn without<'a>(rows: &'a [String], others: &'a [String]) -> impl Iterator<Item =
 
 fn take_most_similar<'a>(rows: &mut Vec<&'a str>, like: &str) -> Option<&'a str> {
     let equal_values = |row: &str| row.split('\t').zip(like.split('\t')).filter(|(left, right)| left == right).count();
+    // Reversed, so that the first row wins a tie.
     let index = (0..rows.len()).rev().max_by_key(|index| equal_values(rows[*index]))?;
     Some(rows.remove(index))
 }

@@ -33,7 +33,7 @@ pub(super) enum State {
 /// The reason why a section is running in the foreground.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) enum Operation {
-    /// An attempt whose lease started no earlier than the given time.
+    /// Running `acquire`. The time is the earliest at which the server can have started the lease.
     Acquire(Attempt, Instant),
     /// Running `release` to clean up after a failed attempt.
     Rollback(Attempt, AfterRollback),
@@ -94,7 +94,7 @@ pub(super) struct RunningRenewal {
 pub(super) struct Acquisition {
     pub number: u32,
     pub ttl: Span,
-    /// The requested TTL, while the running renewal is one that the application asked for.
+    /// The TTL of an `extend` by the application that is in progress. `None` otherwise.
     pub extension: Option<Span>,
     /// Another thread's owner token, which replaces this acquisition's.
     shared_token: Option<Arc<str>>,
