@@ -1,7 +1,7 @@
 //! Fuzzes the history parser and the checker.
 
 use locklab_core::checker::check;
-use locklab_core::history::History;
+use locklab_core::history::{History, ResourceKind};
 use locklab_core::locks;
 use locklab_core::scenario::{Scenario, library};
 
@@ -11,6 +11,17 @@ use super::scenario::simulate;
 #[ignore = "slow; run by cargo xtask test --all"]
 fn a_history_is_rejected_or_round_trips() {
     super::fuzz(&samples(), DICTIONARY, run);
+}
+
+#[test]
+fn a_negative_stock_is_checked_as_an_empty_one() {
+    let scenario = library::find("expiry/gc-pause").unwrap().scenario();
+    let mut history = simulate(&scenario, locks::find("token-lua").unwrap()).unwrap();
+    history.header.resource.kind = ResourceKind::Stock;
+    history.header.resource.initial = 0;
+    let empty = check(&history);
+    history.header.resource.initial = i64::MIN;
+    assert_eq!(check(&history), empty);
 }
 
 const DICTIONARY: &[&str] =

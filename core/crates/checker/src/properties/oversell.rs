@@ -29,7 +29,8 @@ pub struct OversellMonitor {
 
 impl OversellMonitor {
     pub fn new(header: &Header) -> OversellMonitor {
-        let stock = (header.resource.kind == ResourceKind::Stock).then_some(header.resource.initial);
+        // An imported history may claim any initial value, but a stock cannot have less than nothing to sell.
+        let stock = (header.resource.kind == ResourceKind::Stock).then_some(header.resource.initial.max(0));
         OversellMonitor {
             stock,
             sold: Vec::new(),
