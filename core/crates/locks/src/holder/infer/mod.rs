@@ -33,7 +33,7 @@ use super::pattern::MAX_STORED_TIME;
 use super::replay::{client_names, with_grants};
 use super::{EntryPattern, EntryRule, HolderRule, LeaseLayout, StringPattern};
 
-/// The parts of a [`LeaseLayout`] that a lock definition declares in its `holder:` section.
+/// The parts of a `LeaseLayout` that a lock definition declares in its `holder:` section.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct DeclaredLayout {
     /// The entry that represents the lease.
