@@ -89,15 +89,13 @@ impl CliError {
 /// An error may quote such a URL, for example if it was given without `--redis`.
 pub fn hide_password(argument: &str) -> String {
     let Some((scheme, rest)) = argument.split_once("://") else { return argument.into() };
-    // Everything after the parameter may belong to the password, also a `:` or an `@`.
-    let parameter = ["?pass=", "&pass="].into_iter().find_map(|name| Some((rest.split_once(name)?.0, name)));
-    let (location, masked) = match parameter {
-        Some((location, name)) => (location, format!("{name}PASSWORD")),
-        None => (rest, String::new()),
-    };
-    match location.rsplit_once('@').and_then(|(login, address)| Some((login.split_once(':')?.0, address))) {
-        Some((user, address)) => format!("{scheme}://{user}:PASSWORD@{address}{masked}"),
-        None => format!("{scheme}://{location}{masked}"),
+    let login = rest.rsplit_once('@').and_then(|(login, address)| Some((login.split_once(':')?.0, address)));
+    match (login, rest.split_once("pass=")) {
+        (Some((user, address)), None) => format!("{scheme}://{user}:PASSWORD@{address}"),
+        // `a:b?pass=c@d` can be read both ways, so everything that may be a password is masked.
+        (Some((user, _)), Some(_)) if !user.contains("pass=") => format!("{scheme}://{user}:PASSWORD"),
+        (_, Some((start, _))) => format!("{scheme}://{start}pass=PASSWORD"),
+        (None, None) => argument.into(),
     }
 }
 
@@ -142,7 +140,9 @@ mod tests {
     #[test]
     fn no_part_of_a_password_is_shown() {
         assert_eq!(hide_password("redis://ann:a@b@host:1/0"), "redis://ann:PASSWORD@host:1/0");
-        assert_eq!(hide_password("redis://host:1/?pass=a@b"), "redis://host:1/?pass=PASSWORD");
+        assert_eq!(hide_password("redis://host:1/?pass=a@b"), "redis://host:PASSWORD");
+        assert_eq!(hide_password("redis://ann:a&pass=b@host"), "redis://ann:PASSWORD");
+        assert_eq!(hide_password("redis://host/;pass=a"), "redis://host/;pass=PASSWORD");
         assert_eq!(hide_password("unix:///path?db=1&pass=a:b@c"), "unix:///path?db=1&pass=PASSWORD");
     }
 }
