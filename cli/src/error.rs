@@ -111,7 +111,8 @@ impl From<jobs::Error> for CliError {
 
 /// Collects results like [`Iterator::collect`], but reports every error instead of only the first.
 pub fn collect_all<T>(results: impl Iterator<Item = Result<T, CliError>>) -> Result<Vec<T>, CliError> {
-    let (mut values, mut errors) = (Vec::new(), Vec::new());
+    let mut values = Vec::new();
+    let mut errors = Vec::new();
     for result in results {
         match result {
             Ok(value) => values.push(value),

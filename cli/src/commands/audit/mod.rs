@@ -30,7 +30,8 @@ pub fn audit(args: &AuditArgs, language: Language) -> Result<Exit, CliError> {
 
     let mut audit = Audit::new(&args.keys).accepting(&args.accept)?;
     let mut sink = |server_index, bytes: &[u8]| audit.push(server_index, bytes);
-    let (mut capture_error, mut has_program_failed) = (None, false);
+    let mut capture_error = None;
+    let mut has_program_failed = false;
     if let Some(file) = &args.file {
         input::stream(file, &mut |bytes| sink(/* server_index */ 0, bytes))?;
     } else if let Some(command) = &args.exec {

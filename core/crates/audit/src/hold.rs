@@ -221,7 +221,8 @@ impl Hold {
 
     /// Returns whether a successful script with this hold's token is a new acquire, and not a renewal or a release.
     pub fn is_acquired_again_by(&self, request: &Arc<Request>) -> bool {
-        let (first, entry) = (self.acquire(), self.entry());
+        let first = self.acquire();
+        let entry = self.entry();
         if self.start != Start::Unseen {
             return first.shape() == request.shape();
         }

@@ -87,7 +87,8 @@ impl Tracker {
         // A release can store a value such as `0` instead of deleting the key. `SET NX` fails until that expires.
         let has_value = !hold.is_in_collection && !hold.store.owners().is_empty();
         let vacant_until = has_value.then(|| hold.store.key_expiry().unwrap_or(Time::NEVER));
-        let (line, connection) = (hold.last().line, hold.acquire().connection.clone());
+        let line = hold.last().line;
+        let connection = hold.acquire().connection.clone();
         self.last_release = Some(Release { line, token: hold.token.clone(), connection, vacant_until });
         Some(hold)
     }
