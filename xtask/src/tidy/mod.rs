@@ -1,6 +1,7 @@
 //! Project-specific lints. They run as `cargo xtask tidy` and as a unit test of this package.
 
 mod code;
+mod features;
 mod imports;
 mod length;
 mod links;
@@ -19,6 +20,7 @@ const RULES: &[Rule] =
 pub fn run() -> anyhow::Result<()> {
     let tree = Tree::read(&crate::workspace::root())?;
     let mut violations: Vec<Violation> = RULES.iter().flat_map(|rule| rule(&tree)).collect();
+    violations.extend(features::check()?);
     violations.sort();
     let lines: Vec<String> = violations.iter().map(Violation::to_string).collect();
     anyhow::ensure!(lines.is_empty(), "lints failed:\n{}", lines.join("\n"));
