@@ -70,6 +70,29 @@ fn a_value_that_does_not_fit_its_line_is_an_error() {
 }
 
 #[test]
+fn a_real_command_is_called_not_modelled_rather_than_unknown() {
+    for command in ["WAITAOF 1 0 0", "XADD a * b c", "DUMP a"] {
+        let errors = LockSpec::from_definition("mine", &format!("acquire:\n {command}\nrelease:\n")).unwrap_err();
+        assert!(errors[0].message().english().contains("not modelled"), "{errors:?}");
+        let fault = format!("{{ command = '{command}', at = '1ms' }}");
+        assert_unsupported(&scenario("token-lua", &fault), &lock_with_release("DEL {key}"), "not modelled");
+    }
+    assert_unsupported(&scenario("token-lua", ""), &lock_with_script("redis.call('scan', 0)"), "not modelled");
+}
+
+#[test]
+fn a_cluster_checks_the_slot_of_every_key() {
+    let text = "title = 't'\nservers.redis = 'cluster'\nlock.kind = 'v4'\nclient = [{ name = 'A', work = '1s' }]";
+    let scenario = support::scenario("slots", text);
+    for (release, crosses_slots) in
+        [("COPY {key} last-holder", true), ("COPY {key} {key_tag}:last", false), ("BRPOP {key} last-holder 1", true)]
+    {
+        let run = simulator::run(&scenario, &lock_with_release(release), Choices::defaults()).expect(release);
+        assert_eq!(format!("{:?}", run.history.events).contains("CROSSSLOT"), crosses_slots, "{release}");
+    }
+}
+
+#[test]
 fn script_cannot_hide_an_unsupported_feature() {
     for (script, expected) in [
         ("return redis.call('SCAN', 0)", "SCAN 0"),

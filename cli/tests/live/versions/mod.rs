@@ -2,6 +2,7 @@
 //!
 //! With `UPDATE_EXPECT=1`, also rewrites the results in `docs/model.md`.
 
+mod command_table;
 mod commands;
 mod differential;
 

@@ -97,8 +97,9 @@ impl Request {
         let syntax = Syntax::parse(&name, &command);
         // `WATCH` and a blocking pop name a key, but neither reads nor writes a lease.
         if name != "WATCH" && !Command::is_blocking_pop(&name) {
-            // The first argument of an unknown command is assumed to be a key.
-            let presumed_key = if syntax.verb == Verb::Unknown { command.args().get(1) } else { None };
+            // The first argument of a command with unknown keys is assumed to be one.
+            let has_unknown_keys = syntax.verb == Verb::Unknown && key_positions(command.args()).is_none();
+            let presumed_key = if has_unknown_keys { command.args().get(1) } else { None };
             for key in keys(&command).chain(presumed_key) {
                 self.accesses.entry(key.clone()).or_default().push(self.calls.len());
             }

@@ -2,11 +2,8 @@
 //!
 //! Source: the Redis command reference.
 
-use std::collections::BTreeSet;
-use std::sync::LazyLock;
-
-use locklab_history::wire::{Bytes, Command};
-use locklab_servers::redis::{command_names, is_read_only};
+use locklab_history::wire::{Bytes, Command, CommandSpec};
+use locklab_servers::redis::is_read_only;
 
 /// The position of the first argument after the key, as in `SET key value` and `HGET key field`.
 pub(super) const AFTER_KEY: usize = 2;
@@ -15,8 +12,6 @@ pub(super) const AFTER_KEY: usize = 2;
 const EXPIRY_OPTIONS: [&str; 4] = ["EX", "PX", "EXAT", "PXAT"];
 
 const ZADD_OPTIONS: [&str; 6] = ["NX", "XX", "GT", "LT", "CH", "INCR"];
-
-static KNOWN_COMMANDS: LazyLock<BTreeSet<&str>> = LazyLock::new(|| command_names().collect());
 
 /// The parts of one command.
 #[derive(Debug)]
@@ -92,7 +87,7 @@ impl Syntax {
 
 /// Returns whether the model of Redis has the command with this name in upper case.
 pub(super) fn is_known(name: &str) -> bool {
-    KNOWN_COMMANDS.contains(name)
+    CommandSpec::find(name.as_bytes()).is_some_and(CommandSpec::is_modelled)
 }
 
 pub(super) fn is_among(word: &[u8], names: &[&str]) -> bool {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use locklab_history::EndReason;
 use locklab_history::choices::Choices;
-use locklab_history::wire::{Command, script_digest};
+use locklab_history::wire::{Command, CommandSpec, script_digest};
 use locklab_i18n::{Text, tr};
 use locklab_locks::LockSpec;
 use locklab_locks::dsl::Definition;
@@ -68,11 +68,16 @@ impl<S: Sink> World<Model, S> {
             Version::Unspecified => tr!("the simulator"),
             version => tr!("the model of {version}", version = version.to_string()),
         };
+        let spec = CommandSpec::find(unsupported.command.name().as_bytes()).filter(|_| self.plan.topology.is_redis());
+        let error = match spec {
+            Some(spec) if !spec.is_modelled() => tr!("this Redis command is not modelled"),
+            _ => Text::same(&unsupported.error),
+        };
         let reason = tr!(
             "{server} cannot execute {command}: {error}. If the command is correct, use a live run, which has real servers",
             server,
             command = unsupported.command_text(),
-            error = unsupported.error.as_str()
+            error
         );
         Err(NotApplicable { reason })
     }

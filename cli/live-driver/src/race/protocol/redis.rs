@@ -7,24 +7,13 @@
 use std::collections::BTreeSet;
 
 use locklab_core::race::{Access, Key, MULTI, Protocol, ReplyKind, Touch};
-use locklab_core::wire::{self, Command, key_positions};
+use locklab_core::wire::{self, Command, CommandFlags, CommandSpec, key_positions};
 
 use super::{Chunk, ChunkRole, Parser, ProtocolMessage, variant_of};
 use crate::resp::{Decoder, Frame, HOUSEKEEPING, encode_command};
 
 /// Like [`HOUSEKEEPING`], these commands are not steps, because no other client can observe their effect.
 const UNOBSERVABLE: &str = "ACL DISCARD FUNCTION MULTI RESET SCRIPT TIME UNWATCH WAIT WAITAOF";
-
-/// The commands that change nothing. Source: the flag `readonly` in `COMMAND INFO`. Any other one may write.
-const READ_ONLY: &str = "BITCOUNT BITPOS DBSIZE DUMP EVALSHA_RO EVAL_RO EXISTS EXPIRETIME FCALL_RO GET GETBIT GETRANGE \
-    HEXISTS HGET HGETALL HKEYS HLEN HMGET HSCAN HSTRLEN HVALS KEYS LINDEX LLEN LPOS LRANGE MGET PEXPIRETIME PSUBSCRIBE \
-    PTTL SCAN SCARD SDIFF SINTER SISMEMBER SMEMBERS SMISMEMBER SRANDMEMBER SSCAN SSUBSCRIBE STRLEN SUBSCRIBE SUNION \
-    TTL TYPE WATCH XLEN XPENDING XRANGE XREAD XREVRANGE ZCARD ZCOUNT ZMSCORE ZRANGE ZRANGEBYLEX ZRANGEBYSCORE ZRANK \
-    ZREVRANGE ZREVRANGEBYSCORE ZREVRANK ZSCAN ZSCORE";
-
-/// The commands that [`key_positions`] does not know, and whose first argument is their only key or channel.
-const SINGLE_KEY: &str = "BITCOUNT BITPOS DUMP GETBIT PFADD PUBLISH SETBIT SPUBLISH SSCAN SSUBSCRIBE SUBSCRIBE XACK \
-    XADD XAUTOCLAIM XCLAIM XDEL XLEN XPENDING XRANGE XREVRANGE XTRIM ZMSCORE ZRANGEBYLEX ZSCAN";
 
 #[derive(Default)]
 pub struct RedisDecoder {
@@ -173,9 +162,7 @@ impl RedisDecoder {
         let args = command.args();
         let positions: Vec<usize> = match key_positions(args) {
             Some(positions) => positions.collect(),
-            // FCALL function numkeys key ...
-            None if command.name().starts_with("FCALL") => vec![3],
-            None => vec![argument_position(command, "STREAMS").map_or(1, |position| position + 1)],
+            None => vec![1],
         };
         let names = positions.into_iter().filter_map(|position| args.get(position));
         names.map(|name| Key { database: self.database, name: name.to_vec() }).collect()
@@ -209,9 +196,14 @@ impl RedisDecoder {
 /// Returns a [`Touch`] for each key that a command may read or write. A script is assumed to use only its `KEYS`.
 fn touches(command: &Command, verb: &str, keys: &[Key]) -> Vec<Touch> {
     let name = command.name();
-    let is_among = |names: &str| names.split(' ').any(|known| known == name);
-    let touch = |object: &str| Touch { is_write: !is_among(READ_ONLY), ..Touch::read(verb, object) };
-    let has_known_keys = !keys.is_empty() && (key_positions(command.args()).is_some() || is_among(SINGLE_KEY));
+    let flags = CommandSpec::find(name.as_bytes()).map(|spec| spec.flags);
+    let only_listens = name == "WATCH" || name.ends_with("SUBSCRIBE");
+    let is_write = !only_listens && !flags.is_some_and(CommandFlags::is_read_only);
+    let touch = |object: &str| Touch { is_write, ..Touch::read(verb, object) };
+    let names_channel = matches!(name.as_str(), "PUBLISH" | "SPUBLISH" | "SUBSCRIBE" | "SSUBSCRIBE");
+    let has_known_keys = !keys.is_empty()
+        && (names_channel || key_positions(command.args()).is_some())
+        && !flags.is_some_and(CommandFlags::reaches_other_database);
     let mut touches: Vec<Touch> = keys.iter().map(|key| touch(&key.text())).collect();
     if !has_known_keys {
         // An empty name stands for any key.

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{BuildHasher, RandomState};
 
 use locklab_core::tr;
-use locklab_core::wire::{Bytes, Command, KEY_SPECS, KeySpec, Reply, key_positions, script_digest};
+use locklab_core::wire::{Bytes, Command, CommandSpec, KeySpec, Reply, key_positions, script_digest};
 
 use crate::error::LiveError;
 
@@ -15,10 +15,6 @@ use crate::error::LiveError;
 const KEYLESS_COMMANDS: [&str; 11] =
     ["DISCARD", "ECHO", "EXEC", "INFO", "MULTI", "PING", "ROLE", "TIME", "UNWATCH", "WAIT", "WAITAOF"];
 
-/// The key positions of a command without keys: the last comes before the first.
-const NO_KEYS: KeySpec = KeySpec(1, 0, 1);
-/// The key positions of a command whose first argument is its only key or channel.
-const FIRST_ARGUMENT: KeySpec = KeySpec(1, 1, 1);
 const SHA1_HEX_DIGITS: usize = 40;
 
 /// Generates a prefix with 48 random bits. Adding it does not change the hash slot of any key.
@@ -47,11 +43,7 @@ pub struct Namespace {
 impl Namespace {
     pub fn new(prefix: &str) -> Namespace {
         // The sandbox gets a Lua table of the allowed commands and their key positions, such as `{GET={1,1,1},...}`.
-        let keyed = KEY_SPECS.iter().flat_map(|(spec, names)| names.split(' ').map(move |name| (name, *spec)));
-        let keyless = KEYLESS_COMMANDS.map(|name| (name, NO_KEYS));
-        let specs = keyed.chain(keyless).chain([("PUBLISH", FIRST_ARGUMENT)]);
-        let specs: String =
-            specs.map(|(name, KeySpec(first, last, step))| format!("{name}={{{first},{last},{step}}},")).collect();
+        let specs: String = CommandSpec::all().iter().filter_map(sandbox_entry).collect();
         let code: Vec<&str> = code_lines(include_str!("sandbox.lua")).collect();
         let prelude = format!("{}(redis,'{prefix}',{{{specs}}})", code.join(" "));
         Namespace { prefix: prefix.into(), prelude, digests: BTreeMap::new(), keys: BTreeSet::new() }
@@ -141,8 +133,32 @@ fn name_positions(command: &Command) -> Result<Vec<usize>, LiveError> {
         "PUBLISH" => arguments.take(1).collect(),
         "SUBSCRIBE" | "UNSUBSCRIBE" | "PSUBSCRIBE" | "PUNSUBSCRIBE" => arguments.collect(),
         name if KEYLESS_COMMANDS.contains(&name) => Vec::new(),
-        name => key_positions(command.args()).ok_or_else(|| not_allowed(name))?.collect(),
+        name => {
+            let spec = CommandSpec::find(name.as_bytes()).filter(|spec| is_confined(spec));
+            spec.and_then(|spec| spec.keys.positions(command.args())).ok_or_else(|| not_allowed(name))?.collect()
+        }
     })
+}
+
+/// Returns whether a command affects nothing but the keys that get the prefix.
+///
+/// The simulated run cannot vouch for a command that is not modelled, so that may only read keys at fixed positions.
+/// This excludes `FCALL_RO`, whose function would run outside the sandbox.
+fn is_confined(spec: &CommandSpec) -> bool {
+    let is_plain_read = spec.flags.is_read_only() && spec.has_fixed_keys();
+    spec.works_on_keys() && !spec.flags.reaches_other_database() && (spec.is_modelled() || is_plain_read)
+}
+
+/// Returns a command's entry in the sandbox's table, or `None` if a script may not call it.
+fn sandbox_entry(spec: &CommandSpec) -> Option<String> {
+    let (first, last, step) = match spec.keys {
+        KeySpec::Range(first, last, step) if is_confined(spec) => (first, last, step),
+        _ if spec.name == "PUBLISH" => (1, 1, 1),
+        // An empty range: the last position comes before the first.
+        _ if KEYLESS_COMMANDS.contains(&spec.name) => (1, 0, 1),
+        _ => return None,
+    };
+    Some(format!("{}={{{first},{last},{step}}},", spec.name))
 }
 
 /// Returns the lines of a Lua script without indentation and line comments.
@@ -194,8 +210,22 @@ mod tests {
 
     #[test]
     fn server_wide_commands_are_not_allowed() {
-        for line in ["FLUSHALL", "SELECT 1", "SCRIPT FLUSH", "CONFIG SET a b", "KEYS *", "EVAL redis.call('flushdb') 0"]
-        {
+        for line in [
+            "FLUSHALL",
+            "SELECT 1",
+            "SCRIPT FLUSH",
+            "CONFIG SET a b",
+            "KEYS *",
+            "COPY a b DB 1",
+            "MOVE a 1",
+            "FCALL f 1 a",
+            "FCALL_RO f 1 a",
+            "SORT_RO a BY *",
+            "MIGRATE host 1 a 0 1",
+            "MEMORY PURGE",
+            "CLUSTERSCAN 0",
+            "EVAL redis.call('flushdb') 0",
+        ] {
             assert!(Namespace::new("p:").translate(&Command::new(line.split(' '))).is_err(), "{line}");
         }
     }

@@ -11,6 +11,7 @@ mod hash_mark;
 mod ids;
 mod keys;
 mod record;
+mod redis;
 mod reply;
 
 pub use bytes::Bytes;
@@ -18,8 +19,7 @@ pub use command::Command;
 pub use digest::script_digest;
 pub use hash_mark::HashMark;
 pub use ids::{ClientId, LockId, NodeId, RequestId, cluster_node_id};
-pub use keys::{
-    KEY_SPECS, KeySpec, hash_slot, hash_tag, key_positions, key_slots, shard_slots, slot_shard, tagged_key,
-};
+pub use keys::{hash_slot, hash_tag, key_positions, key_slots, shard_slots, slot_shard, tagged_key};
 pub use record::{Record, RecordValue, Records, SharedRecords};
+pub use redis::{CommandFlags, CommandSpec, KeySpec, Verb, command_names};
 pub use reply::Reply;

@@ -47,6 +47,8 @@ pub enum ErrorKind {
     MissingKey { section: &'static str },
     /// A Redis command that lock definitions may not use, such as `CONFIG`.
     UnsupportedCommand { found: String },
+    /// A Redis command that the simulator cannot execute, such as `WAITAOF`.
+    UnmodelledCommand { found: String },
     /// A line without a command.
     MissingCommand,
     /// An undefined placeholder.
@@ -191,6 +193,10 @@ impl ErrorKind {
             }
             ErrorKind::UnsupportedCommand { found } => tr!(
                 "{found} is not supported; a lock definition can read and write keys, and wait with BLPOP or SUBSCRIBE",
+                found
+            ),
+            ErrorKind::UnmodelledCommand { found } => tr!(
+                "{found} is a Redis command that is not modelled; to test a lock that needs it, run its real code with --exec",
                 found
             ),
             ErrorKind::MissingCommand => tr!("expected a command"),

@@ -5,7 +5,7 @@
 use std::sync::Arc;
 
 use locklab_history::Section;
-use locklab_history::wire::script_digest;
+use locklab_history::wire::{CommandSpec, script_digest};
 use locklab_i18n::nearest;
 
 use super::arithmetic::is_arithmetic;
@@ -329,8 +329,13 @@ fn find_unsupported_syntax<'a, 't>(tokens: &'a [Token<'t>]) -> Option<&'a Token<
     operator.or(tokens.first().filter(|token| KEYWORDS.contains(&token.text))).filter(|token| !token.quoted)
 }
 
+/// Returns the names of the Redis commands that a definition may use.
+fn redis_commands() -> impl Iterator<Item = &'static str> {
+    CommandSpec::all().iter().filter(|spec| spec.is_allowed_in_definitions()).map(|spec| spec.name)
+}
+
 pub(super) fn is_command_name(name: &str) -> bool {
-    COMMANDS.split(' ').chain(SQL_KEYWORDS).any(|known| known == name)
+    redis_commands().chain(SQL_KEYWORDS).any(|known| known == name)
 }
 
 fn check_command(raw: SourceLine, text: &str, tokens: &[Token]) -> Result<(), DefinitionError> {
@@ -344,14 +349,15 @@ fn check_command(raw: SourceLine, text: &str, tokens: &[Token]) -> Result<(), De
     if is_command_name(&upper) {
         return Err(raw.error(command.text, ErrorKind::LowercaseCommand { found }));
     }
-    if UNSUPPORTED_COMMANDS.contains(&upper.as_str()) {
-        return Err(raw.error(command.text, ErrorKind::UnsupportedCommand { found }));
-    }
     if let Some(token) = find_unsupported_syntax(tokens) {
         return Err(raw.error(token.text, ErrorKind::UnsupportedSyntax { found: token.text.to_owned() }));
     }
-    let nearest = nearest(&found, COMMANDS.split(' '));
-    Err(raw.error(command.text, ErrorKind::UnknownCommand { found, nearest }))
+    let kind = match CommandSpec::find(found.as_bytes()) {
+        Some(spec) if spec.is_modelled() => ErrorKind::UnsupportedCommand { found },
+        Some(_) => ErrorKind::UnmodelledCommand { found },
+        None => ErrorKind::UnknownCommand { nearest: nearest(&found, redis_commands()), found },
+    };
+    Err(raw.error(command.text, kind))
 }
 
 /// If the command is a conditional write, returns its name and the suggested cases for checking its reply.
@@ -467,39 +473,3 @@ pub(super) fn find_outside(text: &str, needle: &str, opening: &[char], closing: 
     }
     None
 }
-
-/// The Redis commands that a definition may use. This excludes commands that administer the server.
-const COMMANDS: &str = "\
-    APPEND BLPOP COPY DECR DECRBY DEL DELEX DELIFEQ DISCARD DUMP ECHO EVAL EVALSHA EXEC EXISTS EXPIRE EXPIREAT \
-    EXPIRETIME FCALL GET GETDEL GETEX GETRANGE GETSET HDEL HEXISTS HGET HGETALL HINCRBY HINCRBYFLOAT HKEYS HLEN \
-    HMGET HMSET HSET HSETNX HSTRLEN HVALS INCR INCRBY INCRBYFLOAT LINDEX LINSERT LLEN LMOVE LPOP LPOS LPUSH LPUSHX \
-    LRANGE LREM LSET LTRIM MGET MSET MSETNX MULTI PERSIST PEXPIRE PEXPIREAT PEXPIRETIME PING PSETEX PTTL PUBLISH \
-    RENAME RENAMENX RPOP RPOPLPUSH RPUSH RPUSHX SADD SCARD SCRIPT SET SETEX SETNX SETRANGE SISMEMBER SMEMBERS \
-    SMISMEMBER SPOP SPUBLISH SREM STRLEN TIME TOUCH TTL TYPE UNLINK UNWATCH WAIT WATCH ZADD ZCARD ZCOUNT ZINCRBY \
-    ZPOPMAX ZPOPMIN ZRANGE ZRANGEBYSCORE ZRANK ZREM ZREMRANGEBYRANK ZREMRANGEBYSCORE ZREVRANGE ZREVRANGEBYSCORE \
-    ZREVRANK ZSCORE SUBSCRIBE UNSUBSCRIBE";
-
-/// Redis commands that are reported as unsupported rather than unknown.
-const UNSUPPORTED_COMMANDS: [&str; 21] = [
-    "BLMOVE",
-    "BLMPOP",
-    "BRPOP",
-    "BRPOPLPUSH",
-    "BZPOPMAX",
-    "BZPOPMIN",
-    "CLIENT",
-    "CLUSTER",
-    "CONFIG",
-    "DEBUG",
-    "FAILOVER",
-    "FLUSHALL",
-    "FLUSHDB",
-    "KEYS",
-    "MONITOR",
-    "PSUBSCRIBE",
-    "REPLICAOF",
-    "SELECT",
-    "SHUTDOWN",
-    "SSUBSCRIBE",
-    "XREAD",
-];

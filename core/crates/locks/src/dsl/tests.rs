@@ -124,7 +124,7 @@ fn errors_show_the_position_and_valid_alternatives() {
         ("SET {key}", "SETT {key}"),
         ("SET {key}", "set {key}"),
         ("SET {key}", "LOCK {key}"),
-        ("SET {key}", "BRPOP {key}"),
+        ("SET {key}", "KEYS {key}"),
         ("SET {key}", "value == SET {key}"),
         ("SET {key}", "if SET {key}"),
         ("SET {key}", "SET {kye}"),
@@ -200,8 +200,8 @@ fn errors_show_the_position_and_valid_alternatives() {
             line 2, column 5: command "set" must be uppercase; hint: did you mean "SET"?
         SET {key} -> LOCK {key}
             line 2, column 5: unknown command "LOCK"
-        SET {key} -> BRPOP {key}
-            line 2, column 5: BRPOP is not supported; a lock definition can read and write keys, and wait with BLPOP or SUBSCRIBE
+        SET {key} -> KEYS {key}
+            line 2, column 5: KEYS is not supported; a lock definition can read and write keys, and wait with BLPOP or SUBSCRIBE
         SET {key} -> value == SET {key}
             line 2, column 11: unexpected "=="; each line must be a single command; hint: save a reply with `value = GET {key}`, or branch on it with `GET {key} -> {token}: next, *: lost`
         SET {key} -> if SET {key}

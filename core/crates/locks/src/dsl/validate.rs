@@ -1,6 +1,7 @@
 //! Rejects the lines of a lock definition that parse but cannot work, such as a comparison that is never true.
 
 use locklab_history::Section;
+use locklab_history::wire::{CommandFlags, CommandSpec};
 
 use super::error::ErrorKind;
 use super::{ComparisonOperator, Definition, DefinitionLine, Local, Part, Pattern, Template};
@@ -118,15 +119,12 @@ fn template_shape(template: &Template) -> Shape {
 
 /// Returns the shape of a line's reply, message or computed value.
 fn reply_shape(line: &DefinitionLine) -> Shape {
-    const ARRAYS: &str = "BLPOP EXEC HGETALL HKEYS HMGET HVALS LRANGE MGET SMEMBERS SMISMEMBER SUBSCRIBE TIME \
-        UNSUBSCRIBE ZPOPMAX ZPOPMIN ZRANGE ZRANGEBYSCORE ZREVRANGE ZREVRANGEBYSCORE";
-    const SOMETIMES_ARRAYS: &str = "EVAL EVALSHA FCALL LPOP LPOS RPOP SCRIPT SPOP ZRANK ZREVRANK";
-    let is_among = |names: &str| names.split(' ').any(|name| line.verb() == Some(name));
+    let flags = line.verb().and_then(|name| CommandSpec::find(name.as_bytes())).map(|spec| spec.flags);
     match &line.local {
         Some(Local::Assign(assignment)) if assignment.separator.is_some() => Shape::Array,
         Some(Local::Assign(assignment)) => template_shape(&assignment.value),
-        None if is_among(ARRAYS) => Shape::Array,
-        None if is_among(SOMETIMES_ARRAYS) || line.is_sql() => Shape::Unknown,
+        None if flags.is_some_and(CommandFlags::returns_array) => Shape::Array,
+        None if flags.is_some_and(CommandFlags::may_return_array) || line.is_sql() => Shape::Unknown,
         Some(Local::Await(_)) | None => Shape::Scalar,
     }
 }

@@ -3,9 +3,9 @@
 //! A scenario can name several locks, so a setting is an error only if none of them supports it. Reports name the
 //! settings that the lock of a run ignores; see `crate::ignored`.
 
+use locklab_history::wire::{CommandSpec, command_names};
 use locklab_i18n::{nearest, tr};
 use locklab_locks::LockSpec;
-use locklab_servers::redis::command_names;
 
 use crate::config::{Diagnostics, Fields};
 use crate::ignored::is_unsupported;
@@ -32,8 +32,8 @@ pub(super) fn mistyped_commands(root: &Fields, diagnostics: &mut Diagnostics) {
     let Some(faults) = root.value("fault").and_then(|faults| faults.get_ref().as_array()) else { return };
     for command in faults.iter().filter_map(|fault| fault.get_ref().get(FaultType::Command.key())) {
         if let Some(name) = command.get_ref().as_str().and_then(|text| text.split_whitespace().next())
+            && CommandSpec::find(name.as_bytes()).is_none()
             && let Some(known) = nearest(name, command_names())
-            && !known.eq_ignore_ascii_case(name)
         {
             diagnostics
                 .add(command.span(), tr!("unknown command {name}", name))

@@ -2,11 +2,11 @@
 //!
 //! Source: "Redirection and resharding" in the Redis cluster specification. Slots never migrate, so there is no ASK.
 
-use locklab_history::wire::{Bytes, NodeId, key_slots, slot_shard};
+use locklab_history::wire::{Bytes, NodeId, Verb, key_slots, slot_shard};
 
 use super::ReplicationRole;
 use super::call::{Args, Call};
-use super::command_table::{Spec, Verb};
+use super::command_table::Spec;
 use super::error::CommandError;
 use super::replication::{HOST, port_of};
 
@@ -25,15 +25,14 @@ pub struct ClusterView {
 
 /// Returns whether a command only reads keys, so that a client may send it to a replica.
 pub fn is_read_only(args: &[Bytes]) -> bool {
-    // Scripts and WATCH lack the `write` flag, but must go to the master.
-    let reads = |spec: &Spec| !spec.flags.writes() && !matches!(spec.verb, Verb::Eval | Verb::Evalsha | Verb::Watch);
+    let reads = |spec: Spec| spec.flags.is_read_only();
     args.first().and_then(|name| Spec::find(name)).is_some_and(reads) && key_slots(args).next().is_some()
 }
 
 impl Call<'_> {
     /// Rejects a command unless its keys are in one hash slot that this node serves. For EXEC, this checks the keys of
     /// all queued commands.
-    pub(super) fn check_slots(&self, spec: &Spec, args: Args<'_>) -> Result<(), CommandError> {
+    pub(super) fn check_slots(&self, spec: Spec, args: Args<'_>) -> Result<(), CommandError> {
         let Some(cluster) = &self.redis.settings.cluster else { return Ok(()) };
         let queue = match self.session().and_then(|session| session.transaction.as_ref()) {
             Some(transaction) if spec.verb == Verb::Exec => transaction.queue.as_slice(),
@@ -60,7 +59,7 @@ impl Call<'_> {
     /// slot of this node, unless its `#!lua` line confines it to `only_slot`.
     pub(super) fn check_script_slots(
         &self,
-        spec: &Spec,
+        spec: Spec,
         args: Args<'_>,
         only_slot: Option<u16>,
     ) -> Result<(), CommandError> {

@@ -3,11 +3,11 @@
 //! Checks run in the same order as in Redis: arity, authentication, server state, then queueing. A command that is
 //! rejected after MULTI also makes EXEC fail.
 
-use locklab_history::wire::{Command, Reply};
+use locklab_history::wire::{Command, Reply, Verb};
 
 use super::call::{Args, Call, CommandResult, Context};
 use super::cluster::is_slot_error;
-use super::command_table::{Spec, SubcommandError, Verb, check_subcommand};
+use super::command_table::{Spec, SubcommandError, check_subcommand};
 use super::data::Bytes;
 use super::error::CommandError;
 use super::outcome::RedisOutcome;
@@ -53,7 +53,7 @@ impl Call<'_> {
     }
 
     /// Looks up the command and checks that it is allowed in the current state.
-    fn validate(&mut self, args: Args<'_>) -> Result<&'static Spec, CommandError> {
+    fn validate(&mut self, args: Args<'_>) -> Result<Spec, CommandError> {
         let spec = look_up(args, self.version())?;
         if matches!(spec.verb, Verb::Multi | Verb::Watch)
             && self.in_transaction()
@@ -115,7 +115,7 @@ impl Call<'_> {
     }
 
     /// Returns the command's `write` and `denyoom` flags. EXEC inherits them from the queued commands.
-    fn effective_flags(&self, spec: &Spec) -> (bool, bool) {
+    fn effective_flags(&self, spec: Spec) -> (bool, bool) {
         if spec.verb != Verb::Exec {
             return (spec.flags.writes(), spec.flags.denies_oom());
         }
@@ -128,7 +128,7 @@ impl Call<'_> {
     }
 
     /// Executes a validated command.
-    pub(super) fn run(&mut self, spec: &Spec, args: Args<'_>) -> Result<RedisOutcome, CommandError> {
+    pub(super) fn run(&mut self, spec: Spec, args: Args<'_>) -> Result<RedisOutcome, CommandError> {
         // `charge` counts the arguments towards the run's cost limit. EVAL is exempt, because a script is charged
         // for the instructions and commands that it runs, not for the length of its source.
         if !matches!(spec.verb, Verb::Eval | Verb::EvalRo) {
@@ -144,7 +144,7 @@ impl Call<'_> {
     }
 
     /// Executes a command that always returns a single reply immediately.
-    pub(super) fn run_simple(&mut self, spec: &Spec, args: Args<'_>) -> CommandResult {
+    pub(super) fn run_simple(&mut self, spec: Spec, args: Args<'_>) -> CommandResult {
         let verb = spec.verb;
         match verb {
             Verb::Set => self.set(args),
@@ -266,7 +266,7 @@ impl Call<'_> {
 }
 
 /// Looks up a command and checks its arity.
-pub(super) fn look_up(args: Args<'_>, version: Version) -> Result<&'static Spec, CommandError> {
+pub(super) fn look_up(args: Args<'_>, version: Version) -> Result<Spec, CommandError> {
     let Some(spec) = args.first().and_then(|name| Spec::find(name)).filter(|spec| spec.exists_in(version)) else {
         return Err(unknown_command(args));
     };

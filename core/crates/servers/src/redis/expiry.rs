@@ -2,10 +2,9 @@
 //!
 //! An expiry is an absolute time on the server's wall clock. Setting one that is not in the future deletes the key.
 
-use locklab_history::wire::Reply;
+use locklab_history::wire::{Reply, Verb};
 
 use super::call::{Args, Call, CommandResult};
-use super::command_table::Verb;
 use super::effect::DeleteCause;
 use super::error::CommandError;
 use super::number;

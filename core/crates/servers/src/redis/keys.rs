@@ -1,9 +1,8 @@
 //! Generic key commands such as DEL, EXISTS, RENAME, COPY, KEYS, OBJECT and FLUSHALL.
 
-use locklab_history::wire::Reply;
+use locklab_history::wire::{Reply, Verb};
 
 use super::call::{Args, Call, CommandResult};
-use super::command_table::Verb;
 use super::data::{Bytes, RedisValue};
 use super::effect::{DeleteCause, ReplicatedChange};
 use super::error::CommandError;

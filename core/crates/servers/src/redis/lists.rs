@@ -4,10 +4,9 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use locklab_history::time::Span;
-use locklab_history::wire::{ClientId, Reply};
+use locklab_history::wire::{ClientId, Reply, Verb};
 
 use super::call::{Args, Call, CommandResult, Context};
-use super::command_table::Verb;
 use super::data::{Bytes, RedisValue};
 use super::effect::ReplicatedChange;
 use super::error::CommandError;

@@ -68,11 +68,11 @@ mod transaction;
 mod version;
 
 pub use cluster::{ClusterView, is_read_only};
-pub use command_table::command_names;
 pub use cost::MAX_RUN_COST;
 pub use data::{Bytes, KeyEntry, RedisValue, Score};
 pub use effect::{DeleteCause, ReplicatedChange, ReplicationEntry};
 pub use keys::glob;
+pub use locklab_history::wire::command_names;
 pub use outcome::{BlockingCondition, RedisDelivery, RedisExecution, RedisOutcome};
 pub use replication::{DataSnapshot, Link, Persisted, ReplicationRole};
 pub use script::{

@@ -2,10 +2,9 @@
 //!
 //! Delivery is at most once, and only to clients that are subscribed when the message is published.
 
-use locklab_history::wire::Reply;
+use locklab_history::wire::{Reply, Verb};
 
 use super::call::{Args, Call, CommandResult};
-use super::command_table::Verb;
 use super::data::Bytes;
 use super::effect::ReplicatedChange;
 use super::error::CommandError;

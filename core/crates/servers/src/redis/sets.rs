@@ -3,10 +3,9 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use locklab_history::wire::Reply;
+use locklab_history::wire::{Reply, Verb};
 
 use super::call::{Args, Call, CommandResult};
-use super::command_table::Verb;
 use super::data::{Bytes, RedisValue};
 use super::error::CommandError;
 use super::number;

@@ -3,10 +3,9 @@
 use std::cmp::Ordering;
 use std::sync::Arc;
 
-use locklab_history::wire::Reply;
+use locklab_history::wire::{Reply, Verb};
 
 use super::call::{Args, Call, CommandResult};
-use super::command_table::Verb;
 use super::data::{Bytes, RedisValue, Score};
 use super::error::CommandError;
 use super::lists::range;

@@ -2,10 +2,9 @@
 //!
 //! SET replaces both the value, of any type, and the expiry. APPEND, INCR and SETRANGE keep the expiry.
 
-use locklab_history::wire::Reply;
+use locklab_history::wire::{Reply, Verb};
 
 use super::call::{Args, Call, CommandResult};
-use super::command_table::Verb;
 use super::data::Bytes;
 use super::effect::DeleteCause;
 use super::error::CommandError;

@@ -18,13 +18,12 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use engine::ScriptResult;
-use locklab_history::wire::{Reply, key_slots, script_digest};
+use locklab_history::wire::{Reply, Verb, key_slots, script_digest};
 use memo::Memo;
 use run::{Invocation, ScriptState};
 
 use super::ReplicationRole;
 use super::call::{Args, Call, CommandResult};
-use super::command_table::Verb;
 use super::data::Bytes;
 use super::error::CommandError;
 use super::number;

@@ -150,7 +150,7 @@ impl Call<'_> {
         }
     }
 
-    fn validate_script_command(&self, args: Args<'_>, state: &mut ScriptState) -> Result<&'static Spec, CommandError> {
+    fn validate_script_command(&self, args: Args<'_>, state: &mut ScriptState) -> Result<Spec, CommandError> {
         state.commands += 1;
         if state.commands > MAX_SCRIPT_COMMANDS {
             return Err(KILLED.into());
