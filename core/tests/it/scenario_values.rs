@@ -111,3 +111,18 @@ fn planning_rejects_ids_that_are_out_of_range() {
         assert!(scenario.to_toml().starts_with("title"), "writing must not panic either");
     }
 }
+
+#[test]
+fn a_definition_with_a_built_in_name_is_the_lock_that_runs() {
+    let definition = "acquire:\n    SET {key} {token} NX -> OK: next, nil: retry\nrelease:\n    DEL {key}\n";
+    for name in ["watchdog", "V5", "python-redis-lock-auto"] {
+        let lock = LockSpec::from_definition(name, definition).expect("a valid definition");
+        let value = Scenario { clients: paused_holder().clients, ..Scenario::new("mine", &lock) };
+        let written = ScenarioSource::new("mine", &value.to_toml());
+        let file = ScenarioSource::built_in("expiry/gc-pause").unwrap().with_lock(&lock).unwrap();
+        for source in [ScenarioSource::from(&value), written, file] {
+            let (_, loaded) = RunSpec { lock: Some(lock.name.to_string()), ..RunSpec::new(source) }.load().expect(name);
+            assert_eq!(&*loaded.source, definition);
+        }
+    }
+}

@@ -74,13 +74,12 @@ pub struct WorkerSpec {
 
 impl WorkerSpec {
     pub fn new(name: &str, source: &str, lock: &LockSpec, transform: Transform) -> WorkerSpec {
-        let is_builtin = locks::find(&lock.name).is_ok_and(|builtin| builtin.source == lock.source);
         WorkerSpec {
             scenario_name: name.into(),
             scenario: source.into(),
             transform,
             lock_name: lock.name.to_string(),
-            definition: (!is_builtin).then(|| lock.source.to_string()),
+            definition: (!lock.is_built_in()).then(|| lock.source.to_string()),
         }
     }
 }

@@ -44,7 +44,7 @@ impl Workload {
     /// Returns the built-in scenario. It includes the definition of `lock`, if that is a custom lock.
     pub(super) fn scenario(self, lock: &LockSpec) -> Scenario {
         let mut scenario = library::find(self.name()).expect("workloads are built-in scenarios").scenario();
-        if locklab_locks::lookup(&lock.name).is_none() {
+        if !lock.is_built_in() {
             scenario.set_lock(lock);
             // The file states no retry jitter, so parsing gave it the default of the file's lock. Use this lock's.
             scenario.lock.jitter = lock.defaults.jitter;

@@ -50,7 +50,7 @@ pub use holder::{
 pub use parameter::{ParamError, ParamErrorKind, Parameter, Range};
 pub use params::{Identity, LockParameter, MAX_TTL, Params, TokenFormat};
 pub use registry::{Preset, PresetOverride, UNCHECKED_MODELS, UnknownLock, all_specs, find, lookup, preset};
-pub use spec::{Defaults, Implementation, LockCategory, LockSpec, ServerRequirement};
+pub use spec::{Defaults, Implementation, LockCategory, LockOrigin, LockSpec, ServerRequirement};
 pub use tables::tables;
 
 locklab_i18n::translations!();

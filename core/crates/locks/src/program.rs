@@ -2,7 +2,7 @@
 
 use locklab_history::Guarantees;
 
-use super::{HolderRule, Implementation, LockCategory, LockSpec, ServerRequirement, find};
+use super::{HolderRule, Implementation, LockCategory, LockOrigin, LockSpec, ServerRequirement, find};
 
 impl LockSpec {
     /// Describes a program that locks on `nodes` Redis servers and may issue fencing tokens.
@@ -11,6 +11,7 @@ impl LockSpec {
     pub fn program(nodes: u8, fencing: bool) -> LockSpec {
         LockSpec {
             name: "program".into(),
+            origin: LockOrigin::User,
             aliases: &[],
             library_names: &[],
             category: LockCategory::Program,

@@ -25,6 +25,8 @@ use super::{
 pub struct LockSpec {
     /// The canonical name.
     pub name: Arc<str>,
+    /// Whether the lock is built in.
+    pub origin: LockOrigin,
     /// Alternative names that [`find`](super::find) accepts.
     pub aliases: &'static [&'static str],
     /// Pairs of a real library's option and the matching scenario setting, such as `("leaseTime", "lease")`.
@@ -49,6 +51,15 @@ pub struct LockSpec {
     pub parameters: Vec<Parameter>,
     /// The client implementation.
     pub implementation: Implementation,
+}
+
+/// Where a lock comes from.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub enum LockOrigin {
+    /// The registry, so its name is enough to identify it.
+    BuiltIn,
+    /// The user, so a scenario or a replay code must carry its source.
+    User,
 }
 
 /// Distinguishes algorithms from presets, which `compare` includes only on request.
@@ -133,11 +144,25 @@ impl LockSpec {
     /// The name of Redisson's `leaseTime` parameter. If set, it overrides `ttl` and turns automatic renewal off.
     pub const EXPLICIT_LEASE: &str = "lease";
 
+    /// The maximum length of a name in a scenario, and so of a custom lock's name.
+    pub const MAX_NAME_CHARS: usize = 24;
+
     /// Creates a spec from the text of a lock definition.
+    ///
+    /// Reports and replay codes refer to a lock by name, so the name of a built-in lock gets the prefix `my-`.
     ///
     /// # Errors
     /// Returns every error in the definition with its position. The list is never empty.
     pub fn from_definition(name: &str, text: &str) -> Result<LockSpec, Vec<DefinitionError>> {
+        if super::lookup(name).is_none() {
+            return LockSpec::interpreted(name, text, LockOrigin::User);
+        }
+        let name: String = format!("my-{}", name.trim()).chars().take(LockSpec::MAX_NAME_CHARS).collect();
+        LockSpec::interpreted(&name, text, LockOrigin::User)
+    }
+
+    /// Like [`LockSpec::from_definition`], but does not consult the registry, which is built with it.
+    pub(super) fn interpreted(name: &str, text: &str, origin: LockOrigin) -> Result<LockSpec, Vec<DefinitionError>> {
         let definition = Definition::parse(text)?;
         let parameters = definition_parameters(&definition);
         let guarantees =
@@ -145,6 +170,7 @@ impl LockSpec {
         let is_quorum = definition.quorum;
         let spec = LockSpec {
             name: name.into(),
+            origin,
             aliases: &[],
             library_names: &[],
             category: LockCategory::Algorithm,
@@ -166,6 +192,7 @@ impl LockSpec {
     pub(super) fn native(source: &str, requires: ServerRequirement, implementation: Implementation) -> LockSpec {
         LockSpec {
             name: "".into(),
+            origin: LockOrigin::BuiltIn,
             aliases: &[],
             library_names: &[],
             category: LockCategory::Algorithm,
@@ -179,6 +206,11 @@ impl LockSpec {
             parameters: Vec::new(),
             implementation,
         }
+    }
+
+    /// Returns whether the lock comes from the registry.
+    pub fn is_built_in(&self) -> bool {
+        self.origin == LockOrigin::BuiltIn
     }
 
     /// Builds a client, using defaults for unset parameters. `params` must have passed [`check`](Self::check).
@@ -216,10 +248,9 @@ impl LockSpec {
             // Inferring a rule takes trial runs. Skip them for a built-in lock that keeps its owner token in the string
             // `{key}`. A lock that reads the clock stores an expiry time instead, so its rule is still inferred.
             Implementation::Interpreted(definition) => {
-                let is_built_in = super::all_specs().iter().any(|spec| Arc::ptr_eq(&spec.source, &self.source));
                 let uses_plain_key =
                     definition.lines.iter().flat_map(|line| &line.args).any(|argument| argument.parts() == [Part::Key]);
-                (is_built_in && uses_plain_key && !definition.reads_clock())
+                (self.is_built_in() && uses_plain_key && !definition.reads_clock())
                     .then(|| HolderRule::string(&params.key, &params.nodes))
             }
             Implementation::Native { holder_rule, .. } => Some(holder_rule(params)),

@@ -110,7 +110,7 @@ impl LockSettings {
     pub fn new(lock: &LockSpec) -> LockSettings {
         LockSettings {
             kind: lock.name.clone(),
-            definition: locklab_locks::lookup(&lock.name).is_none().then(|| lock.source.clone()),
+            definition: (!lock.is_built_in()).then(|| lock.source.clone()),
             keys: vec![Arc::from(LockSettings::DEFAULT_KEY)],
             ttl: lock.defaults.ttl,
             retry: lock.defaults.retry,

@@ -35,15 +35,12 @@ pub fn with_custom_lock(text: &str, lock: &LockSpec) -> Result<String, TomlError
     Ok(document.to_string())
 }
 
-/// Derives a valid lock name from a file stem. Adds `my-` if the name is built in or does not start with a letter.
+/// Derives a valid lock name from a file stem. Adds `my-` if the name does not start with a letter.
 fn lock_name(stem: &str) -> String {
     let sanitize = |letter: char| if letter.is_ascii_alphanumeric() || letter == '_' { letter } else { '-' };
-    let name: String = stem.chars().map(sanitize).take(MAX_NAME_CHARS).collect();
-    let is_usable = is_valid_name(&name) && locklab_locks::lookup(&name).is_none();
-    if is_usable { name } else { format!("my-{name}").chars().take(MAX_NAME_CHARS).collect() }
+    let name: String = stem.chars().map(sanitize).take(LockSpec::MAX_NAME_CHARS).collect();
+    if is_valid_name(&name) { name } else { format!("my-{name}").chars().take(LockSpec::MAX_NAME_CHARS).collect() }
 }
-
-const MAX_NAME_CHARS: usize = 24;
 
 #[cfg(test)]
 mod tests {
@@ -62,8 +59,8 @@ mod tests {
             ("订单", "my---"),
             ("a-name-that-is-longer-than-any", "a-name-that-is-longer-th"),
         ] {
-            assert_eq!(lock_name(stem), name);
-            assert!(is_valid_name(&lock_name(stem)), "{stem}");
+            assert_eq!(&*parse_custom_lock("file", stem, DEFINITION).expect("valid definition").name, name);
+            assert!(is_valid_name(name), "{stem}");
         }
     }
 

@@ -191,7 +191,7 @@ impl ScenarioSource {
     /// # Errors
     /// Fails if the scenario is not valid TOML.
     pub fn with_lock(self, lock: &LockSpec) -> Result<ScenarioSource, Error> {
-        if locklab_locks::lookup(&lock.name).is_some() {
+        if lock.is_built_in() {
             return Ok(self);
         }
         let text = locklab_scenario::with_custom_lock(&self.text(), lock)

@@ -5,12 +5,13 @@ use locklab_history::Guarantees;
 use super::libraries::PRESETS;
 use super::metadata::metadata;
 use crate::redisson::{self, Flavor};
-use crate::{LockSpec, etcd, kubernetes, redlock, zookeeper};
+use crate::{LockOrigin, LockSpec, etcd, kubernetes, redlock, zookeeper};
 
 /// Expands to the spec of the lock with this name and these aliases, whose source is in `definitions`.
 macro_rules! definition {
     ($name:literal $(, $alias:literal)*) => {{
-        let spec = LockSpec::from_definition($name, include_str!(concat!("definitions/", $name, ".lock")));
+        let source = include_str!(concat!("definitions/", $name, ".lock"));
+        let spec = LockSpec::interpreted($name, source, LockOrigin::BuiltIn);
         metadata!($name $(, $alias)*).describe(spec.expect("built-in definitions are valid"))
     }};
 }

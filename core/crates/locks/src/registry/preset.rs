@@ -46,7 +46,8 @@ impl Preset {
 
     /// Builds the preset's spec from the spec of its base lock.
     pub(super) fn spec(&self, base: &LockSpec) -> LockSpec {
-        let parse = |source| LockSpec::from_definition(self.base, source).expect("built-in definitions are valid");
+        let parse =
+            |source| LockSpec::interpreted(self.base, source, base.origin).expect("built-in definitions are valid");
         let spec =
             self.source.map_or_else(|| base.clone(), |source| LockSpec { defaults: base.defaults, ..parse(source) });
         let mut spec = LockSpec { category: LockCategory::Preset, ..self.metadata.describe(spec) };

@@ -96,7 +96,7 @@ pub fn file_keys() -> impl Iterator<Item = &'static str> {
 const NAME_RULE: Message = msg!("1 to 24 ASCII letters, digits, - and _, beginning with a letter");
 
 pub(super) fn is_valid_name(text: &str) -> bool {
-    text.len() <= 24
+    text.len() <= LockSpec::MAX_NAME_CHARS
         && text.starts_with(|first: char| first.is_ascii_alphabetic())
         && text.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-' || byte == b'_')
 }
