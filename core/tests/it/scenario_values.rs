@@ -126,3 +126,26 @@ fn a_definition_with_a_built_in_name_is_the_lock_that_runs() {
         }
     }
 }
+
+#[test]
+fn another_lock_runs_as_if_the_file_had_named_it() {
+    let kinds = ["redisson", "fenced", "redlock", "node-redlock", "spring-registry"];
+    // The stated values are Redisson's defaults, which must not be mistaken for inherited ones.
+    for stated in ["", "ttl = '30s'\nretry = '1ms'"] {
+        let file = |kind| {
+            let text =
+                format!("title = 't'\nclient = [{{ name = 'A', work = '1s' }}]\n[lock]\nkind = '{kind}'\n{stated}");
+            Scenario::parse("t", &text).expect("a valid scenario")
+        };
+        for (own, other) in kinds.into_iter().flat_map(|own| kinds.map(|other| (own, other))) {
+            let lock = locks::find(other).expect("a built-in lock");
+            let params = |scenario: &Scenario| Plan::new(scenario, lock).expect("the lock applies").params;
+            let rewritten = Scenario::parse("t", &file(own).to_toml()).expect("a valid scenario");
+            let mut replaced = file(own);
+            replaced.set_lock(lock);
+            for scenario in [file(own), rewritten, replaced] {
+                assert_eq!(params(&scenario), params(&file(other)), "{other} instead of {own}: {stated}");
+            }
+        }
+    }
+}

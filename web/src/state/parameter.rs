@@ -135,7 +135,7 @@ impl LoadedRun {
     fn setting_parameters(&self) -> Vec<ScenarioParameter> {
         let Scenario { lock, servers, .. } = &self.scenario;
         let mut parameters = Vec::new();
-        if lock.spec().is_some_and(|spec| spec.defaults.retry != lock.retry) {
+        if lock.retry != lock.defaults.retry {
             parameters.push(duration_parameter("lock.retry", tr!("Retry"), lock.retry, POSITIVE));
         }
         let lock_specific = lock.extra.iter().filter_map(|(field, value)| match value {

@@ -88,13 +88,14 @@ impl Setup {
     pub fn build_worker(&self) -> Result<Worker<AnyLockClient>, LiveError> {
         let WorkerSpec { scenario_name, scenario, transform, lock_name, definition } = &self.spec;
         let mut scenario = Scenario::parse_for(scenario_name, scenario, &[lock_name]).map_err(LiveError::internal)?;
-        transform.apply(&mut scenario);
         let lock = match definition {
             Some(text) => {
                 LockSpec::from_definition(lock_name, text).map_err(|errors| LiveError::internal(&errors[0]))?
             }
             None => locks::find(lock_name).map_err(LiveError::internal)?.clone(),
         };
+        scenario.lock.use_defaults_of(&lock);
+        transform.apply(&mut scenario);
         let plan = Plan::new(&scenario, &lock)?;
         Ok(Arc::unwrap_or_clone(plan.worker(self.client, self.incarnation, self.holds)))
     }

@@ -110,6 +110,9 @@ pub fn run(
     if let Some(reason) = request.scenario.skip_live(&request.lock.name) {
         return Err(LiveError::not_applicable(reason.clone()));
     }
+    // A time scale must divide the defaults of the lock that runs.
+    let original = request.scenario.with_defaults_of(request.lock);
+    let request = LiveRequest { scenario: &original, ..request };
     let original_plan = request.plan(request.scenario)?;
     let servers = Servers::select(&original_plan, options)?;
     let clock = options.clock(&original_plan);

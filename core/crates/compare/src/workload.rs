@@ -46,9 +46,8 @@ impl Workload {
         let mut scenario = library::find(self.name()).expect("workloads are built-in scenarios").scenario();
         if !lock.is_built_in() {
             scenario.set_lock(lock);
-            // The file states no retry jitter, so parsing gave it the default of the file's lock. Use this lock's.
-            scenario.lock.jitter = lock.defaults.jitter;
         }
+        scenario.lock.use_defaults_of(lock);
         scenario
     }
 

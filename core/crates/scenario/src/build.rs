@@ -82,24 +82,21 @@ impl Scenario {
 
     /// Makes `lock` the scenario's lock, and removes the expectations.
     ///
-    /// The keys, the TTL and the retry delay stay. Parameters that `lock` does not have are dropped. The timeout
-    /// and the token format become the defaults of `lock`, unless the scenario sets them.
+    /// What the scenario states stays, except for parameters that `lock` does not have. The rest become its defaults.
     pub fn set_lock(&mut self, lock: &LockSpec) {
         let (settings, defaults) = (&mut self.lock, LockSettings::new(lock));
         (settings.kind, settings.definition) = (defaults.kind, defaults.definition);
         settings.extra.retain(|name, _| lock.parameter(name).is_ok());
-        if !settings.connection.has_explicit_timeout {
-            settings.timeout = defaults.timeout;
-        }
+        settings.use_defaults_of(lock);
         let ignored = lock.ignored_params();
-        if !settings.has_explicit_token || ignored.contains(&"token") {
+        if ignored.contains(&"token") {
             (settings.token, settings.has_explicit_token) = (defaults.token, false);
         }
         if ignored.contains(&"backoff") {
             settings.backoff = defaults.backoff;
         }
         if ignored.contains(&"jitter") {
-            settings.jitter = defaults.jitter;
+            (settings.jitter, settings.has_explicit_jitter) = (defaults.jitter, false);
         }
         self.expectations.clear();
     }
@@ -119,6 +116,11 @@ impl LockSettings {
             timeout: lock.defaults.timeout,
             connection: ConnectionSettings::default(),
             token: lock.defaults.token,
+            defaults: lock.defaults,
+            // A reader needs the TTL to follow a scenario, so it is stated unless the lock has no lease.
+            has_explicit_ttl: lock.has_lease,
+            has_explicit_retry: false,
+            has_explicit_jitter: false,
             has_explicit_token: false,
             extra: BTreeMap::new(),
         }

@@ -11,6 +11,7 @@ mod fault;
 mod fault_type;
 mod ignored;
 pub mod library;
+mod lock_defaults;
 mod milestone;
 mod parse;
 mod replication;

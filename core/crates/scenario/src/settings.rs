@@ -9,7 +9,7 @@ use std::sync::Arc;
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::{LockId, NodeId, slot_shard};
 use locklab_history::{CellId, ClientStep, Guard, Machine, Mode, ResourceKind};
-use locklab_locks::{ConnectionPolicy, LockParameter, LockSpec, ServerRequirement, TokenFormat};
+use locklab_locks::{ConnectionPolicy, Defaults, LockParameter, LockSpec, ServerRequirement, TokenFormat};
 use locklab_servers::redis::Version;
 use locklab_worker::Reaction;
 use serde::{Deserialize, Serialize};
@@ -173,8 +173,8 @@ pub enum Memory {
     Full,
 }
 
-/// The lock configuration. The parameters also apply when the scenario runs with a different lock.
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// The lock configuration. What it states also applies to a different lock, which keeps its own defaults for the rest.
+#[derive(Clone, Debug, Eq)]
 pub struct LockSettings {
     /// The canonical name of the scenario's default lock.
     pub kind: Arc<str>,
@@ -196,7 +196,15 @@ pub struct LockSettings {
     pub connection: ConnectionSettings,
     /// The way in which owner tokens are generated.
     pub token: TokenFormat,
-    /// Whether the scenario sets `token`, rather than inheriting the default of `kind`.
+    /// The defaults in use: those of `kind`, until [`LockSettings::use_defaults_of`] replaces them.
+    pub defaults: Defaults,
+    /// Whether `ttl` applies to every lock even if it equals the default.
+    pub has_explicit_ttl: bool,
+    /// Whether `retry` applies to every lock even if it equals the default.
+    pub has_explicit_retry: bool,
+    /// Whether `jitter` applies to every lock even if it equals the default.
+    pub has_explicit_jitter: bool,
+    /// Whether `token` applies to every lock even if it equals the default.
     pub has_explicit_token: bool,
     /// Lock-specific parameters.
     pub extra: BTreeMap<String, LockParameter>,
@@ -215,7 +223,7 @@ impl LockSettings {
     }
 
     /// Returns the request timeout in a run with `lock`. A timeout that the scenario sets always applies. One that is
-    /// only the default of `kind` does not apply if the Redis client of `lock` has its own timeouts or retries.
+    /// only a default does not apply if the Redis client of `lock` has its own timeouts or retries.
     pub fn timeout_for(&self, lock: &LockSpec) -> Option<Span> {
         let applies = self.connection.has_explicit_timeout || !lock.defaults.connection.is_active();
         if applies { self.timeout } else { None }

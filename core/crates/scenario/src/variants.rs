@@ -106,10 +106,10 @@ impl<'s> Variants<'s> {
 
     fn reset_lock_options(&mut self) {
         let base = &self.base.lock;
-        let Some(default) = base.spec().as_ref().map(LockSettings::new) else { return };
+        let default = base.defaults;
         let mut add = |edit: &dyn Fn(&mut LockSettings)| self.add(|scenario| edit(&mut scenario.lock));
-        add(&|lock| lock.backoff = default.backoff);
-        add(&|lock| lock.jitter = default.jitter);
+        add(&|lock| lock.backoff = Span::ZERO);
+        add(&|lock| (lock.jitter, lock.has_explicit_jitter) = (default.jitter, false));
         add(&|lock| (lock.timeout, lock.connection.has_explicit_timeout) = (default.timeout, false));
         add(&|lock| (lock.token, lock.has_explicit_token) = (default.token, false));
         add(&|lock| lock.connection.read_timeout = None);

@@ -161,10 +161,12 @@ impl Plan {
         spec: &LockSpec,
         scripting: redis::Scripting,
     ) -> Result<Plan, NotApplicable> {
+        let scenario = &*scenario.with_defaults_of(spec);
         Plan { scripting, ..Plan::without_holder_rules(scenario, spec)? }.with_holder_rules(scenario)
     }
 
     /// Like [`Plan::new`], but without holder rules, so runs of the plan do not record who holds the lock.
+    /// `scenario` must already use the defaults of `spec`.
     pub(super) fn without_holder_rules(scenario: &Scenario, spec: &LockSpec) -> Result<Plan, NotApplicable> {
         scenario.validate().map_err(|error| NotApplicable { reason: error.reason })?;
         let topology = scenario.topology_for(spec);

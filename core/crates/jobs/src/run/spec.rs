@@ -60,13 +60,14 @@ impl RunSpec {
         Ok((spec, warning))
     }
 
-    /// Parses the scenario, applies the overrides and resolves the lock.
+    /// Parses the scenario, applies the overrides and resolves the lock, whose defaults the scenario then uses.
     ///
     /// # Errors
     /// Fails if the scenario, an override or the lock is invalid.
     pub fn load(&self) -> Result<(LoadedScenario, LockSpec), Error> {
-        let loaded = LoadedScenario::new(&self.scenario, self.overrides.clone(), self.lock.as_slice())?;
+        let mut loaded = LoadedScenario::new(&self.scenario, self.overrides.clone(), self.lock.as_slice())?;
         let lock = loaded.lock(self.lock.as_deref().unwrap_or(&loaded.scenario.lock.kind))?;
+        loaded.scenario.lock.use_defaults_of(&lock);
         Ok((loaded, lock))
     }
 

@@ -133,6 +133,10 @@ pub(super) fn lock(
         timeout,
         connection,
         token,
+        defaults,
+        has_explicit_ttl: fields.value("ttl").is_some(),
+        has_explicit_retry: fields.value("retry").is_some(),
+        has_explicit_jitter: fields.value("jitter").is_some(),
         has_explicit_token: fields.value("token").is_some(),
         extra,
     };

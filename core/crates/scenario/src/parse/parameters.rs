@@ -28,7 +28,7 @@ pub(super) fn validate_parameters(
         specs.extend(named());
     }
     for spec in &specs {
-        let mut params = common_params(lock);
+        let mut params = common_params(lock, spec);
         if let Err(error) = spec.check(&params) {
             let at = lock.ranges.get(&error.name).cloned().unwrap_or(0..0);
             report_param_error(at, spec, &error, diagnostics);
@@ -51,8 +51,9 @@ pub(super) fn validate_parameters(
 }
 
 /// Returns the parameters that are common to all locks, without the lock-specific ones.
-fn common_params(lock: &ParsedLock) -> Params {
-    let settings = &lock.settings;
+fn common_params(lock: &ParsedLock, spec: &LockSpec) -> Params {
+    let mut settings = lock.settings.clone();
+    settings.use_defaults_of(spec);
     Params {
         key: settings.keys.first().cloned().unwrap_or_else(|| Arc::from("lock")),
         ttl: settings.ttl,
@@ -108,7 +109,7 @@ fn table_hint(key: &str) -> Option<Text> {
 
 /// Suggests a lock that has the parameter, preferably one for the same servers that accepts all of the table's keys.
 fn lock_hint(table: &ParsedLock, name: &str, spec: &LockSpec) -> Option<Text> {
-    let params = Params { extra: table.settings.extra.clone(), ..common_params(table) };
+    let params = Params { extra: table.settings.extra.clone(), ..common_params(table, spec) };
     let mut owners = locklab_locks::all_specs().iter().filter(|other| other.parameter(name).is_ok()).peekable();
     let first = owners.peek()?.name.clone();
     Some(match owners.find(|other| other.requires == spec.requires && other.check(&params).is_ok()) {

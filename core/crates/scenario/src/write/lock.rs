@@ -1,7 +1,7 @@
 //! Writes the `[lock]` table.
 
 use locklab_history::time::Span;
-use locklab_locks::{LockParameter, LockSpec};
+use locklab_locks::LockParameter;
 
 use super::table::{Table, keyword};
 use crate::parse::lock::TOKEN_FORMATS;
@@ -40,25 +40,22 @@ fn per_cell_template(Scenario { lock, resource, clients, .. }: &Scenario) -> Opt
     })
 }
 
-/// Builds the table. `spec` is the lock that `lock` names, if it is valid.
-pub(super) fn lock(lock: &LockSettings, keys: &KeySyntax, spec: Option<&LockSpec>) -> Table {
-    let (mut table, default) = (Table::default(), spec.map(|spec| spec.defaults).unwrap_or_default());
+/// Builds the table.
+pub(super) fn lock(lock: &LockSettings, keys: &KeySyntax) -> Table {
+    let mut table = Table::default();
     table.add("kind", &lock.kind);
     match keys {
         KeySyntax::Template(key) => table.add_with_default("key", key.as_str(), LockSettings::DEFAULT_KEY),
         KeySyntax::List => table.add("keys", &lock.keys),
     }
-    // A reader needs the TTL to follow a scenario, so even the default is written unless the lock has no lease.
-    let omits_ttl = lock.ttl == default.ttl && spec.is_some_and(|spec| !spec.has_lease);
-    table.add_entry("ttl", lock.ttl, omits_ttl);
-    table.add_with_default("retry", lock.retry, default.retry);
+    let stated = lock.stated();
+    table.add_entry("ttl", lock.ttl, stated.ttl.is_none());
+    table.add_entry("retry", lock.retry, stated.retry.is_none());
     table.add_with_default("backoff", lock.backoff, Span::ZERO);
-    table.add_with_default("jitter", lock.jitter, default.jitter);
+    table.add_entry("jitter", lock.jitter, stated.jitter.is_none());
+    table.add_some("timeout", stated.timeout.flatten());
+    table.add_some("token", stated.token.map(|token| keyword(&TOKEN_FORMATS, &token)));
     let connection = lock.connection;
-    let states_timeout = connection.has_explicit_timeout || lock.timeout != default.timeout;
-    table.add_some("timeout", if states_timeout { lock.timeout } else { None });
-    let states_token = lock.has_explicit_token || lock.token != default.token;
-    table.add_some("token", states_token.then(|| keyword(&TOKEN_FORMATS, &lock.token)));
     table.add_some("read_timeout", connection.read_timeout.map(time_limit));
     table.add_some("reconnects", connection.reconnects);
     table.add_some("resends", connection.resends);

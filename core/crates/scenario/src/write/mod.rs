@@ -141,7 +141,7 @@ impl Document {
             root: root(scenario),
             servers: servers::servers(&scenario.servers),
             clocks: servers::clocks(&scenario.servers, &names),
-            lock: lock::lock(&scenario.lock, &keys, own_lock.as_ref()),
+            lock: lock::lock(&scenario.lock, &keys),
             resource: resource(&scenario.resource),
             network: servers::network(&scenario.network),
             links: servers::links(&scenario.network, &names),
