@@ -50,7 +50,11 @@ impl<'a> Servers<'a> {
                 server.endpoint.check_plan(plan)?;
                 Ok(Servers::ExternalRedis { server, original: Arc::new(plan.clone()) })
             }
-            (_, Some(_)) => Err(LiveError::not_applicable(tr!("--redis was given, but this lock does not use Redis"))),
+            (local, Some(_)) => {
+                // Do not recommend local servers for a run that they would reject too.
+                local.check_clock(plan, options.clock(plan))?;
+                Err(LiveError::needs_local_servers(tr!("--redis was given, but this lock does not use Redis")))
+            }
         }
     }
 
@@ -69,7 +73,8 @@ impl<'a> Servers<'a> {
         } else {
             return Ok(());
         };
-        Err(LiveError::not_applicable(reason))
+        let is_external = matches!(self, Servers::ExternalRedis { .. });
+        Err(if is_external { LiveError::needs_local_servers(reason) } else { LiveError::not_applicable(reason) })
     }
 
     /// Rejects a wall-clock run that tolerates no lag, if it could use the virtual clock instead.

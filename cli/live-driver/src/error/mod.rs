@@ -32,6 +32,8 @@ pub struct LiveError {
 pub enum LiveErrorKind {
     /// The scenario cannot run with this lock, server, clock or time scale. Other runs in a batch can continue.
     NotApplicable,
+    /// Like `NotApplicable`, but only because the servers are external. Temporary ones would do.
+    NeedsLocalServers,
     /// An option, a file or the user's adapter is at fault.
     InvalidInput,
     /// The user's adapter exited.
@@ -82,6 +84,10 @@ impl LiveError {
 
     pub(crate) fn not_applicable(reason: Text) -> LiveError {
         LiveError::new(LiveErrorKind::NotApplicable, reason)
+    }
+
+    pub(crate) fn needs_local_servers(reason: Text) -> LiveError {
+        LiveError::new(LiveErrorKind::NeedsLocalServers, reason)
     }
 
     pub(crate) fn invalid_input(message: Text) -> LiveError {
@@ -162,9 +168,12 @@ impl From<LiveError> for jobs::Error {
     fn from(LiveError { kind, message, hint }: LiveError) -> jobs::Error {
         use LiveErrorKind as Kind;
         match kind {
-            Kind::NotApplicable | Kind::InvalidInput | Kind::AdapterExited | Kind::WarmUpFailed | Kind::CallFailed => {
-                jobs::Error::Invalid { message, hint }
-            }
+            Kind::NotApplicable
+            | Kind::NeedsLocalServers
+            | Kind::InvalidInput
+            | Kind::AdapterExited
+            | Kind::WarmUpFailed
+            | Kind::CallFailed => jobs::Error::Invalid { message, hint },
             Kind::NotInstalled { .. }
             | Kind::NotStarted
             | Kind::Unreachable
@@ -189,7 +198,8 @@ impl FirstFailure {
 
     /// Records an error, unless it concerns only one run.
     pub fn record(&self, error: &LiveError) {
-        if !matches!(error.kind, LiveErrorKind::NotApplicable | LiveErrorKind::Late) {
+        if !matches!(error.kind, LiveErrorKind::NotApplicable | LiveErrorKind::NeedsLocalServers | LiveErrorKind::Late)
+        {
             self.0.get_or_init(|| error.clone());
         }
     }

@@ -8,6 +8,7 @@ mod race;
 pub use race::race;
 
 mod external;
+mod refusal;
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -134,7 +135,8 @@ fn run_lock(
     let source = loaded.text();
     let request =
         LiveRequest { source: &source, scenario: &loaded.scenario, lock, reorders_events: plan.reorders_events };
-    let run = locklab_live_driver::run(request, options, choices.choices(), on_wall_clock);
+    let run = locklab_live_driver::run(request, options, choices.choices(), on_wall_clock)
+        .map_err(|error| refusal::suggest_live(error, loaded, lock, &choices));
     into_result(run, |history| match history {
         Ok(history) => prepared.finish(history, timing),
         Err(reason) => prepared.skip(reason),

@@ -61,6 +61,10 @@ fn unsafe_run_is_rejected_before_any_write() {
     ] {
         assert_refused(&run_lock(&server, step, line, fault), reason);
     }
+    for command in ["FLUSHALL", "COPY a b DB 1", "MULTI", "BLPOP a 0", "EVAL return 0"] {
+        let fault = format!("[[fault]]\ncommand = '{command}'\nat = '0s'\n");
+        assert_refused(&run_lock(&server, "PING", "", &fault), "injects server faults");
+    }
     assert!(!call::<String>(server.port(), "INFO commandstats").contains("cmdstat_set:"));
 }
 
@@ -96,4 +100,26 @@ fn multi_server_runs_are_skipped_in_a_batch() {
     assert_eq!(output.code, Some(0), "{}{}", output.stdout, output.stderr);
     assert!(output.stdout.contains("this run needs 5 Redis servers, but --redis provides 1"), "{}", output.stdout);
     assert!(output.stdout.contains("expiry/gc-pause"), "{}", output.stdout);
+}
+
+#[test]
+fn command_fault_runs_inside_the_key_prefix() {
+    let server = TestRedis::start();
+    assert_isolated(&[server.port()], || {
+        let run = ["run", "fencing/stale-token-rejected", "--lock", "fenced", "--time-scale", "5"];
+        let output = locklab(&[&run[..], &["--redis", &url(server.port()), "--format", "history"]].concat());
+        assert_eq!(output.code, Some(0), "{}{}", output.stdout, output.stderr);
+        // The fault sets the counter to 32.
+        assert!(output.stdout.contains("\"text\":\"33\""), "{}", output.stdout);
+    });
+}
+
+#[test]
+fn refusal_names_a_command_that_works() {
+    // The refusal comes before any connection.
+    let refused = locklab(&["run", "redlock/clock-jump-on-one-node", "--lock", "redlock", "--redis", &url(1)]);
+    assert_refused(&refused, "--live");
+    let command = refused.stdout.split('`').nth(1).expect("a quoted command");
+    let output = locklab(&command.split_whitespace().skip(1).collect::<Vec<_>>());
+    assert_eq!(output.code, Some(0), "{command}: {}{}", output.stdout, output.stderr);
 }

@@ -27,7 +27,7 @@ use self::cleanup::RunKeys;
 use self::deployment::{ExternalDeployment, Seed};
 use self::diagnosis::Diagnosis;
 use self::keyspace::Keyspace;
-use self::namespace::{Namespace, unique_prefix};
+use self::namespace::{Namespace, is_plain_key_command, unique_prefix};
 use super::connection::RedisConnection;
 use super::endpoint::RedisEndpoint;
 use super::messages;
@@ -106,7 +106,7 @@ impl ExternalRedis {
             return if distinguishes_nodes(plan) { Err(needs_replication_control()) } else { Ok(()) };
         }
         if plan.nodes.len() > self.seeds.len() {
-            return Err(LiveError::not_applicable(tr!(
+            return Err(LiveError::needs_local_servers(tr!(
                 "this run needs {count} Redis servers, but --redis provides {given}; repeat --redis for each",
                 count = plan.nodes.len().to_string(),
                 given = self.seeds.len().to_string()
@@ -137,7 +137,7 @@ impl ExternalRedis {
         let mut deployments = self.discover()?;
         deployments.truncate(plan.nodes.len());
         if needs_cluster && !deployments.iter().all(ExternalDeployment::is_cluster) {
-            return Err(LiveError::not_applicable(tr!(
+            return Err(LiveError::needs_local_servers(tr!(
                 "this scenario needs a cluster, but --redis is not a cluster node"
             )));
         }
@@ -188,9 +188,8 @@ fn distinguishes_nodes(plan: &Plan) -> bool {
 }
 
 fn needs_replication_control() -> LiveError {
-    LiveError::not_applicable(tr!(
-        "this run depends on individual masters or replicas, which Locklab cannot control on an external deployment; \
-         use --live without --redis"
+    LiveError::needs_local_servers(tr!(
+        "this run depends on individual masters or replicas, which Locklab cannot control on an external deployment"
     ))
 }
 
@@ -199,13 +198,21 @@ fn check_faults(plan: &Plan) -> Result<(), LiveError> {
     let has_skew = plan.initial_clock_offsets().iter().any(|(machine, _)| matches!(machine, Machine::Node(_)));
     if has_skew
         || plan.redis_settings.memory == MemoryUsage::Full
-        || plan.faults.iter().any(|fault| fault.kind.changes_server())
+        || plan.faults.iter().any(|fault| reaches_beyond_prefix(&fault.kind))
     {
-        return Err(LiveError::not_applicable(tr!(
+        return Err(LiveError::needs_local_servers(tr!(
             "this scenario injects server faults, which are not allowed on an external server"
         )));
     }
     Ok(())
+}
+
+/// Returns whether a fault changes more of a server than the run's own keys.
+fn reaches_beyond_prefix(fault: &FaultKind) -> bool {
+    match fault {
+        FaultKind::Operator { command, .. } => !is_plain_key_command(command),
+        _ => fault.changes_server(),
+    }
 }
 
 /// Returns the keys that a simulated run writes. The real run observes them from the start, because a script that fails

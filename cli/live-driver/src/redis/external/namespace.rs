@@ -126,6 +126,13 @@ impl Namespace {
     }
 }
 
+/// Returns whether a command only reads or writes the keys that it names, and so can run on the driver's connection.
+///
+/// This excludes scripts, and what a script may not call because it blocks or changes the connection.
+pub fn is_plain_key_command(command: &Command) -> bool {
+    CommandSpec::find(command.name().as_bytes()).is_some_and(|spec| is_confined(spec) && !spec.flags.is_noscript())
+}
+
 /// Returns the indexes of a command's keys or channels. Fails if the command is not allowed.
 fn name_positions(command: &Command) -> Result<Vec<usize>, LiveError> {
     let arguments = 1..command.args().len();
@@ -167,9 +174,8 @@ fn code_lines(script: &str) -> impl Iterator<Item = &str> {
 }
 
 fn not_allowed(command: &str) -> LiveError {
-    LiveError::not_applicable(tr!(
-        "{command} is not allowed on an external server, because Locklab cannot confine it to this run's keys; \
-         use --live without --redis",
+    LiveError::needs_local_servers(tr!(
+        "{command} is not allowed on an external server, because Locklab cannot confine it to this run's keys",
         command = command.to_uppercase()
     ))
 }
