@@ -3,7 +3,7 @@
 use locklab_locks::LockSpec;
 use toml_edit::{DocumentMut, Item, Table, TomlError, Value};
 
-use super::parse::{is_valid_name, token_range};
+use super::parse::{invalid_sql, is_valid_name, token_range};
 use crate::config::{Diagnostics, FileErrors};
 
 /// Parses a lock definition. The lock is named after the file's `stem`; `file` is the path shown in errors.
@@ -11,13 +11,23 @@ use crate::config::{Diagnostics, FileErrors};
 /// # Errors
 /// Returns every error in the definition.
 pub fn parse_custom_lock(file: &str, stem: &str, definition: &str) -> Result<LockSpec, FileErrors> {
-    LockSpec::from_definition(&lock_name(stem), definition).map_err(|errors| {
-        let mut diagnostics = Diagnostics::new(definition);
-        for error in errors {
-            diagnostics.add(token_range(definition, error.line, error.column), error.message()).hint = error.hint();
+    let mut diagnostics = Diagnostics::new(definition);
+    match LockSpec::from_definition(&lock_name(stem), definition) {
+        Ok(lock) => {
+            for error in invalid_sql(&lock, definition) {
+                diagnostics.add(error.at, error.message);
+            }
+            if diagnostics.is_empty() {
+                return Ok(lock);
+            }
         }
-        diagnostics.into_errors(file)
-    })
+        Err(errors) => {
+            for error in errors {
+                diagnostics.add(token_range(definition, error.line, error.column), error.message()).hint = error.hint();
+            }
+        }
+    }
+    Err(diagnostics.into_errors(file))
 }
 
 /// Replaces the lock in a scenario's source. The parameters in `[lock]` and a plain `[expect]` table then apply to the

@@ -421,6 +421,9 @@ fn command(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnostics) -
         diagnostics.add(input.at.clone(), tr!("invalid command")).hint(tr!("for example: `command = \"DEL lock\"`"));
         return None;
     };
+    if command.is_sql() || matches!(parser.topology, Some(Topology::Database)) {
+        super::sql::check_command(&command, input.at.clone(), diagnostics);
+    }
     let node = parser.target_node(key_slots(command.args()).next(), diagnostics)?;
     Some(vec![FaultKind::Operator { node, command: Arc::new(command) }])
 }

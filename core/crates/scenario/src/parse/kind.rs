@@ -23,7 +23,12 @@ pub(super) fn resolve(
         diagnostics.add(kind.at.clone(), tr!("invalid name \"{given}\"", given)).allowed(super::NAME_RULE.text());
     }
     match LockSpec::from_definition(kind.text, definition.text) {
-        Ok(spec) => Some(spec),
+        Ok(spec) => {
+            for error in super::invalid_sql(&spec, definition.text) {
+                diagnostics.add(definition.subrange(error.at, diagnostics), error.message);
+            }
+            Some(spec)
+        }
         Err(errors) => {
             for error in errors {
                 let at = token_range(definition.text, error.line, error.column);

@@ -19,12 +19,14 @@ mod parameters;
 pub(super) mod resource;
 mod schema;
 pub(super) mod servers;
+mod sql;
 pub(super) mod steps;
 mod trigger;
 
 pub use fault::fault_keys;
 pub(super) use kind::token_range;
 pub use schema::json_schema;
+pub(super) use sql::invalid_sql;
 
 use std::ops::{Range, RangeInclusive};
 use std::sync::Arc;
