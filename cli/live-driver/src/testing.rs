@@ -84,7 +84,7 @@ impl TestSentinel {
     /// Starts the servers on the real clock.
     pub fn start() -> TestSentinel {
         let dir = tempfile::tempdir().unwrap();
-        let servers = [(); 2].map(|()| start_redis(&dir, free_port().unwrap(), sentinel::SERVER_ARGS));
+        let servers = [(); 2].map(|()| start_redis(&dir, free_port().unwrap(), &sentinel::server_args()));
         let [master, replica] = &servers;
         start_replication(replica, master.address(), master).unwrap();
         let (program, port, down_after) = (RedisProgram::find().unwrap(), master.address().port(), Span::from_secs(30));

@@ -17,5 +17,6 @@ mod review;
 mod services;
 mod support;
 mod topology;
+mod untrusted;
 mod versions;
 mod wall_clock;

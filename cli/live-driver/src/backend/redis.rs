@@ -30,6 +30,7 @@ use crate::proxy::Proxy;
 use crate::redis::deployment::LiveDeployment;
 use crate::redis::deployment::sentinel::Sentinels;
 use crate::redis::node::Node;
+use crate::redis::script::explain_timeout;
 use crate::redis::server_group::ServerGroup;
 use crate::resp::connection::ConnectionId;
 
@@ -140,6 +141,22 @@ impl RedisBackend {
             Ok(reply.is_some())
         })?;
         Ok(reply)
+    }
+
+    /// Runs the command of a client or, if there is none, of the scenario's setup or operator.
+    fn run_command(
+        &mut self,
+        node: NodeId,
+        client: Option<ClientId>,
+        command: &Arc<Command>,
+    ) -> Result<ServerResponse, LiveError> {
+        let Some(client) = client else { return self.node(node).run_as_operator(command).map(ServerResponse::Reply) };
+        let connection = self.forward(node, client, command)?;
+        let mut response = self.read_response(node, client, command, connection)?;
+        if let ServerResponse::Reply(reply) = &mut response {
+            self.node(node).prepare_reply(reply)?;
+        }
+        Ok(response)
     }
 
     /// Forwards a client's command to a server. Returns its connection.
@@ -256,18 +273,11 @@ impl Backend for RedisBackend {
         }
         // A failed cluster must reject a client's reads. They are allowed again below, for the driver's own queries.
         self.allow_reads_while_down(node, false)?;
-        let response = match client {
-            // The scenario itself sent the command, during setup or as an operator.
-            None => ServerResponse::Reply(self.node(node).run(command)?),
-            Some(client) => {
-                let connection = self.forward(node, client, command)?;
-                let mut response = self.read_response(node, client, command, connection)?;
-                if let ServerResponse::Reply(reply) = &mut response {
-                    self.node(node).prepare_reply(reply)?;
-                }
-                response
-            }
-        };
+        let response = self.run_command(node, client, command);
+        let response = response.map_err(|error| explain_timeout(error, command, &self.node(node).upstreams()))?;
+        if let ServerResponse::Reply(reply) = &response {
+            self.node(node).check_allowed(command, reply)?;
+        }
         self.allow_reads_while_down(node, true)?;
         let mut offset = 0;
         if has_replicas {

@@ -24,6 +24,7 @@ use crate::error::{FirstFailure, LiveError};
 use crate::etcd::LiveEtcd;
 use crate::postgres::LivePostgres;
 use crate::proxy::Proxy;
+use crate::redis::access::ServerAccess;
 use crate::redis::deployment::sentinel;
 use crate::redis::external::{ExternalRedis, mismatch, versions};
 use crate::redis::server::RedisProgram;
@@ -165,10 +166,14 @@ impl Launch<'_> {
         supervisor: &mut Supervisor,
     ) -> Result<RunningServers, LiveError> {
         let (redis, dir) = (RedisProgram::select(binary)?, supervisor.create_temp_dir()?);
-        if let ClientCode::Lock(_) = self.clients {
-            unsupported::check_local(&self.plan, self.choices, &redis, &dir)?;
-        }
-        let group = ServerGroup::launch(&redis, &dir, &self.plan, clock)?;
+        let access = match self.clients {
+            ClientCode::Lock(_) => {
+                unsupported::check_local(&self.plan, self.choices, &redis, &dir)?;
+                ServerAccess::Restricted
+            }
+            ClientCode::Program(_) => ServerAccess::Unrestricted,
+        };
+        let group = ServerGroup::launch(&redis, &dir, &self.plan, clock, access)?;
         supervisor.register_processes(group.process_ids())?;
         Ok(RunningServers::Redis { group, name: redis.version().to_owned(), other_deployment: None })
     }

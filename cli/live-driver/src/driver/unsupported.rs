@@ -24,10 +24,10 @@ const UNSUPPORTED_ERROR_PREFIXES: [&str; 5] =
 pub fn check_local(plan: &Plan, choices: &Choices, redis: &RedisProgram, dir: &Path) -> Result<(), LiveError> {
     let Some(suspect) = first_unsupported(plan, choices, redis.model().unwrap_or_default()) else { return Ok(()) };
     let args = ["--databases", "1"].map(String::from).into();
-    let server = RedisServer::start(redis, dir.join("scratch"), LivePersistence::Disabled, args, None)?;
+    let server = RedisServer::start_restricted(redis, dir.join("scratch"), LivePersistence::Disabled, args, None)?;
     // Run the command from a script, where it cannot block.
     let script = Command::new(["EVAL", "return redis.pcall(unpack(ARGV))", "0"]);
-    let reply = server.connect()?.run(&Command::new(script.args().iter().chain(suspect.command.args())))?;
+    let reply = server.endpoint().connect()?.run(&Command::new(script.args().iter().chain(suspect.command.args())))?;
     rejection(&suspect.command, &reply).map_or(Ok(()), |missing| Err(cannot_execute(redis.version(), &missing)))
 }
 
@@ -47,9 +47,10 @@ pub fn check_external(plan: &Plan, choices: &Choices, version: &str) -> Result<(
 pub fn check_history(history: &History) -> Result<(), LiveError> {
     let Environment::Servers { servers, .. } = &history.header.environment else { return Ok(()) };
     let error = history.events.iter().find_map(|event| match &event.kind {
-        EventKind::Executed { command, reply: Some(reply), .. } => {
-            Some(cannot_execute(servers, &rejection(command, reply)?))
-        }
+        EventKind::Executed { command, reply: Some(reply), .. } => match Unsupported::from_reply(command, reply) {
+            Some(unsupported) => Some(outside_model(servers, &unsupported)),
+            None => Some(cannot_execute(servers, &rejection(command, reply)?)),
+        },
         EventKind::Client { event: ClientEvent::Lock { event: LockEvent::InvalidValue(invalid), .. }, .. } => {
             Some(LiveError::not_applicable(invalid.message()))
         }
@@ -70,6 +71,16 @@ fn rejection(command: &Command, reply: &Reply) -> Option<Unsupported> {
     let Reply::Error(error) = reply else { return None };
     let is_unknown = UNSUPPORTED_ERROR_PREFIXES.iter().any(|prefix| error.to_ascii_lowercase().starts_with(prefix));
     is_unknown.then(|| Unsupported::new(command.args(), error))
+}
+
+/// Reports a request to a server other than Redis, which the driver passes on only if the model has it too.
+fn outside_model(servers: &str, unsupported: &Unsupported) -> LiveError {
+    LiveError::not_applicable(tr!(
+        "a live run on {servers} cannot execute {command}: {error}; docs/model.md lists the supported commands",
+        servers,
+        command = unsupported.command_text(),
+        error = unsupported.error.as_str()
+    ))
 }
 
 fn cannot_execute(servers: &str, unsupported: &Unsupported) -> LiveError {

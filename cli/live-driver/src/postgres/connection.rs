@@ -15,7 +15,7 @@ use postgres_protocol::Oid;
 use postgres_protocol::message::backend::{DataRowBody, ErrorResponseBody, Header, Message};
 use postgres_protocol::message::frontend;
 
-use super::endpoint::{DATABASE, PostgresEndpoint, USER};
+use super::endpoint::{DATABASE, PostgresEndpoint};
 use crate::deadline::{Deadline, IO_TIMEOUT};
 use crate::error::{self, LiveError, login_timeout, too_large};
 use crate::net::stream::Stream;
@@ -111,7 +111,7 @@ impl PostgresConnection {
 
     fn log_in(&mut self, deadline: Deadline) -> Result<(), LiveError> {
         let application = self.endpoint.application.clone();
-        let parameters = [("user", USER), ("database", DATABASE), ("application_name", &application)];
+        let parameters = [("user", self.endpoint.user), ("database", DATABASE), ("application_name", &application)];
         self.write(|buffer| frontend::startup_message(parameters, buffer))?;
         loop {
             match self.login_message(deadline)? {

@@ -3,7 +3,9 @@
 use std::fmt;
 use std::net::{Ipv4Addr, SocketAddr};
 
-/// The superuser, whom the server trusts without a password.
+/// The role that creates [`USER`], and can no longer log in afterwards.
+pub const SUPERUSER: &str = "postgres";
+/// The unprivileged role of a run. The driver uses it too, because it queries tables that the scenario controls.
 pub const USER: &str = "locklab";
 /// The database that `initdb` creates.
 pub const DATABASE: &str = "postgres";
@@ -12,6 +14,7 @@ pub const DATABASE: &str = "postgres";
 #[derive(Clone, Debug)]
 pub struct PostgresEndpoint {
     pub address: SocketAddr,
+    pub user: &'static str,
     /// The `application_name` parameter.
     pub application: String,
     /// The server's name in messages.
@@ -22,7 +25,12 @@ impl PostgresEndpoint {
     /// Creates the endpoint of a server on a loopback port.
     pub fn local(port: u16) -> PostgresEndpoint {
         let address = SocketAddr::from((Ipv4Addr::LOCALHOST, port));
-        PostgresEndpoint { address, application: "locklab".into(), display: format!("PostgreSQL ({address})") }
+        PostgresEndpoint {
+            address,
+            user: USER,
+            application: "locklab".into(),
+            display: format!("PostgreSQL ({address})"),
+        }
     }
 }
 

@@ -26,6 +26,7 @@ use locklab_core::servers::database::sql::{Advisory, AdvisoryKey, SqlStatement};
 use locklab_core::servers::database::{ConnectionMode, DatabaseConfig};
 use locklab_core::servers::{CommandOutcome, Delivery};
 use locklab_core::time::{Span, Time};
+use locklab_core::tr;
 use locklab_core::wire::{ClientId, Command, Records, Reply};
 
 use self::connection::PostgresConnection;
@@ -43,6 +44,8 @@ use crate::service::LiveService;
 const REPLY_WAIT: Duration = Duration::from_millis(2);
 /// The polling interval while a server-side timer is due.
 const TIMER_POLL_INTERVAL: Span = Span::from_millis(3);
+/// The SQLSTATE of a statement that the role may not run.
+const INSUFFICIENT_PRIVILEGE: &str = "42501";
 
 /// A partitioned connection, kept open until the server's keepalive would detect the failure.
 #[derive(Debug)]
@@ -277,23 +280,28 @@ impl LiveService for LivePostgres {
         command: &Command,
     ) -> Result<CommandOutcome, LiveError> {
         let text = sql_text(command);
+        // The file's SQL was parsed when it was loaded, but the value of a placeholder can add more.
+        let statement = SqlStatement::parse(&text).map_err(|error| not_allowed(&text, &error.to_string()))?;
         // Note the timeouts, tables and advisory locks that the statement names, in order to observe them later.
-        if let Ok(statement) = SqlStatement::parse(&text) {
-            self.session(client)?.track_timeout(&statement);
-            self.observer.track_table(&statement);
-            match &statement {
-                SqlStatement::Advisory(Advisory::Call(_, AdvisoryKey::Text(name))) => {
-                    let sql = format!("SELECT hashtext('{}')", name.replace('\'', "''"));
-                    let number = self.query(&sql)?.first().and_then(|row| row.first()).and_then(Reply::integer);
-                    self.observer.track_advisory_lock(number.unwrap_or_default(), name);
-                }
-                SqlStatement::Advisory(Advisory::Call(_, AdvisoryKey::Number(number))) => {
-                    self.observer.track_advisory_lock(*number, &number.to_string().into());
-                }
-                _ => {}
+        self.session(client)?.track_timeout(&statement);
+        self.observer.track_table(&statement);
+        match &statement {
+            SqlStatement::Advisory(Advisory::Call(_, AdvisoryKey::Text(name))) => {
+                let sql = format!("SELECT hashtext('{}')", name.replace('\'', "''"));
+                let number = self.query(&sql)?.first().and_then(|row| row.first()).and_then(Reply::integer);
+                self.observer.track_advisory_lock(number.unwrap_or_default(), name);
             }
+            SqlStatement::Advisory(Advisory::Call(_, AdvisoryKey::Number(number))) => {
+                self.observer.track_advisory_lock(*number, &number.to_string().into());
+            }
+            _ => {}
         }
         let reply = self.run(client, &text)?;
+        if let Some(Reply::Error(error)) = &reply
+            && error.starts_with(INSUFFICIENT_PRIVILEGE)
+        {
+            return Err(not_allowed(&text, error));
+        }
         self.poll_sessions()?;
         Ok(reply.map_or(CommandOutcome::Blocked { timeout: None }, CommandOutcome::Reply))
     }
@@ -419,6 +427,14 @@ fn open_connection(endpoint: &PostgresEndpoint) -> Result<PostgresConnection, Li
     let mut connection = PostgresConnection::open(endpoint)?;
     connection.rows("SELECT count(*) FROM pg_locks")?;
     Ok(connection)
+}
+
+fn not_allowed(statement: &str, reason: &str) -> LiveError {
+    LiveError::not_applicable(tr!(
+        "{statement} is not allowed in a live run: {reason}; a scenario can use only the supported SQL on its own tables",
+        statement,
+        reason
+    ))
 }
 
 /// Joins a command's arguments back into SQL text.

@@ -188,7 +188,7 @@ impl PostgresObserver {
         self.has_advisory_locks = false;
         for row in connection.rows(query)? {
             let Some((key, pid)) = int_at(&row, 0).zip(int_at(&row, 1)) else { continue };
-            // Skip a lock without a name: the simulator's SQL parser did not understand the statement that took it.
+            // Skip a lock without a name: no statement of the run took it.
             let Some(name) = self.advisory_names.get(&key).map(|name| format!("advisory/{name}")) else { continue };
             self.has_advisory_locks = true;
             let generation = self.record_ids.id(&name, &pid.to_string());

@@ -8,7 +8,7 @@ use locklab_core::servers::database::DatabaseConfig;
 use rustix::process::{Pid, Signal, kill_process};
 
 use super::connection::PostgresConnection;
-use super::endpoint::{PostgresEndpoint, USER};
+use super::endpoint::{PostgresEndpoint, SUPERUSER, USER};
 use super::install::{find_bin_dir, unprivileged_command, unprivileged_user};
 use crate::clock::shim::ServerClock;
 use crate::deadline::IO_TIMEOUT;
@@ -40,7 +40,7 @@ impl PostgresServer {
         let data = dir.join("data");
         create_data_dir(dir).map_err(LiveError::temp_file(dir))?;
         let output = unprivileged_command(&bin_dir.join("initdb"))
-            .args(["--auth=trust", "--username", USER, "--no-sync", "--encoding=UTF8", "--locale=C", "--pgdata"])
+            .args(["--auth=trust", "--username", SUPERUSER, "--no-sync", "--encoding=UTF8", "--locale=C", "--pgdata"])
             .arg(&data)
             .current_dir(dir)
             .output()
@@ -54,13 +54,23 @@ impl PostgresServer {
             bin_dir,
             dir: dir.to_owned(),
             port,
-            endpoint: PostgresEndpoint::local(port),
+            endpoint: PostgresEndpoint { user: SUPERUSER, ..PostgresEndpoint::local(port) },
             settings,
             clock,
             process: ServerProcess::new("PostgreSQL", dir.join("postgres.log")),
         };
         server.launch()?;
+        server.drop_privileges()?;
         Ok(server)
+    }
+
+    /// Makes [`USER`] the only role that can log in. It cannot use files, programs or extensions.
+    fn drop_privileges(&mut self) -> Result<(), LiveError> {
+        PostgresConnection::open(&self.endpoint)?.rows(&format!(
+            "CREATE ROLE {USER} LOGIN; GRANT CREATE ON SCHEMA public TO {USER}; ALTER ROLE {SUPERUSER} NOLOGIN"
+        ))?;
+        self.endpoint.user = USER;
+        Ok(())
     }
 
     /// Starts the process and waits until it accepts connections.

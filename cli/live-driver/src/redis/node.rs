@@ -14,6 +14,7 @@ use locklab_core::simulator::{NodeContext, RecordChange};
 use locklab_core::time::EPOCH;
 use locklab_core::wire::{ClientId, Command, NodeId, Records, Reply};
 
+use super::access::{self, ServerAccess};
 use super::connection::RedisConnection;
 use super::endpoint::RedisEndpoint;
 use super::external::keyspace::Keyspace;
@@ -31,8 +32,8 @@ pub struct Node {
     endpoint: RedisEndpoint,
     /// `None` for an external server.
     process: Option<RedisServer>,
-    /// The driver's own connection to a local server. `None` while the server is down.
-    connection: Option<RedisConnection>,
+    /// The driver's connections to a local server. `None` while the server is down.
+    connections: Option<NodeConnections>,
     observer: KeyObserver,
     /// The run's keys on an external server, and the connections to it. `None` for a local server.
     keyspace: Option<Keyspace>,
@@ -45,6 +46,16 @@ pub struct Node {
     replication: Option<ReplicationLink>,
     /// Links to earlier masters. They stay open, because a partitioned master must not see its replica disconnect.
     former_links: Vec<ReplicationLink>,
+}
+
+/// The driver's connections to a local server. Only `driver` is privileged.
+#[derive(Debug)]
+struct NodeConnections {
+    driver: RedisConnection,
+    /// Runs the snapshot script, which shares its Lua interpreter with the scenario's scripts.
+    observer: RedisConnection,
+    /// Runs the scenario's setup commands and `command` faults.
+    operator: RedisConnection,
 }
 
 /// A key change and the replication offset just after it.
@@ -71,8 +82,8 @@ impl Node {
     /// Wraps a server that the run started.
     pub fn local(server: RedisServer, scope: ObservedKeys, clock_source: &ClockSource) -> Result<Node, LiveError> {
         let is_wall_clock = matches!(clock_source, ClockSource::Wall { .. });
-        let node = Node::new(RedisEndpoint::local(server.address()), KeyObserver::new(scope, is_wall_clock));
-        Ok(Node { connection: Some(server.connect()?), process: Some(server), ..node })
+        let node = Node::new(server.endpoint(), KeyObserver::new(scope, is_wall_clock));
+        Ok(Node { connections: Some(NodeConnections::open(&server)?), process: Some(server), ..node })
     }
 
     /// Wraps the run's part of an external deployment.
@@ -110,7 +121,7 @@ impl Node {
         Node {
             endpoint,
             process: None,
-            connection: None,
+            connections: None,
             observer,
             keyspace: None,
             base_offset: 0,
@@ -145,17 +156,37 @@ impl Node {
         }
     }
 
-    /// Like [`run`](Self::run), for a list of arguments.
+    /// Runs one of the driver's own commands.
     pub fn command(&mut self, args: &[&str]) -> Result<Reply, LiveError> {
-        self.run(&Command::new(args))
+        match &mut self.keyspace {
+            Some(keyspace) => keyspace.run(&Command::new(args)),
+            None => self.connection()?.command(args),
+        }
     }
 
-    /// Runs a command on the driver's connection.
-    pub fn run(&mut self, command: &Command) -> Result<Reply, LiveError> {
+    /// Runs a setup command or the command of a fault.
+    pub fn run_as_operator(&mut self, command: &Command) -> Result<Reply, LiveError> {
         match &mut self.keyspace {
             Some(keyspace) => keyspace.run(command),
-            None => self.connection()?.run(command),
+            None if access::is_fault_setting(command) => self.connection()?.run(command),
+            None => self.connections()?.operator.run(command),
         }
+    }
+
+    /// Fails if this is a restricted server, and it has denied `command` or a command that its script called.
+    pub fn check_allowed(&mut self, command: &Command, reply: &Reply) -> Result<(), LiveError> {
+        match self.process.as_ref().map(RedisServer::access) {
+            Some(ServerAccess::Restricted) => access::check_allowed(self.connection()?, command, reply),
+            Some(ServerAccess::Unrestricted) | None => Ok(()),
+        }
+    }
+
+    /// Lets the observer and the operator read the keys of a cluster node while it is a replica.
+    pub fn allow_replica_reads(&mut self) -> Result<(), LiveError> {
+        let connections = self.connections()?;
+        connections.observer.query(&["READONLY"])?;
+        connections.operator.query(&["READONLY"])?;
+        Ok(())
     }
 
     /// Returns the key changes since the last call. See [`KeyObserver::observe`].
@@ -165,9 +196,9 @@ impl Node {
         client: Option<ClientId>,
         removal: KeyChange,
     ) -> Result<Vec<RecordChange>, LiveError> {
-        let snapshot = match (&mut self.keyspace, &mut self.connection) {
+        let snapshot = match (&mut self.keyspace, &mut self.connections) {
             (Some(keyspace), _) => keyspace.snapshot()?,
-            (None, Some(connection)) => self.observer.take_snapshot(connection)?,
+            (None, Some(connections)) => self.observer.take_snapshot(&mut connections.observer)?,
             (None, None) => return Err(server_down(&self.endpoint)),
         };
         Ok(self.observer.observe(snapshot, at, client, removal))
@@ -310,7 +341,7 @@ impl Node {
 
     /// Kills the server and stops treating it as a replica.
     pub fn crash(&mut self) {
-        self.connection = None;
+        self.connections = None;
         self.leave_master();
         if let Some(process) = &mut self.process {
             process.crash();
@@ -324,7 +355,7 @@ impl Node {
             process.delete_data()?;
         }
         process.restart()?;
-        self.connection = Some(self.endpoint.connect()?);
+        self.connections = Some(NodeConnections::open(process)?);
         // The restart has reset the server offset, so continue counting from the last offset read.
         self.rebase_offset(self.offset)
     }
@@ -359,8 +390,20 @@ impl Node {
         self.process.as_ref().ok_or_else(|| not_local(&self.endpoint))
     }
 
+    /// Returns the privileged connection. See [`RedisServer::connect`].
     pub fn connection(&mut self) -> Result<&mut RedisConnection, LiveError> {
-        self.connection.as_mut().ok_or_else(|| server_down(&self.endpoint))
+        Ok(&mut self.connections()?.driver)
+    }
+
+    fn connections(&mut self) -> Result<&mut NodeConnections, LiveError> {
+        self.connections.as_mut().ok_or_else(|| server_down(&self.endpoint))
+    }
+}
+
+impl NodeConnections {
+    fn open(server: &RedisServer) -> Result<NodeConnections, LiveError> {
+        let endpoint = server.endpoint();
+        Ok(NodeConnections { driver: server.connect()?, observer: endpoint.connect()?, operator: endpoint.connect()? })
     }
 }
 

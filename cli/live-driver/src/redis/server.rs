@@ -9,6 +9,7 @@ use std::process::Command as ProcessCommand;
 use locklab_core::servers::redis::Version;
 use locklab_core::wire::Reply;
 
+use super::access::{self, ServerAccess};
 use super::connection::RedisConnection;
 use super::endpoint::RedisEndpoint;
 use super::messages;
@@ -91,6 +92,7 @@ pub struct RedisServer {
     persistence: LivePersistence,
     extra_args: Vec<String>,
     clock: Option<ServerClock>,
+    access: ServerAccess,
     port: u16,
     process: ServerProcess,
 }
@@ -109,6 +111,21 @@ impl RedisServer {
         RedisServer::start_on(free_port()?, program, dir, persistence, extra_args, clock)
     }
 
+    /// Like [`start`](Self::start), with [`ServerAccess::Restricted`].
+    pub fn start_restricted(
+        program: &RedisProgram,
+        dir: PathBuf,
+        persistence: LivePersistence,
+        mut extra_args: Vec<String>,
+        clock: Option<ServerClock>,
+    ) -> Result<RedisServer, LiveError> {
+        extra_args.extend(access::server_args());
+        let mut server = RedisServer::start(program, dir, persistence, extra_args, clock)?;
+        server.access = ServerAccess::Restricted;
+        server.enforce_access()?;
+        Ok(server)
+    }
+
     /// Like [`start`](Self::start), on a given port.
     pub fn start_on(
         port: u16,
@@ -121,7 +138,8 @@ impl RedisServer {
         fs::create_dir_all(&dir).map_err(LiveError::temp_file(&dir))?;
         let program = program.clone();
         let process = ServerProcess::new("redis-server", dir.join("log"));
-        let mut server = RedisServer { program, dir, persistence, extra_args, clock, port, process };
+        let access = ServerAccess::Unrestricted;
+        let mut server = RedisServer { program, dir, persistence, extra_args, clock, access, port, process };
         server.launch()?;
         Ok(server)
     }
@@ -139,8 +157,21 @@ impl RedisServer {
         self.process.id()
     }
 
+    pub fn access(&self) -> ServerAccess {
+        self.access
+    }
+
+    /// Returns the endpoint for clients, which has no login.
+    pub fn endpoint(&self) -> RedisEndpoint {
+        RedisEndpoint::local(self.address())
+    }
+
+    /// Opens a connection with every privilege. It must run no script, and no command from a scenario.
     pub fn connect(&self) -> Result<RedisConnection, LiveError> {
-        RedisEndpoint::local(self.address()).connect()
+        match self.access {
+            ServerAccess::Unrestricted => self.endpoint().connect(),
+            ServerAccess::Restricted => access::as_driver(self.endpoint()).connect(),
+        }
     }
 
     /// Kills the server with `SIGKILL`.
@@ -150,7 +181,8 @@ impl RedisServer {
 
     /// Restarts the server with the same port and data directory.
     pub fn restart(&mut self) -> Result<(), LiveError> {
-        self.launch()
+        self.launch()?;
+        self.enforce_access()
     }
 
     /// Empties the data directory. Panics if the server is running.
@@ -158,6 +190,13 @@ impl RedisServer {
         assert!(self.process.id().is_none(), "cannot delete the data of a running server");
         let to_error = LiveError::temp_file(&self.dir);
         fs::remove_dir_all(&self.dir).and_then(|()| fs::create_dir_all(&self.dir)).map_err(to_error)
+    }
+
+    fn enforce_access(&self) -> Result<(), LiveError> {
+        match self.access {
+            ServerAccess::Unrestricted => Ok(()),
+            ServerAccess::Restricted => access::restrict(&mut self.connect()?),
+        }
     }
 
     fn launch(&mut self) -> Result<(), LiveError> {

@@ -11,6 +11,7 @@ use locklab_core::simulator::Plan;
 use locklab_core::time::{EPOCH, Time};
 use locklab_core::wire::NodeId;
 
+use super::access::ServerAccess;
 use super::deployment::sentinel::Sentinels;
 use super::deployment::{CLUSTER_HEAD_START, LiveDeployment};
 use super::external::keyspace::Keyspace;
@@ -50,13 +51,14 @@ impl ServerGroup {
         dir: &Path,
         plan: &Plan,
         clock: &ClockSource,
+        access: ServerAccess,
     ) -> Result<ServerGroup, LiveError> {
         let shim = install_shim(dir)?;
         if shim.is_none() && (matches!(clock, ClockSource::Virtual) || has_clock_faults(plan)) {
             return Err(shim_unavailable());
         }
         let mut deployment = plan.replication.is_automatic().then(|| LiveDeployment::new(plan, clock)).transpose()?;
-        let mut nodes = start_nodes(redis, dir, plan, shim.as_ref(), clock, deployment.as_ref())?;
+        let mut nodes = start_nodes(redis, dir, plan, shim.as_ref(), clock, deployment.as_ref(), access)?;
         connect_replicas(plan, &mut nodes, deployment.as_ref())?;
         if let (Some(deployment), Some(_)) = (&mut deployment, plan.sentinels()) {
             deployment.start_sentinels(redis, dir, shim.as_ref())?;
@@ -84,6 +86,7 @@ fn start_nodes(
     shim: Option<&Shim>,
     clock_source: &ClockSource,
     deployment: Option<&LiveDeployment>,
+    access: ServerAccess,
 ) -> Result<Vec<Node>, LiveError> {
     // Writing the AOF makes a restart slow, so it is only enabled if some restart needs the data.
     let needs_data_after_restart = plan
@@ -91,6 +94,10 @@ fn start_nodes(
         .iter()
         .any(|fault| matches!(fault.kind, FaultKind::Down { restart: Some(_), data_kept: None | Some(true), .. }));
     let persistence = if needs_data_after_restart { LivePersistence::AppendOnly } else { LivePersistence::Disabled };
+    let start = match access {
+        ServerAccess::Unrestricted => RedisServer::start,
+        ServerAccess::Restricted => RedisServer::start_restricted,
+    };
     // One node of the plan stands for the Sentinels, which are started separately.
     let servers = (0..).map(NodeId).zip(&plan.nodes).filter(|(id, _)| Some(*id) != plan.sentinels());
     let servers = servers.map(|(id, server)| {
@@ -107,7 +114,7 @@ fn start_nodes(
         // Only database 0 is observed, so a lock must not be able to select another.
         args.extend(["--databases", "1"].map(String::from));
         let scope = if plan.replication.is_cluster() { ObservedKeys::ClusterNode } else { ObservedKeys::All };
-        Node::local(RedisServer::start(redis, dir.join(&name), persistence, args, clock)?, scope, clock_source)
+        Node::local(start(redis, dir.join(&name), persistence, args, clock)?, scope, clock_source)
     });
     servers.collect()
 }

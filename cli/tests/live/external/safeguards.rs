@@ -93,6 +93,15 @@ fn scripts_cannot_escape_the_key_prefix() {
 }
 
 #[test]
+fn error_says_that_the_runs_own_script_blocks_the_server() {
+    let server = TestRedis::with_args(&["--busy-reply-threshold", "100"]);
+    // The simulator's date is earlier, so the script ends there.
+    let output = run_lock(&server, "PING", "while tonumber(redis.call('TIME')[1]) > 1750000000 do end", "");
+    assert_eq!(output.code, Some(3), "{}{}", output.stdout, output.stderr);
+    assert!(output.stderr.contains("a script of this run has not ended"), "{}", output.stderr);
+}
+
+#[test]
 fn multi_server_runs_are_skipped_in_a_batch() {
     let server = TestRedis::start();
     let files = ["redlock/uncontended", "expiry/gc-pause"];

@@ -115,7 +115,7 @@ impl LiveDeployment {
             args += &cluster::configure(dir, &self.ports, self.ports.len() / replication.shards, index)?;
             args += &format!(" --cluster-port {port} --cluster-node-timeout {IDLE_NODE_TIMEOUT_MS}");
         } else {
-            args += sentinel::SERVER_ARGS;
+            args += &sentinel::server_args();
         }
         Ok(args.split(' ').map(String::from).collect())
     }
@@ -126,7 +126,7 @@ impl LiveDeployment {
         self.mesh.route(Ipv4Addr::LOCALHOST.into(), self.port(id), node.local_process()?.address());
         if self.replication.is_cluster() {
             // Let the driver read the node's keys even if it is a replica or the cluster is down.
-            node.command(&["READONLY"])?;
+            node.allow_replica_reads()?;
             self.allow_reads_while_down(node, true)?;
         } else if let Some(master) = master {
             node.command(&["REPLICAOF", "127.0.0.1", &self.port(master).to_string()])?;

@@ -13,6 +13,7 @@ use crate::deadline::wait_for;
 use crate::error::LiveError;
 use crate::process::ports::free_port;
 use crate::process::server::ServerProcess;
+use crate::redis::access::PASSWORD;
 use crate::redis::connection::{Info, RedisConnection, items};
 use crate::redis::endpoint::RedisEndpoint;
 use crate::redis::server::{RedisProgram, is_ready, use_clock};
@@ -22,10 +23,6 @@ pub const MASTER_NAME: &str = "mymaster";
 
 /// The number of Sentinels.
 pub const COUNT: usize = 3;
-
-/// The arguments of a monitored server: an ACL user for the Sentinels that lacks `PUBLISH`. Their hello messages would
-/// otherwise enter the replication stream. The Sentinels still receive them, because they also exchange them directly.
-pub const SERVER_ARGS: &str = "--user sentinel on >sentinel ~* &* +@all -publish";
 
 /// How much longer than `down_after` each Sentinel waits. All three share a clock, so with equal timeouts each could
 /// vote for itself, which would postpone the failover by twice the failover timeout. Instead, the first two form the
@@ -39,7 +36,7 @@ const INFO_PERIOD_MS: &str = "500";
 /// and cause a second failover. It must not be much shorter: a replica that is silent for five periods is not promoted.
 const PING_PERIOD_MS: &str = "300";
 /// How long a Sentinel keeps an idle Pub/Sub connection to a server before it reconnects. This is one day, because
-/// [`SERVER_ARGS`] blocks the hello messages, so that connection is always idle.
+/// [`server_args`] blocks the hello messages, so that connection is always idle.
 const RECONNECT_PERIOD_MS: &str = "86400000";
 
 /// Sentinel processes, running or crashed. Killed on drop.
@@ -122,13 +119,21 @@ impl Sentinels {
     }
 }
 
+/// Returns the arguments of a monitored server: an ACL user for the Sentinels that lacks `PUBLISH`. Their hello
+/// messages would otherwise enter the replication stream. The Sentinels also exchange them directly.
+pub fn server_args() -> String {
+    format!("--user sentinel on >{} ~* &* +@all -publish", *PASSWORD)
+}
+
 /// Renders one Sentinel's configuration file. A Sentinel's id is its port, padded to the required 40 characters.
 /// A Sentinel sends `CLIENT KILL` to a server that it reconfigures, which would also close the driver's connection. So
 /// `CLIENT` is renamed to the harmless `EXISTS`, and the simulator disconnects the server's clients instead.
+/// `SUBSCRIBE` is renamed too, or a scenario could publish a hello message that makes a Sentinel connect anywhere.
 fn configuration(port: u16, all_ports: [u16; COUNT], master_port: u16, down_after_ms: u64) -> String {
     let peers = all_ports.into_iter().filter(|peer| *peer != port);
     let peers: String =
         peers.map(|peer| format!("sentinel known-sentinel {MASTER_NAME} 127.0.0.1 {peer} {peer:040}\n")).collect();
+    let password = &*PASSWORD;
     format!(
         "port {port}\n\
          bind 127.0.0.1\n\
@@ -138,8 +143,9 @@ fn configuration(port: u16, all_ports: [u16; COUNT], master_port: u16, down_afte
          sentinel failover-timeout {MASTER_NAME} 3000\n\
          sentinel parallel-syncs {MASTER_NAME} 5\n\
          sentinel auth-user {MASTER_NAME} sentinel\n\
-         sentinel auth-pass {MASTER_NAME} sentinel\n\
+         sentinel auth-pass {MASTER_NAME} {password}\n\
          sentinel rename-command {MASTER_NAME} CLIENT EXISTS\n\
+         sentinel rename-command {MASTER_NAME} SUBSCRIBE EXISTS\n\
          {peers}"
     )
 }

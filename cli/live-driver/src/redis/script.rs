@@ -1,0 +1,30 @@
+//! Tells a server that is blocked by the run's own script from one that cannot be reached.
+
+use locklab_core::wire::{Command, Reply};
+
+use super::endpoint::RedisEndpoint;
+use super::messages;
+use crate::error::{LiveError, LiveErrorKind};
+
+/// Returns whether `command` is a script, or ends a transaction, which may contain one.
+pub fn may_run_script(command: &Command) -> bool {
+    let name = command.name();
+    name.starts_with("EVAL") || name == "EXEC"
+}
+
+/// Replaces the `error` of a command that got no reply, if one of `servers` is still running its script.
+pub fn explain_timeout(error: LiveError, command: &Command, servers: &[RedisEndpoint]) -> LiveError {
+    if error.kind != LiveErrorKind::Unreachable || !may_run_script(command) {
+        return error;
+    }
+    servers.iter().find(|server| is_busy(server)).map_or(error, messages::blocked_by_script)
+}
+
+/// By default, a server starts to answer `BUSY` after 5 s, which is within the command's timeout plus that of `PING`.
+fn is_busy(server: &RedisEndpoint) -> bool {
+    // A busy server accepts `AUTH`, but not `SELECT`.
+    let mut server = server.clone();
+    server.database = 0;
+    let reply = server.connect().and_then(|mut connection| connection.command(&["PING"]));
+    matches!(reply, Ok(Reply::Error(error)) if error.starts_with("BUSY "))
+}
