@@ -1,5 +1,7 @@
 //! `locklab replay`: reproduces a run from its replay code.
 
+use std::path::Path;
+
 use clap::Args;
 use locklab_core::i18n::Language;
 
@@ -7,7 +9,7 @@ use crate::error::{CliError, Exit};
 use crate::input;
 use crate::input::options::{LiveArgs, OutputArgs};
 use crate::output::note::note;
-use crate::output::report;
+use crate::output::{ReportOutput, report};
 use crate::runner::RunMode;
 
 /// Arguments of `locklab replay`.
@@ -22,13 +24,28 @@ pub struct ReplayArgs {
 }
 
 /// Repeats the run and reports it. Prints a note if it differs from the original.
+///
+/// With `-o FILE.toml`, saves the scenario instead, and runs nothing.
 pub fn replay(args: &ReplayArgs, language: Language) -> Result<Exit, CliError> {
     let (spec, code) = input::replay::load(&args.code, language)?;
     let (loaded, lock) = spec.load()?;
+    if let Some(file) = scenario_file(&args.output) {
+        ReportOutput::create(Some(file))?.finish(&loaded.text())?;
+        return Ok(Exit::Success);
+    }
+    if args.live.external.is_given() {
+        input::replay::check_only_built_in_commands(&loaded, &lock.name)?;
+    }
     let mode = RunMode::new(&args.live)?;
     let result = mode.run(&loaded, &lock, spec.resolve_choices(&loaded), language)?;
     if let Some(warning) = result.verify_replay(&code) {
         note(&warning.message(), language);
     }
     report::write_one(&result, &args.output, mode.replay_flags(), language)
+}
+
+/// Returns the output file if its extension asks for the scenario.
+fn scenario_file(args: &OutputArgs) -> Option<&Path> {
+    let file = args.output.as_deref()?;
+    (args.format.is_none() && file.extension()?.eq_ignore_ascii_case("toml")).then_some(file)
 }

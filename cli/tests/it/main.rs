@@ -7,3 +7,4 @@ mod hostile_servers;
 mod live_options;
 #[cfg(not(unix))]
 mod live_unsupported;
+mod untrusted;
