@@ -1,8 +1,8 @@
 //! The application under test: its Redis, its proxies, and the commands that act on it.
 //!
-//! The commands are the user's: `server`, `reset`, `done`, `check` or `state`, and the *actions* A and B, each of which
-//! sends one request. An action's exit code and output are its *answer*. The proxies record the *steps* of a request,
-//! its messages to services, while the request has the *turn*.
+//! The commands are the user's: `server`, `reset`, `done`, `check` or `state`, and the
+//! [actions](locklab_core::race::Spec::actions) A and B. The proxies record the [steps](locklab_core::race::Step) of a
+//! request while the request has the *turn*.
 
 use std::env;
 use std::fs;
@@ -51,7 +51,8 @@ pub struct Application<'a> {
     pub recorder: Arc<TrafficRecorder>,
     /// The current run of each action.
     actions: PerActor<Option<Action>>,
-    /// The answer of each action that has ended since the last reset. A repetition does not replace it.
+    /// The [answer](locklab_core::race::Answer) of each action that has ended since the last reset. A repetition does
+    /// not replace it.
     pub answers: PerActor<Option<Answer>>,
     /// The running `server` commands, in their order.
     pub servers: Vec<Process>,

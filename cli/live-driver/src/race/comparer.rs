@@ -1,8 +1,8 @@
 //! Reads the outcome of each run for the [`Comparison`], and runs the experiments that it asks for.
 //!
 //! The *outcome* is what a run has changed: rows, Redis keys, API calls and answers, or else the output of the user's
-//! `state` command. A trial's outcome must match that of a *serial run*, in which the two requests do not overlap. An
-//! *experiment* is a further serial run, which may show that a difference is only noise, such as a timestamp.
+//! `state` command. A trial's outcome must match that of a [serial run](locklab_core::race::SerialRun). An *experiment*
+//! is a further serial run, which may show that a difference is only noise, such as a timestamp.
 
 use std::time::{Instant, SystemTime, UNIX_EPOCH};
 

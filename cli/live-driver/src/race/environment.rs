@@ -1,6 +1,6 @@
 //! Opens the proxies, and builds the environment variables of the user's commands.
 //!
-//! Each server, and each *action* (the command that sends a request), gets the addresses of its own proxies. So the
+//! Each server, and each [action](locklab_core::race::Spec::actions), gets the addresses of its own proxies. So the
 //! port that a connection arrives at tells its [`Origin`]: the process that opened it. Other commands, such as `reset`,
 //! get the *direct* addresses, whose traffic is not recorded. `[env]` is the table of variables in the user's file.
 

@@ -1,8 +1,8 @@
 //! One proxied connection, with a [`Gate`] for each direction that decides when data is passed on.
 //!
 //! The client's bytes are split into [`Chunk`]s. A chunk that a trial can pause, such as `SET` but not `PING`, is a
-//! *step*. The gates report each step and its reply to the [`TrafficRecorder`], and wait for as long as the schedule of
-//! the current run holds that message back. A [`Ticket`] identifies the step in these calls.
+//! [step](locklab_core::race::Step). The gates report each step and its reply to the [`TrafficRecorder`], and wait for
+//! as long as the schedule of the current run holds that message back. A [`Ticket`] identifies the step in these calls.
 //!
 //! A Redis step with keys is *observed*: its keys are read just before and after it, while no other such step runs.
 //! That shows what the step did, even if it is a script.

@@ -14,8 +14,8 @@
 //! 3. Each `trial` runs them under a schedule, by passing `turns`. Unless the user has a check, the `comparer` then
 //!    reads the outcome from the `keyspace` of Redis and from each `database`.
 //!
-//! A `link` is one proxied connection. `protocol` splits its bytes into *steps*, such as Redis commands. The link
-//! reports each step to the `recorder`, where the step waits until its request has the turn.
+//! A `link` is one proxied connection. `protocol` splits its bytes into [steps](locklab_core::race::Step), such as
+//! Redis commands. The link reports each step to the `recorder`, where the step waits until its request has the turn.
 
 mod application;
 mod comparer;

@@ -1,11 +1,11 @@
 //! Runs a request alone, and waits for the end of its work, which can come well after its response.
 //!
-//! The first run is *watched*: the driver keeps recording after the response. The request's own *steps* (messages to
-//! services) stop at some point, whereas *background traffic*, such as a worker's polling, goes on. Later runs wait
-//! only as long as [`Finishing`] has learned from that.
+//! The first run is *watched*: the driver keeps recording after the response. The request's own
+//! [steps](locklab_core::race::Step) stop at some point, whereas *background traffic*, such as a worker's polling, goes
+//! on. Later runs wait only as long as [`Finishing`] has learned from that.
 //!
-//! The user supplies the commands. An *action* sends a request, the optional `done` succeeds once the request's work
-//! has finished, and the optional `state` prints the data.
+//! The user supplies the commands. An [action](locklab_core::race::Spec::actions) sends a request, the optional `done`
+//! succeeds once the request's work has finished, and the optional `state` prints the data.
 
 use locklab_core::race::schedule::{Finishing, QUIET, SHORT_WATCH, WATCH, watch_time};
 use locklab_core::race::{Actor, Noise, RunTrace, SerialRun, Step};

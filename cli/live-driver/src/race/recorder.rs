@@ -1,8 +1,8 @@
 //! The state that the driver shares with the threads of all proxies: the current [`ScheduledRun`] and its clock,
 //! under one lock.
 //!
-//! A *run* is one execution of the application's two requests. A *step* is a message that one of them sends to a
-//! service, and its [`Label`] is a short form such as `GET stock`.
+//! A *run* is one execution of the application's two requests. Each [step](locklab_core::race::Step) has a [`Label`], a
+//! short form such as `GET stock`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, OnceLock, PoisonError, Weak};

@@ -1,10 +1,9 @@
-//! Runs the requests one after the other, to learn their steps and the correct outcomes.
+//! Runs the requests one after the other, to learn their [steps](locklab_core::race::Step) and the correct outcomes.
 //!
 //! After a warm-up, each order runs twice, so that values that vary anyway, such as random ids, can be ignored. Most
 //! mistakes in the user's commands show here, such as a `reset` that misses a table, and each gets its own message.
 //!
-//! `reset`, `check`, `state` and `done` are those commands. An *action* is the command that sends a request, and its
-//! exit code and output are the request's *answer*. A *step* is a message from a request to a proxied service.
+//! `reset`, `check`, `state` and `done` are those commands.
 
 use locklab_core::i18n::Text;
 use locklab_core::race::schedule::{SHORT_WATCH, WATCH};
@@ -25,7 +24,7 @@ const ORDERS: [Actor; 4] = [Actor::A, Actor::B, Actor::A, Actor::B];
 /// What the serial runs have shown.
 #[derive(Debug)]
 pub struct Rehearsal {
-    /// The usual steps, timing and answers of each request.
+    /// The usual steps, timing and [answers](locklab_core::race::Answer) of each request.
     pub baseline: Baseline,
     /// What `check` or `state` prints after each serial order.
     pub states: Vec<String>,
@@ -39,7 +38,7 @@ pub struct Rehearsal {
 /// Warms the application up, and learns from serial runs.
 ///
 /// # Errors
-/// Fails if the actions or the check do not work even without concurrency.
+/// Fails if the [actions](locklab_core::race::Spec::actions) or the check do not work even without concurrency.
 pub fn rehearse(application: &mut Application, comparer: &mut Comparer) -> Result<Rehearsal, Stop> {
     application.console.show_status(&tr!("Running the requests one after the other"));
     comparer.reset(application)?;

@@ -1,12 +1,12 @@
 //! Runs one trial on the application, and judges it.
 //!
-//! A trial resets the data, and sets a *trap* for each preemption of its plan: a step that the proxy will hold back. It
-//! starts the first request, which runs until a trap holds one of its steps, and then gives the turn to the other. Once
-//! both have finished, the user's check or the comparison with the serial runs gives the outcome.
+//! A trial resets the data, and sets a *trap* for each preemption of its plan: a [step](locklab_core::race::Step) that
+//! the proxy will hold back. It starts the first request, which runs until a trap holds one of its steps, and then
+//! gives the turn to the other. Once both have finished, the user's check or the comparison with the serial runs gives
+//! the outcome.
 //!
-//! A *step* is a message from a request to a service. An *action* is the shell command that sends a request, and its
-//! exit code and output are the request's *answer*. The [`Baseline`] has the usual steps and timing of each request,
-//! from which [`patience`] derives how long a request may be silent and still be working.
+//! The [`Baseline`] has the usual steps and timing of each request, from which [`patience`] derives how long a request
+//! may be silent and still be working.
 
 use std::time::Instant;
 
@@ -297,7 +297,7 @@ impl<'a, 'r> Trials<'a, 'r> {
             .map(|report| Report { trace, ..report })
     }
 
-    /// Sets the traps, and starts the action of `actor`.
+    /// Sets the traps, and starts the [action](locklab_core::race::Spec::actions) of `actor`.
     fn start_with_traps(&mut self, traps: &[Preemption], effect: TrapEffect, actor: Actor) -> Result<(), Stop> {
         self.application.recorder.update(|run| {
             run.traps = traps.iter().cloned().collect();

@@ -1,7 +1,7 @@
 //! Passes the turn between the requests, so that only one of them moves at a time.
 //!
-//! A *step* is a message from a request to a service. Only the steps of the request that has the *turn* are passed on.
-//! A request is *silent* while it sends nothing but retries, and has *given up* if its client has timed out.
+//! Only the [steps](locklab_core::race::Step) of the request that has the *turn* are passed on. A request is *silent*
+//! while it sends nothing but retries, and has *given up* if its client has timed out.
 
 use locklab_core::race::schedule::{
     DEADLOCK, Ending, Participants, RequestStatus, RunSituation, ScheduledRun, Standing, UserCommands, has_given_up,

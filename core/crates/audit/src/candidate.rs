@@ -1,8 +1,8 @@
 //! Decides whether a request may have taken or renewed a lock, so that the audit starts to follow its [`Entry`]: the
 //! key, or the member of it, that stores the lock.
 //!
-//! A [`Hold`] is one client's use of a lock. `Hold::from_acquire` and the like run a request on a model of Redis, and
-//! return `Some` if it leaves a lease. [`Access`] says whether a write is conditional, checked by a script, or blind.
+//! `Hold::from_acquire` and the like run a request on a model of Redis, and return `Some` if it leaves a lease.
+//! [`Access`] says whether a write is conditional, checked by a script, or blind.
 
 use std::sync::Arc;
 

@@ -1,7 +1,4 @@
 //! The events that are counted for each family of similar keys, such as `order:*`.
-//!
-//! An *entry* is the key or member that stores a lock, and a *hold* is one client's use of it. A *change* is a renewal
-//! or a release. An *owner check* is a read with which a client makes sure that it still holds the lock.
 
 /// How often an event must occur to count as a pattern, and not as a coincidence.
 pub(super) const MIN_REPETITIONS: u64 = 3;
@@ -16,7 +13,7 @@ pub(super) enum Count {
     UnseenStarts,
     /// Holds whose first request can be either an acquire or a renewal.
     AmbiguousStarts,
-    /// Attempts with a write that succeeds only if the entry is free, such as `SET NX`.
+    /// Attempts with a write that succeeds only if the [entry](crate::entry::Entry) is free, such as `SET NX`.
     ConditionalWrites,
     /// Acquires with a read and then a separate write.
     ReadThenWriteAcquires,
@@ -56,7 +53,7 @@ pub(super) enum Count {
     LateRenewals,
     /// Holds that were released in time.
     Released,
-    /// Released holds that never had an expiry.
+    /// Released [holds](crate::hold::Hold) that never had an expiry.
     ReleasedWithoutTtl,
     /// Renewals and releases that presented the owner token, in time or late.
     ChangesWithToken,
@@ -78,7 +75,7 @@ pub(super) enum Count {
     Cleared,
 
     // Signs that the entries are data, such as a cache.
-    /// Reads of the value other than owner checks.
+    /// Reads of the value other than [owner checks](crate::family).
     Reads,
     /// Reads on the holder's connection other than owner checks.
     OwnReads,

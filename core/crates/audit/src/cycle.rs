@@ -1,5 +1,5 @@
-//! Picks one acquire, one renewal and one release from a [`Hold`], which is one client's use of a lock. Reports show
-//! this *cycle* as the lock's commands. Each [`Step`] is one request of the client.
+//! Picks one acquire, one renewal and one release from a [`Hold`]. Reports show this *cycle* as the lock's commands.
+//! Each [`Step`] is one request of the client.
 
 use locklab_history::Phase;
 

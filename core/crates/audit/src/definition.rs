@@ -1,8 +1,8 @@
 //! Writes a lock definition from one *cycle* in the log: an acquire, a renewal and a release.
 //!
-//! The cycle comes from one [`Hold`], which is one client's use of the lock. The [`Family`] of similar keys supplies
-//! the timing. The log does not show what the client does with a reply, so each outcome, such as `-> nil: retry`, is
-//! marked as assumed. A *gap* is a part of the lock that the user has to add by hand.
+//! The cycle comes from one [`Hold`]. The [`Family`] of similar keys supplies the timing. The log does not show what
+//! the client does with a reply, so each outcome, such as `-> nil: retry`, is marked as assumed. A *gap* is a part of
+//! the lock that the user has to add by hand.
 
 use std::collections::{BTreeMap, BTreeSet};
 

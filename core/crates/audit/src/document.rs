@@ -1,6 +1,7 @@
-//! An audit as a document: the verdict, then each lock family with its commands, measurements and findings.
+//! An audit as a document: the verdict, then each lock [family](crate::family::Family) with its commands, measurements
+//! and findings.
 //!
-//! A *family* is the keys that fit one pattern, such as `order:*`. The short report has to fit on one terminal screen.
+//! The short report has to fit on one terminal screen.
 
 use locklab_explain::CauseKind;
 use locklab_history::Phase;

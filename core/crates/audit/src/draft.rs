@@ -1,5 +1,5 @@
-//! A lock definition that is drafted from a log, with the TTL and the hold time at which to review it. There is one for
-//! each [`Family`] of similar keys, such as `order:*`.
+//! A lock definition that is drafted from a log, with the TTL and the [hold](crate::hold::Hold) time at which to review
+//! it. There is one for each [`Family`] of similar keys, such as `order:*`.
 
 use std::collections::BTreeMap;
 
@@ -14,7 +14,7 @@ use super::family::Family;
 use super::hold::Hold;
 use super::statistics::Longest;
 
-/// A lock definition for `locklab review`.
+/// A *draft*: the lock definition that an audit writes from the logged commands, for `locklab review`.
 #[derive(Clone, Debug, Serialize)]
 pub struct DraftDefinition {
     /// The definition, with its comments in each language. Reports omit it, because it can contain scripts.
@@ -29,7 +29,7 @@ pub struct DraftDefinition {
 }
 
 impl DraftDefinition {
-    /// Drafts a lock from `hold`, which is one client's use of it. `sources` has the scripts of the log, by digest.
+    /// Drafts a lock from `hold`. `sources` has the scripts of the log, by digest.
     pub(super) fn new(
         family: &Family,
         hold: &Hold,

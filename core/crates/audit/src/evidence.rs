@@ -1,9 +1,7 @@
 //! Why a [`Family`] of similar keys, such as `order:*`, is taken for a lock and not for a cache, a counter or a queue.
 //!
-//! An *entry* is the key or member that would store one lock, and a [`Hold`] is one client's use of it. A *change* is a
-//! renewal or a release. Each heuristic below looks for one kind of lock, and the strongest result wins.
-//! An *owner check* is the `GET` before a holder's `DEL` or `EXPIRE`. A token is *unique* if it is long enough to tell
-//! clients apart, unlike `1` or `locked`. [`Count`] defines each counter that the heuristics read.
+//! Each heuristic below looks for one kind of lock, and the strongest result wins. A token is *unique* if it is long
+//! enough to tell clients apart, unlike `1` or `locked`. [`Count`] defines each counter that the heuristics read.
 
 use serde::Serialize;
 

@@ -1,9 +1,8 @@
-//! The statistics of a *family*: the keys that fit one pattern, such as `order:*`.
+//! The statistics of a [`Family`].
 //!
-//! - An *entry* is the key or member that stores one lock, and a [`Hold`] is one client's use of it.
-//! - A [`Lapse`] is a hold whose lease ended before its release. If its client sends another request, it is a *late
-//!   holder*. The log rarely proves who sent a request, so the [`Basis`] says what suggests it, such as the token.
-//!   An [`Attribution`] adds whether the connection was new, and is *credible* if the rest of the log supports it.
+//! - The log rarely proves who sent a request after a [`Lapse`], so the [`Basis`] says what suggests it, such as the
+//!   token. An [`Attribution`] adds whether the connection was new, and is *credible* if the rest of the log supports
+//!   it.
 //! - A *change* is a renewal or a release. An *owner check* is the read before a change, as in `GET` and then `DEL`.
 //! - A *shape* identifies a script or a kind of command: a digest, or a name such as `DEL`. See [`Request::shape`].
 
@@ -42,7 +41,7 @@ pub(super) struct FamilyId {
     pub is_read_then_set: bool,
 }
 
-/// The statistics of a family, with a few holds as examples.
+/// A *family*: the keys that fit one pattern, such as `order:*`. It has their statistics, and a few holds as examples.
 #[derive(Debug, Default)]
 pub(super) struct Family {
     counts: BTreeMap<Count, u64>,

@@ -1,11 +1,11 @@
 //! The findings for one [`Family`] of similar keys, such as `order:*`.
 //!
-//! A [`Hold`] is one client's use of the lock. Most findings come from a [`Lapse`]: a hold whose lease ended before its
-//! release. Its client is called A, and the next holder B. If A sends another request, it is a *late holder*. The log
-//! rarely proves who sent a request, so a [`Basis`] names the evidence that A did, such as its token or its connection.
+//! Most findings come from a [`Lapse`]. Its client is called A, and the next holder B. If A sends another request, it
+//! is a [late holder](crate::lapse::Lapse). The log rarely proves who sent a request, so a [`Basis`] names the evidence
+//! that A did, such as its token or its connection.
 //!
-//! Other findings come from a review of the *draft*, the lock definition that the audit writes from the log.
-//! `may_be_data` is true if the family's keys may be ordinary data and not locks. All its findings are then warnings.
+//! Other findings come from a review of the [draft](crate::DraftDefinition). `may_be_data` is true if the family's keys
+//! may be ordinary data and not locks. All its findings are then warnings.
 
 use locklab_checker::{Property, check};
 use locklab_explain::{CauseKind, Rule};

@@ -1,4 +1,4 @@
-//! A *hold*: one client's use of a lock from acquire to release, as far as the log shows it.
+//! A [`Hold`] and the requests that belong to it.
 //!
 //! The lock is stored in an [`Entry`], which is a key or one of its members. The log has no replies, so each hold runs
 //! the requests on its own model of that entry, a [`Store`]. The entry's *owners* are the tokens in it: the value of a
@@ -32,7 +32,7 @@ const MAX_STEPS: usize = 24;
 /// The index of the step that a full hold forgets. The steps before it show the acquire and the first renewals.
 const FORGOTTEN_STEP: usize = MAX_STEPS / 4;
 
-/// A lease and its holder's requests.
+/// A *hold*: one client's use of a lock from acquire to release, as far as the log shows it.
 #[derive(Clone, Debug)]
 pub(super) struct Hold {
     /// The stored value, or the holder's member of a collection. Empty if there is none, or the log does not show it.

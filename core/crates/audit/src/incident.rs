@@ -1,8 +1,8 @@
 //! Turns a [`Lapse`] into an ordinary history, for the checker and the contract.
 //!
-//! A lapse is a [`Hold`] (one client's use of a lock) whose lease ended before its release. Its client, the *late
-//! holder*, becomes A. Its *rivals*, which got the lock meanwhile, become B and C, and tokens become names like `A-1`.
-//! A client is taken to be in its critical section from its acquire to its release.
+//! The client of the lapse, the [late holder](crate::lapse::Lapse), becomes A. Its [rivals](crate::lapse::Lapse), which
+//! got the lock meanwhile, become B and C, and tokens become names like `A-1`. A client is taken to be in its critical
+//! section from its acquire to its release.
 
 use std::sync::Arc;
 
@@ -109,7 +109,7 @@ fn header(holds: &[&Hold], ending: Ending) -> Header {
 }
 
 struct Builder<'a> {
-    /// The hold of each client, by its id.
+    /// The [hold](crate::hold::Hold) of each client, by its id.
     holds: &'a [&'a Hold],
     /// The Unix time at which the history starts.
     start: Time,

@@ -1,8 +1,7 @@
-//! A *lapse* is a [`Hold`] (one client's use of a lock) whose lease ended before its release.
+//! A [`Lapse`], and the clients that it involves.
 //!
-//! Its client is then a *former holder*. One that sends another request has *come back*, and is a *late holder*. A
-//! *rival* is a client that got the lock meanwhile, and the first rival is the *successor*. A lease is *cleared*
-//! if a request without its token deletes it. A [`Basis`] is the evidence for who sent a late request.
+//! A lease is *cleared* if a request without its token deletes it. A [`Basis`] is the evidence for who sent a late
+//! request.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -14,7 +13,10 @@ use super::durations::Durations;
 use super::hold::{Change, Hold, Step};
 use super::request::Request;
 
-/// A hold whose lease ended before its release.
+/// A *lapse*: a [`Hold`] whose lease ended before its release.
+///
+/// Its client is then a *former holder*. One that sends another request has *come back*, and is a *late holder*. A
+/// *rival* is a client that got the lock meanwhile, and the first rival is the *successor*.
 #[derive(Clone, Debug)]
 pub(super) struct Lapse {
     /// The hold, including the requests that came after the lease had ended.

@@ -1,7 +1,7 @@
 //! Passes the requests of one server to the trackers of their keys, and bounds the memory that these take.
 //!
 //! A [`Tracker`] follows the holders of one [`Entry`]: a key or member that may be a lock. It adds its results to the
-//! entry's *family*, a group of similar keys such as `order:*`. The [`Tally`] has all families.
+//! entry's [family](crate::family::Family). The [`Tally`] has all families.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

@@ -1,7 +1,4 @@
 //! The result of an audit. Its serialized form is the CLI's JSON report.
-//!
-//! A *family* is the keys that fit one pattern, such as `order:*`. A *hold* is one client's use of a lock, from acquire
-//! to release. A *draft* is a lock definition that the audit writes from the logged commands.
 
 use std::collections::BTreeMap;
 
@@ -93,7 +90,7 @@ pub struct FamilyReport {
     pub commands: BTreeMap<Phase, Vec<String>>,
     /// The measurements.
     pub statistics: Statistics,
-    /// The findings that the log shows, followed by those from the review of the draft.
+    /// The findings that the log shows, followed by those from the review of the [draft](crate::DraftDefinition).
     pub findings: Vec<AuditFinding>,
     /// The reasons why the findings may be incomplete, such as a draft that could not be reviewed.
     pub unexamined: Vec<Remark>,

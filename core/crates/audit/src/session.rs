@@ -1,7 +1,8 @@
 //! An audit from start to finish: it takes the bytes of the logs, and returns the report.
 //!
 //! Keys are grouped into *families* by a pattern such as `order:*`. For each family of locks, the audit writes a lock
-//! definition from the logged commands. It then reviews this *draft*, to find defects that the log does not show.
+//! definition from the logged commands. It then reviews this [draft](crate::DraftDefinition), to find defects that the
+//! log does not show.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;

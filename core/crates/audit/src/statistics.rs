@@ -1,5 +1,4 @@
-//! The reported measurements of a *family*: the keys that fit one pattern, such as `order:*`. A *hold* is one client's
-//! use of a lock, and a *late holder* is a client that sent a request after its lease had ended.
+//! The reported measurements of a [family](crate::family::Family).
 
 use locklab_history::time::Span;
 use serde::Serialize;

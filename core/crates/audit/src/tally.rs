@@ -1,5 +1,5 @@
-//! What the logs of all servers have shown: the scripts, a summary, and the statistics of each *family*. A family is
-//! the keys that fit one pattern, such as `order:*`. The user gives the patterns, or [`Names`] derives them.
+//! What the logs of all servers have shown: the scripts, a summary, and the statistics of each
+//! [family](crate::family::Family). The user gives their key patterns, or [`Names`] derives them.
 
 use std::collections::BTreeMap;
 

@@ -1,8 +1,8 @@
 //! The clients whose attempts on one key were refused. Linking each client's attempts gives its wait time.
 //!
 //! Two attempts are linked if they have the same token, or come on one connection in quick succession. A success begins
-//! a [`Hold`], one client's use of the lock. Uncertain links are counted in the [`Family`], the statistics of all
-//! similar keys, so that the report can omit wait times that would be too short.
+//! a [`Hold`]. Uncertain links are counted in the [`Family`], so that the report can omit wait times that would be too
+//! short.
 
 use std::sync::Arc;
 

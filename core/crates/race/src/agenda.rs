@@ -1,11 +1,12 @@
 //! The queue of trials that are still to run, and the requirements that earlier trials have met.
 //!
-//! A trial runs both requests and pauses one of them at a step, which is a message to a service. A [`Requirement`] is
-//! something that must be tested before the search may pass, such as a pause at one particular write.
+//! A trial runs both requests and pauses one of them at a [step](crate::Step). A [`Requirement`] is something that must
+//! be tested before the search may pass, such as a pause at one particular write.
 //!
 //! The agenda starts with a pause at each conflicting step of the [`Baseline`], which records what the requests do in
-//! serial runs (one after the other). A trial's result can add more trials: one with a further *preemption* (a switch
-//! to the other request), a long pause where a request was blocked, or faults under a key that has proved to be a lock.
+//! serial runs (one after the other). A trial's result can add more trials: one with a further
+//! [preemption](crate::Preemption), a long pause where a request was blocked, or faults under a key that has proved to
+//! be a lock.
 
 use std::collections::{BTreeMap, BTreeSet};
 

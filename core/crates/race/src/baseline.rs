@@ -1,8 +1,7 @@
 //! What the requests A and B do in serial runs, in which one ends before the other starts.
 //!
-//! Trials, which interleave the requests' steps (their messages to services), are planned from this baseline. Two
-//! steps *conflict*, or are *rivals*, if their order can matter, as with a read and a write of one key. An *answer* is
-//! the exit code and output of the shell command that sends a request.
+//! Trials, which interleave the requests' [steps](crate::Step), are planned from this baseline. Two steps *conflict*,
+//! or are *rivals*, if their order can matter, as with a read and a write of one key.
 
 use std::collections::BTreeSet;
 
@@ -22,7 +21,7 @@ use crate::unreached::{self, Unreached};
 pub struct Baseline {
     /// The patterns that replace random keys and paths, such as `cart:*` for `cart:7f3a`.
     pub names: Names,
-    /// The steps, timing and answers of each request in the serial runs.
+    /// The steps, timing and [answers](crate::Answer) of each request in the serial runs.
     pub profiles: PerActor<Profile>,
     /// The signs of state that the proxies or `reset` do not reach.
     pub unreached: Vec<Unreached>,

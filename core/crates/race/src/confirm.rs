@@ -1,8 +1,8 @@
 //! Decides by experiment whether a failure is a race.
 //!
-//! A *trial* pauses one request at a *step* (a message to a service) while the other request runs. A failed trial is
-//! repeated. Then it is run as two [`Control`] experiments, which keep its pause but each take away a possible cause.
-//! In `Alone`, the requests do not overlap. In `InOrder`, nothing at all overtakes the paused step.
+//! A failed [trial](crate::Trial) is repeated. Then it is run as two [`Control`] experiments, which keep its pause but
+//! each take away a possible cause. In `Alone`, the requests do not overlap. In `InOrder`, nothing at all overtakes the
+//! paused [step](crate::Step).
 //!
 //! | Fails again | Fails in `Alone` | Fails in `InOrder` | Conclusion |
 //! | --- | --- | --- | --- |

@@ -1,9 +1,9 @@
 //! Which steps conflict.
 //!
-//! A [`Step`] is a message from a request to a service, and has a [`Touch`] for each table or key that it uses. Two
-//! steps conflict if one may write what the other uses. Swapping two adjacent steps that do not conflict changes
-//! neither their results nor the data, so only the order of conflicting steps needs to be searched (Flanagan and
-//! Godefroid, "Dynamic partial-order reduction for model checking software", 2005).
+//! A [`Step`] has a [`Touch`] for each table or key that it uses. Two steps conflict if one may write what the other
+//! uses. Swapping two adjacent steps that do not conflict changes neither their results nor the data, so only the order
+//! of conflicting steps needs to be searched (Flanagan and Godefroid, "Dynamic partial-order reduction for model
+//! checking software", 2005).
 //!
 //! A touch's `object` is the key as it was sent, such as `job:7f3a`. Its `name` masks the random part: `job:*`.
 

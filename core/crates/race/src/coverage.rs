@@ -1,8 +1,7 @@
 //! What a search for races tested, and whether that is enough for a pass.
 //!
-//! A *trial* runs both requests, and pauses one at a *step* (a message to a service). A pass needs a conclusive trial
-//! for each [`Requirement`], such as a pause at each write that conflicts with a step of the other request. The
-//! *baseline* is what the requests do in serial runs, and a request's *answer* is its exit code and output.
+//! A pass needs a conclusive [trial](crate::Trial) for each [`Requirement`], such as a pause at each write that
+//! conflicts with a [step](crate::Step) of the other request. The *baseline* is what the requests do in serial runs.
 
 use locklab_history::time::Span;
 use locklab_i18n::{Text, tr};

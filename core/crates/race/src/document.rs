@@ -1,7 +1,6 @@
 //! Lays out a [`RaceReport`] as a [`Document`].
 //!
-//! A finding is either a race or a *limit*: a failure that happens only when a lease expires. Its *window* is the range
-//! of steps (messages to a service) of one request at which a pause triggers the failure. Its *differences* are the
+//! A finding is either a race or a *limit*: a failure that happens only when a lease expires. Its *differences* are the
 //! data that is not as after a serial run.
 
 use locklab_i18n::{Text, tr};
@@ -14,7 +13,7 @@ use crate::report::{RaceReport, RaceVerdict, RequestSummary, TrialSummary};
 use crate::step::list_labels;
 use crate::trace::{Answer, EXCERPT_CHARS, excerpt};
 
-/// How many steps, compared names or diff lines a shortened list shows.
+/// How many [steps](crate::Step), compared names or diff lines a shortened list shows.
 const LISTED_ITEMS: usize = 8;
 
 /// How many of a finding's further differences a shortened list shows.

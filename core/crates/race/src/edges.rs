@@ -1,7 +1,7 @@
 //! Finds where a [`Window`] begins and ends, by pausing at the steps on both sides of a failure.
 //!
 //! A window is the range of consecutive steps of one request at which a pause causes the same failure. A *position* is
-//! the index of the step before which the request is paused. A *trial* is one run of both requests with such a pause.
+//! the index of the step before which the request is paused.
 
 use locklab_history::time::Span;
 
@@ -74,7 +74,8 @@ impl RaceSearch<'_> {
         }
     }
 
-    /// Returns whether a trial at `position` fails as `window` does, or `None` if that trial has yet to run.
+    /// Returns whether a [trial](crate::Trial) at `position` fails as `window` does, or `None` if that trial has yet to
+    /// run.
     fn fails_at(&self, window: &Window, position: usize) -> Option<bool> {
         let plan = self.plan_at(window, position);
         let profile = &self.baseline.profiles[plan.first().actor];

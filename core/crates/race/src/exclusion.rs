@@ -1,7 +1,7 @@
 //! Tells a lock from a cached value or a marker: a key is a lock if it has kept a request out.
 //!
-//! The candidates are the keys that a request creates and later deletes. A [`RequestHold`] is the time in between.
-//! A *step* is a message to a service, and a request's [`Profile`] has the steps that it sends in a serial run.
+//! The candidates are the keys that a request creates and later deletes. A [`RequestHold`] is the time in between. A
+//! request's [`Profile`] has the [steps](crate::Step) that it sends in a serial run.
 
 use crate::baseline::Baseline;
 use crate::locks::{LockAction, RequestHold};

@@ -5,7 +5,8 @@
 //! so the failure is not reported as a race. Since that turns the exit code into 0, the expiry must be observed, or
 //! shown by an experiment.
 //!
-//! A *trial* pauses one request, the *holder*, at a *step* (a message to a service). The other request is the *waiter*.
+//! A [trial](crate::Trial) pauses one request, the *holder*, at a [step](crate::Step). The other request is the
+//! *waiter*.
 
 use locklab_history::time::Span;
 

@@ -1,11 +1,8 @@
-//! Describes a confirmed failure for the report: what was wrong, at which steps it happens, and why.
+//! Describes a confirmed failure for the report: what was wrong, at which [steps](crate::Step) it happens, and why.
 //!
-//! A *trial* runs both requests. At each of its *preemptions*, it holds a *step* (a message to a service) of one
-//! request, and lets the other request run.
-//!
-//! A failure's [`Window`] is the range of consecutive steps of one request at which a trial triggers it. If A reads in
-//! step 2 and writes in step 5, a pause before step 3, 4 or 5 loses the update. The window is then steps 3 to 5, which
-//! the report words as "after `GET n`, before `SET n`".
+//! A failure's [`Window`] is the range of consecutive steps of one request at which a [trial](crate::Trial) triggers
+//! it. If A reads in step 2 and writes in step 5, a pause before step 3, 4 or 5 loses the update. The window is then
+//! steps 3 to 5, which the report words as "after `GET n`, before `SET n`".
 
 use locklab_i18n::{Text, tr};
 use serde::Serialize;
@@ -232,7 +229,7 @@ fn step_text(trace: &RunTrace, locks: &LockUse, actor: Actor, name: &StepName) -
     }
 }
 
-/// Says where each preemption of `trial` holds a request, such as "A is paused before `SET n`".
+/// Says where each [preemption](crate::Preemption) of `trial` holds a request, such as "A is paused before `SET n`".
 pub(crate) fn describe_preemptions(search: &RaceSearch, trial: &Trial) -> Text {
     let locks = search.lock_use(&trial.trace);
     Text::join_clauses(trial.preemptions().iter().map(|preemption| {

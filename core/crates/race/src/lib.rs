@@ -1,17 +1,15 @@
 //! Finds races in an unmodified application. The guide for users is `docs/race.md`.
 //!
-//! Two *requests*, A and B, can interfere only at their *steps*: the messages that they send to Redis, a database or
-//! another service. Proxies see each step, and can hold it back. A *trial* runs both requests, one at a time, and
-//! passes the turn at up to three *preemptions*. If each request adds 1 to `n`, the trial `pause:A2` loses an update:
+//! Two *requests*, A and B, can interfere only at their [steps](crate::Step). Proxies see each step, and can hold it
+//! back. A [trial](crate::Trial) runs both requests, one at a time, and passes the turn at up to three
+//! [preemptions](crate::Preemption). If each request adds 1 to `n`, the trial `pause:A2` loses an update:
 //!
 //! ```text
 //! A: GET n   (held) ............   SET n 1
 //! B:         GET n   SET n 1
 //! ```
 //!
-//! The outcome must be that of a *serial run*, in which one request ends before the other starts, or it must pass the
-//! user's `check`. An *action* is the shell command that sends a request, and its exit code and output are the
-//! request's *answer*.
+//! The outcome must be that of a [serial run](crate::SerialRun), or it must pass the user's `check`.
 //!
 //! # The path of a search
 //!

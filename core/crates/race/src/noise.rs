@@ -4,8 +4,8 @@
 //! *family* is the messages whose labels differ only in numbers, such as `SET beat:17` and `SET beat:18`.
 //!
 //! The hard case is a label that both a worker's poll and a request send, such as `SELECT jobs`. [`Noise::separate`]
-//! decides whether it counts as a *step*, which is a message of the request itself. It decides from the *serial runs*,
-//! in which one request ends before the other starts.
+//! decides whether it counts as a [step](crate::Step) of the request itself. It decides from the
+//! [serial runs](crate::SerialRun).
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,7 +1,6 @@
 //! The plan of a trial, which is one run of both requests with a forced order.
 //!
-//! A *step* is a message from a request to a service. A *preemption* holds a request at one of its steps, and lets the
-//! other request run. A plan has a *schedule*, which is a list of preemptions, and a [`Kind`].
+//! A plan has a *schedule*, which is a list of preemptions, and a [`Kind`].
 
 use std::fmt;
 use std::str::FromStr;
@@ -15,7 +14,7 @@ use crate::step::{Step, StepName};
 /// The maximum number of preemptions in a schedule.
 pub(crate) const MAX_PREEMPTIONS: usize = 3;
 
-/// In a trial id, this follows the number of a step whose reply is held.
+/// In a trial id, this follows the number of a [step](crate::Step) whose reply is held.
 const REPLY_SUFFIX: &str = "r";
 
 /// The kinds of trial.
@@ -73,7 +72,7 @@ pub struct TrialPlan {
     pub preemptions: Vec<Preemption>,
 }
 
-/// A point at which the turn passes to the other request.
+/// A *preemption*: a point at which one request is held at a step, and the turn passes to the other request.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Preemption {
     /// The request that is held.

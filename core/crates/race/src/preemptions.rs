@@ -1,7 +1,7 @@
 //! Finds the schedules that continue a trial with one more preemption.
 //!
-//! A *preemption* holds one request at a step and lets the other run, and a *schedule* is a list of preemptions. A
-//! *turn* is a sequence of consecutive steps of one request.
+//! A *schedule* is a list of [preemptions](crate::Preemption). A *turn* is a sequence of consecutive steps of one
+//! request.
 //!
 //! After `pause:A2`, in which B ran from start to end, `pause:A2:B3` also holds B at its third step and lets A go on.
 //! The new preemptions come from the steps of the trial itself, so they reach code that runs only after a conflict,

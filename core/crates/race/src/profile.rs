@@ -1,7 +1,6 @@
-//! The steps, timing and answers of one request in the serial runs, in which one request ends before the other starts.
+//! The [steps](crate::Step), timing and [answers](crate::Answer) of one request in the [serial runs](crate::SerialRun).
 //!
-//! A *step* is a message to a service. The *action* is the shell command that sends the request, and the *answer* is
-//! its exit code and output. A request runs *first*, on freshly reset data, or *second*, after the other request.
+//! A request runs *first*, on freshly reset data, or *second*, after the other request.
 
 use std::collections::BTreeSet;
 
@@ -25,7 +24,8 @@ pub struct Profile {
     pub second_steps: Vec<Step>,
     /// What the steps of `trace` did with keys that are used like locks.
     pub locks: LockUse,
-    /// The longest time without a message, from the start of the action to its last step or its exit.
+    /// The longest time without a message, from the start of the [action](crate::Spec::actions) to its last step or its
+    /// exit.
     pub longest_gap: Span,
     /// The longest time between two of its steps.
     pub longest_step_gap: Span,

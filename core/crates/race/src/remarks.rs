@@ -1,7 +1,6 @@
-//! The remarks that qualify the result of a search: what it left out, what it noticed, and what it cannot see.
-//! `check`, `state`, `ignore`, `proxy` and `done` are keys of the user's [`Spec`](crate::Spec).
-//! A *trial* runs both requests, and pauses one at a *step* (a message to a service). In a *serial run*, one request
-//! ends before the other starts. A *reading* is what `check` or `state` printed after a run.
+//! The remarks that qualify the result of a search: what it left out, what it noticed, and what it cannot see. `check`,
+//! `state`, `ignore`, `proxy` and `done` are keys of the user's [`Spec`](crate::Spec). A *reading* is what `check` or
+//! `state` printed after a run.
 
 use locklab_history::time::Rounded;
 use locklab_i18n::{Text, tr};
@@ -65,8 +64,8 @@ pub(crate) fn warnings(
     warnings
 }
 
-/// Describes a trial in which `check` exited with 0, but printed something that it never prints after a serial run.
-/// That suggests a check that cannot fail.
+/// Describes a [trial](crate::Trial) in which `check` exited with 0, but printed something that it never prints after a
+/// [serial run](crate::SerialRun). That suggests a check that cannot fail.
 fn unusual_check_output(search: &RaceSearch, conditions: &Conditions) -> Option<Text> {
     let serial = &conditions.serial_readings;
     // The two serial orders alternate, so runs in the same order are two apart.

@@ -1,5 +1,4 @@
 //! The result of a search, as data. See `docs/race.md` for the JSON.
-//! A *trial* is one run of both requests with a forced order. In a *serial run*, one ends before the other starts.
 
 use locklab_i18n::{Text, tr};
 use locklab_view::document::Remark;
@@ -26,11 +25,11 @@ pub struct RaceReport {
     pub races: Vec<RaceFinding>,
     /// The failures that need a lease to expire. With `--deny expiry`, those are in `races` instead.
     pub limits: Vec<RaceFinding>,
-    /// How many of the required trials were conclusive, and what was not tested.
+    /// How many of the required [trials](crate::Trial) were conclusive, and what was not tested.
     pub coverage: ScheduleCoverage,
     /// What was compared with the serial orders, and what was left out. `None` if the user gave a `check`.
     pub comparison: Option<ComparedScope>,
-    /// What each request does in the serial runs.
+    /// What each request does in the [serial runs](crate::SerialRun).
     pub requests: Vec<RequestSummary>,
     /// The proxied services.
     pub services: Vec<ProxiedService>,

@@ -1,5 +1,4 @@
-//! What a search must have tested before it may report that it found no race. A *trial* is one run of both requests
-//! with a forced order, and a *step* is a message from a request to a service.
+//! What a search must have tested before it may report that it found no race.
 
 use locklab_i18n::{Text, tr};
 
@@ -10,7 +9,7 @@ use crate::profile::Profile;
 use crate::secrets::without_tokens;
 use crate::step::{Access, Step, StepName};
 
-/// Something that needs one conclusive trial.
+/// Something that needs one conclusive [trial](crate::Trial).
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Requirement {
     /// A pause before a conflicting write or commit. All iterations of a loop share the requirement of the first.
@@ -26,7 +25,7 @@ pub(crate) enum Requirement {
 /// What a blocked request waits for.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Wait {
-    /// The key or table of its last step, if it has sent any.
+    /// The key or table of its last [step](crate::Step), if it has sent any.
     pub object: Option<String>,
     /// Whether it waits for a reply, as for a row lock. Otherwise the application itself waits, as by polling.
     pub is_in_service: bool,

@@ -1,8 +1,7 @@
-//! The main loop of a search: choose a trial from the [`Agenda`], run it, and confirm it if it fails.
+//! The main loop of a search: choose a [trial](crate::Trial) from the [`Agenda`], run it, and confirm it if it fails.
 //!
-//! A *trial* runs both requests, and pauses one at a *step* (a message to a service) so that the other overtakes it. It
-//! fails if the user's check fails, or if there is a [`Difference`] from running them one after the other. A confirmed
-//! failure is recorded as a [`Window`]: the range of consecutive steps at which a pause causes it.
+//! A trial fails if the user's check fails, or if there is a [`Difference`] from running the requests one after the
+//! other. A confirmed failure is recorded as a [`Window`].
 //!
 //! The agenda holds the planned trials. A trial is *required* if it meets an open [`Requirement`], such as a pause at
 //! a conflicting write. The [`Baseline`] says what each request does when the two do not overlap.

@@ -1,6 +1,4 @@
 //! What the user writes: the commands that start, reset, exercise and check an application.
-//!
-//! An *action* is the command that sends one request. A *trial* is one run of both requests with a forced order.
 
 use locklab_i18n::{msg, tr};
 use locklab_jobs::Error;
@@ -20,19 +18,20 @@ const KEYS: &[&str] =
 pub struct Spec {
     /// The long-running processes: servers and workers.
     pub servers: Vec<String>,
-    /// Runs once. Before every trial, Redis is restored to the state that this command left.
+    /// Runs once. Before every [trial](crate::Trial), Redis is restored to the state that this command left.
     pub setup: Option<String>,
     /// Whether the proxied SQL databases are restored in the same way.
     pub has_snapshot: bool,
     /// Runs before every trial.
     pub reset: Option<String>,
-    /// The command that sends each request.
+    /// Each request's *action*: the shell command that sends it.
     pub actions: PerActor<String>,
     /// Succeeds once the work that follows the responses has finished.
     pub done: Option<String>,
     /// Decides whether the data is right.
     pub judge: Judge,
-    /// The tables, columns, keys, API paths or outputs of actions that are not compared. `*` stands for any text.
+    /// The tables, columns, keys, API paths or outputs of [actions](crate::Spec::actions) that are not compared. `*`
+    /// stands for any text.
     pub ignore: Vec<String>,
     /// The variables that hold the address of a service to proxy.
     pub proxy: Vec<String>,
@@ -106,8 +105,8 @@ impl Spec {
         self.has_one_action() && !variables_in(&self.actions[Actor::A]).any(|variable| variable == "ACTOR")
     }
 
-    /// Returns whether the verdict depends on the *answers*: the output and exit codes of the actions. A `check` or
-    /// `state` command sees them only through variables such as `$OUTPUT_A`.
+    /// Returns whether the verdict depends on the [answers](crate::Answer). A `check` or `state` command sees them only
+    /// through variables such as `$OUTPUT_A`.
     pub fn judges_answers(&self) -> bool {
         let Some(command) = self.judge.command() else { return self.ignore.iter().all(|entry| entry != ANSWERS) };
         variables_in(command)

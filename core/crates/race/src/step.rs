@@ -1,4 +1,4 @@
-//! A step: one message from a request to a service, without its values.
+//! The steps of a request, and their labels and names.
 //!
 //! A proxy that sees `SET cart:7f3a 2` records a [`Step`] with the [`Label`] `SET cart:7f3a`. Its [`StepName`], "the
 //! first `SET cart:*` of this request", finds the same step in another run.
@@ -139,7 +139,9 @@ pub struct ObservedKeyChange {
     pub is_collection: bool,
 }
 
-/// A step that a proxy saw. Times count from the start of the run.
+/// A *step*: one message from a request to a service such as Redis or a database, as a proxy saw it.
+///
+/// A [`Trial`](crate::Trial) can pause a request at any of its steps. Times count from the start of the run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Step {
     /// The request that sent it.

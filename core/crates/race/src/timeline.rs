@@ -1,8 +1,8 @@
 //! Draws a run: as a [`Scene`] with a lane for each request and each service, and as a table with a column for each
 //! request.
 //!
-//! A *step* is a message from a request to a service, and is drawn as an [`Exchange`]. A trace has no critical
-//! sections, grants or resource, so it is drawn directly and not turned into a history first.
+//! Each [step](crate::Step) is drawn as an [`Exchange`]. A trace has no critical sections, grants or resource, so it is
+//! drawn directly and not turned into a history first.
 //!
 //! Each [`Item`] of the trace becomes one table row and one *event* of the scene, which is a numbered [`Point`] in
 //! time. `scene.owners` has the [`Element`] (the exchange or mark) that shows each event.

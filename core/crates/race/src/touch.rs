@@ -1,5 +1,5 @@
-//! A touch is the use of one table or key by a step, which is a message from a request to a service.
-//! `UPDATE stock ... FROM orders` has two touches: it writes `stock` and reads `orders`.
+//! A touch is the use of one table or key by a [step](crate::Step). `UPDATE stock ... FROM orders` has two touches: it
+//! writes `stock` and reads `orders`.
 
 use std::fmt;
 

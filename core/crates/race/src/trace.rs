@@ -1,5 +1,4 @@
-//! The record of one run: the steps of both requests, and what Locklab did to them.
-//! A *step* is a message from a request to a service. The *action* is the shell command that sends the request.
+//! The record of one run: the [steps](crate::Step) of both requests, and what Locklab did to them.
 
 use locklab_history::time::{Span, Time};
 use locklab_i18n::{Text, tr};
@@ -21,7 +20,7 @@ pub struct RunTrace {
     pub events: Vec<RequestEvent>,
 }
 
-/// A run in which `first` finished before the other request began.
+/// A *serial run*: one in which `first` finished before the other request began.
 #[derive(Clone, Debug)]
 pub struct SerialRun {
     /// The request that ran on freshly reset data.
@@ -44,7 +43,7 @@ pub struct RequestEvent {
 /// The kinds of [`RequestEvent`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RequestEventKind {
-    /// The action was started.
+    /// The [action](crate::Spec::actions) was started.
     Started,
     /// The request was preempted: the step with this index, or its reply, was held back.
     Paused(usize),
@@ -60,7 +59,7 @@ pub enum RequestEventKind {
     Ended(Answer),
 }
 
-/// How an action ended.
+/// A request's *answer*: the exit code and output of its action.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Answer {
     /// The exit code, or 128 if a signal ended the action.

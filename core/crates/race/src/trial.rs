@@ -1,5 +1,4 @@
-//! The result of a trial, which is one run of both requests. At each *preemption*, a trial holds a step (a message to a
-//! service) of one request, or the reply to that step, and lets the other request run.
+//! The result of a trial.
 
 use locklab_history::time::{Rounded, Span};
 use locklab_i18n::{Text, tr};
@@ -10,7 +9,7 @@ use crate::problem::Problem;
 use crate::step::Label;
 use crate::trace::RunTrace;
 
-/// A trial that has run.
+/// A *trial* that has run: one run of both requests, in an order that its [preemptions](crate::Preemption) force.
 #[derive(Clone, Debug)]
 pub struct Trial {
     /// What was planned.
@@ -28,15 +27,16 @@ pub struct Trial {
 }
 
 impl Trial {
-    /// Returns the planned preemptions. For a failed trial, returns only those that took place. The first is always
-    /// included, because an error trial has no pause.
+    /// Returns the planned [preemptions](crate::Preemption). For a failed trial, returns only those that took place.
+    /// The first is always included, because an error trial has no pause.
     pub(crate) fn preemptions(&self) -> &[Preemption] {
         let planned = &self.plan.preemptions;
         let count = self.trace.pauses().len().clamp(1, planned.len());
         if self.outcome.problem().is_some() { &planned[..count] } else { planned }
     }
 
-    /// Returns whether holding a step on its way to the service also held up the other request, on a shared connection.
+    /// Returns whether holding a [step](crate::Step) on its way to the service also held up the other request, on a
+    /// shared connection.
     pub(crate) fn has_held_both(&self) -> bool {
         self.blocked == Some(Blocked::Queued) && !self.plan.last().holds_reply
     }

@@ -2,9 +2,9 @@
 //!
 //! Say that B answers "sold out" when it runs after A, although it has read nothing that A wrote through a proxy. It
 //! must have learned that in some other way. Locklab cannot force a race on such state, so a search that has seen such
-//! a sign never passes. The signs come from the *serial runs*, in which one request ends before the other starts, and
-//! from the *warm-up*, which is the very first run. A request's [`Profile`] has the steps (messages to services) and
-//! the *answer* (exit code and output) that it usually has. `reset` is the user's command that restores the data.
+//! a sign never passes. The signs come from the [serial runs](crate::SerialRun), and from the *warm-up*, which is the
+//! very first run. A request's [`Profile`] has the [steps](crate::Step) and the [answer](crate::Answer) that it usually
+//! has. `reset` is the user's command that restores the data.
 
 use std::collections::BTreeSet;
 

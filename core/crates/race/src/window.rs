@@ -1,5 +1,4 @@
-//! A window: a range of consecutive steps (messages to a service) of one request, at any of which a pause causes the
-//! same failure.
+//! How far a confirmed failure extends.
 //!
 //! If a request reads in step 2 and writes in step 5, a pause before step 3, 4 or 5 loses the update. The report has
 //! one finding for that window, and not three.
@@ -9,7 +8,8 @@ use std::ops::RangeInclusive;
 use crate::baseline::Baseline;
 use crate::plan::{Kind, TrialPlan};
 
-/// A failure that has been confirmed, and how far it extends.
+/// A confirmed failure and its *window*: the consecutive [steps](crate::Step) of one request at which a pause causes
+/// it.
 #[derive(Clone, Debug)]
 pub(crate) struct Window {
     /// The trial (one run of both requests with a forced order) in which the failure was first found.

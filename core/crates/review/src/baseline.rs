@@ -28,8 +28,8 @@ impl Baseline<'_> {
         points
     }
 
-    /// Returns the master that stores the lease, or the first node of a quorum. Writes to a *side key*, which does not
-    /// affect who holds the lock (a counter, for example), are ignored.
+    /// Returns the master that stores the lease, or the first node of a quorum. Writes to a
+    /// [side key](locklab_history::LockInfo::is_side_key) are ignored.
     pub fn server(&self) -> NodeId {
         if self.alone.header.uses_quorum() {
             return NodeId::default();

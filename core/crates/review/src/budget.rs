@@ -1,7 +1,7 @@
 //! Chooses which follow-up trials a real program gets, since each of them takes seconds.
 //!
 //! A follow-up is a [`Variation`] of an earlier trial, or a fault at a command that only an earlier trial revealed.
-//! Client A is the *holder*, and B the *waiter*. A *rival* is an extra client, and a *stall* is a pause or a delay.
+//! Client A is the *holder*, and B the *waiter*. A *stall* is a pause or a delay.
 //!
 //! The budget counts planned time, not elapsed time, so that a busy machine runs the same trials as an idle one.
 
@@ -33,7 +33,7 @@ enum Priority {
     LongPause,
     /// The other faults at revealed commands, and the other cases of locking again or releasing during the fault.
     Ordinary,
-    /// The other variations of rivals and evictions.
+    /// The other variations of [rivals](crate::trial) and evictions.
     Low,
 }
 

@@ -1,6 +1,6 @@
 //! Varies what the other clients do during a fault, and lets the affected client lock again after it.
 //!
-//! A *rival* is an extra client that competes for the lock. A *cycle* is one round of lock, work and unlock.
+//! A *cycle* is one round of lock, work and unlock.
 
 use std::sync::Arc;
 

@@ -1,7 +1,7 @@
 //! The configuration of a scenario's servers, lock, resource, clients and network.
 //!
-//! The resource has one or more *cells*, which are separate values such as one per order. Its *guard* is the check that
-//! it makes on each write, such as fencing.
+//! The resource has one or more [cells](locklab_history::CellId). Its *guard* is the check that it makes on each write,
+//! such as fencing.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -4,8 +4,8 @@
 //! has held for that long. A step is *due* while its condition holds, and the `due_*` methods return such steps with
 //! their delays. In a live run, real servers take these steps, and the world polls them instead.
 //!
-//! The *voters* are the Sentinels, which are modelled as one node, or the masters of a cluster. A *shard* is a master
-//! with its replicas. A *good* replica, in Redis's term, is one that counts towards `min-replicas-to-write`.
+//! The *voters* are the Sentinels, which are modelled as one node, or the masters of a cluster. A *good* replica, in
+//! Redis's term, is one that counts towards `min-replicas-to-write`.
 //!
 //! Sources: "High availability with Redis Sentinel"; "Fault tolerance" in the Redis cluster specification.
 
@@ -38,7 +38,7 @@ const POLL_INTERVAL: Span = Span::from_millis(97);
 pub enum FailoverStep {
     /// A quorum agrees that `master` has failed, or that it is back.
     SetFailed { master: NodeId, has_failed: bool },
-    /// A replica becomes the master of its shard.
+    /// A replica becomes the master of its [shard](crate::state::Shard).
     Promote(NodeId),
     /// A replica or a former master is told to replicate `master`.
     Follow { node: NodeId, master: NodeId },

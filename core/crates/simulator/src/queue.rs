@@ -1,7 +1,6 @@
 //! The event queue.
 //!
-//! An *instant* is one value of the virtual clock. A *parked* event, such as a message that a partition holds back, has
-//! no time yet and waits at [`Time::NEVER`].
+//! A *parked* event, such as a message that a partition holds back, has no time yet and waits at [`Time::NEVER`].
 
 use educe::Educe;
 use locklab_history::time::Time;
@@ -19,7 +18,7 @@ impl Rank {
     }
 }
 
-/// Identifies one of the events at the next instant.
+/// Identifies one of the events at the next [instant](locklab_history::time::Time).
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Place {
     pub rank: Rank,

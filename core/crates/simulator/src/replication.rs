@@ -1,7 +1,6 @@
 //! Replication between Redis servers, and the role changes of a failover.
 //!
-//! A master's writes form its replication *stream*, and an *offset* is a position in that stream. A *shard* is a master
-//! with its replicas.
+//! A master's writes form its replication *stream*, and an *offset* is a position in that stream.
 
 use locklab_history::wire::{ClientId, NodeId};
 use locklab_history::{EventKind, FaultEvent, Machine};
@@ -134,7 +133,8 @@ impl<B: Backend, S: Sink> World<B, S> {
         state.good_replicas = 0;
     }
 
-    /// Makes a replica the master of its shard. Returns `false` if the node is down or not a replica.
+    /// Makes a replica the master of its [shard](crate::state::Shard). Returns `false` if the node is down or not a
+    /// replica.
     pub(super) fn promote(&mut self, node: NodeId) -> Result<bool, B::Error> {
         if !self.node(node).up || self.master_of(node).is_none() {
             return Ok(false);

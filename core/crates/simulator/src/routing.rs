@@ -4,7 +4,7 @@
 //! one has been promoted. Sources: "Sentinel client spec", and "Client connections and redirection handling" in the
 //! Redis cluster specification.
 //!
-//! A *shard* is a master with its replicas; only a cluster has several. Its *first master* is the one at the start.
+//! Only a cluster has several [shards](crate::state::Shard). Its *first master* is the one at the start.
 
 use locklab_history::wire::{ClientId, Command, NodeId, RequestId, hash_slot, hash_tag, key_slots, slot_shard};
 use locklab_history::{EventKind, Machine, Phase};

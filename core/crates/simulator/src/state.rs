@@ -353,7 +353,7 @@ pub(super) struct Routes {
     pub in_transaction: bool,
 }
 
-/// The state of a master with its replicas.
+/// The state of a *shard*: a master with its replicas.
 #[derive(Clone, Copy, Debug, Hash)]
 pub(super) struct Shard {
     /// The most recently promoted master. An earlier one may still accept writes.

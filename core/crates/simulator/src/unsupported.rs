@@ -36,8 +36,8 @@ impl<S: Sink> World<Model, S> {
         self.check_supported().map(|()| end)
     }
 
-    /// Advances to the next search state. Unlike [`World::step`], this treats an expiry as a step of its own and lets
-    /// the adversary schedule timed faults and end active ones.
+    /// Takes a *search step*, which handles one queued event or one expiry. Unlike [`World::step`], this treats an
+    /// expiry as a step of its own and lets the adversary schedule timed faults and end active ones.
     ///
     /// # Errors
     ///

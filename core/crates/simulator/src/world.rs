@@ -1,7 +1,7 @@
 //! The simulation state and its event loop.
 //!
-//! An *instant* is one value of the virtual clock. Its events are dispatched in the order of their [`Rank`], unless a
-//! choice reorders them. The other modules of this crate add methods to [`World`], one topic each.
+//! The events of one instant are dispatched in the order of their [`Rank`], unless a choice reorders them. The other
+//! modules of this crate add methods to [`World`], one topic each.
 //!
 //! In an ordinary run the faults come from the plan. In a search, an [`Adversary`] chooses them.
 
@@ -53,7 +53,7 @@ pub struct World<B, S> {
     pub(super) command_count: u64,
     /// The number of events emitted so far.
     pub(super) event_count: u32,
-    /// The last instant whose events were dispatched in another order than the default.
+    /// The last [instant](locklab_history::time::Time) whose events were dispatched in another order than the default.
     pub(super) reordered_at: Option<Time>,
     /// `None` if the faults come from the plan.
     pub(super) adversary: Option<Adversary>,

@@ -1,5 +1,5 @@
-//! Parses HTTP/1. Each request is a *step*, at which a trial can pause the client. It is labelled by its method and its
-//! path without the query.
+//! Parses HTTP/1. Each request is a [step](locklab_core::race::Step). It is labelled by its method and its path without
+//! the query.
 //!
 //! A client waits for each response before its next request, so a request always begins at the start of a
 //! socket read, and the proxy need not find the end of a body. [`parse_call`] reads bodies only after a run.

@@ -1,5 +1,6 @@
-//! Splits the bytes of a connection into *chunks*, which a proxy passes on whole, and describes those that are *steps*:
-//! messages that can interfere with a concurrent request of the application, such as `SET` but not `PING`.
+//! Splits the bytes of a connection into *chunks*, which a proxy passes on whole, and describes those that are
+//! [steps](locklab_core::race::Step): messages that can interfere with a concurrent request of the application, such as
+//! `SET` but not `PING`.
 //!
 //! The first bytes show the protocol. A parser only observes, except that it replaces Redis log-ins. Input that
 //! it does not understand is passed on unchanged, and [`Opaque`] takes over the connection.

@@ -1,5 +1,6 @@
-//! Parses MySQL and MariaDB traffic into [`Chunk`]s, one for each packet of the client. A *step*, at which a trial can
-//! pause the client, is a query or the execution of a prepared statement, but not a setting such as `SET NAMES`.
+//! Parses MySQL and MariaDB traffic into [`Chunk`]s, one for each packet of the client. A
+//! [step](locklab_core::race::Step) is a query or the execution of a prepared statement, but not a setting such as
+//! `SET NAMES`.
 //!
 //! Source: "Client/Server Protocol" in the MySQL source documentation. A packet has a 3-byte length, a 1-byte
 //! sequence number and a payload. The sequence number is 0 in a command, and counts up from 1 in its response.

@@ -1,5 +1,5 @@
-//! Follows a protocol that is unknown or encrypted. A *step*, at which a trial can pause the client, is the first data
-//! that the client sends after the server last spoke.
+//! Follows a protocol that is unknown or encrypted. A [step](locklab_core::race::Step) is the first data that the
+//! client sends after the server last spoke.
 
 use locklab_core::race::{Access, Protocol, ReplyKind, Touch};
 

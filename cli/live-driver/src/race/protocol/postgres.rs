@@ -1,5 +1,5 @@
-//! Parses PostgreSQL traffic into [`Chunk`]s. A *step*, at which a trial can pause the client, is a simple query, or
-//! the messages up to a `Sync` if they execute a statement.
+//! Parses PostgreSQL traffic into [`Chunk`]s. A [step](locklab_core::race::Step) is a simple query, or the messages up
+//! to a `Sync` if they execute a statement.
 //!
 //! After the start-up phase, a message has a type byte, a 4-byte length and a body. `Parse` prepares a statement,
 //! `Bind` makes a *portal* from it by adding parameters, and `Execute` runs the portal. Source: "Frontend/Backend

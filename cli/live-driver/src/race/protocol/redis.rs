@@ -1,5 +1,5 @@
-//! Parses Redis traffic into [`Chunk`]s, one for each command. A *step*, at which a trial can pause the client, is a
-//! command such as `GET` or `SET`, or the `EXEC` that runs a whole `MULTI` block.
+//! Parses Redis traffic into [`Chunk`]s, one for each command. A [step](locklab_core::race::Step) is a command such as
+//! `GET` or `SET`, or the `EXEC` that runs a whole `MULTI` block.
 //!
 //! The application talks to a temporary Redis without a password. That server would reject `AUTH`, so the command is
 //! replaced by a `SELECT` of the current database, which also replies `OK`.

@@ -1,8 +1,8 @@
 //! Attempts to get the lock, and scripts whose condition was false. The log has no replies, so the outcome is inferred.
 //!
-//! A successful attempt begins a [`Hold`], one client's use of the lock. The hold is *doubtful* if the real server may
-//! have refused the attempt, although our *model* of Redis accepted it. A *former holder*, listed in `lapses`, lost its
-//! lease before it released. The [`Family`] counts events for similar keys, and knows scripts by *shape* (digest).
+//! A successful attempt begins a [`Hold`]. The hold is *doubtful* if the real server may have refused the attempt,
+//! although our *model* of Redis accepted it. Each [former holder](crate::lapse::Lapse) is listed in `lapses`. The
+//! [`Family`] counts events for similar keys, and knows scripts by *shape* (digest).
 
 use std::sync::Arc;
 

@@ -1,9 +1,8 @@
 //! Scripts that read the key and then write it. The write proves that the script's condition was true on the real
 //! server, so it corrects our *model* of Redis, which only infers replies and expiries, where the two disagree.
 //!
-//! A [`Hold`] is one client's use of the lock. A *former holder*, listed in `lapses`, is a client whose lease has
-//! ended in the model. A hold is *doubtful* if the real server may have refused its acquire. The [`Family`] counts
-//! events for all similar keys.
+//! Each [former holder](crate::lapse::Lapse) is listed in `lapses`. A [hold](crate::hold::Hold) is *doubtful* if the
+//! real server may have refused its acquire. The [`Family`] counts events for all similar keys.
 
 use std::sync::Arc;
 

@@ -1,7 +1,7 @@
 //! The former holders of a key: which of them sent a request, and when they are added to the statistics.
 //!
-//! A *former holder* is a client whose lease ended before its release. It stays in [`Tracker::lapses`] while it may
-//! *come back* with a late request, and is then added to the [`Family`], which has the statistics of all similar keys.
+//! A [former holder](crate::lapse::Lapse) stays in [`Tracker::lapses`] while it may [come back](crate::lapse::Lapse)
+//! with a late request, and is then added to the [`Family`].
 //!
 //! The log rarely proves who sent a request. A [`Basis`] names the evidence: the token, the connection, or
 //! *elimination* (nobody holds the key, so only a former holder has a reason to write to it).

@@ -1,8 +1,8 @@
-//! How the current [`Hold`], which is one client's use of the lock, begins and ends.
+//! How the current [`Hold`] begins and ends.
 //!
-//! If the lease ends before the release, the hold becomes a [`Lapse`]. Its client is then a *former holder*, which may
-//! still *come back* with a late request. The next client to get the lock is its *successor*. Finished holds are added
-//! to the [`Family`], which has the statistics of all similar keys.
+//! If the lease ends before the release, the hold becomes a [`Lapse`]. Its client is then a
+//! [former holder](crate::lapse::Lapse), which may still [come back](crate::lapse::Lapse) with a late request. The next
+//! client to get the lock is its [successor](crate::lapse::Lapse). Finished holds are added to the [`Family`].
 
 use std::sync::Arc;
 

@@ -1,6 +1,5 @@
-//! Writes of a *former holder*: a client whose lease ended before its release. The *successor* is the next
-//! client that got the lock, and is the first of the `rivals` in the former holder's record in `lapses`. The *victim*
-//! is the current holder, whose lease the late write changes.
+//! Writes of a [former holder](crate::lapse::Lapse). The [successor](crate::lapse::Lapse) is the first of the `rivals`
+//! in the former holder's record in `lapses`. The *victim* is the current holder, whose lease the late write changes.
 
 use std::sync::Arc;
 

@@ -1,7 +1,7 @@
 //! Follows one [`Entry`], the key or member that stores a lock: who holds it, who waits, and who outlives its lease.
 //!
-//! A [`Hold`] is one client's use of the lock. If its lease ends before its release, it becomes a [`Lapse`] and its
-//! client a *former holder*. Results go to the [`Family`], which has the statistics of all similar keys.
+//! If the lease of a [`Hold`] ends before its release, it becomes a [`Lapse`] and its client a
+//! [former holder](crate::lapse::Lapse). Results go to the [`Family`].
 //!
 //! The log has no replies and no expiries, so a model of the server supplies them. The model can be wrong, because a
 //! timestamp is a few milliseconds late and the log can lack lines. A script that writes after a read shows what the

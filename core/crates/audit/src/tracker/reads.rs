@@ -1,11 +1,11 @@
 //! Reads outside a script. Their purpose is unknown until later requests show it:
 //!
 //! - a *test* finds the lock free, before an acquire: `GET`, then `SET`;
-//! - an *owner check* comes before a renewal or a release: `GET`, then `DEL`;
+//! - an [owner check](crate::family) comes before a renewal or a release: `GET`, then `DEL`;
 //! - any other read uses the value, which suggests that the [`Family`] of similar keys is a cache.
 //!
-//! A *former holder*, listed in `lapses`, lost its lease before it released. Its owner check fails, so no write
-//! follows, and the read is the only sign that it was still working. A [`Basis`] names the evidence for who sent it.
+//! Each [former holder](crate::lapse::Lapse) is listed in `lapses`. Its owner check fails, so no write follows, and the
+//! read is the only sign that it was still working. A [`Basis`] names the evidence for who sent it.
 
 use std::sync::Arc;
 

@@ -1,8 +1,7 @@
-//! Writes to the key: who sent them, and what they do to the current [`Hold`], which is one client's use of the lock.
+//! Writes to the key: who sent them, and what they do to the current [`Hold`].
 //!
-//! A *former holder* is a client whose lease ended before its release, and a [`Lapse`] records it. The module `late`
-//! handles its writes, and `presumed` those without the holder's token. The [`Family`] has the statistics of all
-//! similar keys. The log has no replies or expiries, so a *model* of Redis computes the effect of each write.
+//! The module `late` handles the writes of a former holder, and `presumed` those without the holder's token. The log
+//! has no replies or expiries, so a *model* of Redis computes the effect of each write.
 
 use std::sync::Arc;
 
@@ -18,7 +17,7 @@ use crate::lapse::{Ending, Lapse};
 use crate::request::Request;
 
 impl Tracker {
-    /// Decides whether the holder or a former holder sent a write, and applies it.
+    /// Decides whether the holder or a [former holder](crate::lapse::Lapse) sent a write, and applies it.
     pub(super) fn attribute_write(&mut self, request: &Arc<Request>, family: &mut Family) {
         match self.former_holder(request, family) {
             None => self.holder_write(request, family),

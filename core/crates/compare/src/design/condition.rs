@@ -1,7 +1,7 @@
 //! The conditions under which a design review tests a system, and their evaluation.
 //!
-//! Most runs use a [`Pairing`] of two clients: the *holder* suffers the fault, and the *rival* competes for the lock.
-//! A [`Baseline`] is a fault-free run of such a pair, into which the faults are then injected.
+//! Most runs use a [`Pairing`] of two clients. A [`Baseline`] is a fault-free run of such a pair, into which the faults
+//! are then injected.
 
 use locklab_history::MessageFault;
 use locklab_history::time::Span;

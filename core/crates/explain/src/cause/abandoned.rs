@@ -1,6 +1,6 @@
 //! Explains a lease that stayed in place after its holder had stopped using it.
 //!
-//! A *breach* is a broken rule of the contract. The *last term* of a lease is the last expiry that it was given.
+//! The *last term* of a lease is the last expiry that it was given.
 
 use locklab_history::{ClientEvent, EventKind, FaultEvent, Lease, LeaveReason, LockEvent, NEVER};
 use locklab_i18n::{Text, tr};
@@ -19,7 +19,8 @@ struct Departure {
 }
 
 impl<'a> Analysis<'_, 'a> {
-    /// Explains why a lease outlived its use. A breach that kept it in place takes precedence over how its holder left.
+    /// Explains why a lease outlived its use. A [breach](crate::contract) that kept it in place takes precedence over
+    /// how its holder left.
     pub fn explain_abandoned(&self, lease: &Lease) -> TracedCause<'a> {
         let trace = self.trace;
         let departure = departure(trace, lease);

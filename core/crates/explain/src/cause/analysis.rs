@@ -1,6 +1,4 @@
-//! A checked run, and the lookups of its breaches.
-//!
-//! A *breach* is one case of a broken rule of the contract.
+//! A checked run, and the lookups of its [breaches](crate::contract).
 
 use locklab_checker::Report;
 use locklab_history::Lease;

@@ -1,6 +1,6 @@
 //! Traces a blocked client back to the lease, server or other client in its way.
 //!
-//! A *breach* is a broken rule of the contract. A *leftover* is a lease that its holder did not end during the wait.
+//! A *leftover* is a lease that its holder did not end during the wait.
 
 use std::ops::Range;
 
@@ -86,7 +86,7 @@ impl<'a> Analysis<'_, 'a> {
             .or_else(|| Some(self.explain_abandoned(leftover?)))
     }
 
-    /// Returns the first breach of `no-leftovers` within `range` that is not negligible.
+    /// Returns the first [breach](crate::contract) of `no-leftovers` within `range` that is not negligible.
     fn leak_within(&self, range: &Range<usize>) -> Option<TracedCause<'a>> {
         self.first_breach(|breach| {
             breach.rule == Some(Rule::NoLeftovers) && !breach.is_negligible && range.contains(&breach.event)

@@ -1,7 +1,7 @@
 //! Traces overlapping critical sections and false results back to a missing lease.
 //!
-//! A [`Hold`] is a critical section. A *breach* is a broken rule of the contract, and a *circumstance* is a fault or a
-//! workload that does harm although no rule is broken. A *term* is one expiry that a lease was given.
+//! A [`Hold`] is a critical section. A *circumstance* is a fault or a workload that does harm although no rule is
+//! broken.
 
 use std::ops::Range;
 
@@ -77,7 +77,8 @@ impl<'a> Analysis<'_, 'a> {
         self.first_breach(|breach| is_hidden_loss(breach, client, hold.entered..position)).or(cause)
     }
 
-    /// Returns the breach that let `hold` begin: one in its own acquire, or an earlier one that made room for it.
+    /// Returns the [breach](crate::contract) that let `hold` begin: one in its own acquire, or an earlier one that made
+    /// room for it.
     fn admitting_breach(&self, hold: &Hold) -> Option<TracedCause<'a>> {
         self.breach_in_acquire(hold.client, hold.requested..hold.entered).or_else(|| {
             let lease = self.trace.last_lease(hold.client, hold.lock, hold.requested..hold.entered)?;

@@ -1,4 +1,4 @@
-//! Decides whether one *breach* (a case of a broken rule) is only the consequence of another in the same run.
+//! Decides whether one [breach](crate::contract) is only the consequence of another in the same run.
 
 use locklab_history::Phase;
 

@@ -1,7 +1,7 @@
 //! Rule 1: an acquire creates a lease only if no conflicting lease is valid.
 //!
-//! A *takeover* is an acquire that removes or overwrites another client's lease. A [`Hold`] is a critical section, and
-//! a *term* is one expiry that a lease was given. A *permit* is one of the places in a semaphore.
+//! A *takeover* is an acquire that removes or overwrites another client's lease. A [`Hold`] is a critical section. A
+//! *permit* is one of the places in a semaphore.
 
 use locklab_checker::{Property, Report, Violation};
 use locklab_history::time::{Span, Time};

@@ -1,7 +1,6 @@
 //! Rule 2: an operation changes or ends only its caller's lease.
 //!
-//! A [`Term`] is one expiry that a lease was given. On a quorum, a *vote* is the lock's key on one node. A
-//! *position* is an index into the history's events. `earlier` holds the breaches of the rules that were checked first.
+//! `earlier` holds the breaches of the rules that were checked first.
 
 use std::collections::BTreeSet;
 
@@ -16,7 +15,8 @@ use crate::tolerance::{BRIEF_PERCENT, SERVER_ROUNDING};
 use crate::trace::{Call, Influence, Trace};
 use crate::{CauseKind, names};
 
-/// The event by which a client changed or ended a lease, or a vote for one, that it had no right to.
+/// The event by which a client changed or ended a lease, or a [vote](crate::contract::no_leftovers) for one, that it
+/// had no right to.
 struct ForeignChange<'t> {
     lease: &'t Lease,
     position: usize,

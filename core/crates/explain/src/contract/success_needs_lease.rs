@@ -1,7 +1,7 @@
 //! Rule 4: an acquire reports success only with a valid lease.
 //!
-//! An *attempt* is one round of an acquire's retry loop. On a quorum, a *vote* is a successful write on one node.
-//! A *rival* is another client's lease, and a *deadline* is an absolute expiry time that the client computes and sends.
+//! On a quorum, a *vote* is a successful write on one node. A *rival* is another client's lease, and a *deadline* is an
+//! absolute expiry time that the client computes and sends.
 
 use std::collections::BTreeMap;
 
@@ -42,7 +42,7 @@ fn is_explained(acquire: &LockOperation, earlier: &[TracedCause]) -> bool {
 struct FalseSuccess<'t, 'a> {
     trace: &'t Trace<'a>,
     acquire: &'t LockOperation<'a>,
-    /// The commands of its last attempt.
+    /// The commands of its last [attempt](crate::contract::flow).
     attempt: Vec<Call<'a>>,
     /// Its last write on each node. On a quorum, these are its votes.
     last_writes: BTreeMap<NodeId, Call<'a>>,

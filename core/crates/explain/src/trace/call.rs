@@ -1,7 +1,6 @@
 //! The commands of a history, each from its sending to its reply.
 //!
-//! A *position* is an index into the history's events. A *side key*, such as a fencing counter, has no part in who
-//! holds the lock. A step that never happened has the position [`NEVER`], which compares as later than any other.
+//! A step that never happened has the [position](crate::trace) [`NEVER`], which compares as later than any other.
 
 use std::collections::BTreeMap;
 
@@ -22,7 +21,8 @@ pub struct Call<'a> {
     pub received: usize,
     /// Where the client learned that it would get no reply.
     pub failed: usize,
-    /// Whether the command changed a lease, or a record other than a side key.
+    /// Whether the command changed a lease, or a record other than a
+    /// [side key](locklab_history::LockInfo::is_side_key).
     pub wrote: bool,
 }
 

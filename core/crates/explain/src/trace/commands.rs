@@ -1,6 +1,6 @@
 //! Lookups of commands: which ones a client sent, what they changed, and what became of their replies.
 //!
-//! Ranges are of positions in the history. A *side key*, such as a fencing counter, has no part in who holds the lock.
+//! Ranges are of positions in the history.
 
 use std::ops::Range;
 
@@ -44,7 +44,8 @@ impl<'a> Trace<'a> {
     /// Returns the last attempt of an operation: the last use of each different command within `range`, in order. For
     /// `GET`, `SET`, `GET`, `SET`, that is the second pair.
     ///
-    /// Commands on side keys are left out, unless they got an error or there are no others.
+    /// Commands on [side keys](locklab_history::LockInfo::is_side_key) are left out, unless they got an error or there
+    /// are no others.
     pub fn last_attempt(&self, client: ClientId, phase: Phase, range: Range<usize>) -> Vec<Call<'a>> {
         let calls = self.calls(client, phase, range).rev().take(MAX_SEARCHED);
         let only_side_keys = calls.clone().all(|call| self.is_on_side_key(&call));

@@ -1,6 +1,6 @@
 //! Finds the conflict that makes a trace differ from both serial orders.
 //!
-//! One request sends two steps (messages to services), and the other request comes between them. In a lost update:
+//! One request sends two [steps](crate::Step), and the other request comes between them. In a lost update:
 //!
 //! ```text
 //! A: GET n (first)                                   SET n (last)
@@ -57,8 +57,8 @@ pub(super) struct Conflict<'a> {
 }
 
 impl<'a> Conflict<'a> {
-    /// Returns the conflict that best explains the failure. The *window* is the range of steps at which a pause causes
-    /// the failure. A conflict is preferred if its steps are the window's edges, or if it looks like a lost update.
+    /// Returns the conflict that best explains the failure. A conflict is preferred if its steps are the edges of the
+    /// [window](crate::window::Window), or if it looks like a lost update.
     pub fn find(evidence: &Evidence<'a>) -> Option<Conflict<'a>> {
         let dependencies = dependencies(&uses(evidence));
         // `into` leads from the interrupted request to the other, and `back` returns to a later step of the first.

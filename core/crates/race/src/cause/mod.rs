@@ -73,8 +73,7 @@ pub(crate) struct Evidence<'a> {
     pub trace: &'a RunTrace,
     /// How the trace uses the keys that have proved to be locks, by keeping a request out.
     pub locks: &'a LockUse,
-    /// The edges of the *window*, which is the range of steps at which a pause causes the failure: the step just
-    /// before the window, and the window's last step.
+    /// The edges of the [window](crate::window::Window): the step just before it, and its last step.
     pub edges: Vec<&'a Step>,
     /// The key or table of a lease that ran out by itself.
     pub expired_lease: Option<String>,

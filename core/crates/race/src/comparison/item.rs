@@ -64,7 +64,7 @@ pub enum ItemFate {
     Deleted,
 }
 
-/// One value within an item, before and after the run.
+/// A *cell*: one value within an item, before and after the run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ItemValue {
     pub path: Path,

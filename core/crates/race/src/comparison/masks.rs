@@ -9,8 +9,8 @@
 //! | The same token in two rows | `*×2` | A duplicate |
 //! | A time 30 days after the run | `now+30d` | A subscription that was extended once and not twice |
 //!
-//! An [`Item`] is a changed row, key or API call, its [`Subject`] is its table, key name or API path, and its *cells*
-//! are its single values. [`Samples`] are what each run had in one cell. They *agree* if identical runs had the same.
+//! [`Samples`] are what each run had in one [cell](super::item::ItemValue). They *agree* if identical runs had the
+//! same.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -2,7 +2,7 @@
 //! In both, the values that vary from run to run have already been masked.
 //!
 //! For each [`Subject`], such as a table, it first counts the created and deleted [`Item`]s, such as rows. It then
-//! compares their *cells*, the single values.
+//! compares their [cells](super::item::ItemValue).
 
 use std::collections::{BTreeMap, BTreeSet};
 

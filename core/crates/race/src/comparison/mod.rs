@@ -1,5 +1,5 @@
 //! Judges a trial, which interleaves the requests A and B, when the user has given no `check` command. The trial's
-//! outcome must be that of a *serial run*: A and then B, or B and then A.
+//! outcome must be that of a [serial run](crate::SerialRun): A and then B, or B and then A.
 //!
 //! ```text
 //! Contents before, Contents after --> Changes --> Masks --> Mismatch with each serial run --> Difference

@@ -4,8 +4,7 @@
 //! If one run creates the key `order:7f3a` and the next `order:91c0`, both become `order:*`, so that their values can
 //! be compared. In the same way, a row with a generated id loses that id.
 //!
-//! *Identical runs* are serial runs of the same order, and a name is *stable* if all runs of some order have it. A
-//! [`Subject`] is a table, key or API path, an [`Item`] is one of its rows, keys or calls, and a *cell* is one value.
+//! A name is *stable* if all runs of some order have it.
 
 use std::collections::{BTreeMap, BTreeSet};
 

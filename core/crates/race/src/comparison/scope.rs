@@ -1,8 +1,7 @@
 //! What a comparison covers, what it leaves out, and when it leaves out too much for a pass.
 //!
 //! A *mask* hides the part of a value that varies between serial runs of the same order. A [`Subject`] is a table, key
-//! or API path, and a [`Field`] is a subject or one of its columns. An *item* is a row, key or call that a run changed,
-//! and its *cells* are the single values.
+//! or API path, and a [`Field`] is a subject or one of its columns.
 
 use std::collections::{BTreeMap, BTreeSet};
 

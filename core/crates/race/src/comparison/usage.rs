@@ -1,5 +1,5 @@
-//! Counts how often the requests read and write a [`Subject`], such as a table or a key.
-//! A [`Step`] is a message to a service, and its `touches` list the tables and keys that it uses.
+//! Counts how often the requests read and write a [`Subject`], such as a table or a key. The `touches` of a [`Step`]
+//! list the tables and keys that it uses.
 
 use super::item::{Subject, SubjectSource};
 use crate::actor::Actor;

@@ -1,11 +1,11 @@
 //! Decides when a request that runs alone has finished, including the work that follows its response.
 //!
-//! A server may answer at once and leave the write to a worker. A long wait after every run would be safe, but slow.
-//! So the driver *watches* only the first run: it waits until nothing new has happened for over a second. A later run
-//! is over as soon as the request has sent the same last *step* (message to a service) as an earlier run.
+//! A server may answer at once and leave the write to a worker. A long wait after every run would be safe, but slow. So
+//! the driver *watches* only the first run: it waits until nothing new has happened for over a second. A later run is
+//! over as soon as the request has sent the same last [step](crate::Step) as an earlier run.
 //!
-//! The *action* is the shell command that sends the request. `done` is the user's optional command that succeeds once
-//! the work is over. *Background traffic*, such as a worker's polling, belongs to no request.
+//! `done` is the user's optional command that succeeds once the work is over. *Background traffic*, such as a worker's
+//! polling, belongs to no request.
 
 use std::collections::BTreeSet;
 
@@ -32,7 +32,8 @@ pub const QUIET: Span = Span::from_millis(10);
 /// How the requests that ran alone have finished so far.
 #[derive(Clone, Debug, Default)]
 pub struct Finishing {
-    /// The longest time from the end of an action, and of any `done`, to the last step of its request.
+    /// The longest time from the end of an [action](crate::Spec::actions), and of any `done`, to the last step of its
+    /// request.
     tail: Span,
     /// The longest time from the start of a request to its last step.
     duration: Span,

@@ -1,7 +1,7 @@
 //! Tells from the trace whether a request is working, blocked or finished.
 //!
-//! A request's *steps* are its messages to services, and its *action* is the shell command that sends it. The
-//! [`Baseline`] has a profile of each request: the *usual* steps and timing when the requests do not overlap.
+//! The [`Baseline`] has a profile of each request: the *usual* [steps](crate::Step) and timing when the requests do not
+//! overlap.
 //!
 //! The main evidence is *silence*: the time since the request last did anything but retry a step. Say that its steps
 //! are usually at most 20 ms apart. If it shows a *sign of waiting*, such as a refused `SET lock NX`, it counts as
@@ -40,7 +40,7 @@ pub enum RequestStatus {
     Held,
     /// It is waiting for something, usually for the other request.
     Blocked(Blocked),
-    /// The action has exited and nothing happens, but not all its usual steps have been seen.
+    /// The [action](crate::Spec::actions) has exited and nothing happens, but not all its usual steps have been seen.
     Idle,
     /// The action has exited, and no more steps are expected.
     Finished,

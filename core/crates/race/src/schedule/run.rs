@@ -1,8 +1,8 @@
 //! One run of the requests: its trace, whose turn it is, and which message is held back.
 //!
-//! A *step* is a message from a request to a service. A proxy gets a [`Ticket`] for each step. With the ticket, the
-//! proxy waits while the run [`holds`](ScheduledRun::holds) the step, asks for its [`fate`](ScheduledRun::fate), and
-//! then reports the delivery and the reply.
+//! A proxy gets a [`Ticket`] for each [step](crate::Step). With the ticket, the proxy waits while the run
+//! [`holds`](ScheduledRun::holds) the step, asks for its [`fate`](ScheduledRun::fate), and then reports the delivery
+//! and the reply.
 //!
 //! A *trap* is a planned [`Preemption`], such as "hold A's third step and let B run", that has not happened yet. It
 //! *springs* when its step reaches a proxy.

@@ -1,7 +1,7 @@
-//! Decides which of the requests A and B a step (a message to a service) belongs to.
+//! Decides which of the requests A and B a [step](crate::Step) belongs to.
 //!
-//! The requests take turns. Usually the sender is known: each *action* (the shell command that sends a request) has
-//! proxies of its own, and a server works for the request whose turn it is. The sender has to be inferred in two cases:
+//! The requests take turns. Usually the sender is known: each [action](crate::Spec::actions) has proxies of its own,
+//! and a server works for the request whose turn it is. The sender has to be inferred in two cases:
 //!
 //! - A is held, but its server still works for it, as when a watchdog renews A's lease during B's turn.
 //! - B was blocked and lost its turn, but wakes by itself, as when it retries a lock during A's turn.

@@ -2,8 +2,8 @@
 //!
 //! A request's [`Standing`] is what the schedule has done to it. It is *held* while a proxy keeps back one of its
 //! messages. It is *parked* if it lost the turn while it was blocked, as on a lock, and has had no message since. Its
-//! [`RequestStatus`] is what its *steps*, its messages to services, show. *Silence* is the time since either request
-//! last made progress. An *action* is the shell command that sends a request.
+//! [`RequestStatus`] is what its [steps](crate::Step) show. *Silence* is the time since either request last made
+//! progress.
 
 use locklab_history::time::Span;
 
@@ -18,7 +18,8 @@ use crate::problem::Problem;
 /// Two requests that wait for each other for this long are in a deadlock.
 pub const DEADLOCK: Span = Span::from_secs(6);
 
-/// After this much silence, the background job of an action that has exited is assumed to have been dropped.
+/// After this much silence, the background job of an [action](crate::Spec::actions) that has exited is assumed to have
+/// been dropped.
 const DROPPED_JOB_SILENCE: Span = Span::from_secs(3);
 
 /// The longest time for which a client is assumed to sleep between two attempts to take a lock.

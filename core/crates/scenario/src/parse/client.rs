@@ -1,4 +1,4 @@
-//! Parses `[[client]]` tables. A client works on one *cell* of the resource, such as one order.
+//! Parses `[[client]]` tables. A client works on one [cell](locklab_history::CellId) of the resource.
 
 use std::ops::{Range, RangeInclusive};
 use std::sync::Arc;

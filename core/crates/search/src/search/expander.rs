@@ -1,12 +1,9 @@
 //! Expands frontier entries: takes each alternative, follows the run and checks its states.
 //!
-//! A *branch* is a non-default alternative at a choice point, and the *frontier* holds the unexplored branches. They
-//! are explored by *layer*: the runs with the same numbers of faults and scheduling changes. A [`PathSuffix`] collects
-//! the branches of a run's latest steps. A *snapshot* is a saved world, which shortens the replay to a branch.
+//! [Branches](super::frontier) are explored by *layer*: the runs with the same numbers of faults and scheduling
+//! changes. A [`PathSuffix`] collects the branches of a run's latest steps.
 //!
-//! An *instant* is the set of events at one simulated time, and an *order branch* runs them in another order. A step is
-//! *local* if it concerns only one client, so that it commutes with the steps of other machines. A run is *endless* if
-//! it only repeats itself, as a client that retries forever does.
+//! An *order branch* runs the events of one [instant](locklab_history::time::Time) in another order.
 
 use locklab_checker::Property;
 use locklab_history::choices::ChoicePoint;
@@ -35,7 +32,8 @@ const FIRST_YIELD_STEP: u32 = 256;
 /// A run also yields at each multiple of this many steps, to keep cancellation prompt.
 const YIELD_INTERVAL: u32 = 4_096;
 
-/// A run that is known to be endless is abandoned at this step. Nearly all such runs revisit a state earlier.
+/// A run that is known to be [endless](super::termination) is abandoned at this step. Nearly all such runs revisit a
+/// state earlier.
 pub(super) const MAX_ENDLESS_STEPS: u32 = 4_096;
 
 /// The most steps to look ahead for the end of an instant, which never comes if a client retries without waiting.

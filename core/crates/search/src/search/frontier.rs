@@ -4,8 +4,7 @@
 //! alternative is a *branch*. A branch that adds to the [`Cost`] waits in a more expensive [`Layer`]. A branch that
 //! costs nothing is explored next, so each layer is searched depth-first.
 //!
-//! An *instant* is the set of events at one simulated time. With *free arrival*, the search chooses the clients' start
-//! times instead of using the scenario's.
+//! With *free arrival*, the search chooses the clients' start times instead of using the scenario's.
 
 use std::collections::BTreeMap;
 
@@ -21,7 +20,7 @@ pub(super) enum BranchKind {
     Continue,
     /// Ends a fault, or starts a client, at a different time. Free.
     Time,
-    /// Changes the order of an instant that is already reordered. Free.
+    /// Changes the order of an [instant](locklab_history::time::Time) that is already reordered. Free.
     Reorder,
     /// Changes the order of an instant. Costs one scheduling change.
     Order,

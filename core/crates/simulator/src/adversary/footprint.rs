@@ -1,8 +1,9 @@
-//! What a search step touched, which decides whether it commutes with the simultaneous steps of other clients.
+//! What a [search step](crate::World::search_step) touched, which decides whether it commutes with the simultaneous
+//! steps of other clients.
 //!
-//! A *search step* handles one event. The events at one virtual time form a *sequence* for each client: its timers, its
-//! requests as the servers execute them, and its replies. Two steps from different sequences *conflict* if their order
-//! can matter, in which case the search must try both orders. They do not conflict if
+//! The events at one virtual time form a *sequence* for each client: its timers, its requests as the servers execute
+//! them, and its replies. Two steps from different sequences *conflict* if their order can matter, in which case the
+//! search must try both orders. They do not conflict if
 //!
 //! - neither changes a server that the other uses, and
 //! - at most one of them is *visible*: it emits an event whose order can change a property's verdict.

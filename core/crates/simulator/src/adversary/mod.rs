@@ -3,7 +3,7 @@
 //! In a search, the faults do not come from the scenario, but from the code in this module: the *adversary*. Each of
 //! its decisions is a *choice point* in [`Choices`](locklab_history::choices::Choices), which an exhaustive search
 //! enumerates. A "holds" verdict means that no combination of the choices below violates the property for the given
-//! clients and parameters. A *search step* handles one event or expiry, and an *instant* is one value of the clock.
+//! clients and parameters.
 //!
 //! # Faults
 //!
@@ -152,8 +152,9 @@ impl<B: Backend, S: Sink> World<B, S> {
         self.adversary.as_ref().map_or(&[], |adversary| &adversary.injected)
     }
 
-    /// Returns whether the latest fault is a clock step on the machine that handled the last search step. Such a fault
-    /// could also have been injected slightly later, so the search is likely to reach this state again.
+    /// Returns whether the latest fault is a clock step on the machine that handled the last
+    /// [search step](crate::World::search_step). Such a fault could also have been injected slightly later, so the
+    /// search is likely to reach this state again.
     pub fn follows_clock_step(&self) -> bool {
         let Some(adversary) = &self.adversary else { return false };
         let stepped = |fault: &InjectedFault| match fault.kind {
@@ -194,7 +195,8 @@ impl<B: Backend, S: Sink> World<B, S> {
         self.queue.next_time() == Some(self.now)
     }
 
-    /// Returns whether several machines have an event at the next instant, which makes their order a choice point.
+    /// Returns whether several machines have an event at the next [instant](locklab_history::time::Time), which makes
+    /// their order a choice point.
     pub fn has_order_choice(&self) -> bool {
         self.queue.simultaneous_ranks() > 1
     }

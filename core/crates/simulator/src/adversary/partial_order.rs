@@ -1,12 +1,12 @@
 //! Partial-order reduction: skips orders of simultaneous events that lead to the same result.
 //!
-//! A *step* of the search handles one event, and an *instant* is one value of the virtual clock. The
-//! [adversary](super), which injects the search's faults, also records what each step touched, as its [`Footprint`].
+//! The [adversary](super), which injects the search's faults, also records what each step touched, as its
+//! [`Footprint`].
 //!
 //! A step is *local* if a client only wakes up, receives a reply or sends a request, and emits no event that is
 //! *visible* to the property checkers. No other machine reads the client's state, and the new request has no effect
 //! until a server executes it, which is a separate choice point. A local step therefore commutes with the steps of
-//! other machines at the same instant, and the search explores only one of those orders:
+//! other machines at the same [instant](locklab_history::time::Time), and the search explores only one of those orders:
 //!
 //! - If the local step is first in the default order, no other step is tried before it.
 //! - Otherwise the local step runs ahead of others only together with its client's next visible step.

@@ -1,8 +1,7 @@
 //! The state of the [adversary](super) within one run.
 //!
 //! The *adversary* is the part of a search that decides which faults occur, when they end, and when each client starts.
-//! Its state is a field of the [`World`](crate::World), so each branch of the search has its own copy. A *search step*
-//! handles one queued event or one expiry.
+//! Its state is a field of the [`World`](crate::World), so each branch of the search has its own copy.
 
 use std::sync::Arc;
 
@@ -57,7 +56,8 @@ pub(crate) struct Adversary {
     pub last_race: Option<Time>,
     /// Caches [`Plan::wall_clocks_observable`](crate::Plan::wall_clocks_observable).
     pub wall_clocks_observable: bool,
-    /// What the current or last search step touched, which tells whether it commutes with other steps.
+    /// What the current or last [search step](crate::World::search_step) touched, which tells whether it commutes with
+    /// other steps.
     pub footprint: Footprint,
     /// The machine that handled the last search step.
     pub last_machine: Option<Machine>,

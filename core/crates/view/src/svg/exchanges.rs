@@ -1,4 +1,4 @@
-//! Draws each exchange, a request with its reply, as arrows. A *dense* timeline is too crowded for their details.
+//! Draws each exchange, a request with its reply, as arrows.
 //!
 //! A [`Fan`](crate::Fan) is one request sent to several nodes: its arrows start at one point and share a label. A
 //! *stack* is one client's requests that are drawn on top of each other: they share a label that lists them in order.

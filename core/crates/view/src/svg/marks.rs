@@ -1,7 +1,7 @@
 //! Draws [`Mark`]s (instantaneous events) and [`Fold`](crate::Fold)s (collapsed repetitions).
 //!
-//! A *dense* timeline is too crowded for details. A *simple* one applies the scene's [`Outline`](crate::Outline), which
-//! moves some faults to their machine's lane, and draws an entry into the critical section as a grant arrow.
+//! A *simple* timeline applies the scene's [`Outline`](crate::Outline), which moves some faults to their machine's
+//! lane, and draws an entry into the critical section as a grant arrow.
 
 use std::collections::BTreeMap;
 

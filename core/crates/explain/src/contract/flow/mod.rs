@@ -1,6 +1,7 @@
 //! Data flow between commands: what an operation had read, presented or computed before it changed a lease.
 //!
-//! A command on another key has no part in any of this, and so cannot change a finding.
+//! An *attempt* is one round of an operation's retry loop, such as a `GET` followed by a `SET`. A command on another
+//! key has no part in any of this, and so cannot change a finding.
 
 mod check_then_act;
 pub use check_then_act::{may_read, race, race_with};

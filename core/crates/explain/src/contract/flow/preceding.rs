@@ -1,6 +1,4 @@
 //! The commands whose replies a later command can depend on.
-//!
-//! An *attempt* is one round of an operation's retry loop, such as a `GET` followed by a `SET`.
 
 use locklab_history::{Lease, NEVER, ServiceKind};
 

@@ -1,7 +1,7 @@
 //! Owner tokens: what a lease is stored with, and which commands present or read it.
 //!
 //! A command *presents* a token by sending it for the server to compare, as a release script does. The *creator* of a
-//! lease is the command that stored it. An *attempt* is one round of an operation's retry loop.
+//! lease is the command that stored it.
 
 use std::collections::BTreeMap;
 

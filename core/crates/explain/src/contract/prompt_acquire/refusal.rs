@@ -1,7 +1,6 @@
 //! Why the attempts on a free lock did not succeed: an error, a faulty node, or the lock's own logic.
 //!
 //! Throughout, `range` is the part of the history in which the lock was free, and `claim` is the sentence that says so.
-//! On a quorum, a *vote* is the lock's key on one node.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -97,7 +96,8 @@ fn on_quorum<'a>(trace: &Trace<'a>, calls: &[Call<'a>], range: Range<usize>, cla
 
 /// Finds a node whose first answer within `range` was a refusal because the lock's key already existed there.
 ///
-/// The acquire then lacked the vote of a node that worked, so the failure of another node proves nothing.
+/// The acquire then lacked the [vote](crate::contract::no_leftovers) of a node that worked, so the failure of another
+/// node proves nothing.
 fn first_refusal<'a>(trace: &Trace<'a>, calls: &[Call<'a>], range: &Range<usize>) -> Option<Call<'a>> {
     let mut nodes = BTreeSet::new();
     let answered = calls.iter().filter(|call| call.is_answered() && call.executed >= range.start);
