@@ -16,13 +16,33 @@ const SCENARIO: &str = "title = 'T'\ntime_limit = '60s'\nlock = { kind = 'watchd
 const LOCKS: [&str; 9] =
     ["watchdog", "setnx", "none", "redlock", "redisson", "zookeeper", "etcd", "kubernetes", "advisory-lock"];
 
-/// Returns the overrides and the locks of each line.
-fn lines() -> impl Iterator<Item = (Vec<String>, Vec<&'static str>)> {
+/// A line of `settings.txt`.
+struct Line {
+    settings: Vec<String>,
+    skipped: Vec<&'static str>,
+    rejecting: Vec<&'static str>,
+}
+
+fn lines() -> impl Iterator<Item = Line> {
     SETTINGS.lines().filter(|line| !line.starts_with('#')).map(|line| {
+        let (line, rejecting) = line.split_once(" ! ").unwrap_or((line, ""));
         let (settings, skipped) = line.split_once(" | ").unwrap_or((line, ""));
-        let locks = LOCKS.into_iter().filter(|lock| !skipped.contains(lock));
-        (settings.split(" ; ").map(str::to_owned).collect(), locks.collect())
+        Line {
+            settings: settings.split(" ; ").map(str::to_owned).collect(),
+            skipped: locks(skipped),
+            rejecting: locks(rejecting),
+        }
     })
+}
+
+/// Parses a list of locks.
+fn locks(list: &'static str) -> Vec<&'static str> {
+    let words: Vec<_> = list.split_whitespace().collect();
+    match words.as_slice() {
+        ["all"] => LOCKS.to_vec(),
+        ["all", "but", others @ ..] => LOCKS.into_iter().filter(|lock| !others.contains(lock)).collect(),
+        _ => words,
+    }
 }
 
 fn key(setting: &str) -> &str {
@@ -38,7 +58,7 @@ fn run(lock: &str, settings: &[String]) -> Option<CheckedRun> {
 #[test]
 fn every_key_has_a_line() {
     for name in file_keys().filter(|name| !OTHER_KEYS.split(' ').any(|other| other == *name)) {
-        assert!(lines().any(|(settings, _)| key(&settings[0]) == name), "{name}");
+        assert!(lines().any(|line| key(&line.settings[0]) == name), "{name}");
     }
 }
 
@@ -46,9 +66,17 @@ fn every_key_has_a_line() {
 #[ignore = "slow; run by cargo xtask test --all"]
 fn a_setting_is_rejected_or_changes_the_run_or_else_is_reported() {
     let mut wrong = Vec::new();
-    for (settings, locks) in lines() {
-        for lock in locks {
-            let Some((changed, base)) = run(lock, &settings).zip(run(lock, &settings[1..])) else { continue };
+    for Line { settings, skipped, rejecting } in lines() {
+        for lock in LOCKS.into_iter().filter(|lock| !skipped.contains(lock)) {
+            let changed = run(lock, &settings);
+            if changed.is_none() != rejecting.contains(&lock) {
+                wrong.push(format!("{lock}, rejected: {}, {}", changed.is_none(), settings.join(" ; ")));
+            }
+            let Some(changed) = changed else { continue };
+            let Some(base) = run(lock, &settings[1..]) else {
+                wrong.push(format!("{lock}, rejected without the first setting, {}", settings.join(" ; ")));
+                continue;
+            };
             let acts = base.history.events != changed.history.events || base.report.verdicts != changed.report.verdicts;
             let name = key(&settings[0]);
             let is_reported = changed.ignored_settings.iter().any(|ignored| key(&ignored.setting) == name);
