@@ -6,8 +6,8 @@
 //! # Source: https://...                               (unless it was written for this test)
 //! # Options: --ttl 30s --nodes 3 --set token=fixed    (optional)
 //! # Defects: no-owner-check:release, ...              (all of them, or `none`)
-//! # Warnings: unreported-loss:renew                   (optional; others are not scored)
-//! # Miss: why the review is still wrong               (optional)
+//! # Warnings: unreported-loss:renew                   (all of them, if there are any)
+//! # Miss: why the defects found are still wrong       (optional)
 //! ```
 //!
 //! The edits that the reviews suggest are kept in `core/tests/corpus.diff`, which a live test runs on a real Redis. The
@@ -45,12 +45,11 @@ pub fn request(text: &str) -> ReviewRequest {
     request
 }
 
-/// Returns the findings, unless they are the expected ones.
-fn mismatch(text: &str, report: &ReviewReport) -> Option<String> {
-    let [defects, warnings] = [FindingClass::Defect, FindingClass::Warning].map(|class| keys(report, class));
-    let is_right = defects == expected(header(text, "Defects").expect("a Defects comment"))
-        && warnings.is_superset(&expected(header(text, "Warnings").unwrap_or_default()));
-    (!is_right).then(|| format!("defects {defects:?}, warnings {warnings:?}"))
+/// Returns the findings of a class as a comment would list them, unless they are the `listed` ones.
+fn mismatch(report: &ReviewReport, class: FindingClass, listed: &str) -> Option<String> {
+    let found = keys(report, class);
+    let list = if found.is_empty() { "none".to_owned() } else { Vec::from_iter(found.clone()).join(", ") };
+    (found != expected(listed)).then_some(list)
 }
 
 /// Reviews the locks in a folder, and checks their findings and the suggested edits.
@@ -69,11 +68,15 @@ fn check(folder: &str) {
             ReviewJob::new(&request(&text)).unwrap().limited_to(ReviewExtent::Coverage).with_fixes(ReviewExtent::Sweep);
         run_job(&mut job, &mut |_| None);
         let report = job.report().unwrap();
-        let mismatch = mismatch(&text, &report);
-        right += usize::from(mismatch.is_none());
-        if mismatch.is_some() != header(&text, "Miss").is_some() {
-            surprises.push(format!("{name}: {}", mismatch.as_deref().unwrap_or("no longer a miss")));
+        let defects = mismatch(&report, FindingClass::Defect, header(&text, "Defects").expect("a Defects comment"));
+        let warnings = mismatch(&report, FindingClass::Warning, header(&text, "Warnings").unwrap_or_default());
+        right += usize::from(defects.is_none() && warnings.is_none());
+        match (defects, header(&text, "Miss")) {
+            (Some(found), None) => surprises.push(format!("{folder}/{name}: found Defects: {found}")),
+            (None, Some(_)) => surprises.push(format!("{folder}/{name}: no longer a miss")),
+            (Some(_), Some(_)) | (None, None) => {}
         }
+        surprises.extend(warnings.map(|found| format!("{folder}/{name}: found Warnings: {found}")));
         for defect in report.findings_of(FindingClass::Defect) {
             let edit = defect.patch.as_deref().unwrap_or("Advice only.\n");
             edits += &format!("=== {name} {}\n{edit}", defect.key());
