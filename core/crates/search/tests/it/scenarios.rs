@@ -9,6 +9,9 @@ use locklab_search::{Search, SearchAnswer, SearchProgress, scenario_budget};
 
 const MAX_STATES: usize = 16_000;
 
+/// The most runs that `unsearched.txt` may excuse, so that updating that file cannot hide a search that has grown.
+const MAX_UNSEARCHED: usize = 31;
+
 #[test]
 #[ignore = "slow; run by cargo xtask test --all"]
 fn search_misses_no_violation_of_a_built_in_scenario() {
@@ -32,6 +35,7 @@ fn search_misses_no_violation_of_a_built_in_scenario() {
         }
     }
     assert!(failures.is_empty(), "{}", failures.join("\n"));
+    assert!(skipped.lines().count() <= MAX_UNSEARCHED, "more than {MAX_UNSEARCHED} runs were not searched:\n{skipped}");
     expect_file!["unsearched.txt"].assert_eq(&format!("{searched} runs were searched. These were not:\n{skipped}"));
 }
 
