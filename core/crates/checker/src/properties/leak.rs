@@ -315,7 +315,8 @@ impl PropertyMonitor for LeakMonitor {
         for UnusedLease { lock, grant, holder, since: _, stage, created_by, repeats, replies, undelivered } in
             &self.unused
         {
-            let command = created_by.as_ref().map(|command| command.args().first());
+            // `Command::is_like` reads only these two words.
+            let command = created_by.as_ref().map(|command| (command.args().first(), command.args().get(1)));
             (lock, state.grant_age(*lock, *grant), holder, stage, command, repeats, replies, undelivered).hash(hasher);
         }
     }
