@@ -203,14 +203,4 @@ fn every_job_ends_at_a_command_that_only_a_fault_reaches() {
 fn comments_and_names_are_not_taken_for_commands() {
     let lock = lock_with_release("DEL {key} -> timeout: next, *: next # no time for EXPIRE");
     assert!(lock.may_send("del") && !lock.may_send("EXPIRE"));
-    let reads_time = |lock| simulator::Plan::new(&scenario("token-lua", ""), &lock).unwrap().wall_clocks_observable();
-    assert!(!reads_time(lock));
-    for (script, expected) in [
-        ("local time = 1 -- redis.call('TIME')", false),
-        ("--[[ redis.call('TIME') ]] return 1", false),
-        ("--[=[ it's ]] ]=] redis.call([[time]])", true),
-        (r"local text = '\'--' redis.call('pexpireat', KEYS[1], 1)", true),
-    ] {
-        assert_eq!(reads_time(lock_with_script(script)), expected, "{script}");
-    }
 }

@@ -86,10 +86,15 @@ impl AnyLockClient {
         self.machine.as_dyn().ignored_params()
     }
 
-    /// Returns whether the client or its commands may depend on the absolute wall-clock time, rather than only on
-    /// elapsed time. Errs on the side of `true`.
+    /// Returns whether a step of the client's wall clock may affect it. Errs on the side of `true`.
     pub fn depends_on_wall_clock(&self) -> bool {
         self.machine.as_dyn().depends_on_wall_clock()
+    }
+
+    /// Returns whether a decision of the lock rests on a timestamp that the client sends or receives. Such a timestamp
+    /// is plain data, which [`hash_state`](Self::hash_state) cannot make relative.
+    pub fn uses_absolute_time(&self) -> bool {
+        self.machine.as_dyn().uses_absolute_time()
     }
 
     /// See [`LockInfo::waiter_renewal`](locklab_history::LockInfo::waiter_renewal).

@@ -39,6 +39,8 @@ pub struct Model {
     pub(super) invalid_value: Option<InvalidValue>,
     /// The total cost of the Redis commands so far, in Lua instructions or their equivalent in data.
     cost: u64,
+    /// Whether a server has returned or accepted a timestamp.
+    pub(super) used_absolute_time: bool,
 }
 
 /// A server's end of a replication stream.
@@ -59,8 +61,17 @@ impl Model {
         let resource = Arc::new(plan.resource.clone());
         let workers = plan.clients.iter().map(|client| client.initial_worker.clone()).collect();
         let streams = vec![Stream::default(); if plan.is_replicated { plan.nodes.len() } else { 0 }];
-        let mut model =
-            Model { workers, servers, streams, resource, unsupported: None, invalid_value: None, cost: 0, plan };
+        let mut model = Model {
+            workers,
+            servers,
+            streams,
+            resource,
+            unsupported: None,
+            invalid_value: None,
+            cost: 0,
+            used_absolute_time: false,
+            plan,
+        };
         (0..model.servers.len() as u8).for_each(|node| model.join_shard(NodeId(node)));
         model
     }
@@ -123,8 +134,18 @@ impl Model {
     /// Hashes a server's state. For the master, this includes the effects that a replica has yet to apply.
     pub(super) fn hash_server<H: Hasher>(&self, at: NodeContext<'_>, hasher: &mut H) {
         // Workers and the resource are hashed by `hash_worker` and `hash_resource`. An unsupported command, an
-        // invalid value or an excessive cost ends the search.
-        let Model { plan, workers: _, servers, streams, resource: _, unsupported: _, invalid_value: _, cost: _ } = self;
+        // invalid value or an excessive cost ends the search. The world hashes the absolute time if it was used.
+        let Model {
+            plan,
+            workers: _,
+            servers,
+            streams,
+            resource: _,
+            unsupported: _,
+            invalid_value: _,
+            cost: _,
+            used_absolute_time: _,
+        } = self;
         servers[usize::from(at.node.0)].hash_state(at, hasher);
         if plan.reads_script_cache
             && let Service::Redis(redis) = self.server(at.node)
@@ -204,6 +225,8 @@ impl Backend for Model {
         let server = self.server_mut(at.node);
         let Some(redis) = server.redis() else {
             let executed = server.apply(at, Action::Execute(client, command));
+            self.used_absolute_time |=
+                matches!(self.server(at.node), Service::Database(database) if database.used_absolute_time());
             if let (None, ServerResponse::Reply(reply)) = (&self.unsupported, &executed.response) {
                 self.unsupported = Unsupported::from_reply(command, reply).map(Arc::new);
             }
@@ -212,7 +235,8 @@ impl Backend for Model {
         let execution = redis.execute(at.local(), client, command);
         let changes = if execution.effects.is_empty() { Vec::new() } else { record_changes(redis, at, &execution) };
         let offset = redis.offset();
-        let redis::RedisExecution { outcome, effects, deliveries, unsupported, cost } = execution;
+        let redis::RedisExecution { outcome, effects, deliveries, unsupported, cost, used_absolute_time } = execution;
+        self.used_absolute_time |= used_absolute_time;
         // Keep the first problem. A script error counts only if a client ran the script, and not an injected fault.
         self.unsupported = self.unsupported.take().or(unsupported);
         if self.unsupported.is_none()
@@ -332,6 +356,7 @@ impl Backend for Model {
             deliveries: Vec::new(),
             unsupported: None,
             cost: 0,
+            used_absolute_time: false,
         };
         Ok(record_changes(replica, at, &execution))
     }

@@ -63,6 +63,9 @@ pub struct Plan {
     pub scripting: redis::Scripting,
     /// Whether a command may depend on which scripts are cached. If not, a search can ignore the difference.
     pub reads_script_cache: bool,
+    /// Whether timestamps are known to be used as data, so that the same state at another time can have another future.
+    /// For clients and guards this is known in advance. For servers, a search sets it when it sees one do so.
+    pub uses_absolute_time: bool,
     /// Whether a restarted server keeps its data by default.
     pub data_kept: bool,
     /// How long a restarted server rejects clients (Redlock's delayed restart).
@@ -204,16 +207,20 @@ impl Plan {
             Memory::Full => redis::MemoryUsage::Full,
         };
         let replication = topology.replication();
+        let header = header(scenario, spec, &topology, &names, &params);
+        let clients: Vec<_> = scenario
+            .clients
+            .iter()
+            .enumerate()
+            .map(|(id, client)| client_plan(scenario, spec, client, id, &params))
+            .collect();
+        let uses_absolute_time = header.resource.guard == Guard::Timestamp
+            || clients.iter().flat_map(|client| client.initial_worker.locks()).any(AnyLockClient::uses_absolute_time);
         let plan = Plan {
-            header: header(scenario, spec, &topology, &names, &params),
+            header,
             lock: spec.clone(),
             holder_rules,
-            clients: scenario
-                .clients
-                .iter()
-                .enumerate()
-                .map(|(id, client)| client_plan(scenario, spec, client, id, &params))
-                .collect(),
+            clients,
             names: scenario.clients.iter().map(|client| client.name.clone()).collect(),
             nodes,
             is_replicated: !replica_lags.is_empty(),
@@ -225,6 +232,7 @@ impl Plan {
             },
             scripting: redis::Scripting::default(),
             reads_script_cache: reads_script_cache(scenario, spec),
+            uses_absolute_time,
             data_kept: scenario.servers.is_durable(Some(&topology)),
             delayed_restart: scenario.servers.delayed_restart,
             resource: resource::standalone(scenario, spec),
@@ -263,7 +271,7 @@ impl Plan {
             client.worker.every > Span::ZERO || client.initial_worker.locks().any(AnyLockClient::depends_on_wall_clock)
         };
         !is_unreplicated_redis
-            || self.header.resource.guard == Guard::Timestamp
+            || self.uses_absolute_time
             || self.faults.iter().any(|fault| matches!(fault.kind, FaultKind::Operator { .. }))
             || self.clients.iter().any(reads_wall_clock)
     }

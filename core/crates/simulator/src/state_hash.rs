@@ -4,6 +4,9 @@
 //! latest value: a request's *age* is the number of requests sent since. Two worlds with the same hash input must
 //! behave identically up to a time shift and renumbering. The sink's state is hashed separately by its owner.
 //!
+//! A timestamp inside a value or a reply cannot be made relative. If a run [uses one](World::uses_absolute_time), the
+//! time itself is hashed.
+//!
 //! The [`Adversary`] chooses the faults in a search, and its *budget* is the number of faults that it may still inject.
 //!
 //! A missing field would merge distinct states and could produce a false "holds". Every struct is therefore
@@ -34,6 +37,11 @@ const END_OF_RECORDS: u8 = 0xfc;
 const END_OF_BATCHES: u8 = 0xfb;
 
 impl<S: Sink> World<Model, S> {
+    /// Returns whether the plan [uses timestamps as data](crate::Plan::uses_absolute_time), or this run has done so.
+    pub fn uses_absolute_time(&self) -> bool {
+        self.plan.uses_absolute_time || self.backend.used_absolute_time
+    }
+
     /// Hashes all state that determines the world's future behavior.
     pub fn hash_state<H: Hasher>(&self, hasher: &mut H) {
         self.hash_state_without_budget(hasher);
@@ -71,6 +79,9 @@ impl<S: Sink> World<Model, S> {
         (*reordered_at == Some(*now) && self.is_mid_instant()).hash(hasher);
         // Servers truncate time to milliseconds, so the offset within a millisecond affects when a new lease expires.
         ((now.0 % 1_000) as u16).hash(hasher);
+        if self.uses_absolute_time() {
+            now.hash(hasher);
+        }
         for (index, client) in clients.iter().enumerate() {
             self.hash_client(ClientId(index as u16), client, hasher);
         }
@@ -266,6 +277,10 @@ impl<S: Sink> World<Model, S> {
         // If wall clocks only measure durations, a constant error cancels out, except for its part of a millisecond.
         let error = if is_observable || clock.drift_ppm() != 0 { error } else { error.rem_euclid(1_000) };
         (error, clock.drift_ppm()).hash(hasher);
+        // The error of a drifting clock is rounded, so it does not tell when the next microsecond will be gained.
+        if clock.drift_ppm() != 0 {
+            self.now.hash(hasher);
+        }
     }
 
     fn hash_pending<H: Hasher>(&self, item: &Pending, hasher: &mut H) {

@@ -169,8 +169,8 @@ impl Job for ExploreJob {
             self.search.keep_shard(self.shard.index - 1, self.shard.count);
         }
         // New states are counted only when a round's lanes are merged, so the first task of this round reports the
-        // previous round's states as its work.
-        let mut work = states - self.states;
+        // previous round's states as its work. The count drops if the search has started again with absolute times.
+        let mut work = states.saturating_sub(self.states);
         (self.states, self.bytes) = (states, self.search.bytes());
         let progress = TaskProgress { frontier, reached: self.search.reached(), ..TaskProgress::default() };
         let lanes = self.search.start_round().into_iter();

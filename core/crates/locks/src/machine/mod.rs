@@ -83,6 +83,11 @@ pub trait StateMachine {
         true
     }
 
+    /// See [`AnyLockClient::uses_absolute_time`](super::AnyLockClient::uses_absolute_time).
+    fn uses_absolute_time(&self) -> bool {
+        self.expires_by_client_clock()
+    }
+
     /// See [`LockInfo::waiter_renewal`](locklab_history::LockInfo::waiter_renewal).
     fn waiter_renewal(&self) -> Option<Span> {
         None

@@ -449,6 +449,10 @@ impl StateMachine for Redisson {
     fn ignored_params(&self) -> &'static [&'static str] {
         &["backoff", "jitter", "token", "on_lock_lost"]
     }
+
+    fn uses_absolute_time(&self) -> bool {
+        self.config.flavor == Flavor::Fair
+    }
 }
 
 /// Converts an unexpected response into a failure reason.

@@ -336,7 +336,11 @@ impl StateMachine for Redlock {
     }
 
     fn depends_on_wall_clock(&self) -> bool {
-        self.config.uses_wall_clock || self.config.program.as_ref().is_some_and(Program::depends_on_wall_clock)
+        self.config.uses_wall_clock || self.uses_absolute_time()
+    }
+
+    fn uses_absolute_time(&self) -> bool {
+        self.config.program.as_ref().is_some_and(|program| program.reads_clock)
     }
 }
 

@@ -9,6 +9,13 @@
 //! Branches are explored in layers of increasing [`Cost`]: fewest faults first, then fewest scheduling changes.
 //! The earliest violation in the first layer that has any is a minimal counterexample.
 //!
+//! # Absolute time
+//!
+//! Relative times are wrong for a lock that uses timestamps as data. A script can compute the name of `TIME`, so only
+//! running it tells. Up to the first such command, runs that differ by a time shift do behave alike, so the search is
+//! sure to reach it. The search then starts again with the time in every fingerprint, because the states that it has
+//! merged so far could have led to different timestamps.
+//!
 //! # Parallelism
 //!
 //! [`Search::advance`] searches on the calling thread. [`Search::start_round`] divides the work into [`SearchLane`]s
@@ -114,8 +121,20 @@ impl Search {
         properties: &[Property],
     ) -> Result<Search, NotApplicable> {
         let scenario = Scenario { time_limit: None, faults: Vec::new(), ..scenario.clone() };
-        let plan = search_plan(&scenario, lock)?;
+        let plan = Arc::new(search_plan(&scenario, lock)?);
         let adversary = AdversarySetup::new(&plan, options)?;
+        Ok(Search::start(scenario, lock, plan, options, adversary, properties))
+    }
+
+    /// Follows the run that makes only default choices, whose branches are the first frontier.
+    fn start(
+        scenario: Scenario,
+        lock: &LockSpec,
+        plan: Arc<Plan>,
+        options: SearchOptions,
+        adversary: AdversarySetup,
+        properties: &[Property],
+    ) -> Search {
         let mut lane = SearchLane::new(0, plan.clone(), initial_world(&plan, &adversary, properties));
         let properties = properties.iter().map(|property| PropertyState::new(*property, &plan.header)).collect();
         let mut search = Search {
@@ -133,7 +152,15 @@ impl Search {
         };
         search.with_expander(&mut lane, |expander| expander.start());
         search.merge_lane(lane);
-        Ok(search)
+        search
+    }
+
+    /// Starts again, with the time in every fingerprint. A shard starts again as a whole search.
+    fn restart_with_absolute_time(&mut self) {
+        let plan = Arc::new(Plan { uses_absolute_time: true, ..Plan::clone(&self.plan) });
+        let properties: Vec<_> = self.properties.iter().map(|result| result.property).collect();
+        *self =
+            Search::start(self.scenario.clone(), &self.lock, plan, self.options, self.adversary.clone(), &properties);
     }
 
     /// Expands roughly `states` more states, or fewer if the search finishes or mostly revisits known states.
@@ -273,8 +300,8 @@ impl Search {
     }
 }
 
-fn search_plan(scenario: &Scenario, lock: &LockSpec) -> Result<Arc<Plan>, NotApplicable> {
-    Ok(Arc::new(Plan { reorders_events: true, ..Plan::new(scenario, lock)? }))
+fn search_plan(scenario: &Scenario, lock: &LockSpec) -> Result<Plan, NotApplicable> {
+    Ok(Plan { reorders_events: true, ..Plan::new(scenario, lock)? })
 }
 
 fn initial_world(plan: &Arc<Plan>, adversary: &AdversarySetup, properties: &[Property]) -> CheckedWorld {

@@ -70,6 +70,8 @@ pub(super) struct Replayer {
     pub steps: u64,
     /// Set if a step sent a command that is not modelled, which ends the search.
     pub unsupported: Option<Text>,
+    /// Whether any run has [used the absolute time](locklab_simulator::World::uses_absolute_time).
+    pub used_absolute_time: bool,
 }
 
 /// The initial value of `max_snapshots`, about 16 MB.
@@ -142,6 +144,7 @@ impl Replayer {
             max_snapshots: MAX_SNAPSHOTS,
             steps: 0,
             unsupported: None,
+            used_absolute_time: false,
         }
     }
 
@@ -149,7 +152,9 @@ impl Replayer {
     pub fn step(&mut self, world: &mut CheckedWorld, choices: &[u32]) -> StepStatus {
         self.steps += 1;
         world.choices_mut().prepare(choices);
-        world.search_step().unwrap_or_else(|error| {
+        let status = world.search_step();
+        self.used_absolute_time |= world.uses_absolute_time();
+        status.unwrap_or_else(|error| {
             self.unsupported.get_or_insert(error.reason);
             StepStatus::Finished(EndReason::EventLimit)
         })

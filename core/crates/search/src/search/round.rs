@@ -7,6 +7,10 @@
 //! No lane can observe another's timing, so every result is the same on any number of threads. The price is that two
 //! lanes can expand the same state within one round. It is still counted once.
 
+use std::sync::Arc;
+
+use locklab_simulator::Plan;
+
 use super::expander::Expander;
 use super::lane::SearchLane;
 use super::replayer::{MAX_LANES, RunTree};
@@ -48,7 +52,12 @@ impl Search {
         self.runs[lane.index].append(&mut lane.runs);
         self.properties.iter_mut().zip(lane.properties.drain(..)).for_each(|(result, found)| result.merge(found));
         self.lanes.push(lane);
-        if self.lanes.len() == self.lane_count {
+        if self.lanes.len() < self.lane_count {
+            return;
+        }
+        if !self.plan.uses_absolute_time && self.lanes.iter().any(|lane| lane.replayer.used_absolute_time) {
+            self.restart_with_absolute_time();
+        } else {
             self.finalize_minimal();
         }
     }
@@ -95,6 +104,7 @@ impl Search {
         let properties: Vec<_> = self.properties.iter().map(|result| result.property).collect();
         for index in 1..MAX_LANES {
             let plan = search_plan(&self.scenario, &self.lock).expect("the first lane has the same plan");
+            let plan = Arc::new(Plan { uses_absolute_time: self.plan.uses_absolute_time, ..plan });
             let world = initial_world(&plan, &self.adversary, &properties);
             self.lanes.push(SearchLane::new(index, plan, world));
         }

@@ -7,8 +7,10 @@ mod parallel;
 mod reductions;
 mod scenarios;
 mod state_hash;
+mod successors;
 mod symmetry;
 mod timers;
+mod unmerged;
 
 use locklab_checker::{Property, check};
 use locklab_history::time::Time;

@@ -7,12 +7,12 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Arc;
 
-use locklab_checker::{Checker, Property};
-use locklab_history::choices::Choices;
 use locklab_history::{EndReason, Event, EventKind};
 use locklab_i18n::Language;
 use locklab_scenario::Scenario;
-use locklab_simulator::{FaultDurations, Model, Plan, Sink, StepStatus, TimingProfile, World, parse_budget};
+use locklab_simulator::{Plan, StepStatus, TimingProfile};
+
+use crate::successors::{CheckedWorld, initial_world, successors};
 
 /// A scenario template. Words that start with `@` are placeholders.
 const TWO_CLIENTS: &str = r#"
@@ -47,20 +47,6 @@ const MAX_STATES: usize = 1_000;
 /// The state limit with two faults. The second fault occurs deeper in the state graph.
 const MAX_STATES_TWO_FAULTS: usize = 3_000;
 
-/// A sink that checks properties without recording the history.
-#[derive(Clone)]
-struct CheckerSink(Checker);
-
-impl Sink for CheckerSink {
-    const ENABLED: bool = true;
-
-    fn on_event(&mut self, event: Event) {
-        self.0.step(&event);
-    }
-}
-
-type CheckedWorld = World<Model, CheckerSink>;
-
 /// A node of the state graph.
 struct State {
     fingerprint: u64,
@@ -85,25 +71,12 @@ impl State {
 
     /// Returns the states reachable in one step, by fingerprint.
     fn successors(&self) -> BTreeMap<u64, State> {
-        let mut found = BTreeMap::new();
-        let mut prefixes = if self.is_terminal { Vec::new() } else { vec![Vec::new()] };
-        while let Some(prefix) = prefixes.pop() {
-            let mut world = self.world.clone();
-            world.choices_mut().prepare(&prefix);
-            let progress = world.search_step().expect("supported commands");
-            for (position, choice) in world.choices().choice_points().iter().enumerate().skip(prefix.len()) {
-                for index in choice.alternatives() {
-                    let mut branch: Vec<u32> = prefix.clone();
-                    branch.resize(position, 0);
-                    branch.push(index);
-                    prefixes.push(branch);
-                }
-            }
-            world.choices_mut().prepare(&[]);
-            let state = State::new(world, progress != StepStatus::Running);
-            found.insert(state.fingerprint, state);
+        if self.is_terminal {
+            return BTreeMap::new();
         }
-        found
+        let states =
+            successors(&self.world).into_iter().map(|(world, status)| State::new(world, status != StepStatus::Running));
+        states.map(|state| (state.fingerprint, state)).collect()
     }
 }
 
@@ -111,10 +84,7 @@ impl State {
 ///
 /// Panics if a revisited state has different successors than on its first visit.
 fn compare_merged_states(plan: &Arc<Plan>, faults: &str, max_states: usize) -> usize {
-    let sink = CheckerSink(Checker::new(&plan.header, Property::ALL));
-    let Ok(mut world) = World::new(plan.clone(), Model::new(plan.clone()), sink, Choices::enumerated());
-    let budget = parse_budget(faults).expect("valid fault budget");
-    world.set_adversary(budget, FaultDurations::default(), TimingProfile::measure(plan).expect("supported commands"));
+    let mut world = initial_world(plan, faults);
     // Free arrival shifts a run in time. Timestamps in commands would make equivalent successors hash differently.
     if !plan.wall_clocks_observable() {
         let profile = TimingProfile::measure(&Arc::new(plan.with_simultaneous_starts()));

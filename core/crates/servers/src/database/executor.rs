@@ -164,6 +164,7 @@ impl<'a> Executor<'a> {
             }
             _ => {
                 state.transaction.get_or_insert_with(|| Transaction::new(TransactionKind::Implicit, wall));
+                self.database.used_absolute_time |= self.database.depends_on_absolute_time(&statement);
                 let snapshot = self.snapshot(session, &statement)?;
                 let progress =
                     Progress { statement, snapshot, processed: 0, rows_affected: 0, rows: Vec::new(), started: now };

@@ -38,6 +38,7 @@
 //! Sources: "Concurrency Control", "Explicit Locking", "Client Connection Defaults" and "Lock Management" in the
 //! PostgreSQL 15 manual. The conformance tests in `locklab-live-driver` compare the model with a real server.
 
+mod absolute_time;
 mod calendar;
 mod datum;
 mod error;
@@ -86,11 +87,18 @@ pub struct Database {
     locks: LockTable,
     /// The number of rows created so far.
     rows_created: u64,
+    used_absolute_time: bool,
 }
 
 impl Database {
     /// Creates an empty database.
     pub fn new(settings: DatabaseConfig) -> Database {
         Database { settings, ..Database::default() }
+    }
+
+    /// Returns whether a statement has contained a timestamp, returned one or turned one into text. Any other
+    /// statement depends only on elapsed time, even if it calls `now()`.
+    pub fn used_absolute_time(&self) -> bool {
+        self.used_absolute_time
     }
 }

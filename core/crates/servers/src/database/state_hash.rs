@@ -12,7 +12,7 @@ use super::{ConnectionMode, Database};
 
 impl Database {
     pub(super) fn hash_relative(&self, now: LocalTime, hasher: &mut impl Hasher) {
-        // Two fields are not hashed: `settings` is constant during a run, and `rows_created` only supplies unique ids.
+        // Not hashed: `settings` is constant during a run, and `rows_created` only supplies unique ids.
         let Database {
             settings,
             tables,
@@ -23,6 +23,7 @@ impl Database {
             terminated,
             locks,
             rows_created: _,
+            used_absolute_time: _, // Tells the caller to hash the time.
         } = self;
         (tables.len(), sessions.len(), terminated.len()).hash(hasher);
         // A table's name equals its map key, so it is hashed once.

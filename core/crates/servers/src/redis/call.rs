@@ -48,6 +48,8 @@ pub(super) struct Call<'a> {
     /// The pub/sub messages, and the replies to clients that this call unblocks.
     pub(super) deliveries: Vec<(ClientId, RedisDelivery)>,
     pub(super) cost: Cost,
+    /// See [`RedisExecution::used_absolute_time`].
+    pub(super) used_absolute_time: bool,
     unsupported: Option<Arc<Unsupported>>,
 }
 
@@ -62,6 +64,7 @@ impl<'a> Call<'a> {
             effects: Vec::new(),
             deliveries: Vec::new(),
             cost: Cost::default(),
+            used_absolute_time: false,
             unsupported: None,
         }
     }
@@ -104,7 +107,14 @@ impl<'a> Call<'a> {
             self.record_write_offset();
         }
         let Call { effects, deliveries, unsupported, cost, .. } = self;
-        RedisExecution { outcome, effects, deliveries, unsupported, cost: cost.above_allowance() }
+        RedisExecution {
+            outcome,
+            effects,
+            deliveries,
+            unsupported,
+            cost: cost.above_allowance(),
+            used_absolute_time: self.used_absolute_time,
+        }
     }
 
     /// Records the replication offset that the caller's next WAIT must wait for.

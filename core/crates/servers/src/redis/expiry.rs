@@ -69,6 +69,7 @@ impl Call<'_> {
         let conditions = Conditions::parse(&args[3..])?;
         let number = number::parse_integer(&args[2]).ok_or(CommandError::NOT_INTEGER)?;
         let millis = if is_seconds { number.checked_mul(1_000) } else { Some(number) };
+        self.used_absolute_time |= !is_relative;
         let base = if is_relative { self.now_ms } else { 0 };
         let at =
             millis.and_then(|millis| millis.checked_add(base)).ok_or_else(|| CommandError::invalid_expiry(name))?;
@@ -86,6 +87,7 @@ impl Call<'_> {
 
     /// Replies -2 for a missing key and -1 for one without an expiry. TTL rounds to the nearest second.
     pub(super) fn ttl(&mut self, verb: Verb, args: Args<'_>) -> CommandResult {
+        self.used_absolute_time |= !matches!(verb, Verb::Ttl | Verb::Pttl);
         let now = self.now_ms;
         let Some(entry) = self.entry(&args[1]) else { return Ok(Reply::Integer(-2)) };
         let Some(at) = entry.expires_at else { return Ok(Reply::Integer(-1)) };

@@ -166,8 +166,8 @@ impl Redis {
 
     /// Hashes the state for a search, with expiries relative to `now` and counters relative to their latest value.
     ///
-    /// Timestamps stored in values are not normalized. Of the script cache, only the size is included: see
-    /// [`Redis::hash_script_cache`].
+    /// Timestamps stored in values are not normalized: see [`RedisExecution::used_absolute_time`]. Of the script cache,
+    /// only the size is included: see [`Redis::hash_script_cache`].
     pub fn hash_state<H: Hasher>(&self, now: LocalTime, hasher: &mut H) {
         let Redis {
             keys,

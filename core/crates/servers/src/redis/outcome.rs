@@ -22,6 +22,9 @@ pub struct RedisExecution {
     pub unsupported: Option<Arc<Unsupported>>,
     /// The work that counts towards [`MAX_RUN_COST`](super::MAX_RUN_COST).
     pub cost: u64,
+    /// Whether the command, or one in its script, returned or accepted a timestamp, as `TIME` and `EXPIREAT` do.
+    /// Any other command depends only on elapsed time.
+    pub used_absolute_time: bool,
 }
 
 impl RedisExecution {

@@ -35,6 +35,7 @@ impl Call<'_> {
     }
 
     pub(super) fn time(&mut self) -> CommandResult {
+        self.used_absolute_time = true;
         let (seconds, micros) = (self.now.wall.div_euclid(1_000_000), self.now.wall.rem_euclid(1_000_000));
         Ok(Reply::Array(vec![Reply::bulk(seconds.to_string()), Reply::bulk(micros.to_string())]))
     }

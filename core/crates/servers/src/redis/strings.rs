@@ -167,12 +167,13 @@ impl Call<'_> {
     }
 
     /// Converts an expiry argument to wall-clock milliseconds. Fails if it is not positive or overflows.
-    fn parse_expiry(&self, number: &[u8], unit: Unit, origin: Origin, name: &str) -> Result<i64, CommandError> {
+    fn parse_expiry(&mut self, number: &[u8], unit: Unit, origin: Origin, name: &str) -> Result<i64, CommandError> {
         let number = number::parse_integer(number).ok_or(CommandError::NOT_INTEGER)?;
         let millis = match unit {
             Unit::Millis => Some(number),
             Unit::Seconds => number.checked_mul(1_000),
         };
+        self.used_absolute_time |= origin == Origin::Epoch;
         let instant = match origin {
             Origin::Epoch => millis,
             Origin::Now => millis.and_then(|millis| millis.checked_add(self.now_ms)),

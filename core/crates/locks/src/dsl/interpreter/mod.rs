@@ -440,7 +440,11 @@ impl StateMachine for Interpreter {
     }
 
     fn depends_on_wall_clock(&self) -> bool {
-        self.program.depends_on_wall_clock()
+        self.uses_absolute_time()
+    }
+
+    fn uses_absolute_time(&self) -> bool {
+        self.program.reads_clock
     }
 }
 

@@ -144,11 +144,6 @@ impl Program {
         Some(self.params.span(super::RENEW_EVERY).unwrap_or(declared).max(Span(1)))
     }
 
-    /// See [`AnyLockClient::depends_on_wall_clock`](crate::AnyLockClient::depends_on_wall_clock).
-    pub fn depends_on_wall_clock(&self) -> bool {
-        self.reads_clock || self.definition.may_use_server_time()
-    }
-
     /// Returns the fencing token among the saved replies, if there is one.
     pub fn fence(&self, variables: Option<&[Reply]>) -> Option<u64> {
         let index = self.definition.variables.iter().position(|name| name == FENCE)?;
