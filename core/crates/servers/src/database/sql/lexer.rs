@@ -42,6 +42,9 @@ pub(super) fn tokenize(text: &str) -> Result<Vec<Token>, SqlError> {
             (Token::Number(rest[..length].to_owned()), length)
         } else if first == '\'' {
             string_literal(rest)?
+        } else if rest.starts_with("--") || rest.starts_with("/*") {
+            // PostgreSQL reads a comment here, so the rest would not mean to it what it means to this parser.
+            return Err(SqlError::unsupported("a comment"));
         } else {
             let punct = PUNCTUATION.into_iter().find(|punct| rest.starts_with(punct));
             let punct = punct.ok_or_else(|| SqlError::syntax(first.encode_utf8(&mut [0; 4])))?;
@@ -68,4 +71,16 @@ fn string_literal(source: &str) -> Result<(Token, usize), SqlError> {
         }
     }
     Err(SqlError::new("42601", format!("unterminated quoted string at or near \"{source}\"")))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_comment_cannot_turn_a_string_into_statements() {
+        assert!(tokenize("UPDATE t SET c = 1 --1 || '\n; SELECT version(); --'").is_err());
+        assert!(tokenize("SELECT 1 /* '*/ ; SELECT version() --'").is_err());
+        assert!(tokenize("UPDATE t SET c = 1 - -1 || '-- /*'").is_ok());
+    }
 }
