@@ -97,6 +97,10 @@ fn prelude_bytecode() -> &'static [u8] {
 
 /// Compiles a script without running it.
 pub(super) fn compile(source: &[u8]) -> Result<(), String> {
+    // As in the prelude, bytecode is not source.
+    if source.starts_with(b"\x1b") {
+        return Err("user_script:1: unexpected symbol near 'char(27)'".to_owned());
+    }
     let lua = Lua::new_versioned(LuaVersion::V51);
     match lua.load(source).set_name("@user_script").into_function() {
         Ok(_) => Ok(()),

@@ -3,8 +3,17 @@
 
 local host = ...
 local error, type, tostring, setmetatable, rawget = error, type, tostring, setmetatable, rawget
-local pcall, xpcall, select, loadstring, load, setfenv = pcall, xpcall, select, loadstring, load, setfenv
+local pcall, xpcall, select, loadstring, setfenv = pcall, xpcall, select, loadstring, setfenv
 local tonumber, lower, match = tonumber, string.lower, string.match
+
+-- Redis loads no bytecode, which starts with an escape character. Forged bytecode would crash the interpreter.
+local load_unchecked = loadstring
+loadstring = function(source, ...)
+  if type(source) == "string" and match(source, "^\27") then
+    return nil, "unexpected symbol near 'char(27)'"
+  end
+  return load_unchecked(source, ...)
+end
 
 local function reject_write()
   error("Attempt to modify a readonly table", 2)
@@ -69,7 +78,7 @@ end
 -- The built-in function would call the reader from within the parser, where it cannot be stopped.
 globals.load = function(reader, name)
   if type(reader) ~= "function" then
-    return sandboxed(load(reader, name))
+    error("bad argument #1 to 'load' (function expected, got " .. type(reader) .. ")", 2)
   end
   local pieces = {}
   while true do
