@@ -18,6 +18,7 @@
 // The input and the output.
 mod acceptance;
 pub use acceptance::{accepted_key, check_accepted};
+pub use line_diff::line_diff;
 mod errors;
 mod extent;
 pub use extent::ReviewExtent;
@@ -84,6 +85,7 @@ mod fix;
 // The report in words.
 mod document;
 pub use document::write_timeline;
+mod line_diff;
 mod messages;
 mod wording;
 

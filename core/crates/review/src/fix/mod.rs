@@ -14,7 +14,6 @@ use locklab_explain::{CauseClass, CauseKind};
 use locklab_history::Phase;
 use locklab_i18n::tr;
 use locklab_locks::dsl::Statement;
-use similar::TextDiff;
 
 use self::behavior::Behavior;
 use self::lease::Lease;
@@ -22,6 +21,7 @@ use self::source::Source;
 use super::assembly::assemble;
 use super::evidence::Entry;
 use super::extent::ReviewExtent;
+use super::line_diff::unified_diff;
 use super::messages;
 use super::report::{Finding, FindingClass, Patched, ReviewReport, finding_key};
 use super::request::{ReviewRequest, ReviewedLock};
@@ -89,7 +89,7 @@ impl Fix {
         let has_placeholder = |value: &String| value.contains('{');
         Some(Fix {
             target,
-            diff: diff(text, &fixed.text),
+            diff: unified_diff(text, &fixed.text),
             dropped_value: old_value.filter(|old| has_placeholder(old) && is_replaced(old)),
             patched: Patched { definition: fixed.text, remaining },
             fixed_findings: fixed.fixed_findings,
@@ -219,15 +219,4 @@ impl Reviewed {
     fn line_texts(&self, numbers: &[u16]) -> Vec<String> {
         self.source.lines.iter().filter(|line| numbers.contains(&line.number)).map(Statement::to_string).collect()
     }
-}
-
-/// Returns the changes as a unified diff, without the file names.
-fn diff(old: &str, new: &str) -> String {
-    let old = with_unix_line_endings(old);
-    let new = with_unix_line_endings(new);
-    TextDiff::from_lines(&old, &new).unified_diff().context_radius(1).to_string()
-}
-
-fn with_unix_line_endings(text: &str) -> String {
-    text.lines().map(|line| format!("{line}\n")).collect()
 }
