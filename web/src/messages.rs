@@ -333,6 +333,7 @@ pub fn topic(name: &str, language: Language) -> &str {
         "failover" => msg!("Failover and replicas"),
         "fencing" => msg!("Fencing tokens"),
         "resource" => msg!("Guarding the resource"),
+        "operations" => msg!("Transactions and idempotency"),
         "pitfalls" => msg!("Common pitfalls"),
         "redlock" => msg!("Redlock"),
         "waiting" => msg!("Waiting for the lock"),

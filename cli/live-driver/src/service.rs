@@ -15,6 +15,7 @@
 use std::fmt;
 
 use locklab_core::servers::{CommandOutcome, Delivery};
+use locklab_core::simulator::ServerResponse;
 use locklab_core::time::{Span, Time};
 use locklab_core::wire::{ClientId, Command, Records};
 
@@ -78,6 +79,14 @@ pub trait LiveService: fmt::Debug {
 
     /// Restarts the server, with or without its data, and waits until it is ready. This takes no simulation time.
     fn restart(&mut self, data_kept: bool) -> Result<(), LiveError>;
+}
+
+/// Converts the result of [`LiveService::execute`] for the simulator.
+pub fn server_response(outcome: CommandOutcome) -> ServerResponse {
+    match outcome {
+        CommandOutcome::Reply(reply) => ServerResponse::Reply(reply),
+        CommandOutcome::Blocked { timeout } => ServerResponse::Blocked { timeout },
+    }
 }
 
 /// Returns when to check for expired leases next, given the earliest time at which each can expire.

@@ -61,6 +61,7 @@ fn scale_durations(scenario: &mut Scenario, scale: u64) {
         scale_time(&mut client.starts);
         scale_span(&mut client.every);
         client.wait.as_mut().map(scale_span);
+        client.redelivery.iter_mut().for_each(|redelivery| scale_span(&mut redelivery.after));
         client.steps.iter_mut().flat_map(ClientStep::durations_mut).for_each(scale_span);
     }
     scale_link(&mut scenario.network.default);

@@ -11,7 +11,7 @@ use crate::support::{GC_PAUSE, locklab, locklab_with, workspace};
 use crate::topology;
 
 /// The number of built-in runs that real Redis supports. Guards against a filter that silently skips them.
-const MIN_COMPARED_RUNS: usize = 228;
+const MIN_COMPARED_RUNS: usize = 238;
 
 /// Returns a run's history lines without the header, which identifies the servers.
 pub fn events(arguments: &[&str]) -> Vec<String> {

@@ -6,16 +6,19 @@
 
 mod audit;
 mod cleanup;
+mod data;
 mod database;
 mod exact;
 mod external;
 mod fixes;
 mod metamorphic;
+mod mysql;
 mod program;
 mod race;
 mod review;
 mod services;
 mod support;
+mod test_database;
 mod topology;
 mod untrusted;
 mod versions;

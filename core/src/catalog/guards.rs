@@ -1,16 +1,17 @@
 //! Descriptions of guards, the checks that a resource makes on each write. The long texts are in the folder `content`.
 
-use locklab_history::Guard;
+use locklab_history::{ClientStep, Guard};
 use locklab_i18n::{Message, Text, msg};
+use locklab_scenario::Scenario;
 
-/// The documentation of a guard, or of a client step that accesses the resource without one.
+/// The documentation of a guard, or of a client step or setting that affects the safety of the data.
 pub struct GuardInfo {
     /// The canonical name.
     pub name: &'static str,
     /// Other names that `locklab explain` accepts. Scenarios accept only the canonical one.
     pub aliases: &'static [&'static str],
-    /// The guard, or `None` for a client step.
-    pub guard: Option<Guard>,
+    /// Returns whether a scenario uses it.
+    pub is_used_by: fn(&Scenario) -> bool,
     summary: Message,
     explanation: [&'static str; 2],
 }
@@ -34,18 +35,18 @@ macro_rules! explanation {
 }
 
 /// All documented guards and steps.
-pub const ALL: [GuardInfo; 7] = [
+pub const ALL: [GuardInfo; 9] = [
     GuardInfo {
         name: "version",
         aliases: &["optimistic", "version-column", "optimistic-lock"],
-        guard: Some(Guard::Version),
+        is_used_by: |scenario| has_guard(scenario, Guard::Version),
         summary: msg!("Optimistic locking: a write succeeds only if the version has not changed since the read."),
         explanation: explanation!("version"),
     },
     GuardInfo {
         name: "timestamp",
         aliases: &["if-unmodified-since", "updated-at"],
-        guard: Some(Guard::Timestamp),
+        is_used_by: |scenario| has_guard(scenario, Guard::Timestamp),
         summary: msg!(
             "Uses the modification time as a version, which misses conflicts within one tick or under clock skew."
         ),
@@ -53,29 +54,29 @@ pub const ALL: [GuardInfo; 7] = [
     },
     GuardInfo {
         name: "unique-key",
-        aliases: &["idempotency-key", "unique-index"],
-        guard: Some(Guard::UniqueKey),
-        summary: msg!("Stores a unique key with each operation, so that repeating the operation has no effect."),
+        aliases: &["unique-index"],
+        is_used_by: |scenario| has_guard(scenario, Guard::UniqueKey),
+        summary: msg!("Stores a unique key with each operation, and rejects a second write with that key."),
         explanation: explanation!("unique-key"),
     },
     GuardInfo {
         name: "state-machine",
         aliases: &["status-check"],
-        guard: Some(Guard::StateMachine),
+        is_used_by: |scenario| has_guard(scenario, Guard::StateMachine),
         summary: msg!("Allows only valid state transitions, so that an order cannot be paid twice, for example."),
         explanation: explanation!("state-machine"),
     },
     GuardInfo {
         name: "fencing",
         aliases: &["fencing-token", "fencing-guard"],
-        guard: Some(Guard::Fencing),
+        is_used_by: |scenario| has_guard(scenario, Guard::Fencing),
         summary: msg!("Stores the highest fencing token seen and rejects requests with a lower one."),
         explanation: explanation!("fencing-token"),
     },
     GuardInfo {
         name: "atomic",
         aliases: &["conditional-update", "conditional-write", "script"],
-        guard: None,
+        is_used_by: |scenario| has_step(scenario, |step| matches!(step, ClientStep::Atomic { .. })),
         summary: msg!(
             "A client step that needs no guard: it checks and updates the data in one conditional UPDATE or script."
         ),
@@ -84,15 +85,41 @@ pub const ALL: [GuardInfo; 7] = [
     GuardInfo {
         name: "call",
         aliases: &["third-party"],
-        guard: None,
+        is_used_by: |scenario| has_step(scenario, |step| step == ClientStep::Call),
         summary: msg!(
-            "A client step that has no guard: it calls an external service, which cannot reject stale or duplicate requests."
+            "A client step that calls an external service, which accepts stale calls, and duplicates without an idempotency key."
         ),
         explanation: explanation!("call"),
+    },
+    GuardInfo {
+        name: "idempotency-key",
+        aliases: &["idempotency", "deduplication"],
+        is_used_by: |scenario| {
+            scenario.third_party.idempotency_key || scenario.resources.iter().any(|resource| resource.idempotency_key)
+        },
+        summary: msg!("A setting that works beside a guard: a repeated write or call changes nothing and succeeds."),
+        explanation: explanation!("idempotency-key"),
+    },
+    GuardInfo {
+        name: "transaction",
+        aliases: &["begin", "commit"],
+        is_used_by: |scenario| has_step(scenario, |step| step == ClientStep::Begin),
+        summary: msg!(
+            "The client steps `begin` and `commit`: the updates between them take effect together or not at all."
+        ),
+        explanation: explanation!("transaction"),
     },
 ];
 
 /// Looks up a guard or step by name or alias.
 pub fn guard(name: &str) -> Option<&'static GuardInfo> {
     ALL.iter().find(|guard| guard.name == name || guard.aliases.contains(&name))
+}
+
+fn has_guard(scenario: &Scenario, guard: Guard) -> bool {
+    scenario.resources.iter().any(|resource| resource.guard == Some(guard))
+}
+
+fn has_step(scenario: &Scenario, is_wanted: fn(ClientStep) -> bool) -> bool {
+    scenario.clients.iter().flat_map(|client| &client.steps).copied().any(is_wanted)
 }

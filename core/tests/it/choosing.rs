@@ -7,8 +7,8 @@ const ENGLISH: &str = include_str!("../../../docs/choosing.md");
 const CHINESE: &str = include_str!("../../../docs/zh/choosing.md");
 
 /// The violations that refute a piece of advice. Overlapping holders or a stale write alone do not.
-const DAMAGE: [Property; 4] =
-    [Property::NoLostUpdate, Property::NoOversell, Property::ExactlyOnce, Property::NoDeadlock];
+const DAMAGE: [Property; 5] =
+    [Property::NoLostUpdate, Property::NoOversell, Property::ExactlyOnce, Property::AllOrNothing, Property::NoDeadlock];
 
 /// Returns the text of each link to a scenario: its name, and perhaps `--lock LOCK`.
 fn citations(markdown: &str) -> Vec<&str> {

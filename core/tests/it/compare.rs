@@ -62,6 +62,7 @@ fn cells_have_the_expected_verdicts() {
         ("none+unique-key", FailureMode::Duplicate, CellVerdict::Safe),
         ("none+atomic", FailureMode::LongWork, CellVerdict::Safe),
         ("none+script", FailureMode::Failover, CellVerdict::Corrupted),
+        ("none+script", FailureMode::CrashDataLoss, CellVerdict::Corrupted),
         ("setnx-del", FailureMode::CrashHolding, CellVerdict::Stuck),
         ("setnx-del", FailureMode::CrashServer, CellVerdict::Stuck),
         ("setnx-del", FailureMode::Pause, CellVerdict::Unavailable),
@@ -172,6 +173,13 @@ fn a_cell_that_tested_nothing_is_not_ok() {
     for failure_mode in [FailureMode::LongWork, FailureMode::LongWorkAnd(&FailureMode::Partition)] {
         let verdict = timed_cell("v4", failure_mode, "", "1s").verdict;
         assert_eq!(verdict, CellVerdict::NotApplicable { reason: Inapplicable::ShortWork });
+    }
+}
+
+#[test]
+fn an_outage_of_the_server_that_holds_the_data_has_a_verdict() {
+    for name in ["none+script", "for-update+transaction"] {
+        assert_eq!(cell(name, FailureMode::CrashServer).verdict, CellVerdict::Unavailable, "{name}");
     }
 }
 

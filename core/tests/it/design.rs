@@ -5,7 +5,7 @@ use std::sync::Arc;
 use locklab_core::checker::{Amount, RunVerdict};
 use locklab_core::choices::Choices;
 use locklab_core::compare::design::{Condition, DesignChange, MeasuredSystem, Standard, System};
-use locklab_core::compare::{CellVerdict, FailureMode};
+use locklab_core::compare::{CellVerdict, FailureMode, Protection};
 use locklab_core::i18n::{Language, Localize};
 use locklab_core::jobs::compare::LockSelector;
 use locklab_core::jobs::design::{
@@ -68,7 +68,7 @@ const LONG_PAUSE: &str = "fault=[{pause='A',at='A.read',for='20s'}]";
 #[test]
 #[ignore = "slow; run by cargo xtask test --all"]
 fn the_recommendation_is_the_smallest_change_that_passes() {
-    use Standard::{AlwaysIntact, IntactAsExpected, WorksWithoutFaults};
+    use Standard::{AlwaysIntact, IntactAsExpected, UncorruptedUnlessRedisFails, WorksWithoutFaults};
     let third_party =
         "A.steps=['lock','read','2s','call','write','unlock'] ; B.steps=['lock','read','2s','call','write','unlock']";
     let cases: [(&[&str], RecommendationKind, &str, Standard); 13] = [
@@ -92,7 +92,7 @@ fn the_recommendation_is_the_smallest_change_that_passes() {
             &["resource.kind=stock", "resource.initial=1", "resource.stored_in=redis"],
             RecommendationKind::AddGuard,
             "token-lua+script",
-            AlwaysIntact,
+            UncorruptedUnlessRedisFails,
         ),
         (
             &[
@@ -161,7 +161,7 @@ fn the_rival_arrives_at_the_worst_moment() {
     for (settings, condition) in [
         ("ttl=30s ; lock.retry=5s ; fault=[{pause='A',at='9s',for='28.1s'}]", Condition::WorstMoment),
         ("ttl=30s ; wait=0s ; fault=[{pause='B',at='0s',for='1h'}]", Condition::WorstMoment),
-        ("lock.kind=etcd ; ttl=60s ; resource.stored_in=database", Condition::Mode(FailureMode::Pause)),
+        ("lock.kind=etcd ; ttl=60s ; resource.fence_reads=false", Condition::Mode(FailureMode::Pause)),
         ("lock.kind=set-nx-ex ; ttl=60s", Condition::Mode(FailureMode::DelayRelease)),
         ("lock.kind=redlock ; ttl=60s", Condition::Mode(FailureMode::ClockServer)),
         ("servers.redis=replicated ; fault=[{failover='replica-1',at='1m'}]", Condition::WorstMoment),
@@ -203,6 +203,52 @@ fn an_update_that_redis_forgets_is_lost() {
         assert_eq!(run("[{failover='replica-1',at='2.5s'}]"), Some(RunVerdict::DataCorrupted), "{steps}");
         assert_ne!(run("[{failover='replica-1',at='4s'}]"), Some(RunVerdict::DataCorrupted), "{steps}");
     }
+}
+
+const PURCHASE: &str = "resource.kind=ledger ; A.steps=['lock','atomic','1s','call','unlock'] ; \
+    B.steps=['lock','atomic','1s','call','unlock']";
+
+#[test]
+fn a_crash_between_two_effects_needs_redelivery_and_keys() {
+    let redelivered = format!("{PURCHASE} ; A.redeliver_after=5m ; B.redeliver_after=5m");
+    let with_keys = format!("{redelivered} ; resource.idempotency_key=true ; third_party.idempotency_key=true");
+    for (settings, expected) in
+        [(PURCHASE, CellVerdict::HalfDone), (&redelivered, CellVerdict::Corrupted), (&with_keys, CellVerdict::Safe)]
+    {
+        let finding =
+            MeasuredSystem::new(system(settings)).unwrap().evaluate(Condition::Mode(FailureMode::CrashHolding));
+        assert_eq!(finding.result.verdict, expected, "{settings}");
+        assert_eq!(Standard::AlwaysIntact.is_broken_by(&finding), expected != CellVerdict::Safe);
+        assert_eq!(Standard::NeverCorrupted.is_broken_by(&finding), expected == CellVerdict::Corrupted);
+        let replayed = jobs::run(&RunSpec::from(&finding.worst_run.unwrap())).unwrap().verdict();
+        assert_eq!(replayed == Some(RunVerdict::HalfDone), expected == CellVerdict::HalfDone, "{settings}");
+    }
+}
+
+#[test]
+fn the_last_item_does_not_hide_a_sale_that_is_applied_twice() {
+    let retries = "resource.kind=stock ; resource.initial=10 ; A.steps=['atomic'] ; B.steps=['atomic'] ; \
+        A.on_resource_timeout=retry";
+    assert_eq!(verdict(retries, Condition::Mode(FailureMode::DropReply)), CellVerdict::Corrupted);
+}
+
+#[test]
+fn an_unfinished_operation_and_an_unreadable_store_are_unknown() {
+    assert_eq!(verdict(PURCHASE, Condition::Mode(FailureMode::PauseWork)), CellVerdict::Unknown);
+    let crash = "resource.stored_in=redis ; time_limit=5s ; fault=[{crash='redis',at='3s'}]";
+    assert_eq!(verdict(crash, Condition::AsWritten), CellVerdict::Unknown);
+}
+
+#[test]
+fn a_guard_is_added_only_to_the_updated_resources_that_lack_one() {
+    let text = "title = 'T'\nlock.kind = 'token-lua'\n\
+        resource = [{ name = 'prices' }, { name = 'total', kind = 'ledger', stored_in = 'redis' }, { name = 'log' }]\n\
+        client = [{ name = 'A', steps = ['lock', 'read prices', 'atomic total', 'read log', 'write log', 'unlock'] }]";
+    let system = System::new(Scenario::parse("design", text).unwrap(), find_lock("token-lua").unwrap().clone());
+    assert_eq!(system.name(), "token-lua+script/none");
+    let guarded = system.with([&DesignChange::Guard(Protection::Version)]);
+    assert_eq!(guarded.name(), "token-lua+script/version");
+    assert_eq!(guarded.scenario.resources[..2], system.scenario.resources[..2]);
 }
 
 /// Returns a fault in scenario syntax, with a random time and size.

@@ -88,7 +88,7 @@ fn labels_touch_no_other_label_or_arrow_in_any_scenario() {
 #[test]
 fn the_labels_that_tell_the_story_are_not_omitted() {
     for (name, expected) in [
-        ("expiry/gc-pause", &[("SET NX PX → OK", 2), ("paused 15s", 1), ("expired", 1), ("writes A", 1)][..]),
+        ("expiry/gc-pause", &[("SET NX PX → OK", 2), ("paused 15s", 1), ("expired", 1), ("writes 1", 2)][..]),
         ("release/deletes-next-holder", &[("DEL → 1", 2), ("deleted", 2)]),
         (
             "redlock/clock-jump-on-one-node",
@@ -123,12 +123,14 @@ fn the_simple_level_tells_the_fencing_story_in_about_ten_labels() {
         working
         held by A
         gets the lock, token 33
+        reads 0
         paused 13s
         lock expires
-        write with 34: accepted
+        reads 0
         working
         held by B
         gets the lock, token 34
+        writes 1 (token 34)
         33 < 34: rejected"#]]
     .assert_eq(&labels.join("\n"));
 }
@@ -141,7 +143,7 @@ fn the_simple_level_says_what_each_client_did() {
         ("redisson/crashed-reader", "gets the lock (shared)"),
         ("database/duplicate-api-call", "calls the third party"),
         ("jobs/fail-open", "gets no lock, but goes on"),
-        ("expiry/gc-pause", "reads"),
+        ("expiry/gc-pause", "reads 0"),
     ] {
         let drawing = svg(&run(name).1, &Options { detail: Detail::Simple, ..Options::default() });
         assert!(drawing.contains(&format!(">{label}<")), "{name}: {label}");

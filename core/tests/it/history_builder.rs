@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use locklab_core::history::{
-    CellId, ClientEvent, ClientInfo, Effect, EndReason, Event, EventKind, FaultEvent, GrantEnd, GrantEvent, GrantId,
-    Guarantees, Guard, Header, History, LeaveReason, LockEvent, LockFailure, LockInfo, Machine, Mode, NodeInfo,
-    NodeRole, Operation, Outcome, Phase, ResourceInfo, ResourceKind, Token, VERSION, VersionedValue,
+    Access, CellId, ClientEvent, ClientInfo, Effect, EndReason, Event, EventKind, FaultEvent, GrantEnd, GrantEvent,
+    GrantId, Guarantees, Guard, Header, History, LeaveReason, LockEvent, LockFailure, LockInfo, Machine, Mode,
+    NodeInfo, NodeRole, Outcome, Phase, ResourceInfo, ResourceKind, Token, VERSION, VersionedValue,
 };
 use locklab_core::i18n::Text;
 use locklab_core::time::{Span, Time};
@@ -35,7 +35,7 @@ pub struct HistoryBuilder {
 impl HistoryBuilder {
     /// Starts a history with clients A, B and C, one server, one lock with a 10 s TTL and an unguarded register.
     pub fn new() -> HistoryBuilder {
-        let client = |name: &str| ClientInfo { name: name.into(), cell: None };
+        let client = |name: &str| ClientInfo { name: name.into(), cell: None, effects: Vec::new() };
         let header = Header {
             version: VERSION,
             scenario: "test/run".into(),
@@ -50,12 +50,12 @@ impl HistoryBuilder {
             clients: ["A", "B", "C"].map(client).to_vec(),
             nodes: vec![NodeInfo { name: "redis".into(), role: NodeRole::Master }],
             locks: vec![LockInfo::new("lock")],
-            resource: ResourceInfo {
+            resources: vec![ResourceInfo {
                 kind: ResourceKind::Register,
                 guard: Guard::None,
                 initial: 0,
                 cells: vec!["register".into()],
-            },
+            }],
             environment: "sim".into(),
             scripts: Vec::new(),
             timing_margin: Span::ZERO,
@@ -183,7 +183,7 @@ impl HistoryBuilder {
     pub fn reads(&mut self, client: ClientId) -> &mut HistoryBuilder {
         self.last_read[usize::from(client.0)] = (self.version, self.value.clone());
         let result = VersionedValue { base: self.version, version: self.version, value: self.value.as_str().into() };
-        self.effect(client, Operation::Read, Outcome::Accepted(result))
+        self.effect(client, Access::Read, Outcome::Accepted(result))
     }
 
     pub fn writes(&mut self, client: ClientId) -> &mut HistoryBuilder {
@@ -191,11 +191,11 @@ impl HistoryBuilder {
         self.value = format!("{value}{}", self.header.clients[usize::from(client.0)].name);
         self.version += 1;
         let result = VersionedValue { base, version: self.version, value: self.value.as_str().into() };
-        self.effect(client, Operation::Write, Outcome::Accepted(result))
+        self.effect(client, Access::Write, Outcome::Accepted(result))
     }
 
     pub fn write_rejected(&mut self, client: ClientId, conflict: &str) -> &mut HistoryBuilder {
-        self.effect(client, Operation::Write, Outcome::Rejected { conflict: Arc::from(conflict) })
+        self.effect(client, Access::Write, Outcome::Rejected { conflict: Arc::from(conflict) })
     }
 
     pub fn write_rejected_with_token(&mut self, client: ClientId, token: Token, conflict: &str) -> &mut HistoryBuilder {
@@ -206,10 +206,10 @@ impl HistoryBuilder {
         self
     }
 
-    pub fn effect(&mut self, client: ClientId, operation: Operation, outcome: Outcome) -> &mut HistoryBuilder {
+    pub fn effect(&mut self, client: ClientId, access: Access, outcome: Outcome) -> &mut HistoryBuilder {
         self.requests += 1;
         let (hold, request) = (self.holds[usize::from(client.0)], RequestId(self.requests));
-        let effect = Effect { client, hold, request, cell: CellId(0), operation, token: None, outcome };
+        let effect = Effect { client, hold, request, cell: CellId(0), access, id: None, token: None, outcome };
         self.event(EventKind::Effect(effect.into()))
     }
 

@@ -5,9 +5,9 @@ use std::sync::Arc;
 
 use expect_test::expect_file;
 use locklab_core::history::{
-    CellId, ClientEvent, ClientStep, CodeLocation, Effect, EndReason, EventKind, FaultEvent, GrantEnd, GrantId,
+    Access, CellId, ClientEvent, ClientStep, CodeLocation, Effect, EndReason, EventKind, FaultEvent, GrantEnd, GrantId,
     History, HistoryErrorKind, KeyChange, LeaveReason, LockEvent, LockFailure, LossReason, Machine, MessageFault,
-    Operation, Outcome, Phase, Section, Token,
+    Outcome, Phase, Section, Token,
 };
 use locklab_core::time::{Span, Time};
 use locklab_core::wire::{ClientId, Command, NodeId, Record, RecordValue, Reply, RequestId};
@@ -73,7 +73,7 @@ fn all_events() -> History {
         .grant_ends(1, GrantEnd::Removed, Some(B))
         .grant_ends(1, GrantEnd::Lost, None)
         .expires(1);
-    run.client(A, ClientEvent::Started { run: 1 })
+    run.client(A, ClientEvent::Started { run: 1, operation: None })
         .client(A, ClientEvent::Step { step: ClientStep::Work(Span::from_secs(3)) });
     run.enters_with_token(A, Some(Token::Fencing(u64::MAX))).enters_with_token(B, Some(Token::Opaque("f00d".into())));
     for reason in [LeaveReason::Releasing, LeaveReason::Crashed, LeaveReason::Aborted] {
@@ -104,15 +104,15 @@ fn all_events() -> History {
     ] {
         run.lock(A, LockEvent::AcquireFailed { reason });
     }
-    run.client(A, ClientEvent::ResourceRequest { request, operation: Operation::Call, cell: CellId(0) });
+    run.client(A, ClientEvent::ResourceRequest { id: None, request, access: Access::Call, cell: CellId(0) });
     run.client(A, ClientEvent::ResourceReply { request, accepted: true });
     run.client(A, ClientEvent::ResourceTimeout { request });
     run.client(A, ClientEvent::AlreadyDone { run: 1 });
     run.client(A, ClientEvent::Finished { done: false });
-    run.reads(A).writes(A).write_rejected(A, "34").effect(A, Operation::Atomic, Outcome::SoldOut);
+    run.reads(A).writes(A).write_rejected(A, "34").effect(A, Access::Atomic, Outcome::SoldOut);
     let token = Some(Token::Fencing(33));
     let (cell, outcome) = (CellId(0), Outcome::SoldOut);
-    let effect = Effect { client: A, hold: 0, request, cell, operation: Operation::Call, token, outcome };
+    let effect = Effect { id: None, client: A, hold: 0, request, cell, access: Access::Call, token, outcome };
     run.event(EventKind::Effect(effect.into()));
     let (to, key) = (Machine::Resource, Arc::from("lock"));
     for fault in [
@@ -237,4 +237,10 @@ fn undeclared_ids_are_rejected() {
         to: Machine::Resource,
         silent: false,
     }));
+}
+
+#[test]
+fn a_history_from_before_operations_had_ids_is_still_checked() {
+    let history = History::from_jsonl(include_str!("data/without-operations.jsonl")).unwrap();
+    assert_eq!(locklab_core::checker::check(&history).metrics.lost_updates, 1);
 }

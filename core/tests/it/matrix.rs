@@ -7,7 +7,7 @@ use locklab_core::choices::Choices;
 use locklab_core::compare::{
     Cell, CellResult, CellVerdict, FailureMode, Mechanism, Protection, Timing, find_mechanisms,
 };
-use locklab_core::history::{EventKind, FaultEvent, Guard, History, Machine, MessageFault};
+use locklab_core::history::{ClientStep, EventKind, FaultEvent, Guard, History, Machine, MessageFault};
 use locklab_core::scenario::{Fault, FaultKind, MessageDirection, ResourceStore, Scenario, library};
 use locklab_core::search::{Search, SearchAnswer};
 use locklab_core::simulator::parse_budget;
@@ -83,9 +83,17 @@ fn violations(history: &History) -> Vec<Property> {
     of_lock.chain(report.corrupting_properties.iter().copied()).collect()
 }
 
-/// A cell is about a lock with its default settings, in an application that does not work without the lock.
+/// A cell is about a lock with its default settings, in an application that does not work without the lock,
+/// repeats no operation or increment, and fences reads as well as writes.
 fn with_default_settings(mut scenario: Scenario) -> Scenario {
     scenario.lock.extra.clear();
+    scenario.resources.iter_mut().for_each(|resource| resource.fence_reads = true);
+    for client in &mut scenario.clients {
+        client.redelivery = None;
+        if client.steps.iter().any(|step| matches!(step, ClientStep::Atomic { .. })) {
+            client.on_resource_timeout = Reaction::Stop;
+        }
+    }
     scenario.lock.connection.resends = None;
     for client in scenario.clients.iter_mut().filter(|client| client.on_acquire_failure == Reaction::Continue) {
         client.on_acquire_failure = Reaction::Stop;
@@ -102,16 +110,17 @@ fn no_scenario_contradicts_the_matrix() {
         if scenario.faults.is_empty() || !has_rows(&scenario.faults) {
             continue;
         }
+        // The table has one resource and no third party, so it makes no claim about other applications.
+        let [resource] = &scenario.resources[..] else { continue };
+        if scenario.has_step(ClientStep::Call) {
+            continue;
+        }
         let fault_free = Scenario { faults: Vec::new(), ..scenario.clone() };
         for lock in scenario.expectations.iter().filter_map(|expectation| locks::find(&expectation.lock).ok()) {
             let run = |scenario| simulator::run(scenario, lock, Choices::defaults()).expect("compatible lock").history;
             let history = run(&scenario);
-            let protection = match history.header.resource.guard {
-                // The table's resource checks the token on reads too, as its note says. An `UPDATE` cannot.
-                Guard::Fencing if scenario.resource.stored_in == ResourceStore::Database => continue,
-                Guard::None if lock.is_no_op() && scenario.resource.stored_in == ResourceStore::Redis => {
-                    Protection::Script
-                }
+            let protection = match resource.guard_for(lock) {
+                Guard::None if lock.is_no_op() && resource.stored_in == ResourceStore::Redis => Protection::Script,
                 Guard::Fencing => Protection::Fencing,
                 Guard::Version => Protection::Version,
                 Guard::UniqueKey => Protection::UniqueKey,

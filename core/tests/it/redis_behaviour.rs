@@ -245,6 +245,9 @@ fn a_script_that_exceeds_its_budget_is_stopped_at_the_same_instruction() {
     assert!(eval(loops).contains("Script killed"));
     assert_eq!(eval("return redis.call('get', 'n')"), first);
     assert!(eval("pcall(function() while true do end end) return 1").contains("Script killed"));
+    // Bytecode could do anything, so it is never loaded.
+    assert_eq!(eval("return loadstring('return 1')()"), "(integer) 1");
+    assert_eq!(eval("return loadstring(string.dump(function() end)) == nil"), "(integer) 1");
     // Commands have a separate limit.
     assert!(eval("for n = 1, 1001 do redis.call('set', n, n) end").contains("Script killed"));
     assert_eq!(eval("for n = 1, 1000 do redis.call('set', n, n) end return 1"), "(integer) 1");

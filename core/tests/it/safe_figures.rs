@@ -42,7 +42,7 @@ impl Target {
     fn new(lock: &str, ttl: Span, work: Span) -> Target {
         let mut scenario = Scenario::new(lock, find_lock(lock).unwrap());
         scenario.lock.ttl = ttl;
-        scenario.resource.guard = Some(Guard::None);
+        scenario.resources[0].guard = Some(Guard::None);
         scenario.add_client(client("A", work));
         Target(scenario)
     }

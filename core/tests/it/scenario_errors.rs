@@ -86,7 +86,7 @@ const CASES: &[(&str, &str)] = &[
     ("\"2s\", \"write\"", "\"2s\", \"wirte\""),
     ("\"2s\", \"write\"", "\"2\", \"write\""),
     ("\"lock\", \"read\"", "\"read\""),
-    ("\"read\", \"2s\"", "\"2s\""),
+    ("\"read\", \"2s\"", "\"begin\", \"2s\""),
     ("\"lock\", \"read\"", "\"lock a\", \"read\""),
     ("\"write\", \"unlock\"", "\"write order-1\", \"unlock\""),
     // Faults.

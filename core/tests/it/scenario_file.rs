@@ -96,7 +96,7 @@ fn all_errors_are_reported_with_locations() {
            |            ^^^^^^^
            |
            = hint: did you mean "acquired"?
-           = allowed: started, acquire-sent, acquire-executed, validity-checked, acquired, acquire-failed, renew-sent, renew-executed, renewed, renew-failed, lost, ownership-checked, before-read, read, before-write, write-sent, wrote, before-unlock, release-sent, release-executed, released, finished, sent, received"#]].assert_eq(&errors.to_string());
+           = allowed: acquired, started, renewed, read, called, finished and 27 others"#]].assert_eq(&errors.to_string());
 }
 
 #[test]

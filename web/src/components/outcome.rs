@@ -11,7 +11,7 @@ use locklab_core::tr;
 use yew::{Callback, Html, Properties, classes, component, html};
 
 use crate::messages::messages;
-use crate::state::{Action, LoadedRun, Move, RunDiff};
+use crate::state::{Action, LoadedRun, Move, RunDiff, ShownRun};
 
 /// Only the first few differences get a button, because later ones usually follow from them.
 const MAX_JUMP_BUTTONS: usize = 4;
@@ -44,6 +44,7 @@ pub fn Outcome(properties: &OutcomeProperties) -> Html {
             if let Some(data_summary) = data_summary {
                 <span class="data-summary">{ data_summary.in_language(*language).to_owned() }</span>
             }
+            { for loaded.run().ok().map(|run| sum(run, *language)) }
             // A compared run lists its differences instead, unless its lock does not apply to the scenario.
             if primary.is_none() || loaded.run().is_err() {
                 <span class="muted small">{ details }</span>
@@ -61,10 +62,19 @@ pub fn Outcome(properties: &OutcomeProperties) -> Html {
     }
 }
 
+/// Renders what the operations add up to and what is stored, if the run has anything to count.
+pub fn sum(run: &ShownRun, language: Language) -> Html {
+    html! {
+        if let Some(sum) = run.report.sum(&run.history.header) {
+            <span class="sum">{ sum.in_language(language).to_owned() }</span>
+        }
+    }
+}
+
 /// Returns the symbol and the CSS color class of a verdict.
 pub fn verdict_style(verdict: RunVerdict) -> (&'static str, Option<&'static str>) {
     match verdict {
-        RunVerdict::DataCorrupted => ("✕", Some("verdict-error")),
+        RunVerdict::DataCorrupted | RunVerdict::HalfDone => ("✕", Some("verdict-error")),
         RunVerdict::RunsMissed | RunVerdict::DataSafe | RunVerdict::LockViolated => ("!", Some("verdict-warning")),
         RunVerdict::NoViolations => ("✓", Some("verdict-ok")),
         RunVerdict::Unknown => ("?", None),

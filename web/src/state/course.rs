@@ -71,6 +71,7 @@ pub static COURSE: LazyLock<Vec<Chapter>> = LazyLock::new(|| {
         "18-do-you-need-a-lock"
         "19-sentinel-and-cluster"
         "20-lock-misuse"
+        "21-a-lock-is-not-exactly-once"
     };
     let chapter = |(stem, english, chinese)| {
         let parse = |text, language| Lesson::parse(text, language).unwrap_or_else(|error| panic!("{stem}: {error}"));

@@ -64,7 +64,7 @@ impl LaneFault {
         match owner {
             LaneOwner::Client(_) => &[LaneFault::Pause, LaneFault::Crash, LaneFault::ClockJump],
             LaneOwner::Node(_) => &[LaneFault::Crash, LaneFault::ClockJump],
-            LaneOwner::Faults | LaneOwner::Lock(_) | LaneOwner::Resource => &[],
+            LaneOwner::Faults | LaneOwner::Lock(_) | LaneOwner::Resource(_) | LaneOwner::ThirdParty => &[],
         }
     }
 

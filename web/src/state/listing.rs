@@ -5,9 +5,10 @@
 
 use locklab_core::history::{ClientEvent, ClientStep, Event, EventKind, LeaveReason, LockEvent};
 use locklab_core::i18n::Language;
+use locklab_core::review::line_diff;
 use locklab_core::view::{Focus, translate_code};
 use locklab_core::wire::ClientId;
-use similar::{ChangeTag, TextDiff};
+use similar::ChangeTag;
 
 use super::sent_commands::SentCommands;
 use super::{LoadedRun, ShownRun, TokenKind, tokenize_lock};
@@ -204,7 +205,9 @@ fn program(loaded: &LoadedRun, client: usize) -> Option<Vec<CodeLine>> {
         // Name the lock's key only if there are several locks.
         let slot = if history.header.locks.len() > 1 { step.slot() } else { None };
         let lock = slot.map(|slot| settings.locks[usize::from(slot)].0);
-        let source = step.format(lock.map(|lock| history.header.locks[usize::from(lock.0)].key.clone()));
+        let key = lock.map(|lock| history.header.locks[usize::from(lock.0)].key.clone());
+        let cell = step.named_cell().map(|cell| history.header.cell_name(cell).to_owned());
+        let source = step.format(key.or(cell));
         lines.push(CodeLine::new(number, &source, &[(TokenKind::Plain, &source)]));
     }
     Some(lines)
@@ -273,8 +276,9 @@ fn with_script(line: &CodeLine, definition: &[CodeLine], shows_script: bool) -> 
 fn diff_lines(old: &[CodeLine], new: &[CodeLine]) -> Vec<CodeLine> {
     let old_text = source_text(old);
     let new_text = source_text(new);
-    let diff = TextDiff::from_lines(&old_text, &new_text);
-    let lines = diff.iter_all_changes().filter_map(|change| {
+    let [old_lines, new_lines] = [&old_text, &new_text].map(|text| Vec::from_iter(text.lines()));
+    let diff = line_diff(&old_lines, &new_lines);
+    let lines = diff.iter().flat_map(|operation| operation.iter_changes(&old_lines, &new_lines)).filter_map(|change| {
         let line = change.new_index().map(|index| &new[index]).or(change.old_index().map(|index| &old[index]))?;
         Some(CodeLine { change: change.tag(), ..line.clone() })
     });

@@ -10,7 +10,7 @@ use locklab_core::i18n::{Language, Text};
 use locklab_core::jobs::{Error, parse_overrides};
 use locklab_core::teach::lesson::{Cue, Demo, Lesson, Narration, Picture};
 use locklab_core::tr;
-use locklab_core::view::{Element, Focus, LaneOwner, Point, decisive_events, key_moments};
+use locklab_core::view::{Element, Focus, LaneId, Point, decisive_events, key_moments};
 
 use super::{Chapter, LoadedRun, RunSource, ShownRun};
 
@@ -251,14 +251,19 @@ fn verdict_answers(run: &ShownRun) -> Vec<(Text, bool)> {
         RunVerdict::NoViolations => 0,
         RunVerdict::RunsMissed | RunVerdict::DataSafe | RunVerdict::LockViolated => 1,
         RunVerdict::DataCorrupted => 2,
+        RunVerdict::HalfDone => 3,
         RunVerdict::Unknown | RunVerdict::NotTested => return Vec::new(),
     };
-    let has_data = run.scene.lane_of(LaneOwner::Resource).is_some_and(|lane| run.scene.is_used(lane));
+    let mut lanes = (0..).map(LaneId).zip(&run.scene.lanes);
+    let has_data = lanes.any(|(id, lane)| lane.owner.receives_effects() && run.scene.is_used(id));
     let mut answers = vec![tr!("No property is violated.")];
     if has_data || run.report.run_verdict == RunVerdict::DataCorrupted {
         answers.extend([tr!("The lock fails, but no data is corrupted."), tr!("The data is corrupted.")]);
     } else {
         answers.push(tr!("The lock fails."));
+    }
+    if run.history.header.clients.iter().any(|client| client.required_effects().count() > 1) && has_data {
+        answers.push(tr!("An operation is left half done."));
     }
     answers.into_iter().enumerate().map(|(index, answer)| (answer, index == correct)).collect()
 }

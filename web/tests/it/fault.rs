@@ -111,7 +111,7 @@ fn pinned_tooltips_have_fault_buttons() {
     let html = render(state.apply(Action::Pin(Some(Selection { target: PointerTarget::Lane(A), ..selection }))));
     assert!(html.contains("data-add-fault=\"pause\"") && html.contains("data-add-fault=\"jump\""));
     let html = render(
-        state.apply(Action::Pin(Some(Selection { target: PointerTarget::Lane(LaneOwner::Resource), ..selection }))),
+        state.apply(Action::Pin(Some(Selection { target: PointerTarget::Lane(LaneOwner::Resource(0)), ..selection }))),
     );
     assert!(!html.contains("data-add-fault"), "faults cannot target the resource");
 }

@@ -1,6 +1,6 @@
 //! The code on a slide.
 
-use locklab_core::history::{ClientEvent, EventKind, Operation};
+use locklab_core::history::{Access, ClientEvent, EventKind};
 use locklab_core::i18n::Language;
 use locklab_web::{Action, COURSE, State};
 use similar::ChangeTag;
@@ -58,10 +58,7 @@ fn a_client_is_marked_at_the_command_or_write_that_it_sends() {
                     let marked = lock.iter().find(|line| line.clients.contains(&client.0.into()));
                     assert_eq!(marked.map(|line| line.number), Some(location.line.into()), "{route}, {index}");
                 }
-                EventKind::Client {
-                    client,
-                    event: ClientEvent::ResourceRequest { operation: Operation::Write, .. },
-                } => {
+                EventKind::Client { client, event: ClientEvent::ResourceRequest { access: Access::Write, .. } } => {
                     let excerpt = state.excerpt().unwrap();
                     let lines = excerpt.lines();
                     let marked = lines.filter(|line| line.clients.contains(&client.0.into()));

@@ -12,6 +12,7 @@ mod import;
 mod lessons;
 mod listing;
 mod matrix;
+mod operations;
 mod playback;
 mod projector;
 mod replay_code;

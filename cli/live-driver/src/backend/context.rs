@@ -3,9 +3,8 @@
 use std::sync::Arc;
 use std::time::Instant;
 
-use locklab_core::resource::{Resource, ResourceRequest, ResourceResponse};
-use locklab_core::simulator::Plan;
-use locklab_core::time::{EPOCH, LocalTime};
+use locklab_core::simulator::{DatabaseAction, Executed, Plan};
+use locklab_core::time::{EPOCH, LocalTime, Time};
 use locklab_core::wire::ClientId;
 use locklab_core::worker::{WorkerInput, WorkerOutput};
 use rustix::process::Signal;
@@ -14,6 +13,7 @@ use crate::adapter::AdapterGroup;
 use crate::client::WorkerGroup;
 use crate::clock::source::ClockSource;
 use crate::error::LiveError;
+use crate::postgres::separate::SeparateDatabase;
 use crate::proxy::Proxy;
 use crate::supervisor::Supervisor;
 
@@ -26,14 +26,15 @@ pub enum Clients {
     Adapters(AdapterGroup),
 }
 
-/// The clients, resource, clock and cleanup supervisor of a run.
+/// The clients, separate database, clock and cleanup supervisor of a run.
 #[derive(Debug)]
 pub struct LiveContext {
     plan: Arc<Plan>,
     pub clients: Clients,
     /// One proxy per client.
     pub proxies: Vec<Proxy>,
-    resource: Resource,
+    /// Present if the data is in a database that is not the lock's server.
+    pub database: Option<SeparateDatabase>,
     /// How far an external Redis's clock is ahead of this machine's, in microseconds.
     pub server_clock_offset: i64,
     pub clock: ClockSource,
@@ -45,11 +46,11 @@ impl LiveContext {
         plan: Arc<Plan>,
         clients: Clients,
         proxies: Vec<Proxy>,
+        database: Option<SeparateDatabase>,
         clock: ClockSource,
         supervisor: Supervisor,
     ) -> LiveContext {
-        let resource = plan.resource.clone();
-        LiveContext { plan, clients, proxies, resource, server_clock_offset: 0, clock, supervisor }
+        LiveContext { plan, clients, proxies, database, server_clock_offset: 0, clock, supervisor }
     }
 
     /// Returns the Unix time at time zero of the run by the servers' clock, in microseconds.
@@ -124,13 +125,18 @@ impl LiveContext {
         }
     }
 
-    /// Applies a client's request to the resource.
-    pub fn access_resource(&mut self, client: ClientId, request: &ResourceRequest) -> ResourceResponse {
-        self.resource.execute(&self.plan.names[usize::from(client.0)], request)
+    /// Passes an event to the separate database.
+    pub fn drive_database(&mut self, now: Time, action: DatabaseAction<'_>) -> Result<Executed, LiveError> {
+        self.database.as_mut().expect("the plan has a separate database").drive(self.clock.now(now), action)
+    }
+
+    /// Returns when the next timer of the separate database is due.
+    pub fn database_deadline(&self, now: Time) -> Option<Time> {
+        self.database.as_ref()?.deadline(self.clock.now(now))
     }
 }
 
-/// Implements the backend methods for clients and the resource by forwarding them to `self.context`.
+/// Implements the backend methods for clients and the separate database by forwarding them to `self.context`.
 macro_rules! delegate_to_context {
     () => {
         fn epoch(&self) -> i64 {
@@ -159,13 +165,12 @@ macro_rules! delegate_to_context {
             self.context.drive(client, now, input)
         }
 
-        fn execute_on_resource(
-            &mut self,
-            client: ClientId,
-            _request: RequestId,
-            operation: &ResourceRequest,
-        ) -> Result<ResourceResponse, LiveError> {
-            Ok(self.context.access_resource(client, operation))
+        fn drive_database(&mut self, now: Time, action: DatabaseAction<'_>) -> Result<Executed, LiveError> {
+            self.context.drive_database(now, action)
+        }
+
+        fn database_deadline(&mut self, now: Time) -> Option<Time> {
+            self.context.database_deadline(now)
         }
     };
 }

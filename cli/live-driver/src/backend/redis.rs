@@ -13,12 +13,12 @@ use std::thread;
 use std::time::Duration;
 
 use locklab_core::history::KeyChange;
-use locklab_core::resource::{ResourceRequest, ResourceResponse};
 use locklab_core::simulator::{
-    Backend, Delivery, Executed, FailoverStep, NodeContext, ProgramView, RecordChange, ServerCall, ServerResponse,
+    Backend, DatabaseAction, Delivery, Executed, FailoverStep, NodeContext, ProgramView, RecordChange, ServerCall,
+    ServerResponse,
 };
 use locklab_core::time::{LocalTime, Span, Time};
-use locklab_core::wire::{ClientId, Command, NodeId, Records, Reply, RequestId};
+use locklab_core::wire::{ClientId, Command, NodeId, Records, Reply};
 use locklab_core::worker::{WorkerInput, WorkerOutput};
 
 use super::context::{Clients, LiveContext, delegate_to_context};
@@ -162,8 +162,8 @@ impl RedisBackend {
     /// Forwards a client's command to a server. Returns its connection.
     fn forward(&mut self, node: NodeId, client: ClientId, command: &Arc<Command>) -> Result<ConnectionId, LiveError> {
         let sent = self.proxy(client).sent.iter().rev().find(|(sent, _)| Arc::ptr_eq(sent, command));
-        let unknown = || LiveError::internal(format!("the client never sent {command}"));
-        let (_, connection) = *sent.ok_or_else(unknown)?;
+        // The client's process sends the lock's commands. Those for the data come from the simulator.
+        let connection = sent.map_or(ConnectionId::for_data(node), |(_, connection)| *connection);
         let mut commands = self.node(node).route(client, connection, command)?;
         if self.needs_read_only(node) {
             commands.insert(0, (self.node(node).endpoint().clone(), Command::new(["READONLY"])));

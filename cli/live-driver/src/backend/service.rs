@@ -7,16 +7,14 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use locklab_core::history::KeyChange;
-use locklab_core::resource::{ResourceRequest, ResourceResponse};
-use locklab_core::servers;
-use locklab_core::simulator::{Backend, Executed, NodeContext, RecordChange, ServerCall, ServerResponse};
+use locklab_core::simulator::{Backend, DatabaseAction, Executed, NodeContext, RecordChange, ServerCall};
 use locklab_core::time::{LocalTime, Time};
-use locklab_core::wire::{ClientId, Command, NodeId, Records, Reply, RequestId};
+use locklab_core::wire::{ClientId, Command, NodeId, Records, Reply};
 use locklab_core::worker::{WorkerInput, WorkerOutput};
 
 use super::context::{LiveContext, delegate_to_context};
 use crate::error::LiveError;
-use crate::service::LiveService;
+use crate::service::{LiveService, server_response};
 
 /// Runs commands on a [`LiveService`] and derives key changes from its snapshots.
 #[derive(Debug)]
@@ -108,10 +106,7 @@ impl Backend for ServiceBackend {
     fn execute(&mut self, call: ServerCall<'_>) -> Result<Executed, LiveError> {
         let ServerCall { at, client, command } = call;
         self.sync_clock(at);
-        let response = match self.service.execute(self.context.clock.now(at.now), client, command)? {
-            servers::CommandOutcome::Reply(reply) => ServerResponse::Reply(reply),
-            servers::CommandOutcome::Blocked { timeout } => ServerResponse::Blocked { timeout },
-        };
+        let response = server_response(self.service.execute(self.context.clock.now(at.now), client, command)?);
         let command: &Command = command;
         // A record that this command cannot have removed must have expired.
         let classify =

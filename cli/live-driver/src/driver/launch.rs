@@ -23,6 +23,7 @@ use crate::clock::{adjustable_clock, has_clock_faults};
 use crate::error::{FirstFailure, LiveError};
 use crate::etcd::LiveEtcd;
 use crate::postgres::LivePostgres;
+use crate::postgres::separate::SeparateDatabase;
 use crate::proxy::Proxy;
 use crate::redis::access::ServerAccess;
 use crate::redis::deployment::sentinel;
@@ -108,7 +109,10 @@ impl Launch<'_> {
         })
     }
 
-    fn finish(&self, Run { mut history, .. }: Run, servers: String, context: &LiveContext) -> LiveRun {
+    fn finish(&self, Run { mut history, .. }: Run, mut servers: String, context: &LiveContext) -> LiveRun {
+        if let Some(database) = &context.database {
+            servers += &format!(" + {}", database.name());
+        }
         history.header.environment = Environment::Servers { servers, clock: self.clock };
         // The header omits the simulator's default epoch.
         history.header.epoch = Some(context.epoch()).filter(|epoch| *epoch != EPOCH);
@@ -127,6 +131,9 @@ impl Launch<'_> {
             Clock::Virtual => ClockSource::Virtual,
             Clock::Wall { .. } => ClockSource::wall(),
         };
+        let start_database =
+            |config| SeparateDatabase::start(config, self.clock, self.plan.clients.len(), &mut supervisor);
+        let database = self.plan.data.separate_database().map(start_database).transpose()?;
         let mut servers = self.start_servers(&clock, &mut supervisor)?;
         // The plan counts the Sentinels as one machine, but a program can connect to each of them.
         let further_sentinels = if self.plan.sentinels().is_some() { sentinel::COUNT - 1 } else { 0 };
@@ -142,7 +149,7 @@ impl Launch<'_> {
             }
             (ClientCode::Program(_), RunningServers::Service(_)) => unreachable!("programs run only on Redis"),
         };
-        Ok((servers, LiveContext::new(self.plan.clone(), clients, proxies, clock, supervisor)))
+        Ok((servers, LiveContext::new(self.plan.clone(), clients, proxies, database, clock, supervisor)))
     }
 
     fn start_servers(&self, clock: &ClockSource, supervisor: &mut Supervisor) -> Result<RunningServers, LiveError> {

@@ -8,7 +8,7 @@ use locklab_core::scenario::Topology;
 use locklab_core::simulator::Plan;
 use locklab_core::tr;
 
-use super::{External, LiveOptions};
+use super::{External, LiveOptions, unsupported};
 use crate::clock::has_clock_faults;
 use crate::clock::source::Clock;
 use crate::error::{FirstFailure, LiveError};
@@ -33,6 +33,7 @@ pub enum Servers<'a> {
 impl<'a> Servers<'a> {
     /// Fails if the plan needs a kind of server that is not available, or could harm an external one.
     pub fn select(plan: &Plan, options: &'a LiveOptions) -> Result<Servers<'a>, LiveError> {
+        unsupported::check_engine(plan)?;
         let local = match plan.topology {
             Topology::Single | Topology::Replicated { .. } | Topology::Independent { .. } => {
                 Servers::Redis { binary: options.server_binary.as_deref() }

@@ -1,10 +1,11 @@
-//! Rejects a run that uses a command that the real server does not support, because its verdict would be misleading.
+//! Rejects a run that needs something that the real servers do not support, because its verdict would be misleading.
 
 use std::path::Path;
 
 use locklab_core::choices::Choices;
 use locklab_core::history::{ClientEvent, Environment, EventKind, History, LockEvent};
 use locklab_core::servers::Unsupported;
+use locklab_core::servers::database::Engine;
 use locklab_core::servers::redis::Version;
 use locklab_core::simulator::{self, Plan};
 use locklab_core::tr;
@@ -16,6 +17,16 @@ use crate::redis::server::{LivePersistence, RedisProgram, RedisServer};
 /// The beginnings of the errors for an unknown command, option or database, in lower case.
 const UNSUPPORTED_ERROR_PREFIXES: [&str; 5] =
     ["err db index", "err unknown ", "err syntax error", "err unsupported option", "err wrong number of arg"];
+
+/// Fails if the data is in MySQL, whose isolation level differs from PostgreSQL's.
+pub fn check_engine(plan: &Plan) -> Result<(), LiveError> {
+    match plan.data.engine {
+        Engine::Postgres => Ok(()),
+        Engine::Mysql => Err(LiveError::not_applicable(tr!(
+            "live runs use PostgreSQL, and MySQL is simulated only; to run live, use `stored_in = \"postgresql\"`"
+        ))),
+    }
+}
 
 /// Fails if a local Redis lacks a command of the lock.
 ///

@@ -9,11 +9,13 @@
 #[cfg(test)]
 mod conformance;
 mod connection;
+mod deadlock;
 mod endpoint;
 pub mod install;
 mod observer;
 pub mod pooler;
 mod record_ids;
+pub mod separate;
 mod server;
 mod session;
 
@@ -76,6 +78,8 @@ pub struct LivePostgres {
     /// The pids of blocked backends whose client has disconnected. They exit once they are granted the lock.
     orphaned: BTreeSet<u32>,
     sessions_opened: u32,
+    /// When a client last sent a statement or disconnected.
+    last_activity: Instant,
     /// Reads the rows and locks, and turns them into the simulator's records.
     observer: PostgresObserver,
     /// The replies to formerly blocked statements that the simulator has not collected yet.
@@ -108,6 +112,7 @@ impl LivePostgres {
             partitioned: Vec::new(),
             orphaned: BTreeSet::new(),
             sessions_opened: 0,
+            last_activity: Instant::now(),
             observer: PostgresObserver::default(),
             deliveries: Vec::new(),
         };
@@ -199,6 +204,7 @@ impl LivePostgres {
             return Ok(Some(reply));
         }
         session.connection.send(text)?;
+        self.last_activity = Instant::now();
         let deadline = Instant::now() + IO_TIMEOUT;
         while Instant::now() < deadline {
             let session = self.session(client)?;
@@ -218,10 +224,13 @@ impl LivePostgres {
     fn poll_sessions(&mut self) -> Result<(), LiveError> {
         self.partitioned.retain(|partitioned| partitioned.until > Instant::now());
         let deadline = Instant::now() + IO_TIMEOUT;
+        let mut finished = Vec::new();
         // An unblocked statement can unblock others, so repeat until all sessions without a reply are really blocked.
         let mut is_stable = false;
         while !is_stable && Instant::now() < deadline {
             is_stable = true;
+            // A backend that exits releases its locks.
+            std::mem::take(&mut self.orphaned).into_iter().try_for_each(|pid| self.await_exit(pid))?;
             if self.sessions.values().all(|session| session.blocked_since.is_none()) {
                 break;
             }
@@ -232,17 +241,20 @@ impl LivePostgres {
                 }
                 is_stable = false;
                 let Some(reply) = session.connection.receive(REPLY_WAIT)? else { continue };
-                session.mark_idle();
                 if let Some(client) = *client {
-                    self.deliveries.push(Delivery { client, message: reply, is_reply: true });
+                    finished.push((session.blocked_since, Delivery { client, message: reply, is_reply: true }));
                 }
+                session.mark_idle();
             }
         }
+        // Restore the server's order: a statement that fails releases its locks, and then the waiters take turns.
+        finished.sort_by_key(|(since, delivery)| (!matches!(delivery.message, Reply::Error(_)), *since));
+        self.deliveries.extend(finished.into_iter().map(|(_, delivery)| delivery));
         self.sessions
             .values_mut()
             .filter(|session| session.blocked_since.is_none())
             .for_each(PostgresSession::detect_termination);
-        std::mem::take(&mut self.orphaned).into_iter().try_for_each(|pid| self.await_exit(pid))
+        Ok(())
     }
 
     /// Waits for a disconnected backend to exit. If it is blocked on a lock, marks it as orphaned instead.
@@ -331,6 +343,7 @@ impl LiveService for LivePostgres {
     fn disconnect(&mut self, client: ClientId) -> Result<(), LiveError> {
         let pid = self.backend_pid(client)?;
         drop(self.sessions.remove(&Some(client)));
+        self.last_activity = Instant::now();
         pid.map_or(Ok(()), |pid| self.await_exit(pid))?;
         self.poll_sessions()
     }
@@ -372,7 +385,8 @@ impl LiveService for LivePostgres {
 
     fn next_poll(&self, now: Time) -> Option<Time> {
         let deadlock_timeout = Duration::from_micros(self.settings.deadlock_timeout.micros());
-        let session_deadlines = self.sessions.values().filter_map(|session| session.next_deadline(deadlock_timeout));
+        let session_deadlines =
+            self.sessions.values().filter_map(|session| session.next_deadline(deadlock_timeout, self.last_activity));
         // When the pooler closes a server session, any advisory locks left in it are released.
         let connection_expiry = match &self.pooler {
             Some(pooler) if self.observer.has_advisory_locks() => pooler.next_connection_expiry(),

@@ -62,18 +62,21 @@ impl PostgresSession {
     }
 
     /// Returns the earliest time at which the server may cancel the statement or terminate the session.
-    pub fn next_deadline(&self, deadlock_timeout: Duration) -> Option<Instant> {
+    ///
+    /// A wait can also be ended by the deadlock check of a later one: that of a client that has since disconnected, or
+    /// this session's own wait for the next holder of its row. No wait began after `last_activity`.
+    pub fn next_deadline(&self, deadlock_timeout: Duration, last_activity: Instant) -> Option<Instant> {
         let timeout = |wanted: SessionParameter| {
             self.timeouts.iter().find(|(setting, span)| *setting == wanted && !span.is_zero()).map(|(_, span)| *span)
         };
         match self.blocked_since {
             Some(since) => {
                 // The server checks for a deadlock only once per wait, so a check that is long past is no deadline.
-                let deadlock_check =
-                    Some(since + deadlock_timeout).filter(|check| *check + GRACE_PERIOD > Instant::now());
+                let checks = [since, last_activity].map(|start| start + deadlock_timeout);
+                let checks = checks.into_iter().filter(|check| *check + GRACE_PERIOD > Instant::now());
                 let lock = timeout(SessionParameter::LockTimeout).map(|span| since + span);
                 let statement = timeout(SessionParameter::StatementTimeout).map(|span| since + span);
-                deadlock_check.into_iter().chain(lock).chain(statement).min()
+                checks.chain(lock).chain(statement).min()
             }
             None if self.termination.is_none() && self.connection.is_in_transaction() => {
                 timeout(SessionParameter::IdleInTransaction).map(|span| self.idle_since + span)

@@ -8,7 +8,7 @@ use std::net::{SocketAddr, TcpStream};
 use std::os::fd::{AsFd, BorrowedFd};
 use std::time::Duration;
 
-use locklab_core::wire::{Command, Reply};
+use locklab_core::wire::{Command, NodeId, Reply};
 
 use super::{Decoder, Frame, encode_command, encode_reply};
 use crate::deadline::Deadline;
@@ -23,6 +23,13 @@ pub struct ConnectionId {
     pub address: usize,
     /// The client's local port or, if the client is the user's own program, a serial number.
     pub number: u16,
+}
+
+impl ConnectionId {
+    /// Returns the connection for a client's data on `node`. It has only a server side, and no real port is 0.
+    pub fn for_data(node: NodeId) -> ConnectionId {
+        ConnectionId { address: usize::from(node.0), number: 0 }
+    }
 }
 
 /// A stream that sends and receives whole RESP frames.

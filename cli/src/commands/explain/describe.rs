@@ -39,10 +39,7 @@ pub fn lock(doc: &mut Document, lock: &LockSpec, language: Language) {
 pub fn guard(doc: &mut Document, info: &GuardInfo, language: Language) {
     title(doc, info.name, &info.summary());
     markdown::append(doc, info.explanation().in_language(language));
-    related_scenarios(doc, |scenario| match info.guard {
-        Some(guard) => scenario.resource.guard == Some(guard),
-        None => scenario.clients.iter().flat_map(|client| &client.steps).any(|step| step.to_string() == info.name),
-    });
+    related_scenarios(doc, info.is_used_by);
 }
 
 pub fn property(doc: &mut Document, property: Property) {

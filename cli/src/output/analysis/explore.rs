@@ -6,7 +6,7 @@
 use locklab_core::checker::Property;
 use locklab_core::i18n::{Language, Text};
 use locklab_core::jobs::explore::{ExploreReport, SearchVerdict};
-use locklab_core::jobs::{ScenarioSource, Verdicts, subject};
+use locklab_core::jobs::{CheckedRun, RunResult, ScenarioSource, Verdicts, subject};
 use locklab_core::search::Bound;
 use locklab_core::tr;
 use locklab_core::view::document::{Document, Extent, Inline, TextTone};
@@ -86,6 +86,12 @@ fn document(report: &ExploreReport, source: &ScenarioSource, extent: Extent) -> 
     let mut doc = Document::new(extent);
     doc.title(headline(report));
     doc.line(subject(&report.title, &report.scenario, &report.lock));
+    let example = report.counterexamples().next();
+    let replayed = example.map(|(_, counterexample)| counterexample.replay(source)).transpose()?;
+    let run = replayed.as_ref().and_then(RunResult::checked);
+    if let Some(sum) = run.and_then(CheckedRun::sum) {
+        doc.paragraph(tr!("In the run below: {sum}", sum));
+    }
     let how_far_explored = report.extent();
     doc.paragraph(how_far_explored);
     if report.bounds.contains(&Bound::NoFaults) {
@@ -105,7 +111,7 @@ fn document(report: &ExploreReport, source: &ScenarioSource, extent: Extent) -> 
     verdicts.write(&mut doc);
     doc.field(tr!("Data"), report.why_harmless().unwrap_or_default());
     doc.section(tr!("Assumptions that other commands do not share"), |doc| doc.bullets(report.assumptions()));
-    if let Some((property, counterexample)) = report.counterexamples().next() {
+    if let Some((property, counterexample)) = example {
         let heading = tr!("{heading}: {name}", heading = report.counterexample_heading(), name = property.violation());
         doc.section(heading, |doc| {
             doc.paragraph(counterexample.summary());
@@ -115,7 +121,7 @@ fn document(report: &ExploreReport, source: &ScenarioSource, extent: Extent) -> 
             }
         });
         doc.gap();
-        if let Some(run) = counterexample.replay(source)?.checked() {
+        if let Some(run) = run {
             run.write_cause_and_timeline(&mut doc);
         }
         doc.in_full(|doc| {

@@ -214,7 +214,9 @@ fn tone(cell: &CompareCell) -> TextTone {
     match cell.result.verdict {
         CellVerdict::Safe => TextTone::Success,
         // All failures stand out alike, because a reader counts them.
-        CellVerdict::Corrupted | CellVerdict::Stuck | CellVerdict::Unavailable => TextTone::Error,
+        CellVerdict::Corrupted | CellVerdict::HalfDone | CellVerdict::Stuck | CellVerdict::Unavailable => {
+            TextTone::Error
+        }
         CellVerdict::NotTested { .. } | CellVerdict::Unknown => TextTone::Warning,
         CellVerdict::NotApplicable { .. } => TextTone::Muted,
     }

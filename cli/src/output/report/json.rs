@@ -9,6 +9,7 @@ use locklab_core::time::Time;
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 
+use super::accounting::JsonAccounting;
 use crate::output::data;
 
 /// The version of this format.
@@ -28,6 +29,7 @@ pub struct JsonRun {
     scenario: String,
     lock: String,
     verdict: Option<RunVerdict>,
+    accounting: Option<JsonAccounting>,
     properties: Vec<PropertyVerdict>,
     coverage: Option<CoverageReport>,
     metrics: Map<String, Value>,
@@ -73,6 +75,7 @@ impl JsonRun {
             RunStatus::NotApplicable { reason, .. } => JsonRun { not_applicable: Some(reason.clone()), ..base },
             RunStatus::Checked(run) => JsonRun {
                 verdict: Some(run.report.run_verdict),
+                accounting: Some(JsonAccounting::new(run)),
                 properties: verdicts(run),
                 coverage: Some(run.coverage()),
                 metrics: metrics(run),
@@ -147,7 +150,7 @@ fn evidence(violation: &Violation, header: &Header) -> Evidence {
         clients: violation.clients.iter().map(|client| header.clients[usize::from(client.0)].name.clone()).collect(),
         lock: violation.lock.map(|lock| header.locks[usize::from(lock.0)].key.clone()),
         grant: violation.grant.map(|grant| grant.0),
-        cell: violation.cell.map(|cell| header.resource.cells[usize::from(cell.0)].clone()),
+        cell: violation.cell.map(|cell| header.cell_name(cell).to_owned()),
         event: violation.event,
     }
 }

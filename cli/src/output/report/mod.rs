@@ -1,5 +1,6 @@
 //! Writes run results in each output format. A batch is all the runs of one command.
 
+mod accounting;
 mod brief;
 mod json;
 mod tally;

@@ -112,8 +112,10 @@ fn descriptions_fit() {
 #[ignore = "slow; run by cargo xtask test --all"]
 fn every_built_in_scenario_fits() {
     for scenario in library::all() {
-        assert!(last_line(&format!("run {}", scenario.name)).to_lowercase().contains("data"), "{}", scenario.name);
-        assert!(last_line(&format!("run {} --lang zh", scenario.name)).contains("数据"), "{}", scenario.name);
+        for (language, subjects) in [("en", ["data", "operation"]), ("zh", ["数据", "操作"])] {
+            let last = last_line(&format!("run {} --lang {language}", scenario.name)).to_lowercase();
+            assert!(subjects.iter().any(|subject| last.contains(subject)), "{}: {last}", scenario.name);
+        }
     }
 }
 

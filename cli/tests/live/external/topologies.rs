@@ -8,6 +8,7 @@ use super::{
     SECRET, assert_cleans_up_after_sigkill, assert_gc_pause_matches, assert_matches_simulation, assert_rejected, call,
     try_call, url, wait_until,
 };
+use crate::data::DEPOSITS;
 use crate::support::{GC_PAUSE, locklab, locklab_with};
 
 #[test]
@@ -86,6 +87,7 @@ fn cluster_works_from_any_node() {
     let ports = cluster.ports();
     let urls: Vec<String> = ports.iter().copied().map(url).collect();
     assert_gc_pause_matches(&["--redis", &urls[0]], &[], &ports);
+    assert_matches_simulation(&[DEPOSITS], &["--redis", &urls[0], "--time-scale", "5"], &[], &ports);
     assert_own_key_names_work(&urls[1], &ports);
     for (scenario, crosses_slots) in [("cluster/cross-slot", true), ("cluster/hash-tag", false)] {
         let output = locklab(&["run", scenario, "--redis", &urls[2], "--time-scale", "5", "--format", "history"]);

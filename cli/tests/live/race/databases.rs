@@ -2,8 +2,7 @@
 
 use std::fs;
 use std::os::unix::process::CommandExt;
-use std::path::Path;
-use std::process::{Child, Command, Stdio};
+use std::process::Stdio;
 
 use locklab_live_driver::testing::free_port;
 use rustix::process::{Pid, Signal, kill_process_group};
@@ -11,68 +10,27 @@ use serde_json::json;
 
 use super::{Case, describe};
 use crate::cleanup::wait_until;
+use crate::test_database::{TestDatabase, shell};
 
-/// A database that outlives the searches on it. It is stopped when the test ends, also by a kill.
-struct Database {
-    /// Waits for the end of its input.
-    shell: Child,
-    /// A command that runs SQL.
-    client: String,
-    _case: Case,
-}
-
-impl Database {
-    /// Runs the functions `start_KIND` and `stop_KIND` of `lib.sh`.
-    fn start(kind: &str, port: u16, client: String, schema: &str) -> Database {
-        let case = Case::new(&[]);
-        let script = format!(". ./lib.sh; start_{kind} {port} >log 2>&1 </dev/null; touch started; cat; stop_{kind}");
-        let shell = Command::new("sh").args(["-c", &script]).current_dir(case.path("")).stdin(Stdio::piped()).spawn();
-        let started = case.path("started");
-        let mut database = Database { shell: shell.unwrap(), client, _case: case };
-        while !Path::new(&started).exists() {
-            assert!(database.shell.try_wait().unwrap().is_none());
-            std::thread::sleep(std::time::Duration::from_millis(20));
-        }
-        database.query(schema);
-        database
+/// Stops a search in a trial that has changed rows, first with Ctrl-C and then with a kill. `dump` must select the
+/// same after Ctrl-C, and after the command that the next run prints.
+fn assert_survives_signals(database: &TestDatabase, case: &Case, dump: &str) {
+    let saved = database.query(dump);
+    for signal in [Signal::INT, Signal::KILL] {
+        let mut command = case.command(&["--env", "HANG=1"]);
+        let search = command.process_group(0).stdout(Stdio::null()).stderr(Stdio::piped()).spawn().unwrap();
+        wait_until("a request has written", || fs::remove_file(case.path("hanging")).is_ok());
+        assert_ne!(database.query(dump), saved);
+        // As a terminal does, this also signals the temporary Redis.
+        kill_process_group(Pid::from_child(&search), signal).unwrap();
+        let errors = String::from_utf8(search.wait_with_output().unwrap().stderr).unwrap();
+        assert_eq!(errors.contains("interrupted"), signal == Signal::INT, "{errors}");
+        assert_eq!(database.query(dump) == saved, signal == Signal::INT);
     }
-
-    fn query(&self, sql: &str) -> String {
-        shell(&format!("{} {}", self.client, shlex::try_quote(sql).unwrap()))
-    }
-
-    /// Stops a search in a trial that has changed rows, first with Ctrl-C and then with a kill. `dump` must select the
-    /// same after Ctrl-C, and after the command that the next run prints.
-    fn assert_survives_signals(&self, case: &Case, dump: &str) {
-        let saved = self.query(dump);
-        for signal in [Signal::INT, Signal::KILL] {
-            let mut command = case.command(&["--env", "HANG=1"]);
-            let search = command.process_group(0).stdout(Stdio::null()).stderr(Stdio::piped()).spawn().unwrap();
-            wait_until("a request has written", || fs::remove_file(case.path("hanging")).is_ok());
-            assert_ne!(self.query(dump), saved);
-            // As a terminal does, this also signals the temporary Redis.
-            kill_process_group(Pid::from_child(&search), signal).unwrap();
-            let errors = String::from_utf8(search.wait_with_output().unwrap().stderr).unwrap();
-            assert_eq!(errors.contains("interrupted"), signal == Signal::INT, "{errors}");
-            assert_eq!(self.query(dump) == saved, signal == Signal::INT);
-        }
-        let next = case.run(&[]);
-        assert!(next.code == Some(2) && !next.stderr.contains("sesame"), "{}", next.stderr);
-        shell(next.stderr.lines().find(|line| line.contains("restore_sql")).expect(&next.stderr));
-        assert_eq!(self.query(dump), saved);
-    }
-}
-
-impl Drop for Database {
-    fn drop(&mut self) {
-        self.shell.wait().unwrap();
-    }
-}
-
-fn shell(command: &str) -> String {
-    let output = Command::new("sh").args(["-c", command]).env("MYSQL_PWD", "open-sesame").output().unwrap();
-    assert!(output.status.success(), "{command}: {}", String::from_utf8_lossy(&output.stderr));
-    String::from_utf8(output.stdout).unwrap()
+    let next = case.run(&[]);
+    assert!(next.code == Some(2) && !next.stderr.contains("sesame"), "{}", next.stderr);
+    shell(next.stderr.lines().find(|line| line.contains("restore_sql")).expect(&next.stderr));
+    assert_eq!(database.query(dump), saved);
 }
 
 fn assert_refused(case: &Case, options: &[&str], expected: &str) {
@@ -89,7 +47,7 @@ fn postgresql_is_labelled_compared_and_restored() {
         CREATE TABLE lines (id int REFERENCES orders ON DELETE CASCADE, twice int GENERATED ALWAYS AS (id * 2) STORED);
         INSERT INTO orders (buyer) VALUES ('first'); INSERT INTO lines VALUES (1);
         RESET ROLE; CREATE ROLE clerk LOGIN IN ROLE pg_read_all_data";
-    let database = Database::start("postgres", port, format!("psql -X {url} -Atc"), schema);
+    let database = TestDatabase::start("postgres", port, format!("psql -X {url} -Atc"), schema);
     let dump = "SELECT *, (SELECT last_value FROM orders_id_seq), (SELECT count(*) FROM pg_class) FROM orders, lines";
     let saved = database.query(dump);
     let case = Case::new(&[
@@ -114,7 +72,7 @@ fn postgresql_is_labelled_compared_and_restored() {
     assert!(!report.to_string().contains("private"));
     assert_eq!(database.query(dump), saved);
 
-    database.assert_survives_signals(&case, dump);
+    assert_survives_signals(&database, &case, dump);
     assert_refused(&case, &["--env", &format!("DATABASE_URL={}", url.replace("shop", "clerk"))], "permission denied");
     assert_refused(&case, &["--env", "PATH=/nowhere"], "`psql` is not on PATH");
     assert_eq!(database.query(dump), saved);
@@ -126,8 +84,12 @@ fn mariadb_is_labelled_compared_and_restored() {
     let schema = "CREATE TABLE stock (id int PRIMARY KEY, n int, twice int AS (n * 2), picture blob);
         CREATE TABLE shelves (id int, FOREIGN KEY (id) REFERENCES stock (id) ON DELETE CASCADE);
         INSERT INTO stock (id, n, picture) VALUES (1, 10, 0xff0a); INSERT INTO shelves VALUES (1)";
-    let database =
-        Database::start("mariadb", port, format!("mariadb --no-defaults -h127.0.0.1 -P{port} -uann shop -Ne"), schema);
+    let database = TestDatabase::start(
+        "mariadb",
+        port,
+        format!("mariadb --no-defaults -h127.0.0.1 -P{port} -uann shop -Ne"),
+        schema,
+    );
     let dump = "SELECT n, HEX(picture) FROM stock, shelves; SHOW TABLES";
     let saved = database.query(dump);
     let lines = [
@@ -146,7 +108,7 @@ fn mariadb_is_labelled_compared_and_restored() {
     assert_eq!(race["message"]["en"], "`stock.n`: 9, but 8 in either serial order");
     assert_eq!(database.query(dump), saved);
 
-    database.assert_survives_signals(&case, dump);
+    assert_survives_signals(&database, &case, dump);
     assert_refused(&Case::new(&lines[..3]), &[], "nothing restores it");
     assert_refused(&Case::new(&lines[..3]), &["--reset", "true"], "`reset` does not restore `stock.n`");
     database.query("CREATE TRIGGER audit BEFORE INSERT ON stock FOR EACH ROW SET NEW.n = 0");

@@ -97,10 +97,13 @@ fn header(holds: &[&Hold], ending: Ending) -> Header {
         has_watchdog: false,
         guarantees: Guarantees { exclusion: true, ..Guarantees::default() },
         liveness_timeout: NO_TIMEOUT,
-        clients: names.iter().map(|name| ClientInfo { name: (*name).to_owned(), cell: None }).collect(),
+        clients: names
+            .iter()
+            .map(|name| ClientInfo { name: (*name).to_owned(), cell: None, effects: Vec::new() })
+            .collect(),
         nodes: vec![NodeInfo { name: "redis".to_owned(), role: NodeRole::Master }],
         locks: vec![LockInfo::new(late_hold.entry().key.to_string_lossy())],
-        resource: ResourceInfo { kind: ResourceKind::Register, guard: Guard::None, initial: 0, cells },
+        resources: vec![ResourceInfo { kind: ResourceKind::Register, guard: Guard::None, initial: 0, cells }],
         environment: Environment::Log,
         scripts: Vec::new(),
         timing_margin: EXPIRY_ERROR,

@@ -6,6 +6,7 @@ use educe::Educe;
 use locklab_history::time::Time;
 use locklab_history::{ActiveFaults, EndReason, Event, EventKind, Header};
 
+use super::accounting::Journal;
 use super::coverage_tracker::CoverageTracker;
 use super::dispatch::Monitor;
 use super::monitor::{MonitorStatus, PropertyMonitor};
@@ -20,6 +21,8 @@ use super::{Coverage, Property, Situation, Verdict, Violation};
 pub struct Checker {
     state: RunState,
     monitors: Vec<(Property, Monitor)>,
+    /// `None` unless a property that is being checked needs it.
+    journal: Option<Journal>,
     /// Whether each of [`Property::ALL`] applies to the run.
     applies: [bool; Property::ALL.len()],
     tracker: CoverageTracker,
@@ -29,9 +32,11 @@ impl Checker {
     /// Creates a checker for `properties`.
     pub fn new(header: &Header, properties: impl IntoIterator<Item = Property>) -> Checker {
         let monitors = properties.into_iter().map(|property| (property, Monitor::new(property, header)));
+        let monitors: Vec<_> = monitors.collect();
         Checker {
             state: RunState::new(header),
-            monitors: monitors.collect(),
+            journal: needs_journal(&monitors).then(|| Journal::new(header)),
+            monitors,
             applies: Property::ALL.map(|property| property.applies_to(header)),
             tracker: CoverageTracker::new(header),
         }
@@ -42,6 +47,9 @@ impl Checker {
         self.advance(event.at);
         for (_, monitor) in &mut self.monitors {
             monitor.step(&self.state, event);
+        }
+        if let Some(journal) = &mut self.journal {
+            journal.step(&self.state, event);
         }
         self.tracker.step(&self.state, &event.kind);
         self.state.step(event);
@@ -64,7 +72,7 @@ impl Checker {
         let Some(monitor) = self.monitor(property) else { return Verdict::Unknown };
         let has_ended = matches!(self.state.end_reason, Some(EndReason::Idle | EndReason::TimeLimit));
         match self.monitor_status(property, monitor) {
-            MonitorStatus::Violated => Verdict::Violated { evidence: monitor.violations() },
+            MonitorStatus::Violated => Verdict::Violated { evidence: self.violations(property) },
             MonitorStatus::Undecided => Verdict::Unknown,
             _ if !has_ended => Verdict::Unknown,
             MonitorStatus::NotApplicable => Verdict::NotApplicable,
@@ -80,8 +88,7 @@ impl Checker {
 
     /// Returns the properties violated so far.
     ///
-    /// Violations are permanent, with one exception: an update is no longer lost once a later write is based on a value
-    /// that included the update.
+    /// A violation is permanent, unless the property is [decided at the end](Property::is_accounted).
     pub fn violated(&self) -> impl Iterator<Item = Property> + '_ {
         let violated = self
             .monitors
@@ -90,7 +97,7 @@ impl Checker {
         violated.map(|(property, _)| *property)
     }
 
-    /// Returns the properties that have corrupted the data so far: a lost update, overselling or a job that ran twice.
+    /// Returns the properties that have corrupted the data so far: a lost update, overselling or a duplicate effect.
     ///
     /// The checker must have been created with [`Property::INTEGRITY`].
     pub fn corrupting_properties(&self) -> Vec<Property> {
@@ -108,6 +115,9 @@ impl Checker {
     /// The start can be long before now, because a stalled waiter, for example, is detected only at a time limit.
     pub fn first_violation_time(&self, property: Property, end: EndReason) -> Option<Time> {
         let monitor = self.monitor(property)?;
+        if let Some(journal) = self.journal_for(property) {
+            return journal.settlement().violations_of(property).next().map(|violation| violation.from);
+        }
         let first = |monitor: &Monitor| monitor.violations().first().map(|violation| violation.from);
         if self.monitor_status(property, monitor) == MonitorStatus::Violated {
             return first(monitor);
@@ -136,12 +146,7 @@ impl Checker {
             return;
         }
         for (property, monitor) in &self.monitors {
-            if !total.has_exercised(*property)
-                && !matches!(
-                    self.monitor_status(*property, monitor),
-                    MonitorStatus::NotApplicable | MonitorStatus::NotExercised
-                )
-            {
+            if !total.has_exercised(*property) && self.is_exercised(*property, monitor) {
                 total.mark_exercised(*property);
             }
         }
@@ -150,17 +155,24 @@ impl Checker {
     /// Stops checking `property`, so that its monitor no longer distinguishes search states.
     pub fn remove_property(&mut self, property: Property) {
         self.monitors.retain(|(entry, _)| *entry != property);
+        self.journal.take_if(|_| !needs_journal(&self.monitors));
     }
 
     /// Returns the violations of `property` so far.
     pub fn violations(&self, property: Property) -> Vec<Violation> {
-        self.monitor(property).map_or(Vec::new(), Monitor::violations)
+        match self.journal_for(property) {
+            Some(journal) => journal.violations(property).cloned().collect(),
+            None => self.monitor(property).map_or(Vec::new(), Monitor::violations),
+        }
     }
 
     /// Hashes all state that can affect a future verdict. Times are relative to now. Evidence and coverage are
     /// excluded.
     pub fn hash_state<H: Hasher>(&self, hasher: &mut H) {
         self.state.hash_state(self.state.now, hasher);
+        if let Some(journal) = &self.journal {
+            journal.hash_state(&self.state, hasher);
+        }
         for (_, monitor) in &self.monitors {
             monitor.hash_state(&self.state, hasher);
         }
@@ -190,6 +202,31 @@ impl Checker {
 
     /// Returns the monitor's status, or `NotApplicable` if the property does not apply. It then only feeds metrics.
     fn monitor_status(&self, property: Property, monitor: &Monitor) -> MonitorStatus {
-        if self.applies[property as usize] { monitor.status() } else { MonitorStatus::NotApplicable }
+        match self.journal_for(property) {
+            _ if !self.applies[property as usize] => MonitorStatus::NotApplicable,
+            Some(journal) => journal.status(property),
+            None => monitor.status(),
+        }
     }
+
+    fn is_exercised(&self, property: Property, monitor: &Monitor) -> bool {
+        match self.journal_for(property) {
+            _ if !self.applies[property as usize] => false,
+            // Unlike the status, this needs no settlement, and a search asks at every step.
+            Some(journal) => journal.is_exercised(property),
+            None => !matches!(monitor.status(), MonitorStatus::NotApplicable | MonitorStatus::NotExercised),
+        }
+    }
+
+    pub(super) fn journal(&self) -> Option<&Journal> {
+        self.journal.as_ref()
+    }
+
+    fn journal_for(&self, property: Property) -> Option<&Journal> {
+        self.journal().filter(|_| property.is_accounted())
+    }
+}
+
+fn needs_journal(monitors: &[(Property, Monitor)]) -> bool {
+    monitors.iter().any(|(property, _)| property.is_accounted())
 }

@@ -57,7 +57,7 @@ pub struct Coverage {
     /// One bit per [`Situation`].
     situations: u8,
     /// One bit per [`Property`] that was exercised, which means that its monitor had something to check.
-    exercised: u16,
+    exercised: u32,
     /// One bit per line number.
     lines: BitSet,
 }

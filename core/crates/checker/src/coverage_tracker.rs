@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use locklab_history::wire::{ClientId, LockId, NodeId};
-use locklab_history::{ClientEvent, Effect, EventKind, FaultEvent, GrantEvent, Header, LockEvent, Operation, Phase};
+use locklab_history::{ClientEvent, Effect, EventKind, FaultEvent, GrantEvent, Header, LockEvent, Phase};
 use smallvec::SmallVec;
 
 use super::state::RunState;
@@ -78,7 +78,7 @@ impl CoverageTracker {
                 self.on_attempt(before, *client, *lock);
             }
             EventKind::Grant { lock, event } => self.on_grant(before, *lock, event),
-            EventKind::Effect(effect) => self.on_effect(before, effect),
+            EventKind::Effect(effect) if !effect.access.is_transaction_control() => self.on_effect(before, effect),
             EventKind::Key { node, key, record, by, .. } if self.quorum.is_some() => {
                 let position = self.records.iter().position(|written| (written.node, &written.key) == (*node, key));
                 let last_writer = position.map(|position| self.records.swap_remove(position).writer);
@@ -143,7 +143,7 @@ impl CoverageTracker {
             }
             None => false,
         };
-        if is_unprotected && effect.operation != Operation::Read {
+        if is_unprotected && effect.access.is_effect() {
             self.coverage.mark_reached(Situation::DataAtRisk);
         }
     }

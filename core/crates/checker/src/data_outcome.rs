@@ -1,18 +1,20 @@
 //! What one run shows about the data.
 
 use locklab_history::time::Time;
-use locklab_history::{EndReason, EventKind, History, Operation, ResourceKind};
+use locklab_history::{EndReason, EventKind, History};
 
 use super::{Property, Report, Verdict};
 
 /// What happened to the data in a run, as far as the run can tell.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum DataOutcome {
-    /// An update was lost, the stock was oversold, or a job ran twice.
+    /// Data was lost, the stock was oversold, or an effect happened twice.
     Corrupted,
+    /// An operation has some of its effects and not the others.
+    HalfDone,
     /// A property of the data could not be decided.
     Unknown,
-    /// No request reached the resource.
+    /// No request reached a resource or the third party.
     Unused,
     /// The run did not reach the precondition of any property of the data.
     NotTested,
@@ -34,17 +36,13 @@ impl DataOutcome {
         if !corrupting.is_empty() {
             return DataOutcome::Corrupted;
         }
-        let mut integrity = verdicts.iter().filter(|(property, _)| Property::INTEGRITY.contains(property));
-        if integrity.any(|(_, verdict)| *verdict == Verdict::Unknown) {
+        if verdicts.iter().any(|(property, verdict)| *property == Property::AllOrNothing && verdict.is_violated()) {
+            return DataOutcome::HalfDone;
+        }
+        if verdicts.iter().any(|(property, verdict)| property.is_accounted() && *verdict == Verdict::Unknown) {
             return DataOutcome::Unknown;
         }
-        let is_job = history.header.resource.kind == ResourceKind::Job;
-        // A call to a third party does not touch the data, except in a job, where the call is itself an execution.
-        let uses_data = |kind: &EventKind| match kind {
-            EventKind::Effect(effect) => effect.operation != Operation::Call || is_job,
-            _ => false,
-        };
-        if !history.events.iter().any(|event| uses_data(&event.kind)) {
+        if !history.events.iter().any(|event| matches!(event.kind, EventKind::Effect(_))) {
             return DataOutcome::Unused;
         }
         let mut data_verdicts = verdicts.iter().filter(|(property, _)| property.is_data_property());

@@ -8,18 +8,14 @@ use locklab_history::{Event, Header};
 use super::monitor::{MonitorStatus, PropertyMonitor};
 use super::properties::available::AvailableMonitor;
 use super::properties::continuity::ContinuityMonitor;
-use super::properties::exactly_once::ExactlyOnceMonitor;
 use super::properties::fairness::FairnessMonitor;
 use super::properties::false_success::FalseSuccessMonitor;
 use super::properties::fencing_monotonic::FencingMonotonicMonitor;
 use super::properties::foreign_release::ForeignReleaseMonitor;
 use super::properties::leak::LeakMonitor;
-use super::properties::lost_update::LostUpdateMonitor;
-use super::properties::missed_run::MissedRunMonitor;
 use super::properties::mutual_exclusion::MutualExclusionMonitor;
 use super::properties::no_deadlock::NoDeadlockMonitor;
 use super::properties::overrun::OverrunMonitor;
-use super::properties::oversell::OversellMonitor;
 use super::properties::progress::ProgressMonitor;
 use super::properties::stale_write::StaleWriteMonitor;
 use super::state::RunState;
@@ -32,41 +28,43 @@ macro_rules! monitors {
         pub enum Monitor {
             /// Replaces a monitor that needs to know who holds the lock, if the history does not say.
             Untracked,
+            /// Stands for a property that the checker's journal decides.
+            Accounted,
             $($property($monitor)),*
         }
 
         impl PropertyMonitor for Monitor {
             fn elapse(&mut self, state: &RunState, until: Time) {
                 match self {
-                    Monitor::Untracked => {}
+                    Monitor::Untracked | Monitor::Accounted => {}
                     $(Monitor::$property(monitor) => monitor.elapse(state, until)),*
                 }
             }
 
             fn step(&mut self, before: &RunState, event: &Event) {
                 match self {
-                    Monitor::Untracked => {}
+                    Monitor::Untracked | Monitor::Accounted => {}
                     $(Monitor::$property(monitor) => monitor.step(before, event)),*
                 }
             }
 
             fn status(&self) -> MonitorStatus {
                 match self {
-                    Monitor::Untracked => MonitorStatus::Undecided,
+                    Monitor::Untracked | Monitor::Accounted => MonitorStatus::Undecided,
                     $(Monitor::$property(monitor) => monitor.status()),*
                 }
             }
 
             fn violations(&self) -> Vec<Violation> {
                 match self {
-                    Monitor::Untracked => Vec::new(),
+                    Monitor::Untracked | Monitor::Accounted => Vec::new(),
                     $(Monitor::$property(monitor) => monitor.violations()),*
                 }
             }
 
             fn hash_state<H: Hasher>(&self, state: &RunState, hasher: &mut H) {
                 match self {
-                    Monitor::Untracked => {}
+                    Monitor::Untracked | Monitor::Accounted => {}
                     $(Monitor::$property(monitor) => monitor.hash_state(state, hasher)),*
                 }
             }
@@ -78,7 +76,6 @@ monitors! {
     MutualExclusion => MutualExclusionMonitor,
     NoOverrun => OverrunMonitor,
     NoStaleWrite => StaleWriteMonitor,
-    NoLostUpdate => LostUpdateMonitor,
     NoForeignRelease => ForeignReleaseMonitor,
     NoFalseSuccess => FalseSuccessMonitor,
     Continuity => ContinuityMonitor,
@@ -87,9 +84,6 @@ monitors! {
     Progress => ProgressMonitor,
     Available => AvailableMonitor,
     FencingMonotonic => FencingMonotonicMonitor,
-    NoOversell => OversellMonitor,
-    ExactlyOnce => ExactlyOnceMonitor,
-    NoMissedRun => MissedRunMonitor,
     Fairness => FairnessMonitor,
 }
 
@@ -98,10 +92,14 @@ impl Monitor {
     pub fn new(property: Property, header: &Header) -> Monitor {
         match property {
             _ if property.is_untracked(header) => Monitor::Untracked,
+            Property::NoLostUpdate
+            | Property::NoOversell
+            | Property::ExactlyOnce
+            | Property::AllOrNothing
+            | Property::NoMissedRun => Monitor::Accounted,
             Property::MutualExclusion => Monitor::MutualExclusion(MutualExclusionMonitor::default()),
             Property::NoOverrun => Monitor::NoOverrun(OverrunMonitor::default()),
             Property::NoStaleWrite => Monitor::NoStaleWrite(StaleWriteMonitor::default()),
-            Property::NoLostUpdate => Monitor::NoLostUpdate(LostUpdateMonitor::default()),
             Property::NoForeignRelease => Monitor::NoForeignRelease(ForeignReleaseMonitor::default()),
             Property::NoFalseSuccess => Monitor::NoFalseSuccess(FalseSuccessMonitor::default()),
             Property::Continuity => Monitor::Continuity(ContinuityMonitor::default()),
@@ -110,9 +108,6 @@ impl Monitor {
             Property::Progress => Monitor::Progress(ProgressMonitor::new(header)),
             Property::Available => Monitor::Available(AvailableMonitor::new(header)),
             Property::FencingMonotonic => Monitor::FencingMonotonic(FencingMonotonicMonitor::new(header)),
-            Property::NoOversell => Monitor::NoOversell(OversellMonitor::new(header)),
-            Property::ExactlyOnce => Monitor::ExactlyOnce(ExactlyOnceMonitor::new(header)),
-            Property::NoMissedRun => Monitor::NoMissedRun(MissedRunMonitor::new(header)),
             Property::Fairness => Monitor::Fairness(FairnessMonitor::new(header)),
         }
     }

@@ -5,8 +5,8 @@
 
 use locklab_history::wire::ClientId;
 use locklab_history::{
-    ClientEvent, Effect, Event, EventKind, FaultEvent, GrantEnd, GrantEvent, History, KeyChange, LeaveReason,
-    LockEvent, LossReason, Operation, Outcome, Phase,
+    Access, ClientEvent, Effect, Event, EventKind, FaultEvent, GrantEnd, GrantEvent, History, KeyChange, LeaveReason,
+    LockEvent, LossReason, Outcome, Phase,
 };
 use locklab_i18n::{Message, Text, msg};
 
@@ -67,7 +67,7 @@ macro_rules! on {
 }
 
 fn is_read(effect: &Effect) -> bool {
-    effect.operation == Operation::Read
+    effect.access == Access::Read
 }
 
 fn is_accepted(effect: &Effect) -> bool {
@@ -152,12 +152,37 @@ const NAMED_EVENTS: &[NamedEvent] = &[
     NamedEvent {
         name: "wrote",
         description: msg!("The resource accepted the client's write."),
-        matching_client: on!(EventKind::Effect(effect) if !is_read(effect) && is_accepted(effect) => effect.client),
+        matching_client: on!(EventKind::Effect(effect) if effect.access.is_effect() && is_accepted(effect) => effect.client),
     },
     NamedEvent {
         name: "write-rejected",
         description: msg!("The resource's guard rejected the client's write."),
-        matching_client: on!(EventKind::Effect(effect) if !is_read(effect) && is_rejected(effect) => effect.client),
+        matching_client: on!(EventKind::Effect(effect) if effect.access.is_effect() && is_rejected(effect) => effect.client),
+    },
+    NamedEvent {
+        name: "called",
+        description: msg!("The third party accepted the client's call."),
+        matching_client: on!(EventKind::Effect(effect) if effect.access == Access::Call && is_accepted(effect) => effect.client),
+    },
+    NamedEvent {
+        name: "deduplicated",
+        description: msg!("An update or a call changed nothing, because its idempotency key was already recorded."),
+        matching_client: on!(EventKind::Effect(effect) if matches!(effect.outcome, Outcome::Repeated(_)) => effect.client),
+    },
+    NamedEvent {
+        name: "committed",
+        description: msg!("The database committed the client's transaction."),
+        matching_client: on!(EventKind::Effect(effect) if effect.access == Access::Commit && is_accepted(effect) => effect.client),
+    },
+    NamedEvent {
+        name: "rolled-back",
+        description: msg!("The database rolled back an update of the client."),
+        matching_client: on!(EventKind::Effect(effect) if effect.outcome == Outcome::RolledBack => effect.client),
+    },
+    NamedEvent {
+        name: "requeued",
+        description: msg!("The client's unfinished operation was queued for redelivery."),
+        matching_client: on!(EventKind::Client { client, event: ClientEvent::Requeued { .. } } => *client),
     },
     NamedEvent {
         name: "sold-out",

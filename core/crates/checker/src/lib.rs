@@ -10,12 +10,16 @@
 //! - a *critical section*: the period in which the client acts as the holder;
 //! - an *effect*: a request that reached the protected resource.
 //!
+//! The properties of the data have no monitors of their own. One [`Accounting`] decides them all.
+//!
 //! A property holds only if the run's [`Coverage`] includes its precondition. Otherwise it is not tested.
 
+mod accounting;
 mod checker;
 mod coverage;
 mod coverage_tracker;
 mod data_outcome;
+mod data_session;
 mod dispatch;
 mod event_query;
 mod evidence;
@@ -34,6 +38,7 @@ mod unknown_name;
 mod verdict;
 mod wait_bound;
 
+pub use accounting::{Accounting, CellAccount, Completion, EffectAccount, OperationAccount, effect_name};
 pub use checker::Checker;
 pub use coverage::{Coverage, Situation};
 pub use data_outcome::DataOutcome;

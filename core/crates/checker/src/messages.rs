@@ -1,9 +1,9 @@
 //! User-visible text for properties, verdicts and reports.
 
-use locklab_history::{EventKind, Guard, History, Operation, Outcome};
+use locklab_history::{Access, EventKind, Guard, History, OperationId, Outcome};
 use locklab_i18n::{Language, Text, tr};
 
-use super::{DataOutcome, IneffectiveFault, Property, Report, RunVerdict, Situation, Verdict, Violation};
+use super::{Completion, DataOutcome, IneffectiveFault, Property, Report, RunVerdict, Situation, Verdict, Violation};
 
 impl Report {
     /// Returns the one-line conclusion that every output format starts with.
@@ -11,11 +11,25 @@ impl Report {
         let title = self.run_verdict.title();
         let is_exclusion_untested = *self.verdict(Property::MutualExclusion) == Verdict::NotTested;
         match self.run_verdict {
-            RunVerdict::DataCorrupted | RunVerdict::RunsMissed | RunVerdict::DataSafe | RunVerdict::LockViolated => {
-                title
-            }
+            RunVerdict::DataCorrupted
+            | RunVerdict::HalfDone
+            | RunVerdict::RunsMissed
+            | RunVerdict::DataSafe
+            | RunVerdict::LockViolated => title,
             RunVerdict::Unknown if self.untracked.is_some() => {
                 tr!("{title} (cannot tell who holds the lock)", title)
+            }
+            RunVerdict::Unknown if self.accounting.cells.iter().any(|cell| cell.stored.is_none()) => {
+                tr!("{title} (the data could not be read at the end)", title)
+            }
+            RunVerdict::Unknown
+                if self
+                    .accounting
+                    .operations
+                    .iter()
+                    .any(|operation| operation.completion == Completion::Unfinished) =>
+            {
+                tr!("{title} (an operation was still unfinished at the end)", title)
             }
             RunVerdict::Unknown => tr!("{title} (the run ended too early)", title),
             RunVerdict::NotTested if is_exclusion_untested && !self.coverage.has_reached(Situation::Acquisition) => {
@@ -46,7 +60,7 @@ impl Report {
         let names = self.violation_names();
         let summary = self.data_summary(history);
         let data = match self.data_outcome(history) {
-            DataOutcome::Corrupted => {
+            DataOutcome::Corrupted | DataOutcome::HalfDone => {
                 return tr!("{title}: {details}", title = self.run_verdict.title(), details = summary.unwrap_or(names));
             }
             _ if self.run_verdict == RunVerdict::RunsMissed => {
@@ -83,6 +97,10 @@ impl Report {
     pub fn data_summary(&self, history: &History) -> Option<Text> {
         let parts = match self.run_verdict {
             RunVerdict::DataCorrupted => self.violated().filter_map(|property| self.damage(property)).collect(),
+            RunVerdict::HalfDone => [self.half_done()]
+                .into_iter()
+                .chain(self.violated().any(|property| property == Property::NoMissedRun).then(|| self.missed_runs()))
+                .collect(),
             RunVerdict::RunsMissed => [self.missed_runs()].into_iter().chain(self.protection(history)).collect(),
             RunVerdict::DataSafe => self.protection(history),
             RunVerdict::LockViolated | RunVerdict::Unknown | RunVerdict::NotTested | RunVerdict::NoViolations => {
@@ -95,17 +113,35 @@ impl Report {
     /// Describes the damage that the violations of `property` did, such as "1 update lost", or `None` to omit it.
     fn damage(&self, property: Property) -> Option<Text> {
         let metrics = &self.metrics;
+        let mut effects = self.verdict(property).violations().iter().map(|violation| violation.effect);
         Some(match property {
             Property::NoStaleWrite => {
                 tr!("{n} stale write accepted" | "{n} stale writes accepted", n = metrics.stale_writes)
             }
+            Property::NoLostUpdate if self.accounting.cells.iter().any(|cell| cell.outside_value.is_some()) => {
+                tr!("changed from outside")
+            }
+            Property::NoLostUpdate if effects.any(|effect| effect.is_none()) => tr!("stored data lost"),
             Property::NoLostUpdate => tr!("{n} update lost" | "{n} updates lost", n = metrics.lost_updates),
             Property::NoOversell => tr!("{n} item oversold" | "{n} items oversold", n = metrics.oversold),
-            Property::ExactlyOnce => tr!("a job ran more than once"),
+            Property::ExactlyOnce
+                if effects.by_ref().flatten().all(|id| matches!(id.operation, OperationId::Job { .. })) =>
+            {
+                tr!("a job ran more than once")
+            }
+            Property::ExactlyOnce => tr!("{n} duplicate effect" | "{n} duplicate effects", n = metrics.duplicates),
+            Property::AllOrNothing => self.half_done(),
             Property::NoMissedRun => self.missed_runs(),
             Property::NoLeak => property.violation(),
             _ => return None,
         })
+    }
+
+    fn half_done(&self) -> Text {
+        tr!(
+            "{n} operation took effect only in part" | "{n} operations took effect only in part",
+            n = self.metrics.half_done
+        )
     }
 
     fn missed_runs(&self) -> Text {
@@ -119,9 +155,11 @@ impl Report {
     ///
     /// Call this only if the data is intact, because it assumes that no accepted write did harm.
     pub fn protection(&self, history: &History) -> Vec<Text> {
-        let rejected = match (self.metrics.rejected_writes, history.header.resource.guard) {
+        let mut guards = history.header.resources.iter().map(|resource| resource.guard);
+        let only_fences = guards.all(|guard| matches!(guard, Guard::Fencing | Guard::None));
+        let rejected = match (self.metrics.rejected_writes, only_fences) {
             (0, _) => None,
-            (n, Guard::Fencing) => Some(tr!("{n} stale write rejected" | "{n} stale writes rejected", n)),
+            (n, true) => Some(tr!("{n} stale write rejected" | "{n} stale writes rejected", n)),
             (n, _) => Some(tr!("{n} write rejected" | "{n} writes rejected", n)),
         };
         let stale = self.verdict(Property::NoStaleWrite).violations();
@@ -144,9 +182,9 @@ impl Harmless {
     fn new(stale_write: &Violation, history: &History) -> Harmless {
         let EventKind::Effect(effect) = &history.events[stale_write.event].kind else { return Harmless::NothingLost };
         match &effect.outcome {
-            _ if effect.operation == Operation::Call => Harmless::ThirdParty,
+            _ if effect.access == Access::Call => Harmless::ThirdParty,
             Outcome::Accepted(result) if result.follows_latest() => Harmless::LatestValue,
-            Outcome::Accepted(_) | Outcome::Rejected { .. } | Outcome::SoldOut => Harmless::NothingLost,
+            _ => Harmless::NothingLost,
         }
     }
 
@@ -176,6 +214,7 @@ impl RunVerdict {
     pub fn title(self) -> Text {
         match self {
             RunVerdict::DataCorrupted => tr!("Data corrupted"),
+            RunVerdict::HalfDone => tr!("Half done"),
             RunVerdict::RunsMissed => tr!("Job runs missed"),
             RunVerdict::DataSafe => tr!("Lock property violated, data safe"),
             RunVerdict::LockViolated => tr!("Lock property violated"),
@@ -231,6 +270,7 @@ impl Property {
             Property::FencingMonotonic => tr!("monotonic fencing tokens"),
             Property::NoOversell => tr!("no overselling"),
             Property::ExactlyOnce => tr!("exactly once"),
+            Property::AllOrNothing => tr!("all or nothing"),
             Property::NoMissedRun => tr!("no missed run"),
             Property::Fairness => tr!("fairness"),
         }
@@ -252,7 +292,8 @@ impl Property {
             Property::Available => tr!("lock unavailable"),
             Property::FencingMonotonic => tr!("non-increasing token"),
             Property::NoOversell => tr!("overselling"),
-            Property::ExactlyOnce => tr!("duplicate job run"),
+            Property::ExactlyOnce => tr!("duplicate effect"),
+            Property::AllOrNothing => tr!("half-done operation"),
             Property::NoMissedRun => tr!("missed job run"),
             Property::Fairness => tr!("unfair ordering"),
         }
@@ -272,7 +313,7 @@ impl Property {
                 tr!("After serving a newer holder, the resource accepts no write from an earlier one.")
             }
             Property::NoLostUpdate => {
-                tr!("The final value reflects every accepted update.")
+                tr!("The final value reflects the initial data and every acknowledged update.")
             }
             Property::NoForeignRelease => tr!("No client releases or extends a lock that another client holds."),
             Property::NoFalseSuccess => {
@@ -295,9 +336,8 @@ impl Property {
                 tr!("Each new holder receives a higher fencing token.")
             }
             Property::NoOversell => tr!("Sales never exceed the initial stock."),
-            Property::ExactlyOnce => {
-                tr!("A scheduled run of a job that takes effect does so exactly once.")
-            }
+            Property::ExactlyOnce => tr!("No update or call of an operation takes effect twice."),
+            Property::AllOrNothing => tr!("An operation has all of its effects or none."),
             Property::NoMissedRun => tr!("Each scheduled run of a job takes effect."),
             Property::Fairness => tr!("A waiting client is overtaken no more often than the lock allows."),
         }

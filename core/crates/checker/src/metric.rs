@@ -161,7 +161,11 @@ metrics! {
     false_conflicts: u64, msg!("metric" => "false_conflicts"),
         msg!("Writes rejected as conflicts although the value was unchanged since the read.");
     lost_updates: u64, msg!("metric" => "lost_updates"),
-        msg!("Accepted updates missing from the final value.");
+        msg!("Acknowledged updates missing from the final value.");
+    duplicates: u64, msg!("metric" => "duplicates"),
+        msg!("Times that an update or a call took effect again.");
+    half_done: u64, msg!("metric" => "half_done"),
+        msg!("Operations that have some of their effects and not the others.");
     foreign_releases: u64, msg!("metric" => "foreign_releases"),
         msg!("Locks deleted by a non-holder.");
     foreign_renewals: u64, msg!("metric" => "foreign_renewals"),
@@ -215,7 +219,7 @@ metrics! {
 }
 
 /// Metrics that measure violations, or the guards that prevented them.
-const SAFETY_METRICS: [&str; 15] = [
+const SAFETY_METRICS: [&str; 17] = [
     "overlap",
     "lease_overlap",
     "undetected_overlap",
@@ -230,6 +234,8 @@ const SAFETY_METRICS: [&str; 15] = [
     "lease_recreations",
     "oversold",
     "missed_runs",
+    "duplicates",
+    "half_done",
     "orphan_intervals",
 ];
 

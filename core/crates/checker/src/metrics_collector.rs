@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use locklab_history::time::Time;
 use locklab_history::wire::{ClientId, LockId, NodeId, RecordValue};
 use locklab_history::{
-    ActiveLease, CellId, ClientEvent, Effect, Event, EventKind, FaultEvent, GrantEvent, Guard, Header, LockEvent,
-    Operation, Outcome, Phase,
+    Access, ActiveLease, CellId, ClientEvent, Effect, EndReason, Event, EventKind, FaultEvent, GrantEvent, Guard,
+    Header, LockEvent, Outcome, Phase,
 };
 
 use super::dispatch::Monitor;
@@ -29,8 +29,8 @@ pub struct MetricsCollector {
     messages: u64,
     /// The current version of each cell (one value in the resource).
     versions: BTreeMap<CellId, u32>,
-    /// Whether the resource's guard detects concurrent modification.
-    detects_conflicts: bool,
+    /// Whether each cell's guard detects concurrent modification.
+    detects_conflicts: Vec<bool>,
     /// Whether the history says who holds each lock.
     has_grants: bool,
     /// Whether each client completed the last repetition of its steps, or `None` if it has not finished.
@@ -67,7 +67,7 @@ impl MetricsCollector {
             keys: header.locks.iter().map(|lock| lock.key.clone()).collect(),
             messages: 0,
             versions: BTreeMap::new(),
-            detects_conflicts: detects_conflicts(header.resource.guard),
+            detects_conflicts: header.cells().map(|(_, resource)| detects_conflicts(resource.guard)).collect(),
             has_grants: header.untracked().is_none(),
             completed: vec![None; header.clients.len()],
             hold_counts: vec![0; header.locks.len()],
@@ -174,23 +174,24 @@ impl MetricsCollector {
         if state.is_cut_off() && state.iter_locks().any(|(lock, _)| state.is_idle(lock)) {
             push_interval(&mut metrics.idle_intervals, state.now, Time::NEVER);
         }
+        if let Some(journal) = checker.journal() {
+            let has_ended = matches!(state.end_reason, Some(EndReason::Idle | EndReason::TimeLimit));
+            journal.settlement().add_metrics(&mut metrics, has_ended);
+        }
         for monitor in checker.monitors() {
             match monitor {
                 Monitor::MutualExclusion(monitor) => metrics.overlap = monitor.overlap(),
                 Monitor::NoOverrun(monitor) => metrics.overrun = monitor.overrun(),
                 Monitor::NoStaleWrite(monitor) => metrics.stale_writes = monitor.stale_writes().into(),
-                Monitor::NoLostUpdate(monitor) => metrics.lost_updates = monitor.lost().into(),
                 Monitor::NoForeignRelease(monitor) => {
                     metrics.foreign_releases = monitor.releases().into();
                     metrics.foreign_renewals = monitor.renewals().into();
                 }
                 Monitor::NoFalseSuccess(monitor) => metrics.false_success = monitor.count().into(),
                 Monitor::Continuity(monitor) => metrics.lease_recreations = monitor.lease_recreations().into(),
-                Monitor::NoOversell(monitor) => metrics.oversold = monitor.oversold().into(),
-                Monitor::ExactlyOnce(monitor) => metrics.runs = monitor.runs().into(),
-                Monitor::NoMissedRun(monitor) => metrics.missed_runs = monitor.missed().into(),
                 Monitor::Fairness(monitor) => metrics.max_overtakes = monitor.max_overtaken().into(),
                 Monitor::Untracked
+                | Monitor::Accounted
                 | Monitor::NoDeadlock(_)
                 | Monitor::NoLeak(_)
                 | Monitor::Progress(_)
@@ -219,21 +220,29 @@ impl MetricsCollector {
     fn on_effect(&mut self, before: &RunState, effect: &Effect) {
         let Some(client) = self.clients.get_mut(usize::from(effect.client.0)) else { return };
         let version = self.versions.entry(effect.cell).or_default();
-        let is_write = matches!(effect.operation, Operation::Write | Operation::Atomic);
+        // An update in a transaction is counted when that ends.
+        let is_write = effect.access.is_update() && !matches!(effect.outcome, Outcome::Uncommitted(_));
         // Without a lock, each write counts as an attempt.
         self.metrics.attempts += u64::from(is_write && !before.guarantees_exclusion);
         match &effect.outcome {
-            Outcome::Accepted(_) if effect.operation == Operation::Call => {}
+            Outcome::Accepted(_) if effect.access == Access::Call || effect.access.is_transaction_control() => {}
             Outcome::Accepted(accepted) => {
-                *version = accepted.version;
+                // A read may see an old snapshot.
+                *version = accepted.version.max(*version);
                 client.read_version = Some(accepted.version);
             }
-            Outcome::Rejected { .. } if effect.operation != Operation::Read => {
+            Outcome::Rejected { .. } if effect.access.is_effect() => {
                 self.metrics.rejected_writes += 1;
                 let unchanged = client.read_version == Some(*version);
-                self.metrics.false_conflicts += u64::from(self.detects_conflicts && unchanged);
+                let detects_conflicts = self.detects_conflicts.get(usize::from(effect.cell.0)) == Some(&true);
+                self.metrics.false_conflicts += u64::from(detects_conflicts && unchanged);
             }
-            Outcome::Rejected { .. } | Outcome::SoldOut => {}
+            Outcome::Rejected { .. }
+            | Outcome::SoldOut
+            | Outcome::Repeated(_)
+            | Outcome::Uncommitted(_)
+            | Outcome::RolledBack
+            | Outcome::Failed { .. } => {}
         }
     }
 

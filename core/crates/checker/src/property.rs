@@ -11,7 +11,7 @@ use super::{Situation, UnknownName};
 
 /// A condition that the lock or the protected resource must satisfy. Serializes as its id.
 ///
-/// The exact definitions are on the monitors in this crate's `properties` module.
+/// The exact definitions are in this crate's `properties` and `accounting` modules.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Property {
@@ -21,7 +21,7 @@ pub enum Property {
     NoOverrun,
     /// After serving a newer holder, the resource accepts no write from an earlier one.
     NoStaleWrite,
-    /// The final value reflects every accepted update.
+    /// The final value reflects the initial data and every acknowledged update.
     NoLostUpdate,
     /// No client releases or renews another client's lock.
     NoForeignRelease,
@@ -41,8 +41,10 @@ pub enum Property {
     FencingMonotonic,
     /// Sales never exceed the initial stock.
     NoOversell,
-    /// A scheduled run of a job that takes effect does so exactly once.
+    /// No update or call of an operation takes effect twice.
     ExactlyOnce,
+    /// An operation has all of its effects or none.
+    AllOrNothing,
     /// Each scheduled run of a job takes effect.
     NoMissedRun,
     /// A waiter is overtaken no more often than the lock allows.
@@ -51,7 +53,7 @@ pub enum Property {
 
 impl Property {
     /// All properties, in display order.
-    pub const ALL: [Property; 16] = [
+    pub const ALL: [Property; 17] = [
         Property::MutualExclusion,
         Property::NoOverrun,
         Property::NoStaleWrite,
@@ -66,13 +68,19 @@ impl Property {
         Property::FencingMonotonic,
         Property::NoOversell,
         Property::ExactlyOnce,
+        Property::AllOrNothing,
         Property::NoMissedRun,
         Property::Fairness,
     ];
 
     /// The properties that constrain the resource's data rather than the lock.
-    pub const DATA: [Property; 4] =
-        [Property::NoStaleWrite, Property::NoLostUpdate, Property::NoOversell, Property::ExactlyOnce];
+    pub const DATA: [Property; 5] = [
+        Property::NoStaleWrite,
+        Property::NoLostUpdate,
+        Property::NoOversell,
+        Property::ExactlyOnce,
+        Property::AllOrNothing,
+    ];
 
     /// The properties whose violation means that the data is corrupted.
     pub const INTEGRITY: [Property; 3] = [Property::NoLostUpdate, Property::NoOversell, Property::ExactlyOnce];
@@ -82,6 +90,12 @@ impl Property {
     /// A violation does not always corrupt data: see [`Property::INTEGRITY`].
     pub fn is_data_property(self) -> bool {
         Property::DATA.contains(&self)
+    }
+
+    /// Returns whether the [`Accounting`](crate::Accounting) decides the property. It does so at the end of a run,
+    /// because a later event can still restore an update or complete an operation.
+    pub fn is_accounted(self) -> bool {
+        Property::INTEGRITY.contains(&self) || matches!(self, Property::AllOrNothing | Property::NoMissedRun)
     }
 
     /// Returns whether the property cannot be decided: it needs to know who holds the lock, and the history does not
@@ -94,6 +108,7 @@ impl Property {
             | Property::Available
             | Property::NoOversell
             | Property::ExactlyOnce
+            | Property::AllOrNothing
             | Property::NoMissedRun
             | Property::Fairness => false,
             Property::FencingMonotonic => self.applies_to(header),
@@ -105,10 +120,11 @@ impl Property {
     /// Returns whether the property is one that this lock or this resource must satisfy.
     pub fn applies_to(self, header: &Header) -> bool {
         match self {
-            Property::NoLostUpdate => true,
-            Property::FencingMonotonic => header.guarantees.fencing || header.resource.guard == Guard::Fencing,
-            Property::NoOversell => header.resource.kind == ResourceKind::Stock,
-            Property::ExactlyOnce | Property::NoMissedRun => header.resource.kind == ResourceKind::Job,
+            Property::NoLostUpdate | Property::ExactlyOnce => true,
+            Property::AllOrNothing => header.clients.iter().any(|client| client.required_effects().count() > 1),
+            Property::FencingMonotonic => header.guarantees.fencing || header.has_guard(Guard::Fencing),
+            Property::NoOversell => header.has_kind(ResourceKind::Stock),
+            Property::NoMissedRun => header.has_kind(ResourceKind::Job),
             Property::Fairness => header.guarantees.max_overtakes.is_some(),
             _ => header.guarantees.exclusion,
         }
@@ -142,6 +158,7 @@ impl Property {
             | Property::Available
             | Property::FencingMonotonic
             | Property::ExactlyOnce
+            | Property::AllOrNothing
             | Property::NoMissedRun => false,
         }
     }
@@ -163,6 +180,7 @@ impl Property {
             Property::FencingMonotonic => "fencing-monotonic",
             Property::NoOversell => "no-oversell",
             Property::ExactlyOnce => "exactly-once",
+            Property::AllOrNothing => "all-or-nothing",
             Property::NoMissedRun => "no-missed-run",
             Property::Fairness => "fairness",
         }

@@ -6,7 +6,9 @@ use locklab_i18n::Text;
 use serde::{Deserialize, Serialize};
 
 use super::metrics_collector::MetricsCollector;
-use super::{Checker, Coverage, DataOutcome, IneffectiveFault, Metrics, Property, RunVerdict, Verdict, Violation};
+use super::{
+    Accounting, Checker, Coverage, DataOutcome, IneffectiveFault, Metrics, Property, RunVerdict, Verdict, Violation,
+};
 
 /// The verdicts, violations and metrics of one run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -17,6 +19,8 @@ pub struct Report {
     pub verdicts: Vec<(Property, Verdict)>,
     /// The properties whose violations corrupted the data. See [`Checker::corrupting_properties`].
     pub corrupting_properties: Vec<Property>,
+    /// What the operations did, and what is there in the end.
+    pub accounting: Accounting,
     /// The situations that occurred, and so were tested.
     pub coverage: Coverage,
     /// The run's metrics.
@@ -28,7 +32,7 @@ pub struct Report {
     /// Why the history does not say who holds the lock, if it does not. Some verdicts are then unknown.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub untracked: Option<Text>,
-    /// Whether a client was waiting for a lock when the run ended.
+    /// Whether a client was waiting for a lock or a resource when the run ended.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub still_waiting: bool,
 }
@@ -75,12 +79,16 @@ pub fn check(history: &History) -> Report {
         run_verdict,
         verdicts,
         corrupting_properties,
+        accounting: checker.journal().map(|journal| journal.settlement().accounting.clone()).unwrap_or_default(),
         coverage,
         metrics,
         violations,
         ineffective_faults,
         untracked: history.header.untracked().cloned(),
-        still_waiting: checker.state().iter_clients().any(|(_, client)| client.waiting.is_some()),
+        still_waiting: checker
+            .state()
+            .iter_clients()
+            .any(|(_, client)| client.waiting.is_some() || client.data.is_awaiting_reply),
     }
 }
 

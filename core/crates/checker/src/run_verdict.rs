@@ -12,8 +12,10 @@ use super::{Coverage, DataOutcome, Property, RunState, Situation, Verdict};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum RunVerdict {
-    /// The resource accepted what it should not have: an update was lost, the stock was oversold, or a job ran twice.
+    /// Data was lost, the stock was oversold, or an effect happened twice.
     DataCorrupted,
+    /// An operation has some of its effects and not the others.
+    HalfDone,
     /// Scheduled runs of a job never took effect. That corrupts nothing.
     RunsMissed,
     /// A property was violated and a write arrived that the lock did not protect, but the data stayed intact.
@@ -39,6 +41,8 @@ impl RunVerdict {
         let all = || verdicts.iter().map(|(_, verdict)| verdict);
         if data == DataOutcome::Corrupted {
             RunVerdict::DataCorrupted
+        } else if data == DataOutcome::HalfDone {
+            RunVerdict::HalfDone
         } else if all().flat_map(Verdict::violations).any(|violation| violation.property == Property::NoMissedRun) {
             RunVerdict::RunsMissed
         } else if all().any(Verdict::is_violated) {
@@ -59,7 +63,11 @@ impl RunVerdict {
     pub fn is_violation(self) -> bool {
         matches!(
             self,
-            RunVerdict::DataCorrupted | RunVerdict::RunsMissed | RunVerdict::DataSafe | RunVerdict::LockViolated
+            RunVerdict::DataCorrupted
+                | RunVerdict::HalfDone
+                | RunVerdict::RunsMissed
+                | RunVerdict::DataSafe
+                | RunVerdict::LockViolated
         )
     }
 }

@@ -2,8 +2,6 @@
 //!
 //! A *grant* is one period in which the lock service records a client as the holder, and a *lease* is a grant that has
 //! not ended. A *hold* is the number of a critical section among its client's own. Requests to the resource carry it.
-//!
-//! The state's size is bounded by the number of clients, locks and nodes.
 
 use std::hash::{Hash, Hasher};
 
@@ -12,12 +10,11 @@ use locklab_history::time::{Span, Time};
 use locklab_history::wire::{ClientId, LockId};
 use locklab_history::{
     ActiveFault, ActiveFaults, ActiveLease, ActiveLeases, ClientEvent, EndReason, Event, EventKind, FaultEvent,
-    GrantEvent, GrantId, Header, LockEvent, Mode, Phase,
+    GrantEvent, GrantId, Header, LockEvent, MessageFault, Mode, Outcome, Phase,
 };
 use smallvec::{SmallVec, smallvec};
 
-/// The number of past critical sections kept per client, to attribute delayed writes to their grants.
-const MAX_PAST_HOLDS: usize = 4;
+use crate::data_session::DataSession;
 
 /// A critical section in progress.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -29,6 +26,8 @@ pub struct CriticalSection {
     pub since: Time,
     /// The client's most recent grant, if it ever had one.
     pub grant: Option<GrantId>,
+    /// Whether one of its requests to the resource may take effect long after it.
+    has_late_request: bool,
 }
 
 /// An acquire in progress.
@@ -44,12 +43,13 @@ pub struct ClientState {
     /// One critical section for each lock that the client believes it holds.
     pub sections: SmallVec<[CriticalSection; 1]>,
     pub waiting: Option<Waiting>,
+    pub(crate) data: DataSession,
     /// Whether the client has crashed or finished, and has not restarted.
     pub exited: bool,
     /// The phase (such as acquire or release) of the client's last executed command.
     pub phase: Option<Phase>,
-    /// The `hold`, lock and grant of the critical sections that the client left most recently, oldest first.
-    past_holds: SmallVec<[(u32, LockId, Option<GrantId>); MAX_PAST_HOLDS]>,
+    /// The critical sections that the client has left, oldest first.
+    past_sections: SmallVec<[CriticalSection; 2]>,
 }
 
 /// The checker's view of one lock.
@@ -110,10 +110,21 @@ impl RunState {
         self.event_count += 1;
         self.leases.step(self.now, &event.kind);
         self.faults.step(event);
+        if let Some(client) = late_requester(&event.kind).and_then(|client| self.clients.get_mut(usize::from(client.0)))
+        {
+            // A client that learns of the loss of its lock leaves before its request times out.
+            let sections = client.sections.iter_mut().chain(client.past_sections.last_mut());
+            sections.for_each(|section| section.has_late_request = true);
+        }
         match &event.kind {
             EventKind::Executed { client: Some(client), phase, .. } => {
                 if let Some(client) = self.clients.get_mut(usize::from(client.0)) {
                     client.phase = Some(*phase);
+                }
+            }
+            EventKind::Effect(effect) => {
+                if let Some(client) = self.clients.get_mut(usize::from(effect.client.0)) {
+                    client.data.on_effect(effect);
                 }
             }
             EventKind::Client { client, event } => self.on_client_event(*client, event),
@@ -217,30 +228,27 @@ impl RunState {
         self.is_vacant_with_waiters(lock) && !self.waiters(lock).any(|(client, _)| is_granted(client))
     }
 
-    /// Returns the lock and grant of the client's critical section number `hold`, if that section is current or recent.
+    /// Returns the lock and grant of the client's critical section number `hold`, which is `None` for 0.
     pub fn hold(&self, client: ClientId, hold: u32) -> Option<(LockId, Option<GrantId>)> {
-        let client = self.client(client)?;
-        let current =
-            client.sections.iter().find(|section| section.hold == hold).map(|section| (section.lock, section.grant));
-        let past = || client.past_holds.iter().rfind(|(number, ..)| *number == hold);
-        current.or_else(|| past().map(|(_, lock, grant)| (*lock, *grant)))
+        let client = self.client(client).filter(|_| hold > 0)?;
+        let section = client.past_sections.iter().chain(&client.sections).rfind(|section| section.hold == hold)?;
+        Some((section.lock, section.grant))
     }
 
     /// Hashes the state. Times are relative to `now`, and grants to the newest grant, so that a loop repeats its hash.
     pub fn hash_state<H: Hasher>(&self, now: Time, hasher: &mut H) {
         for (id, client) in self.iter_clients() {
-            (self.is_paused(id), client.exited, client.phase).hash(hasher);
+            (self.is_paused(id), client.exited, client.phase, &client.data).hash(hasher);
             // Whether the wait began just now matters: a client that starts to wait in this instant would tie with it.
             client
                 .waiting
                 .map(|waiting| (waiting.lock, self.queue_position(waiting), waiting.since == now))
                 .hash(hasher);
-            // The last critical section's grant matters, because a write from that section may still be in flight.
-            client
-                .past_holds
-                .last()
-                .map(|(_, lock, grant)| (*lock, grant.map(|grant| self.grant_age(*lock, grant))))
-                .hash(hasher);
+            // A past critical section's grant matters while a request from it may still be in flight.
+            let past = client.past_sections.iter().rev().enumerate();
+            for (age, section) in past.filter(|(age, section)| *age == 0 || section.has_late_request) {
+                (age, section.lock, section.grant.map(|grant| self.grant_age(section.lock, grant))).hash(hasher);
+            }
             for section in &client.sections {
                 (section.lock, section.mode, section.grant.map(|grant| self.grant_age(section.lock, grant)))
                     .hash(hasher);
@@ -286,13 +294,21 @@ impl RunState {
         let latest =
             |lock: LockId, locks: &[LockState]| locks.get(usize::from(lock.0))?.latest_by_client[usize::from(id.0)];
         let Some(client) = self.clients.get_mut(usize::from(id.0)) else { return };
+        client.data.on_client_event(event);
         match event {
             ClientEvent::Started { .. } => client.exited = false,
             ClientEvent::Entered { lock, hold, mode } => {
                 let grant = latest(*lock, &self.locks);
                 client.waiting = None;
                 if client.sections.iter().all(|section| section.hold != *hold) {
-                    client.sections.push(CriticalSection { lock: *lock, hold: *hold, mode: *mode, since: now, grant });
+                    client.sections.push(CriticalSection {
+                        lock: *lock,
+                        hold: *hold,
+                        mode: *mode,
+                        since: now,
+                        grant,
+                        has_late_request: false,
+                    });
                 }
             }
             ClientEvent::Left { lock, hold, .. } => {
@@ -336,20 +352,28 @@ impl LockState {
 impl ClientState {
     /// Returns the grant of the critical section that the client left last.
     pub fn last_grant(&self) -> Option<(LockId, GrantId)> {
-        self.past_holds.last().and_then(|(_, lock, grant)| Some((*lock, (*grant)?)))
+        self.past_sections.last().and_then(|section| Some((section.lock, section.grant?)))
     }
 
     fn exit(&mut self) {
         (self.waiting, self.exited) = (None, true);
+        self.data = DataSession::default();
         self.leave(|_| true);
     }
 
     fn leave(&mut self, predicate: impl Fn(&CriticalSection) -> bool) {
-        for section in self.sections.iter().filter(|section| predicate(section)) {
-            self.past_holds.push((section.hold, section.lock, section.grant));
-        }
+        self.past_sections.extend(self.sections.iter().filter(|section| predicate(section)).cloned());
         self.sections.retain(|section| !predicate(section));
-        let surplus = self.past_holds.len().saturating_sub(MAX_PAST_HOLDS);
-        self.past_holds.drain(..surplus);
+    }
+}
+
+/// Returns the client for which `event` may leave a request pending while the client moves on.
+fn late_requester(event: &EventKind) -> Option<ClientId> {
+    match event {
+        EventKind::Client { client, event: ClientEvent::ResourceTimeout { .. } }
+        | EventKind::Fault(FaultEvent::Crashed { client })
+        | EventKind::Fault(FaultEvent::Request { client, fault: MessageFault::Duplicated, .. }) => Some(*client),
+        EventKind::Effect(effect) if matches!(effect.outcome, Outcome::Uncommitted(_)) => Some(effect.client),
+        _ => None,
     }
 }

@@ -2,7 +2,7 @@
 
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::{ClientId, LockId};
-use locklab_history::{CellId, GrantId};
+use locklab_history::{CellId, EffectId, GrantId};
 use serde::{Deserialize, Serialize};
 
 use super::Property;
@@ -63,7 +63,7 @@ pub struct Violation {
     pub open: bool,
     /// The violated property.
     pub property: Property,
-    /// The clients involved, starting with the offender.
+    /// The clients involved, starting with the offender. An update that the store itself lost has only its victim.
     pub clients: Vec<ClientId>,
     /// The affected lock, if any.
     pub lock: Option<LockId>,
@@ -71,6 +71,9 @@ pub struct Violation {
     pub grant: Option<GrantId>,
     /// The affected resource cell, if any.
     pub cell: Option<CellId>,
+    /// The effect that is lost, repeated, oversold or missing. A lost update without one is a lost initial value.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub effect: Option<EffectId>,
     /// The index of the history event that revealed the violation.
     pub event: usize,
     /// How the property was violated, for `no-foreign-release` and `no-leak`.
@@ -108,6 +111,7 @@ impl Violation {
             lock: None,
             grant: None,
             cell: None,
+            effect: None,
             event,
             open: false,
             manner: None,

@@ -14,7 +14,7 @@ use locklab_scenario::{Fault, FaultKind, MessageDirection, ResourceStore};
 use locklab_simulator::planner::{Activity, ClientPhase, InjectionPoint, faults, injection_points};
 
 use super::baseline::Baseline;
-use super::outcome::{FAULTY_CLIENT, HEALTHY_CLIENT};
+use super::outcome::{FAULTY_CLIENT, FINAL_READ, HEALTHY_CLIENT};
 use super::{FailureMode, Inapplicable};
 
 /// The faults of one run, which are injected together.
@@ -46,6 +46,7 @@ impl Baseline<'_> {
         if runs.is_empty() {
             return Err(match failure_mode {
                 FailureMode::PauseAfterCheck => Inapplicable::NoOwnershipCheck,
+                FailureMode::CommandDelete if self.setup.lock().is_no_op() => Inapplicable::NoLock,
                 FailureMode::Evict | FailureMode::CommandDelete => Inapplicable::NoRedisKeys,
                 _ => Inapplicable::NoInjectionPoint,
             });
@@ -65,10 +66,23 @@ impl Baseline<'_> {
             // A message fault needs a message in flight at this point. But a set is used if any of its faults can be
             // injected here, and its message faults then hit the client's next message.
             let admitted = fault_sets.iter().filter(|set| set.iter().any(|kind| point.admits(kind)));
-            let place = |kind: &FaultKind| Fault { kind: kind.clone(), at: point.at.clone() };
+            let place = |kind: &FaultKind| Fault { kind: self.with_final_read(kind, point.time), at: point.at.clone() };
             runs.extend(admitted.map(|set| set.iter().map(place).collect()));
         }
         runs
+    }
+
+    /// If the data is on the lock's servers, ends a permanent outage that keeps it just before the run ends.
+    /// The clients have no time left to work, but the data can be read. The fault begins at `start`.
+    fn with_final_read(&self, kind: &FaultKind, start: Time) -> FaultKind {
+        let mut kind = kind.clone();
+        if let FaultKind::Down { restart: restart @ None, data_kept: Some(true), .. } = &mut kind
+            && self.scenario.is_resource_colocated(self.setup.lock())
+        {
+            let startup = self.scenario.servers.delayed_restart + FINAL_READ;
+            *restart = self.scenario.time_limit.map(|limit| limit.since(start) - startup);
+        }
+        kind
     }
 
     /// Returns whether `point` is more than a TTL away from both ends of the work. Such points are skipped, because
@@ -131,7 +145,10 @@ impl Baseline<'_> {
                     .map(|(client, by)| FaultKind::ClockJump { machine: Machine::Client(client), by }),
             ),
             FailureMode::Evict => self.written_keys().iter().flat_map(|key| evictions(nodes, key)).collect(),
-            FailureMode::CommandDelete => self.written_keys().iter().map(|key| deletion(nodes, key)).collect(),
+            FailureMode::CommandDelete => {
+                let keys = self.written_keys().into_iter().filter(|key| !self.is_data_key(key));
+                keys.map(|key| deletion(nodes, &key)).collect()
+            }
         }
     }
 
@@ -141,13 +158,17 @@ impl Baseline<'_> {
         separately(replicas.map(|(to, _)| FaultKind::Failover { to, after: self.setup.downtime() }))
     }
 
-    /// Returns the lock's `nodes` and, if the data is on another shard of the same cluster, the master of that shard.
+    /// Returns the lock's `nodes` and, if the data is on other shards of the same cluster, their masters.
     fn with_data_master(&self, nodes: &[NodeId]) -> Vec<NodeId> {
-        let resource = &self.scenario.resource;
-        let data_key = &resource.cells[usize::from(self.scenario.clients[usize::from(FAULTY_CLIENT.0)].cell.0)];
-        let master = self.plan.topology.slot_master(hash_slot(data_key.as_bytes()));
-        let is_elsewhere = resource.stored_in == ResourceStore::Redis && !nodes.contains(&master);
-        nodes.iter().copied().chain(is_elsewhere.then_some(master)).collect()
+        let mut nodes = nodes.to_vec();
+        let cells = self.scenario.clients[usize::from(FAULTY_CLIENT.0)].cells();
+        for (key, resource) in cells.filter_map(|cell| self.scenario.cell(cell)) {
+            let master = self.plan.topology.slot_master(hash_slot(key.as_bytes()));
+            if resource.stored_in == ResourceStore::Redis && !nodes.contains(&master) {
+                nodes.push(master);
+            }
+        }
+        nodes
     }
 
     /// Returns two ways to make Sentinel or Cluster fail over: crash the master, or cut it off from the other servers.
@@ -169,6 +190,13 @@ impl Baseline<'_> {
     fn outages(&self, nodes: &[NodeId]) -> Vec<FaultSet> {
         let restarts = [None].into_iter().chain(self.setup.outage_durations().map(Some));
         restarts.map(|restart| on_all(nodes, |node| FaultKind::Down { node, restart, data_kept: Some(true) })).collect()
+    }
+
+    /// Returns whether a key holds a cell or, as `{cell}:suffix`, the state of its guard.
+    fn is_data_key(&self, key: &str) -> bool {
+        let cell = key.strip_prefix('{').and_then(|rest| rest.split_once("}:")).map_or(key, |(cell, _)| cell);
+        let mut in_redis = self.scenario.cells().filter(|(_, resource)| resource.stored_in == ResourceStore::Redis);
+        in_redis.any(|(name, _)| **name == *cell) && !self.scenario.lock.keys.iter().any(|lock| **lock == *key)
     }
 
     fn written_keys(&self) -> BTreeSet<Arc<str>> {

@@ -96,6 +96,8 @@ impl Protection {
             Protection::Script => resource.stored_in = ResourceStore::Redis,
             _ => {}
         }
+        // Fencing that is added is the complete kind, and no other protection has this setting.
+        resource.fence_reads = true;
         // `resolution` is the precision of the timestamp guard, so no other protection may keep a custom value.
         if self != Protection::Timestamp {
             resource.resolution = ResourceSettings::default().resolution;

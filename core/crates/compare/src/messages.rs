@@ -30,8 +30,7 @@ pub fn failover_note(timing: Timing) -> Text {
 /// Explains why it matters where the fencing counter is kept. Show this with every comparison that includes fencing.
 pub fn counter_note() -> Text {
     tr!("Fencing is as durable as its counter. Redis can lose it together with the lock. A consensus store such as \
-         etcd commits it to a majority, so a failover or a lost server is only a leader election. The \
-         resource here checks the token on reads too; a check in the `UPDATE` alone can still lose an update.")
+         etcd commits it to a majority, so a failover or a lost server is only a leader election.")
 }
 
 impl FailureMode {
@@ -125,7 +124,7 @@ impl FailureMode {
             FailureMode::CommandDelete => tr!("An operator deletes the key of a lock that appears to be stuck."),
             FailureMode::Reentry => tr!("The holder acquires the same lock again, as in a nested function call."),
             FailureMode::Duplicate => {
-                tr!("A request arrives twice, as with a double click or a redelivery from a queue.")
+                tr!("A request, such as an increment, arrives twice, as when a proxy sends it again.")
             }
             FailureMode::LongWorkAnd(fault) => {
                 tr!("Like {fault}, during work that takes longer than the lease.", fault = fault.name())
@@ -170,6 +169,7 @@ impl CellVerdict {
         match self {
             CellVerdict::Safe => tr!("ok"),
             CellVerdict::Corrupted => tr!("unsafe"),
+            CellVerdict::HalfDone => tr!("half done"),
             CellVerdict::Stuck => tr!("stuck"),
             CellVerdict::Unavailable => tr!("outage"),
             CellVerdict::NotTested { .. } => tr!("not tested"),
@@ -234,6 +234,9 @@ impl CellResult {
             CellVerdict::Corrupted if self.without_fault => tr!("data corrupted even without the fault"),
             CellVerdict::Corrupted => {
                 tr!("data corrupted in {share}", share = self.share(self.corrupted))
+            }
+            CellVerdict::HalfDone => {
+                tr!("an operation was left half done in {share}", share = self.share(self.half_done))
             }
             CellVerdict::Stuck => {
                 tr!("stuck until someone deletes the key in {share}; the data is safe", share = self.share(self.stuck))

@@ -4,7 +4,7 @@ use locklab_checker::{Checker, Property, Situation, Verdict, Violation};
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::ClientId;
 use locklab_history::{
-    ClientEvent, Effect, EndReason, Event, EventKind, Header, History, LockEvent, Operation, Outcome, Phase,
+    CellId, ClientEvent, Effect, EndReason, Event, EventKind, Header, History, LockEvent, Outcome, Phase,
 };
 use locklab_i18n::{Text, tr};
 
@@ -15,6 +15,9 @@ pub(super) const HEALTHY_CLIENT: ClientId = ClientId(1);
 
 /// The step limit. A run that reaches it without corrupting data is undecided.
 pub(super) const MAX_STEPS: u64 = 50_000;
+
+/// The time before the end of a run at which a server that is down for good returns, so that its data can be read.
+pub(super) const FINAL_READ: Span = Span::from_millis(1);
 
 const LIVENESS_PROPERTIES: [Property; 3] = [Property::NoDeadlock, Property::Progress, Property::Available];
 
@@ -28,6 +31,11 @@ struct Classifier {
     waiting_since: Option<Time>,
     longest_wait: Span,
     liveness_timeout: Span,
+    /// The last time at which the faults changed while one of them was in the way of the clients.
+    obstructed_until: Option<Time>,
+    now: Time,
+    /// The cells whose store cannot be read.
+    unreadable: Vec<CellId>,
     ineffective_faults: usize,
     rejected: bool,
     last_update: Option<Time>,
@@ -87,8 +95,12 @@ pub(super) enum Severity {
     Unavailable,
     /// The data is safe, but the lock stayed blocked after the fault.
     Stuck,
+    /// Nothing is corrupted, but an operation is waiting between two effects under a fault that never ends.
+    Unfinished,
     /// The data may or may not be safe.
     Unknown,
+    /// An operation ended with some of its effects and not the others.
+    HalfDone,
     /// The data was corrupted.
     Corrupted,
 }
@@ -117,6 +129,9 @@ impl Classifier {
             waiting_since: None,
             longest_wait: Span::ZERO,
             liveness_timeout: header.liveness_timeout,
+            obstructed_until: None,
+            now: Time::START,
+            unreadable: Vec::new(),
             ineffective_faults: 0,
             rejected: false,
             last_update: None,
@@ -132,10 +147,15 @@ impl Classifier {
             Goal::AnyUpdate => self.accepted.by_faulty || self.accepted.by_healthy,
             Goal::AsWritten => !violated.contains(&Property::NoMissedRun),
         };
-        let unknown = Property::INTEGRITY.iter().find(|property| self.checker.verdict(**property) == Verdict::Unknown);
-        let undecided = unknown.map(|property| undecided_reason(*property, header, self.checker.end_reason()));
+        let mut accounted = Property::INTEGRITY.into_iter().chain([Property::AllOrNothing]);
+        let unknown = accounted.find(|property| self.checker.verdict(*property) == Verdict::Unknown);
+        let undecided = unknown.map(|property| self.undecided_reason(property, header));
         let severity = if !self.checker.corrupting_properties().is_empty() {
             Severity::Corrupted
+        } else if violated.contains(&Property::AllOrNothing) {
+            Severity::HalfDone
+        } else if unknown == Some(Property::AllOrNothing) && self.goal != Goal::AsWritten && self.has_lasting_fault() {
+            Severity::Unfinished
         } else if undecided.is_some() {
             Severity::Unknown
         } else if self.is_stuck() {
@@ -164,7 +184,17 @@ impl Classifier {
     fn is_stuck(&self) -> bool {
         let deadlocks = self.checker.violations(Property::NoDeadlock);
         let is_blocked = self.waiting_since.is_some() || deadlocks.iter().any(|deadlock| deadlock.until == Time::NEVER);
-        is_blocked && self.checker.active_faults().obstacles().next().is_none()
+        is_blocked && !self.has_lasting_fault()
+    }
+
+    /// Returns whether a fault lasted until the end of the run, or until the [`FINAL_READ`].
+    fn has_lasting_fault(&self) -> bool {
+        let has_just_ended = self.obstructed_until.is_some_and(|until| self.now.since(until) <= FINAL_READ);
+        self.is_obstructed() || (has_just_ended && self.checker.end_reason() != Some(EndReason::Idle))
+    }
+
+    fn is_obstructed(&self) -> bool {
+        self.checker.active_faults().obstacles().next().is_some()
     }
 
     /// Returns whether a violation of `property` counts against the mechanism.
@@ -186,7 +216,11 @@ impl Classifier {
         if let Some(since) = self.waiting_since {
             self.longest_wait = self.longest_wait.max(event.at.since(since));
         }
+        self.now = event.at;
         match &event.kind {
+            EventKind::Fault(_) if self.is_obstructed() => self.obstructed_until = Some(event.at),
+            EventKind::Stored { cell, value: None } => self.unreadable.push(*cell),
+            EventKind::Stored { cell, value: Some(_) } => self.unreadable.retain(|other| other != cell),
             EventKind::Effect(effect) => self.on_effect(effect, event.at),
             EventKind::Executed { client: Some(FAULTY_CLIENT), phase: Phase::Release, .. } => {
                 self.last_release = Some(event.at);
@@ -207,30 +241,34 @@ impl Classifier {
     }
 
     fn on_effect(&mut self, effect: &Effect, at: Time) {
-        if effect.operation == Operation::Read {
+        if !effect.access.is_effect() || effect.outcome == Outcome::RolledBack {
             return;
         }
         if effect.client == FAULTY_CLIENT {
             self.last_update = Some(at);
         }
         self.rejected |= matches!(effect.outcome, Outcome::Rejected { .. });
-        let is_accepted = matches!(effect.outcome, Outcome::Accepted(_));
+        let is_accepted = matches!(effect.outcome, Outcome::Accepted(_) | Outcome::Repeated(_));
         self.accepted.by_faulty |= is_accepted && effect.client == FAULTY_CLIENT;
         self.accepted.by_healthy |= is_accepted && effect.client == HEALTHY_CLIENT;
     }
-}
 
-/// Explains why a run gave no verdict on `property`.
-fn undecided_reason(property: Property, header: &Header, end: Option<EndReason>) -> Text {
-    if property.is_untracked(header)
-        && let Some(reason) = header.untracked()
-    {
-        return reason.clone();
-    }
-    match end {
-        Some(EndReason::EventLimit) => {
-            tr!("a run was cut off after {steps} steps", steps = MAX_STEPS)
+    /// Explains why a run gave no verdict on `property`.
+    fn undecided_reason(&self, property: Property, header: &Header) -> Text {
+        if property.is_untracked(header)
+            && let Some(reason) = header.untracked()
+        {
+            return reason.clone();
         }
-        _ => tr!("{name} could not be checked", name = property.name()),
+        match self.checker.end_reason() {
+            Some(EndReason::EventLimit) => {
+                tr!("a run was cut off after {steps} steps", steps = MAX_STEPS)
+            }
+            _ if !self.unreadable.is_empty() => tr!("the data could not be read at the end of a run"),
+            _ if property == Property::AllOrNothing => {
+                tr!("a run ended while an operation had only some of its effects")
+            }
+            _ => tr!("{name} could not be checked", name = property.name()),
+        }
     }
 }

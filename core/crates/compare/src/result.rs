@@ -13,8 +13,10 @@ use super::Threshold;
 pub enum CellVerdict {
     /// In every run, the data was safe and the healthy client (the one without a fault) made progress.
     Safe,
-    /// A run corrupted the data: a lost update, overselling or a job that ran twice.
+    /// A run corrupted the data: a lost update, overselling or an effect that happened twice.
     Corrupted,
+    /// No run corrupted the data, but in one an operation ended with only some of its effects.
+    HalfDone,
     /// The data was always safe, but in some run the lock stayed blocked after the fault had ended.
     Stuck,
     /// The data was always safe, but in some run the healthy client was blocked for as long as the fault lasted.
@@ -40,6 +42,7 @@ impl CellVerdict {
         match self {
             CellVerdict::Safe => "safe",
             CellVerdict::Corrupted => "corrupted",
+            CellVerdict::HalfDone => "half-done",
             CellVerdict::Stuck => "stuck",
             CellVerdict::Unavailable => "unavailable",
             CellVerdict::NotApplicable { .. } => "not-applicable",
@@ -53,9 +56,15 @@ impl CellVerdict {
         self.rank() > CellVerdict::Safe.rank()
     }
 
-    /// Ranks the verdict from 0 (safe) to 3 (corrupted). Returns `None` if it says nothing about the mechanism.
+    /// Ranks the verdict from 0 (safe) to 4 (corrupted). Returns `None` if it says nothing about the mechanism.
     pub(super) fn rank(&self) -> Option<usize> {
-        let order = [CellVerdict::Safe, CellVerdict::Unavailable, CellVerdict::Stuck, CellVerdict::Corrupted];
+        let order = [
+            CellVerdict::Safe,
+            CellVerdict::Unavailable,
+            CellVerdict::Stuck,
+            CellVerdict::HalfDone,
+            CellVerdict::Corrupted,
+        ];
         order.iter().position(|verdict| verdict == self)
     }
 }
@@ -112,6 +121,15 @@ pub struct CellResult {
     pub runs: u32,
     /// The number of runs that corrupted data.
     pub corrupted: u32,
+    /// The number of runs that corrupted nothing, but left an operation half done.
+    #[serde(default)]
+    pub half_done: u32,
+    /// The number of runs that ended with an operation between two effects, under a fault that never ends.
+    #[serde(default)]
+    pub unfinished: u32,
+    /// The number of runs that have no verdict for another reason.
+    #[serde(default)]
+    pub unknown: u32,
     /// The number of runs in which the data was safe but the lock stayed blocked after the fault.
     pub stuck: u32,
     /// The number of runs in which the data was safe but the healthy client was blocked during the fault.
@@ -137,6 +155,19 @@ pub struct CellResult {
     /// The first run with the worst result. If all runs were safe, the first that violated mutual exclusion, if any.
     #[serde(rename = "worst_run")]
     pub witness: Option<Witness>,
+}
+
+impl CellResult {
+    /// Returns whether a run lacks a verdict. [Unfinished](CellResult::unfinished) runs do not count, because no design
+    /// can finish an operation under every fault that never ends.
+    pub fn is_open(&self) -> bool {
+        self.unknown > 0 || (self.verdict == CellVerdict::Unknown && self.unfinished == 0)
+    }
+
+    /// Returns whether a run corrupted the data or left an operation half done.
+    pub fn has_wrong_data(&self) -> bool {
+        self.corrupted + self.half_done > 0
+    }
 }
 
 /// The inputs that reproduce one run of a cell.

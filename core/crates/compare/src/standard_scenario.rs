@@ -63,10 +63,17 @@ impl Setup<'_> {
     }
 
     fn faulty_client_steps(&self, work: Span) -> Vec<ClientStep> {
-        let steps = |ownership| self.cell.mechanism.protection.workload().steps(work, ownership);
+        let protection = self.cell.mechanism.protection;
+        let steps = |ownership| protection.workload().steps(work, ownership);
         match self.cell.failure_mode {
             FailureMode::DelayRelease => Workload::Queue.steps(work, Ownership::Assumed),
             FailureMode::PauseAfterCheck => steps(Ownership::Checked),
+            // Storing the same value twice is harmless and would test nothing, so the request is an increment. Only
+            // the guards that compare with an earlier read need a plain write.
+            FailureMode::Duplicate if !matches!(protection, Protection::Version | Protection::Timestamp) => {
+                let increment = |step| if step == ClientStep::WRITE { ClientStep::ATOMIC } else { step };
+                steps(Ownership::Assumed).into_iter().map(increment).collect()
+            }
             FailureMode::Reentry => {
                 [vec![ClientStep::lock(0)], steps(Ownership::Assumed), vec![ClientStep::unlock(0)]].concat()
             }
@@ -96,7 +103,7 @@ impl Setup<'_> {
 
 /// Configures the resource's protection.
 fn protect(scenario: &mut Scenario, protection: Protection) {
-    protection.configure(&mut scenario.resource);
+    scenario.resources.iter_mut().for_each(|resource| protection.configure(resource));
     match protection {
         Protection::Transaction => scenario.servers.topology = Some(Topology::Database),
         Protection::Version | Protection::Timestamp => {

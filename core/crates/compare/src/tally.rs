@@ -25,13 +25,18 @@ impl Tally {
         let result = &mut self.result;
         result.runs += 1;
         result.corrupted += u32::from(run.severity == Severity::Corrupted);
+        result.half_done += u32::from(run.severity == Severity::HalfDone);
+        result.unknown += u32::from(run.severity == Severity::Unknown);
+        result.unfinished += u32::from(run.severity == Severity::Unfinished);
         result.stuck += u32::from(run.severity == Severity::Stuck);
         result.unavailable += u32::from(run.severity == Severity::Unavailable);
         result.overlapped += u32::from(run.overlapped);
         result.rejected += u32::from(run.rejected);
         result.completed += u32::from(run.completed);
         result.longest_wait = result.longest_wait.max(run.longest_wait);
-        result.undecided = result.undecided.take().or_else(|| run.undecided.clone());
+        if run.severity > self.worst {
+            result.undecided.clone_from(&run.undecided);
+        }
         self.worst = self.worst.max(run.severity);
         true
     }
@@ -43,7 +48,8 @@ impl Tally {
             Severity::Safe => CellVerdict::Safe,
             Severity::Unavailable => CellVerdict::Unavailable,
             Severity::Stuck => CellVerdict::Stuck,
-            Severity::Unknown => CellVerdict::Unknown,
+            Severity::Unfinished | Severity::Unknown => CellVerdict::Unknown,
+            Severity::HalfDone => CellVerdict::HalfDone,
             Severity::Corrupted => CellVerdict::Corrupted,
         };
         let undecided = if verdict == CellVerdict::Unknown { self.result.undecided.clone() } else { None };

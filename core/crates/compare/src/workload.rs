@@ -54,8 +54,8 @@ impl Workload {
     /// Returns a client's steps.
     pub(super) fn steps(self, work: Span, ownership: Ownership) -> Vec<ClientStep> {
         let (read, update) = match self {
-            Workload::Update | Workload::Queue | Workload::Once => (Some(ClientStep::Read), ClientStep::Write),
-            Workload::Stock => (None, ClientStep::Atomic),
+            Workload::Update | Workload::Queue | Workload::Once => (Some(ClientStep::READ), ClientStep::WRITE),
+            Workload::Stock => (None, ClientStep::ATOMIC),
         };
         let check = (ownership == Ownership::Checked).then_some(ClientStep::Check { slot: 0 });
         let steps = [

@@ -80,7 +80,9 @@ fn for_database(kind: CauseKind) -> Option<Text> {
         }
         CauseKind::IneffectiveRelease => tr!("Release the lock as the session or the owner that took it."),
         CauseKind::CutOff => {
-            tr!("Write through the connection that holds the lock, so that the write fails if the lock is lost.")
+            tr!(
+                "Only writes through the connection that holds the lock are safe, because they fail if the lock is lost."
+            )
         }
         _ => return None,
     })
@@ -187,6 +189,17 @@ fn for_any_service(kind: CauseKind) -> Text {
         CauseKind::Unprotected => {
             tr!("Hold one exclusive lock from the read to the write, or use an atomic update or a version check.")
         }
+        CauseKind::RepeatedRequest => tr!("Send an idempotency key with every update and call."),
+        CauseKind::HalfDone => tr!("Use one transaction, or redeliver the operation with idempotency keys."),
+        CauseKind::DataLoss => {
+            tr!("Keep the data in a database that commits it durably (`stored_in = \"postgresql\"`).")
+        }
+        CauseKind::UnlockBeforeCommit | CauseKind::EarlySnapshot => tr!(
+            "Put the whole transaction inside the lock: `lock` before `begin`, and `commit` before `unlock`. Or lock the row with `read for-update`."
+        ),
+        CauseKind::UnfencedRead => tr!(
+            "Store the token with the read, so that an older holder can no longer write (`fence_reads = true` in [resource])."
+        ),
         CauseKind::CircularWait => tr!("Acquire locks in the same order everywhere, and limit the wait."),
         CauseKind::GaveUp => tr!("Retry the job until it is recorded as done."),
         CauseKind::Operator => {

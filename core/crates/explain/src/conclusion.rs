@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use locklab_checker::{Metrics, Property, Report, RunState, Verdict, Violation};
+use locklab_checker::{Metrics, Property, Report, RunState, Verdict, Violation, effect_name};
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::ClientId;
-use locklab_history::{Guard, Header, History};
+use locklab_history::{Guard, Header, History, OperationId};
 use locklab_i18n::{Text, tr};
 
 use super::scope::Scope;
@@ -80,6 +80,9 @@ fn summarize_violations(header: &Header, all: &[Violation], metrics: &Metrics, s
         Property::NoLostUpdate => return other_lost_updates(header, &all[1..]),
         // Fully covered by the narrative.
         Property::NoForeignRelease | Property::NoStaleWrite => return None,
+        Property::AllOrNothing => {
+            tr!("The operation stayed half done: {effect} is missing.", effect = effect_name(header, violation.effect?))
+        }
         Property::NoFalseSuccess => tr!(
             "The success reported to {first} at {from} was false: it had no valid lease.",
             first,
@@ -153,6 +156,9 @@ fn summarize_violations(header: &Header, all: &[Violation], metrics: &Metrics, s
             runs = metrics.runs,
             missed = metrics.missed_runs
         ),
+        Property::ExactlyOnce if matches!(violation.effect?.operation, OperationId::Pass { .. }) => {
+            tr!("In total, there is {n} duplicate." | "In total, there are {n} duplicates.", n = metrics.duplicates)
+        }
         Property::ExactlyOnce => {
             tr!(
                 "In total, the job took effect once." | "In total, the job took effect {runs} times.",
@@ -172,13 +178,12 @@ fn summarize_violations(header: &Header, all: &[Violation], metrics: &Metrics, s
 fn other_lost_updates(header: &Header, more: &[Violation]) -> Option<Text> {
     const MAX_LISTED: usize = 4;
     let list = more.iter().take(MAX_LISTED).map(|violation| {
-        let clients = names::clients(header, &violation.clients);
-        tr!(
-            "{victim}'s write (overwritten by {culprit} at {at})",
-            culprit = clients.first().cloned().unwrap_or_default(),
-            victim = clients.get(1).cloned().unwrap_or_default(),
-            at = violation.from
-        )
+        let at = violation.from;
+        match &names::clients(header, &violation.clients)[..] {
+            [] => tr!("the initial value of {cell}", cell = header.cell_name(violation.cell.unwrap_or_default())),
+            [victim] => tr!("{victim}'s write (gone from the store at {at})", victim, at),
+            [culprit, victim, ..] => tr!("{victim}'s write (overwritten by {culprit} at {at})", victim, culprit, at),
+        }
     });
     let list = list.reduce(|left, right| tr!("{left}; {right}", left, right))?;
     let rest = match more.len().saturating_sub(MAX_LISTED) {
@@ -282,7 +287,7 @@ fn no_violations(header: &Header, verdicts: &[(Property, Verdict)], metrics: &Me
             "No property was violated: the lock was acquired {grants} times, with no conflicting critical sections.",
             grants
         ),
-        (_, _) if header.resource.guard == Guard::None => {
+        (_, _) if header.resources.iter().all(|resource| resource.guard == Guard::None) => {
             tr!("No property was violated, but at least one write failed.")
         }
         (_, _) => tr!("No property was violated. The resource's guard rejected at least one write."),

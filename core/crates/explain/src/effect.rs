@@ -1,16 +1,19 @@
 //! Sentences about requests that the resource accepted or rejected.
 
-use locklab_checker::{Property, Violation};
+use locklab_checker::{Property, Violation, effect_name};
 use locklab_history::time::Time;
-use locklab_history::{Effect, Guard, Operation, Outcome, ResourceKind, Token, VersionedValue};
+use locklab_history::{
+    Access, CellId, Effect, Guard, OperationId, Outcome, ResourceKind, StoredValue, Token, VersionedValue,
+};
 use locklab_i18n::{Text, tr};
 
-use super::explainer::{Explainer, HolderBelief, ValueSource};
+use super::explainer::{Explainer, HolderBelief};
 use super::names;
+use super::trace::Request;
 
 /// Describes a resource request. An accepted read is mentioned only with the write that depends on it.
 pub fn describe(explainer: &mut Explainer, position: usize, at: Time, effect: &Effect) -> Option<Text> {
-    if effect.operation == Operation::Read && !matches!(effect.outcome, Outcome::Rejected { .. }) {
+    if !effect.access.is_effect() && !matches!(effect.outcome, Outcome::Rejected { .. } | Outcome::Failed { .. }) {
         return None;
     }
     let resumed_at = explainer.clients[usize::from(effect.client.0)].resumed_at.take();
@@ -22,21 +25,54 @@ pub fn describe(explainer: &mut Explainer, position: usize, at: Time, effect: &E
             tr!("{opening}. The resource rejected the request: {reason}.", opening, reason)
         }
         Outcome::SoldOut => tr!("{opening}, but the stock was sold out.", opening),
+        Outcome::Repeated(_) => {
+            tr!("{opening}. Its idempotency key was already recorded, so nothing changed.", opening)
+        }
+        Outcome::Uncommitted(_) => tr!("{opening}. The update was not committed yet.", opening),
+        Outcome::RolledBack => {
+            tr!("At {at}, {effect} was rolled back.", at, effect = effect_name(explainer.header, effect.id?))
+        }
+        Outcome::Failed { error } => {
+            tr!("{opening}. The request failed: {error}.", opening, error = error.trim_end_matches('.'))
+        }
     })
+}
+
+/// Describes what a store holds after a change that no client made.
+pub fn describe_stored(explainer: &Explainer, at: Time, cell: CellId, stored: &StoredValue) -> Text {
+    let (cell, value) = (explainer.header.cell_name(cell), names::shorten(&stored.value));
+    tr!("At {at}, the stored value of {cell} was \"{value}\".", at, cell, value)
+}
+
+/// Names a cell, unless it is the only one.
+fn target(explainer: &Explainer, cell: CellId) -> Text {
+    if explainer.header.cells().count() == 1 {
+        tr!("the resource")
+    } else {
+        Text::same(explainer.header.cell_name(cell))
+    }
 }
 
 /// Returns the opening clause, such as "At 12.1s, B wrote to the resource".
 fn opening(explainer: &Explainer, at: Time, effect: &Effect, resumed_at: Option<Time>) -> Text {
     let name = names::client(explainer.header, effect.client);
-    let is_accepted = matches!(effect.outcome, Outcome::Accepted(_));
-    let action = match (effect.operation, is_accepted) {
-        (Operation::Write, true) => tr!("wrote to the resource"),
-        (Operation::Write, false) => tr!("tried to write"),
-        (Operation::Atomic, true) => tr!("updated the resource atomically"),
-        (Operation::Atomic, false) => tr!("attempted an atomic update"),
-        (Operation::Call, true) => tr!("called the third party"),
-        (Operation::Call, false) => tr!("tried to call the third party"),
-        (Operation::Read, _) => tr!("tried to read"),
+    let target = target(explainer, effect.cell);
+    if explainer.is_commit(effect) {
+        return tr!("At {at}, {name}'s update of {target} was committed", at, name, target);
+    }
+    let is_accepted = matches!(effect.outcome, Outcome::Accepted(_) | Outcome::Uncommitted(_));
+    let action = match (effect.access, is_accepted) {
+        (Access::Write, true) => tr!("wrote to {target}", target),
+        (Access::Replace, true) => tr!("replaced the value of {target}", target),
+        (Access::Write | Access::Replace, false) => tr!("tried to write"),
+        (Access::Atomic, true) => tr!("updated {target} atomically", target),
+        (Access::Atomic, false) => tr!("attempted an atomic update"),
+        (Access::Call, true) => tr!("called the third party"),
+        (Access::Call, false) => tr!("tried to call the third party"),
+        (Access::Read, _) => tr!("tried to read"),
+        (Access::Begin, _) => tr!("tried to begin a transaction"),
+        (Access::Commit, _) => tr!("tried to commit"),
+        (Access::Rollback, _) => tr!("tried to roll back"),
     };
     let action = match effect.token {
         Some(Token::Fencing(token)) => {
@@ -76,41 +112,22 @@ fn describe_accepted(
     result: &VersionedValue,
     opening: Text,
 ) -> Text {
-    // When and how the client learned the value that a write is based on.
-    let base =
-        explainer.context(effect.client).known.get(&result.base).filter(|_| effect.operation == Operation::Write);
-    let lost = explainer.scope.violation(position, Property::NoLostUpdate);
+    let lost = explainer.scope.violation(position, Property::NoLostUpdate).filter(|lost| lost.effect.is_some());
     let stale = explainer.scope.violation(position, Property::NoStaleWrite);
     let oversold = explainer.scope.violation(position, Property::NoOversell);
     let duplicate = explainer.scope.violation(position, Property::ExactlyOnce);
-    let first = match (base.copied(), lost) {
-        (Some((read, ValueSource::UnlockedRead)), Some(lost)) => tr!(
-            "{opening}. The write was based on a value read without the lock at {read}, before {victim}'s write.",
-            opening,
-            read,
-            victim = victim(explainer, lost)
-        ),
-        (Some((read, ValueSource::Read)), Some(lost)) => tr!(
-            "{opening}. The write was based on a value read at {read}, before {victim}'s write.",
-            opening,
-            read,
-            victim = victim(explainer, lost)
-        ),
-        (Some((at, ValueSource::OwnUpdate)), Some(lost)) => tr!(
-            "{opening}. The write was based on the result of its own update at {at}, before {victim}'s write.",
-            opening,
-            at,
-            victim = victim(explainer, lost)
-        ),
-        _ => tr!("{opening}.", opening),
-    };
-    let is_harmless = stale.is_some() && result.follows_latest() && !explainer.scope.is_data_corrupted;
+    let first = tr!("{opening}.", opening);
+    let is_harmless = stale.is_some()
+        && effect.access != Access::Replace
+        && result.follows_latest()
+        && !explainer.scope.is_data_corrupted;
     let rest = [
+        lost.and_then(|violation| base_text(explainer, Request { position, effect }, violation)),
         stale.map(|violation| stale_text(explainer, effect, violation)),
         is_harmless.then(|| tr!("It was based on the latest value, so it overwrote no update.")),
-        lost.map(|violation| lost_text(explainer, effect, violation)),
+        lost.map(|violation| lost_text(explainer, result, violation)),
         oversold.map(|_| tr!("This sale exceeded the stock.")),
-        duplicate.map(|_| tr!("The job took effect a second time.")),
+        duplicate.map(|violation| duplicate_text(explainer, violation)),
     ];
     rest.into_iter().flatten().fold(first, |text, next| tr!("{text} {next}", text, next))
 }
@@ -122,7 +139,7 @@ fn victim(explainer: &Explainer, violation: &Violation) -> String {
 
 fn stale_text(explainer: &Explainer, effect: &Effect, violation: &Violation) -> Text {
     let newer = victim(explainer, violation);
-    if effect.operation == Operation::Call {
+    if effect.access == Access::Call {
         return tr!("The third party accepted this stale call after one from the holder, {newer}.", newer);
     }
     if explainer.state.hold(effect.client, effect.hold).is_some_and(|(_, grant)| grant.is_none()) {
@@ -131,7 +148,7 @@ fn stale_text(explainer: &Explainer, effect: &Effect, violation: &Violation) -> 
             newer
         );
     }
-    if explainer.header.resource.guard == Guard::None {
+    if explainer.header.resource_of(effect.cell).guard == Guard::None {
         return tr!(
             "The resource has no fencing check, so it accepted this stale write after serving the newer holder, \
              {newer}.",
@@ -141,17 +158,42 @@ fn stale_text(explainer: &Explainer, effect: &Effect, violation: &Violation) -> 
     tr!("The resource accepted this stale write after serving the newer holder, {newer}.", newer)
 }
 
-fn lost_text(explainer: &Explainer, effect: &Effect, violation: &Violation) -> Text {
-    let value = match &effect.outcome {
-        Outcome::Accepted(result) => names::shorten(&result.value),
-        Outcome::Rejected { .. } | Outcome::SoldOut => String::new(),
+/// Says when and how a client learned the value on which it based the write that `lost` an update.
+fn base_text(explainer: &Explainer, write: Request, lost: &Violation) -> Option<Text> {
+    let trace = explainer.trace;
+    let (base, overwritten) = (trace.base_of(write)?, trace.rival_of(write, lost)?);
+    let (at, victim) = (trace.time(base.position), victim(explainer, lost));
+    let source = match base.effect.access {
+        Access::Read if trace.header.guarantees.exclusion && trace.hold_of(base.effect).is_none() => {
+            tr!("a value read without the lock at {at}", at)
+        }
+        Access::Read => tr!("a value read at {at}", at),
+        _ => tr!("the result of its own update at {at}", at),
     };
+    Some(if base.position < trace.executed(overwritten) {
+        tr!("The write was based on {source}, before {victim}'s write.", source, victim)
+    } else {
+        tr!("The write was based on {source}, which did not include {victim}'s write.", source, victim)
+    })
+}
+
+fn lost_text(explainer: &Explainer, result: &VersionedValue, violation: &Violation) -> Text {
+    let value = names::shorten(&result.value);
     tr!("{victim}'s update was lost: the value is now \"{value}\".", victim = victim(explainer, violation), value)
+}
+
+fn duplicate_text(explainer: &Explainer, violation: &Violation) -> Text {
+    match violation.effect {
+        Some(id) if matches!(id.operation, OperationId::Pass { .. }) => {
+            tr!("{effect} took effect a second time.", effect = effect_name(explainer.header, id))
+        }
+        _ => tr!("The job took effect a second time."),
+    }
 }
 
 fn rejection_reason(explainer: &Explainer, effect: &Effect, conflict: &str) -> Text {
     let conflict = &*names::shorten(conflict);
-    let resource = &explainer.header.resource;
+    let resource = explainer.header.resource_of(effect.cell);
     match (resource.guard, &effect.token) {
         (Guard::Fencing, Some(Token::Fencing(token))) => {
             tr!("fencing token {token} is older than {conflict}, the highest it had seen", token, conflict)

@@ -1,12 +1,12 @@
 //! The state of a narrative: what has happened in the run so far, and what has been said about it.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use locklab_checker::RunState;
 use locklab_history::time::Time;
 use locklab_history::wire::{ClientId, LockId};
 use locklab_history::{
-    ClientEvent, Effect, Event, EventKind, FaultEvent, Header, LockEvent, LockFailure, Operation, Outcome, Phase,
+    CellId, ClientEvent, Effect, Event, EventKind, FaultEvent, Header, LockEvent, LockFailure, Outcome, Phase,
 };
 use locklab_i18n::{Text, tr};
 
@@ -17,8 +17,6 @@ use super::trace::{Call, Trace};
 /// Per-client context for later sentences.
 #[derive(Clone, Debug, Default)]
 pub struct ClientContext {
-    /// When and how the client last learned each version of the resource's value.
-    pub known: BTreeMap<u32, (Time, ValueSource)>,
     /// The time at which the client resumed, until a sentence mentions it.
     pub resumed_at: Option<Time>,
     /// The position of the start of the client's last acquire.
@@ -26,14 +24,6 @@ pub struct ClientContext {
     pub belief: HolderBelief,
     /// What has been said since the client last entered the critical section.
     described: BTreeSet<RepeatedTopic>,
-}
-
-/// How a client learned a value.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ValueSource {
-    Read,
-    UnlockedRead,
-    OwnUpdate,
 }
 
 /// Something that a retry or renewal loop repeats, and that is described only the first time.
@@ -77,6 +67,8 @@ pub struct Explainer<'a> {
     pub(super) sentences: Vec<Sentence>,
     /// The positions of the commands that have been quoted.
     quoted: BTreeSet<usize>,
+    /// The versions that were written inside a transaction.
+    transactional: BTreeSet<(CellId, u32)>,
 }
 
 impl<'a> Explainer<'a> {
@@ -89,6 +81,7 @@ impl<'a> Explainer<'a> {
             clients: vec![ClientContext::default(); trace.header.clients.len()],
             sentences: Vec::new(),
             quoted: BTreeSet::new(),
+            transactional: BTreeSet::new(),
         }
     }
 
@@ -128,17 +121,18 @@ impl<'a> Explainer<'a> {
         self.header.guarantees.exclusion && self.state.hold(effect.client, effect.hold).is_none()
     }
 
+    /// Returns whether `effect` is the commit of an update that was executed earlier.
+    pub fn is_commit(&self, effect: &Effect) -> bool {
+        let Outcome::Accepted(result) = &effect.outcome else { return false };
+        effect.access.is_update() && self.transactional.contains(&(effect.cell, result.version))
+    }
+
     fn update_context(&mut self, position: usize, event: &Event) {
         match &event.kind {
             EventKind::Effect(effect) => {
-                let Outcome::Accepted(result) = &effect.outcome else { return };
-                let source = match effect.operation {
-                    Operation::Read if self.is_unlocked(effect) => ValueSource::UnlockedRead,
-                    Operation::Read => ValueSource::Read,
-                    Operation::Write | Operation::Atomic => ValueSource::OwnUpdate,
-                    Operation::Call => return,
-                };
-                self.clients[usize::from(effect.client.0)].known.insert(result.version, (event.at, source));
+                if let Outcome::Uncommitted(result) = &effect.outcome {
+                    self.transactional.insert((effect.cell, result.version));
+                }
             }
             EventKind::Client { client, event: ClientEvent::Entered { .. } } => {
                 self.clients[usize::from(client.0)].described.clear()

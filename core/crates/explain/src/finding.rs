@@ -7,12 +7,12 @@ use std::collections::BTreeSet;
 use locklab_checker::{Property, Report};
 use locklab_history::time::Time;
 use locklab_history::wire::ClientId;
-use locklab_history::{EventKind, Guard, Lease, NEVER, Outcome, Phase};
+use locklab_history::{Lease, NEVER, Phase};
 use locklab_i18n::{Text, tr};
 use serde::{Deserialize, Serialize};
 
 use super::trace::{Call, LockOperation, Trace};
-use super::{CauseClass, CauseKind, Rule, advice};
+use super::{CauseClass, CauseKind, Rule, advice, data_advice};
 
 /// A broken rule of the contract, or a circumstance that explains violations.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -192,7 +192,7 @@ impl<'a> TracedCause<'a> {
         let scripts = calls.iter().filter_map(|call| trace.script_lines(call)).flatten();
         let lines: BTreeSet<u16> = calls.iter().filter_map(|call| Some(call.location?.line)).chain(scripts).collect();
         let mut fix = fix.unwrap_or_else(|| advice::fix(kind, trace.header, &calls));
-        if let Some(advice) = fencing_advice(trace, report, kind) {
+        for advice in data_advice::protection(trace, report, kind, &properties) {
             fix = join(&fix, &advice);
         }
         RootCause {
@@ -216,7 +216,8 @@ impl<'a> TracedCause<'a> {
     }
 }
 
-fn join(first: &Text, second: &Text) -> Text {
+/// Joins two sentences.
+pub fn join(first: &Text, second: &Text) -> Text {
     tr!("{first} {second}", first, second)
 }
 
@@ -233,24 +234,4 @@ fn evidence(trace: &Trace, calls: &[Call]) -> Option<Text> {
     });
     let list = clauses.reduce(|left, right| tr!("{left}; {right}", left, right))?;
     Some(tr!("{list}.", list))
-}
-
-/// Says what the resource must do about a holder that cannot know that its lease has ended.
-fn fencing_advice(trace: &Trace, report: &Report, kind: CauseKind) -> Option<Text> {
-    let is_unnoticed_end = matches!(
-        kind,
-        CauseKind::CutOff | CauseKind::Delay | CauseKind::LongWork | CauseKind::Pause | CauseKind::ServerClock
-    );
-    if !is_unnoticed_end {
-        return None;
-    }
-    let guard = trace.header.resource.guard;
-    let is_intact = report.corrupting_properties.is_empty();
-    let is_rejection = |kind: &EventKind| matches!(kind, EventKind::Effect(effect) if matches!(effect.outcome, Outcome::Rejected { .. }));
-    if is_intact && guard != Guard::None {
-        // A guard that rejected nothing has shown neither that it works nor that it is missing.
-        let has_rejected = trace.events(0..NEVER).any(|(_, kind)| is_rejection(kind));
-        return has_rejected.then(|| tr!("Keep the resource's check on every write."));
-    }
-    Some(tr!("To protect the data, have the resource check a fencing token or a version on every request."))
 }

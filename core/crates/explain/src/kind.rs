@@ -88,6 +88,12 @@ kinds! {
     LongWork: "work-outlasts-lease", Usage, msg!("The work outlasts the lease");
     NoUnlock: "missing-unlock", Usage, msg!("The application never unlocks");
     Unprotected: "unprotected-access", Usage, msg!("Nothing protects the update");
+    RepeatedRequest: "repeated-request", Usage, msg!("A repeated request takes effect twice");
+    HalfDone: "interrupted-operation", Usage, msg!("An operation stops between its effects");
+    DataLoss: "data-loss", Usage, msg!("The store loses data");
+    UnlockBeforeCommit: "unlock-before-commit", Usage, msg!("The lock is released before the commit");
+    EarlySnapshot: "snapshot-before-lock", Usage, msg!("The transaction's snapshot is older than the lock");
+    UnfencedRead: "unfenced-read", Usage, msg!("A read does not store its fencing token");
     CircularWait: "circular-wait", Usage, msg!("Clients wait for locks that they hold");
     GaveUp: "gave-up", Usage, msg!("The job is not retried");
     Operator: "operator", Usage, msg!("An operator changes the lock's data");

@@ -12,6 +12,7 @@ mod conclusion;
 mod contract;
 pub use contract::Rule;
 
+mod data_advice;
 mod effect;
 mod explainer;
 mod fault;
@@ -85,14 +86,15 @@ pub fn explain(history: &History, report: &Report) -> Explanation {
     Explanation { causes, steps }
 }
 
-/// Returns the causes of the violations in `report`: one per kind and operation, broken rules first.
+/// Returns the causes of the violations in `report`: one per kind and operation. The causes of damage to the data
+/// come first, and then the broken rules.
 ///
 /// Every violated property belongs to at least one cause. A defect is listed even if it did no harm in this run.
 pub fn root_causes(history: &History, report: &Report) -> Vec<RootCause> {
     cause::notable_causes(&Trace::new(history), report)
 }
 
-/// Like [`root_causes`], but also lists the warnings that did no harm in this run.
+/// Like [`root_causes`], but with broken rules first, and with the warnings that did no harm in this run.
 pub fn findings(history: &History, report: &Report) -> Vec<RootCause> {
     cause::all_causes(&Trace::new(history), report)
 }

@@ -89,6 +89,13 @@ pub fn describe(explainer: &mut Explainer, position: usize, client: ClientId, ev
         ClientEvent::Entered { .. } if explainer.context(client).belief == HolderBelief::NeverAcquired => {
             Action { clause: tr!("{name} entered the critical section anyway", name), phase: None }
         }
+        ClientEvent::ResourceTimeout { .. } => {
+            Action { clause: tr!("{name} stopped waiting for the answer to its request", name), phase: None }
+        }
+        ClientEvent::Requeued { delivery } => Action {
+            clause: tr!("{name}'s operation was queued for delivery no. {number}", name, number = *delivery),
+            phase: None,
+        },
         ClientEvent::AlreadyDone { .. } => {
             Action { clause: tr!("{name} read that the job was already done, and skipped it", name), phase: None }
         }

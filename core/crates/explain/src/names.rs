@@ -34,6 +34,7 @@ pub fn machine(header: &Header, machine: Machine) -> Text {
         Machine::Client(id) => Text::same(client(header, id)),
         Machine::Node(id) => Text::same(node(header, id)),
         Machine::Resource => tr!("the resource"),
+        Machine::ThirdParty => tr!("the third party"),
     }
 }
 

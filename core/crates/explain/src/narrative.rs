@@ -49,6 +49,7 @@ fn describe(explainer: &mut Explainer, position: usize, event: &Event) -> Option
         EventKind::Effect(request) if explainer.is_in_scope(request.client) => {
             effect::describe(explainer, position, event.at, request)
         }
+        EventKind::Stored { cell, value } => Some(effect::describe_stored(explainer, event.at, *cell, value.as_ref()?)),
         _ => None,
     }
 }

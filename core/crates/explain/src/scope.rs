@@ -4,8 +4,8 @@ use locklab_checker::{Property, Report, RunState, Violation};
 use locklab_history::wire::ClientId;
 use locklab_history::{ClientEvent, EventKind, History, LockEvent};
 
-use super::RootCause;
 use super::trace::Trace;
+use super::{CauseKind, RootCause};
 
 /// The maximum number of clients whose actions are described.
 const MAX_CLIENTS: usize = 6;
@@ -46,8 +46,11 @@ impl Scope {
         }
         primary.extend(overlap_after_foreign_release(violations, &primary));
         let clients = relevant_clients(trace, report, &primary, &commands);
-        let end = end_of_violations(history, &primary);
-        let first = commands.iter().copied().fold(first_relevant_acquire(history, &primary), usize::min);
+        // An interruption comes after the operation's last effect, and a promotion can come after the loss of data.
+        let late_causes = causes.iter().filter(|cause| matches!(cause.kind, CauseKind::HalfDone | CauseKind::DataLoss));
+        let end = late_causes.map(|cause| cause.event + 1).fold(end_of_violations(history, &primary), usize::max);
+        let starts = primary.iter().filter_map(|violation| start_of_operation(trace, violation));
+        let first = commands.iter().copied().chain(starts).fold(first_relevant_acquire(history, &primary), usize::min);
         let faults = history.events.iter().filter(|event| matches!(event.kind, EventKind::Fault(_))).count();
         Scope {
             primary,
@@ -94,6 +97,16 @@ fn end_of_violations(history: &History, primary: &[Violation]) -> usize {
         primary.iter().all(|violation| position > violation.event && event.at > violation.until)
     });
     end.unwrap_or(history.events.len())
+}
+
+/// Returns where the damaged operation was first started, unless the damage is a conflict between two clients.
+fn start_of_operation(trace: &Trace, violation: &Violation) -> Option<usize> {
+    let (&client, others) = violation.clients.split_first()?;
+    let damaged = violation.effect.filter(|_| others.iter().all(|other| *other == client))?.operation;
+    trace
+        .client_events(client, 0..violation.event)
+        .find(|(_, event)| matches!(event, ClientEvent::Started { operation, .. } if *operation == Some(damaged)))
+        .map(|(position, _)| position)
 }
 
 /// Returns the first overlap that involves the victim of a foreign release.

@@ -1,9 +1,10 @@
-//! Operations on the protected resource, and their outcomes.
+//! Requests to the resources and the third party, and their outcomes.
 
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+use crate::EffectId;
 use crate::wire::{ClientId, RequestId};
 
 /// The index of a cell: an independently updated part of the resource, such as one order.
@@ -31,42 +32,58 @@ pub struct Effect {
     pub request: RequestId,
     /// The target cell.
     pub cell: CellId,
-    /// The requested operation.
-    pub operation: Operation,
+    /// The kind of request.
+    #[serde(alias = "operation")]
+    pub access: Access,
+    /// The effect that an update or a call asks for. If an imported history omits it, each request is its own effect.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub id: Option<EffectId>,
     /// The token sent with the request, if any.
     pub token: Option<Token>,
     /// The result.
     pub outcome: Outcome,
 }
 
-/// Identifies a write by its client, critical section number and request id.
-pub type WriteId = (ClientId, u32, RequestId);
-
-impl Effect {
-    /// Returns an id that is equal for duplicate deliveries of a write.
-    ///
-    /// Returns `None` for other operations, and for writes outside a critical section, whose request ids a restarted
-    /// client may reuse.
-    pub fn write_id(&self) -> Option<WriteId> {
-        (self.operation == Operation::Write && self.hold > 0).then_some((self.client, self.hold, self.request))
-    }
-}
-
-/// An operation on the resource.
+/// The kind of a request to a resource or to the third party.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Operation {
+pub enum Access {
     /// Reads the value.
     Read,
     /// Stores a value computed from the one that the client last knew (read-modify-write).
     Write,
     /// Checks and updates the value atomically, without an earlier read.
     Atomic,
-    /// Calls a third party that performs no checks. The stored value does not change.
+    /// Stores a value that does not depend on the old one, as with a file. This is a `write` step without a `read`.
+    Replace,
+    /// Calls the third party. The stored value does not change.
     Call,
+    /// Starts a database transaction.
+    Begin,
+    /// Commits the transaction.
+    Commit,
+    /// Rolls back the transaction of a client that gives up.
+    Rollback,
 }
 
-/// The result of an operation.
+impl Access {
+    /// Returns whether the request changes a cell.
+    pub fn is_update(self) -> bool {
+        matches!(self, Access::Write | Access::Atomic | Access::Replace)
+    }
+
+    /// Returns whether the request is an update or a call.
+    pub fn is_effect(self) -> bool {
+        self.is_update() || self == Access::Call
+    }
+
+    /// Returns whether the request begins or ends a transaction, and so concerns no particular cell.
+    pub fn is_transaction_control(self) -> bool {
+        matches!(self, Access::Begin | Access::Commit | Access::Rollback)
+    }
+}
+
+/// The result of a request.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Outcome {
@@ -79,14 +96,45 @@ pub enum Outcome {
     },
     /// The stock is exhausted.
     SoldOut,
+    /// The request's idempotency key was already recorded. Nothing changed, and the request counts as a success.
+    Repeated(VersionedValue),
+    /// An update succeeded inside a transaction. When that ends, a second [`Effect`] of the same request is
+    /// [`Outcome::Accepted`] or [`Outcome::RolledBack`].
+    Uncommitted(VersionedValue),
+    /// The transaction of an earlier update ended without a commit.
+    RolledBack,
+    /// The server answered with an error, such as a deadlock or a lack of memory.
+    Failed {
+        /// The server's message.
+        error: Arc<str>,
+    },
 }
 
-/// The state of a cell after an accepted request. An [`Operation::Call`] reaches no cell, so it has the default value.
+impl Outcome {
+    /// Returns the cell as the client then knows it, if the request succeeded.
+    pub fn result(&self) -> Option<&VersionedValue> {
+        match self {
+            Outcome::Accepted(result) | Outcome::Repeated(result) | Outcome::Uncommitted(result) => Some(result),
+            Outcome::Rejected { .. } | Outcome::SoldOut | Outcome::RolledBack | Outcome::Failed { .. } => None,
+        }
+    }
+}
+
+/// What a store holds for a cell.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct StoredValue {
+    /// See [`VersionedValue::version`]. A value that no client wrote, as after a loss of data, gets a new number.
+    pub version: u32,
+    /// The value. A missing key or row reads as zero, or as an empty register.
+    pub value: Arc<str>,
+}
+
+/// The state of a cell after an accepted request. An [`Access::Call`] reaches no cell, so it has the default value.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct VersionedValue {
     /// The version that a write was based on. For an atomic operation, the preceding version.
     pub base: u32,
-    /// The current version: the number of writes that the cell has accepted.
+    /// Identifies the value. The initial one is version 0, and each update of the cell takes the next number.
     pub version: u32,
     /// The current value, formatted for display.
     pub value: Arc<str>,

@@ -4,7 +4,10 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::{CellId, ClientStep, Effect, FaultEvent, GrantEvent, LockEvent, Machine, Mode, Operation};
+use super::{
+    Access, CellId, ClientStep, Effect, EffectId, FaultEvent, GrantEvent, LockEvent, Machine, Mode, OperationId,
+    StoredValue,
+};
 use crate::time::Time;
 use crate::wire::{ClientId, Command, LockId, NodeId, Record, Reply, RequestId};
 
@@ -57,6 +60,10 @@ pub enum EventKind {
     Grant { lock: LockId, event: GrantEvent },
     /// The resource processed a request.
     Effect(Arc<Effect>),
+    /// A cell's store does not hold the result of the last accepted update, for example after a failover. `value` is
+    /// what it holds instead, or `None` while it cannot be read. The run reads the store once more before it ends, so
+    /// the last such event or accepted update gives the cell's final value.
+    Stored { cell: CellId, value: Option<StoredValue> },
     /// A fault was injected or ended.
     Fault(FaultEvent),
     /// The scenario's fault number `fault` (starting at 1) had no effect. `at` is the text of its trigger. If
@@ -150,8 +157,14 @@ pub enum LossReason {
 #[serde(rename_all = "kebab-case")]
 #[expect(missing_docs, reason = "the variants document their fields")]
 pub enum ClientEvent {
-    /// The client started its steps. `run` is the iteration, starting at 1.
-    Started { run: u32 },
+    /// The client started iteration `run` of its steps, starting at 1. An imported history may omit `operation`.
+    Started {
+        run: u32,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        operation: Option<OperationId>,
+    },
+    /// The client's operation was not reported as finished, and will start again. The first `delivery` was number 1.
+    Requeued { delivery: u32 },
     /// The client began a step.
     Step { step: ClientStep },
     /// The client entered the critical section. `hold` numbers its critical sections from 1; a reentrant acquisition
@@ -162,7 +175,14 @@ pub enum ClientEvent {
     /// The lock implementation reported an event.
     Lock { lock: LockId, event: LockEvent },
     /// The client sent a request to the resource, which records the result as an [`Effect`].
-    ResourceRequest { request: RequestId, operation: Operation, cell: CellId },
+    ResourceRequest {
+        request: RequestId,
+        #[serde(alias = "operation")]
+        access: Access,
+        cell: CellId,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        id: Option<EffectId>,
+    },
     /// The client received the resource's reply.
     ResourceReply { request: RequestId, accepted: bool },
     /// A request to the resource timed out or hit a partition.

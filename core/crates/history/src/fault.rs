@@ -17,6 +17,8 @@ pub enum Machine {
     Node(NodeId),
     /// The host of the protected resource.
     Resource,
+    /// The outside service that `call` steps reach, such as a payment provider.
+    ThirdParty,
 }
 
 impl Machine {

@@ -1,9 +1,9 @@
 //! The header of a history: the participants of the run and the lock's guarantees.
 
 use locklab_i18n::Text;
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize};
 
-use super::{CellId, Environment, Machine};
+use super::{Access, CellId, Environment, Machine, PlannedEffect};
 use crate::time::Span;
 use crate::wire::NodeId;
 
@@ -37,8 +37,9 @@ pub struct Header {
     pub nodes: Vec<NodeInfo>,
     /// The locks, by id.
     pub locks: Vec<LockInfo>,
-    /// The protected resource.
-    pub resource: ResourceInfo,
+    /// The protected resources; at least one. A [`CellId`] counts through the cells of all of them.
+    #[serde(alias = "resource", deserialize_with = "one_or_more")]
+    pub resources: Vec<ResourceInfo>,
     /// The environment in which the run executed.
     pub environment: Environment,
     /// The Lua scripts of a *real program*: the user's own code, which runs in place of a lock definition.
@@ -68,13 +69,53 @@ fn is_zero(span: &Span) -> bool {
     *span == Span::ZERO
 }
 
+fn one_or_more<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<ResourceInfo>, D::Error> {
+    #[derive(Deserialize)]
+    #[serde(untagged, expecting = "expected resources with a kind, a guard, an initial value and cells")]
+    enum Resources {
+        One(ResourceInfo),
+        List(Vec<ResourceInfo>),
+    }
+    match Resources::deserialize(deserializer)? {
+        Resources::One(resource) => Ok(vec![resource]),
+        Resources::List(list) if list.is_empty() => Err(serde::de::Error::invalid_length(0, &"at least one resource")),
+        Resources::List(list) => Ok(list),
+    }
+}
+
 impl Header {
+    /// Iterates over the name and the resource of each cell, in the order of their ids.
+    pub fn cells(&self) -> impl Iterator<Item = (&str, &ResourceInfo)> {
+        self.resources.iter().flat_map(|resource| resource.cells.iter().map(move |name| (name.as_str(), resource)))
+    }
+
+    /// Returns the name of a cell, which is empty if there is no such cell.
+    pub fn cell_name(&self, cell: CellId) -> &str {
+        self.cells().nth(cell.0.into()).map_or("", |(name, _)| name)
+    }
+
+    /// Returns the resource of a cell, or the first one if there is no such cell.
+    pub fn resource_of(&self, cell: CellId) -> &ResourceInfo {
+        self.cells().nth(cell.0.into()).map_or(&self.resources[0], |(_, resource)| resource)
+    }
+
+    /// Returns whether any resource has this guard.
+    pub fn has_guard(&self, guard: Guard) -> bool {
+        self.resources.iter().any(|resource| resource.guard == guard)
+    }
+
+    /// Returns whether any resource is of this kind.
+    pub fn has_kind(&self, kind: ResourceKind) -> bool {
+        self.resources.iter().any(|resource| resource.kind == kind)
+    }
+
     /// Returns the name by which a scenario refers to a machine of this run.
     pub fn machine_name(&self, machine: Machine) -> &str {
         match machine {
             Machine::Client(client) => &self.clients[usize::from(client.0)].name,
             Machine::Node(node) => &self.nodes[usize::from(node.0)].name,
             Machine::Resource => "resource",
+            Machine::ThirdParty => "third-party",
         }
     }
 
@@ -153,6 +194,16 @@ pub struct ClientInfo {
     pub name: String,
     /// The resource cell that the client uses. `None` means the first cell.
     pub cell: Option<CellId>,
+    /// The effects of each of its operations, in the order of its steps.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub effects: Vec<PlannedEffect>,
+}
+
+impl ClientInfo {
+    /// Iterates over the effects without which an operation is half done. Replacing writes to one cell count as one.
+    pub fn required_effects(&self) -> impl Iterator<Item = &PlannedEffect> {
+        self.effects.iter().filter(|effect| effect.access != Access::Replace || effect.step.ordinal == 0)
+    }
 }
 
 /// A server of the run.
@@ -237,7 +288,7 @@ pub struct ResourceInfo {
     pub guard: Guard,
     /// The initial stock or balance; 0 for a register or a job.
     pub initial: i64,
-    /// The cell names, indexed by [`super::CellId`]. Most resources have one cell.
+    /// The cell names. Most resources have one cell.
     pub cells: Vec<String>,
 }
 
@@ -254,6 +305,18 @@ pub enum ResourceKind {
     Ledger,
     /// A job whose effect must happen exactly once.
     Job,
+}
+
+impl ResourceKind {
+    /// Returns the name in a scenario file.
+    pub const fn name(self) -> &'static str {
+        match self {
+            ResourceKind::Register => "register",
+            ResourceKind::Stock => "stock",
+            ResourceKind::Ledger => "ledger",
+            ResourceKind::Job => "job",
+        }
+    }
 }
 
 /// The check that the resource applies before accepting a request.

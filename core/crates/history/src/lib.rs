@@ -22,6 +22,7 @@ mod lease_index;
 mod lock;
 mod margins;
 mod messages;
+mod operation;
 mod step;
 mod validate;
 
@@ -29,7 +30,7 @@ use serde::{Deserialize, Serialize};
 
 pub use active_faults::ActiveFaults;
 pub use digest::Digest;
-pub use effect::{CellId, Effect, Operation, Outcome, Token, VersionedValue, WriteId};
+pub use effect::{Access, CellId, Effect, Outcome, StoredValue, Token, VersionedValue};
 pub use environment::{Environment, EnvironmentClock};
 pub use event::{
     ClientEvent, CodeLocation, EndReason, Event, EventKind, KeyChange, LeaveReason, LossReason, Phase, Section,
@@ -45,6 +46,7 @@ pub use lease::{ActiveLease, ActiveLeases};
 pub use lease_index::{Lease, LeaseIndex, NEVER, Term};
 pub use lock::{InvalidValue, LockEvent, LockFailure, Mode, ValueUse};
 pub use margins::{Margins, RenewalMargin};
+pub use operation::{EffectId, EffectStep, OperationId, OperationOutcome, PlannedEffect};
 pub use step::{ClientStep, InvalidStep};
 
 locklab_i18n::translations!();

@@ -4,6 +4,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
+use crate::CellId;
 use crate::time::Span;
 
 /// One step of a client. A *slot* is an index into the client's locks; most clients have a single lock, in slot 0.
@@ -40,19 +41,46 @@ pub enum ClientStep {
         /// An index into the client's locks.
         slot: u8,
     },
-    /// `read`: reads the resource.
-    Read,
+    /// `read`: reads a cell.
+    Read {
+        /// The cell that the step names, or `None` for the client's own.
+        cell: Option<CellId>,
+        /// `for-update`: locks the row until the transaction ends.
+        for_update: bool,
+    },
     /// A duration such as `3s`: works for that long.
     Work(Span),
     /// `write`: writes a new value computed from the last read, or from the result of a later update by this client.
-    Write,
-    /// `atomic`: performs an atomic read-modify-write on the resource.
-    Atomic,
-    /// `call`: causes a side effect in an external system that has no guard.
+    /// Without an earlier `read` step, it replaces the value.
+    Write {
+        /// The cell that the step names, or `None` for the client's own.
+        cell: Option<CellId>,
+        /// `amount=-30`: overrides the client's amount.
+        amount: Option<i64>,
+    },
+    /// `atomic`: performs an atomic read-modify-write on a cell.
+    Atomic {
+        /// The cell that the step names, or `None` for the client's own.
+        cell: Option<CellId>,
+        /// `amount=-30`: overrides the client's amount.
+        amount: Option<i64>,
+    },
+    /// `call`: causes a side effect at the third party.
     Call,
+    /// `begin`: starts a database transaction.
+    Begin,
+    /// `commit`: commits it.
+    Commit,
 }
 
 impl ClientStep {
+    /// A `read` step without options.
+    pub const READ: ClientStep = ClientStep::Read { cell: None, for_update: false };
+    /// A `write` step without options.
+    pub const WRITE: ClientStep = ClientStep::Write { cell: None, amount: None };
+    /// An `atomic` step without options.
+    pub const ATOMIC: ClientStep = ClientStep::Atomic { cell: None, amount: None };
+
     /// Returns a `lock` step without options.
     pub const fn lock(slot: u8) -> ClientStep {
         ClientStep::Lock { slot, ttl: None, cancel: None }
@@ -65,7 +93,7 @@ impl ClientStep {
 
     /// Returns the usual steps of a client: lock, read, work for `work`, write and unlock.
     pub const fn read_modify_write(work: Span) -> [ClientStep; 5] {
-        [ClientStep::lock(0), ClientStep::Read, ClientStep::Work(work), ClientStep::Write, ClientStep::unlock(0)]
+        [ClientStep::lock(0), ClientStep::READ, ClientStep::Work(work), ClientStep::WRITE, ClientStep::unlock(0)]
     }
 
     /// Returns the duration of the work if `steps` are those of [`ClientStep::read_modify_write`].
@@ -76,7 +104,39 @@ impl ClientStep {
 
     /// Returns whether the step has an effect on the resource.
     pub fn is_write(self) -> bool {
-        matches!(self, ClientStep::Write | ClientStep::Atomic | ClientStep::Call)
+        matches!(self, ClientStep::Write { .. } | ClientStep::Atomic { .. } | ClientStep::Call)
+    }
+
+    /// Returns whether the step sends a request to a resource or to the third party.
+    pub fn is_request(self) -> bool {
+        self.slot().is_none() && !matches!(self, ClientStep::Work(_))
+    }
+
+    /// Returns whether this is a `read` step.
+    pub fn is_read(self) -> bool {
+        matches!(self, ClientStep::Read { .. })
+    }
+
+    /// Returns the cell that the step names, if any.
+    pub fn named_cell(self) -> Option<CellId> {
+        match self {
+            ClientStep::Read { cell, .. } | ClientStep::Write { cell, .. } | ClientStep::Atomic { cell, .. } => cell,
+            _ => None,
+        }
+    }
+
+    /// Returns the cell that the step reads or updates, for a client whose own cell is `own`.
+    pub fn cell(self, own: CellId) -> Option<CellId> {
+        let uses_cell = matches!(self, ClientStep::Read { .. } | ClientStep::Write { .. } | ClientStep::Atomic { .. });
+        uses_cell.then(|| self.named_cell().unwrap_or(own))
+    }
+
+    /// Returns the `amount` option.
+    pub fn amount(self) -> Option<i64> {
+        match self {
+            ClientStep::Write { amount, .. } | ClientStep::Atomic { amount, .. } => amount,
+            _ => None,
+        }
     }
 
     /// Returns the slot of the lock that the step uses, if any.
@@ -86,7 +146,13 @@ impl ClientStep {
             | ClientStep::Unlock { slot, .. }
             | ClientStep::Extend { slot, .. }
             | ClientStep::Check { slot } => Some(slot),
-            ClientStep::Read | ClientStep::Work(_) | ClientStep::Write | ClientStep::Atomic | ClientStep::Call => None,
+            ClientStep::Read { .. }
+            | ClientStep::Work(_)
+            | ClientStep::Write { .. }
+            | ClientStep::Atomic { .. }
+            | ClientStep::Call
+            | ClientStep::Begin
+            | ClientStep::Commit => None,
         }
     }
 
@@ -112,28 +178,36 @@ impl ClientStep {
             ClientStep::Lock { ttl, cancel, .. } => [ttl.as_mut(), cancel.as_mut()],
             ClientStep::Unlock { cancel: span, .. } | ClientStep::Extend { ttl: span, .. } => [span.as_mut(), None],
             ClientStep::Work(span) => [Some(span), None],
-            ClientStep::Check { .. } | ClientStep::Read | ClientStep::Write | ClientStep::Atomic | ClientStep::Call => {
-                [None, None]
-            }
+            ClientStep::Check { .. }
+            | ClientStep::Read { .. }
+            | ClientStep::Write { .. }
+            | ClientStep::Atomic { .. }
+            | ClientStep::Call
+            | ClientStep::Begin
+            | ClientStep::Commit => [None, None],
         };
         durations.into_iter().flatten()
     }
 
-    /// Formats the step with `lock` as the words that identify its lock, such as `["orders", "shared"]`.
-    pub fn format(self, lock: impl IntoIterator<Item = String>) -> String {
+    /// Formats the step with `target` as the words that name its lock or cell, such as `["orders", "shared"]`.
+    pub fn format(self, target: impl IntoIterator<Item = String>) -> String {
         let verb = match self {
             ClientStep::Lock { .. } => "lock",
             ClientStep::Extend { .. } => "extend",
             ClientStep::Unlock { .. } => "unlock",
             ClientStep::Check { .. } => "check",
-            ClientStep::Read => "read",
+            ClientStep::Read { .. } => "read",
             ClientStep::Work(span) => return span.to_string(),
-            ClientStep::Write => "write",
-            ClientStep::Atomic => "atomic",
+            ClientStep::Write { .. } => "write",
+            ClientStep::Atomic { .. } => "atomic",
             ClientStep::Call => "call",
+            ClientStep::Begin => "begin",
+            ClientStep::Commit => "commit",
         };
         let mut words = vec![verb.to_owned()];
-        words.extend(lock);
+        words.extend(target);
+        words.extend(matches!(self, ClientStep::Read { for_update: true, .. }).then(|| "for-update".to_owned()));
+        words.extend(self.amount().map(|amount| format!("amount={amount}")));
         words.extend(self.ttl().map(|ttl| format!("ttl={ttl}")));
         words.extend(self.cancel().map(|cancel| format!("cancel={cancel}")));
         words.join(" ")
@@ -142,7 +216,9 @@ impl ClientStep {
     /// Parses the displayed form, skipping any words that do not belong to it.
     fn parse_leniently(text: &str) -> Option<ClientStep> {
         let words: Vec<&str> = text.split(' ').collect();
-        let slot = words.get(1).and_then(|number| number.parse::<u8>().ok()?.checked_sub(1)).unwrap_or(0);
+        let index = words.get(1).and_then(|number| number.parse::<u8>().ok()?.checked_sub(1));
+        let (slot, cell) = (index.unwrap_or(0), index.map(CellId));
+        let amount = words.iter().find_map(|word| word.strip_prefix("amount=")?.parse().ok());
         let option = |prefix| words.iter().find_map(|word| word.strip_prefix(prefix)?.parse::<Span>().ok());
         let (ttl, cancel) = (option("ttl="), option("cancel="));
         Some(match words[0] {
@@ -150,9 +226,11 @@ impl ClientStep {
             "extend" => ClientStep::Extend { slot, ttl },
             "unlock" => ClientStep::Unlock { slot, cancel },
             "check" => ClientStep::Check { slot },
-            "read" => ClientStep::Read,
-            "write" => ClientStep::Write,
-            "atomic" => ClientStep::Atomic,
+            "read" => ClientStep::Read { cell, for_update: words.contains(&"for-update") },
+            "write" => ClientStep::Write { cell, amount },
+            "atomic" => ClientStep::Atomic { cell, amount },
+            "begin" => ClientStep::Begin,
+            "commit" => ClientStep::Commit,
             "call" => ClientStep::Call,
             duration => ClientStep::Work(duration.parse().ok()?),
         })
@@ -161,7 +239,8 @@ impl ClientStep {
 
 impl fmt::Display for ClientStep {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let number = self.slot().filter(|slot| *slot > 0).map(|slot| u16::from(slot) + 1);
+        let index = self.slot().filter(|slot| *slot > 0).or(self.named_cell().map(|cell| cell.0));
+        let number = index.map(|index| u16::from(index) + 1);
         f.write_str(&self.format(number.map(|number| number.to_string())))
     }
 }
@@ -193,15 +272,24 @@ mod tests {
 
     #[test]
     fn steps_round_trip_through_their_text() {
-        for text in ["lock", "lock 2 ttl=5s cancel=0s", "extend ttl=1.5s", "unlock 3", "check", "read", "250ms", "call"]
-        {
+        for text in [
+            "lock",
+            "lock 2 ttl=5s cancel=0s",
+            "extend ttl=1.5s",
+            "unlock 3",
+            "check",
+            "read 2 for-update",
+            "write amount=-3",
+            "250ms",
+            "call",
+        ] {
             assert_eq!(ClientStep::try_from(text.to_owned()).map(String::from).as_deref(), Ok(text));
         }
     }
 
     #[test]
     fn other_text_is_not_a_step() {
-        for text in ["", "sleep", "read 2", "lock 0", "unlock ttl=5s", "3s 4s"] {
+        for text in ["", "sleep", "call 2", "lock 0", "unlock ttl=5s", "3s 4s"] {
             assert!(ClientStep::try_from(text.to_owned()).is_err(), "{text}");
         }
     }

@@ -1,6 +1,6 @@
 //! Validates the ids in untrusted events. Checkers and renderers use ids as indexes into the header.
 
-use super::{CellId, ClientEvent, EventKind, Header, HistoryErrorKind, Machine};
+use super::{CellId, ClientEvent, EffectId, EventKind, Header, HistoryErrorKind, Machine, OperationId};
 use crate::wire::{ClientId, LockId, NodeId};
 
 type Result = std::result::Result<(), HistoryErrorKind>;
@@ -20,7 +20,8 @@ pub(super) fn check_ids(event: &EventKind, header: &Header) -> Result {
             ids.node(*node).and(ids.client(creator)).and(ids.client(*by))
         }
         EventKind::Grant { lock, event } => ids.lock(*lock).and(ids.client(event.client())),
-        EventKind::Effect(effect) => ids.client(effect.client).and(ids.cell(effect.cell)),
+        EventKind::Effect(effect) => ids.client(effect.client).and(ids.cell(effect.cell)).and(ids.effect(effect.id)),
+        EventKind::Stored { cell, .. } => ids.cell(*cell),
         EventKind::Fault(fault) => {
             let (subject, peer) = fault.machines();
             ids.machine(subject).and(peer.map_or(Ok(()), |peer| ids.machine(peer)))
@@ -38,8 +39,9 @@ impl Ids<'_> {
             ClientEvent::Entered { lock, .. } | ClientEvent::Left { lock, .. } | ClientEvent::Lock { lock, .. } => {
                 self.lock(*lock)
             }
-            ClientEvent::ResourceRequest { cell, .. } => self.cell(*cell),
-            ClientEvent::Started { .. }
+            ClientEvent::ResourceRequest { cell, id, .. } => self.cell(*cell).and(self.effect(*id)),
+            ClientEvent::Started { operation, .. } => operation.map_or(Ok(()), |operation| self.operation(operation)),
+            ClientEvent::Requeued { .. }
             | ClientEvent::Step { .. }
             | ClientEvent::ResourceReply { .. }
             | ClientEvent::ResourceTimeout { .. }
@@ -48,11 +50,23 @@ impl Ids<'_> {
         }
     }
 
+    fn effect(&self, id: Option<EffectId>) -> Result {
+        let Some(EffectId { operation, step }) = id else { return Ok(()) };
+        self.operation(operation).and(step.cell.map_or(Ok(()), |cell| self.cell(cell)))
+    }
+
+    fn operation(&self, operation: OperationId) -> Result {
+        match operation {
+            OperationId::Pass { client, .. } => self.client(client),
+            OperationId::Job { cell, .. } => self.cell(cell),
+        }
+    }
+
     fn machine(&self, machine: Machine) -> Result {
         match machine {
             Machine::Client(client) => self.client(client),
             Machine::Node(node) => self.node(node),
-            Machine::Resource => Ok(()),
+            Machine::Resource | Machine::ThirdParty => Ok(()),
         }
     }
 
@@ -69,7 +83,7 @@ impl Ids<'_> {
     }
 
     fn cell(&self, id: CellId) -> Result {
-        check_range("cell", id.0.into(), self.0.resource.cells.len())
+        check_range("cell", id.0.into(), self.0.cells().count())
     }
 }
 

@@ -313,7 +313,7 @@ impl Builder<'_> {
             received: Some(at),
             failure: None,
             target: ExchangeTarget::Service(Phase::Resource),
-            operation: None,
+            access: None,
             outcome: None,
             tone: tone(step.actor),
             label: request.clone(),

@@ -1,24 +1,23 @@
-//! The data that a lock protects: a set of cells (such as one per order), and a guard that can reject requests.
+//! The application's data: cells with their guards, in three kinds of store, and the third party.
 //!
-//! The resource is unaware of locks. The checker finds lost updates and similar damage from the order in which the
-//! resource accepts requests. A resource is either a standalone server ([`Resource`]) or *colocated*, that is, stored
-//! in the lock service ([`ResourceObserver`]).
+//! A client sends a [`ResourceRequest`], whatever the store. [`Standalone`] executes it directly, [`redis`] turns it
+//! into a command, and a [`Procedure`] into SQL statements. Each gives an [`Answer`]. [`Versions`] then adds what no
+//! real store reports: from which earlier value each value was computed. The checker does its accounting from that.
+//!
+//! Nothing here knows about locks.
 
-mod bases;
 mod cell;
-mod colocated;
-mod database;
-mod redis;
-mod redis_commands;
+mod procedure;
+pub mod redis;
 mod request;
-mod statements;
+pub mod sql;
+mod standalone;
 mod value;
+mod versions;
 
-pub use cell::Resource;
-pub use colocated::{ObservedCommand, ResourceObserver};
-pub use database::{DatabaseObserver, operation_of_statement};
-pub use redis::{RedisObserver, operation_of_redis_command};
-pub use redis_commands::RedisCommands;
-pub use request::{CommandInputs, KnownCell, ResourceRequest, ResourceResponse, Timestamps};
-pub use statements::Statements;
+pub use cell::{CellSpec, KeyUse, ResourceStore};
+pub use procedure::Procedure;
+pub use request::{Answer, KnownCell, Reading, ResourceRequest, ResourceResponse};
+pub use standalone::Standalone;
 pub use value::{initial_value, is_sold_out, next_value};
+pub use versions::{CellValues, Versions};

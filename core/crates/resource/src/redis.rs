@@ -1,116 +1,146 @@
-//! Observes a resource stored in the lock's Redis, with one string key per cell (such as one order).
+//! The commands for a cell in Redis.
 //!
-//! Detecting lost updates requires versions, which Redis does not have. The observer assigns them by following every
-//! resource command in execution order, in both simulated and live runs. A failover or a restart can bring back an
-//! older value, so a request is based on the version whose value it found, which need not be the latest.
+//! The cell `stock` is the string key `stock`. Its guard uses a key such as `{stock}:version`, and each recorded update
+//! one such as `{stock}:A-1`. The hash tag puts them all into one slot of a cluster.
+//!
+//! A request that needs a check is a Lua script. Its `KEYS` are those that the cell uses, in the order above. `ARGV[1]`
+//! is the new value or the change, and `ARGV[2]` is the client's version or fencing token. The reply is an array that
+//! starts with `ok`, `repeated`, `rejected` or `sold-out`.
 
 use std::sync::Arc;
 
 use locklab_history::wire::{Command, Reply};
-use locklab_history::{Effect, Operation, Outcome, ResourceKind};
+use locklab_history::{Access, Guard, ResourceKind};
 
-use super::bases::Bases;
-use super::{ObservedCommand, RedisCommands, initial_value, next_value};
+use crate::{Answer, CellSpec, KeyUse, Reading, ResourceRequest, initial_value};
 
-/// Tracks the versions of cells stored in Redis.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct RedisObserver {
-    commands: RedisCommands,
-    initial: i64,
-    cells: Vec<RecentValues>,
-    /// Finds the *base* of a write: the version from which the client computed the new value.
-    bases: Bases,
+/// Returns the command that stores the cell's initial value.
+pub fn setup_command(spec: &CellSpec) -> Command {
+    Command::new(["SET", &spec.name, &initial_value(spec.kind, spec.initial)])
 }
 
-/// The number of updates that a cell has accepted, and the values of the last few, oldest first.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-struct RecentValues {
-    version: u32,
-    values: Vec<Arc<str>>,
+/// Returns the command for a read or an update.
+pub fn command(spec: &CellSpec, request: &ResourceRequest) -> Command {
+    let keys = keys(spec, request);
+    if needs_script(spec, request) {
+        let head = ["EVAL".to_owned(), script(spec, request, keys.len()), keys.len().to_string()];
+        return Command::new(head.iter().chain(&keys).chain(&arguments(spec, request)).map(String::as_str));
+    }
+    match (request.access, &keys[..]) {
+        (Access::Read, [cell]) => Command::new(["GET", cell]),
+        (Access::Read, _) => Command::new(["MGET"].into_iter().chain(keys.iter().map(String::as_str))),
+        (_, [cell, key]) => Command::new(["MSET", cell, &request.value, key, "done"]),
+        _ => Command::new(["SET", &spec.name, &request.value]),
+    }
 }
 
-/// The number of values that are kept for each cell.
-const MAX_VALUES: usize = 8;
+/// Interprets the reply to [`command`].
+pub fn answer(spec: &CellSpec, request: &ResourceRequest, reply: &Reply) -> Answer {
+    let values = match reply {
+        Reply::Error(error) => return Answer::Failed(error.as_str().into()),
+        Reply::Array(values) => &values[..],
+        value => std::slice::from_ref(value),
+    };
+    if !needs_script(spec, request) {
+        let written = Reading { value: request.value.clone(), ..Reading::default() };
+        return Answer::Accepted(if request.access == Access::Read { reading(spec, values) } else { written });
+    }
+    let rest = values.get(1..).unwrap_or_default();
+    match values.first().and_then(Reply::text).as_deref() {
+        Some("ok") => Answer::Accepted(reading(spec, rest)),
+        Some("repeated") => Answer::Repeated(reading(spec, rest)),
+        Some("rejected") => Answer::Rejected(rest.first().and_then(Reply::text).map_or(request.key.clone(), Arc::from)),
+        Some("sold-out") => Answer::SoldOut,
+        _ => Answer::Failed(reply.to_string().into()),
+    }
+}
 
-impl RedisObserver {
-    /// Creates an observer for `cells` cells (at least one).
-    pub fn new(commands: RedisCommands, initial: i64, cells: usize) -> RedisObserver {
-        RedisObserver {
-            commands,
-            initial,
-            cells: vec![RecentValues::default(); cells.max(1)],
-            bases: Bases::new(commands.kind),
+fn keys(spec: &CellSpec, request: &ResourceRequest) -> Vec<String> {
+    let suffixes = spec.stamp_name().into_iter().chain((spec.keys != KeyUse::Ignored).then_some(&*request.key));
+    [spec.name.to_string()].into_iter().chain(suffixes.map(|suffix| format!("{{{}}}:{suffix}", spec.name))).collect()
+}
+
+/// Interprets the values of the first [`keys`].
+fn reading(spec: &CellSpec, values: &[Reply]) -> Reading {
+    let mut values = values.iter().map(Reply::text);
+    let value = spec.value_or_empty(values.next().flatten());
+    let stamp = spec.stamp_name().and_then(|_| values.next()??.parse().ok()).unwrap_or(0);
+    Reading { value, stamp, is_recorded: values.next().flatten().is_some() }
+}
+
+fn needs_script(spec: &CellSpec, request: &ResourceRequest) -> bool {
+    match request.access {
+        Access::Read => spec.read_token(request).is_some(),
+        access => access == Access::Atomic || spec.guard != Guard::None || spec.keys == KeyUse::Idempotent,
+    }
+}
+
+fn arguments(spec: &CellSpec, request: &ResourceRequest) -> Vec<String> {
+    let is_addition = request.access == Access::Atomic && spec.kind != ResourceKind::Register;
+    let value = if is_addition { request.amount.to_string() } else { request.value.to_string() };
+    let stamp = match spec.guard {
+        // Without a token, the request is older than any other.
+        Guard::Fencing => Some(request.fencing_token().map_or("-1".to_owned(), |token| token.to_string())),
+        Guard::Version => request.base.as_ref().map(|base| base.stamp.to_string()),
+        Guard::None | Guard::Timestamp | Guard::UniqueKey | Guard::StateMachine => None,
+    };
+    [value].into_iter().chain(stamp).collect()
+}
+
+fn script(spec: &CellSpec, request: &ResourceRequest, key_count: usize) -> String {
+    let has_stamp = spec.stamp_name().is_some();
+    let read_stamp = if has_stamp { "local stamp = redis.call('GET', KEYS[2]) or '0'\n" } else { "" };
+    let store_stamp = if has_stamp { "redis.call('SET', KEYS[2], stamp)\n" } else { "" };
+    let guard = guard_lines(spec, request);
+    if request.access == Access::Read {
+        return format!("{read_stamp}{guard}{store_stamp}return {{'ok', unpack(redis.call('MGET', unpack(KEYS)))}}\n");
+    }
+    let result = if has_stamp { "value, stamp" } else { "value" };
+    let if_recorded = |reply: &str| format!("if redis.call('GET', KEYS[{key_count}]) then return {{{reply}}} end\n");
+    let check_key = match spec.keys {
+        KeyUse::Idempotent => if_recorded(&format!("'repeated', {result}")),
+        KeyUse::Unique => if_recorded("'rejected'"),
+        KeyUse::Ignored | KeyUse::Recorded => String::new(),
+    };
+    let store_key = format!("redis.call('SET', KEYS[{key_count}], 'done')\n");
+    let lines: [&str; _] = [
+        &format!("local value = redis.call('GET', KEYS[1]) or '{}'\n", initial_value(spec.kind, 0)),
+        read_stamp,
+        &check_key,
+        guard,
+        value_lines(spec, request),
+        "redis.call('SET', KEYS[1], value)\n",
+        store_stamp,
+        if spec.keys == KeyUse::Ignored { "" } else { &store_key },
+        &format!("return {{'ok', {result}}}\n"),
+    ];
+    lines.concat()
+}
+
+/// Returns the Lua that checks the guard and computes the new `stamp`.
+fn guard_lines(spec: &CellSpec, request: &ResourceRequest) -> &'static str {
+    match spec.guard {
+        Guard::Fencing => {
+            "if tonumber(ARGV[2]) < tonumber(stamp) then return {'rejected', stamp} end\nstamp = ARGV[2]\n"
         }
-    }
-
-    /// Returns the commands that initialize the cells before a run.
-    pub fn setup_commands(&self, cells: &[Arc<str>]) -> Vec<Command> {
-        cells.iter().map(|cell| Command::new(["SET", cell, &initial_value(self.commands.kind, self.initial)])).collect()
-    }
-
-    /// Returns the effect of a resource command, or `None` if it failed.
-    pub fn observe(&mut self, observed: ObservedCommand<'_>) -> Option<Effect> {
-        let ObservedCommand { client, hold, request, cell, command, reply, .. } = observed;
-        if matches!(reply, Reply::Error(_)) {
-            return None;
+        Guard::Version if request.base.is_some() => {
+            "if ARGV[2] ~= stamp then return {'rejected', stamp} end\nstamp = string.format('%d', stamp + 1)\n"
         }
-        let operation = operation_of_redis_command(command);
-        let mut outcome = self.commands.response(operation, reply).outcome;
-        if let Outcome::Accepted(result) = &mut outcome {
-            let (kind, index) = (self.commands.kind, usize::from(cell.0).min(self.cells.len() - 1));
-            let recent = &mut self.cells[index];
-            if operation == Operation::Write {
-                // The reply is only OK, so the value comes from the command, `SET key value`.
-                result.value = Arc::from(command.arg(2)?);
-            }
-            // The base is the version that the request read, or from which its new value was computed.
-            result.base = match operation {
-                Operation::Read => recent.version_where(|value| *value == *result.value),
-                Operation::Write => self.bases.find(client, &result.value),
-                Operation::Atomic | Operation::Call => {
-                    recent.version_where(|value| is_result_of_script(kind, value, &result.value, observed))
-                }
-            };
-            result.version = if operation == Operation::Read { result.base } else { recent.push(result.value.clone()) };
-            self.bases.record(observed, result);
-        }
-        // These commands carry no fencing token, since Redis would not check it.
-        Some(Effect { client, hold, request, cell, operation, token: None, outcome })
+        Guard::Version => "stamp = string.format('%d', stamp + 1)\n",
+        Guard::StateMachine => "if stamp == 'done' then return {'rejected', stamp} end\nstamp = 'done'\n",
+        Guard::None | Guard::UniqueKey => "",
+        Guard::Timestamp => unreachable!("a valid scenario has the timestamp guard only in a database"),
     }
 }
 
-impl RecentValues {
-    /// Returns the latest version whose value matches, or 0 if none of the kept values does.
-    fn version_where(&self, matches: impl Fn(&str) -> bool) -> u32 {
-        let age = self.values.iter().rev().position(|value| matches(value));
-        age.map_or(0, |age| self.version - age as u32)
-    }
-
-    /// Records an update, and returns its version.
-    fn push(&mut self, value: Arc<str>) -> u32 {
-        self.values.push(value);
-        self.values.drain(..self.values.len().saturating_sub(MAX_VALUES));
-        self.version += 1;
-        self.version
-    }
-}
-
-/// Returns whether the Lua script of an atomic update turns `before` into `after`. In a register, the script appends
-/// the client's name. [`next_value`] cannot predict that result, because it also truncates a long register.
-fn is_result_of_script(kind: ResourceKind, before: &str, after: &str, observed: ObservedCommand<'_>) -> bool {
-    match kind {
-        ResourceKind::Register => after.strip_suffix(observed.name).map(str::trim_end) == Some(before),
-        ResourceKind::Stock | ResourceKind::Ledger | ResourceKind::Job => {
-            *next_value(kind, before, observed.name, observed.amount) == *after
+/// Returns the Lua that computes the new `value`.
+fn value_lines(spec: &CellSpec, request: &ResourceRequest) -> &'static str {
+    match spec.kind {
+        _ if request.access != Access::Atomic => "value = ARGV[1]\n",
+        ResourceKind::Register => "value = value == '' and ARGV[1] or value .. ' ' .. ARGV[1]\n",
+        ResourceKind::Stock => {
+            "if tonumber(value) <= 0 then return {'sold-out'} end\nvalue = string.format('%d', value + ARGV[1])\n"
         }
-    }
-}
-
-/// Classifies a command generated by [`RedisCommands`].
-pub fn operation_of_redis_command(command: &Command) -> Operation {
-    match command.arg(0) {
-        Some("GET" | "MGET") => Operation::Read,
-        Some("SET" | "MSET") => Operation::Write,
-        _ => Operation::Atomic,
+        ResourceKind::Ledger | ResourceKind::Job => "value = string.format('%d', value + ARGV[1])\n",
     }
 }

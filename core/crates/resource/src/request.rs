@@ -1,63 +1,80 @@
-//! A client's requests to the protected data, and the responses.
-//!
-//! The data is a set of *cells*, such as one per order. Its *guard* is a check that can reject a request, for example
-//! because of an old fencing token or modification time.
+//! A client's requests to the data, and the answers.
 
 use std::sync::Arc;
 
 use locklab_history::wire::{ClientId, RequestId};
-use locklab_history::{CellId, Effect, Operation, Outcome, Token};
+use locklab_history::{Access, CellId, Effect, EffectId, Outcome, Token};
 use serde::{Deserialize, Serialize};
 
-/// A request to the resource. If the data is stored in the lock service, the request is translated into a command.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+/// A request to a resource or to the third party.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct ResourceRequest {
     /// The number of the client's current critical section, or 0 outside of one.
     pub hold: u32,
-    /// The target cell.
+    /// The target cell. For a call it is the client's own, and for transaction control any cell in the database.
     pub cell: CellId,
-    /// The operation.
-    pub operation: Operation,
+    /// The kind of request.
+    pub access: Access,
+    /// The effect that an update or a call asks for.
+    pub id: Option<EffectId>,
+    /// That id as text, such as `A-1`, which serves as the idempotency key. A read looks up that of the next update.
+    pub key: Arc<str>,
     /// The fencing token, if the lock issued one.
     pub token: Option<Token>,
-    /// For a write, the version that its client last knew and the new value.
-    pub write: Option<(u32, Arc<str>)>,
-    /// `None` unless the resource has the timestamp guard.
-    pub timestamps: Option<Timestamps>,
-    /// The amount that an atomic update adds to a ledger.
+    /// What an [`Access::Write`] was computed from.
+    pub base: Option<KnownCell>,
+    /// The new value of a write. For an atomic update of a register, the name to append.
+    pub value: Arc<str>,
+    /// The change that an atomic update makes to a number.
     pub amount: i64,
-    /// The key that the unique-key guard uses to reject duplicates. For a job, it identifies the scheduled run.
-    pub idempotency_key: Arc<str>,
-}
-
-/// The times in an update under the timestamp guard, in milliseconds on the clients' wall clocks.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-pub struct Timestamps {
-    /// The new modification time.
+    /// The client's wall clock in milliseconds under the timestamp guard, and otherwise 0.
     pub now_ms: i64,
-    /// The latest modification time that the update may overwrite. An atomic update has no such condition.
-    pub unchanged_since_ms: Option<i64>,
+    /// Whether a read locks its row.
+    pub for_update: bool,
+    /// Whether the request belongs to a transaction that a `begin` step started.
+    pub in_transaction: bool,
 }
 
 impl ResourceRequest {
     /// Builds the history entry for this request and its outcome.
     pub fn effect(&self, client: ClientId, request: RequestId, outcome: Outcome) -> Effect {
-        let ResourceRequest { hold, cell, operation, ref token, .. } = *self;
-        Effect { client, hold, request, cell, operation, token: token.clone(), outcome }
+        let ResourceRequest { hold, cell, access, id, ref token, .. } = *self;
+        Effect { client, hold, request, cell, access, id, token: token.clone(), outcome }
+    }
+
+    /// Returns the token if it is a number. Redis and SQL can compare no other kind.
+    pub(crate) fn fencing_token(&self) -> Option<u64> {
+        match self.token {
+            Some(Token::Fencing(token)) => Some(token),
+            Some(Token::Opaque(_)) | None => None,
+        }
     }
 }
 
-/// The values that are substituted into a command for a resource in the lock service.
-#[derive(Clone, Copy, Debug)]
-pub struct CommandInputs<'a> {
-    /// The request that the command stands for.
-    pub request: &'a ResourceRequest,
-    /// The cell's name.
-    pub cell: &'a str,
-    /// The client name, which a write appends to a register.
-    pub client: &'a str,
-    /// The number of the client's current run of its task, from 1. A job records its completed runs by this number.
-    pub run: u32,
+/// A store's answer to a request. See [`Outcome`] for the meanings.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub enum Answer {
+    /// The request succeeded.
+    Accepted(Reading),
+    /// Its idempotency key was already recorded.
+    Repeated(Reading),
+    /// The guard rejected it because of this value.
+    Rejected(Arc<str>),
+    /// The stock is exhausted.
+    SoldOut,
+    /// The server returned this error.
+    Failed(Arc<str>),
+}
+
+/// A cell after a successful request.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub struct Reading {
+    /// The value.
+    pub value: Arc<str>,
+    /// The *stamp*: what the guard stores beside the value, such as a version column or a modification time.
+    pub stamp: i64,
+    /// Whether a read found the request's key recorded.
+    pub is_recorded: bool,
 }
 
 /// What a client learns from the reply to a request.
@@ -65,25 +82,27 @@ pub struct CommandInputs<'a> {
 pub struct ResourceResponse {
     /// The result.
     pub outcome: Outcome,
-    /// The cell's modification time under the timestamp guard, and otherwise 0.
-    pub changed_ms: i64,
-    /// Whether a read found that the client's current run of the job has been recorded.
-    pub is_run_recorded: bool,
+    /// See [`Reading::stamp`].
+    pub stamp: i64,
+    /// See [`Reading::is_recorded`].
+    pub is_recorded: bool,
 }
 
 impl From<Outcome> for ResourceResponse {
     fn from(outcome: Outcome) -> ResourceResponse {
-        ResourceResponse { outcome, changed_ms: 0, is_run_recorded: false }
+        ResourceResponse { outcome, stamp: 0, is_recorded: false }
     }
 }
 
 /// A cell as a client knows it. The client computes its next write from this.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct KnownCell {
     /// The value.
     pub value: Arc<str>,
-    /// The version. It is meaningless if replies do not include one, as with a resource in Redis.
+    /// The value's version in the history. No guard sees it.
     pub version: u32,
-    /// See [`ResourceResponse::changed_ms`].
-    pub changed_ms: i64,
+    /// See [`Reading::stamp`].
+    pub stamp: i64,
+    /// See [`Reading::is_recorded`].
+    pub is_recorded: bool,
 }

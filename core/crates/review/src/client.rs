@@ -96,14 +96,15 @@ impl Client {
             steps.extend([ClientStep::lock(LOCK_SLOT), ClientStep::unlock(LOCK_SLOT)]);
         }
         if uses_resource {
-            steps.push(ClientStep::Read);
+            steps.push(ClientStep::READ);
         }
         steps.push(ClientStep::Work(self.work));
         if let Some(MiddleStep { step, work_after }) = self.middle {
             steps.extend([step, ClientStep::Work(work_after)]);
         }
         if uses_resource {
-            steps.push(ClientStep::Write);
+            // Both cycles are one operation. With a write in each, a fault between them would leave it half done.
+            steps.push(if self.second_work.is_some() { ClientStep::READ } else { ClientStep::WRITE });
         }
         steps.push(if self.skips_release { SKIPPED_UNLOCK } else { ClientStep::unlock(LOCK_SLOT) });
         if let Some(work) = self.second_work {

@@ -8,11 +8,12 @@ use locklab_history::wire::{ClientId, LockId};
 use locklab_history::{CellId, ClientStep, Mode, ResourceKind};
 use locklab_i18n::Text;
 use locklab_locks::LockSpec;
+use locklab_servers::database::Engine;
 use locklab_worker::Reaction;
 
 use super::{
     ClientSettings, ConnectionSettings, DuplicateCost, Fault, FaultKind, FaultTime, LockSettings, Milestone,
-    NetworkSettings, ResourceSettings, ResourceStore, Scenario, ServerSettings, Trigger,
+    NetworkSettings, ResourceSettings, ResourceStore, Scenario, ServerSettings, ThirdPartySettings, Trigger,
 };
 
 impl Scenario {
@@ -47,7 +48,8 @@ impl Scenario {
             skip_live: None,
             servers: ServerSettings::default(),
             lock: LockSettings::new(lock),
-            resource: ResourceSettings::default(),
+            resources: vec![ResourceSettings::default()],
+            third_party: ThirdPartySettings::default(),
             clients: Vec::new(),
             network: NetworkSettings::default(),
             faults: Vec::new(),
@@ -134,8 +136,11 @@ impl ResourceSettings {
             kind,
             guard: None,
             initial: 0,
-            cells: vec![Arc::from(super::parse::resource::kind_name(kind))],
+            cells: vec![Arc::from(kind.name())],
             stored_in: ResourceStore::Separate,
+            engine: Engine::default(),
+            fence_reads: true,
+            idempotency_key: false,
             resolution: Span::from_millis(1),
             duplicate: DuplicateCost::default(),
             possible_guards: None,
@@ -172,6 +177,7 @@ impl ClientSettings {
             on_write_rejected: Reaction::Stop,
             write_attempts: None,
             on_resource_timeout: Reaction::Stop,
+            redelivery: None,
         }
     }
 

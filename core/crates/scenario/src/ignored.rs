@@ -99,9 +99,9 @@ impl Scenario {
 
     /// Returns the name of the guard that is in force only because `lock` implies it.
     pub fn implied_guard(&self, lock: &LockSpec) -> Option<&'static str> {
-        let guard = self.resource.guard_for(lock);
-        let is_implied = self.resource.guard.is_none() && guard != Guard::None;
-        if !is_implied || !self.clients.iter().any(uses_resource) {
+        let implied = self.resources.iter().filter(|resource| resource.guard.is_none());
+        let guard = implied.map(|resource| resource.guard_for(lock)).find(|guard| *guard != Guard::None)?;
+        if !self.clients.iter().any(uses_resource) {
             return None;
         }
         GUARDS.iter().find(|(_, known)| *known == guard).map(|(name, _)| *name)
@@ -142,12 +142,12 @@ impl IgnoreRules<'_> {
             ("", "fault") => None,
             ("network", _) => self.no_seed_reason(self.is_random_network_key(key)),
             // Nothing reads the resource's clock. Even the timestamp guard uses the clients' clocks.
-            ("clocks", _) => (setting.machines == [Machine::Resource]).then_some(IgnoreReason::NotUsedByLock),
+            ("clocks", _) => matches!(setting.machines[..], [Machine::Resource | Machine::ThirdParty])
+                .then_some(IgnoreReason::NotUsedByLock),
             ("servers", _) => self.server_key_reason(key),
             ("lock", _) => self.lock_key_reason(key),
-            // These matter even if no step accesses the resource: to the lock keys, or to a design review.
-            ("resource", "cells" | "duplicate" | "possible_guards") => None,
-            ("resource", _) => (!scenario.clients.iter().any(uses_resource)).then_some(IgnoreReason::NotUsedBySteps),
+            ("third_party", _) => (!scenario.has_step(ClientStep::Call)).then_some(IgnoreReason::NotUsedBySteps),
+            (section, _) if section.split('.').next() == Some("resource") => self.resource_key_reason(key),
             (name, _) => {
                 let (_, members) = scenario.client_groups().into_iter().find(|(group, _)| *group == name)?;
                 self.client_key_reason(&scenario.clients[members.start], key)
@@ -200,12 +200,23 @@ impl IgnoreRules<'_> {
         self.no_seed_reason(self.is_random_lock_key(key))
     }
 
+    fn resource_key_reason(&self, key: &str) -> Option<IgnoreReason> {
+        let mut guards = self.scenario.resources.iter().map(|resource| resource.guard_for(self.lock));
+        match key {
+            // These matter even if no step accesses the resource: to the lock keys, or to a design review.
+            "name" | "cells" | "duplicate" | "possible_guards" => None,
+            _ if !self.scenario.clients.iter().any(uses_resource) => Some(IgnoreReason::NotUsedBySteps),
+            "fence_reads" => guards.all(|guard| guard != Guard::Fencing).then_some(IgnoreReason::FeatureOff),
+            _ => None,
+        }
+    }
+
     fn client_key_reason(&self, client: &ClientSettings, key: &str) -> Option<IgnoreReason> {
-        let resource = &self.scenario.resource;
         let extends = client.steps.iter().any(|step| matches!(step, ClientStep::Extend { .. }));
-        // Without a guard, a write can be rejected only if the resource is stored on the lock's server.
-        let never_rejects =
-            !self.scenario.is_resource_colocated(self.lock) && resource.guard_for(self.lock) == Guard::None;
+        // Without a guard, a write can fail only on the lock's server, or in a transaction.
+        let never_rejects = !self.scenario.is_resource_colocated(self.lock)
+            && !client.steps.contains(&ClientStep::Begin)
+            && self.scenario.resources.iter().all(|resource| resource.guard_for(self.lock) == Guard::None);
         match key {
             "wait" | "on_acquire_failure" | "on_lock_lost" | "shares_token" if !uses_lock(client) => {
                 Some(IgnoreReason::NotUsedBySteps)
@@ -236,7 +247,10 @@ impl IgnoreRules<'_> {
         match machine {
             Machine::Client(_) => false,
             Machine::Node(node) => usize::from(node.0) >= self.topology.names().len(),
-            Machine::Resource => self.scenario.is_resource_colocated(self.lock),
+            Machine::Resource => {
+                self.scenario.resources.iter().all(|resource| self.scenario.is_colocated(resource.stored_in, self.lock))
+            }
+            Machine::ThirdParty => !self.scenario.has_step(ClientStep::Call),
         }
     }
 
@@ -275,8 +289,5 @@ fn uses_lock(client: &ClientSettings) -> bool {
 }
 
 fn uses_resource(client: &ClientSettings) -> bool {
-    client
-        .steps
-        .iter()
-        .any(|step| matches!(step, ClientStep::Read | ClientStep::Write | ClientStep::Atomic | ClientStep::Call))
+    client.steps.iter().any(|step| step.is_request())
 }

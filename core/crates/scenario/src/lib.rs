@@ -15,6 +15,7 @@ mod lock_defaults;
 mod milestone;
 mod parse;
 mod replication;
+mod resources;
 mod set;
 mod settings;
 mod stated;
@@ -31,13 +32,14 @@ pub use expectation::Expectation;
 pub use fault::{Fault, FaultKind, FaultTime, MessageDirection, Trigger};
 pub use fault_type::FaultType;
 pub use ignored::{ExecutionMode, IgnoreReason, IgnoredSetting};
+pub use locklab_resource::ResourceStore;
 pub use milestone::Milestone;
 pub use parse::{MAX_CLIENTS, decode, fault_keys, file_keys, json_schema};
 pub use replication::{FailoverMode, MAX_SHARDS, Replication};
 pub use set::{SetError, set};
 pub use settings::{
     ClientSettings, ConnectionSettings, DatabaseSettings, DuplicateCost, LinkSettings, LockSettings, Memory,
-    NetworkSettings, Persistence, ResourceSettings, ResourceStore, ServerSettings, Topology,
+    NetworkSettings, Persistence, ResourceSettings, ServerSettings, ThirdPartySettings, Topology,
 };
 pub use stated::StatedKeys;
 pub use validate::InvalidScenario;
@@ -82,8 +84,10 @@ pub struct Scenario {
     pub servers: ServerSettings,
     /// The lock.
     pub lock: LockSettings,
-    /// The resource.
-    pub resource: ResourceSettings,
+    /// The resources; at least one. A cell id counts through the cells of all of them.
+    pub resources: Vec<ResourceSettings>,
+    /// The receiver of calls.
+    pub third_party: ThirdPartySettings,
     /// The clients, in file order.
     pub clients: Vec<ClientSettings>,
     /// The network.
@@ -108,15 +112,6 @@ impl Scenario {
             (Topology::Independent { .. }, Topology::Single) => Topology::Independent { nodes: 1 },
             _ if configured.can_host(lock) => configured.clone(),
             _ => default,
-        }
-    }
-
-    /// Returns whether the resource is stored in the lock service in a run with `lock`, and not on a server of its own.
-    pub fn is_resource_colocated(&self, lock: &LockSpec) -> bool {
-        match self.resource.stored_in {
-            ResourceStore::Separate => false,
-            ResourceStore::Redis => true,
-            ResourceStore::Database => self.topology_for(lock) == Topology::Database,
         }
     }
 

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use locklab_history::ClientStep;
+use locklab_history::{Access, ClientStep};
 
 /// A point in a client's execution, as in `at = "A.acquired"`. A milestone has the same meaning for every lock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -41,6 +41,24 @@ pub enum Milestone {
     WriteSent,
     /// The client learned that its write was accepted.
     Wrote,
+    /// The client is about to call the third party.
+    BeforeCall,
+    /// The client sends a call.
+    CallSent,
+    /// The client learns that its call was accepted.
+    Called,
+    /// The client is about to begin a transaction.
+    BeforeBegin,
+    /// The client learns that its transaction has begun.
+    Began,
+    /// The client is about to commit.
+    BeforeCommit,
+    /// The client sends a commit.
+    CommitSent,
+    /// The client learns that its transaction was committed.
+    Committed,
+    /// The client learns that its rollback is complete.
+    RolledBack,
     /// The client is about to release the lock.
     BeforeUnlock,
     /// The client sent a release command.
@@ -55,7 +73,7 @@ pub enum Milestone {
 
 impl Milestone {
     /// All milestones with their names in scenario files, in execution order.
-    pub const ALL: [(&'static str, Milestone); 22] = [
+    pub const ALL: [(&'static str, Milestone); 31] = [
         ("started", Milestone::Started),
         ("acquire-sent", Milestone::AcquireSent),
         ("acquire-executed", Milestone::AcquireExecuted),
@@ -73,6 +91,15 @@ impl Milestone {
         ("before-write", Milestone::BeforeWrite),
         ("write-sent", Milestone::WriteSent),
         ("wrote", Milestone::Wrote),
+        ("before-call", Milestone::BeforeCall),
+        ("call-sent", Milestone::CallSent),
+        ("called", Milestone::Called),
+        ("before-begin", Milestone::BeforeBegin),
+        ("began", Milestone::Began),
+        ("before-commit", Milestone::BeforeCommit),
+        ("commit-sent", Milestone::CommitSent),
+        ("committed", Milestone::Committed),
+        ("rolled-back", Milestone::RolledBack),
         ("before-unlock", Milestone::BeforeUnlock),
         ("release-sent", Milestone::ReleaseSent),
         ("release-executed", Milestone::ReleaseExecuted),
@@ -93,13 +120,49 @@ impl Milestone {
     /// Returns the milestone that a client reaches when it begins `step`, if there is one.
     pub fn before(step: ClientStep) -> Option<Milestone> {
         match step {
-            ClientStep::Read => Some(Milestone::BeforeRead),
-            ClientStep::Write | ClientStep::Atomic | ClientStep::Call => Some(Milestone::BeforeWrite),
+            ClientStep::Read { .. } => Some(Milestone::BeforeRead),
+            ClientStep::Write { .. } | ClientStep::Atomic { .. } => Some(Milestone::BeforeWrite),
+            ClientStep::Call => Some(Milestone::BeforeCall),
+            ClientStep::Begin => Some(Milestone::BeforeBegin),
+            ClientStep::Commit => Some(Milestone::BeforeCommit),
             ClientStep::Unlock { .. } => Some(Milestone::BeforeUnlock),
             ClientStep::Lock { .. } | ClientStep::Extend { .. } | ClientStep::Check { .. } | ClientStep::Work(_) => {
                 None
             }
         }
+    }
+
+    /// Returns the milestone that a client reaches when it sends a request, if there is one.
+    pub fn on_sending(access: Access) -> Option<Milestone> {
+        match access {
+            Access::Write | Access::Atomic | Access::Replace => Some(Milestone::WriteSent),
+            Access::Call => Some(Milestone::CallSent),
+            Access::Commit => Some(Milestone::CommitSent),
+            Access::Read | Access::Begin | Access::Rollback => None,
+        }
+    }
+
+    /// Returns the milestone that a client reaches when it learns that a request has succeeded.
+    pub fn after(access: Access) -> Milestone {
+        match access {
+            Access::Read => Milestone::Read,
+            Access::Write | Access::Atomic | Access::Replace => Milestone::Wrote,
+            Access::Call => Milestone::Called,
+            Access::Begin => Milestone::Began,
+            Access::Commit => Milestone::Committed,
+            Access::Rollback => Milestone::RolledBack,
+        }
+    }
+
+    /// Returns whether a client that reaches `other` thereby reaches this milestone. A call also counts as a write.
+    pub fn includes(self, other: Milestone) -> bool {
+        let as_write = match other {
+            Milestone::BeforeCall => Milestone::BeforeWrite,
+            Milestone::CallSent => Milestone::WriteSent,
+            Milestone::Called => Milestone::Wrote,
+            _ => other,
+        };
+        self == other || self == as_write
     }
 
     /// Returns whether a client with these steps can reach the milestone.
@@ -118,8 +181,15 @@ impl Milestone {
             | Milestone::RenewFailed
             | Milestone::Lost => any(|step| matches!(step, ClientStep::Lock { .. })),
             Milestone::OwnershipChecked => any(|step| matches!(step, ClientStep::Check { .. })),
-            Milestone::BeforeRead | Milestone::Read => any(|step| matches!(step, ClientStep::Read)),
+            Milestone::BeforeRead | Milestone::Read => any(|step| matches!(step, ClientStep::Read { .. })),
             Milestone::BeforeWrite | Milestone::WriteSent | Milestone::Wrote => any(|step| step.is_write()),
+            Milestone::BeforeCall | Milestone::CallSent | Milestone::Called => steps.contains(&ClientStep::Call),
+            Milestone::BeforeBegin
+            | Milestone::Began
+            | Milestone::BeforeCommit
+            | Milestone::CommitSent
+            | Milestone::Committed
+            | Milestone::RolledBack => steps.contains(&ClientStep::Begin),
             // A client that aborts releases its locks, even without an `unlock` step.
             Milestone::ReleaseSent | Milestone::ReleaseExecuted | Milestone::Released => {
                 any(|step| matches!(step, ClientStep::Lock { .. }))

@@ -14,7 +14,7 @@ pub struct SetError {
 }
 
 /// The tables that a key can begin with.
-const TABLES: [&str; 6] = ["lock", "servers", "resource", "network", "clocks", "expect"];
+const TABLES: [&str; 7] = ["lock", "servers", "resource", "third_party", "network", "clocks", "expect"];
 
 /// The top-level values that can be set.
 const TOP_LEVEL_KEYS: [&str; 3] = ["seed", "time_limit", "liveness_timeout"];
@@ -22,6 +22,7 @@ const TOP_LEVEL_KEYS: [&str; 3] = ["seed", "time_limit", "liveness_timeout"];
 /// Applies `KEY=VALUE` to a scenario's source, preserving its formatting. The key is one of:
 /// - a lock parameter: `ttl`, `lock.ttl`, `renew_every`;
 /// - a key of another table: `network.latency`, `resource.guard`, `servers.lag`;
+/// - a key of one of several resources: `resource.orders.guard`;
 /// - a key of a client: `A.work`, `B.starts`;
 /// - a key of a fault, numbered from 1: `fault.1.for`;
 /// - `fault`, which replaces all faults: `fault=[{ pause = "A", at = "5s", for = "2s" }]`;
@@ -105,6 +106,9 @@ fn resolve<'d, 'k>(document: &'d mut DocumentMut, key: &'k str) -> Result<(&'d m
         let (number, name) = rest.split_once('.').ok_or_else(|| unknown_key(key, ["fault.1.for".to_owned()]))?;
         return Ok((fault(document, key, number)?, name));
     }
+    if first == "resource" && elements(document, first).next().is_some() {
+        return listed_resource(document, key, rest);
+    }
     if rest.is_empty() || rest.contains('.') {
         return Err(key_error(key, suggest_client_key(document, first, rest).as_deref()));
     }
@@ -124,6 +128,35 @@ fn resolve<'d, 'k>(document: &'d mut DocumentMut, key: &'k str) -> Result<(&'d m
         return Err(unknown_key(key, known.map(|table| format!("{table}.{rest}"))));
     }
     table_entry(document.as_table_mut(), first, key).map(|table| (table, rest))
+}
+
+/// Resolves `rest`, which is `NAME.KEY`, to the `[[resource]]` with that cell. A sole resource needs no name.
+fn listed_resource<'d, 'k>(
+    document: &'d mut DocumentMut,
+    key: &str,
+    rest: &'k str,
+) -> Result<(&'d mut dyn TableLike, &'k str), SetError> {
+    let cells: Vec<Vec<String>> = elements(document, "resource").map(cell_names).collect();
+    let (index, name) = match rest.split_once('.') {
+        Some((cell, name)) => (cells.iter().position(|names| names.iter().any(|known| known == cell)), name),
+        None => ((cells.len() == 1).then_some(0), rest),
+    };
+    let table = index.and_then(|index| table_at(document, "resource", index));
+    table.map(|table| (table, name)).ok_or_else(|| {
+        let keys = Text::list(cells.iter().map(|names| format!("resource.{}.{name}", names[0])));
+        SetError { hint: Some(tr!("name the resource: {keys}", keys)), ..key_error(key, None) }
+    })
+}
+
+/// Returns the cells of a resource's table; at least one.
+fn cell_names(resource: &Item) -> Vec<String> {
+    let listed = resource.get("cells").and_then(Item::as_array).into_iter().flatten();
+    let mut names: Vec<String> = listed.filter_map(Value::as_str).map(str::to_owned).collect();
+    if names.is_empty() {
+        let name = ["name", "cells", "kind"].into_iter().find_map(|key| resource.get(key)?.as_str());
+        names.push(name.unwrap_or("register").to_owned());
+    }
+    names
 }
 
 /// Suggests `A.work` for `client.1.work`: clients are addressed by name.

@@ -10,8 +10,10 @@ use locklab_history::time::{Span, Time};
 use locklab_history::wire::{LockId, NodeId, slot_shard};
 use locklab_history::{CellId, ClientStep, Guard, Machine, Mode, ResourceKind};
 use locklab_locks::{ConnectionPolicy, Defaults, LockParameter, LockSpec, ServerRequirement, TokenFormat};
+use locklab_resource::ResourceStore;
+use locklab_servers::database::Engine;
 use locklab_servers::redis::Version;
-use locklab_worker::Reaction;
+use locklab_worker::{Reaction, Redelivery};
 use serde::{Deserialize, Serialize};
 
 use super::{FailoverMode, Replication};
@@ -280,10 +282,16 @@ pub struct ResourceSettings {
     pub guard: Option<Guard>,
     /// The initial stock or balance.
     pub initial: i64,
-    /// The cell names, indexed by [`CellId`]. Never empty.
+    /// The cell names. Never empty.
     pub cells: Vec<Arc<str>>,
     /// The server that stores the resource.
     pub stored_in: ResourceStore,
+    /// Which database that is, if it is one.
+    pub engine: Engine,
+    /// Whether the fencing guard also checks and stores the token of a read.
+    pub fence_reads: bool,
+    /// Whether the store records each update's idempotency key, and answers a repeat with success but changes nothing.
+    pub idempotency_key: bool,
     /// The precision to which the timestamp guard truncates timestamps.
     pub resolution: Span,
     /// What it costs if two clients do the same work. Only a design review uses this.
@@ -311,18 +319,11 @@ pub enum DuplicateCost {
     WastesWork,
 }
 
-/// The server that stores the resource.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
-pub enum ResourceStore {
-    /// A separate server with its own network links.
-    #[default]
-    Separate,
-    /// The lock's Redis, with one string key per cell. The `atomic` step is a Lua script.
-    Redis,
-    /// A SQL database, with one row per cell. The guard is part of the statements.
-    ///
-    /// It is the lock's database if the run has one, and otherwise a separate server.
-    Database,
+/// The outside service that `call` steps reach.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct ThirdPartySettings {
+    /// Whether it records each call's idempotency key, and answers a repeat with success but without acting on it.
+    pub idempotency_key: bool,
 }
 
 /// The configuration of one client.
@@ -346,7 +347,7 @@ pub struct ClientSettings {
     pub locks: Vec<(LockId, Mode)>,
     /// The acquisition timeout. `None` waits forever, and zero makes a single attempt.
     pub wait: Option<Span>,
-    /// The resource cell that the client uses.
+    /// The cell of the steps that name none.
     pub cell: CellId,
     /// The amount that each write adds to a ledger.
     pub amount: i64,
@@ -362,9 +363,16 @@ pub struct ClientSettings {
     pub write_attempts: Option<u32>,
     /// The reaction to a resource timeout. Defaults to [`Reaction::Stop`].
     pub on_resource_timeout: Reaction,
+    /// `None` if an unfinished operation is not delivered again.
+    pub redelivery: Option<Redelivery>,
 }
 
 impl ClientSettings {
+    /// Iterates over the cell of each step that reads or updates one.
+    pub fn cells(&self) -> impl Iterator<Item = CellId> {
+        self.steps.iter().filter_map(|step| step.cell(self.cell))
+    }
+
     /// Returns shared mode if the client takes all of its locks in that mode, and otherwise exclusive mode.
     pub fn mode(&self) -> Mode {
         let is_reader = !self.locks.is_empty() && self.locks.iter().all(|(_, mode)| *mode == Mode::Shared);

@@ -1,6 +1,6 @@
 //! Checks a scenario that was built or changed as a value.
 
-use locklab_history::{Guard, ResourceKind};
+use locklab_history::{ClientStep, Guard, ResourceKind};
 use locklab_i18n::{Text, tr};
 
 use super::{ClientSettings, Fault, FaultKind, ResourceStore, Scenario, Topology};
@@ -36,23 +36,29 @@ impl Scenario {
     }
 
     fn resource_problem(&self) -> Option<Text> {
-        let resource = &self.resource;
-        let inserts_keys = resource.stored_in == ResourceStore::Database && resource.guard == Some(Guard::UniqueKey);
-        if inserts_keys && resource.kind != ResourceKind::Job {
-            return Some(tr!("in a database, the `unique-key` guard requires a job resource"));
+        let mut with_timestamps = self.resources.iter().filter(|resource| resource.guard == Some(Guard::Timestamp));
+        if with_timestamps.any(|resource| resource.stored_in == ResourceStore::Redis) {
+            return Some(tr!("the `timestamp` guard requires a resource in a database"));
+        }
+        let has_transactions = self.has_step(ClientStep::Begin) || self.has_step(ClientStep::Commit);
+        if has_transactions && !self.stores_in(ResourceStore::Database) {
+            return Some(tr!("a transaction requires a resource in a database"));
         }
         let is_independent = matches!(self.servers.topology, Some(Topology::Independent { .. }));
-        (is_independent && resource.stored_in == ResourceStore::Redis)
+        (is_independent && self.stores_in(ResourceStore::Redis))
             .then(|| tr!("`stored_in = \"redis\"` requires a single or replicated Redis"))
     }
 
     fn client_problem(&self, client: &ClientSettings) -> Option<Text> {
         let name = &client.name;
-        if usize::from(client.cell.0) >= self.resource.cells.len() {
+        if client.cells().chain([client.cell]).any(|cell| self.cell(cell).is_none()) {
             return Some(tr!("client {name} uses an unknown resource cell", name));
         }
-        if client.skip_if_done && self.resource.kind != ResourceKind::Job {
+        if client.skip_if_done && self.resources.iter().all(|resource| resource.kind != ResourceKind::Job) {
             return Some(tr!("`skip_if_done` requires a job resource"));
+        }
+        if let Some(problem) = crate::resources::job_problem(&self.resources, client.cells()) {
+            return Some(problem);
         }
         let mut slots = client.steps.iter().filter_map(|step| step.slot());
         let uses_unknown_lock = slots.any(|slot| usize::from(slot) >= client.locks.len())

@@ -6,7 +6,10 @@ use std::ops::Range;
 use locklab_history::Guard;
 use locklab_history::time::Span;
 
-use super::{ClientSettings, LockSettings, Replication, ResourceSettings, Scenario, ServerSettings, Topology};
+use super::{
+    ClientSettings, LockSettings, Replication, ResourceSettings, ResourceStore, Scenario, ServerSettings, Topology,
+};
+use locklab_history::ClientStep;
 
 /// The lock parameters that are never reset, because that would test a different lock.
 const ESSENTIAL_PARAMETERS: [&str; 2] = ["quorum", "replicas"];
@@ -102,6 +105,7 @@ impl<'s> Variants<'s> {
         });
         self.add_for(clients, |client| client.write_attempts = default.write_attempts);
         self.add_for(clients, |client| client.on_resource_timeout = default.on_resource_timeout);
+        self.add_for(clients, |client| client.redelivery = default.redelivery);
     }
 
     fn reset_lock_options(&mut self) {
@@ -155,11 +159,22 @@ impl<'s> Variants<'s> {
 
     fn reset_resource_options(&mut self) {
         let default = ResourceSettings::default();
-        self.add(|scenario| scenario.resource.guard = default.guard);
-        // The timestamp guard requires a database, so with that guard the resource stays where it is.
-        if self.base.resource.guard != Some(Guard::Timestamp) {
-            self.add(|scenario| scenario.resource.stored_in = default.stored_in);
+        for index in 0..self.base.resources.len() {
+            let resource = &self.base.resources[index];
+            let mut steps = self.base.clients.iter().flat_map(|client| &client.steps);
+            let needs_database = resource.guard == Some(Guard::Timestamp)
+                || steps.any(|step| matches!(step, ClientStep::Begin | ClientStep::Read { for_update: true, .. }));
+            let can_move = resource.stored_in != ResourceStore::Database || !needs_database;
+            let mut add =
+                |edit: &dyn Fn(&mut ResourceSettings)| self.add(|scenario| edit(&mut scenario.resources[index]));
+            add(&|resource| resource.guard = default.guard);
+            if can_move {
+                add(&|resource| (resource.stored_in, resource.engine) = (default.stored_in, default.engine));
+            }
+            add(&|resource| resource.resolution = default.resolution);
+            add(&|resource| resource.fence_reads = default.fence_reads);
+            add(&|resource| resource.idempotency_key = default.idempotency_key);
         }
-        self.add(|scenario| scenario.resource.resolution = default.resolution);
+        self.add(|scenario| scenario.third_party.idempotency_key = false);
     }
 }

@@ -10,12 +10,11 @@
 use std::sync::Arc;
 
 use locklab_history::KeyChange;
-use locklab_resource::{ResourceRequest, ResourceResponse};
 
 use super::FailoverStep;
 use super::ProgramView;
 use locklab_history::time::{EPOCH, LocalClock, LocalTime, Span, Time};
-use locklab_history::wire::{ClientId, Command, NodeId, Record, Records, Reply, RequestId};
+use locklab_history::wire::{ClientId, Command, NodeId, Record, Records, Reply};
 pub use locklab_servers::Delivery;
 use locklab_worker::{WorkerInput, WorkerOutput};
 
@@ -145,13 +144,21 @@ pub trait Backend {
     /// Empties a server's script cache.
     fn flush_scripts(&mut self, at: NodeContext<'_>) -> Result<(), Self::Error>;
 
-    /// Executes a request on the resource, if the resource is a machine of its own and not stored on a lock server.
-    fn execute_on_resource(
-        &mut self,
-        client: ClientId,
-        request: RequestId,
-        resource_request: &ResourceRequest,
-    ) -> Result<ResourceResponse, Self::Error>;
+    /// Drives the [separate database](crate::DataPlan::separate_database). The result needs no record changes.
+    fn drive_database(&mut self, now: Time, action: DatabaseAction<'_>) -> Result<Executed, Self::Error>;
+    /// Returns when that database next needs a [`DatabaseAction::FireTimers`].
+    fn database_deadline(&mut self, now: Time) -> Option<Time>;
+}
+
+/// An event at the database that stores the data, if that is not the lock's server.
+#[derive(Clone, Copy, Debug)]
+pub enum DatabaseAction<'a> {
+    /// A statement arrives from a client or, for `None`, from Locklab itself.
+    Execute(Option<ClientId>, &'a Command),
+    /// A client's connection closes.
+    Disconnect(ClientId),
+    /// A timer is due, such as the check for a deadlock.
+    FireTimers,
 }
 
 /// The server that a backend call addresses, with its clock and the current time.

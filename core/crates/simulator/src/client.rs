@@ -6,9 +6,8 @@
 use std::sync::Arc;
 
 use locklab_history::time::{Span, Time};
-use locklab_history::wire::{ClientId, Command, Reply, RequestId};
-use locklab_history::{ClientEvent, EventKind, LossReason, Machine, Operation, Phase};
-use locklab_resource::{ResourceRequest, operation_of_redis_command, operation_of_statement};
+use locklab_history::wire::{ClientId, NodeId, RequestId};
+use locklab_history::{ClientEvent, CodeLocation, EventKind, LossReason, Machine};
 use locklab_worker::{WorkerInput, WorkerOutput};
 
 use super::Backend;
@@ -55,7 +54,7 @@ impl<B: Backend, S: Sink> World<B, S> {
                 return Ok(());
             }
             ClientItem::Reply { node, request, phase, reply } => {
-                self.emit(|| EventKind::Received { client, node, request, phase, reply: reply.clone() });
+                self.emit(|| EventKind::Received { client, node, request, phase, reply: reply.reply.clone() });
                 if self.follow_redirect(client, node, request, phase) {
                     return Ok(());
                 }
@@ -65,10 +64,9 @@ impl<B: Backend, S: Sink> World<B, S> {
                     self.client(client).backlog.push(ClientItem::DeferredReply { node, phase, request, reply });
                     return Ok(());
                 }
-                // The server's reply cache usually shares this `Arc`, so clone the reply without trying to unwrap it.
-                WorkerInput::Reply { request, reply: Reply::clone(&reply) }
+                reply.into_input(request)
             }
-            ClientItem::ResourceReply { request, response } => {
+            ClientItem::ResourceReply { request, response, .. } => {
                 WorkerInput::ResourceReply { request, response: Arc::unwrap_or_clone(response) }
             }
             ClientItem::Push { node, message } => {
@@ -78,9 +76,7 @@ impl<B: Backend, S: Sink> World<B, S> {
             ClientItem::Disconnected { request } => WorkerInput::Disconnected { request },
             ClientItem::Refused { request } => WorkerInput::Refused { request },
             ClientItem::Local(input) => Arc::unwrap_or_clone(input),
-            ClientItem::DeferredReply { request, reply, .. } => {
-                WorkerInput::Reply { request, reply: Arc::unwrap_or_clone(reply) }
-            }
+            ClientItem::DeferredReply { request, reply, .. } => reply.into_input(request),
         };
         self.feed_input(client, input)
     }
@@ -102,26 +98,10 @@ impl<B: Backend, S: Sink> World<B, S> {
             match self.backend.drive(client, self.local_time(client), input.take()) {
                 Err(error) => return Err(error),
                 Ok(WorkerOutput::Send { to, request, phase, code: location, command }) => {
-                    let node = self.route(client, to, phase, &command);
-                    self.emit(|| EventKind::Sent { client, node, request, phase, location, command: command.clone() });
-                    if phase == Phase::Resource {
-                        self.emit_resource_request(client, request, operation_of(&command));
-                    }
-                    // A fault that breaks the connection here sets `just_reset`, which makes `send` fail. A crash
-                    // reads `sending_to`, and leaves that connection open so that the command still goes out.
-                    self.client(client).just_reset = 0;
-                    self.client(client).sending_to = Some(node);
-                    self.inject_at(InjectionPoint::Sent(client))?;
-                    self.client(client).sending_to = None;
-                    self.send(client, node, Message { request, phase, command });
-                    if !self.client(client).up {
-                        self.close_connection(client, node)?;
-                    }
+                    self.send_command(client, to, location, Message { request, phase, command, data: None })?;
                 }
                 Ok(WorkerOutput::ResourceRequest { request, resource_request }) => {
-                    self.emit_resource_request(client, request, resource_request.operation);
-                    self.inject_triggered()?;
-                    self.send_to_resource(client, request, resource_request);
+                    self.send_data_request(client, request, resource_request)?;
                 }
                 Ok(WorkerOutput::Cancel { request, reason }) => self.cancel(client, request, reason)?,
                 Ok(WorkerOutput::ShareToken { lock, token }) => self.share_token(client, lock, token)?,
@@ -143,17 +123,36 @@ impl<B: Backend, S: Sink> World<B, S> {
         }
     }
 
-    fn emit_resource_request(&mut self, client: ClientId, request: RequestId, operation: Operation) {
-        let cell = self.plan.clients[usize::from(client.0)].cell;
-        self.emit(|| EventKind::Client { client, event: ClientEvent::ResourceRequest { request, operation, cell } });
+    /// Records that a client sends a command, injects the faults at that point, and sends it.
+    pub(super) fn send_command(
+        &mut self,
+        client: ClientId,
+        to: NodeId,
+        location: Option<CodeLocation>,
+        message: Message,
+    ) -> Result<(), B::Error> {
+        let Message { request, phase, ref command, ref data } = message;
+        let node = self.route(client, to, phase, command);
+        self.emit(|| EventKind::Sent { client, node, request, phase, location, command: command.clone() });
+        if let Some(body) = data {
+            self.emit_data_request(client, request, body);
+        }
+        // A fault that breaks the connection here sets `just_reset`, which makes `send` fail. A crash
+        // reads `sending_to`, and leaves that connection open so that the command still goes out.
+        self.client(client).just_reset = 0;
+        self.client(client).sending_to = Some(Machine::Node(node));
+        self.inject_at(InjectionPoint::Sent(client))?;
+        self.client(client).sending_to = None;
+        self.send(client, node, message);
+        if self.client(client).up { Ok(()) } else { self.close_connection(client, node) }
     }
 
     fn cancel(&mut self, client: ClientId, request: RequestId, reason: LossReason) -> Result<(), B::Error> {
         let outstanding = self.client(client).outstanding.iter().find(|(id, _)| *id == request);
-        let Some((_, node)) = outstanding.copied() else { return Ok(()) };
+        let Some((_, peer)) = outstanding.copied() else { return Ok(()) };
         self.client(client).complete_request(request);
         self.drop_abandoned_messages(client);
-        let Some(node) = node else { return Ok(()) };
+        let Machine::Node(node) = peer else { return self.close_data_connection(client, peer) };
         self.emit(|| EventKind::RequestFailed { client, node, request, reason });
         // In Redis, every blocked command other than WAIT (which has `replicas`) is a list pop such as BLPOP.
         let mut pops = self.nodes[usize::from(node.0)].blocked.iter().filter(|blocked| blocked.replicas.is_none());
@@ -171,6 +170,7 @@ impl<B: Backend, S: Sink> World<B, S> {
     /// Tracks the client's critical sections and whether it has finished.
     fn track_client_event(&mut self, client: ClientId, event: &ClientEvent) {
         let state = self.client(client);
+        state.progress.step(event);
         match event {
             ClientEvent::Entered { lock, hold, .. } => {
                 state.critical_sections.push((*lock, *hold));
@@ -220,52 +220,8 @@ impl<B: Backend, S: Sink> World<B, S> {
         let until = self.client(client).wake_at.take().map(|until| if is_periodic { now } else { until });
         self.set_timer(client, until);
     }
-
-    fn send_to_resource(&mut self, client: ClientId, request: RequestId, resource_request: Arc<ResourceRequest>) {
-        self.client(client).outstanding.push((request, None));
-        if self.refuses_connections(client, Machine::Resource) {
-            self.schedule_for_client(client, self.now, ClientItem::Disconnected { request });
-            return;
-        }
-        let message_fault = self.client(client).request_fault.take();
-        let Some(arrivals) = self.transmit(client, Machine::Resource, request, message_fault, true) else { return };
-        let incarnation = self.client(client).incarnation;
-        self.schedule_arrivals(
-            client,
-            arrivals,
-            Pending::ResourceRequest { client, incarnation, request, resource_request },
-        );
-    }
-
-    /// Executes a request on the resource and sends the reply.
-    pub(super) fn arrive_at_resource(
-        &mut self,
-        client: ClientId,
-        incarnation: u32,
-        request: RequestId,
-        resource_request: Arc<ResourceRequest>,
-    ) -> Result<(), B::Error> {
-        let response = self.backend.execute_on_resource(client, request, &resource_request)?;
-        let effect = resource_request.effect(client, request, response.outcome.clone());
-        self.emit(|| EventKind::Effect(Arc::new(effect)));
-        self.inject_triggered()?;
-        if self.client(client).incarnation != incarnation || self.refuses_connections(client, Machine::Resource) {
-            return Ok(());
-        }
-        let message_fault = self.client(client).reply_fault.take();
-        if let Some(arrivals) = self.transmit(client, Machine::Resource, request, message_fault, false) {
-            let item = ClientItem::ResourceReply { request, response: Arc::new(response) };
-            self.schedule_arrivals(client, arrivals, Pending::Client { client, incarnation, item });
-        }
-        Ok(())
-    }
 }
 
 fn is_timer_of(item: &Pending, client: ClientId) -> bool {
     matches!(item, Pending::Client { client: owner, item: ClientItem::Timer { .. }, .. } if *owner == client)
-}
-
-/// Classifies a command for a resource that is stored in the lock's Redis or database.
-fn operation_of(command: &Command) -> Operation {
-    operation_of_statement(command).unwrap_or_else(|| operation_of_redis_command(command))
 }

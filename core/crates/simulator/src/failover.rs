@@ -38,7 +38,7 @@ const POLL_INTERVAL: Span = Span::from_millis(97);
 pub enum FailoverStep {
     /// A quorum agrees that `master` has failed, or that it is back.
     SetFailed { master: NodeId, has_failed: bool },
-    /// A replica becomes the master of its [shard](crate::state::Shard).
+    /// A replica becomes the master of its shard.
     Promote(NodeId),
     /// A replica or a former master is told to replicate `master`.
     Follow { node: NodeId, master: NodeId },

@@ -125,6 +125,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         match recovery {
             Recovery::Resume(client) => self.resume(client),
             Recovery::Restart(client) => self.start_client(client),
+            Recovery::Redeliver(client) => self.redeliver(client),
             Recovery::Up { node, data_kept } => {
                 let quarantine = self.plan.delayed_restart;
                 if quarantine > Span::ZERO {
@@ -232,7 +233,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         let clock = match machine {
             Machine::Client(client) => &mut self.client(client).clock,
             Machine::Node(node) => &mut self.node(node).clock,
-            Machine::Resource => return Ok(()),
+            Machine::Resource | Machine::ThirdParty => return Ok(()),
         };
         change(clock, now);
         let offset = clock.offset_at(now);
@@ -248,7 +249,7 @@ impl<B: Backend, S: Sink> World<B, S> {
                 self.update_grants(node, ChangeCause::Expired);
                 self.expire(node)
             }
-            Machine::Resource => Ok(()),
+            Machine::Resource | Machine::ThirdParty => Ok(()),
         }
     }
 }

@@ -9,6 +9,7 @@ mod adversary;
 mod backend;
 mod capabilities;
 mod client;
+mod data;
 mod failover;
 mod fault;
 mod fingerprint;
@@ -25,7 +26,6 @@ mod program;
 mod queue;
 mod repetition;
 mod replication;
-mod resource;
 mod routing;
 mod run;
 mod server;
@@ -44,7 +44,8 @@ pub use adversary::{
     BudgetError, FaultBudget, FaultClass, FaultDurations, Footprint, InjectedFault, MAX_FAULTS_PER_CLASS,
     POLLING_ROUNDS, ProfileTruncation, TimingProfile, parse_budget,
 };
-pub use backend::{Backend, Delivery, Executed, NodeContext, RecordChange, ServerCall, ServerResponse};
+pub use backend::{Backend, DatabaseAction, Delivery, Executed, NodeContext, RecordChange, ServerCall, ServerResponse};
+pub use data::DataPlan;
 pub use failover::FailoverStep;
 pub use fingerprint::Fingerprint;
 pub use lock_spec::{InvalidLock, resolve_lock};

@@ -4,23 +4,24 @@
 //! which Redis sends it to replicas, and a replication *offset* counts effects.
 
 use std::convert::Infallible;
-use std::hash::{Hash, Hasher};
+use std::hash::Hasher;
 use std::sync::Arc;
 
 use educe::Educe;
-use locklab_history::time::{LocalTime, Time};
+use locklab_history::time::{LocalClock, LocalTime, Time};
 use locklab_history::wire::{ClientId, Command, NodeId, Records, Reply, RequestId};
 use locklab_history::{ClientEvent, InvalidValue, KeyChange, LockEvent};
 use locklab_locks::AnyLockClient;
-use locklab_resource::{Resource, ResourceRequest, ResourceResponse};
+use locklab_servers::Service as _;
 use locklab_servers::Unsupported;
+use locklab_servers::database::Database;
 use locklab_servers::redis::{self, ClusterView, Persisted, Redis, ReplicationEntry};
 use locklab_worker::{RequestAge, Worker, WorkerInput, WorkerOutput};
 
 use super::backend::{Delivery, Executed, RecordChange, ServerCall, ServerResponse};
 use super::plan::Plan;
 use super::service::{Action, Service};
-use super::{Backend, Fingerprint, NodeContext};
+use super::{Backend, DatabaseAction, Fingerprint, NodeContext};
 
 /// A [`Backend`] made of in-memory models of the clients, the servers and the resource.
 #[derive(Educe, Debug)]
@@ -32,7 +33,8 @@ pub struct Model {
     servers: Vec<Arc<Service>>,
     /// Indexed by node. Empty if there are no replicas.
     streams: Vec<Stream>,
-    resource: Arc<Resource>,
+    /// The database of the data, unless that is one of the `servers`.
+    database: Option<Arc<Database>>,
     /// The first command that a server model does not support, or whose script failed. The run then gets no verdict.
     pub(super) unsupported: Option<Arc<Unsupported>>,
     /// The first value that the lock definition could not use. The run then gets no verdict either.
@@ -58,14 +60,14 @@ impl Model {
     /// Creates the models for `plan` in their initial state.
     pub fn new(plan: Arc<Plan>) -> Model {
         let servers = plan.nodes.iter().map(|_| Arc::new(Service::new(&plan))).collect();
-        let resource = Arc::new(plan.resource.clone());
+        let database = plan.data.separate_database().map(|config| Arc::new(Database::new(config)));
         let workers = plan.clients.iter().map(|client| client.initial_worker.clone()).collect();
         let streams = vec![Stream::default(); if plan.is_replicated { plan.nodes.len() } else { 0 }];
         let mut model = Model {
             workers,
             servers,
             streams,
-            resource,
+            database,
             unsupported: None,
             invalid_value: None,
             cost: 0,
@@ -133,14 +135,14 @@ impl Model {
 
     /// Hashes a server's state. For the master, this includes the effects that a replica has yet to apply.
     pub(super) fn hash_server<H: Hasher>(&self, at: NodeContext<'_>, hasher: &mut H) {
-        // Workers and the resource are hashed by `hash_worker` and `hash_resource`. An unsupported command, an
+        // Workers and the database are hashed by `hash_worker` and `hash_database`. An unsupported command, an
         // invalid value or an excessive cost ends the search. The world hashes the absolute time if it was used.
         let Model {
             plan,
             workers: _,
             servers,
             streams,
-            resource: _,
+            database: _,
             unsupported: _,
             invalid_value: _,
             cost: _,
@@ -163,9 +165,11 @@ impl Model {
         }
     }
 
-    /// Hashes the resource's state.
-    pub(super) fn hash_resource<H: Hasher>(&self, hasher: &mut H) {
-        self.resource.hash(hasher);
+    /// Hashes the state of the separate database.
+    pub(super) fn hash_database<H: Hasher>(&self, now: Time, hasher: &mut H) {
+        if let Some(database) = &self.database {
+            database.hash_state(database_time(now), hasher);
+        }
     }
 
     fn append_to_stream(&mut self, node: NodeId, effects: Vec<ReplicationEntry>) {
@@ -428,15 +432,24 @@ impl Backend for Model {
         Ok(())
     }
 
-    fn execute_on_resource(
-        &mut self,
-        client: ClientId,
-        _request: RequestId,
-        resource_request: &ResourceRequest,
-    ) -> Result<ResourceResponse, Infallible> {
-        let name = &self.plan.clients[usize::from(client.0)].worker.name;
-        Ok(Arc::make_mut(&mut self.resource).execute(name, resource_request))
+    fn drive_database(&mut self, now: Time, action: DatabaseAction<'_>) -> Result<Executed, Infallible> {
+        let database = Arc::make_mut(self.database.as_mut().expect("the plan has a separate database"));
+        let action = match action {
+            DatabaseAction::Execute(client, command) => Action::Execute(client, command),
+            DatabaseAction::Disconnect(client) => Action::Disconnect(client),
+            DatabaseAction::FireTimers => Action::Expire,
+        };
+        Ok(action.apply_to(database, database_time(now)).into())
     }
+
+    fn database_deadline(&mut self, now: Time) -> Option<Time> {
+        self.database.as_ref()?.next_deadline(&LocalClock::default(), now)
+    }
+}
+
+/// Returns the time at the separate database. No statement reads its wall clock, which therefore stands still.
+fn database_time(now: Time) -> LocalTime {
+    LocalTime { wall: 0, ..LocalClock::default().read(now) }
 }
 
 fn convert_delivery(client: ClientId, delivery: redis::RedisDelivery) -> Delivery {

@@ -11,6 +11,7 @@ use locklab_scenario::{LinkSettings, Topology};
 
 use super::Backend;
 use super::adversary::DelayedMessage;
+use super::partition::in_flight;
 use super::queue::Rank;
 use super::sink::Sink;
 use super::state::{ClientItem, DisconnectKind, Message, Pending};
@@ -22,7 +23,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         // A fault may just have crashed the sender. The command still goes out, but nobody waits for its reply.
         let request = message.request;
         if self.client(client).up {
-            self.client(client).outstanding.push((request, Some(node)));
+            self.client(client).outstanding.push((request, Machine::Node(node)));
         }
         let peer = Machine::Node(node);
         let broke_while_idle = self.detect_broken_connection(client, node);
@@ -38,7 +39,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         }
         let message_fault = self.client(client).request_fault.take();
         let Some(arrivals) = self.transmit(client, peer, request, message_fault, true) else { return };
-        let arrivals = self.enforce_fifo(client, node, arrivals);
+        let arrivals = self.enforce_fifo(client, peer, arrivals);
         let incarnation = self.client(client).incarnation;
         // The two restart counters keep a restarted server from getting the command, and a restarted client the reply.
         let boot = self.nodes[usize::from(node.0)].boot;
@@ -51,32 +52,32 @@ impl<B: Backend, S: Sink> World<B, S> {
 
     /// Keeps a session FIFO: a command cannot overtake a delayed one. Clients without sessions retry on
     /// a new connection, so their messages may be reordered.
-    fn enforce_fifo(&self, client: ClientId, node: NodeId, Arrivals { at, duplicate_at }: Arrivals) -> Arrivals {
-        let earliest = self.last_session_arrival(client, node).unwrap_or(at);
+    pub(super) fn enforce_fifo(
+        &self,
+        client: ClientId,
+        peer: Machine,
+        Arrivals { at, duplicate_at }: Arrivals,
+    ) -> Arrivals {
+        let earliest = self.last_session_arrival(client, peer).unwrap_or(at);
         Arrivals { at: at.max(earliest), duplicate_at: duplicate_at.map(|duplicate_at| duplicate_at.max(earliest)) }
     }
 
     /// Returns the arrival time of the last in-flight message of a session: `NEVER` during a silent partition.
-    fn last_session_arrival(&self, client: ClientId, node: NodeId) -> Option<Time> {
-        if !self.plan.has_sessions {
+    pub(super) fn last_session_arrival(&self, client: ClientId, peer: Machine) -> Option<Time> {
+        if !self.plan.has_session_with(peer) {
             return None;
         }
-        if self.is_silent(client, Machine::Node(node)) {
+        if self.is_silent(client, peer) {
             return Some(Time::NEVER);
         }
-        let sent = self.queue.iter().filter_map(|(at, _, item)| match item {
-            Pending::Request { client: sender, node: to, .. }
-            | Pending::CloseConnection { client: sender, node: to, .. } => {
-                ((*sender, *to) == (client, node)).then_some(at)
-            }
-            _ => None,
-        });
-        sent.max()
+        let requests = self.queue.iter().filter(|(_, _, item)| !matches!(item, Pending::Client { .. }));
+        let is_own = |item| in_flight(item).is_some_and(|(sender, to, _)| (sender, to) == (client, peer));
+        requests.filter(|(_, _, item)| is_own(item)).map(|(at, ..)| at).max()
     }
 
     /// Closes a client's connection. The server processes a session's in-flight commands before it ends it.
     pub(super) fn close_connection(&mut self, client: ClientId, node: NodeId) -> Result<(), B::Error> {
-        self.close_after(client, node, self.last_session_arrival(client, node), false)
+        self.close_after(client, node, self.last_session_arrival(client, Machine::Node(node)), false)
     }
 
     /// Handles a close that reaches a server. A slow server first finishes the commands that arrived before it.

@@ -108,21 +108,21 @@ impl<B: Backend, S: Sink> World<B, S> {
         peer: Machine,
         kind: DisconnectKind,
     ) -> Result<(), B::Error> {
-        let target = match peer {
-            Machine::Node(node) => Some(node),
-            Machine::Resource | Machine::Client(_) => None,
-        };
         self.queue.retain(|item| in_flight(item).is_none_or(|(from, to, _)| (from, to) != (client, peer)));
         // Behind a silent partition, the client learns of the break only when the partition heals.
         match self.client(client).silent_links.iter_mut().find(|link| link.peer == peer) {
             Some(link) => link.is_broken = true,
-            None => self.fail_outstanding(client, target),
+            None => self.fail_outstanding(client, peer),
         }
-        target.map_or(Ok(()), |node| self.handle_disconnect(client, node, kind))
+        match peer {
+            Machine::Node(node) => self.handle_disconnect(client, node, kind),
+            Machine::Resource => self.end_database_session(client),
+            Machine::Client(_) | Machine::ThirdParty => Ok(()),
+        }
     }
 
-    /// Tells a client that its connection to `target` is gone. `None` is the resource.
-    fn fail_outstanding(&mut self, client: ClientId, target: Option<NodeId>) {
+    /// Tells a client that its connection to `target` is gone.
+    fn fail_outstanding(&mut self, client: ClientId, target: Machine) {
         let failed: Vec<RequestId> = self
             .client(client)
             .outstanding
@@ -130,7 +130,7 @@ impl<B: Backend, S: Sink> World<B, S> {
             .filter(|(_, to)| *to == target)
             .map(|(request, _)| *request)
             .collect();
-        if let Some(node) = target {
+        if let Machine::Node(node) = target {
             let state = self.client(client);
             // Setting the server's bit also fails a command that is being sent or executed at this moment.
             state.just_reset |= 1 << node.0;
@@ -143,7 +143,7 @@ impl<B: Backend, S: Sink> World<B, S> {
             }
         }
         for request in failed {
-            if let Some(node) = target {
+            if let Machine::Node(node) = target {
                 self.emit(|| EventKind::RequestFailed { client, node, request, reason: LossReason::Disconnected });
             }
             self.schedule_for_client(client, self.now, ClientItem::Disconnected { request });
@@ -152,7 +152,7 @@ impl<B: Backend, S: Sink> World<B, S> {
 }
 
 /// Returns the client, its peer and the request of a message on the network. Returns `None` for any other event.
-fn in_flight(item: &Pending) -> Option<(ClientId, Machine, Option<RequestId>)> {
+pub(super) fn in_flight(item: &Pending) -> Option<(ClientId, Machine, Option<RequestId>)> {
     Some(match item {
         Pending::Request { client, node, message, .. } => (*client, Machine::Node(*node), Some(message.request)),
         Pending::Client { client, item: ClientItem::Reply { node, request, .. }, .. } => {
@@ -160,10 +160,11 @@ fn in_flight(item: &Pending) -> Option<(ClientId, Machine, Option<RequestId>)> {
         }
         Pending::CloseConnection { client, node, .. }
         | Pending::Client { client, item: ClientItem::Push { node, .. }, .. } => (*client, Machine::Node(*node), None),
-        Pending::ResourceRequest { client, request, .. }
-        | Pending::Client { client, item: ClientItem::ResourceReply { request, .. }, .. } => {
-            (*client, Machine::Resource, Some(*request))
+        Pending::ResourceRequest { to, request } => (request.client, *to, Some(request.id)),
+        Pending::Client { client, item: ClientItem::ResourceReply { from, request, .. }, .. } => {
+            (*client, *from, Some(*request))
         }
+        Pending::CloseDatabase(client) => (*client, Machine::Resource, None),
         _ => return None,
     })
 }

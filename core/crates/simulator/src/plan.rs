@@ -13,15 +13,14 @@ use locklab_locks::{
     AnyLockClient, Capability, HolderRule, Identity, LockClient, LockParameter, LockSpec, Params, ServerRequirement,
     TokenFormat,
 };
-use locklab_resource::{Resource, ResourceObserver};
 use locklab_scenario::{
-    ClientSettings, Fault, FaultKind, FaultTime, LinkSettings, Memory, NetworkSettings, Replication, Scenario,
-    Topology, Trigger,
+    ClientSettings, Fault, FaultKind, FaultTime, LinkSettings, Memory, NetworkSettings, Replication, ResourceSettings,
+    Scenario, Topology, Trigger,
 };
 use locklab_servers::{database, redis};
-use locklab_worker::Worker;
+use locklab_worker::{Requests, Worker};
 
-use super::resource;
+use super::DataPlan;
 use super::shards::assign_shard;
 
 /// The owner tokens reserved for each *incarnation* (start or restart) of a client. The second starts at 1001.
@@ -70,10 +69,8 @@ pub struct Plan {
     pub data_kept: bool,
     /// How long a restarted server rejects clients (Redlock's delayed restart).
     pub delayed_restart: Span,
-    /// The initial state of the resource, if it is a machine of its own.
-    pub resource: Resource,
-    /// `Some` if the lock's server stores the resource instead. It derives the resource's changes from the commands.
-    pub resource_observer: Option<ResourceObserver>,
+    /// The cells, and where they are stored.
+    pub data: DataPlan,
     /// The database configuration.
     pub database_settings: database::DatabaseConfig,
     /// The commands that create tables and initial values before the run.
@@ -143,6 +140,15 @@ impl Plan {
         steps.into_iter().any(|step| matches!(step, ClientStep::Lock { .. }))
     }
 
+    /// Returns whether a client's connection to `peer` is a session. See [`Plan::has_sessions`].
+    pub(super) fn has_session_with(&self, peer: Machine) -> bool {
+        match peer {
+            Machine::Node(_) => self.has_sessions,
+            Machine::Resource => self.data.has_sessions(),
+            Machine::Client(_) | Machine::ThirdParty => false,
+        }
+    }
+
     /// Returns whether any clients share a process.
     pub fn has_threads(&self) -> bool {
         self.clients.iter().any(|client| client.threads.len() > 1)
@@ -194,27 +200,22 @@ impl Plan {
                 NodePlan { clock, is_replica: lag.is_some(), lag: lag.unwrap_or(Span::ZERO) }
             })
             .collect();
-        let resource_observer = resource::observer(scenario, spec)?;
+        let data = DataPlan::new(scenario, spec)?;
         let tables = if spec.requires == ServerRequirement::Database {
             locklab_locks::tables(&scenario.lock.keys)
         } else {
             Vec::new()
         };
-        let cells = resource_observer.iter().flat_map(|observer| observer.setup_commands(&scenario.resource.cells));
-        let setup_commands = tables.into_iter().chain(cells).map(Arc::new).collect();
+        let setup_commands = tables.into_iter().chain(data.setup_commands()).map(Arc::new).collect();
+        let clients: Vec<ClientPlan> =
+            (0..scenario.clients.len()).map(|id| client_plan(scenario, spec, id, &params, &data)).collect();
         let memory = match scenario.servers.memory {
             Memory::Available => redis::MemoryUsage::Available,
             Memory::Full => redis::MemoryUsage::Full,
         };
         let replication = topology.replication();
-        let header = header(scenario, spec, &topology, &names, &params);
-        let clients: Vec<_> = scenario
-            .clients
-            .iter()
-            .enumerate()
-            .map(|(id, client)| client_plan(scenario, spec, client, id, &params))
-            .collect();
-        let uses_absolute_time = header.resource.guard == Guard::Timestamp
+        let header = header(scenario, spec, &topology, &names, &params, &clients);
+        let uses_absolute_time = header.has_guard(Guard::Timestamp)
             || clients.iter().flat_map(|client| client.initial_worker.locks()).any(AnyLockClient::uses_absolute_time);
         let plan = Plan {
             header,
@@ -235,9 +236,8 @@ impl Plan {
             uses_absolute_time,
             data_kept: scenario.servers.is_durable(Some(&topology)),
             delayed_restart: scenario.servers.delayed_restart,
-            resource: resource::standalone(scenario, spec),
-            resource_observer,
-            database_settings: database_settings(scenario),
+            database_settings: database::DatabaseConfig { engine: data.engine, ..database_settings(scenario) },
+            data,
             setup_commands,
             network: scenario.network.clone(),
             faults: scenario.faults.clone(),
@@ -417,7 +417,14 @@ fn clock(scenario: &Scenario, machine: Machine) -> LocalClock {
     clock
 }
 
-fn header(scenario: &Scenario, spec: &LockSpec, topology: &Topology, names: &[Arc<str>], params: &[Params]) -> Header {
+fn header(
+    scenario: &Scenario,
+    spec: &LockSpec,
+    topology: &Topology,
+    names: &[Arc<str>],
+    params: &[Params],
+    clients: &[ClientPlan],
+) -> Header {
     // Each shard is a master followed by its replicas. One node after the last shard stands for the Sentinels.
     let role = |index: usize| match topology {
         Topology::Replicated { replication, .. } if index == replication.shards * topology.shard_size() => {
@@ -443,19 +450,14 @@ fn header(scenario: &Scenario, spec: &LockSpec, topology: &Topology, names: &[Ar
         has_watchdog: params.iter().any(|params| spec.build(params, Identity::new("")).supports(Capability::Watchdog)),
         guarantees: spec.guarantees,
         liveness_timeout: scenario.liveness_timeout.unwrap_or(default_liveness_timeout),
-        clients: scenario.clients.iter().map(client_info).collect(),
+        clients: clients.iter().map(client_info).collect(),
         nodes: names
             .iter()
             .enumerate()
             .map(|(index, name)| NodeInfo { name: name.to_string(), role: role(index) })
             .collect(),
         locks: params.iter().map(|params| spec.lock_info(params)).collect(),
-        resource: ResourceInfo {
-            kind: scenario.resource.kind,
-            guard: scenario.resource.guard_for(spec),
-            initial: scenario.resource.initial,
-            cells: scenario.resource.cells.iter().map(ToString::to_string).collect(),
-        },
+        resources: scenario.resources.iter().map(|resource| resource_info(resource, spec)).collect(),
         environment: Environment::Simulator,
         scripts: Vec::new(),
         timing_margin: Span::ZERO,
@@ -463,19 +465,21 @@ fn header(scenario: &Scenario, spec: &LockSpec, topology: &Topology, names: &[Ar
     }
 }
 
-fn client_info(client: &ClientSettings) -> ClientInfo {
-    ClientInfo { name: client.name.to_string(), cell: (client.cell != CellId(0)).then_some(client.cell) }
+fn resource_info(resource: &ResourceSettings, spec: &LockSpec) -> ResourceInfo {
+    let cells = resource.cells.iter().map(ToString::to_string).collect();
+    ResourceInfo { kind: resource.kind, guard: resource.guard_for(spec), initial: resource.initial, cells }
 }
 
-fn client_plan(
-    scenario: &Scenario,
-    spec: &LockSpec,
-    client: &ClientSettings,
-    id: usize,
-    params: &[Params],
-) -> ClientPlan {
-    let first_lock_params = client.locks.first().and_then(|(lock, _)| params.get(usize::from(lock.0)));
-    let cell_name = scenario.resource.cells[usize::from(client.cell.0)].clone();
+fn client_info(client: &ClientPlan) -> ClientInfo {
+    ClientInfo {
+        name: client.worker.name.to_string(),
+        cell: (client.cell != CellId(0)).then_some(client.cell),
+        effects: client.worker.requests.effects(),
+    }
+}
+
+fn client_plan(scenario: &Scenario, spec: &LockSpec, id: usize, params: &[Params], data: &DataPlan) -> ClientPlan {
+    let client = &scenario.clients[id];
     let threads = threads(scenario, ClientId(id as u16));
     let clock = clock(scenario, Machine::Client(ClientId(id as u16)));
     // A periodic client starts by its own wall clock. Its process starts with the earliest of its threads.
@@ -501,11 +505,9 @@ fn client_plan(
         process: client.process.clone(),
         start_delay,
         shares_token: client.shares_token,
-        cell: (client.cell, cell_name),
-        kind: scenario.resource.kind,
-        amount: client.amount,
-        location: resource::location(scenario, spec, first_lock_params.map_or(NodeId(0), |params| params.nodes[0])),
-        timestamp_resolution: resource::timestamp_resolution(scenario),
+        requests: Requests::new(ClientId(id as u16), &client.steps, client.cell, client.amount, data.cells.clone()),
+        transaction_holds_lock: matches!(data.database, Some(Machine::Node(_))) && spec.is_transaction_scoped(),
+        redelivery: client.redelivery,
         skip_if_done: client.skip_if_done,
         on_acquire_failure: client.on_acquire_failure,
         on_lock_lost: client.on_lock_lost,

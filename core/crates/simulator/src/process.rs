@@ -7,7 +7,7 @@ use std::sync::Arc;
 use locklab_history::time::Span;
 use locklab_history::wire::{ClientId, LockId, NodeId};
 use locklab_history::{ClientEvent, EventKind, FaultEvent, LeaveReason, Machine};
-use locklab_worker::WorkerInput;
+use locklab_worker::{Progress, WorkerInput};
 
 use super::Backend;
 use super::plan::Threads;
@@ -26,22 +26,34 @@ impl<B: Backend, S: Sink> World<B, S> {
     pub(super) fn colocated(&self, machine: Machine) -> Vec<Machine> {
         match machine {
             Machine::Client(client) => self.threads(client).into_iter().map(Machine::Client).collect(),
-            Machine::Node(_) | Machine::Resource => vec![machine],
+            Machine::Node(_) | Machine::Resource | Machine::ThirdParty => vec![machine],
         }
     }
 
     /// Starts or restarts a client's process.
     pub(super) fn start_client(&mut self, client: ClientId) -> Result<(), B::Error> {
+        self.start_process(client, |_| true)
+    }
+
+    /// Replaces a crashed process. Only its threads with an unfinished operation get work.
+    pub(super) fn redeliver(&mut self, client: ClientId) -> Result<(), B::Error> {
+        self.start_process(client, Progress::is_requeued)
+    }
+
+    fn start_process(&mut self, client: ClientId, has_work: fn(Progress) -> bool) -> Result<(), B::Error> {
         if self.client(client).up {
             return Ok(());
         }
+        let threads = self.threads(client);
+        self.queue.retain(|item| !matches!(item, Pending::Recovery(Recovery::Redeliver(id)) if threads.contains(id)));
         for client in self.threads(client) {
             let state = self.client(client);
             state.up = true;
             state.incarnation += 1;
             state.paused = Paused::No;
             state.interrupted = false;
-            state.finished = false;
+            state.finished = !has_work(state.progress);
+            state.progress.restart();
             let (incarnation, holds) = (state.incarnation, state.holds);
             self.discover_masters(client);
             self.backend.spawn(client, incarnation, holds)?;
@@ -49,7 +61,13 @@ impl<B: Backend, S: Sink> World<B, S> {
                 self.emit(|| EventKind::Fault(FaultEvent::Restarted { client }));
             }
         }
-        self.threads(client).into_iter().try_for_each(|thread| self.notify(thread, WorkerInput::Start))
+        for thread in threads {
+            let progress = self.client(thread).progress;
+            if has_work(progress) {
+                self.notify(thread, WorkerInput::Start(progress))?;
+            }
+        }
+        Ok(())
     }
 
     /// Crashes a client's process. Returns `false` if it was not up.
@@ -77,13 +95,32 @@ impl<B: Backend, S: Sink> World<B, S> {
             let event = ClientEvent::Left { lock, hold, reason: LeaveReason::Crashed };
             self.emit(|| EventKind::Client { client, event });
         }
+        self.requeue_operation(client);
         self.backend.kill(client)?;
         self.drop_abandoned_messages(client);
         // If the crash struck while a command was being sent, the command must go out before its connection closes.
-        // `World::drain` therefore closes that connection, and only the others are closed here.
+        // The code that sends it therefore closes that connection, and only the others are closed here.
         let sending_to = self.client(client).sending_to;
-        let mut others = (0..self.nodes.len() as u8).map(NodeId).filter(|node| Some(*node) != sending_to);
+        if sending_to != Some(Machine::Resource) {
+            self.close_data_connection(client, Machine::Resource)?;
+        }
+        let mut others =
+            (0..self.nodes.len() as u8).map(NodeId).filter(|node| Some(Machine::Node(*node)) != sending_to);
         others.try_for_each(|node| self.close_connection(client, node))
+    }
+
+    /// Schedules the redelivery of the operation that a crash has interrupted, if the client has redelivery.
+    fn requeue_operation(&mut self, client: ClientId) {
+        let Some(redelivery) = self.plan.clients[usize::from(client.0)].worker.redelivery else { return };
+        let state = self.client(client);
+        if !state.finished
+            && let Some(event) = state.progress.requeue(redelivery)
+        {
+            self.emit(|| EventKind::Client { client, event });
+        }
+        if self.client(client).progress.is_requeued() {
+            self.queue.push(self.now + redelivery.after, Rank::FAULT, Pending::Recovery(Recovery::Redeliver(client)));
+        }
     }
 
     /// Pauses a client's process or, if `worker_only`, just the client's steps while its renewals go on. Returns

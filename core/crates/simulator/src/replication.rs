@@ -5,6 +5,7 @@
 use locklab_history::wire::{ClientId, NodeId};
 use locklab_history::{EventKind, FaultEvent, Machine};
 use locklab_locks::ChangeCause;
+use locklab_resource::CellValues;
 use locklab_scenario::FailoverMode;
 
 use super::Backend;
@@ -56,13 +57,19 @@ impl<B: Backend, S: Sink> World<B, S> {
             if !state.needs_full_sync && state.sent_offset < up_to {
                 state.sent_offset = up_to;
                 let lag = state.lag;
-                self.queue.push(self.now + lag, Rank::SERVER, Pending::Replicate { replica, up_to });
+                let values = self.data.versions.values_on(Machine::Node(master)).cloned();
+                self.queue.push(self.now + lag, Rank::SERVER, Pending::Replicate { replica, up_to, values });
             }
         }
     }
 
     /// Applies the stream on a replica and completes the WAIT commands that this satisfies.
-    pub(super) fn replicate(&mut self, replica: NodeId, up_to: u64) -> Result<(), B::Error> {
+    pub(super) fn replicate(
+        &mut self,
+        replica: NodeId,
+        up_to: u64,
+        values: Option<CellValues>,
+    ) -> Result<(), B::Error> {
         let master = self.linked_master(replica);
         let state = self.node(replica);
         let Some(master) = master else {
@@ -71,9 +78,27 @@ impl<B: Backend, S: Sink> World<B, S> {
             return Ok(());
         };
         state.applied_offset = up_to;
+        self.copy_values(replica, values);
         let changes = self.with_backend(replica, |backend, at| backend.replicate(at, master, up_to))?;
         self.apply_changes(replica, changes, ChangeCause::Command(None));
         self.complete_waits(master)
+    }
+
+    /// Gives the replicas the initial data at once, without their lag.
+    pub(super) fn replicate_initial_data(&mut self) -> Result<(), B::Error> {
+        self.queue.retain(|item| !matches!(item, Pending::Replicate { .. }));
+        for replica in self.node_ids() {
+            if let up_to @ 1.. = self.node(replica).sent_offset {
+                self.replicate(replica, up_to, None)?;
+            }
+        }
+        Ok(())
+    }
+
+    fn copy_values(&mut self, replica: NodeId, values: Option<CellValues>) {
+        if let Some(values) = values {
+            self.data.versions_mut().replicate(Machine::Node(replica), values);
+        }
     }
 
     /// Returns the number of connected replicas that have reached `offset`.
@@ -120,6 +145,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         // The replica now counts towards the master's `min-replicas-to-write`.
         self.node(master).good_replicas |= 1 << replica.0;
         self.with_backend(replica, |backend, at| backend.full_sync(at, master))?;
+        self.copy_values(replica, self.data.versions.values_on(Machine::Node(master)).cloned());
         self.reload_records(replica, ChangeCause::DataLoss)?;
         self.complete_waits(master)
     }

@@ -13,7 +13,7 @@ use locklab_servers::redis::is_read_only;
 
 use super::Backend;
 use super::sink::Sink;
-use super::state::{Message, Routes};
+use super::state::Routes;
 use super::world::World;
 
 impl<B: Backend, S: Sink> World<B, S> {
@@ -69,8 +69,9 @@ impl<B: Backend, S: Sink> World<B, S> {
     /// the caller must pass the reply on to the lock client.
     pub(super) fn follow_redirect(&mut self, client: ClientId, from: NodeId, request: RequestId, phase: Phase) -> bool {
         let redirected = &mut self.client(client).redirected;
-        let Some((_, command)) = redirected.extract_if(.., |(id, _)| *id == request).last() else { return false };
-        let shard = self.key_shard(&command);
+        let Some(message) = redirected.extract_if(.., |sent| sent.request == request).last() else { return false };
+        let command = &message.command;
+        let shard = self.key_shard(command);
         let node = self.shards[shard.unwrap_or(self.plan.shard_of(from))].master;
         self.remember_master(client, node);
         // Resending needs a key and another server to try. A transaction cannot continue on another server.
@@ -78,7 +79,7 @@ impl<B: Backend, S: Sink> World<B, S> {
             return false;
         }
         self.emit(|| EventKind::Sent { client, node, request, phase, location: None, command: command.clone() });
-        self.send(client, node, Message { request, phase, command });
+        self.send(client, node, message);
         true
     }
 

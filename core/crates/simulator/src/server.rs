@@ -11,13 +11,13 @@ use locklab_history::time::{Span, Time};
 use locklab_history::wire::{ClientId, Command, LockId, NodeId, Reply, RequestId};
 use locklab_history::{EventKind, FaultEvent, GrantEvent, KeyChange, Machine, Phase};
 use locklab_locks::{ChangeCause, KeyWrite, NodeRecords, Observation};
-use locklab_resource::ObservedCommand;
 
 use super::adversary::InjectionPoint;
 use super::backend::{Delivery, Executed, RecordChange, ServerCall, ServerResponse};
+use super::data::{DataRequest, DataResult};
 use super::queue::Rank;
 use super::sink::Sink;
-use super::state::{Blocked, ClientItem, DisconnectKind, Message, Pending};
+use super::state::{Blocked, ClientItem, DisconnectKind, Message, Pending, ServerReply};
 use super::world::World;
 use super::{Backend, NodeContext};
 
@@ -50,10 +50,17 @@ impl<B: Backend, S: Sink> World<B, S> {
             return Ok(());
         }
         self.command_count += 1;
-        let Message { request, phase, command } = message;
-        let executed = self.with_backend(node, |backend, at| {
-            backend.execute(ServerCall { at, client: Some(client), command: &command })
-        })?;
+        let Message { request, phase, ref command, .. } = message;
+        let DataResult { executed, response: data } = match message.data.clone() {
+            // This is a duplicate of the statement for which the session is waiting.
+            Some(_) if self.plan.data.database == Some(Machine::Node(node)) && self.data.is_blocked(client) => {
+                return Ok(());
+            }
+            Some(body) => {
+                self.execute_on_node(node, &DataRequest { client, incarnation, id: request, body }, command)?
+            }
+            None => DataResult { executed: self.execute_lock_command(client, node, command)?, response: None },
+        };
         let Executed { response, changes, deliveries, offset } = executed;
         if self.backend.has_running_clocks() {
             self.catch_up_with_expiries(node, &changes);
@@ -74,9 +81,7 @@ impl<B: Backend, S: Sink> World<B, S> {
             reply: reply.clone(),
         });
         let is_moved = reply.as_ref().is_some_and(|reply| reply.error_code() == Some("MOVED"));
-        if !is_moved && let Some(reply) = &reply {
-            self.observe_resource(client, request, phase, &command, reply);
-        }
+        self.emit_effects();
         self.apply_changes(node, changes, ChangeCause::Command(Some(client)));
         self.update_offset(node, offset);
         // A fault may strike between the execution and the reply. Note the state before it, to see what it changes.
@@ -94,18 +99,22 @@ impl<B: Backend, S: Sink> World<B, S> {
         if let Some(reply) = reply {
             // The modelled cluster client resends the command when MOVED arrives. A real one does that itself.
             if is_moved && self.plan.replication.is_cluster() && !self.clients_choose_servers() {
-                self.client(client).redirected.push((request, command.clone()));
+                self.client(client).redirected.push(message.clone());
             }
-            self.send_reply(client, incarnation, node, request, phase, reply);
+            self.send_reply(client, incarnation, node, request, phase, ServerReply { reply, data });
         }
         if let Some(Blocking { replicas, timeout }) = blocking
             && !is_forgotten
             && !self.client(client).was_just_reset(node)
         {
-            self.block(node, Blocked { client, incarnation, request, phase, command, replicas }, timeout);
+            self.block(
+                node,
+                Blocked { client, incarnation, request, phase, command: message.command, replicas },
+                timeout,
+            );
             self.complete_waits(node)?;
         }
-        self.deliver(node, deliveries);
+        self.deliver(node, deliveries)?;
         if outlives_sender {
             self.handle_disconnect(client, node, DisconnectKind::Closed)?;
         }
@@ -137,28 +146,22 @@ impl<B: Backend, S: Sink> World<B, S> {
         // An operator command such as FLUSHALL can affect any key.
         self.reload_records(node, ChangeCause::Command(None))?;
         self.update_offset(node, executed.offset);
-        self.deliver(node, executed.deliveries);
+        self.deliver(node, executed.deliveries)?;
         self.schedule_deadline(node)
     }
 
-    /// If the resource is stored on the lock's server, emits the effects that a command had on the resource.
-    fn observe_resource(
+    fn execute_lock_command(
         &mut self,
         client: ClientId,
-        request: RequestId,
-        phase: Phase,
-        command: &Command,
-        reply: &Reply,
-    ) {
-        let Some(observer) = &mut self.observer else { return };
-        let worker = &self.plan.clients[usize::from(client.0)].worker;
-        let (name, amount, cell) = (&*worker.name, worker.amount, worker.cell.0);
-        let hold = self.clients[usize::from(client.0)].critical_sections.last().map_or(0, |(_, hold)| *hold);
-        for effect in
-            observer.observe(ObservedCommand { client, name, amount, hold, request, phase, cell, command, reply })
-        {
-            self.emit(|| EventKind::Effect(Arc::new(effect)));
+        node: NodeId,
+        command: &Arc<Command>,
+    ) -> Result<Executed, B::Error> {
+        let executed =
+            self.with_backend(node, |backend, at| backend.execute(ServerCall { at, client: Some(client), command }))?;
+        if let ServerResponse::Reply(reply) = &executed.response {
+            self.follow_statement(Machine::Node(node), client, command, reply);
         }
+        Ok(executed)
     }
 
     /// Sends a reply, unless the client has stopped waiting for it.
@@ -169,7 +172,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         node: NodeId,
         request: RequestId,
         phase: Phase,
-        reply: Arc<Reply>,
+        reply: ServerReply,
     ) {
         let state = self.client(client);
         let is_outstanding = state.incarnation == incarnation && state.outstanding.iter().any(|(id, _)| *id == request);
@@ -184,17 +187,12 @@ impl<B: Backend, S: Sink> World<B, S> {
     }
 
     /// Sends the messages that a server produced on its own: replies to blocked commands, and pub/sub messages.
-    fn deliver(&mut self, node: NodeId, deliveries: Vec<Delivery>) {
+    fn deliver(&mut self, node: NodeId, deliveries: Vec<Delivery>) -> Result<(), B::Error> {
         for Delivery { client, message, is_reply } in deliveries {
             // This step affects another client, so a search must not treat it as independent of that client's steps.
             self.mark_step_global();
             if is_reply {
-                let blocked = &mut self.node(node).blocked;
-                if let Some(position) = blocked.iter().position(|blocked| blocked.client == client) {
-                    let Blocked { incarnation, request, phase, command, .. } = blocked.remove(position);
-                    self.observe_resource(client, request, phase, &command, &message);
-                    self.send_reply(client, incarnation, node, request, phase, Arc::new(message));
-                }
+                self.complete_blocked(node, client, message)?;
                 continue;
             }
             if let Some(arrivals) = self.transmit(client, Machine::Node(node), RequestId::default(), None, false) {
@@ -203,6 +201,32 @@ impl<B: Backend, S: Sink> World<B, S> {
                 self.schedule_arrivals(client, arrivals, Pending::Client { client, incarnation, item });
             }
         }
+        Ok(())
+    }
+
+    /// Passes on the reply to a client's blocked command. A request to a cell first runs its remaining statements.
+    fn complete_blocked(&mut self, node: NodeId, client: ClientId, reply: Reply) -> Result<(), B::Error> {
+        let Some(position) = self.node(node).blocked.iter().position(|blocked| blocked.client == client) else {
+            return Ok(());
+        };
+        let blocked = self.node(node).blocked.remove(position);
+        let Blocked { incarnation, request, phase, .. } = blocked;
+        let Some((_, result)) = self.resume_procedure(Machine::Node(node), client, &reply)? else {
+            self.follow_statement(Machine::Node(node), client, &blocked.command, &reply);
+            self.emit_effects();
+            self.send_reply(client, incarnation, node, request, phase, reply.into());
+            return Ok(());
+        };
+        self.emit_effects();
+        self.apply_changes(node, result.executed.changes, ChangeCause::Command(Some(client)));
+        match result.executed.response {
+            ServerResponse::Reply(reply) => {
+                let reply = ServerReply { data: result.response, ..reply.into() };
+                self.send_reply(client, incarnation, node, request, phase, reply);
+            }
+            ServerResponse::Blocked { .. } | ServerResponse::Replicas { .. } => self.node(node).blocked.push(blocked),
+        }
+        self.deliver(node, result.executed.deliveries)
     }
 
     /// Applies record changes to the world's view of a server, emits them and updates the grants.
@@ -360,7 +384,7 @@ impl<B: Backend, S: Sink> World<B, S> {
             self.apply_changes(node, expired, ChangeCause::Expired);
             self.apply_changes(node, ended, ChangeCause::DataLoss);
             self.update_offset(node, executed.offset);
-            self.deliver(node, executed.deliveries);
+            self.deliver(node, executed.deliveries)?;
         }
         // Drop overdue records even if the server still has them, or the same expiry would be scheduled forever.
         let now = self.now;
@@ -428,7 +452,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         let Blocked { client, incarnation, request, phase, replicas, .. } = blocked;
         let acknowledged = replicas.map(|(_, offset)| self.count_acks(node, offset));
         let reply = self.with_backend(node, |backend, at| backend.unblock(at, client, acknowledged))?;
-        self.send_reply(client, incarnation, node, request, phase, Arc::new(reply));
+        self.send_reply(client, incarnation, node, request, phase, reply.into());
         Ok(())
     }
 
@@ -456,9 +480,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         kind: DisconnectKind,
     ) -> Result<(), B::Error> {
         self.node(node).blocked.retain(|blocked| blocked.client != client);
-        if let Some(observer) = &mut self.observer {
-            observer.on_disconnect(client);
-        }
+        self.forget_session(Machine::Node(node), client);
         let executed = self.with_backend(node, |backend, at| match kind {
             DisconnectKind::Closed | DisconnectKind::Reset => backend.disconnect(at, client),
             DisconnectKind::Partitioned => backend.partition(at, client),
@@ -469,7 +491,7 @@ impl<B: Backend, S: Sink> World<B, S> {
             DisconnectKind::Partitioned | DisconnectKind::Reset => ChangeCause::DataLoss,
         };
         self.apply_changes(node, executed.changes, cause);
-        self.deliver(node, executed.deliveries);
+        self.deliver(node, executed.deliveries)?;
         self.schedule_deadline(node)
     }
 

@@ -6,7 +6,7 @@
 use std::hash::Hasher;
 
 use locklab_history::KeyChange;
-use locklab_history::time::Time;
+use locklab_history::time::{LocalTime, Time};
 use locklab_history::wire::{ClientId, Command, Records, Reply};
 use locklab_scenario::Topology;
 use locklab_servers::database::Database;
@@ -61,12 +61,8 @@ impl Service {
     pub(super) fn apply(&mut self, at: NodeContext<'_>, action: Action<'_>) -> Executed {
         let removal = if matches!(action, Action::Expire) { KeyChange::Expired } else { KeyChange::Deleted };
         let before = self.records(at);
-        let Execution { outcome, deliveries } = self.run(at, action);
-        let response = match outcome {
-            CommandOutcome::Reply(reply) => ServerResponse::Reply(reply),
-            CommandOutcome::Blocked { timeout } => ServerResponse::Blocked { timeout },
-        };
-        Executed { response, changes: diff_records(&before, self.records(at), removal), deliveries, offset: 0 }
+        let executed = self.run(at, action).into();
+        Executed { changes: diff_records(&before, self.records(at), removal), ..executed }
     }
 
     pub(super) fn records(&self, at: NodeContext<'_>) -> Records {
@@ -113,10 +109,10 @@ impl Service {
     fn run(&mut self, at: NodeContext<'_>, action: Action<'_>) -> Execution {
         match self {
             Service::Redis(_) => unreachable!("the model drives Redis directly"),
-            Service::ZooKeeper(service) => action.apply_to(service, at),
-            Service::Etcd(service) => action.apply_to(service, at),
-            Service::Database(service) => action.apply_to(service, at),
-            Service::Kubernetes(service) => action.apply_to(service, at),
+            Service::ZooKeeper(service) => action.apply_to(service, at.local()),
+            Service::Etcd(service) => action.apply_to(service, at.local()),
+            Service::Database(service) => action.apply_to(service, at.local()),
+            Service::Kubernetes(service) => action.apply_to(service, at.local()),
         }
     }
 }
@@ -135,8 +131,7 @@ pub(super) enum Action<'a> {
 }
 
 impl Action<'_> {
-    fn apply_to(self, service: &mut impl locklab_servers::Service, at: NodeContext<'_>) -> Execution {
-        let now = at.local();
+    pub(super) fn apply_to(self, service: &mut impl locklab_servers::Service, now: LocalTime) -> Execution {
         let without_reply =
             |deliveries: Vec<Delivery>| Execution { outcome: CommandOutcome::Reply(Reply::ok()), deliveries };
         match self {
@@ -154,6 +149,16 @@ impl Action<'_> {
                 without_reply(Vec::new())
             }
         }
+    }
+}
+
+impl From<Execution> for Executed {
+    fn from(Execution { outcome, deliveries }: Execution) -> Executed {
+        let response = match outcome {
+            CommandOutcome::Reply(reply) => ServerResponse::Reply(reply),
+            CommandOutcome::Blocked { timeout } => ServerResponse::Blocked { timeout },
+        };
+        Executed { response, deliveries, ..Executed::default() }
     }
 }
 

@@ -8,11 +8,12 @@ use std::sync::Arc;
 use locklab_history::time::{LocalClock, Span, Time};
 use locklab_history::wire::{ClientId, Command, LockId, NodeId, Reply, RequestId, SharedRecords};
 use locklab_history::{Machine, MessageFault, Phase, WriteError};
-use locklab_resource::{ResourceRequest, ResourceResponse};
+use locklab_resource::{CellValues, ResourceRequest, ResourceResponse};
 use locklab_scenario::MAX_SHARDS;
-use locklab_worker::WorkerInput;
+use locklab_worker::{Progress, WorkerInput};
 use smallvec::SmallVec;
 
+use super::data::DataRequest;
 use super::plan::NodePlan;
 use super::{FailoverStep, Plan};
 
@@ -27,10 +28,14 @@ pub(super) enum Pending {
     /// A client's connection closes after its in-flight messages. `has_arrived` is set once the close has reached
     /// the server, and only waits for a slow server to finish the earlier commands.
     CloseConnection { client: ClientId, node: NodeId, has_arrived: bool },
-    /// A request arrives at the resource.
-    ResourceRequest { client: ClientId, incarnation: u32, request: RequestId, resource_request: Arc<ResourceRequest> },
-    /// A replica applies its master's stream.
-    Replicate { replica: NodeId, up_to: u64 },
+    /// A request arrives at the resource or the third party.
+    ResourceRequest { to: Machine, request: DataRequest },
+    /// A client's session with the data's own database ends, after its in-flight requests.
+    CloseDatabase(ClientId),
+    /// That database reaches its [deadline](super::Backend::database_deadline).
+    DatabaseDeadline,
+    /// A replica applies its master's stream. `values` are those of the colocated cells at that point.
+    Replicate { replica: NodeId, up_to: u64, values: Option<CellValues> },
     /// A server reaches its [next deadline](super::Backend::next_deadline).
     ServerDeadline(NodeId),
     /// A blocked command times out.
@@ -54,9 +59,10 @@ pub(super) enum ClientItem {
         node: NodeId,
         request: RequestId,
         phase: Phase,
-        reply: Arc<Reply>,
+        reply: ServerReply,
     },
     ResourceReply {
+        from: Machine,
         request: RequestId,
         response: Arc<ResourceResponse>,
     },
@@ -77,7 +83,7 @@ pub(super) enum ClientItem {
         node: NodeId,
         phase: Phase,
         request: RequestId,
-        reply: Arc<Reply>,
+        reply: ServerReply,
     },
 }
 
@@ -110,6 +116,32 @@ pub(super) struct Message {
     pub request: RequestId,
     pub phase: Phase,
     pub command: Arc<Command>,
+    /// The request to a colocated cell that the command stands for, if it does.
+    pub data: Option<Arc<ResourceRequest>>,
+}
+
+/// The reply to a [`Message`].
+#[derive(Clone, Debug, Hash)]
+pub(super) struct ServerReply {
+    pub reply: Arc<Reply>,
+    /// What the reply means, if the message had a request to a cell.
+    pub data: Option<Arc<ResourceResponse>>,
+}
+
+impl ServerReply {
+    pub fn into_input(self, request: RequestId) -> WorkerInput {
+        match self.data {
+            Some(response) => WorkerInput::ResourceReply { request, response: Arc::unwrap_or_clone(response) },
+            // The server's reply cache usually shares this `Arc`, so clone the reply without trying to unwrap it.
+            None => WorkerInput::Reply { request, reply: Reply::clone(&self.reply) },
+        }
+    }
+}
+
+impl From<Reply> for ServerReply {
+    fn from(reply: Reply) -> ServerReply {
+        ServerReply { reply: Arc::new(reply), data: None }
+    }
 }
 
 /// The end of a fault, or a step of the failover that it caused.
@@ -118,6 +150,8 @@ pub(super) enum Recovery {
     Resume(ClientId),
     /// Also used for a client's first start.
     Restart(ClientId),
+    /// A new process takes up the operations that a crash interrupted.
+    Redeliver(ClientId),
     Up {
         node: NodeId,
         data_kept: bool,
@@ -167,11 +201,11 @@ pub(super) struct ClientState {
     pub interrupted: bool,
     /// The inputs that arrived during a pause.
     pub backlog: Vec<ClientItem>,
-    /// The requests awaiting a reply, with their destination (`None` for the resource).
-    pub outstanding: SmallVec<[(RequestId, Option<NodeId>); 2]>,
+    /// The requests awaiting a reply, with their destination.
+    pub outstanding: SmallVec<[(RequestId, Machine); 2]>,
     pub routes: Routes,
     /// The commands whose MOVED reply is on its way.
-    pub redirected: Vec<(RequestId, Arc<Command>)>,
+    pub redirected: Vec<Message>,
     /// Timers of an older generation are ignored.
     pub timer_generation: u32,
     /// The timer's deadline, in microseconds on the client's monotonic clock.
@@ -179,7 +213,7 @@ pub(super) struct ClientState {
     /// Whether the queue may contain a timer for this client, possibly from an earlier incarnation.
     pub has_queued_timer: bool,
     /// The destination of the command that is being sent. Set only while faults are injected at that send.
-    pub sending_to: Option<NodeId>,
+    pub sending_to: Option<Machine>,
     /// The servers whose connection has state that a reconnect would lose: a database session, or an open `MULTI`.
     pub connected: Vec<NodeId>,
     /// The connections from `connected` that broke while idle. The next command on each fails.
@@ -189,6 +223,7 @@ pub(super) struct ClientState {
     pub just_reset: u64,
     /// Whether the client has finished its current run.
     pub finished: bool,
+    pub progress: Progress,
     /// The critical sections that the client is in, each with its lock and the value of `holds` on entry.
     pub critical_sections: SmallVec<[(LockId, u32); 2]>,
     /// The number of critical sections entered by all incarnations.
@@ -220,6 +255,7 @@ impl ClientState {
             silent_links: Vec::new(),
             just_reset: 0,
             finished: false,
+            progress: Progress::default(),
             critical_sections: SmallVec::new(),
             holds: 0,
             request_fault: None,
@@ -229,7 +265,7 @@ impl ClientState {
 
     /// Returns whether the client has finished and has no further run scheduled.
     pub fn is_done(&self) -> bool {
-        self.finished && self.wake_at.is_none()
+        self.finished && self.wake_at.is_none() && !self.progress.is_requeued()
     }
 
     /// Returns whether the client is paused, crashed or done.

@@ -15,9 +15,9 @@
 use std::hash::{Hash, Hasher};
 use std::mem::discriminant;
 
-use locklab_history::Phase;
 use locklab_history::time::{LocalClock, Time};
 use locklab_history::wire::{ClientId, NodeId, Record, RequestId};
+use locklab_history::{Machine, Phase};
 use locklab_locks::Ownership;
 use locklab_resource::ResourceRequest;
 use locklab_scenario::Topology;
@@ -25,6 +25,7 @@ use locklab_scenario::Topology;
 use super::adversary::{
     ActiveFault, Adversary, ArrivalState, DelayedMessage, EndWindow, FaultBudget, FaultClass, FaultEnd,
 };
+use super::data::{DataRequest, DataState};
 use super::sink::Sink;
 use super::state::{Blocked, ClientItem, ClientState, Message, NodeState, Pending};
 use super::world::World;
@@ -66,7 +67,7 @@ impl<S: Sink> World<Model, S> {
             partitions,
             grants,
             next_expiry: _, // Derived from grants and records.
-            observer,
+            data: DataState { standalone, versions, blocked },
             armed,
             matcher,
             triggered: _,     // Empty between steps.
@@ -103,7 +104,11 @@ impl<S: Sink> World<Model, S> {
             tracker.writers.hash(hasher);
             hasher.write_u8(END_OF_GRANTS);
         }
-        (is_replicated.then_some(shards), partitions, observer).hash(hasher);
+        (is_replicated.then_some(shards), partitions, standalone, versions, blocked.len()).hash(hasher);
+        for (request, procedure) in blocked {
+            self.hash_data_request(request, hasher);
+            procedure.hash(hasher);
+        }
         if let Some(adversary) = adversary {
             self.hash_adversary(adversary, hasher);
         }
@@ -117,7 +122,7 @@ impl<S: Sink> World<Model, S> {
             };
             matcher.hash_state(age, hasher);
         }
-        backend.hash_resource(hasher);
+        backend.hash_database(*now, hasher);
     }
 
     /// Hashes the budget-dependent part of the state, as if the remaining fault budget were `budget`.
@@ -197,12 +202,13 @@ impl<S: Sink> World<Model, S> {
             silent_links,
             just_reset: _, // Cleared before each use.
             finished: _,   // Implied by the worker's state.
+            progress,
             critical_sections,
             holds,
             request_fault,
             reply_fault,
         } = client;
-        (connected, broken, silent_links, up, paused, interrupted, incarnation).hash(hasher);
+        (connected, broken, silent_links, up, paused, interrupted, incarnation, progress).hash(hasher);
         if matches!(self.plan.topology, Topology::Replicated { .. }) {
             routes.hash(hasher);
         }
@@ -211,11 +217,11 @@ impl<S: Sink> World<Model, S> {
         for (lock, hold) in critical_sections {
             (lock, holds - hold).hash(hasher);
         }
-        for (request, node) in outstanding {
+        for (request, peer) in outstanding {
             let request = self.backend.request_age(id, *request);
-            match node {
-                Some(node) => node.hash_part(hasher, |hasher| request.hash(hasher)),
-                None => request.hash(hasher),
+            match peer {
+                Machine::Node(node) => node.hash_part(hasher, |hasher| request.hash(hasher)),
+                _ => request.hash(hasher),
             }
         }
         hasher.write_u8(END_OF_REQUESTS);
@@ -293,24 +299,16 @@ impl<S: Sink> World<Model, S> {
                 let same_boot = self.nodes[usize::from(node.0)].boot == *boot;
                 (*client, self.is_current_incarnation(*client, *incarnation), *node, same_boot, *delay_elapsed)
                     .hash(hasher);
-                let Message { request, phase, command } = message;
+                let Message { request, phase, command, data } = message;
+                data.iter().for_each(|body| self.hash_request_body(*client, body, hasher));
                 (self.backend.request_age(*client, *request), phase, command).hash(hasher);
             }
             Pending::CloseConnection { client, node, has_arrived } => (*client, *node, has_arrived).hash(hasher),
-            Pending::ResourceRequest { client, incarnation, request, resource_request } => {
-                (
-                    *client,
-                    self.is_current_incarnation(*client, *incarnation),
-                    self.backend.request_age(*client, *request),
-                )
-                    .hash(hasher);
-                let holds = self.clients[usize::from(client.0)].holds;
-                let ResourceRequest { hold, cell, operation, token, write, timestamps, amount, idempotency_key } =
-                    &**resource_request;
-                (holds.saturating_sub(*hold), cell, operation, token, write, timestamps, amount, idempotency_key)
-                    .hash(hasher);
-            }
-            Pending::Replicate { replica, up_to } => {
+            Pending::ResourceRequest { to: _, request } => self.hash_data_request(request, hasher),
+            Pending::CloseDatabase(client) => client.hash(hasher),
+            Pending::DatabaseDeadline => {}
+            Pending::Replicate { replica, up_to, values } => {
+                values.hash(hasher);
                 let master = self.master_of(*replica).unwrap_or(*replica);
                 let master_offset = self.nodes[usize::from(master.0)].offset;
                 (*replica, master_offset.wrapping_sub(*up_to)).hash(hasher);
@@ -327,6 +325,31 @@ impl<S: Sink> World<Model, S> {
         }
     }
 
+    fn hash_data_request<H: Hasher>(&self, request: &DataRequest, hasher: &mut H) {
+        let DataRequest { client, incarnation, id, ref body } = *request;
+        (client, self.is_current_incarnation(client, incarnation), self.backend.request_age(client, id)).hash(hasher);
+        self.hash_request_body(client, body, hasher);
+    }
+
+    fn hash_request_body<H: Hasher>(&self, client: ClientId, body: &ResourceRequest, hasher: &mut H) {
+        let ResourceRequest {
+            hold,
+            cell,
+            access,
+            id,
+            key,
+            token,
+            base,
+            value,
+            amount,
+            now_ms,
+            for_update,
+            in_transaction,
+        } = body;
+        self.clients[usize::from(client.0)].holds.saturating_sub(*hold).hash(hasher);
+        (cell, access, id, key, token, base, value, amount, now_ms, for_update, in_transaction).hash(hasher);
+    }
+
     fn is_current_incarnation(&self, client: ClientId, incarnation: u32) -> bool {
         self.clients[usize::from(client.0)].incarnation == incarnation
     }
@@ -341,8 +364,8 @@ impl<S: Sink> World<Model, S> {
             | ClientItem::DeferredReply { node, request, phase, reply } => {
                 (*node, self.backend.request_age(client, *request), *phase, reply).hash(hasher);
             }
-            ClientItem::ResourceReply { request, response } => {
-                (self.backend.request_age(client, *request), response).hash(hasher)
+            ClientItem::ResourceReply { from, request, response } => {
+                (from, self.backend.request_age(client, *request), response).hash(hasher)
             }
             ClientItem::Push { node, message } => (*node, message).hash(hasher),
             ClientItem::Local(input) => input.hash(hasher),

@@ -7,7 +7,7 @@ use std::collections::VecDeque;
 use std::hash::{Hash, Hasher};
 
 use locklab_history::wire::{ClientId, Command};
-use locklab_history::{ClientEvent, ClientStep, Event, EventKind, LockEvent, Operation, Phase};
+use locklab_history::{Access, ClientEvent, ClientStep, Event, EventKind, LockEvent, Phase};
 use locklab_scenario::{FaultTime, Milestone, Trigger};
 use locklab_worker::RequestAge;
 
@@ -45,7 +45,7 @@ pub(super) struct Armed {
 pub(super) struct TriggerMatcher {
     /// The sender, the request id and the name of each command.
     sent: VecDeque<(ClientId, u32, Box<str>)>,
-    resource_requests: Vec<(ClientId, u32, Operation)>,
+    resource_requests: Vec<(ClientId, u32, Access)>,
 }
 
 /// The maximum number of in-flight commands that are tracked. The oldest is dropped first.
@@ -87,8 +87,8 @@ impl TriggerMatcher {
             EventKind::Received { client, request, .. } => {
                 self.sent.retain(|(sender, id, _)| (*sender, *id) != (*client, request.0))
             }
-            EventKind::Client { client, event: ClientEvent::ResourceRequest { request, operation, .. } } => {
-                self.resource_requests.push((*client, request.0, *operation));
+            EventKind::Client { client, event: ClientEvent::ResourceRequest { request, access, .. } } => {
+                self.resource_requests.push((*client, request.0, *access));
             }
             EventKind::Client {
                 client,
@@ -109,9 +109,9 @@ impl TriggerMatcher {
                 (*client, age, name).hash(hasher);
             }
         }
-        for (client, request, operation) in resource_requests {
+        for (client, request, access) in resource_requests {
             if let Some(age) = age(*client, *request) {
-                (*client, age, *operation).hash(hasher);
+                (*client, age, *access).hash(hasher);
             }
         }
     }
@@ -144,19 +144,16 @@ impl TriggerMatcher {
     }
 
     fn matches_client_event(&self, client: ClientId, milestone: Milestone, event: &ClientEvent) -> bool {
-        let is_reply_to =
-            |request: u32, operation: Operation| self.resource_requests.contains(&(client, request, operation));
+        let is_reached = |reached: Option<Milestone>| reached.is_some_and(|reached| milestone.includes(reached));
         match (milestone, event) {
             (Milestone::Started, ClientEvent::Started { .. })
             | (Milestone::Acquired, ClientEvent::Entered { .. })
             | (Milestone::Finished, ClientEvent::Finished { .. }) => true,
-            (_, ClientEvent::Step { step }) => Milestone::before(*step) == Some(milestone),
-            (Milestone::WriteSent, ClientEvent::ResourceRequest { operation, .. }) => *operation != Operation::Read,
-            (Milestone::Read, ClientEvent::ResourceReply { request, accepted: true }) => {
-                is_reply_to(request.0, Operation::Read)
-            }
-            (Milestone::Wrote, ClientEvent::ResourceReply { request, accepted: true }) => {
-                [Operation::Write, Operation::Atomic, Operation::Call].iter().any(|kind| is_reply_to(request.0, *kind))
+            (_, ClientEvent::Step { step }) => is_reached(Milestone::before(*step)),
+            (_, ClientEvent::ResourceRequest { access, .. }) => is_reached(Milestone::on_sending(*access)),
+            (_, ClientEvent::ResourceReply { request, accepted: true }) => {
+                let sent = self.resource_requests.iter().rfind(|(sender, id, _)| (*sender, *id) == (client, request.0));
+                is_reached(sent.map(|(.., access)| Milestone::after(*access)))
             }
             (_, ClientEvent::Lock { event, .. }) => matches_lock_event(milestone, event),
             _ => false,
@@ -171,9 +168,12 @@ pub(super) fn is_milestone(event: &ClientEvent) -> bool {
         ClientEvent::Lock { event, .. } => lock_milestone(event).is_some(),
         ClientEvent::Started { .. } | ClientEvent::Entered { .. } | ClientEvent::Finished { .. } => true,
         ClientEvent::Step { step } => matches!(step, ClientStep::Unlock { .. }),
-        ClientEvent::ResourceRequest { operation, .. } => *operation != Operation::Read,
+        ClientEvent::ResourceRequest { access, .. } => Milestone::on_sending(*access).is_some(),
         ClientEvent::ResourceReply { accepted, .. } => *accepted,
-        ClientEvent::Left { .. } | ClientEvent::ResourceTimeout { .. } | ClientEvent::AlreadyDone { .. } => false,
+        ClientEvent::Left { .. }
+        | ClientEvent::ResourceTimeout { .. }
+        | ClientEvent::AlreadyDone { .. }
+        | ClientEvent::Requeued { .. } => false,
     }
 }
 
@@ -262,16 +262,16 @@ fn client_milestone(event: &ClientEvent, client: ClientId, events: &[Event]) -> 
         ClientEvent::Entered { .. } => Milestone::Acquired,
         ClientEvent::Finished { .. } => Milestone::Finished,
         ClientEvent::Step { step } => Milestone::before(*step)?,
-        ClientEvent::ResourceRequest { operation, .. } if *operation != Operation::Read => Milestone::WriteSent,
+        ClientEvent::ResourceRequest { access, .. } => Milestone::on_sending(*access)?,
         ClientEvent::ResourceReply { request, accepted: true } => {
-            let operation = events.iter().rev().find_map(|event| match &event.kind {
+            let access = events.iter().rev().find_map(|event| match &event.kind {
                 EventKind::Client {
                     client: actor,
-                    event: ClientEvent::ResourceRequest { request: id, operation, .. },
-                } if (*actor, id) == (client, request) => Some(*operation),
+                    event: ClientEvent::ResourceRequest { request: id, access, .. },
+                } if (*actor, id) == (client, request) => Some(*access),
                 _ => None,
             })?;
-            if operation == Operation::Read { Milestone::Read } else { Milestone::Wrote }
+            Milestone::after(access)
         }
         ClientEvent::Lock { event, .. } => lock_milestone(event)?,
         _ => return None,

@@ -74,7 +74,7 @@ impl<S: Sink> World<Model, S> {
             _ => Text::same(&unsupported.error),
         };
         let reason = tr!(
-            "{server} cannot execute {command}: {error}. If the command is correct, use a live run, which has real servers",
+            "{server} cannot execute {command}: {error}. If it is a correct Redis command on keys, use a live run, which has real servers",
             server,
             command = unsupported.command_text(),
             error

@@ -13,17 +13,17 @@ use locklab_history::time::{LocalTime, Span, Time};
 use locklab_history::wire::{ClientId, NodeId};
 use locklab_history::{EndReason, Event, EventKind, Machine};
 use locklab_locks::GrantTracker;
-use locklab_resource::ResourceObserver;
 use locklab_scenario::Trigger;
 use smallvec::SmallVec;
 
 use super::adversary::state::Adversary;
+use super::data::DataState;
 use super::plan::Plan;
 use super::queue::{Place, Queue, Rank};
 use super::sink::Sink;
 use super::state::{ClientItem, ClientState, DisconnectKind, NodeState, Paused, Pending, Recovery, Shard};
 use super::trigger::{Action, Armed, TriggerMatcher};
-use super::{Backend, NodeContext, is_significant};
+use super::{Backend, DatabaseAction, NodeContext, is_significant};
 
 /// A run in progress, with backend `B` and event sink `S`.
 #[derive(Educe, Debug)]
@@ -43,8 +43,7 @@ pub struct World<B, S> {
     pub(super) grants: SmallVec<[GrantTracker; 1]>,
     /// The earliest expiry of any lease or record.
     pub(super) next_expiry: Time,
-    /// Derives the effects on the resource from commands, if the lock's own server stores the resource.
-    pub(super) observer: Option<ResourceObserver>,
+    pub(super) data: DataState,
     /// The faults and client starts that are waiting for their trigger.
     pub(super) armed: Vec<Armed>,
     pub(super) matcher: TriggerMatcher,
@@ -97,7 +96,7 @@ impl<B: Backend, S: Sink> World<B, S> {
             partitions: Vec::new(),
             grants,
             next_expiry: Time::NEVER,
-            observer: plan.resource_observer.clone(),
+            data: DataState::new(&plan),
             armed,
             matcher: TriggerMatcher::default(),
             triggered: Vec::new(),
@@ -121,6 +120,8 @@ impl<B: Backend, S: Sink> World<B, S> {
             let node = plan.first_master(self.key_shard(command).unwrap_or(0));
             self.execute_as_operator(node, command, false)?;
         }
+        self.replicate_initial_data()?;
+        self.set_up_database()?;
         for (index, fault) in plan.faults.iter().enumerate() {
             if fault.at.trigger == Trigger::Start {
                 self.queue.push(Time::START + fault.at.delay, Rank::FAULT, Pending::Inject(index));
@@ -162,6 +163,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         let item = self.pop();
         self.dispatch(item)?;
         self.inject_triggered()?;
+        self.report_stored_values();
         Ok(StepStatus::Running)
     }
 
@@ -178,16 +180,17 @@ impl<B: Backend, S: Sink> World<B, S> {
     ///
     /// Propagates backend errors.
     pub(super) fn run_steps(&mut self, max_steps: u64) -> Result<EndReason, B::Error> {
+        let mut reason = EndReason::EventLimit;
         for _ in 0..max_steps {
-            if let StepStatus::Finished(reason) = self.step()? {
-                self.report_unfired_faults();
-                self.emit(|| EventKind::End(reason));
-                return Ok(reason);
+            if let StepStatus::Finished(end) = self.step()? {
+                reason = end;
+                break;
             }
         }
+        self.read_final_values()?;
         self.report_unfired_faults();
-        self.emit(|| EventKind::End(EndReason::EventLimit));
-        Ok(EndReason::EventLimit)
+        self.emit(|| EventKind::End(reason));
+        Ok(reason)
     }
 
     /// Returns the choices made so far.
@@ -279,10 +282,10 @@ impl<B: Backend, S: Sink> World<B, S> {
             Pending::CloseConnection { client, node, has_arrived: true } => {
                 self.handle_disconnect(client, node, DisconnectKind::Closed)
             }
-            Pending::ResourceRequest { client, incarnation, request, resource_request } => {
-                self.arrive_at_resource(client, incarnation, request, resource_request)
-            }
-            Pending::Replicate { replica, up_to } => self.replicate(replica, up_to),
+            Pending::ResourceRequest { to, request } => self.handle_data_request(to, &request),
+            Pending::CloseDatabase(client) => self.end_database_session(client),
+            Pending::DatabaseDeadline => self.drive_database(DatabaseAction::FireTimers),
+            Pending::Replicate { replica, up_to, values } => self.replicate(replica, up_to, values),
             Pending::ServerDeadline(node) => {
                 self.node(node).deadline = None;
                 self.expire(node)

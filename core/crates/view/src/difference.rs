@@ -96,6 +96,10 @@ enum Kind {
     Accepted(ExchangeTarget, Arc<str>),
     Rejected(ExchangeTarget),
     SoldOut(ExchangeTarget),
+    Deduplicated,
+    /// An update inside a transaction, and the resulting value.
+    Uncommitted(Arc<str>),
+    Failed(ExchangeTarget),
 }
 
 /// Groups the scene's elements by key, each group in time order.
@@ -149,6 +153,9 @@ fn exchange_key(scene: &Scene, exchange: &Exchange) -> Option<Key> {
         (target, Some(Outcome::Accepted(result))) => Kind::Accepted(target, result.value.clone()),
         (target, Some(Outcome::Rejected { .. })) => Kind::Rejected(target),
         (target, Some(Outcome::SoldOut)) => Kind::SoldOut(target),
+        (_, Some(Outcome::Repeated(_))) => Kind::Deduplicated,
+        (_, Some(Outcome::Uncommitted(result))) => Kind::Uncommitted(result.value.clone()),
+        (target, Some(Outcome::Failed { .. } | Outcome::RolledBack)) => Kind::Failed(target),
     };
     Some(Key { client: client_of(scene, exchange.client), kind })
 }
@@ -162,7 +169,11 @@ fn mark_key(scene: &Scene, mark: &Mark) -> Option<Key> {
 fn client_of(scene: &Scene, lane: LaneId) -> Option<ClientId> {
     match scene.lanes.get(usize::from(lane.0))?.owner {
         LaneOwner::Client(client) => Some(client),
-        LaneOwner::Faults | LaneOwner::Lock(_) | LaneOwner::Node(_) | LaneOwner::Resource => None,
+        LaneOwner::Faults
+        | LaneOwner::Lock(_)
+        | LaneOwner::Node(_)
+        | LaneOwner::Resource(_)
+        | LaneOwner::ThirdParty => None,
     }
 }
 

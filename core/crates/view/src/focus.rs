@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::ClientId;
-use locklab_history::{Outcome, Phase};
+use locklab_history::{Access, Outcome, Phase};
 
 use crate::{
     Bar, BarKind, Element, Exchange, ExchangeTarget, Highlight, LaneOwner, Mark, MarkKind, Point, Prominence, Scene,
@@ -183,7 +183,8 @@ impl<'s> Focus<'s> {
         let marks = self.scene.marks.iter();
         let marks = marks.filter(|mark| mark.prominence == Prominence::High || mark.kind == MarkKind::Left);
         let accesses = self.scene.exchanges.iter().filter(|exchange| match exchange.target {
-            ExchangeTarget::Write(_) => true,
+            ExchangeTarget::Write(_) | ExchangeTarget::Deduplicated => true,
+            ExchangeTarget::Transaction => exchange.access != Some(Access::Begin),
             // A client usually reads right after it enters. Stopping before that read would leave its critical section
             // too short to see, so an early read counts only if it is rejected.
             ExchangeTarget::Read => {
@@ -199,11 +200,14 @@ impl<'s> Focus<'s> {
 /// Returns the events to emphasize with a run's verdict.
 ///
 /// If a violation involves the resource, these are the last writes up to the last such violation. Otherwise they are
-/// the first rejected request or, if there is none, the last writes of the run.
+/// the first rejected or deduplicated request or, if there is none, the last writes of the run.
 pub fn decisive_events(scene: &Scene) -> Vec<u32> {
-    let violations = scene.highlights.iter().filter(|violation| violation.involves_resource);
+    let violations = scene.highlights.iter().filter(|violation| violation.resource.is_some());
     let damage_event = violations.map(|violation| violation.evident_at(scene).event).max();
-    let rejection = scene.exchanges.iter().find(|access| matches!(access.outcome, Some(Outcome::Rejected { .. })));
+    let rejection = scene
+        .exchanges
+        .iter()
+        .find(|access| matches!(access.outcome, Some(Outcome::Rejected { .. } | Outcome::Repeated(_))));
     if let (None, Some(rejection)) = (damage_event, rejection) {
         return vec![rejection.anchor().event];
     }

@@ -2,14 +2,15 @@
 //!
 //! The timeline is a [`Scene`], in which bars are intervals such as critical sections, and exchanges are requests.
 
-use locklab_checker::{Manner, Property, Report, Violation};
+use locklab_checker::{Manner, Property, Report, Violation, effect_name};
 use locklab_explain::names;
-use locklab_history::Header;
 use locklab_history::time::{Rounded, Short, Time};
 use locklab_history::wire::ClientId;
+use locklab_history::{Access, Header, OperationId};
 use locklab_i18n::{Text, tr};
 
-use super::{BarKind, ExchangeTarget, Highlight, LaneOwner, Point, Scene, Tone};
+use super::scene::cell_owner;
+use super::{BarKind, Element, ExchangeTarget, Highlight, LaneOwner, Point, Scene, Tone};
 
 impl Highlight {
     /// Returns a highlight for each violation in `report`, in the same order.
@@ -69,10 +70,17 @@ pub(super) fn anchor_to_events(scene: &mut Scene) {
     writes.sort_unstable();
     for highlight in &mut scene.highlights {
         let at = highlight.from;
-        let points = if highlight.involves_resource { &writes } else { &transitions };
+        let points = if highlight.resource.is_some() { &writes } else { &transitions };
         let latest = points[..points.partition_point(|point| point.time <= at)].last().filter(|point| point.time == at);
         let reported = highlight.event.filter(|event| scene.times.get(*event as usize) == Some(&at));
         highlight.event = reported.or(latest.map(|point| point.event));
+        // A stale write names the cell of its client, even if it is a call.
+        if highlight.property == Property::NoStaleWrite
+            && let Some(Element::Exchange(index)) = reported.map(|event| scene.owners[event as usize])
+            && scene.exchanges[index as usize].access == Some(Access::Call)
+        {
+            highlight.resource = Some(LaneOwner::ThirdParty);
+        }
     }
 }
 
@@ -114,7 +122,7 @@ fn highlight(violation: &Violation, report: &Report, header: &Header) -> Highlig
     };
     let clients = names::clients(header, &violation.clients);
     let involved = if clients.is_empty() { Text::default() } else { tr!(" ({clients})", clients) };
-    let summary = describe(violation, report, &clients);
+    let summary = describe(violation, report, header, &clients);
     let detail = tr!("{summary}{duration}", summary, duration);
     Highlight {
         property: violation.property,
@@ -123,7 +131,10 @@ fn highlight(violation: &Violation, report: &Report, header: &Header) -> Highlig
         // Time in the critical section starts with an entry or a lease's end, which `anchor_to_events` finds later.
         event: if is_time_in_section(violation.property) { None } else { Some(violation.event as u32) },
         clients: violation.clients.clone(),
-        involves_resource: violation.cell.is_some(),
+        resource: match violation.effect {
+            Some(effect) if effect.step.cell.is_none() => Some(LaneOwner::ThirdParty),
+            _ => violation.cell.map(|cell| cell_owner(header, cell)),
+        },
         label: tr!("{name}{involved}{duration}", name, involved, duration = rounded),
         description: tr!("{name}: {detail}", name, detail),
         detail,
@@ -131,8 +142,9 @@ fn highlight(violation: &Violation, report: &Report, header: &Header) -> Highlig
     }
 }
 
-fn describe(violation: &Violation, report: &Report, clients: &[String]) -> Text {
+fn describe(violation: &Violation, report: &Report, header: &Header, clients: &[String]) -> Text {
     let [first, second] = [0, 1].map(|index| clients.get(index).map_or("", String::as_str));
+    let effect = || violation.effect.map(|id| effect_name(header, id)).unwrap_or_default();
     match violation.property {
         Property::MutualExclusion => tr!("{clients} overlap", clients),
         Property::NoOverrun | Property::NoFalseSuccess | Property::Continuity => {
@@ -141,9 +153,15 @@ fn describe(violation: &Violation, report: &Report, clients: &[String]) -> Text 
         Property::NoStaleWrite => {
             tr!("accepted from {first} after {second} took over", first, second)
         }
-        Property::NoLostUpdate => {
-            tr!("{first} overwrites {second}'s update", first, second)
-        }
+        Property::NoLostUpdate => match clients {
+            [] => {
+                let cell = header.cell_name(violation.cell.unwrap_or_default());
+                tr!("{cell} gets a value that no client wrote", cell)
+            }
+            [_] => tr!("{effect} is missing from the store", effect = effect()),
+            _ if first == second => tr!("{first} overwrites its own update", first),
+            _ => tr!("{first} overwrites {second}'s update", first, second),
+        },
         Property::NoForeignRelease if clients.len() == 1 => {
             tr!("{first}'s lock is deleted while in use", first)
         }
@@ -181,7 +199,14 @@ fn describe(violation: &Violation, report: &Report, clients: &[String]) -> Text 
                 until = violation.until
             ),
         },
-        Property::ExactlyOnce => tr!("{first} runs the job again", first),
+        Property::ExactlyOnce => match violation.effect.map(|id| (id.operation, id.step.cell)) {
+            Some((_, None)) => tr!("the third party accepts {effect} again", effect = effect()),
+            Some((OperationId::Job { cell: job, .. }, Some(cell))) if job == cell && first != second => {
+                tr!("{first} runs the job again", first)
+            }
+            _ => tr!("{effect} is applied again", effect = effect()),
+        },
+        Property::AllOrNothing => tr!("{effect} will be missing in the end", effect = effect()),
         Property::Fairness => tr!("{first} overtakes {second}", first, second),
     }
 }

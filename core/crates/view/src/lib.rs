@@ -44,7 +44,7 @@ pub use scene::{
     Outline, ParseElementError, Point, Prominence, ReplicatedKey, Scene, Tone, scene,
 };
 pub use sheet::{Figure, Sheet};
-pub use snapshot::{Belief, CellSnapshot, ClientSnapshot, NodeSnapshot, Snapshot, Snapshots};
+pub use snapshot::{Belief, CellSnapshot, ClientSnapshot, NodeSnapshot, Snapshot, Snapshots, ThirdPartySnapshot};
 pub use state::StateLine;
 pub use step::{PlaybackStep, steps};
 pub use text::{Fragment, Line, Style, Timeline, abridged_timeline, timeline};

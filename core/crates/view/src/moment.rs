@@ -6,8 +6,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use locklab_checker::Property;
-use locklab_history::Operation;
 use locklab_history::time::Time;
+use locklab_history::{Access, Outcome};
 use locklab_i18n::{Text, tr};
 
 use super::{Element, ExchangeTarget, Highlight, LaneId, LaneOwner, MarkKind, Point, Scene};
@@ -48,7 +48,7 @@ pub fn key_moments(scene: &Scene) -> Vec<Moment> {
     let rejected = scene.exchanges.iter().find(|exchange| exchange.target == ExchangeTarget::Write(Some(false)));
     // The decisive moment is the first that exists of: a violation at the resource, a rejected write, any violation,
     // and the last moment.
-    let decisive = (violations.iter().find(|violation| violation.involves_resource).map(evident_time))
+    let decisive = (violations.iter().find(|violation| violation.resource.is_some()).map(evident_time))
         .or(rejected.map(|exchange| exchange.anchor().time))
         .or(violations.iter().map(evident_time).min())
         .or(clauses.keys().next_back().copied());
@@ -111,22 +111,33 @@ fn mark_clauses(scene: &Scene) -> impl Iterator<Item = (Point, Text)> {
     })
 }
 
-/// Returns a clause for each client's first accepted write, third-party call and rejected request of each kind.
+/// Returns a clause for each client's first request with each result, except for accepted reads and begins.
 fn resource_clauses(scene: &Scene) -> impl Iterator<Item = (Point, Text)> {
     let mut seen = BTreeSet::new();
+    let duplicate = scene.highlights.iter().find(|violation| violation.property == Property::ExactlyOnce);
     scene.exchanges.iter().filter_map(move |exchange| {
         let name = name(scene, exchange.client);
-        let is_call = exchange.operation == Some(Operation::Call);
-        let clause = match exchange.target {
-            ExchangeTarget::Write(Some(true)) if is_call => tr!("{name} calls the third party", name),
-            ExchangeTarget::Write(Some(true)) => tr!("{name}'s write is accepted", name),
-            ExchangeTarget::Write(Some(false)) => tr!("{name}'s write is rejected", name),
-            ExchangeTarget::Read if exchange.is_rejected() => tr!("{name}'s read is rejected", name),
-            ExchangeTarget::Read | ExchangeTarget::Write(None) | ExchangeTarget::Service(_) => return None,
+        let is_call = exchange.access == Some(Access::Call);
+        let clause = match (exchange.target, exchange.outcome.as_ref()?) {
+            (_, Outcome::Failed { .. }) => tr!("{name}'s request fails", name),
+            (_, Outcome::Uncommitted(_)) => tr!("{name} writes in its transaction", name),
+            (ExchangeTarget::Deduplicated, _) if is_call => tr!("{name}'s call is deduplicated", name),
+            (ExchangeTarget::Deduplicated, _) => tr!("{name}'s write is deduplicated", name),
+            (ExchangeTarget::Transaction, Outcome::Accepted(_)) => match exchange.access? {
+                Access::Commit => tr!("{name} commits", name),
+                Access::Rollback => tr!("{name} rolls back", name),
+                _ => return None,
+            },
+            (ExchangeTarget::Write(Some(true)), _) if is_call => tr!("{name} calls the third party", name),
+            (ExchangeTarget::Write(Some(true)), _) => tr!("{name}'s write is accepted", name),
+            (ExchangeTarget::Write(Some(false)), _) => tr!("{name}'s write is rejected", name),
+            (ExchangeTarget::Read, _) if exchange.is_rejected() => tr!("{name}'s read is rejected", name),
+            _ => return None,
         };
-        let is_read = exchange.target == ExchangeTarget::Read;
-        let is_first = seen.insert((exchange.client, is_read, is_call, exchange.is_rejected()));
-        is_first.then(|| (exchange.anchor(), clause))
+        // The first duplicate needs a clause, although it repeats an earlier request.
+        let is_duplicate = duplicate.is_some_and(|violation| violation.event == Some(exchange.anchor().event));
+        let is_first = seen.insert(clause.english().to_owned());
+        (is_first || is_duplicate).then(|| (exchange.anchor(), clause))
     })
 }
 

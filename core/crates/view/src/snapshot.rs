@@ -9,9 +9,11 @@ use std::sync::Arc;
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::{ClientId, LockId, NodeId, Record, Records};
 use locklab_history::{
-    ActiveFault, ActiveFaults, ActiveLeases, CellId, ClientEvent, ClientStep, CodeLocation, Event, EventKind,
-    FaultEvent, Header, History, LockEvent, Machine, NodeRole, Operation, Outcome, Token,
+    Access, ActiveFault, ActiveFaults, ActiveLeases, ClientEvent, ClientStep, CodeLocation, Effect, Event, EventKind,
+    FaultEvent, History, LockEvent, Machine, NodeRole, Outcome, ResourceInfo, ResourceKind, StoredValue, Token,
 };
+
+use crate::scene::calls_third_party;
 
 /// The number of events between checkpoints.
 const CHECKPOINT_INTERVAL: usize = 128;
@@ -29,8 +31,10 @@ pub struct Snapshot {
     pub nodes: Vec<NodeSnapshot>,
     /// The active leases.
     pub leases: ActiveLeases,
-    /// The resource cells that have accepted a request.
-    pub cells: BTreeMap<CellId, CellSnapshot>,
+    /// The cells of the resources, by id.
+    pub cells: Vec<CellSnapshot>,
+    /// The third party, if the run calls it.
+    pub third_party: Option<ThirdPartySnapshot>,
     /// The active faults and the current masters.
     pub faults: ActiveFaults,
 }
@@ -75,7 +79,7 @@ pub enum Belief {
 /// The state of one server.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct NodeSnapshot {
-    /// Its shard; see [`Header::shard_of`].
+    /// Its shard; see [`locklab_history::Header::shard_of`].
     pub shard: NodeId,
     /// Whether it follows a master. After a failover, this stays false for the old master until it is demoted.
     pub is_replica: bool,
@@ -90,19 +94,59 @@ pub struct NodeSnapshot {
 /// The state of one resource cell.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CellSnapshot {
-    /// The formatted value.
-    pub value: Arc<str>,
-    /// The number of accepted writes.
-    pub version: u32,
-    /// The client that sent the last accepted request.
-    pub by: ClientId,
-    /// The highest fencing token of an accepted request.
+    /// The committed value, or `None` while the store cannot be read.
+    pub stored: Option<StoredValue>,
+    /// The latest value that an open transaction has written, and its client.
+    pub uncommitted: Option<(ClientId, Arc<str>)>,
+    /// The client that sent the last accepted request, if any.
+    pub by: Option<ClientId>,
+    /// The highest fencing token of an accepted request, unless the store may have lost it since.
     pub highest_token: Option<u64>,
+}
+
+impl CellSnapshot {
+    fn initial(resource: &ResourceInfo) -> CellSnapshot {
+        let value = if resource.kind == ResourceKind::Register { String::new() } else { resource.initial.to_string() };
+        let stored = Some(StoredValue { version: 0, value: value.into() });
+        CellSnapshot { stored, uncommitted: None, by: None, highest_token: None }
+    }
+
+    fn step(&mut self, effect: &Effect) {
+        match &effect.outcome {
+            Outcome::Accepted(result) => {
+                self.by = Some(effect.client);
+                self.highest_token = self.highest_token.max(fencing_token(effect.token.as_ref()));
+                // A read in a transaction may return an old or an uncommitted value, so only updates count.
+                if effect.access.is_update() {
+                    self.stored = Some(StoredValue { version: result.version, value: result.value.clone() });
+                    self.uncommitted.take_if(|(client, _)| *client == effect.client);
+                }
+            }
+            Outcome::Uncommitted(result) => {
+                self.by = Some(effect.client);
+                self.uncommitted = Some((effect.client, result.value.clone()));
+            }
+            Outcome::RolledBack => {
+                self.uncommitted.take_if(|(client, _)| *client == effect.client);
+            }
+            Outcome::Rejected { .. } | Outcome::SoldOut | Outcome::Repeated(_) | Outcome::Failed { .. } => {}
+        }
+    }
+}
+
+/// The state of the third party.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct ThirdPartySnapshot {
+    /// The number of calls that took effect.
+    pub accepted: u32,
+    /// The number of calls whose idempotency key it had already seen.
+    pub deduplicated: u32,
 }
 
 impl Snapshot {
     /// Returns the state before the first event.
-    pub fn initial(header: &Header) -> Snapshot {
+    pub fn initial(history: &History) -> Snapshot {
+        let header = &history.header;
         let node = |id: usize, role: NodeRole| NodeSnapshot {
             shard: header.shard_of(NodeId(id as u8)),
             is_replica: role == NodeRole::Replica,
@@ -114,7 +158,8 @@ impl Snapshot {
             clients: vec![ClientSnapshot::default(); header.clients.len()],
             nodes: header.nodes.iter().enumerate().map(|(id, info)| node(id, info.role)).collect(),
             leases: ActiveLeases::default(),
-            cells: BTreeMap::new(),
+            cells: header.cells().map(|(_, resource)| CellSnapshot::initial(resource)).collect(),
+            third_party: calls_third_party(history).then(ThirdPartySnapshot::default),
             faults: ActiveFaults::new(header),
         }
     }
@@ -168,15 +213,10 @@ impl Snapshot {
                     None => node.records.remove(&**key),
                 };
             }
-            EventKind::Effect(effect) => {
-                if let Outcome::Accepted(result) = &effect.outcome
-                    && effect.operation != Operation::Call
-                {
-                    let (value, version) = (result.value.clone(), result.version);
-                    let seen = self.cells.get(&effect.cell).and_then(|cell| cell.highest_token);
-                    let highest_token = seen.max(fencing_token(effect.token.as_ref()));
-                    self.cells.insert(effect.cell, CellSnapshot { value, version, by: effect.client, highest_token });
-                }
+            EventKind::Effect(effect) => self.effect(effect),
+            EventKind::Stored { cell, value } => {
+                let Some(cell) = self.cells.get_mut(usize::from(cell.0)) else { return };
+                (cell.stored, cell.highest_token) = (value.clone(), None);
             }
             EventKind::Fault(fault) => self.fault(fault),
             EventKind::Clock { machine, offset } => match machine {
@@ -186,7 +226,7 @@ impl Snapshot {
                 Machine::Node(node) => {
                     self.nodes.get_mut(usize::from(node.0)).into_iter().for_each(|node| node.clock_offset = *offset);
                 }
-                Machine::Resource => {}
+                Machine::Resource | Machine::ThirdParty => {}
             },
             EventKind::Executed { .. }
             | EventKind::Received { .. }
@@ -195,6 +235,17 @@ impl Snapshot {
             | EventKind::Grant { .. }
             | EventKind::IneffectiveFault { .. }
             | EventKind::End(_) => {}
+        }
+    }
+
+    fn effect(&mut self, effect: &Effect) {
+        if let (Access::Call, Some(third_party)) = (effect.access, &mut self.third_party) {
+            third_party.accepted += u32::from(matches!(effect.outcome, Outcome::Accepted(_)));
+            third_party.deduplicated += u32::from(matches!(effect.outcome, Outcome::Repeated(_)));
+        } else if !effect.access.is_transaction_control()
+            && let Some(cell) = self.cells.get_mut(usize::from(effect.cell.0))
+        {
+            cell.step(effect);
         }
     }
 
@@ -246,6 +297,7 @@ impl Snapshot {
             ClientEvent::Finished { .. } => (client.step, client.location) = (None, None),
             ClientEvent::ResourceRequest { .. }
             | ClientEvent::ResourceReply { .. }
+            | ClientEvent::Requeued { .. }
             | ClientEvent::AlreadyDone { .. }
             | ClientEvent::ResourceTimeout { .. } => {}
         }
@@ -292,7 +344,7 @@ pub struct Snapshots<H> {
 impl<H: Borrow<History>> Snapshots<H> {
     /// Builds the checkpoints in one pass over `history`.
     pub fn new(history: H) -> Snapshots<H> {
-        let mut snapshot = Snapshot::initial(&history.borrow().header);
+        let mut snapshot = Snapshot::initial(history.borrow());
         let mut checkpoints = vec![snapshot.clone()];
         let mut max_records = 0;
         for event in &history.borrow().events {
@@ -357,7 +409,7 @@ mod tests {
     fn seeking_matches_full_replay() {
         let history = long_run();
         let snapshots = Snapshots::new(&history);
-        let mut replayed = Snapshot::initial(&history.header);
+        let mut replayed = Snapshot::initial(&history);
         for (index, event) in history.events.iter().enumerate().take(1_000) {
             assert_eq!(snapshots.after(index), replayed);
             replayed.step(event);

@@ -7,8 +7,8 @@ use locklab_history::{CellId, ClientStep, Header};
 use locklab_i18n::{Text, tr};
 
 use super::LaneOwner;
-use super::scene::value;
-use super::snapshot::{Belief, CellSnapshot, ClientSnapshot, NodeSnapshot, Snapshot};
+use super::scene::{cell_owner, step_text, value};
+use super::snapshot::{Belief, CellSnapshot, ClientSnapshot, NodeSnapshot, Snapshot, ThirdPartySnapshot};
 use crate::translate_code;
 
 /// The formatted state of one machine.
@@ -33,12 +33,12 @@ impl StateLine {
 }
 
 impl Snapshot {
-    /// Returns a line for each client, server and resource cell, in that order.
+    /// Returns a line for each client, server and resource cell, and for the third party, in that order.
     pub fn lines(&self, header: &Header) -> Vec<StateLine> {
         let mut lines = Vec::new();
         for (index, client) in self.clients.iter().enumerate() {
             let id = ClientId(index as u16);
-            let (parts, code) = (self.client_state(id, client), current_code_line(client, header));
+            let (parts, code) = (self.client_state(header, id, client), current_code_line(client, header));
             lines.push(StateLine {
                 owner: LaneOwner::Client(id),
                 name: Text::same(names::client(header, id)),
@@ -56,22 +56,18 @@ impl Snapshot {
                 code: None,
             });
         }
-        for (index, cell) in header.resource.cells.iter().enumerate() {
-            let part = match self.cells.get(&CellId(index as u8)) {
-                None => tr!("not accessed yet"),
-                Some(stored) => {
-                    let (version, by) = (stored.version.to_string(), names::client(header, stored.by));
-                    tr!("{value}, version {version}, last accessed by {by}", value = value(&stored.value), version, by)
-                }
-            };
-            let parts =
-                [part].into_iter().chain(self.cells.get(&CellId(index as u8)).and_then(highest_token)).collect();
-            lines.push(StateLine { owner: LaneOwner::Resource, name: Text::same(cell), parts, code: None });
+        for (id, cell) in (0..=u8::MAX).map(CellId).zip(&self.cells) {
+            let (owner, name) = (cell_owner(header, id), Text::same(header.cell_name(id)));
+            lines.push(StateLine { owner, name, parts: cell_state(header, cell), code: None });
+        }
+        if let Some(third_party) = self.third_party {
+            let (name, parts) = (tr!("lane" => "third party"), third_party_state(third_party));
+            lines.push(StateLine { owner: LaneOwner::ThirdParty, name, parts, code: None });
         }
         lines
     }
 
-    fn client_state(&self, id: ClientId, client: &ClientSnapshot) -> Vec<Text> {
+    fn client_state(&self, header: &Header, id: ClientId, client: &ClientSnapshot) -> Vec<Text> {
         let mut parts = vec![match client.belief {
             Belief::Idle => tr!("outside the critical section"),
             Belief::Waiting => tr!("waiting for the lock"),
@@ -93,7 +89,7 @@ impl Snapshot {
         if let Some(step) = client.step {
             parts.push(match step {
                 ClientStep::Work(work) => tr!("step: work for {work}", work),
-                _ => tr!("step: {step}", step = step.to_string()),
+                _ => tr!("step: {step}", step = step_text(header, step)),
             });
         }
         parts.extend(describe_clock(client.clock_offset));
@@ -122,6 +118,30 @@ impl Snapshot {
             None => tr!("{key} = {value}, no TTL", key, value),
         }
     }
+}
+
+fn cell_state(header: &Header, cell: &CellSnapshot) -> Vec<Text> {
+    let stored = match (&cell.stored, cell.by) {
+        (None, _) => tr!("unreadable"),
+        (Some(stored), None) if stored.version == 0 => tr!("not accessed yet"),
+        (Some(stored), None) => value(&stored.value),
+        (Some(stored), Some(by)) => {
+            let (version, by) = (stored.version.to_string(), names::client(header, by));
+            tr!("{value}, version {version}, last accessed by {by}", value = value(&stored.value), version, by)
+        }
+    };
+    [stored].into_iter().chain(uncommitted_value(header, cell)).chain(highest_token(cell)).collect()
+}
+
+pub(super) fn uncommitted_value(header: &Header, cell: &CellSnapshot) -> Option<Text> {
+    let (client, written) = cell.uncommitted.as_ref()?;
+    Some(tr!("{value} uncommitted ({name})", value = value(written), name = names::client(header, *client)))
+}
+
+pub(super) fn third_party_state(ThirdPartySnapshot { accepted, deduplicated }: ThirdPartySnapshot) -> Vec<Text> {
+    let mut parts = vec![tr!("{n} call accepted" | "{n} calls accepted", n = accepted)];
+    parts.extend((deduplicated > 0).then(|| tr!("{n} deduplicated", n = deduplicated)));
+    parts
 }
 
 fn current_code_line(client: &ClientSnapshot, header: &Header) -> Option<Text> {

@@ -6,9 +6,9 @@ use locklab_checker::Property;
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::{ClientId, Command, LockId, NodeId, Reply, RequestId};
 use locklab_history::{
-    CellId, ClientEvent, ClientInfo, ClientStep, Effect, EndReason, Event, EventKind, FaultEvent, GrantEnd, GrantEvent,
-    GrantId, Guarantees, Guard, Header, History, KeyChange, LeaveReason, LockEvent, LockFailure, LockInfo, LossReason,
-    Machine, Mode, NodeInfo, NodeRole, Operation, Outcome, Phase, ResourceInfo, ResourceKind, VERSION, VersionedValue,
+    Access, CellId, ClientEvent, ClientInfo, ClientStep, Effect, EndReason, Event, EventKind, FaultEvent, GrantEnd,
+    GrantEvent, GrantId, Guarantees, Guard, Header, History, KeyChange, LeaveReason, LockEvent, LockFailure, LockInfo,
+    LossReason, Machine, Mode, NodeInfo, NodeRole, Outcome, Phase, ResourceInfo, ResourceKind, VERSION, VersionedValue,
 };
 use locklab_i18n::Text;
 
@@ -38,10 +38,10 @@ impl HistoryBuilder {
             has_watchdog: false,
             guarantees: Guarantees { exclusion: true, ..Guarantees::default() },
             liveness_timeout: Span::from_secs(30),
-            clients: clients.iter().map(|name| ClientInfo { name: (*name).into(), cell: None }).collect(),
+            clients: clients.iter().map(|name| ClientInfo { name: (*name).into(), cell: None, effects: Vec::new() }).collect(),
             nodes: nodes.iter().map(|(name, role)| NodeInfo { name: (*name).into(), role: *role }).collect(),
             locks: vec![LockInfo::new("lock")],
-            resource: ResourceInfo { kind: ResourceKind::Register, guard: Guard::None, initial: 0, cells: vec!["register".into()] },
+            resources: vec![ResourceInfo { kind: ResourceKind::Register, guard: Guard::None, initial: 0, cells: vec!["register".into()] }],
             environment: "sim".into(),
             scripts: Vec::new(),
             timing_margin: Span::ZERO,
@@ -157,15 +157,15 @@ impl HistoryBuilder {
         );
     }
 
-    pub fn effect(&mut self, millis: u64, client: ClientId, operation: Operation, value: &str) {
+    pub fn effect(&mut self, millis: u64, client: ClientId, access: Access, value: &str) {
         let request = RequestId(self.requests);
         self.requests += 1;
-        self.step(millis, client, if operation == Operation::Read { ClientStep::Read } else { ClientStep::Write });
-        self.client(millis, client, ClientEvent::ResourceRequest { request, operation, cell: CellId(0) });
+        self.step(millis, client, if access == Access::Read { ClientStep::READ } else { ClientStep::WRITE });
+        self.client(millis, client, ClientEvent::ResourceRequest { request, access, cell: CellId(0), id: None });
         let base = self.version;
-        self.version += u32::from(operation != Operation::Read);
+        self.version += u32::from(access.is_effect());
         let outcome = Outcome::Accepted(VersionedValue { base, version: self.version, value: value.into() });
-        let effect = Effect { client, hold: 1, request, cell: CellId(0), operation, token: None, outcome };
+        let effect = Effect { client, hold: 1, request, cell: CellId(0), access, id: None, token: None, outcome };
         self.at(millis, EventKind::Effect(effect.into()));
         self.client(millis, client, ClientEvent::ResourceReply { request, accepted: true });
     }
@@ -199,7 +199,7 @@ impl HistoryBuilder {
     }
 
     pub fn begin(&mut self, millis: u64, client: ClientId) {
-        self.client(millis, client, ClientEvent::Started { run: 1 });
+        self.client(millis, client, ClientEvent::Started { run: 1, operation: None });
         self.step(millis, client, ClientStep::lock(0));
         self.lock(millis, client, LockEvent::Acquiring);
     }
@@ -217,7 +217,7 @@ pub fn gc_pause() -> History {
     let mut builder = HistoryBuilder::new(&["A", "B"], &[("redis", NodeRole::Master)]);
     builder.begin(0, A);
     builder.acquire(0, A, redis, 1);
-    builder.effect(0, A, Operation::Read, "(empty)");
+    builder.effect(0, A, Access::Read, "(empty)");
     builder.step(0, A, ClientStep::Work(Span::from_secs(3)));
     builder.begin(1_000, B);
     for try_at in (1_000..=10_000).step_by(100) {
@@ -231,12 +231,12 @@ pub fn gc_pause() -> History {
     }
     builder.end_lease(10_001, redis, 1, GrantEnd::Expired);
     builder.acquire(10_100, B, redis, 2);
-    builder.effect(10_100, B, Operation::Read, "(empty)");
+    builder.effect(10_100, B, Access::Read, "(empty)");
     builder.step(10_100, B, ClientStep::Work(Span::from_secs(2)));
-    builder.effect(12_100, B, Operation::Write, "B");
+    builder.effect(12_100, B, Access::Write, "B");
     builder.release(12_100, B, redis, Some(2));
     builder.fault(17_000, FaultEvent::Resumed { client: A });
-    builder.effect(17_000, A, Operation::Write, "A");
+    builder.effect(17_000, A, Access::Write, "A");
     builder.release(17_000, A, redis, None);
     builder.end(17_000)
 }
@@ -250,7 +250,7 @@ pub fn gc_pause_highlights() -> Vec<Highlight> {
             until: Time(12_100_000),
             event: None,
             clients: vec![A, B],
-            involves_resource: false,
+            resource: None,
             label: Text::new("concurrent holders", "同时持锁"),
             description: Text::new(
                 "concurrent holders: A and B overlap for 2s",
@@ -265,7 +265,7 @@ pub fn gc_pause_highlights() -> Vec<Highlight> {
             until: Time(17_000_000),
             event: None,
             clients: vec![A],
-            involves_resource: true,
+            resource: Some(crate::LaneOwner::Resource(0)),
             label: Text::new("stale write", "过期写入"),
             description: Text::new(
                 "stale write: accepted from A after B took over",
@@ -290,10 +290,10 @@ pub fn failover() -> History {
     builder.fault(550, FaultEvent::Promoted { node: replica });
     builder.end_lease(550, master, 1, GrantEnd::Lost);
     builder.acquire(600, B, replica, 2);
-    builder.effect(600, B, Operation::Write, "B");
+    builder.effect(600, B, Access::Write, "B");
     builder.fault(700, FaultEvent::Partitioned { from: Machine::Client(A), to: Machine::Node(replica), silent: false });
     builder.release(700, B, replica, Some(2));
-    builder.effect(5_000, A, Operation::Write, "A");
+    builder.effect(5_000, A, Access::Write, "A");
     builder.fault(6_000, FaultEvent::Healed { from: Machine::Client(A), to: Machine::Node(replica) });
     builder.fault(6_500, FaultEvent::ClockJumped { machine: Machine::Node(replica), by: -3_000_000 });
     builder.at(6_500, EventKind::Clock { machine: Machine::Node(replica), offset: -3_000_000 });
@@ -310,7 +310,7 @@ pub fn long_run() -> History {
         let (client, at) = (ClientId((round % 2) as u16), u64::from(round) * 50);
         builder.begin(at, client);
         builder.acquire(at, client, redis, round + 1);
-        builder.effect(at + 1, client, Operation::Write, "x");
+        builder.effect(at + 1, client, Access::Write, "x");
         for _ in 0..4 {
             builder.failed_acquire(at + 2, poller, redis);
         }

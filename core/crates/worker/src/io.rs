@@ -8,11 +8,13 @@ use locklab_history::{ClientEvent, CodeLocation, LossReason, Phase};
 use locklab_resource::{ResourceRequest, ResourceResponse};
 use serde::{Deserialize, Serialize};
 
+use crate::Progress;
+
 /// An input to a worker.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum WorkerInput {
-    /// Start from the first step. Also sent after a restart.
-    Start,
+    /// Start from the first step. Also sent after a restart, with what the earlier processes had reached.
+    Start(Progress),
     /// A server replied.
     Reply {
         /// The request id.
@@ -20,7 +22,7 @@ pub enum WorkerInput {
         /// The reply.
         reply: Reply,
     },
-    /// The resource replied. One that is stored on the lock's server sends a [`WorkerInput::Reply`] instead.
+    /// A resource or the third party replied.
     ResourceReply {
         /// The request id.
         request: RequestId,
@@ -79,7 +81,7 @@ pub enum WorkerOutput {
         /// The command.
         command: Arc<Command>,
     },
-    /// Send a request to the resource's own server.
+    /// Send a request to a resource or to the third party. The driver knows where each cell is stored.
     ResourceRequest {
         /// The request id.
         request: RequestId,

@@ -8,13 +8,14 @@ use std::sync::Arc;
 
 use locklab_history::time::{LocalTime, Span, add_span, span_between};
 use locklab_history::wire::RequestId;
-use locklab_history::{ClientEvent, ClientStep, LeaveReason, LockEvent, LossReason};
+use locklab_history::{Access, ClientEvent, ClientStep, LeaveReason, LockEvent, LossReason};
 use locklab_locks::LockClient;
-use locklab_resource::KnownCell;
 
+use super::attempt::{Abort, Attempt};
 use super::connection::{Connection, Failure};
+use super::requests::StepRequest;
 use super::slot::{Cancellation, RESOURCE_SLOT, Slot, request_id, split_request};
-use super::{Reaction, WorkerInput, WorkerOutput, WorkerPlan};
+use super::{Progress, Reaction, WorkerInput, WorkerOutput, WorkerPlan};
 
 /// The worker's progress within the current step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -30,7 +31,7 @@ pub(super) enum State {
     /// Waiting for a local monotonic time: the end of work, of a retry delay or of the interval between runs.
     Sleeping { at: i64, then: AfterSleep },
     /// Waiting for the resource to reply.
-    AwaitingResource { request: RequestId, deadline: Option<i64> },
+    AwaitingResource { request: RequestId, sent: StepRequest, deadline: Option<i64> },
 }
 
 /// The action that follows a sleep.
@@ -39,6 +40,7 @@ pub(super) enum AfterSleep {
     NextStep,
     SameStep,
     NextRun,
+    Redelivery,
 }
 
 /// Executes a client's steps using lock clients of type `L`.
@@ -50,26 +52,16 @@ pub struct Worker<L> {
     pub(super) plan: Arc<WorkerPlan>,
     pub(super) slots: Vec<Slot<L>>,
     pub(super) state: State,
-    /// Whether the worker is skipping the remaining steps and only releasing its locks.
-    pub(super) aborting: bool,
-    /// Whether the worker is aborting because a read showed that this run's job is done, rather than after a failure.
-    pub(super) is_already_done: bool,
+    pub(super) progress: Progress,
+    pub(super) attempt: Attempt,
     /// See [`WorkerInput::Suspend`].
     pub(super) suspended: bool,
     /// The index of the current step.
     pub(super) step_index: usize,
-    /// The number of the current run, starting at 1.
-    pub(super) run: u32,
     /// When the next periodic run is due, in microseconds on the client's wall clock.
     pub(super) next_run_due: i64,
     /// The number of critical sections entered so far, across restarts.
     pub(super) holds: u32,
-    /// The number of rejected writes in this run.
-    pub(super) rejected: u32,
-    /// The resource's value after the last accepted read, write or atomic update in this run. A write builds on it.
-    pub(super) known: Option<KnownCell>,
-    /// What the write in flight stores. Kept for a resource on the lock's server, whose reply does not repeat it.
-    pub(super) written: Option<KnownCell>,
     /// The number of the next request to the resource.
     pub(super) next_request: u32,
     pub(super) outputs: VecDeque<WorkerOutput>,
@@ -98,16 +90,12 @@ impl<L: LockClient> Worker<L> {
             plan,
             slots,
             state: State::Idle,
-            aborting: false,
-            is_already_done: false,
+            progress: Progress::default(),
+            attempt: Attempt::default(),
             suspended: false,
             step_index: 0,
-            run: 0,
             next_run_due: 0,
             holds,
-            rejected: 0,
-            known: None,
-            written: None,
             next_request: 0,
             outputs: VecDeque::new(),
             choosing: None,
@@ -122,16 +110,14 @@ impl<L: LockClient> Worker<L> {
     /// Handles one input at the client's local time.
     pub fn handle(&mut self, now: LocalTime, input: WorkerInput) {
         match input {
-            WorkerInput::Start => {
-                let at = add_span(now.monotonic, self.plan.start_delay);
-                self.next_run_due = at.saturating_add(self.plan.schedule_shift);
-                self.state = State::Sleeping { at, then: AfterSleep::NextRun };
+            WorkerInput::Start(progress) => {
+                self.start(now, progress);
                 self.on_timer(now);
             }
-            WorkerInput::Reply { request, reply } => match split_request(request) {
-                (RESOURCE_SLOT, _) => self.on_colocated_reply(request, &reply),
-                (slot, request) => self.slots[slot].on_reply(now, request, reply),
-            },
+            WorkerInput::Reply { request, reply } => {
+                let (slot, request) = split_request(request);
+                self.slots[slot].on_reply(now, request, reply);
+            }
             WorkerInput::Disconnected { request } => self.on_failure(now, request, Failure::Reset),
             WorkerInput::Refused { request } => self.on_failure(now, request, Failure::Refused),
             WorkerInput::StarveRenewal(starved) => {
@@ -141,7 +127,7 @@ impl<L: LockClient> Worker<L> {
                 let shared = self.slots.iter_mut().filter(|slot| self.plan.shares_token && slot.lock == lock);
                 shared.for_each(|slot| slot.handle(now, locklab_locks::Input::SharedToken(token.clone())));
             }
-            WorkerInput::ResourceReply { request, response } => self.on_resource_reply(request, response),
+            WorkerInput::ResourceReply { request, response } => self.on_resource_reply(now, request, response),
             WorkerInput::Push { from, message } => {
                 for slot in 0..self.slots.len() {
                     self.slots[slot].handle(now, locklab_locks::Input::Push { from, message: message.clone() });
@@ -228,7 +214,8 @@ impl<L: LockClient> Worker<L> {
     fn on_lock_event(&mut self, slot: usize, event: &LockEvent, now: LocalTime) {
         // A watchdog renews in the background too. Only a renewal that an `extend` step waits for completes a step.
         let is_awaited = matches!(self.state, State::AwaitingLock { slot: awaited, .. } if awaited == slot);
-        let is_extending = is_awaited && !self.aborting && matches!(self.current_step(), ClientStep::Extend { .. });
+        let is_extending =
+            is_awaited && self.attempt.abort.is_none() && matches!(self.current_step(), ClientStep::Extend { .. });
         match event {
             LockEvent::Acquired { token, .. } => {
                 self.slots[slot].token = token.clone();
@@ -246,25 +233,34 @@ impl<L: LockClient> Worker<L> {
             }
             LockEvent::AcquireFailed { .. } => {
                 self.on_acquire_failed(slot);
-                self.react(self.plan.on_acquire_failure, now);
+                // A busy try-lock is an answer, unless an earlier delivery may have left work undone.
+                let is_final = self.plan.wait == Some(Span::ZERO) && self.progress.delivery == 1;
+                self.react(
+                    self.plan.on_acquire_failure,
+                    if is_final { Abort::Failed } else { Abort::Interrupted },
+                    now,
+                );
             }
             LockEvent::OwnershipChecked { is_owner: true } if is_awaited => self.next_step(),
             LockEvent::OwnershipChecked { is_owner: false } if is_awaited => {
                 self.leave(slot, LeaveReason::Aborted);
-                self.abort();
+                self.abort(Abort::Interrupted);
             }
             LockEvent::Lost if self.plan.on_lock_lost != Reaction::Continue && self.slots[slot].hold.is_some() => {
                 self.leave(slot, LeaveReason::Aborted);
-                self.abort();
+                self.abort(Abort::Interrupted);
             }
             LockEvent::RenewFailed { .. } if is_extending && self.plan.on_lock_lost != Reaction::Continue => {
-                self.abort()
+                self.abort(Abort::Interrupted)
             }
             LockEvent::Renewed { .. } | LockEvent::RenewFailed { .. } | LockEvent::Lost if is_extending => {
                 self.next_step()
             }
             LockEvent::Released | LockEvent::ReleasedNested { .. } | LockEvent::ReleaseFailed { .. } => {
                 self.slots[slot].depth = self.slots[slot].depth.saturating_sub(1);
+                if !matches!(event, LockEvent::ReleasedNested { .. }) {
+                    self.end_lock_transaction(*event == LockEvent::Released);
+                }
                 self.next_step();
             }
             LockEvent::Acquiring
@@ -306,7 +302,7 @@ impl<L: LockClient> Worker<L> {
         self.outputs.push_back(WorkerOutput::Event(ClientEvent::Entered { lock, hold, mode }));
     }
 
-    fn leave(&mut self, slot: usize, reason: LeaveReason) {
+    pub(super) fn leave(&mut self, slot: usize, reason: LeaveReason) {
         self.slots[slot].without_lock = false;
         let Some(hold) = self.slots[slot].hold.take() else { return };
         self.slots[slot].depth = 0;
@@ -316,12 +312,16 @@ impl<L: LockClient> Worker<L> {
 
     /// Announces the next step, or executes it if it has been announced.
     fn advance(&mut self, now: LocalTime) {
-        if self.aborting {
+        if self.attempt.abort.is_some() {
             return self.unlock_or_finish(now);
         }
         let Some(step) = self.plan.steps.get(self.step_index).copied() else {
             return self.finish(now);
         };
+        let is_begun = step == ClientStep::Begin && self.attempt.transaction.is_some();
+        if is_begun || self.attempt.completed.contains(&self.step_index) {
+            return self.next_step();
+        }
         if self.state == State::Ready {
             self.state = State::Announced;
             self.outputs.push_back(WorkerOutput::Event(ClientEvent::Step { step }));
@@ -335,7 +335,7 @@ impl<L: LockClient> Worker<L> {
             ClientStep::Extend { slot, ttl } => {
                 self.call_lock(slot.into(), now, locklab_locks::Input::Extend { ttl }, None)
             }
-            ClientStep::Unlock { slot, cancel } if self.slots[usize::from(slot)].hold.is_some() => {
+            ClientStep::Unlock { slot, cancel } if self.slots[usize::from(slot)].needs_release() => {
                 self.release(slot.into(), now, cancel)
             }
             // The lock was lost or already released, so there is nothing to release.
@@ -344,9 +344,12 @@ impl<L: LockClient> Worker<L> {
                 self.state =
                     State::Sleeping { at: now.monotonic.saturating_add(span.0 as i64), then: AfterSleep::NextStep };
             }
-            ClientStep::Read | ClientStep::Write | ClientStep::Atomic | ClientStep::Call => {
-                self.send_resource_request(step, now)
-            }
+            ClientStep::Read { .. }
+            | ClientStep::Write { .. }
+            | ClientStep::Atomic { .. }
+            | ClientStep::Call
+            | ClientStep::Begin
+            | ClientStep::Commit => self.execute_request_step(now),
         }
     }
 
@@ -367,23 +370,14 @@ impl<L: LockClient> Worker<L> {
         self.call_lock(slot, now, locklab_locks::Input::Release, cancel);
     }
 
-    /// While aborting, releases the held locks in reverse slot order and then finishes.
+    /// While aborting, rolls back, releases the held locks in reverse slot order and then finishes.
     fn unlock_or_finish(&mut self, now: LocalTime) {
-        match self.slots.iter().rposition(|slot| slot.hold.is_some() || slot.without_lock) {
+        if self.attempt.transaction.is_some() {
+            return self.send_request(self.plan.requests.transaction_control(Access::Rollback), now);
+        }
+        match self.slots.iter().rposition(Slot::needs_release) {
             Some(slot) => self.release(slot, now, None),
             None => self.finish(now),
-        }
-    }
-
-    fn finish(&mut self, now: LocalTime) {
-        for slot in 0..self.slots.len() {
-            self.leave(slot, LeaveReason::Aborted);
-        }
-        self.outputs
-            .push_back(WorkerOutput::Event(ClientEvent::Finished { done: !self.aborting || self.is_already_done }));
-        self.state = State::Idle;
-        if self.run < self.plan.runs {
-            self.state = State::Sleeping { at: now.monotonic, then: AfterSleep::NextRun };
         }
     }
 
@@ -396,28 +390,15 @@ impl<L: LockClient> Worker<L> {
         }
     }
 
-    fn start_run(&mut self) {
-        // Periodic runs follow a fixed-rate schedule, even after a late start.
-        self.next_run_due = add_span(self.next_run_due, self.plan.every);
-        self.run += 1;
-        self.step_index = 0;
-        self.aborting = false;
-        self.is_already_done = false;
-        self.rejected = 0;
-        self.known = None;
-        self.state = State::Ready;
-        self.outputs.push_back(WorkerOutput::Event(ClientEvent::Started { run: self.run }));
-    }
-
     pub(super) fn next_step(&mut self) {
-        if !self.aborting {
+        if self.attempt.abort.is_none() {
             self.step_index += 1;
         }
         self.state = State::Ready;
     }
 
-    pub(super) fn abort(&mut self) {
-        self.aborting = true;
+    pub(super) fn abort(&mut self, reason: Abort) {
+        self.attempt.abort.get_or_insert(reason);
         // A request to the resource cannot be taken back, so its result is awaited before the locks are released.
         if !matches!(self.state, State::AwaitingResource { .. }) {
             self.state = State::Ready;
@@ -425,23 +406,16 @@ impl<L: LockClient> Worker<L> {
     }
 
     /// Applies the configured reaction to a failed step.
-    pub(super) fn react(&mut self, reaction: Reaction, now: LocalTime) {
+    pub(super) fn react(&mut self, reaction: Reaction, reason: Abort, now: LocalTime) {
         self.state = State::Ready;
         match reaction {
-            Reaction::Stop | Reaction::Unlock => self.abort(),
+            Reaction::Stop | Reaction::Unlock => self.abort(reason),
             Reaction::Continue => self.next_step(),
             Reaction::Retry => {
                 let at = now.monotonic.saturating_add(self.plan.retry.0 as i64);
                 self.state = State::Sleeping { at, then: AfterSleep::SameStep };
             }
         }
-    }
-
-    /// Rewinds to the most recent `read` step, or repeats the current step if there is none.
-    pub(super) fn rewind_to_read(&mut self) {
-        let before = &self.plan.steps[..=self.step_index];
-        self.step_index = before.iter().rposition(|step| *step == ClientStep::Read).unwrap_or(self.step_index);
-        self.state = State::Ready;
     }
 
     fn on_timer(&mut self, now: LocalTime) {
@@ -453,12 +427,17 @@ impl<L: LockClient> Worker<L> {
             State::Sleeping { at, then } if at <= now.monotonic => match then {
                 AfterSleep::NextStep => self.next_step(),
                 AfterSleep::SameStep => self.state = State::Ready,
-                AfterSleep::NextRun => self.start_run(),
+                AfterSleep::NextRun => {
+                    // Periodic runs follow a fixed-rate schedule, even after a late start.
+                    self.next_run_due = add_span(self.next_run_due, self.plan.every);
+                    self.start_operation();
+                }
+                AfterSleep::Redelivery => self.start_operation(),
             },
             State::AwaitingLock { slot, cancel_at: Some(at) } if at <= now.monotonic => {
                 self.slots[slot].cancel(now, Cancellation::InFlight)
             }
-            State::AwaitingResource { request, deadline: Some(deadline) } if deadline <= now.monotonic => {
+            State::AwaitingResource { request, deadline: Some(deadline), .. } if deadline <= now.monotonic => {
                 self.outputs.push_back(WorkerOutput::Cancel { request, reason: LossReason::TimedOut });
                 self.on_resource_failure(now, request);
             }

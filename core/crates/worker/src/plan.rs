@@ -3,10 +3,11 @@
 use std::sync::Arc;
 
 use locklab_history::time::Span;
-use locklab_history::wire::{LockId, NodeId};
-use locklab_history::{CellId, ClientStep, Mode, ResourceKind};
+use locklab_history::wire::LockId;
+use locklab_history::{ClientStep, Mode};
 use locklab_locks::ConnectionPolicy;
-use locklab_resource::{RedisCommands, Statements};
+
+use crate::Requests;
 
 /// The scenario settings that one worker needs.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -40,16 +41,12 @@ pub struct WorkerPlan {
     pub start_delay: Span,
     /// Whether the owner token is stored in a lock object that the threads of the process share.
     pub shares_token: bool,
-    /// The id and name of the cell to access. A cell is an independent part of the resource, such as one order.
-    pub cell: (CellId, Arc<str>),
-    /// The kind of resource.
-    pub kind: ResourceKind,
-    /// The amount that a write adds, if the resource is a ledger.
-    pub amount: i64,
-    /// The location of the resource.
-    pub location: ResourceLocation,
-    /// If writes are guarded by a last-modified timestamp, the precision to which the client truncates that timestamp.
-    pub timestamp_resolution: Option<Span>,
+    /// The requests that the steps send.
+    pub requests: Requests,
+    /// Whether the lock lasts as long as the data's transaction, so that a commit or a rollback releases it.
+    pub transaction_holds_lock: bool,
+    /// `None` if an unfinished operation is not delivered again.
+    pub redelivery: Option<Redelivery>,
     /// Whether the client skips its remaining steps if a read shows that this run of a periodic job is already done.
     pub skip_if_done: bool,
     /// The reaction to a failed acquire.
@@ -64,15 +61,18 @@ pub struct WorkerPlan {
     pub on_resource_timeout: Reaction,
 }
 
-/// The location of the protected resource.
+/// *Redelivery*: an operation that ends in a crash or a timeout starts again from its first step, as from a queue.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum ResourceLocation {
-    /// On a separate server.
-    Standalone,
-    /// In the lock's Redis.
-    Redis(NodeId, RedisCommands),
-    /// In the lock's database.
-    Database(NodeId, Statements),
+pub struct Redelivery {
+    /// The time from the failure to the next delivery.
+    pub after: Span,
+    /// The maximum number of deliveries, including the first.
+    pub deliveries: u32,
+}
+
+impl Redelivery {
+    /// The default of [`Redelivery::deliveries`].
+    pub const DEFAULT_DELIVERIES: u32 = 3;
 }
 
 /// A client's reaction to a failure.

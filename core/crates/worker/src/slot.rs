@@ -19,7 +19,7 @@ pub(super) struct Slot<L> {
     pub cancellation: Option<Cancellation>,
     /// The number of the current critical section, or `None` outside of one.
     pub hold: Option<u32>,
-    /// Whether the worker will unlock although its acquire failed.
+    /// Whether the worker will unlock although its acquire failed, or its transaction has released the lock.
     pub without_lock: bool,
     /// The reentrancy depth.
     pub depth: u32,
@@ -41,6 +41,10 @@ impl<L: LockClient> Slot<L> {
     pub fn new(lock: LockId, mode: Mode, client: L, connection: Option<Box<Connection>>) -> Slot<L> {
         let (hold, without_lock, depth, token, until, cancellation) = (None, false, 0, None, None, None);
         Slot { lock, mode, client, connection, cancellation, hold, without_lock, depth, token, drained: true, until }
+    }
+
+    pub fn needs_release(&self) -> bool {
+        self.hold.is_some() || self.without_lock
     }
 
     pub fn handle(&mut self, now: LocalTime, input: Input) {

@@ -41,16 +41,12 @@ impl Worker<AnyLockClient> {
             plan,
             slots,
             state,
-            aborting,
-            is_already_done,
+            progress,
+            attempt,
             suspended,
             step_index,
-            run,
             next_run_due,
             holds,
-            rejected,
-            known,
-            written,
             next_request: _, // The origin for `request_age`.
             outputs,
             choosing,
@@ -82,17 +78,14 @@ impl Worker<AnyLockClient> {
             State::Idle | State::Ready | State::Announced => {}
             State::AwaitingLock { slot, cancel_at } => (slot, cancel_at.map(|at| at - now.monotonic)).hash(hasher),
             State::Sleeping { at, then } => (at - now.monotonic, then).hash(hasher),
-            State::AwaitingResource { request, deadline } => {
-                (self.request_age(request), deadline.map(|deadline| deadline - now.monotonic)).hash(hasher);
+            State::AwaitingResource { request, sent, deadline } => {
+                (self.request_age(request), sent.access, deadline.map(|deadline| deadline - now.monotonic))
+                    .hash(hasher);
             }
         }
-        (aborting, is_already_done, suspended, step_index, run, choosing).hash(hasher);
+        (progress, attempt, suspended, step_index, choosing, outputs).hash(hasher);
         if plan.every > Span::ZERO {
             (next_run_due - now.wall).hash(hasher);
         }
-        if plan.write_attempts.is_some() {
-            rejected.hash(hasher);
-        }
-        (known, written, outputs).hash(hasher);
     }
 }

@@ -57,7 +57,7 @@ fn pause_longer_than_lease() {
 #[test]
 fn pause_with_fencing() {
     let mut run = HistoryBuilder::new();
-    run.header.resource.guard = Guard::Fencing;
+    run.header.resources[0].guard = Guard::Fencing;
     run.header.guarantees.fencing = true;
     run.at(0).waits(A).granted(A, Some(10_001)).enters_with_token(A, Some(Token::Fencing(33))).reads(A);
     run.at(1_000).waits(B);
@@ -325,8 +325,8 @@ fn self_deadlock() {
 fn overselling_without_lock() {
     let mut run = HistoryBuilder::new();
     run.header.guarantees.exclusion = false;
-    run.header.resource.kind = ResourceKind::Stock;
-    run.header.resource.initial = 1;
+    run.header.resources[0].kind = ResourceKind::Stock;
+    run.header.resources[0].initial = 1;
     run.at(0).reads(A);
     run.at(1_000).reads(B);
     run.at(2_000).writes(A);

@@ -97,7 +97,7 @@ fn events_can_be_queried_by_name() {
 fn rejection_of_unchanged_value_is_false_conflict() {
     let versioned = |guard: Guard, interferes: bool| {
         let mut run = HistoryBuilder::new();
-        run.header.resource.guard = guard;
+        run.header.resources[0].guard = guard;
         run.at(0).reads(A);
         if interferes {
             run.at(1).reads(B).writes(B);

@@ -2,8 +2,8 @@
 
 use locklab_core::checker::{Checker, Property, Verdict, check};
 use locklab_core::history::{
-    CellId, ClientEvent, EndReason, FaultEvent, GrantEnd, Guard, History, LeaveReason, LockEvent, LockFailure,
-    Operation, Outcome, Phase, ResourceKind, Token, VersionedValue,
+    Access, CellId, ClientEvent, EndReason, FaultEvent, GrantEnd, Guard, History, LeaveReason, LockEvent, LockFailure,
+    Outcome, Phase, ResourceKind, Token, VersionedValue,
 };
 use locklab_core::time::Time;
 
@@ -39,7 +39,9 @@ fn single_client() -> History {
 /// Starts two clients that use no lock.
 fn without_lock(run: &mut HistoryBuilder) {
     run.header.guarantees.exclusion = false;
-    run.at(0).client(A, ClientEvent::Started { run: 1 }).client(B, ClientEvent::Started { run: 1 });
+    run.at(0)
+        .client(A, ClientEvent::Started { run: 1, operation: None })
+        .client(B, ClientEvent::Started { run: 1, operation: None });
 }
 
 #[test]
@@ -59,10 +61,10 @@ fn sequential_holders_violate_nothing() {
     {
         assert_eq!(report.verdict(property), &Verdict::Holds, "{property}");
     }
-    for property in [Property::Continuity, Property::Available] {
+    for property in [Property::Continuity, Property::Available, Property::ExactlyOnce] {
         assert_eq!(report.verdict(property), &Verdict::NotTested, "{property}");
     }
-    for property in [Property::FencingMonotonic, Property::Fairness, Property::NoOversell, Property::ExactlyOnce] {
+    for property in [Property::FencingMonotonic, Property::Fairness, Property::NoOversell, Property::AllOrNothing] {
         assert_eq!(report.verdict(property), &Verdict::NotApplicable, "{property}");
     }
 }
@@ -140,7 +142,7 @@ fn atomic_updates_are_never_lost() {
     without_lock(&mut run);
     for (client, base) in [(A, 0), (B, 1), (C, 2)] {
         let result = VersionedValue { base, version: base + 1, value: "x".into() };
-        run.at(u64::from(base)).effect(client, Operation::Atomic, Outcome::Accepted(result));
+        run.at(u64::from(base)).effect(client, Access::Atomic, Outcome::Accepted(result));
     }
     assert_verdict(&run.finish(), Property::NoLostUpdate, Verdict::Holds);
 }
@@ -348,7 +350,7 @@ fn fencing_tokens_must_increase() {
 #[test]
 fn reordered_replies_do_not_violate_token_order() {
     let mut run = HistoryBuilder::new();
-    run.header.resource.guard = Guard::Fencing;
+    run.header.resources[0].guard = Guard::Fencing;
     run.at(0).waits(A).granted(A, Some(10_001)).waits(B).at(10_001).expires(1).granted(B, Some(20_002));
     run.enters_with_token(B, Some(Token::Fencing(34))).at(11_000).enters_with_token(A, Some(Token::Fencing(33)));
     assert_verdict(&run.finish(), Property::FencingMonotonic, Verdict::Holds);
@@ -357,8 +359,8 @@ fn reordered_replies_do_not_violate_token_order() {
 #[test]
 fn overwritten_sale_counts_toward_overselling() {
     let mut run = HistoryBuilder::new();
-    run.header.resource.kind = ResourceKind::Stock;
-    run.header.resource.initial = 1;
+    run.header.resources[0].kind = ResourceKind::Stock;
+    run.header.resources[0].initial = 1;
     without_lock(&mut run);
     run.at(0).reads(A).reads(B).writes(A);
     assert_verdict(&run.clone().finish(), Property::NoOversell, Verdict::NotTested);
@@ -372,8 +374,8 @@ fn overwritten_sale_counts_toward_overselling() {
 fn detects_duplicate_and_missed_jobs() {
     let job = |writes: &[locklab_core::wire::ClientId]| {
         let mut run = HistoryBuilder::new();
-        (run.header.resource.kind, run.header.guarantees.exclusion) = (ResourceKind::Job, false);
-        run.at(0).client(A, ClientEvent::Started { run: 1 });
+        (run.header.resources[0].kind, run.header.guarantees.exclusion) = (ResourceKind::Job, false);
+        run.at(0).client(A, ClientEvent::Started { run: 1, operation: None });
         for client in writes {
             run.reads(*client).writes(*client);
         }
@@ -387,9 +389,9 @@ fn detects_duplicate_and_missed_jobs() {
 
 #[test]
 fn scheduled_runs_are_checked_separately() {
-    let started = |client, run| (client, ClientEvent::Started { run });
+    let started = |client, run| (client, ClientEvent::Started { run, operation: None });
     let mut run = HistoryBuilder::new();
-    (run.header.resource.kind, run.header.guarantees.exclusion) = (ResourceKind::Job, false);
+    (run.header.resources[0].kind, run.header.guarantees.exclusion) = (ResourceKind::Job, false);
     for (client, event) in [started(A, 1), started(B, 1)] {
         run.at(0).client(client, event);
     }
@@ -408,10 +410,10 @@ fn scheduled_runs_are_checked_separately() {
 #[test]
 fn started_job_without_effect_is_missed() {
     let mut run = HistoryBuilder::new();
-    run.header.resource.kind = ResourceKind::Job;
+    run.header.resources[0].kind = ResourceKind::Job;
     run.header.clients[1].cell = Some(CellId(1));
-    run.at(0).client(A, ClientEvent::Started { run: 1 }).reads(A).writes(A);
-    run.at(1).client(B, ClientEvent::Started { run: 1 });
+    run.at(0).client(A, ClientEvent::Started { run: 1, operation: None }).reads(A).writes(A);
+    run.at(1).client(B, ClientEvent::Started { run: 1, operation: None });
     let history = run.finish();
     assert_violated(&history, Property::NoMissedRun, 1);
     assert_eq!(check(&history).metrics.missed_runs, 1);

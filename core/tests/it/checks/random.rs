@@ -2,7 +2,7 @@
 
 use locklab_core::checker::{Property, check};
 use locklab_core::history::{
-    ClientEvent, Event, EventKind, GrantEnd, GrantEvent, History, LeaveReason, Operation, Outcome,
+    Access, ClientEvent, Event, EventKind, GrantEnd, GrantEvent, History, LeaveReason, Outcome,
 };
 use locklab_core::time::{Span, Time};
 use locklab_core::wire::ClientId;
@@ -112,7 +112,7 @@ fn count_lost_updates(history: &History) -> u64 {
     let (mut accepted, mut last) = (0, 0);
     for event in &history.events {
         let EventKind::Effect(effect) = &event.kind else { continue };
-        if let (Operation::Write, Outcome::Accepted(result)) = (effect.operation, &effect.outcome) {
+        if let (Access::Write, Outcome::Accepted(result)) = (effect.access, &effect.outcome) {
             accepted += 1;
             last = result.value.len() as u64;
         }

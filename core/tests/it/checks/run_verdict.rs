@@ -15,7 +15,7 @@ fn summary(history: &History) -> String {
 /// Returns a run in which B has entered the critical section after A's lease expired.
 fn overlapping_holders(guard: Guard) -> HistoryBuilder {
     let mut run = HistoryBuilder::new();
-    run.header.resource.guard = guard;
+    run.header.resources[0].guard = guard;
     run.at(0).acquires(A, Some(10_001)).reads(A).at(10_001).expires(1).acquires(B, Some(20_002)).reads(B).at(11_000);
     run
 }

@@ -1,5 +1,10 @@
-//! The verdict on the data follows from what the resource accepted.
+//! The verdict on the data follows from the operations and from what is stored.
 
+mod accounting;
+mod arithmetic;
+mod designs;
+mod explanations;
 mod model;
 mod random;
 mod reports;
+mod transactions;

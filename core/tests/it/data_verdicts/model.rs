@@ -56,8 +56,8 @@ pub struct Ending {
 /// The stored data, or a client's copy of it.
 #[derive(Clone, Default)]
 struct Data {
-    /// The author of each update that the value reflects.
-    authors: Vec<usize>,
+    /// The updates that the value reflects, as indices into the accepted ones.
+    updates: Vec<usize>,
     /// The number of updates that had been accepted when this was stored.
     revision: usize,
 }
@@ -68,9 +68,13 @@ struct Attempt {
     copy: Option<Data>,
     token: u64,
     has_stopped: bool,
+    /// The number of updates and of calls that it has come to, accepted or not.
     updates: u32,
     calls: u32,
 }
+
+/// The client (unless all share a job), the run, and the number of the step among those of its kind.
+type Key = (Option<usize>, u64, u32);
 
 struct World<'a> {
     system: System,
@@ -78,14 +82,22 @@ struct World<'a> {
     data: Data,
     issued_token: u64,
     seen_token: u64,
-    /// The client and the run of each accepted update.
-    accepted: Vec<(usize, u64)>,
+    /// The accepted updates and calls, with their authors.
+    accepted: Vec<(usize, Key)>,
+    calls: Vec<(usize, Key)>,
 }
 
 /// Executes the steps of all clients in the order of their times.
 pub fn execute(system: System, clients: &[Client]) -> Ending {
-    let mut world =
-        World { system, clients, data: Data::default(), issued_token: 0, seen_token: 0, accepted: Vec::new() };
+    let mut world = World {
+        system,
+        clients,
+        data: Data::default(),
+        issued_token: 0,
+        seen_token: 0,
+        accepted: Vec::new(),
+        calls: Vec::new(),
+    };
     let mut attempts: BTreeMap<(usize, u64), Attempt> = BTreeMap::new();
     for (_, client, run, step) in schedule(clients) {
         let attempt = attempts.entry((client, run)).or_default();
@@ -93,16 +105,18 @@ pub fn execute(system: System, clients: &[Client]) -> Ending {
             world.step(client, run, step, attempt);
         }
     }
-    let mut executions: BTreeMap<u64, u32> = BTreeMap::new();
-    for ((_, run), attempt) in attempts.iter().filter(|_| system.kind == "job") {
-        *executions.entry(*run).or_default() += attempt.updates.max(attempt.calls);
-    }
+    let keys = |effects: &[(usize, Key)]| BTreeSet::from_iter(effects.iter().map(|(_, key)| *key));
+    let kept = BTreeSet::from_iter(world.data.updates.iter().map(|update| world.accepted[*update].1));
+    let mut visible =
+        world.accepted.iter().filter(|(author, _)| system.kind != "ledger" || clients[*author].amount != 0);
+    let started = BTreeSet::from_iter(attempts.keys().map(|(_, run)| *run).filter(|_| system.kind == "job"));
+    let executed = BTreeSet::from_iter(world.accepted.iter().chain(&world.calls).map(|(_, (_, run, _))| *run));
     Ending {
         value: world.value(&world.data),
-        is_update_lost: world.data.authors.len() < world.accepted.len(),
+        is_update_lost: visible.any(|(_, key)| !kept.contains(key)),
         is_oversold: system.kind == "stock" && world.accepted.len() as i64 > system.initial,
-        has_job_run_twice: executions.values().any(|count| *count > 1),
-        missed_runs: executions.values().filter(|count| **count == 0).count() as u64,
+        has_job_run_twice: [&world.accepted, &world.calls].iter().any(|effects| keys(effects).len() < effects.len()),
+        missed_runs: started.difference(&executed).count() as u64,
     }
 }
 
@@ -131,7 +145,13 @@ impl World<'_> {
                 attempt.token = self.issued_token;
                 true
             }
+            // Nobody is charged for an item that is known to be sold out.
+            Step::Call if self.awaits_sold_out_item(client, attempt) => {
+                attempt.has_stopped = true;
+                true
+            }
             Step::Call => {
+                self.calls.push((client, self.key(client, run, attempt.calls)));
                 attempt.calls += 1;
                 true
             }
@@ -142,16 +162,19 @@ impl World<'_> {
     }
 
     fn read(&mut self, client: usize, run: u64, attempt: &mut Attempt) -> bool {
-        if self.system.guard == "fencing" && !self.system.is_sql && !self.passes_fence(attempt) {
+        if self.system.guard == "fencing" && self.system.has_tokens && !self.passes_fence(attempt) {
             return false;
         }
         attempt.copy = Some(self.data.clone());
-        attempt.has_stopped = self.clients[client].skips_if_done && self.recorded_runs().contains(&run);
+        attempt.has_stopped =
+            self.clients[client].skips_if_done && self.is_recorded(self.key(client, run, attempt.updates));
         true
     }
 
     fn update(&mut self, client: usize, run: u64, step: Step, attempt: &mut Attempt) -> bool {
-        let is_insert = self.system.is_sql && self.system.guard == "unique-key";
+        let key = self.key(client, run, attempt.updates);
+        attempt.updates += 1;
+        let is_insert = self.system.is_sql && self.system.kind == "job" && self.system.guard == "unique-key";
         let base = if step == Step::Atomic || is_insert { Some(self.data.clone()) } else { attempt.copy.clone() };
         let Some(mut new) = base else {
             attempt.has_stopped = true;
@@ -166,18 +189,16 @@ impl World<'_> {
         let passes = match self.system.guard {
             "fencing" => self.passes_fence(attempt),
             "version" | "timestamp" => new.revision == self.data.revision,
-            "unique-key" if self.system.kind == "job" => !self.recorded_runs().contains(&run),
-            "unique-key" => !self.accepted.contains(&(client, run)),
+            "unique-key" => !self.is_recorded(key),
             "state-machine" => self.accepted.is_empty(),
             _ => true,
         };
         if passes && is_sold_out {
             attempt.has_stopped = true;
         } else if passes {
-            self.accepted.push((client, run));
-            new.authors.push(client);
+            new.updates.push(self.accepted.len());
+            self.accepted.push((client, key));
             new.revision = self.accepted.len();
-            attempt.updates += 1;
             attempt.copy = Some(new.clone());
             self.data = new;
         }
@@ -189,12 +210,22 @@ impl World<'_> {
         self.system.has_tokens && attempt.token == self.seen_token
     }
 
-    fn recorded_runs(&self) -> BTreeSet<u64> {
-        self.accepted.iter().map(|(_, run)| *run).collect()
+    fn awaits_sold_out_item(&self, client: usize, attempt: &Attempt) -> bool {
+        let sales = self.clients[client].steps.iter().filter(|step| matches!(step, Step::Write | Step::Atomic));
+        let is_empty = attempt.copy.as_ref().is_some_and(|copy| self.value(copy) == "0");
+        self.system.kind == "stock" && is_empty && sales.count() > attempt.updates as usize
+    }
+
+    fn key(&self, client: usize, run: u64, number: u32) -> Key {
+        ((self.system.kind != "job").then_some(client), run, number)
+    }
+
+    fn is_recorded(&self, key: Key) -> bool {
+        self.accepted.iter().any(|(_, other)| *other == key)
     }
 
     fn value(&self, data: &Data) -> String {
-        let authors = data.authors.iter().map(|author| &self.clients[*author]);
+        let authors = data.updates.iter().map(|update| &self.clients[self.accepted[*update].0]);
         match self.system.kind {
             "register" => authors.map(|author| author.name.as_str()).collect::<Vec<_>>().join(" "),
             "stock" => (self.system.initial - authors.len() as i64).to_string(),

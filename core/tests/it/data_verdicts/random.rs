@@ -3,7 +3,7 @@
 use std::fmt::Write;
 
 use locklab_core::checker::{Property, RunVerdict, check};
-use locklab_core::history::{EventKind, Operation, Outcome};
+use locklab_core::history::{Access, EventKind, Outcome};
 use proptest::collection::vec;
 use proptest::prelude::{Just, Strategy, any, prop_assert_eq, prop_oneof};
 use proptest::test_runner::{Config, RngAlgorithm, TestRng, TestRunner};
@@ -46,7 +46,7 @@ fn a_separate_resource_agrees_with_the_model() {
 #[test]
 #[ignore = "slow; run by cargo xtask test --all"]
 fn a_resource_in_redis_agrees_with_the_model() {
-    assert_agreement(Location { stored_in: "redis", guards: &["none"], ..SEPARATE });
+    assert_agreement(Location { stored_in: "redis", ..SEPARATE });
 }
 
 #[test]
@@ -66,11 +66,11 @@ fn assert_agreement(location: Location) {
     let config = Config { cases: PROGRAMS_PER_SYSTEM, failure_persistence: None, ..Config::default() };
     let mut seeds = TestRunner::new_with_rng(config.clone(), TestRng::deterministic_rng(RngAlgorithm::default()));
     for (kind, initial) in KINDS {
-        for &guard in location.guards.iter().filter(|guard| !is_sql || **guard != "unique-key" || kind == "job") {
+        for &guard in location.guards {
             let system = System { kind, guard, initial, is_sql, has_tokens: location.lock == "fenced" };
             let result = TestRunner::new_with_rng(config.clone(), seeds.new_rng()).run(&clients(system), |clients| {
                 let text = scenario_text(location, system, &clients);
-                prop_assert_eq!(simulate(&text, location.lock, system), model::execute(system, &clients), "{}", text);
+                prop_assert_eq!(simulate(&text, location.lock), model::execute(system, &clients), "{}", text);
                 Ok(())
             });
             result.unwrap_or_else(|error| panic!("{error}"));
@@ -97,16 +97,13 @@ fn clients(system: System) -> impl Strategy<Value = Vec<Client>> {
                 {
                     steps.insert(0, Step::Read);
                 }
-                // An UPDATE that matches no row does not tell its client whether the guard or the stock was the reason.
-                let is_ambiguous =
-                    system.is_sql && system.kind == "stock" && ["fencing", "state-machine"].contains(&system.guard);
                 Client {
                     name: format!("C{id}"),
                     starts: second * 1_000 + id * 100,
                     runs,
                     amount,
                     skips_if_done: skips && system.kind == "job" && steps.contains(&Step::Read),
-                    continues_if_rejected: continues && !is_ambiguous,
+                    continues_if_rejected: continues,
                     steps,
                 }
             });
@@ -145,22 +142,21 @@ fn step_text(step: &Step) -> String {
     }
 }
 
-/// Runs a scenario. Its final value is what the auditor reads or, if the data is a table of keys, the number of rows.
-fn simulate(text: &str, lock: &str, system: System) -> Ending {
+/// Runs a scenario. Its final value is what the auditor reads.
+fn simulate(text: &str, lock: &str) -> Ending {
     let history = support::run(&support::scenario("random", text), lock).history;
     let report = check(&history);
     let results: Vec<_> = (history.events.iter())
         .filter_map(|event| match &event.kind {
-            EventKind::Effect(effect) if effect.operation != Operation::Call => Some(&effect.outcome),
+            EventKind::Effect(effect) if effect.access != Access::Call => Some(&effect.outcome),
             _ => None,
         })
         .collect();
     let Some(Outcome::Accepted(last_read)) = results.last() else { panic!("the auditor has not read\n{text}") };
-    let has_key_table = system.is_sql && system.guard == "unique-key";
     let corrupting = &report.corrupting_properties;
     assert_eq!(report.run_verdict == RunVerdict::DataCorrupted, !corrupting.is_empty());
     Ending {
-        value: if has_key_table { last_read.version.to_string() } else { last_read.value.to_string() },
+        value: last_read.value.to_string(),
         is_update_lost: corrupting.contains(&Property::NoLostUpdate),
         is_oversold: corrupting.contains(&Property::NoOversell),
         has_job_run_twice: corrupting.contains(&Property::ExactlyOnce),

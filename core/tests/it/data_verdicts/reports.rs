@@ -24,7 +24,7 @@ const LOCATIONS: [&[&str]; 4] = [
     &["resource.stored_in=database", "servers.service=database"],
 ];
 
-fn edited(text: &str, settings: &[&str]) -> String {
+pub(super) fn edited(text: &str, settings: &[&str]) -> String {
     settings.iter().fold(text.to_owned(), |text, setting| scenario::set(&text, setting).unwrap())
 }
 
@@ -47,7 +47,7 @@ fn report(text: &str, settings: &[&str]) -> String {
     lines + &view::timeline(&run.scene(), Language::English, 200).to_string()
 }
 
-fn explore(text: &str, settings: &[&str], faults: &str) -> ExploreReport {
+pub(super) fn explore(text: &str, settings: &[&str], faults: &str) -> ExploreReport {
     let request =
         ExploreRequest { faults: Some(parse_budget(faults).unwrap()), ..ExploreRequest::new(spec(text, settings)) };
     let mut job = ExploreJob::new(&request).unwrap();

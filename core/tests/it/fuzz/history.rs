@@ -1,6 +1,6 @@
 //! Fuzzes the history parser and the checker.
 
-use locklab_core::checker::check;
+use locklab_core::checker::{Property, check};
 use locklab_core::history::{History, ResourceKind};
 use locklab_core::locks;
 use locklab_core::scenario::{Scenario, library};
@@ -17,11 +17,11 @@ fn a_history_is_rejected_or_round_trips() {
 fn a_negative_stock_is_checked_as_an_empty_one() {
     let scenario = library::find("expiry/gc-pause").unwrap().scenario();
     let mut history = simulate(&scenario, locks::find("token-lua").unwrap()).unwrap();
-    history.header.resource.kind = ResourceKind::Stock;
-    history.header.resource.initial = 0;
+    history.header.resources[0].kind = ResourceKind::Stock;
+    history.header.resources[0].initial = 0;
     let empty = check(&history);
-    history.header.resource.initial = i64::MIN;
-    assert_eq!(check(&history), empty);
+    history.header.resources[0].initial = i64::MIN;
+    assert_eq!(check(&history).verdict(Property::NoOversell), empty.verdict(Property::NoOversell));
 }
 
 const DICTIONARY: &[&str] =

@@ -123,7 +123,7 @@ fn cell(properties: &RowProperties, column: usize, failure_mode: FailureMode, en
 fn verdict_text(result: &CellResult, is_brief: bool, language: Language) -> String {
     let symbol = match result.verdict {
         CellVerdict::Safe => "✓",
-        CellVerdict::Corrupted => "✕",
+        CellVerdict::Corrupted | CellVerdict::HalfDone => "✕",
         CellVerdict::Stuck => "■",
         CellVerdict::Unavailable => "○",
         CellVerdict::NotTested { .. } | CellVerdict::Unknown => "?",
@@ -140,6 +140,7 @@ fn verdict_text(result: &CellResult, is_brief: bool, language: Language) -> Stri
 fn run_counts(result: &CellResult) -> String {
     match result.verdict {
         CellVerdict::Corrupted => format!("{}/{}", result.corrupted, result.runs),
+        CellVerdict::HalfDone => format!("{}/{}", result.half_done, result.runs),
         CellVerdict::Stuck => format!("{}/{}", result.stuck, result.runs),
         CellVerdict::Unavailable => format!("{}/{}", result.unavailable, result.runs),
         _ => result.runs.to_string(),

@@ -8,12 +8,12 @@ use yew::{Callback, Html, Properties, classes, component, html};
 
 use crate::browser;
 use crate::components::design;
-use crate::components::outcome::{verdict_style, violation_list};
+use crate::components::outcome::{sum, verdict_style, violation_list};
 use crate::components::prose::coverage;
 use crate::messages::messages;
 use crate::state::{Action, LoadedRun, Panel, ShownRun};
 
-/// Renders the headline and its summary, with links to the explanation and to the design review.
+/// Renders the headline, its summary and the sum, with links to the explanation and to the design review.
 pub fn verdict_line(loaded: &LoadedRun, language: Language, dispatch: &Callback<Action>) -> Html {
     let Ok(run) = loaded.run() else { return Html::default() };
     let messages = messages(language);
@@ -23,6 +23,9 @@ pub fn verdict_line(loaded: &LoadedRun, language: Language, dispatch: &Callback<
         Some(summary) => summary.in_language(language).to_owned(),
         None => violation_list(run.report.violated(), language),
     };
+    let sum = run.report.sum(&run.history.header).unwrap_or_default();
+    let parts = [summary.as_str(), sum.in_language(language)];
+    let summary = parts.into_iter().filter(|part| !part.is_empty()).collect::<Vec<_>>().join(" · ");
     let explain = dispatch.reform(|_| {
         browser::dom::reveal(".side-panel");
         Action::ShowPanel(Panel::Explanation)
@@ -57,6 +60,7 @@ pub fn PropertyList(properties: &PropertyListProperties) -> Html {
     let messages = messages(*language);
     html! {
         <section class={classes!("card", "properties", verdict_style(run.report.run_verdict).1)}>
+            { sum(run, *language) }
             { violations(run, *language) }
             { row(messages.unknown, "is-unknown", run, *language, &Verdict::Unknown) }
             if let Some(reason) = &run.report.untracked {

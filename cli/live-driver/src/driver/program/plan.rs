@@ -10,6 +10,7 @@ use locklab_core::time::{Span, Time};
 use locklab_core::tr;
 
 use super::calibration::Calibration;
+use crate::driver::unsupported;
 use crate::error::LiveError;
 
 /// Returns the number of independent nodes that a program locks on.
@@ -25,6 +26,7 @@ pub fn node_count(scenario: &Scenario) -> u8 {
 pub fn plan(scenario: &Scenario, calibration: &Calibration) -> Result<Plan, LiveError> {
     let lock = LockSpec::program(node_count(scenario), calibration.issues_fencing_tokens);
     let mut plan = Plan::new(scenario, &lock)?;
+    unsupported::check_engine(&plan)?;
     if let Some(feature) = unsupported_feature(scenario, &plan, calibration.calls) {
         return Err(LiveError::not_applicable(tr!("a run of real code does not support {feature}", feature)));
     }
@@ -54,14 +56,12 @@ fn unsupported_feature(scenario: &Scenario, plan: &Plan, calls: OptionalCalls) -
     let disturbs_client_timers = plan.faults.iter().any(|fault| affects_client_timers(&fault.kind))
         || plan.clients.iter().any(|client| client.clock.drift_ppm() != 0);
     let lock_count = plan.params.len();
-    // The plan has an observer only for a resource that is stored in the lock service.
-    let is_resource_on_lock_server = plan.resource_observer.is_some();
     let features = [
         (lock_count > 1, tr!("several locks")),
         (plan.has_threads() && !calls.threads, undeclared("threads")),
         (steps().any(|step| matches!(step, ClientStep::Extend { .. })) && !calls.extend, undeclared("extend")),
         (scenario.clients.iter().any(|client| is_nested(&client.steps)) && !calls.reenter, undeclared("reenter")),
-        (is_resource_on_lock_server, tr!("a resource on the lock's server")),
+        (plan.data.is_colocated(), tr!("a resource on the lock's server")),
         (steps().any(has_unsupported_option), tr!("`cancel=`, or `ttl=` in a `lock` step")),
         (disturbs_client_timers, tr!("faults in a client's timers or clock, other than a fixed offset")),
     ];
@@ -81,7 +81,11 @@ fn default_time_limit(plan: &Plan) -> Time {
     // A client performs its steps `runs` times. One round lasts as long as its work, but at least the interval `every`.
     let client_micros = plan.clients.iter().map(|client| {
         let round = client.worker.steps.iter().map(work_micros).sum::<u64>().max(client.worker.every.micros());
-        round.saturating_mul(client.worker.runs.into())
+        // A redelivery repeats the round after its delay.
+        let all_deliveries = client.worker.redelivery.map_or(round, |redelivery| {
+            round.saturating_add(redelivery.after.micros()).saturating_mul(redelivery.deliveries.into())
+        });
+        all_deliveries.saturating_mul(client.worker.runs.into())
     });
     // A fault starts `delay` after the event that triggers it, and then lasts for its duration, if it has one.
     let fault_micros =

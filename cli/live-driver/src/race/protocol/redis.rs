@@ -259,7 +259,8 @@ mod tests {
 
     #[test]
     fn a_step_touches_every_key_of_its_block_and_an_unknown_command_may_touch_any() {
-        let chunks = RedisDecoder::default().read_requests(&encode("MULTI; MGET a b; ZADD c 1 x; EXEC; SMOVE d e x"));
+        let chunks =
+            RedisDecoder::default().read_requests(&encode("MULTI; MGET a b; ZADD c 1 x; EXEC; UNKNOWN.MOVE d e x"));
         let steps = chunks
             .into_iter()
             .filter_map(|chunk| if let ChunkRole::Step(step) = chunk.role { Some(step) } else { None });

@@ -18,8 +18,9 @@ use crate::{Property, Violation};
 /// when the run ends or an operator deletes the lock. If no client is waiting for it or has been refused by it, the
 /// result is unknown, because the next client to try might repair the lock.
 ///
-/// An acquiring client waits for each holder that is in the critical section or has no TTL. A cycle, including a
-/// self-loop, is reported when the run ends or when the loss of a lease resolves it.
+/// An acquiring client waits for each holder that is in the critical section or has no TTL, and a request waits for
+/// the transaction that has locked its row. A cycle, including a self-loop, is reported when the run ends or when the
+/// loss of a lease resolves it.
 ///
 /// Exercised once a client tries a lock that guarantees exclusion.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -70,7 +71,8 @@ impl NoDeadlockMonitor {
             }
             let waits = cycle.iter().filter_map(|client| state.client(*client)?.waiting);
             let since = waits.clone().map(|waiting| waiting.since).max().unwrap_or(state.now);
-            let lock = waits.map(|waiting| waiting.lock).next().unwrap_or_default();
+            // A database resolves a cycle of row locks by itself.
+            let Some(lock) = waits.map(|waiting| waiting.lock).next() else { continue };
             let violation = Violation::at(Property::NoDeadlock, since, state.event_count, cycle);
             self.record_violation(Violation { until, ..violation.with_lock(lock) });
         }
@@ -142,7 +144,11 @@ fn is_abandoned(state: &RunState, lease: &ActiveLease) -> bool {
 
 /// Returns the clients that block `client`. An unused lease that will expire does not count.
 fn waits_for(state: &RunState, client: ClientId) -> Vec<ClientId> {
-    let Some(waiting) = state.client(client).and_then(|client| client.waiting) else { return Vec::new() };
+    let Some(own) = state.client(client) else { return Vec::new() };
+    let Some(waiting) = own.waiting else {
+        let others = state.iter_clients().filter(|(id, _)| *id != client);
+        return others.filter(|(_, other)| own.data.waits_for(&other.data)).map(|(id, _)| id).collect();
+    };
     let blocks = |lease: &&ActiveLease| {
         lease.holder_crashed_at.is_none()
             && (lease.expires_at.is_none() || state.section(lease.holder, waiting.lock).is_some())

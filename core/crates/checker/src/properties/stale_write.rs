@@ -3,7 +3,7 @@
 use std::hash::{Hash, Hasher};
 
 use locklab_history::wire::{ClientId, LockId};
-use locklab_history::{CellId, Effect, Event, EventKind, GrantId, Operation, Outcome};
+use locklab_history::{Access, CellId, Effect, Event, EventKind, GrantId, Outcome};
 
 use crate::evidence::ViolationLog;
 use crate::monitor::{MonitorStatus, PropertyMonitor, status};
@@ -50,7 +50,7 @@ impl StaleWriteMonitor {
         let Some((lock, grant)) = state.hold(effect.client, effect.hold) else { return };
         // Grants are numbered from 1, so the default is older than all of them.
         let grant = grant.unwrap_or_default();
-        let is_write = effect.operation != Operation::Read;
+        let is_write = effect.access.is_effect();
         let accesses = self.accesses(effect, lock, grant);
         accesses.multiple_grants |= accesses.first_grant != grant;
         accesses.has_write |= is_write;
@@ -76,7 +76,7 @@ impl StaleWriteMonitor {
 
     fn accesses(&mut self, effect: &Effect, lock: LockId, grant: GrantId) -> &mut Accesses {
         let cell = effect.cell;
-        let is_third_party = effect.operation == Operation::Call;
+        let is_third_party = effect.access == Access::Call;
         let mut targets = self.cells.iter().map(|accesses| (accesses.cell, accesses.is_third_party, accesses.lock));
         let index = match targets.position(|target| target == (cell, is_third_party, lock)) {
             Some(index) => index,
@@ -99,7 +99,9 @@ impl StaleWriteMonitor {
 
 impl PropertyMonitor for StaleWriteMonitor {
     fn step(&mut self, before: &RunState, event: &Event) {
-        if let EventKind::Effect(effect) = &event.kind {
+        if let EventKind::Effect(effect) = &event.kind
+            && !effect.access.is_transaction_control()
+        {
             self.on_effect(before, event, effect);
         }
     }

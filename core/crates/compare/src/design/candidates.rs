@@ -3,8 +3,8 @@
 //! Each is the *current* [`System`] (the one in the user's scenario file) with some [`DesignChange`]s: another lock,
 //! other settings, or a *guard*, which is a [`Protection`] at the resource such as a version check.
 
+use locklab_history::RenewalMargin;
 use locklab_history::time::Span;
-use locklab_history::{ClientStep, RenewalMargin};
 use locklab_locks::LockSpec;
 use locklab_scenario::{Fault, FaultKind, ResourceStore};
 
@@ -44,7 +44,7 @@ impl<'a> Options<'a> {
     pub fn new(current: &'a MeasuredSystem, listed: &'a [Alternative]) -> Options<'a> {
         let mut guards = current.system.possible_guards();
         // A guard that the user names is possible too, unless the file has its own list.
-        if current.system.scenario.resource.possible_guards.is_none() {
+        if current.system.updated_resources().iter().all(|resource| resource.possible_guards.is_none()) {
             guards.extend(listed.iter().filter_map(|alternative| alternative.protection));
         }
         guards.retain(|guard| *guard != Protection::Nothing);
@@ -87,7 +87,7 @@ impl<'a> Options<'a> {
     pub fn all(&self) -> Vec<System> {
         let system = &self.current.system;
         let listed = self.listed.iter().map(|listed| DesignChange::Lock(Box::new(listed.lock.clone())));
-        let row_lock = (system.scenario.resource.stored_in == ResourceStore::Database).then_some(ROW_LOCK);
+        let row_lock = system.scenario.stores_in(ResourceStore::Database).then_some(ROW_LOCK);
         let built_in = row_lock.into_iter().chain(OTHER_LOCKS).map(switch_to);
         let locks = listed.chain(renewing_variant(self.current)).chain(built_in);
 
@@ -121,21 +121,8 @@ impl<'a> Options<'a> {
 impl System {
     /// Returns whether the data of `original` was in the lock's Redis, and this system keeps it elsewhere.
     pub fn has_left_redis(&self, original: &System) -> bool {
-        let is_in_redis = |system: &System| system.scenario.resource.stored_in == ResourceStore::Redis;
+        let is_in_redis = |system: &System| system.scenario.stores_in(ResourceStore::Redis);
         is_in_redis(original) && !is_in_redis(self)
-    }
-
-    /// Returns the guards that the file lists or, if it has no list, those that suit its resource, simplest first.
-    pub fn possible_guards(&self) -> Vec<Protection> {
-        let resource = &self.scenario.resource;
-        match &resource.possible_guards {
-            Some(guards) => guards.iter().copied().map(Protection::from).collect(),
-            // The clients only call a third party, to which no guard can be added.
-            None if !self.has_step(ClientStep::Write) && !self.has_step(ClientStep::Atomic) => Vec::new(),
-            None if resource.stored_in == ResourceStore::Redis => vec![Protection::Script],
-            None if self.is_job() => vec![Protection::UniqueKey, Protection::Version, Protection::Fencing],
-            None => vec![Protection::Version, Protection::Fencing],
-        }
     }
 }
 

@@ -64,14 +64,14 @@ pub(super) fn servers(old: &System, new: &mut System) {
 /// Returns the lock for a client that had none. If the scenario has one key for each value (cell) of the resource, it
 /// is the key of the client's value. Otherwise it is the first key.
 pub(super) fn lock_of(client: &ClientSettings, scenario: &Scenario) -> Vec<(LockId, Mode)> {
-    let has_lock_per_cell = scenario.lock.keys.len() == scenario.resource.cells.len();
+    let has_lock_per_cell = scenario.lock.keys.len() == scenario.cells().count();
     vec![(LockId(if has_lock_per_cell { client.cell.0 } else { 0 }), Mode::Exclusive)]
 }
 
 /// Returns whether the old `topology` suits the system's new lock. With no lock, it is kept only to store the data.
 fn can_keep_servers(topology: &Topology, system: &System) -> bool {
     match system.lock.requires {
-        _ if system.lock.is_no_op() => system.scenario.resource.stored_in == ResourceStore::Redis,
+        _ if system.lock.is_no_op() => system.scenario.stores_in(ResourceStore::Redis),
         ServerRequirement::Redis => topology.is_one_redis(),
         ServerRequirement::IndependentRedis { .. } => matches!(topology, Topology::Independent { nodes: 2.. }),
         _ => topology.can_host(&system.lock),
@@ -98,7 +98,7 @@ impl ServerMap {
     fn machine(&self, machine: Machine) -> Option<Machine> {
         match machine {
             Machine::Node(node) => self.node(node).map(Machine::Node),
-            Machine::Client(_) | Machine::Resource => Some(machine),
+            Machine::Client(_) | Machine::Resource | Machine::ThirdParty => Some(machine),
         }
     }
 

@@ -83,18 +83,18 @@ impl System {
         match change {
             DesignChange::SkipIfDone => {
                 let readers =
-                    self.scenario.clients.iter_mut().filter(|client| client.steps.contains(&ClientStep::Read));
+                    self.scenario.clients.iter_mut().filter(|client| client.steps.iter().any(|step| step.is_read()));
                 readers.for_each(|client| client.skip_if_done = true);
             }
             DesignChange::Renewal(key) | DesignChange::Reset(key) => {
                 self.scenario = self.scenario.without_application_setting(key)
             }
             DesignChange::Ttl(ttl) if self.lock.has_lease && !self.lock.is_no_op() => self.set_ttl(*ttl),
-            DesignChange::Guard(protection) if *protection != self.protection() => self.set_protection(*protection),
+            DesignChange::Guard(protection) => self.set_protection(*protection),
             DesignChange::Lock(lock) if (&lock.name, &lock.source) != (&self.lock.name, &self.lock.source) => {
                 self.set_lock(lock)
             }
-            DesignChange::Ttl(_) | DesignChange::Guard(_) | DesignChange::Lock(_) => {}
+            DesignChange::Ttl(_) | DesignChange::Lock(_) => {}
         }
     }
 
@@ -112,18 +112,6 @@ impl System {
         }
     }
 
-    /// Configures the resource. If the protection is an atomic update, also turns each `write` step into `atomic`.
-    fn set_protection(&mut self, protection: Protection) {
-        protection.configure(&mut self.scenario.resource);
-        if !matches!(protection, Protection::Atomic | Protection::Script) {
-            return;
-        }
-        for client in self.scenario.clients.iter_mut().filter(|client| client.steps.contains(&ClientStep::Write)) {
-            let atomic = |step: &ClientStep| if *step == ClientStep::Write { ClientStep::Atomic } else { *step };
-            client.steps = client.steps.iter().map(atomic).collect();
-        }
-    }
-
     /// Replaces the lock. The keys, the TTL and an explicit timeout are kept, and the other lock settings take the new
     /// lock's defaults. The guard is kept too, unless it needs fencing tokens that the new lock does not issue.
     fn set_lock(&mut self, lock: &LockSpec) {
@@ -137,8 +125,10 @@ impl System {
             scenario.lock.timeout = old.scenario.lock.timeout;
             scenario.lock.connection.has_explicit_timeout = true;
         }
-        if scenario.resource.guard == Some(Guard::Fencing) && !lock.guarantees.fencing {
-            scenario.resource.guard = Some(Guard::None);
+        for resource in &mut scenario.resources {
+            if resource.guard == Some(Guard::Fencing) && !lock.guarantees.fencing {
+                Protection::Nothing.configure(resource);
+            }
         }
         // Remove the TTLs from `lock` steps, because not every lock accepts them. `old.ttl()` above was the shortest.
         for step in scenario.clients.iter_mut().flat_map(|client| &mut client.steps) {
@@ -157,8 +147,11 @@ impl System {
         self.lock = lock.clone();
         carry_over::servers(&old, self);
         // If the lock leaves the Redis that also holds the data, that Redis becomes a separate data server.
-        if self.scenario.resource.stored_in == ResourceStore::Redis && !self.topology().is_one_redis() {
-            self.scenario.resource.stored_in = ResourceStore::Separate;
+        let has_redis = self.topology().is_one_redis();
+        for resource in &mut self.scenario.resources {
+            if resource.stored_in == ResourceStore::Redis && !has_redis {
+                resource.stored_in = ResourceStore::Separate;
+            }
         }
     }
 }

@@ -111,14 +111,15 @@ impl MeasuredSystem {
     }
 
     /// Checks a figure such as "safe for pauses of up to 28 s" by simulation. Returns whether a fault of this `size`,
-    /// injected at any moment, neither corrupts the data nor lets two clients into the critical section.
+    /// injected at any moment, neither damages the data nor lets two clients into the critical section.
     pub fn survives(&self, mode: FailureMode, size: Span) -> bool {
         let mut runs = Runs::default();
         let result = self.baselines(&self.pairings, mode).and_then(|baselines| {
             baselines.iter().try_for_each(|baseline| runs.inject(baseline, baseline.injections_of_size(size)))?;
             runs.tally.finish()
         });
-        let is_clean = |result: CellResult| result.corrupted + result.overlapped == 0 && result.undecided.is_none();
+        let is_clean =
+            |result: CellResult| !result.has_wrong_data() && result.overlapped == 0 && result.undecided.is_none();
         size > Span::ZERO && result.is_ok_and(is_clean)
     }
 
@@ -193,7 +194,7 @@ fn follows_read(fault: &Fault) -> bool {
 }
 
 /// Returns whether the scenario says that messages can arrive twice. If not, TCP is assumed to deliver them once.
-fn expects_duplicates(scenario: &Scenario) -> bool {
+pub(super) fn expects_duplicates(scenario: &Scenario) -> bool {
     let is_duplicate = |fault: &Fault| matches!(fault.kind, FaultKind::Message { fault: MessageFault::Duplicated, .. });
     let mut links = scenario.network.links.iter().map(|(.., link)| link).chain([&scenario.network.default]);
     scenario.faults.iter().any(is_duplicate) || links.any(|link| link.duplicate_ppm > 0)

@@ -29,6 +29,7 @@ mod expected;
 mod pairing;
 pub(crate) use pairing::Pairing;
 
+mod resources;
 mod review;
 pub use review::{Decision, Review, ReviewedSystem, Task};
 
@@ -41,4 +42,4 @@ mod subject;
 pub use subject::MeasuredSystem;
 
 mod system;
-pub use system::System;
+pub use system::{System, can_repeat};

@@ -10,15 +10,16 @@
 //! A [`Setup`] is a pairing under one failure mode, and a [`Baseline`] is the fault-free run of one variant.
 
 use locklab_history::time::{Span, Time};
-use locklab_history::{ClientStep, EventKind, Guard, History, Operation, ResourceKind};
+use locklab_history::{Access, ClientStep, EventKind, Guard, History, ResourceKind};
 use locklab_locks::LockSpec;
 use locklab_scenario::{ClientSettings, ResourceStore, Scenario, Topology};
 use locklab_simulator::planner::Fraction;
-use locklab_worker::Reaction;
+use locklab_worker::{Reaction, Redelivery};
 
 use super::System;
+use super::condition::expects_duplicates;
 use super::role::{Role, free_name, scenario_with};
-use super::system::work_time;
+use super::system::{can_repeat, effect_steps, work_time};
 use crate::baseline::Baseline;
 use crate::outcome::{FAULTY_CLIENT, Goal, HEALTHY_CLIENT, RunOutcome, Severity};
 use crate::setup::{Load, MAX_TIMEOUT, Setup, Variant};
@@ -68,9 +69,9 @@ impl Pairing {
     pub(super) fn new(system: &System, roles: [&Role; 2], alone: [&History; 2], ttl: Span) -> Pairing {
         let [holder_effects, rival_effects] = alone.map(effects);
         // The rival's read is the request before its first update, or the update itself if nothing precedes it.
-        let first_update = rival_effects.iter().position(|(_, operation)| *operation != Operation::Read);
+        let first_update = rival_effects.iter().position(|(_, access)| access.is_effect());
         let rival_read = rival_effects.get(first_update.unwrap_or(0).saturating_sub(1));
-        let holder_update = holder_effects.iter().rfind(|(_, operation)| *operation != Operation::Read);
+        let holder_update = holder_effects.iter().rfind(|(_, access)| access.is_effect());
         Pairing {
             scenario: scenario_with(system, &roles),
             timing: Timing::of_system(ttl, work_time(&roles[0].client)),
@@ -86,12 +87,29 @@ impl Pairing {
         Pairing { extra_time, ..self.clone() }
     }
 
+    /// Returns the pairing with the system's whole stock, if having only the last item could hide damage: a sale that
+    /// is applied twice, or a race in the steps that follow a sale.
+    pub(super) fn with_whole_stock(&self, system: &System) -> Option<Pairing> {
+        let needs_two_items = |client| can_repeat(client) || effect_steps(client).len() > 1;
+        let has_duplicates =
+            expects_duplicates(&system.scenario) || self.scenario.lock.connection_policy(&system.lock).resends > 0;
+        let can_hide = has_duplicates || self.scenario.clients.iter().any(needs_two_items);
+        (can_hide && self.scenario.resources != system.scenario.resources).then(|| {
+            let scenario = Scenario { resources: system.scenario.resources.clone(), ..self.scenario.clone() };
+            Pairing { scenario, ..self.clone() }
+        })
+    }
+
     /// Returns the pairing with a rival that tries again where the scenario's client would give up.
     pub(super) fn with_persistent_rival(&self) -> Pairing {
         let mut pairing = self.clone();
-        let resource = &self.scenario.resource;
-        let expects_one_update = matches!(resource.kind, ResourceKind::Job | ResourceKind::Stock)
-            || resource.guard == Some(Guard::StateMachine);
+        let cells = self.scenario.clients[usize::from(HEALTHY_CLIENT.0)].cells();
+        let resources: Vec<_> =
+            cells.filter_map(|cell| self.scenario.cell(cell)).map(|(_, resource)| resource).collect();
+        let has_guard = |guard| resources.iter().any(|resource| resource.guard == Some(guard));
+        let expects_one_update = resources.is_empty()
+            || resources.iter().any(|resource| matches!(resource.kind, ResourceKind::Job | ResourceKind::Stock))
+            || has_guard(Guard::StateMachine);
         let rival = &mut pairing.scenario.clients[usize::from(HEALTHY_CLIENT.0)];
         if rival.on_acquire_failure != Reaction::Stop {
             return pairing;
@@ -101,7 +119,9 @@ impl Pairing {
         // is a resource that should accept only one update, such as a job or the last item in stock.
         if !expects_one_update {
             pairing.goal = Goal::RivalUpdate;
-            if matches!(resource.guard, Some(Guard::Version | Guard::Timestamp)) {
+            // With several effects or a transaction, an added retry could cause or hide damage, or never succeed.
+            let is_retry_harmless = effect_steps(rival).len() == 1 && !rival.steps.contains(&ClientStep::Begin);
+            if is_retry_harmless && (has_guard(Guard::Version) || has_guard(Guard::Timestamp)) {
                 rival.on_write_rejected = Reaction::Retry;
             }
         }
@@ -137,8 +157,8 @@ impl Pairing {
             _ if is_quorum && failure_mode.changes_server() => vec![soon.stagger, self.late_stagger(), Span::ZERO],
             _ => vec![soon.stagger, self.late_stagger()],
         };
-        // If the servers can lose the holder's update, add a rival that starts after they recover, to expose the loss.
-        if self.scenario.resource.stored_in == ResourceStore::Redis
+        // If the servers can lose the holder's update, add a rival that starts after they recover.
+        if self.scenario.stores_in(ResourceStore::Redis)
             && matches!(failure_mode, FailureMode::Failover | FailureMode::CrashDataLoss)
         {
             staggers.push(self.holder_update + self.failover_time() + setup.timing.ttl());
@@ -156,12 +176,17 @@ impl Pairing {
         replication.filter(|replication| replication.is_automatic()).map_or(Span::ZERO, |it| it.down_after + PROMOTION)
     }
 
-    /// Returns the time limit of a run, which lets every client work twice.
+    /// Returns the time limit of a run, which lets every client work twice, and leaves time for redeliveries.
     fn time_limit(&self) -> Span {
         let work_times = self.scenario.clients.iter().map(work_time);
         let one_round = work_times.fold(self.failover_time(), |total, work| total + work);
         let timeout = self.scenario.lock.timeout.unwrap_or(self.assumed_timeout());
-        FIRST_START + one_round + one_round + timeout + self.extra_time + TIME_FOR_FAULTS.of(self.timing.ttl())
+        let redeliveries = self.scenario.clients.iter().filter_map(|client| {
+            let Redelivery { after, deliveries } = client.redelivery?;
+            Some(Span((after + work_time(client) + timeout).0 * u64::from(deliveries - 1)))
+        });
+        let work = one_round + one_round + redeliveries.max().unwrap_or_default();
+        FIRST_START + work + timeout + self.extra_time + TIME_FOR_FAULTS.of(self.timing.ttl())
     }
 
     /// Returns the fault-free scenario of a variant.
@@ -237,10 +262,12 @@ fn add_timeout(scenario: &mut Scenario, lock: &LockSpec, timeout: Span) {
     }
 }
 
-/// Returns the requests that the resource processed, with their times since the client's start.
-fn effects(history: &History) -> Vec<(Span, Operation)> {
+/// Returns the reads, updates and calls that were processed, with their times since the client's start.
+fn effects(history: &History) -> Vec<(Span, Access)> {
     let effects = history.events.iter().filter_map(|event| match &event.kind {
-        EventKind::Effect(effect) => Some((event.at.since(Time::START + FIRST_START), effect.operation)),
+        EventKind::Effect(effect) if !effect.access.is_transaction_control() => {
+            Some((event.at.since(Time::START + FIRST_START), effect.access))
+        }
         _ => None,
     });
     effects.collect()

@@ -5,6 +5,7 @@
 //! smallest change first, until one meets the [`Standard`].
 
 use locklab_i18n::Text;
+use locklab_scenario::ResourceStore;
 
 use super::candidates::Options;
 use super::{Alternative, Condition, ConditionResult, MeasuredSystem, Standard, System};
@@ -88,8 +89,9 @@ impl Review {
         while let Search::Needs(entry) = self.search() {
             let mut tasks = self.pending_tasks(entry);
             // Test one stage at a time. Most candidates fail in an early stage, and then skip the later ones.
-            let first_stage = tasks.iter().map(|task| stage(task.condition)).min();
-            tasks.retain(|task| Some(stage(task.condition)) == first_stage);
+            let system = &self.entries[entry].system;
+            let first_stage = tasks.iter().map(|task| stage(task.condition, system)).min();
+            tasks.retain(|task| Some(stage(task.condition, system)) == first_stage);
             // There are no tasks if the entry turned out not to run. The next search then skips it.
             if !tasks.is_empty() {
                 return tasks;
@@ -135,7 +137,7 @@ impl Review {
 
     /// Returns the standards that apply, strictest first.
     pub fn standards(&self) -> &'static [Standard] {
-        Standard::for_cost(self.entries[CURRENT].system.scenario.resource.duplicate)
+        Standard::for_system(&self.entries[CURRENT].system)
     }
 
     /// Adds a system unless it is known, and returns its index.
@@ -207,11 +209,14 @@ impl ReviewedSystem {
 }
 
 /// Orders the conditions for testing a candidate. Those that are cheap or likely to fail have the lowest numbers.
-fn stage(condition: Condition) -> u8 {
+fn stage(condition: Condition, system: &System) -> u8 {
+    let is_in_redis = system.scenario.stores_in(ResourceStore::Redis);
     match condition {
         Condition::NoFault | Condition::AsWritten => 0,
-        Condition::WorstMoment => 1,
-        Condition::Mode(FailureMode::Pause | FailureMode::CrashMidCall) => 2,
-        Condition::Mode(_) => 3,
+        Condition::Mode(FailureMode::CrashDataLoss) if is_in_redis => 1,
+        Condition::Mode(FailureMode::Evict) if is_in_redis => 2,
+        Condition::WorstMoment | Condition::Mode(FailureMode::CrashHolding) => 3,
+        Condition::Mode(FailureMode::Pause | FailureMode::CrashMidCall) => 4,
+        Condition::Mode(_) => 5,
     }
 }

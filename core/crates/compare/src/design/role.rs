@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::ClientId;
-use locklab_history::{ClientStep, Machine, ResourceKind};
+use locklab_history::{CellId, ClientStep, Machine, ResourceKind};
 use locklab_scenario::{ClientSettings, Scenario};
 
 use super::System;
@@ -50,17 +50,18 @@ pub(super) fn roles(system: &System) -> Vec<Role> {
     roles
 }
 
-/// Returns the `[holder, rival]` pairs that update the same cell, in descending order of the holder's work time.
+/// Returns the `[holder, rival]` pairs that use the same cell, in descending order of the holder's work time.
 ///
 /// Equivalent pairs are returned only once: two buyers of item 1 would test the same as two buyers of item 2.
-pub(super) fn pairs(roles: &[Role]) -> Vec<[&Role; 2]> {
+pub(super) fn pairs<'a>(roles: &'a [Role], scenario: &Scenario) -> Vec<[&'a Role; 2]> {
     let all = roles.iter().flat_map(|holder| roles.iter().map(move |rival| [holder, rival]));
-    let mut pairs: Vec<[&Role; 2]> = all.filter(|[holder, rival]| holder.client.cell == rival.client.cell).collect();
+    let mut pairs: Vec<[&Role; 2]> = all.filter(|[holder, rival]| holder.shares_cell_with(rival)).collect();
     pairs.sort_by_key(|[holder, _]| Reverse(work_time(&holder.client)));
     let mut seen = Vec::new();
     pairs.retain(|[holder, rival]| {
         let use_same_locks = holder.client.locks == rival.client.locks;
-        let pair_key = (holder.behavior(), rival.behavior(), use_same_locks);
+        let resources = [holder, rival].map(|role| scenario.cell(role.client.cell).map(|(_, resource)| resource));
+        let pair_key = (holder.behavior(), rival.behavior(), use_same_locks, resources);
         let is_new = !seen.contains(&pair_key);
         seen.push(pair_key);
         is_new
@@ -86,6 +87,16 @@ impl Role {
         let steps = self.client.steps.iter().map(untimed).collect();
         let name = if self.has_own_clock_or_link { self.client.name.clone() } else { Arc::default() };
         ClientSettings { name, amount: 1, steps, ..self.client.clone() }
+    }
+
+    fn shares_cell_with(&self, other: &Role) -> bool {
+        self.cells().iter().any(|cell| other.cells().contains(cell))
+    }
+
+    /// Returns the cells that the role uses. If it only calls the third party, its own cell identifies its job.
+    fn cells(&self) -> Vec<CellId> {
+        let cells: Vec<CellId> = self.client.cells().collect();
+        if cells.is_empty() { vec![self.client.cell] } else { cells }
     }
 
     /// Returns what the role does, whichever cell and locks it uses: its grouping key with those blanked out.
@@ -129,7 +140,7 @@ pub(super) fn scenario_with(system: &System, roles: &[&Role]) -> Scenario {
         Machine::Client(client) => {
             roles.iter().position(|role| role.id == client).map(|index| Machine::Client(ClientId(index as u16)))
         }
-        Machine::Node(_) | Machine::Resource => Some(machine),
+        Machine::Node(_) | Machine::Resource | Machine::ThirdParty => Some(machine),
     };
     let clocks = scenario.servers.clocks.iter();
     scenario.servers.clocks =
@@ -141,8 +152,8 @@ pub(super) fn scenario_with(system: &System, roles: &[&Role]) -> Scenario {
     for link in network.links.iter_mut().map(|(.., link)| link).chain([&mut network.default]) {
         link.latency = link.latency_max;
     }
-    if scenario.resource.kind == ResourceKind::Stock {
-        scenario.resource.initial = scenario.resource.initial.min(1);
+    for stock in scenario.resources.iter_mut().filter(|resource| resource.kind == ResourceKind::Stock) {
+        stock.initial = stock.initial.min(1);
     }
     scenario
 }

@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use locklab_history::choices::Choices;
 use locklab_history::time::Span;
-use locklab_history::{EventKind, History, Margins, Operation, Outcome};
+use locklab_history::{EventKind, History, Margins, Outcome};
 use locklab_i18n::{Text, tr};
 use locklab_scenario::Scenario;
 use locklab_simulator::{MAX_LONG_RUN_STEPS, Plan};
@@ -73,8 +73,11 @@ impl MeasuredSystem {
             work_limit: is_shortened.then_some(limit),
             pairings: Vec::new(),
         };
-        for pair in pairs(&shortened) {
-            measured.pairings.push(measured.pair(pair, fault_unit)?);
+        for pair in pairs(&shortened, &measured.system.scenario) {
+            let pairing = measured.pair(pair, fault_unit)?;
+            let with_whole_stock = pairing.with_whole_stock(&measured.system);
+            measured.pairings.push(pairing);
+            measured.pairings.extend(with_whole_stock);
         }
         Ok(measured)
     }
@@ -139,9 +142,7 @@ fn check_as_file(scenario: &Scenario) -> Result<(), Text> {
 
 fn has_accepted_update(history: &History) -> bool {
     history.events.iter().any(|event| match &event.kind {
-        EventKind::Effect(effect) => {
-            effect.operation != Operation::Read && matches!(effect.outcome, Outcome::Accepted(_))
-        }
+        EventKind::Effect(effect) => effect.access.is_effect() && matches!(effect.outcome, Outcome::Accepted(_)),
         _ => false,
     })
 }

@@ -1,14 +1,13 @@
-//! A system under design review: a scenario, its lock, and the [`Protection`] that its data has besides the lock.
-//!
-//! A protection is a guard at the resource (such as a version check), an atomic update or a transaction.
+//! A system under design review: a scenario and its lock.
 
 use locklab_history::time::Span;
-use locklab_history::{ClientStep, Guard, ResourceKind};
+use locklab_history::{ClientStep, ResourceKind};
 use locklab_locks::{LockSpec, Params};
 use locklab_scenario::{ClientSettings, ResourceStore, Scenario, Topology};
+use locklab_worker::Reaction;
 
 use super::{ChangeSize, DesignChange};
-use crate::{Mechanism, Protection};
+use crate::Mechanism;
 
 /// The system in a scenario file, or an alternative to it.
 #[derive(Clone, Debug)]
@@ -26,7 +25,9 @@ pub struct System {
 impl System {
     /// Returns the system that `scenario` describes if it runs with `lock`.
     pub fn new(mut scenario: Scenario, lock: LockSpec) -> System {
-        scenario.resource.guard = Some(scenario.resource.guard_for(&lock));
+        for resource in &mut scenario.resources {
+            resource.guard = Some(resource.guard_for(&lock));
+        }
         if scenario.servers.topology.is_some() {
             scenario.servers.topology = Some(scenario.topology_for(&lock));
         }
@@ -38,7 +39,7 @@ impl System {
 
     /// Returns the lock, the guard and any changed settings, such as `token-lua+none, ttl=30s`.
     pub fn name(&self) -> String {
-        let mechanism = format!("{}+{}", self.lock.name, self.protection().name());
+        let mechanism = format!("{}+{}", self.lock.name, self.protection_name());
         [vec![mechanism], self.changed_settings()].concat().join(", ")
     }
 
@@ -50,24 +51,6 @@ impl System {
     /// Returns the size of the largest change.
     pub fn change_size(&self) -> ChangeSize {
         self.changes.iter().map(DesignChange::size).max().unwrap_or(ChangeSize::None)
-    }
-
-    /// Returns what protects the data apart from the lock.
-    pub fn protection(&self) -> Protection {
-        let resource = &self.scenario.resource;
-        // Atomic updates and transactions are not guards, so infer them from the steps and the lock.
-        match resource.guard_for(&self.lock) {
-            Guard::None if self.has_step(ClientStep::Atomic) && !self.has_step(ClientStep::Write) => {
-                match resource.stored_in {
-                    ResourceStore::Redis => Protection::Script,
-                    ResourceStore::Separate | ResourceStore::Database => Protection::Atomic,
-                }
-            }
-            Guard::None if self.lock.is_transaction_scoped() && resource.stored_in == ResourceStore::Database => {
-                Protection::Transaction
-            }
-            guard => guard.into(),
-        }
     }
 
     /// Returns the shortest lease that the application asks for.
@@ -96,23 +79,22 @@ impl System {
 
     /// Returns whether a run uses the lock servers, either for the lock or to store the data.
     pub fn uses_servers(&self) -> bool {
-        !self.lock.is_no_op() || self.scenario.resource.stored_in == ResourceStore::Redis
+        !self.lock.is_no_op() || self.scenario.stores_in(ResourceStore::Redis)
     }
 
-    /// Returns whether the resource is a job that must run once.
+    /// Returns whether an updated resource is a job that must run once.
     pub fn is_job(&self) -> bool {
-        self.scenario.resource.kind == ResourceKind::Job
+        self.updated_resources().iter().any(|resource| resource.kind == ResourceKind::Job)
     }
 
-    /// Returns whether any client has this step.
-    pub fn has_step(&self, step: ClientStep) -> bool {
-        self.steps().any(|other| other == step)
-    }
-
-    /// Iterates over the clients whose steps can damage the data. A `call` to a third party counts only in a job.
+    /// Iterates over the clients whose steps can do damage. A lone `call` can only if something may repeat it.
     pub fn writers(&self) -> impl Iterator<Item = &ClientSettings> {
-        let can_damage = |step: &ClientStep| step.is_write() && (*step != ClientStep::Call || self.is_job());
-        self.scenario.clients.iter().filter(move |client| client.steps.iter().any(can_damage))
+        let is_job = self.is_job();
+        self.scenario.clients.iter().filter(move |client| match effect_steps(client)[..] {
+            [] => false,
+            [ClientStep::Call] => is_job || can_repeat(client),
+            _ => true,
+        })
     }
 
     pub(super) fn mechanism(&self) -> Mechanism<'_> {
@@ -122,6 +104,16 @@ impl System {
     fn steps(&self) -> impl Iterator<Item = ClientStep> {
         self.scenario.clients.iter().flat_map(|client| client.steps.iter().copied())
     }
+}
+
+/// Returns a client's `write`, `atomic` and `call` steps.
+pub(super) fn effect_steps(client: &ClientSettings) -> Vec<ClientStep> {
+    client.steps.iter().copied().filter(|step| step.is_write()).collect()
+}
+
+/// Returns whether a client sends a request again although it may have been applied.
+pub fn can_repeat(client: &ClientSettings) -> bool {
+    client.redelivery.is_some() || client.on_resource_timeout == Reaction::Retry
 }
 
 /// Returns a client's steps without the idle time before the first action and after the last.

@@ -1,42 +1,50 @@
 //! Traces damaged data back to a request that no lease covered.
 //!
 //! The `write` is the request that damaged the data, and its `rival` is the earlier request that it conflicts with.
-//! A [`Hold`] is a critical section, and an [`Effect`] is a request to the resource with its outcome.
+//! An [`Effect`] is a request to the resource with its outcome.
 
-use locklab_checker::{Property, Violation};
-use locklab_history::{Effect, EventKind, FaultEvent, Guard, Mode, NEVER, Operation, Outcome};
+use locklab_checker::{Property, Report, Violation, effect_name};
+use locklab_history::{Access, Effect, EffectId, EventKind, Guard, Mode, NEVER, OperationId, ResourceKind};
 use locklab_i18n::{Text, tr};
 
 use super::analysis::Analysis;
-use crate::CauseKind;
+use super::{repetition, stale_read, store_loss};
 use crate::finding::TracedCause;
-use crate::trace::{Hold, Trace};
-
-/// A request that the resource accepted.
-#[derive(Clone, Copy)]
-struct Request<'a> {
-    position: usize,
-    effect: &'a Effect,
-}
+use crate::trace::{Request, Trace};
+use crate::{CauseKind, data_advice};
 
 impl<'a> Analysis<'_, 'a> {
-    /// Explains a write that damaged the data. Either the write or its rival lacked a lease, or their critical sections
-    /// overlapped, or the lock worked but does not keep such requests apart.
+    /// Explains damage to the data: by the store itself, by one client's repeat, or by a conflict between two requests.
     pub fn explain_damage(&self, violation: &Violation) -> Option<TracedCause<'a>> {
         let trace = self.trace;
         // If an update was lost, that is also why the stock was oversold.
+        let mut losses = self.report.verdict(Property::NoLostUpdate).violations().iter();
         if violation.property == Property::NoOversell
-            && let Some(lost) = self.report.verdict(Property::NoLostUpdate).violations().first()
+            && let Some(lost) = losses.find(|lost| lost.cell == violation.cell)
         {
             return self.explain_damage(lost);
         }
-        let mut earlier =
-            accepted_requests(trace, violation.event + 1).filter(|request| Some(request.effect.cell) == violation.cell);
-        let write = earlier.next()?;
-        if let Some(finding) = sales_lost_in_failover(trace, violation, write) {
-            return Some(finding);
+        let Some(write) = trace.request_at(violation.event) else { return store_loss::explain(trace, violation) };
+        let rival = trace.rival_of(write, violation)?;
+        if violation.property == Property::ExactlyOnce
+            && write.effect.client == rival.effect.client
+            && write.effect.id.is_some()
+        {
+            return Some(repetition::explain(trace, rival, write)?.with_fix(data_advice::deduplication(self.report)));
         }
-        let rival = earlier.find(|request| is_conflicting(request.effect, violation))?;
+        let stale_read = match violation.property {
+            _ if !trace.header.guarantees.exclusion => None,
+            Property::NoStaleWrite => stale_read::unlock_before_commit(trace, write, rival),
+            _ if rival.effect.outcome.result()?.version <= write.effect.outcome.result()?.base => None,
+            _ => stale_read::explain(trace, write, rival),
+        };
+        stale_read.or_else(|| self.explain_conflict(violation, write, rival))
+    }
+
+    /// Either the write or its rival lacked a lease, or their critical sections overlapped, or the lock worked but does
+    /// not keep such requests apart.
+    fn explain_conflict(&self, violation: &Violation, write: Request, rival: Request) -> Option<TracedCause<'a>> {
+        let trace = self.trace;
         if trace.header.guarantees.exclusion {
             if let Some(finding) = self.explain_uncovered(write).or_else(|| self.explain_uncovered(rival)) {
                 return Some(finding);
@@ -51,7 +59,7 @@ impl<'a> Analysis<'_, 'a> {
                 return self.explain_overlap(together);
             }
         }
-        explain_unserialized(trace, violation, write, rival)
+        explain_unserialized(trace, self.report, violation, write, rival)
     }
 
     /// Explains why no single lease covered both a request and the read that it was based on. `None` if one lease did.
@@ -59,8 +67,8 @@ impl<'a> Analysis<'_, 'a> {
         let trace = self.trace;
         let Request { position, effect } = request;
         let name = trace.name(effect.client);
-        let at = trace.time(position);
-        let Some(hold) = hold_of(trace, effect) else {
+        let at = trace.time(trace.executed(request));
+        let Some(hold) = trace.hold_of(effect) else {
             let claim = tr!("{name} used the resource at {at} without holding the lock.", name, at);
             return Some(CauseKind::Unprotected.at(position, claim));
         };
@@ -74,7 +82,11 @@ impl<'a> Analysis<'_, 'a> {
         if gap.is_some() {
             return gap;
         }
-        if hold.left < position {
+        // A commit that the client itself sent after its unlock was not delayed.
+        let is_commit_inside = trace.commit_sent(request).is_some_and(|sent| sent < hold.left);
+        let arrived = if is_commit_inside { position } else { trace.executed(request) };
+        if hold.left < arrived {
+            let at = trace.time(arrived);
             let claim = tr!(
                 "A request from {name} reached the resource at {at}, after {name} had left the critical section.",
                 name,
@@ -82,18 +94,13 @@ impl<'a> Analysis<'_, 'a> {
             );
             return Some(CauseKind::Delay.at(position, claim));
         }
-        // The client's previous request gave it the value that this one is based on.
-        let base = accepted_requests(trace, position)
-            .find(|base| base.effect.client == effect.client && base.effect.operation != Operation::Call)?;
-        if effect.operation != Operation::Write || base.position >= hold.entered {
-            return None;
-        }
+        let base = trace.base_of(request).filter(|base| base.position < hold.entered)?;
         let at = trace.time(base.position);
-        let claim = match base.effect.operation {
-            Operation::Read => {
+        let claim = match base.effect.access {
+            Access::Read => {
                 tr!("{name} wrote a value based on its read at {at}, which was before it acquired the lock.", name, at)
             }
-            Operation::Write | Operation::Atomic | Operation::Call => tr!(
+            _ => tr!(
                 "{name} wrote a value based on its own update at {at}, which was before it acquired the lock.",
                 name,
                 at
@@ -103,21 +110,10 @@ impl<'a> Analysis<'_, 'a> {
     }
 }
 
-/// Returns whether the write behind `violation` can conflict with the earlier request `effect`.
-fn is_conflicting(effect: &Effect, violation: &Violation) -> bool {
-    let can_conflict = match effect.operation {
-        Operation::Write | Operation::Atomic => true,
-        Operation::Read => violation.property == Property::NoStaleWrite,
-        Operation::Call => matches!(violation.property, Property::NoStaleWrite | Property::ExactlyOnce),
-    };
-    // A violation lists the offender first, and then the victim if there is one.
-    let is_by_victim = violation.clients.get(1).is_none_or(|victim| effect.client == *victim);
-    can_conflict && is_by_victim
-}
-
 /// Explains damage that no failure of the lock accounts for.
 fn explain_unserialized<'a>(
     trace: &Trace<'a>,
+    report: &Report,
     violation: &Violation,
     write: Request,
     rival: Request,
@@ -132,48 +128,66 @@ fn explain_unserialized<'a>(
             other,
             at
         );
-        // After a fault, a call to a third party may have happened without the job being recorded as done. Checking
-        // that record would then not help.
-        let is_recorded = rival.effect.operation != Operation::Call || trace.faults(0..NEVER).next().is_none();
+        let is_record = rival.effect.access != Access::Call
+            && trace.header.resource_of(rival.effect.cell).kind == ResourceKind::Job;
+        if let Some(loss) = explain_lost_record(trace, write, rival) {
+            return Some(loss);
+        }
+        // After a fault, an effect may have happened without the job being recorded as done. Checking that record would
+        // then not help.
+        let is_recorded = is_record || trace.faults(0..NEVER).next().is_none();
         let fix = if is_recorded && write.effect.client != rival.effect.client {
             tr!("Record the finished job, read that record under the lock, and skip a job that is done \
                  (`skip_if_done = true`). Or make the effect idempotent, for example with a unique key.")
         } else {
-            tr!("Make the effect idempotent, for example with a unique key that its receiver checks.")
+            data_advice::deduplication(report)
         };
         return Some(CauseKind::Unprotected.at(violation.event, claim).with_fix(fix));
+    }
+    if write.effect.client == rival.effect.client && trace.sent(write)? < trace.sent(rival)? {
+        let arrival = trace.time(write.position);
+        let claim = tr!(
+            "A request from {name} reached the resource at {arrival}, after a later one had at {at}.",
+            name,
+            arrival,
+            at
+        );
+        let fix = tr!("A request that has timed out can still arrive.");
+        return Some(CauseKind::Delay.at(violation.event, claim).with_fix(fix));
     }
     let reason = why_unserialized(trace, write.effect, rival.effect)?;
     let claim = tr!("{name}'s write conflicted with {other}'s request at {at}, and {reason}.", name, other, at, reason);
     Some(CauseKind::Unprotected.at(violation.event, claim))
 }
 
-/// Explains an atomic update that oversold. It checked the stock, so the store must have lost earlier sales.
-fn sales_lost_in_failover<'a>(trace: &Trace<'a>, violation: &Violation, write: Request) -> Option<TracedCause<'a>> {
-    if violation.property != Property::NoOversell || write.effect.operation != Operation::Atomic {
-        return None;
-    }
-    let promotion =
-        trace.faults(0..write.position).rfind(|fault| matches!(fault.event, FaultEvent::Promoted { .. }))?;
-    let claim = tr!(
-        "The replica that became the master at {at} had not received an earlier sale, so {name} found too much stock.",
-        at = trace.time(promotion.position),
-        name = trace.name(write.effect.client)
-    );
-    let fix = tr!("Asynchronous replication can lose any write. Keep the stock in a store that commits it durably.");
-    Some(CauseKind::Failover.at(promotion.position, claim).with_fix(fix))
+/// Blames the store if it lost the record of a job between the job's two executions.
+fn explain_lost_record<'a>(trace: &Trace<'a>, write: Request, rival: Request) -> Option<TracedCause<'a>> {
+    let operation = rival.effect.id?.operation;
+    let OperationId::Job { cell: job, .. } = operation else { return None };
+    let is_record = |id: EffectId| id.operation == operation && id.step.cell == Some(job);
+    let record = trace.accepted_before(write.position).find(|request| request.effect.id.is_some_and(is_record))?;
+    let recorded = record.effect.outcome.result()?.version;
+    // Only a client that has read the job without that record can have been misled by its loss.
+    let read = trace.requests(record.position..write.position).find(|Request { effect, .. }| {
+        (effect.client, effect.access, effect.cell) == (write.effect.client, Access::Read, job)
+            && effect.outcome.result().is_some_and(|result| result.version != recorded)
+    })?;
+    let is_change = |kind: &EventKind| matches!(kind, EventKind::Stored { cell, .. } if *cell == job);
+    let lost = effect_name(trace.header, record.effect.id?);
+    let mut changes = trace.events(record.position..read.position).rev().filter(|(_, kind)| is_change(kind));
+    changes.find_map(|(position, _)| store_loss::explain_change(trace, job, position, &lost))
 }
 
 /// Says why nothing kept two requests apart.
 fn why_unserialized(trace: &Trace, write: &Effect, rival: &Effect) -> Option<Text> {
-    if trace.header.resource.guard == Guard::Timestamp {
+    if trace.header.resource_of(write.cell).guard == Guard::Timestamp {
         return Some(tr!("the timestamps did not reveal the conflict"));
     }
     if !trace.header.guarantees.exclusion {
         return Some(tr!("no lock kept them apart"));
     }
-    let own = hold_of(trace, write)?;
-    let other = hold_of(trace, rival)?;
+    let own = trace.hold_of(write)?;
+    let other = trace.hold_of(rival)?;
     let is_semaphore = trace.header.locks.get(usize::from(own.lock.0))?.permits.is_some();
     let were_concurrent = own.entered < other.left && other.entered < own.left;
     if own.lock != other.lock {
@@ -183,19 +197,4 @@ fn why_unserialized(trace: &Trace, write: &Effect, rival: &Effect) -> Option<Tex
     } else {
         None
     }
-}
-
-/// Returns the critical section in which a request was made.
-fn hold_of<'t, 'a>(trace: &'t Trace<'a>, effect: &Effect) -> Option<&'t Hold<'a>> {
-    trace.holds.iter().find(|hold| hold.client == effect.client && hold.number == effect.hold)
-}
-
-/// Returns the requests that the resource accepted before `end`, latest first.
-fn accepted_requests<'a>(trace: &Trace<'a>, end: usize) -> impl Iterator<Item = Request<'a>> {
-    trace.events(0..end).rev().filter_map(|(position, kind)| match kind {
-        EventKind::Effect(effect) if matches!(effect.outcome, Outcome::Accepted(_)) => {
-            Some(Request { position, effect })
-        }
-        _ => None,
-    })
 }

@@ -5,7 +5,7 @@ use locklab_history::Phase;
 use locklab_i18n::tr;
 
 use super::analysis::Analysis;
-use super::{circumstance, liveness};
+use super::{circumstance, half_done, liveness};
 use crate::finding::TracedCause;
 use crate::trace::Trace;
 use crate::{CauseKind, Rule};
@@ -32,6 +32,7 @@ impl<'a> Analysis<'_, 'a> {
             Property::NoStaleWrite | Property::NoLostUpdate | Property::NoOversell | Property::ExactlyOnce => {
                 self.explain_damage(violation)
             }
+            Property::AllOrNothing => half_done::explain(self.trace, violation),
             Property::NoLeak => {
                 self.breach_on_lease(lease?, &[Rule::NoLeftovers]).or_else(|| Some(self.explain_abandoned(lease?)))
             }

@@ -23,6 +23,17 @@ impl<'a> Analysis<'_, 'a> {
         let trace = self.trace;
         let client = *violation.clients.first()?;
         let end = violation.event;
+        let state = state_before(trace, end);
+        let waits_for_row = |client: &&ClientId| state.client(**client).is_some_and(|client| client.waiting.is_none());
+        if let Some(holder) = violation.clients.iter().find(waits_for_row) {
+            let claim = tr!(
+                "{names} waited for each other: {name} needed a row that an open transaction had locked, and a transaction was waiting for the lock.",
+                names = names::clients(trace.header, &violation.clients),
+                name = trace.name(*holder)
+            );
+            let fix = tr!("Acquire the lock before the transaction begins (`lock` before `begin`).");
+            return Some(CauseKind::CircularWait.at(trace.position(violation.from), claim).with_fix(fix));
+        }
         if trace.holds.iter().any(|hold| hold.client == client && hold.contains(end)) {
             return Some(circular_wait(trace, &violation.clients, end));
         }

@@ -4,14 +4,20 @@
 //! the lease in its way (`abandoned`). The root cause is the first broken rule of the contract on that path. If there
 //! is none, it is the fault or the workload that ended the lease (`circumstance`). Any other harm is reported as
 //! unexplained. `diagnosis` picks the starting point, and `selection` merges and orders the results.
+//!
+//! Data can also go wrong under a lock that works: see `repetition`, `stale_read`, `store_loss` and `half_done`.
 
 mod abandoned;
 mod analysis;
 mod circumstance;
 mod damage;
 mod diagnosis;
+mod half_done;
 mod liveness;
+mod repetition;
 mod safety;
+mod stale_read;
+mod store_loss;
 
 mod selection;
 pub(super) use selection::{all_causes, notable_causes};

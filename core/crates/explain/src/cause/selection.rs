@@ -62,6 +62,10 @@ impl ListOrder {
 pub fn notable_causes(trace: &Trace, report: &Report) -> Vec<RootCause> {
     let mut causes = all_causes(trace, report);
     causes.retain(|cause| !cause.properties.is_empty() || cause.class != CauseClass::Warning);
+    causes.sort_by_key(|cause| {
+        let corrupts_data = cause.properties.iter().any(|property| Property::INTEGRITY.contains(property));
+        (!corrupts_data, !cause.properties.contains(&Property::AllOrNothing))
+    });
     causes
 }
 

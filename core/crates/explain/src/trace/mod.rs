@@ -22,3 +22,6 @@ pub use influence::Influence;
 
 mod operation;
 pub use operation::LockOperation;
+
+mod request;
+pub use request::Request;

@@ -6,10 +6,13 @@
 use locklab_compare::design::{MeasuredSystem, System};
 use locklab_history::time::Span;
 use locklab_history::wire::ClientId;
-use locklab_history::{Header, ResourceKind};
+use locklab_history::{ClientStep, Header, ResourceKind};
 use locklab_i18n::{Text, tr};
 use locklab_locks::LockSpec;
-use locklab_scenario::{DuplicateCost, FailoverMode, Persistence, ResourceStore, StatedKeys, Topology};
+use locklab_scenario::{
+    DuplicateCost, FailoverMode, Persistence, ResourceSettings, ResourceStore, StatedKeys, Topology,
+};
+use locklab_servers::database::Engine;
 use locklab_worker::Reaction;
 
 use super::wording::list;
@@ -34,7 +37,11 @@ pub(super) fn describe(
         parts.push((tr!("Servers"), describer.servers()));
     }
     parts.push((tr!("Clients"), describer.clients()));
-    parts.push((tr!("Data"), describer.data()));
+    let scenario = &measured.system.scenario;
+    parts.extend(scenario.resources.iter().map(|resource| (tr!("Data"), describer.data(resource))));
+    if scenario.has_step(ClientStep::Call) {
+        parts.push((tr!("Calls"), describer.calls()));
+    }
     let faults = if faults.is_empty() { tr!("none stated") } else { list(faults.to_vec()) };
     parts.push((tr!("Expected"), faults));
     parts
@@ -125,7 +132,11 @@ impl Describer<'_> {
 
     fn behavior(&self, id: ClientId) -> Text {
         let client = &self.system.scenario.clients[usize::from(id.0)];
-        let steps = client.steps.iter().map(ToString::to_string).collect::<Vec<String>>().join(" → ");
+        let format = |step: &ClientStep| match step.named_cell().and_then(|cell| self.system.scenario.cell(cell)) {
+            Some((name, _)) => step.format([name.to_string()]),
+            None => step.to_string(),
+        };
+        let steps = client.steps.iter().map(format).collect::<Vec<String>>().join(" → ");
         let mut parts = vec![Text::same(steps)];
         let uses_lock = !self.system.lock.is_no_op() && client.steps.iter().any(|step| step.slot().is_some());
         if uses_lock {
@@ -142,6 +153,7 @@ impl Describer<'_> {
         if self.system.scenario.has_own_clock_or_link(id) {
             parts.push(tr!("with its own clock or latency"));
         }
+        parts.extend(client.redelivery.map(|it| tr!("redelivered after {time}", time = it.after)));
         match client.skip_if_done {
             true => parts.push(tr!("skips a job that is done")),
             false if self.system.is_job() => {
@@ -152,8 +164,13 @@ impl Describer<'_> {
         Text::join_clauses(parts)
     }
 
-    fn data(&self) -> Text {
-        let resource = &self.system.scenario.resource;
+    fn calls(&self) -> Text {
+        let has_key = self.system.scenario.third_party.idempotency_key;
+        let key = if has_key { tr!("with an idempotency key") } else { tr!("without an idempotency key") };
+        self.mark("third_party", "idempotency_key", key)
+    }
+
+    fn data(&self, resource: &ResourceSettings) -> Text {
         let kind = match resource.kind {
             ResourceKind::Register => tr!("a shared value"),
             ResourceKind::Stock => tr!("a stock of {count}", count = resource.initial.unsigned_abs()),
@@ -163,22 +180,29 @@ impl Describer<'_> {
         let store = match resource.stored_in {
             ResourceStore::Separate => tr!("on its own server"),
             ResourceStore::Redis => tr!("in the lock's Redis"),
+            ResourceStore::Database if resource.engine == Engine::Mysql => tr!("in MySQL"),
             ResourceStore::Database => tr!("in a SQL database"),
         };
         let cost = match resource.duplicate {
             DuplicateCost::CorruptsData => tr!("a duplicate corrupts data"),
             DuplicateCost::WastesWork => tr!("a duplicate only wastes work"),
         };
-        let guards = self.system.possible_guards();
+        let guards = self.system.possible_guards_of(resource);
         let possible = match &guards[..] {
             [] => tr!("no guard can be added"),
             _ => tr!("possible guards: {guards}", guards = Text::list(guards.iter().map(|guard| guard.name()))),
         };
-        let current = Text::join_clauses([
+        let mut parts = vec![
             self.mark("resource", "kind", kind),
             self.mark("resource", "stored_in", store),
-            self.mark("resource", "guard", self.system.protection().title()),
-        ]);
+            self.mark("resource", "guard", self.system.protection_of(resource).title()),
+        ];
+        if self.system.scenario.resources.len() > 1 {
+            parts.insert(0, Text::list(resource.cells.iter().map(|name| &**name)));
+        }
+        parts.extend((!resource.fence_reads).then(|| tr!("reads are not fenced")));
+        parts.extend(resource.idempotency_key.then(|| tr!("with an idempotency key")));
+        let current = Text::join_clauses(parts);
         list([current, self.mark("resource", "duplicate", cost), self.mark("resource", "possible_guards", possible)])
     }
 }

@@ -16,6 +16,7 @@ use locklab_view::document::{Document, Inline, Priority, Table, TextTone};
 
 use super::wording::{is_damaged, list, paragraph};
 use super::{DesignCell, DesignReport, ListSentence, RecommendationKind, SystemReport};
+use crate::CheckedRun;
 
 /// The number of sentences about margins that are shown when the screen has no room for all.
 const BRIEF_MARGINS: usize = 2;
@@ -56,11 +57,11 @@ impl DesignReport {
 
     /// Returns the colour of the headline. It is an error if no system is known to be safe under every fault.
     fn tone(&self) -> TextTone {
-        match (self.recommendation.action, self.recommendation.standard) {
-            (RecommendationKind::Undecided, _) | (_, Some(Standard::IntactAsExpected | Standard::IntactAsWritten)) => {
-                TextTone::Error
-            }
-            (RecommendationKind::Stay, _) => TextTone::Success,
+        let is_strictest =
+            matches!(self.recommendation.standard, Some(Standard::AlwaysIntact | Standard::WorksWithoutFaults));
+        match self.recommendation.action {
+            _ if !is_strictest => TextTone::Error,
+            RecommendationKind::Stay => TextTone::Success,
             _ => TextTone::Warning,
         }
     }
@@ -81,10 +82,13 @@ impl DesignReport {
 
     fn write_damage(&self, doc: &mut Document) {
         let (heading, label) = match self.duplicate {
+            DuplicateCost::CorruptsData if self.systems[0].has_half_done() => {
+                (tr!("What damages the data"), tr!("Damage"))
+            }
             DuplicateCost::CorruptsData => (tr!("What corrupts the data"), tr!("Corruption")),
             DuplicateCost::WastesWork => (tr!("What causes duplicate work"), tr!("Duplicates")),
         };
-        let example = self.example.as_deref().filter(|run| run.report.run_verdict == RunVerdict::DataCorrupted);
+        let example = self.example.as_deref().filter(|run| shows_damage(run));
         let cause = example.and_then(|run| run.explanation.causes.first());
         let cause = cause.map(|cause| tr!("For example: {summary}", summary = cause.summary)).unwrap_or_default();
         if doc.is_full() {
@@ -136,7 +140,9 @@ impl DesignReport {
 
     /// Adds the collapsed parts: a run with a rejected write, every result, and the commands that replay them.
     fn write_evidence(&self, doc: &mut Document) {
-        if let Some(run) = self.example.as_deref().filter(|run| run.report.run_verdict != RunVerdict::DataCorrupted) {
+        if let Some(run) =
+            self.example.as_deref().filter(|run| !shows_damage(run) && run.report.metrics.rejected_writes > 0)
+        {
             doc.details(tr!("A run in which the guard rejects a write"), false, |doc| doc.timeline(run.scene()));
         }
         doc.details(tr!("All results"), false, |doc| doc.table(self.table()));
@@ -191,7 +197,7 @@ impl DesignReport {
             _ => Text::same(&system.lock),
         };
         table.header(Text::default(), self.columns().enumerate().map(lock));
-        table.header(Text::default(), self.columns().map(|system| format!("+{}", system.guard.name())));
+        table.header(Text::default(), self.columns().map(|system| format!("+{}", system.guard)));
         let lines = self.columns().map(|system| system.settings.len()).max().unwrap_or(0);
         for line in 0..lines {
             table.header(Text::default(), self.columns().map(|it| it.settings.get(line).cloned().unwrap_or_default()));
@@ -214,7 +220,9 @@ impl DesignReport {
             _ if is_waste && result.stuck > 0 => (CellVerdict::Stuck.title(), TextTone::Error),
             _ if is_waste && is_damaged(result, self.duplicate) => (tr!("duplicate"), TextTone::Warning),
             verdict @ CellVerdict::Safe => (verdict.title(), TextTone::Success),
-            verdict @ (CellVerdict::Corrupted | CellVerdict::Stuck) => (verdict.title(), TextTone::Error),
+            verdict @ (CellVerdict::Corrupted | CellVerdict::HalfDone | CellVerdict::Stuck) => {
+                (verdict.title(), TextTone::Error)
+            }
             verdict @ CellVerdict::NotApplicable { .. } => (verdict.title(), TextTone::Muted),
             verdict => (verdict.title(), TextTone::Warning),
         }
@@ -225,12 +233,17 @@ impl DesignReport {
             DuplicateCost::CorruptsData => tr!("unsafe: data is corrupted."),
             DuplicateCost::WastesWork => tr!("duplicate: work is done twice."),
         };
+        let half_done = if self.columns().any(SystemReport::has_half_done) {
+            tr!("half done: an operation has only some of its effects.")
+        } else {
+            Text::default()
+        };
         let rest = tr!(
             "outage: a client cannot work, but the data is intact. stuck: the lock stays blocked after the fault. n/a: \
              the fault cannot occur. Only the rows that differ are shown. Servers include Sentinels, and messages \
              those of the clients that wait in your scenario."
         );
-        paragraph([tr!("Each column is a lock and, after the +, the guard at the resource."), damage, rest])
+        paragraph([tr!("Each column is a lock and, after the +, the guard at the resource."), damage, half_done, rest])
     }
 
     /// Sums up a system and its cost in a few words.
@@ -243,9 +256,10 @@ impl DesignReport {
         let result = match system.cells.first() {
             None => return tr!("{name} cannot run", name),
             Some(_) if system.passes => tr!("passes"),
-            Some(no_fault) if is_damaged(&no_fault) => tr!("fails without a fault"),
+            Some(no_fault) if is_damaged(&no_fault) || no_fault.result.half_done > 0 => tr!("fails without a fault"),
             Some(_) if system.cells.iter().any(|cell| cell.result.stuck > 0) => tr!("can stay stuck"),
             Some(_) if count > 0 => tr!("unsafe in {count} of {total} modes", count, total),
+            Some(_) if system.has_half_done() => tr!("can leave an operation half done"),
             Some(_) => tr!("not shown to pass"),
         };
         let count = system.servers as u64;
@@ -254,6 +268,10 @@ impl DesignReport {
 }
 
 impl SystemReport {
+    fn has_half_done(&self) -> bool {
+        self.cells.iter().any(|cell| cell.result.half_done > 0)
+    }
+
     /// Says why the system has no column, which faults of the file do not apply to it, or that it moves the data.
     fn note(&self) -> Option<Text> {
         let name = &self.name;
@@ -288,6 +306,10 @@ fn write_part(doc: &mut Document, label: Text, statements: &[ListSentence], brie
     }
     let first = |count: usize| paragraph(statements.iter().take(count).map(|statement| statement.brief.clone()));
     doc.shortenable(Priority::Low, |doc| doc.field(&label, first(brief)), |doc| doc.field(&label, first(usize::MAX)));
+}
+
+fn shows_damage(run: &CheckedRun) -> bool {
+    matches!(run.report.run_verdict, RunVerdict::DataCorrupted | RunVerdict::HalfDone)
 }
 
 fn statements(texts: &[Text]) -> Vec<ListSentence> {

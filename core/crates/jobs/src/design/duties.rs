@@ -4,37 +4,39 @@
 //! [`Condition`]: no fault, the faults in the user's file, or a standard failure mode such as a failover.
 //! A system `is_job` if its resource is a job that must run once.
 
-use locklab_compare::design::{Condition, DesignChange, ReviewedSystem};
-use locklab_compare::{CellResult, CellVerdict, FailureMode, Protection};
+use locklab_compare::design::{Condition, DesignChange, ReviewedSystem, can_repeat};
+use locklab_compare::{CellVerdict, FailureMode, Protection};
 use locklab_history::ClientStep;
 use locklab_i18n::{Text, tr};
-use locklab_scenario::{DuplicateCost, ResourceStore};
+use locklab_scenario::DuplicateCost;
 use locklab_worker::Reaction;
 
-use super::wording::{duplicate_cost, list, title};
+use super::wording::{any_run, guard_title, list, title};
 
 /// Returns what the team must do for the recommended system to work as tested, most important first.
 pub(super) fn duties(entry: &ReviewedSystem) -> Vec<Text> {
     let system = &entry.system;
-    // Whether any run is counted in a field of `CellResult`, such as `rejected` (the guard rejected a write).
-    let any_run = |count: fn(&CellResult) -> u32| entry.findings.iter().any(|it| count(&it.result) > 0);
-    let duplicate_corrupts = duplicate_cost(system) == DuplicateCost::CorruptsData;
+    let duplicate_corrupts = system.duplicate_cost() == DuplicateCost::CorruptsData;
     let mut duties = Vec::new();
-    if !system.is_job() && system.writers().any(|client| client.on_resource_timeout == Reaction::Retry) {
+    let resources = system.updated_resources();
+    if any_run(entry, |result| result.half_done) {
         duties.push(tr!(
-            "Give each update an idempotency key: a write that timed out may have been applied, and these runs do not \
-             count applying it again as corruption."
+            "Make an operation's updates in one transaction, or redeliver it with idempotency keys, and review that \
+             design: this review adds no steps or keys."
         ));
     }
-    if any_run(|result| result.corrupted) && duplicate_corrupts {
-        duties
-            .push(tr!("Ask for an idempotency key or a conditional write; until then, detect and repair duplicates."));
+    if any_run(entry, |result| result.corrupted) && duplicate_corrupts {
+        let repeats_updates = system.writers().any(|client| can_repeat(client) && client.cells().next().is_some());
+        if repeats_updates && resources.iter().any(|resource| !resource.idempotency_key) {
+            duties.push(tr!("Give each update an idempotency key: a write that is repeated may have been applied."));
+        }
+        if system.scenario.has_step(ClientStep::Call) && !system.scenario.third_party.idempotency_key {
+            duties.push(tr!("No guard covers a `call`: send an idempotency key if the other system accepts one."));
+        }
+        duties.push(tr!("Detect and repair lost and duplicate updates, which this design does not rule out."));
     }
-    if any_run(|result| result.rejected) {
+    if any_run(entry, |result| result.rejected) {
         duties.extend(rejected_write_duty(entry));
-    }
-    if system.has_step(ClientStep::Call) && duplicate_corrupts {
-        duties.push(tr!("No guard covers a `call`: send an idempotency key if the other system accepts one."));
     }
     if entry.runnable().is_some_and(|measured| measured.is_lease_too_short()) {
         duties.push(tr!("Lengthen or renew the lease: until then, clients overlap without any fault."));
@@ -48,19 +50,19 @@ pub(super) fn duties(entry: &ReviewedSystem) -> Vec<Text> {
     if system.is_job() && entry.finding(Condition::NoFault).is_some_and(|finding| finding.result.rejected > 0) {
         duties.push(tr!("Skip a job that is done (`skip_if_done`), or its work is repeated even without a fault."));
     }
-    if system.protection() == Protection::Fencing {
+    if system.protections().contains(&Protection::Fencing) {
         duties
             .push(tr!("Have the resource record the token on reads too: a check on writes alone can lose an update."));
     }
     if system.protection() != Protection::Nothing {
-        duties.push(tr!("Use {guard} in every writer of this data.", guard = system.protection().title()));
+        duties.push(tr!("Use {guard} in every writer of this data.", guard = guard_title(system)));
     }
     // If a holder whose work hangs blocks the others for longer than the TTL, the lease does not free the lock.
     let hang = entry.finding(Condition::Mode(FailureMode::PauseWork));
     if hang.is_some_and(|finding| finding.result.unavailable > 0 && finding.result.longest_wait > system.ttl()) {
         duties.push(tr!("Put a time limit on the work, because a task that hangs keeps the lock."));
     }
-    if system.is_job() && any_run(|result| result.unavailable) && duplicate_corrupts {
+    if system.is_job() && any_run(entry, |result| result.unavailable) && duplicate_corrupts {
         duties.push(tr!("Alert on a job that did not run."));
     }
     duties
@@ -71,11 +73,13 @@ fn rejected_write_duty(entry: &ReviewedSystem) -> Option<Text> {
     let system = &entry.system;
     let is_retried = system.writers().all(|client| client.on_write_rejected == Reaction::Retry);
     match system.protection() {
+        _ if system.is_job() && system.scenario.third_party.idempotency_key => None,
         _ if system.is_job() => Some(tr!(
             "Commit the job's effects together with its guarded write: the work before it can still run twice."
         )),
         Protection::Fencing => Some(tr!("Retry a rejected write with a new lock, or that update is never made.")),
         _ if is_retried => None,
+        _ if system.scenario.has_step(ClientStep::Begin) => Some(tr!("Retry a rejected write in a new transaction.")),
         _ => {
             Some(tr!("Retry a rejected write from the read, but not one that timed out, which may have been applied."))
         }
@@ -95,10 +99,9 @@ pub(super) fn not_modelled(entry: &ReviewedSystem) -> Vec<Text> {
     let mut limits = if untested.english().is_empty() { Vec::new() } else { vec![untested] };
     limits.push(tr!("several faults at once (see `locklab explore`)"));
     limits.push(tr!("bugs in your code and libraries (see `locklab race`)"));
-    limits.push(match scenario.resource.stored_in {
-        ResourceStore::Redis => tr!("a loss of the data that no later update runs into"),
-        ResourceStore::Separate | ResourceStore::Database => tr!("failures of the data store itself"),
-    });
+    if scenario.resources.iter().any(|resource| !scenario.is_colocated(resource.stored_in, &entry.system.lock)) {
+        limits.push(tr!("failures of the data store itself"));
+    }
     if scenario.clients.iter().any(|client| client.process.is_some() || client.runs > 1) {
         limits.push(tr!("threads and repeated runs, except in your scenario as written"));
     }

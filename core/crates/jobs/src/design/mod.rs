@@ -150,8 +150,8 @@ pub fn review_design(request: &DesignRequest) -> Result<DesignReport, Error> {
 }
 
 fn missing_update_hint(system: &System) -> Text {
-    if system.has_step(ClientStep::Call) {
-        tr!("if a `call` must not be made twice, set `kind = \"job\"` in [resource]")
+    if system.scenario.has_step(ClientStep::Call) {
+        tr!("if the clients must make one `call` between them, set `kind = \"job\"` in [resource]")
     } else {
         tr!("add `read` and `write` to a client's steps, or replace its `steps` with `work = \"2s\"`")
     }

@@ -13,7 +13,7 @@ use locklab_locks::LockSpec;
 use locklab_scenario::{DuplicateCost, ResourceStore, StatedKeys};
 use serde::Serialize;
 
-use super::wording::{duplicate_cost, is_damaged, tested_modes};
+use super::wording::{any_run, count_modes, guard_title, is_damaged, tested_modes};
 
 /// What a team should do about its lock.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -64,12 +64,12 @@ impl Recommendation {
             None => undecided(tr!("No recommendation: the review was stopped before it finished"), Vec::new()),
         };
         recommendation.reasons.extend(short_lease_warning(current));
-        if current.system.scenario.resource.stored_in == ResourceStore::Redis {
+        if current.system.scenario.stores_in(ResourceStore::Redis) {
             recommendation.reasons.push(tr!(
                 "The data is in Redis, which can lose it in a restart or a failover; no lock prevents that."
             ));
         }
-        if current.system.protection() == Protection::Fencing && !stated.contains("resource", "guard") {
+        if current.system.protections().contains(&Protection::Fencing) && !stated.contains("resource", "guard") {
             recommendation.reasons.push(tr!(
                 "This assumes that the resource checks the lock's fencing tokens; if not, set `guard = \"none\"`."
             ));
@@ -94,12 +94,16 @@ fn recommend(review: &Review, chosen: &ReviewedSystem, standard: Standard) -> Re
     let advice = advice(&current.system, &chosen.system);
     let summary = match standard {
         Standard::AlwaysIntact | Standard::WorksWithoutFaults => tr!("Recommendation: {advice}", advice),
-        Standard::IntactAsExpected | Standard::IntactAsWritten => {
-            tr!("No design is safe under every fault. Best option: {advice}", advice)
+        Standard::NeverCorrupted
+        | Standard::UncorruptedUnlessRedisFails
+        | Standard::IntactAsExpected
+        | Standard::IntactAsWritten => {
+            tr!("No design that was tried is safe under every fault. Best option: {advice}", advice)
         }
     };
     let mut reasons = if action == RecommendationKind::Stay { Vec::new() } else { vec![why_it_fails(current)] };
     reasons.push(what_it_survives(chosen, standard));
+    reasons.extend(incomplete_operations(chosen));
     reasons.extend(compare_other_locks(review, chosen, standard));
     Recommendation { action, system: Some(chosen.system.name()), standard: Some(standard), summary, reasons }
 }
@@ -114,6 +118,11 @@ fn advice(current: &System, chosen: &System) -> Text {
         DesignChange::Lock(new) if new.is_no_op() => tr!("remove the lock"),
         DesignChange::Lock(new) if current.lock.is_no_op() => tr!("add the lock {new}", new = new.name),
         DesignChange::Lock(new) => tr!("replace {lock} with {new}", lock, new = new.name),
+        DesignChange::Guard(guard) if chosen.scenario.resources.len() > 1 => {
+            let guarded = chosen.updated_resources().into_iter().filter(|it| chosen.protection_of(it) == *guard);
+            let names: Vec<&str> = guarded.flat_map(|resource| &resource.cells).map(|name| &**name).collect();
+            tr!("use {guard} for {names}", guard = guard.title(), names)
+        }
         DesignChange::Guard(guard) => tr!("add {guard}", guard = guard.title()),
         DesignChange::Ttl(ttl) if chosen.has_ttl_in_steps() => {
             tr!("raise the lease to {ttl}, also in each step's `ttl=`", ttl)
@@ -139,13 +148,12 @@ fn advice(current: &System, chosen: &System) -> Text {
 
 /// Says why the current system does not pass.
 fn why_it_fails(current: &ReviewedSystem) -> Text {
-    let cost = duplicate_cost(&current.system);
+    let cost = current.system.duplicate_cost();
     let is_damaged_under = |is_wanted: fn(Condition) -> bool| {
         current.findings.iter().any(|finding| is_wanted(finding.condition) && is_damaged(&finding.result, cost))
     };
-    let modes = tested_modes(current);
-    let total = modes.len() as u64;
-    let count = modes.iter().filter(|finding| finding.result.corrupted > 0).count() as u64;
+    let total = tested_modes(current).len() as u64;
+    let count = count_modes(current, |result| result.corrupted);
     let is_stuck = current.findings.iter().any(|finding| finding.result.stuck > 0);
     let damage = match cost {
         DuplicateCost::WastesWork if is_damaged_under(|condition| condition == Condition::NoFault) => {
@@ -162,8 +170,13 @@ fn why_it_fails(current: &ReviewedSystem) -> Text {
         _ if count > 0 => tr!("As it is, {count} of {total} failure modes can corrupt the data.", count, total),
         _ => Text::default(),
     };
+    let half_done =
+        current.findings.iter().find(|finding| finding.result.half_done > 0).map(|first| match first.condition {
+            Condition::NoFault => tr!("Your system can leave an operation half done even without a fault."),
+            _ => tr!("In your system, a fault can leave an operation half done."),
+        });
     let stuck = is_stuck.then(|| tr!("Your lock can stay stuck until someone deletes it."));
-    super::wording::paragraph([damage].into_iter().chain(stuck))
+    super::wording::paragraph([damage].into_iter().chain(half_done).chain(stuck))
 }
 
 /// Says what the recommended system was shown to do.
@@ -171,23 +184,32 @@ fn what_it_survives(chosen: &ReviewedSystem, standard: Standard) -> Text {
     let system = &chosen.system;
     let modes = tested_modes(chosen);
     let total = modes.len() as u64;
-    let count = modes.iter().filter(|finding| is_damaged(&finding.result, duplicate_cost(system))).count() as u64;
+    let count = modes.iter().filter(|finding| is_damaged(&finding.result, system.duplicate_cost())).count() as u64;
     let name = system.name();
     match standard {
-        Standard::AlwaysIntact => {
+        Standard::AlwaysIntact if count_modes(chosen, |result| result.unfinished) == 0 => {
             let intact =
                 tr!("With {name}, the data stays intact in all {total} failure modes that apply.", name, total);
-            let count = modes.iter().filter(|finding| finding.result.rejected > 0).count() as u64;
+            let count = count_modes(chosen, |result| result.rejected);
             let guarded = tr!(
                 "In {count} of them, a second client gets through, and {guard} stops its write.",
                 count,
-                guard = system.protection().title()
+                guard = guard_title(system)
             );
             super::wording::paragraph([intact].into_iter().chain((count > 0).then_some(guarded)))
         }
+        Standard::AlwaysIntact | Standard::NeverCorrupted => {
+            tr!("With {name}, none of the {total} failure modes that apply corrupts the data.", name, total)
+        }
+        Standard::UncorruptedUnlessRedisFails => tr!(
+            "With {name}, only a failure of Redis corrupts the data: {count} of {total} failure modes.",
+            name,
+            count,
+            total
+        ),
         Standard::IntactAsWritten => tr!(
-            "Nothing survives the faults that you expect at every moment. {name} survives your scenario as written, \
-             and {count} of {total} failure modes corrupt the data.",
+            "None of them survives the faults that you expect at every moment. {name} survives your scenario as \
+             written, and {count} of {total} failure modes corrupt the data.",
             name,
             count,
             total
@@ -215,6 +237,15 @@ fn what_it_survives(chosen: &ReviewedSystem, standard: Standard) -> Text {
     }
 }
 
+/// Says whether the recommended system can leave an operation with only some of its effects.
+fn incomplete_operations(chosen: &ReviewedSystem) -> Option<Text> {
+    if any_run(chosen, |result| result.half_done) {
+        return Some(tr!("A fault can still leave an operation half done."));
+    }
+    any_run(chosen, |result| result.unfinished)
+        .then(|| tr!("An operation can stay unfinished for as long as a fault lasts."))
+}
+
 /// Says what moving to one of the other locks in the report would do.
 fn compare_other_locks(review: &Review, chosen: &ReviewedSystem, standard: Standard) -> Vec<Text> {
     let others = review.reported().into_iter().map(|index| &review.entries[index]);
@@ -239,8 +270,7 @@ fn compare_other_locks(review: &Review, chosen: &ReviewedSystem, standard: Stand
             _ => tr!("Moving to {names} would not keep the data intact.", names),
         });
     }
-    let corrupting_modes =
-        |entry: &ReviewedSystem| tested_modes(entry).iter().filter(|it| it.result.corrupted > 0).count() as u64;
+    let corrupting_modes = |entry: &ReviewedSystem| count_modes(entry, |result| result.corrupted);
     let best = others.iter().filter(|entry| entry.meets(standard)).min_by_key(|entry| corrupting_modes(entry));
     // If no system meets the strictest standard, mention a lock that at least fails under fewer failure modes.
     if standard != strictest

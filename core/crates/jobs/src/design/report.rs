@@ -5,7 +5,7 @@
 
 use locklab_checker::Ratio;
 use locklab_compare::design::{Condition, ConditionResult, Decision, Review, ReviewedSystem, System};
-use locklab_compare::{CellResult, CellVerdict, Protection};
+use locklab_compare::{CellResult, CellVerdict};
 use locklab_history::{History, Margins};
 use locklab_i18n::Text;
 use locklab_scenario::{DuplicateCost, FailoverMode, Scenario, StatedKeys, Topology};
@@ -71,8 +71,8 @@ pub struct SystemReport {
     pub name: String,
     /// The lock's canonical name.
     pub lock: String,
-    /// The protection at the resource.
-    pub guard: Protection,
+    /// The name of the protection at the resource, or a list such as `script/version` if the resources differ.
+    pub guard: String,
     /// The settings that differ from the file.
     pub settings: Vec<String>,
     /// Whether the system keeps the data intact under every fault. If a duplicate only wastes work, it suffices that no
@@ -129,7 +129,7 @@ impl DesignReport {
             title: scenario.title.clone(),
             question: scenario.question.clone(),
             recommendation: Recommendation::new(review, stated),
-            duplicate: scenario.resource.duplicate,
+            duplicate: current.system.duplicate_cost(),
             understood: description::describe(measured, &header, &faults, stated),
             damage: risks::damage(current),
             margins: risks::margins(current, recommended),
@@ -166,7 +166,7 @@ impl SystemReport {
         SystemReport {
             name: system.name(),
             lock: system.lock.name.to_string(),
-            guard: system.protection(),
+            guard: system.protection_name(),
             settings: system.changed_settings(),
             passes: is_fully_tested && entry.meets(strictest_standard),
             unsupported: entry.measured.as_ref().and_then(|measured| measured.as_ref().err().cloned()),
@@ -203,12 +203,14 @@ fn replay(system: &System, scenario: &Scenario) -> Option<(History, String)> {
     Some((history, code))
 }
 
-/// Repeats the worst run of the first condition that corrupts data or, failing that, that has a rejected write.
+/// Repeats the worst run of the first condition that corrupts data, or else is half done, or else rejects a write.
 fn example_run(entry: &ReviewedSystem) -> Result<Option<Box<CheckedRun>>, Error> {
     let findings = &entry.findings;
     let corrupting = findings.iter().find(|finding| finding.result.verdict == CellVerdict::Corrupted);
+    let half_done = || findings.iter().find(|finding| finding.result.verdict == CellVerdict::HalfDone);
     let guarded = || findings.iter().find(|finding| finding.result.rejected > 0);
-    let Some(scenario) = corrupting.or_else(guarded).and_then(|finding| finding.worst_run.clone()) else {
+    let Some(scenario) = corrupting.or_else(half_done).or_else(guarded).and_then(|finding| finding.worst_run.clone())
+    else {
         return Ok(None);
     };
     let loaded = LoadedScenario::from(scenario);

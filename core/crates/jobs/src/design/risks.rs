@@ -12,15 +12,17 @@ use locklab_i18n::{Text, tr};
 use locklab_scenario::DuplicateCost;
 
 use super::ListSentence;
-use super::wording::{duplicate_cost, is_damaged, paragraph, tested_modes, title, titles};
+use super::wording::{is_damaged, paragraph, tested_modes, title, titles};
 
 /// Lists the conditions that corrupt the data or, if a duplicate only wastes work, that cause duplicate work.
 pub(super) fn damage(entry: &ReviewedSystem) -> ListSentence {
-    let cost = duplicate_cost(&entry.system);
+    let cost = entry.system.duplicate_cost();
     let is_damaged = |finding: &ConditionResult| is_damaged(&finding.result, cost);
     let does_damage = |condition| entry.finding(condition).is_some_and(is_damaged);
+    let half_done = titles(entry, |finding| finding.result.half_done > 0);
+    let half_done = ListSentence::listing(&half_done, |list| tr!("An operation is left half done: {list}.", list));
     if does_damage(Condition::NoFault) {
-        return tr!("It happens without any fault.").into();
+        return ListSentence::join([tr!("It happens without any fault.").into()].into_iter().chain(half_done));
     }
     let expected_damage = if does_damage(Condition::AsWritten) {
         Some(tr!("It happens in your scenario as written."))
@@ -29,12 +31,15 @@ pub(super) fn damage(entry: &ReviewedSystem) -> ListSentence {
             .then(|| tr!("Your scenario as written escapes it, but its faults cause it at another moment."))
     };
     let modes = titles(entry, |finding| !finding.condition.is_expected() && is_damaged(finding));
-    let unknown = titles(entry, |finding| finding.result.verdict == CellVerdict::Unknown);
+    let is_unknown = |finding: &ConditionResult| finding.result.verdict == CellVerdict::Unknown;
+    let unfinished = titles(entry, |finding| is_unknown(finding) && !finding.result.is_open());
+    let unknown = titles(entry, |finding| is_unknown(finding) && finding.result.is_open());
     let (count, total) = (modes.len() as u64, tested_modes(entry).len() as u64);
     let mut statements = Vec::from_iter(expected_damage.clone().map(ListSentence::from));
     statements.extend(ListSentence::listing(&modes, |list| {
         tr!("{count} of {total} failure modes: {list}.", count, total, list)
     }));
+    statements.extend(half_done);
     statements.extend(ListSentence::listing(&unknown, |list| tr!("Unknown: {list}.", list)));
     if statements.is_empty() {
         let runs = entry.findings.iter().map(|finding| finding.result.runs).sum::<u32>();
@@ -45,20 +50,25 @@ pub(super) fn damage(entry: &ReviewedSystem) -> ListSentence {
             DuplicateCost::WastesWork => tr!("The faults that you expect cause none.").into(),
         });
     }
+    statements.extend(ListSentence::listing(&unfinished, |list| {
+        tr!("An operation stays unfinished if the fault never ends: {list}.", list)
+    }));
     ListSentence::join(statements)
 }
 
-/// Returns whether the scenario has faults, and they were tested with a definite verdict.
+/// Returns whether the scenario has faults, and they were tested with a definite verdict other than "half done".
 fn has_tested_expected_faults(entry: &ReviewedSystem) -> bool {
-    let is_tested =
-        |finding: &ConditionResult| finding.result.runs > 0 && finding.result.verdict != CellVerdict::Unknown;
+    let is_tested = |finding: &ConditionResult| {
+        finding.result.runs > 0 && !matches!(finding.result.verdict, CellVerdict::Unknown | CellVerdict::HalfDone)
+    };
     [Condition::AsWritten, Condition::WorstMoment].into_iter().all(|it| entry.finding(it).is_some_and(is_tested))
 }
 
 /// Compares the current lease with the expected faults, and adds the recommended system's margin if it differs.
 pub(super) fn margins(current: &ReviewedSystem, recommended: &ReviewedSystem) -> Vec<Text> {
     let Some(measured) = current.runnable() else { return Vec::new() };
-    let fails_without_faults = current.finding(Condition::NoFault).is_some_and(|finding| finding.result.corrupted > 0);
+    let fails_without_faults =
+        current.finding(Condition::NoFault).is_some_and(|finding| finding.result.has_wrong_data());
     let mut sentences = match measured.margins {
         None if current.system.lock.is_no_op() => vec![tr!("There is no lock, and so no lease.")],
         None => vec![tr!("The lock does not expire, so no pause outlasts it.")],

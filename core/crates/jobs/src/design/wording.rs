@@ -36,9 +36,22 @@ pub(super) fn is_damaged(result: &CellResult, cost: DuplicateCost) -> bool {
     result.corrupted > 0 || (cost == DuplicateCost::WastesWork && result.rejected > 0)
 }
 
-/// Returns what it costs the system to do the work twice.
-pub(super) fn duplicate_cost(system: &System) -> DuplicateCost {
-    system.scenario.resource.duplicate
+/// Returns whether a count of runs, such as `rejected`, is above zero under any condition.
+pub(super) fn any_run(entry: &ReviewedSystem, runs: fn(&CellResult) -> u32) -> bool {
+    entry.findings.iter().any(|finding| runs(&finding.result) > 0)
+}
+
+/// Counts the tested failure modes for which a count of runs, such as `half_done`, is not zero.
+pub(super) fn count_modes(entry: &ReviewedSystem, runs: fn(&CellResult) -> u32) -> u64 {
+    tested_modes(entry).iter().filter(|finding| runs(&finding.result) > 0).count() as u64
+}
+
+/// Returns a noun phrase for a system's guard, such as "a version check".
+pub(super) fn guard_title(system: &System) -> Text {
+    match system.protections()[..] {
+        [only] => only.title(),
+        _ => tr!("the resource's guard"),
+    }
 }
 
 /// Returns the labels of the findings for which `is_wanted` holds.

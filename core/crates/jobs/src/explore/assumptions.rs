@@ -52,6 +52,9 @@ impl ExploreReport {
         if run.verdict == RunVerdict::DataCorrupted && self.run_verdict != RunVerdict::DataCorrupted {
             return Some(tr!("the scenario as written corrupts the data"));
         }
+        if run.verdict == RunVerdict::HalfDone && self.run_verdict > RunVerdict::HalfDone {
+            return Some(tr!("the scenario as written leaves an operation half done"));
+        }
         let holding = self.properties_with(SearchVerdict::Holds);
         let violates_holding = run.violated.iter().any(|property| holding.contains(property));
         // A search of all properties that passes suggests that nothing is wrong, so any violation contradicts it.

@@ -3,6 +3,7 @@
 //! A search tries the runs with the lowest [`Cost`] first: the fewest faults, and then the fewest scheduling changes.
 
 use locklab_checker::{Property, RunVerdict, Situation};
+use locklab_history::Header;
 use locklab_i18n::Text;
 use locklab_scenario::ExecutionMode;
 use locklab_search::{Bound, Cost, SearchAnswer, Summary};
@@ -50,7 +51,7 @@ pub struct ExploreReport {
     pub longer_retry: Option<LongerRetry>,
     /// The limits on the runs that the search covered, such as the number of faults.
     pub bounds: Vec<Bound>,
-    /// Violations that corrupt data, then other violations, each by increasing cost, then the remaining properties.
+    /// Corrupted data, half-done operations and other violations, each by increasing cost, then the other properties.
     pub properties: Vec<PropertyResult>,
 }
 
@@ -105,9 +106,12 @@ impl ExploreReport {
             let counterexample = stored.map(|stored| stored.report(property)).transpose()?;
             properties.push(PropertyResult { property, verdict, counterexample });
         }
-        // `false` sorts first: counterexamples that corrupt data, other counterexamples, then properties without one.
+        // `false` sorts first: corrupted data, half-done operations, other counterexamples, then the rest.
         properties.sort_by_key(|result| {
-            let rank = result.counterexample.as_ref().map(|example| (!example.corrupts_data, example.cost));
+            let rank = result
+                .counterexample
+                .as_ref()
+                .map(|example| (!example.corrupts_data, result.property != Property::AllOrNothing, example.cost));
             (rank.is_none(), rank)
         });
         let bounds = Bound::union(job.bounds(), summary.caps);
@@ -132,7 +136,7 @@ impl ExploreReport {
                 SearchVerdict::NotApplicable | SearchVerdict::NotTested => RunVerdict::NotTested,
                 SearchVerdict::Holds => RunVerdict::NoViolations,
                 SearchVerdict::Unknown => RunVerdict::Unknown,
-                SearchVerdict::Violated => effect_on_data(&properties, &coverage),
+                SearchVerdict::Violated => effect_on_data(&properties, &coverage, header),
             },
             untracked: if needs_unknown_holder { header.untracked().cloned() } else { None },
             coverage,
@@ -163,7 +167,7 @@ impl ExploreReport {
 ///
 /// A harmless counterexample says nothing about other runs, so "data safe" requires that the integrity
 /// properties (no lost update, no oversell, exactly once) hold where they were tested, and that none is unknown.
-fn effect_on_data(results: &[PropertyResult], coverage: &CoverageReport) -> RunVerdict {
+fn effect_on_data(results: &[PropertyResult], coverage: &CoverageReport, header: &Header) -> RunVerdict {
     if results.iter().flat_map(|result| &result.counterexample).any(|counterexample| counterexample.corrupts_data) {
         return RunVerdict::DataCorrupted;
     }
@@ -171,11 +175,16 @@ fn effect_on_data(results: &[PropertyResult], coverage: &CoverageReport) -> RunV
         let result = results.iter().find(|result| result.property == property);
         result.map_or(SearchVerdict::Unknown, |result| result.verdict)
     };
+    if verdict(Property::AllOrNothing) == SearchVerdict::Violated {
+        return RunVerdict::HalfDone;
+    }
     if verdict(Property::NoMissedRun) == SearchVerdict::Violated {
         return RunVerdict::RunsMissed;
     }
     let is_safe = Property::INTEGRITY.into_iter().map(verdict).max() == Some(SearchVerdict::Holds);
-    if is_safe && coverage.reached.contains(&Situation::DataAtRisk) {
+    let may_be_half_done =
+        Property::AllOrNothing.applies_to(header) && verdict(Property::AllOrNothing) == SearchVerdict::Unknown;
+    if is_safe && !may_be_half_done && coverage.reached.contains(&Situation::DataAtRisk) {
         RunVerdict::DataSafe
     } else {
         RunVerdict::LockViolated

@@ -6,10 +6,10 @@
 
 use std::sync::Arc;
 
-use locklab_checker::{Report, RunVerdict, check};
+use locklab_checker::{Completion, Report, RunVerdict, Verdict, check};
 use locklab_explain::{CauseKind, RootCause, root_causes};
 use locklab_history::time::Time;
-use locklab_history::{EndReason, Environment, Header};
+use locklab_history::{EndReason, Environment, Header, OperationOutcome};
 use locklab_i18n::{Text, tr};
 use locklab_locks::LockSpec;
 use locklab_scenario::Scenario;
@@ -50,6 +50,8 @@ struct Rerun {
     kinds: Vec<CauseKind>,
     /// Whether it ended before the event limit.
     is_complete: bool,
+    /// Whether it did the work of the original run, and left the data right.
+    is_success: bool,
 }
 
 /// All re-runs of one run.
@@ -72,6 +74,7 @@ pub(super) fn add_triggers(run: &mut CheckedRun, scenario: &Scenario, plan: &Pla
     let time_limit = plan
         .time_limit
         .or(Some(end.at + end.at.since(Time::START) + locklab_simulator::idle_limit(plan.header.liveness_timeout)));
+    let original = &run.report;
     let mut budget = MAX_EVENTS;
     let mut rerun = |scenario: &Scenario| {
         let plan = Plan { reorders_events: plan.reorders_events, time_limit, ..Plan::new(scenario, &plan.lock).ok()? };
@@ -81,7 +84,8 @@ pub(super) fn add_triggers(run: &mut CheckedRun, scenario: &Scenario, plan: &Pla
         let report = check(&run.history);
         let causes = root_causes(&run.history, &report);
         let kinds = causes.iter().filter(|cause| !cause.properties.is_empty()).map(|cause| cause.kind).collect();
-        Some(Rerun { is_complete: run.end != EndReason::EventLimit, report, kinds })
+        let is_success = has_done_the_work(&report, original) && is_data_right(&report);
+        Some(Rerun { is_success, is_complete: run.end != EndReason::EventLimit, report, kinds })
     };
     // The re-runs are simulated, so they explain a live run only if a simulation of it has the same cause.
     let is_live = run.history.header.environment != Environment::Simulator;
@@ -107,6 +111,31 @@ pub(super) fn add_triggers(run: &mut CheckedRun, scenario: &Scenario, plan: &Pla
     }
 }
 
+/// Returns whether a re-run completed as many operations as the `original` run did rightly. If that run had any effect
+/// or grant, so must the re-run.
+fn has_done_the_work(rerun: &Report, original: &Report) -> bool {
+    let completed = |report: &Report| {
+        report.accounting.operations.iter().filter(|operation| operation.completion == Completion::Complete).count()
+            as u64
+    };
+    let has_effects =
+        original.accounting.operations.iter().any(|operation| operation.completion != Completion::Nothing);
+    let damaged = original.metrics.lost_updates.max(original.metrics.oversold);
+    let required = completed(original).saturating_sub(damaged).max(has_effects.into());
+    // A client that hangs for lack of a timeout has not done its work, even if its effects are there.
+    let in_doubt = |report: &Report| {
+        report.accounting.operations.iter().filter(|operation| operation.outcome == OperationOutcome::Unknown).count()
+    };
+    completed(rerun) >= required
+        && in_doubt(rerun) <= in_doubt(original)
+        && (has_effects || rerun.metrics.grants >= original.metrics.grants.min(1))
+}
+
+fn is_data_right(report: &Report) -> bool {
+    let mut verdicts = report.verdicts.iter().filter(|(property, _)| property.is_accounted());
+    verdicts.all(|(_, verdict)| !verdict.is_violated() && *verdict != Verdict::Unknown)
+}
+
 impl Rerun {
     /// Returns whether the re-run has a cause of this kind, or `None` if it was cut off too early to tell.
     fn has_cause(&self, cause: &RootCause) -> Option<bool> {
@@ -118,6 +147,7 @@ impl Rerun {
     /// lack of a timeout does not count, so that the report never suggests that as a fix.
     fn is_cured_of(&self, cause: &RootCause) -> bool {
         self.has_cause(cause) == Some(false)
+            && self.is_success
             && !self.kinds.contains(&CauseKind::NoTimeout)
             && cause.properties.iter().any(|property| !self.report.verdict(*property).is_violated())
     }
@@ -140,12 +170,14 @@ impl Experiment {
         // The faults whose removal only replaces this cause with another that violates the same properties.
         let replaced =
             self.removals(Removal::Fault, |rerun| rerun.has_cause(cause) == Some(false) && still_violates(rerun));
+        let failed = self.removals(Removal::Fault, |rerun| rerun.has_cause(cause) == Some(false) && !rerun.is_success);
         let needs = (!needed.is_empty()).then(|| match needed.len() {
             _ if !replaced.is_empty() => tr!(
                 "This cause requires {needed}. Without {fault}, the same properties are still violated for another reason.",
                 needed,
                 fault = replaced[0]
             ),
+            _ if !failed.is_empty() => tr!("This cause requires {needed}.", needed),
             1 => tr!(
                 "Requires {needed}. Without it, the problem disappears.",
                 needed
@@ -157,7 +189,10 @@ impl Experiment {
         });
         // The settings without which the cause remains, but no longer corrupts the data.
         let harmful = self.removals(Removal::Setting, |rerun| {
-            corrupts_data && rerun.has_cause(cause) == Some(true) && rerun.report.run_verdict == RunVerdict::DataSafe
+            corrupts_data
+                && rerun.is_success
+                && rerun.has_cause(cause) == Some(true)
+                && rerun.report.run_verdict == RunVerdict::DataSafe
         });
         let damage = harmful.first().map(|setting| tr!("Without {setting}, the data stays safe.", setting));
         // The fault-free re-run matters only if no single fault is necessary.

@@ -45,6 +45,7 @@ impl RunResult {
         match &self.outcome {
             RunStatus::NotApplicable { reason, .. } => doc.paragraph(reason),
             RunStatus::Checked(run) => {
+                doc.paragraph(run.sum().unwrap_or_default());
                 write_setup(doc, run);
                 write_findings(doc, run);
                 run.write_cause_and_timeline(doc);
@@ -63,6 +64,11 @@ impl RunResult {
 }
 
 impl CheckedRun {
+    /// Says what the operations add up to, and what is there instead.
+    pub fn sum(&self) -> Option<Text> {
+        self.report.sum(&self.history.header)
+    }
+
     /// Adds the part of a report that explains the run.
     pub fn write_cause_and_timeline(&self, doc: &mut Document) {
         let Explanation { causes, steps } = &self.explanation;

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
-use locklab_i18n::Text;
+use locklab_i18n::{Text, tr};
 use locklab_locks::LockSpec;
 use locklab_scenario::{FileErrors, Scenario, library};
 use serde::{Deserialize, Serialize};
@@ -50,6 +50,11 @@ impl RunSpec {
             ScenarioRef::File { path, checksum } => (read_file(path)?, Some(*checksum)),
         };
         let changed = checksum.is_some_and(|checksum| checksum != Checksum::new(&*scenario.text()));
+        // A forged code can name any file, and the parser's errors would quote it.
+        if changed && Scenario::parse_for("", &scenario.text(), &[&code.lock]).is_err() {
+            let path = code.scenario.name();
+            return Err(Error::new(tr!("{path} is not the scenario that this replay code was made from", path)).into());
+        }
         let warning = changed.then(|| ReplayWarning::ScenarioChanged(code.scenario.name().to_owned()));
         let spec = RunSpec {
             scenario,

@@ -38,3 +38,11 @@ fn replay_warns_about_a_changed_scenario_or_history() {
     assert_eq!(warning, Some(ReplayWarning::ScenarioChanged("expiry/gc-pause".into())));
     assert_eq!(result.verify_replay(&code), Some(ReplayWarning::HistoryChanged));
 }
+
+#[test]
+fn a_forged_replay_code_shows_nothing_of_the_file_that_it_names() {
+    let mut code = run(&spec("expiry/gc-pause")).unwrap().replay_code().unwrap().clone();
+    code.scenario = ScenarioRef::File { path: "passwords".into(), checksum: Checksum::new("a guess") };
+    let error = RunSpec::from_replay_code::<Error>(&code, |path| Ok(ScenarioSource::new(path, "secret"))).unwrap_err();
+    assert!(!format!("{error:?}").contains("secret"), "{error:?}");
+}

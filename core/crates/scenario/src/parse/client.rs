@@ -5,15 +5,17 @@ use std::sync::Arc;
 
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::LockId;
-use locklab_history::{ClientStep, ResourceKind};
-use locklab_i18n::{msg, tr};
-use locklab_worker::Reaction;
+use locklab_history::{CellId, ResourceKind};
+use locklab_i18n::tr;
+use locklab_worker::{Reaction, Redelivery};
 use toml::de::DeTable;
 
+use super::data_steps::Cells;
 use super::key::{Key, ValueType, key_names, keywords};
 use super::lock::{KeyScheme, ParsedLock, wait};
 use super::steps::{self, Steps};
-use crate::config::{Diagnostics, Fields, YEAR, excerpt, unknown_name};
+use crate::config::{Diagnostics, Fields, YEAR, excerpt};
+use crate::resources::job_problem;
 use crate::{ClientSettings, ResourceSettings};
 
 pub(super) const KEYS: &[Key] = &[
@@ -58,6 +60,12 @@ pub(super) const KEYS: &[Key] = &[
     Key::optional("on_resource_timeout", ValueType::Keyword(|| keywords(&REACTIONS)), || {
         tr!("The action if the resource does not respond.")
     }),
+    Key::optional("redeliver_after", ValueType::Duration, || {
+        tr!("Starts an operation again this long after a crash or a timeout, as a queue does.")
+    }),
+    Key::optional("deliveries", ValueType::Integer(DELIVERIES), || {
+        tr!("The maximum number of deliveries of one operation, including the first.")
+    }),
 ];
 
 const REACTIONS: [(&str, Reaction); 3] =
@@ -74,7 +82,9 @@ const COUNTS: RangeInclusive<i64> = 1..=MAX_CLIENTS as i64;
 
 const RUNS: RangeInclusive<i64> = 1..=100_000;
 
-const AMOUNTS: RangeInclusive<i64> = -1_000_000..=1_000_000;
+const DELIVERIES: RangeInclusive<i64> = 1..=100;
+
+pub(super) const AMOUNTS: RangeInclusive<i64> = -1_000_000..=1_000_000;
 
 const WRITE_ATTEMPTS: RangeInclusive<i64> = 1..=1_000;
 
@@ -82,7 +92,7 @@ const WRITE_ATTEMPTS: RangeInclusive<i64> = 1..=1_000;
 pub(super) struct Context<'a> {
     /// `None` if `[lock]` is invalid.
     pub(super) lock: Option<&'a ParsedLock>,
-    pub(super) resource: &'a ResourceSettings,
+    pub(super) resources: &'a [ResourceSettings],
 }
 
 /// Returns the client names that a table declares: `name`, or `name-1`, `name-2`, ... if it has a `count`.
@@ -140,15 +150,17 @@ fn client(fields: &Fields, context: &Context, diagnostics: &mut Diagnostics) -> 
             .add(fields.key_range("every"), tr!("`every` requires `runs`"))
             .hint(tr!("set the number of iterations, such as `runs = 10`"));
     }
-    let cell = cell(fields, context.resource, diagnostics);
+    let cells = cells(fields, context.resources, diagnostics);
+    let cell = cells.own.unwrap_or_default();
+    let redelivery = redelivery(fields, diagnostics);
     let amount = fields.integer("amount", AMOUNTS, diagnostics);
-    if amount.is_some() && context.resource.kind != ResourceKind::Ledger {
+    if amount.is_some() && context.resources.iter().all(|resource| resource.kind != ResourceKind::Ledger) {
         diagnostics
             .add(fields.key_range("amount"), tr!("`amount` requires a ledger resource"))
             .hint(tr!("set `kind = \"ledger\"` in [resource]"));
     }
     let mode = fields.one_of("mode", &steps::MODES, diagnostics).unwrap_or_default();
-    let steps = steps::steps(fields, context.lock, mode, diagnostics);
+    let steps = steps::steps(fields, context.lock, mode, cells, diagnostics);
     let on_acquire_failure =
         fields.one_of("on_acquire_failure", &ACQUIRE_REACTIONS, diagnostics).unwrap_or(default.on_acquire_failure);
     let (process, shares_token) = process(fields, diagnostics);
@@ -170,11 +182,14 @@ fn client(fields: &Fields, context: &Context, diagnostics: &mut Diagnostics) -> 
     } else {
         context.lock.and_then(|lock| lock.wait)
     };
-    let skip_if_done = skip_if_done(fields, context.resource, steps.as_ref(), diagnostics);
+    let skip_if_done = skip_if_done(fields, context.resources, steps.as_ref(), diagnostics);
     let Steps { steps, slots } = steps?;
+    if let Some(problem) = job_problem(context.resources, steps.iter().filter_map(|step| step.cell(cell))) {
+        diagnostics.add(fields.key_range("steps"), problem).hint(tr!("use a separate client for each job"));
+    }
     // Steps that name no key use this lock. With a key per cell, the keys are in the order of the cells.
     let default_lock = match context.lock.map(|lock| lock.key_scheme) {
-        Some(KeyScheme::PerCell) => LockId(cell),
+        Some(KeyScheme::PerCell) => LockId(cell.0),
         Some(KeyScheme::Named | KeyScheme::One) | None => LockId(0),
     };
     let locks = slots.into_iter().map(|(lock, mode)| (lock.unwrap_or(default_lock), mode)).collect();
@@ -188,7 +203,7 @@ fn client(fields: &Fields, context: &Context, diagnostics: &mut Diagnostics) -> 
         steps,
         locks,
         wait,
-        cell: locklab_history::CellId(cell),
+        cell,
         amount: amount.unwrap_or(default.amount),
         skip_if_done,
         on_acquire_failure,
@@ -196,22 +211,23 @@ fn client(fields: &Fields, context: &Context, diagnostics: &mut Diagnostics) -> 
         on_write_rejected,
         write_attempts,
         on_resource_timeout,
+        redelivery,
     })
 }
 
 fn skip_if_done(
     fields: &Fields,
-    resource: &ResourceSettings,
+    resources: &[ResourceSettings],
     steps: Option<&Steps>,
     diagnostics: &mut Diagnostics,
 ) -> bool {
     let skip_if_done = fields.boolean("skip_if_done", diagnostics).unwrap_or(false);
-    if skip_if_done && resource.kind != ResourceKind::Job {
+    if skip_if_done && resources.iter().all(|resource| resource.kind != ResourceKind::Job) {
         diagnostics
             .add(fields.key_range("skip_if_done"), tr!("`skip_if_done` requires a job resource"))
             .hint(tr!("set `kind = \"job\"` in [resource]"));
     }
-    if skip_if_done && steps.is_some_and(|steps| !steps.steps.contains(&ClientStep::Read)) {
+    if skip_if_done && steps.is_some_and(|steps| !steps.steps.iter().any(|step| step.is_read())) {
         diagnostics
             .add(fields.key_range("skip_if_done"), tr!("`skip_if_done` has no effect without a \"read\" step"))
             .hint(tr!("add \"read\" where the client checks whether the job is done, usually right after \"lock\""));
@@ -235,12 +251,21 @@ fn process(fields: &Fields, diagnostics: &mut Diagnostics) -> (Option<Arc<str>>,
     (name.map(|name| Arc::from(name.text)), shares_token)
 }
 
-/// Returns the index of the client's cell. The default is the first.
-fn cell(fields: &Fields, resource: &ResourceSettings, diagnostics: &mut Diagnostics) -> u8 {
-    let Some(input) = fields.string("cell", diagnostics) else { return 0 };
-    let found = resource.cells.iter().position(|cell| **cell == *input.text);
-    if found.is_none() {
-        unknown_name(&input, msg!("resource cell"), resource.cells.iter().map(|cell| &**cell), diagnostics);
+/// Parses `cell`. With only one resource, the default is its first cell.
+fn cells<'a>(fields: &Fields, resources: &'a [ResourceSettings], diagnostics: &mut Diagnostics) -> Cells<'a> {
+    let cells = Cells { resources, own: (resources.len() == 1).then_some(CellId(0)) };
+    let Some(input) = fields.string("cell", diagnostics) else { return cells };
+    Cells { own: Some(cells.find(&input, diagnostics).unwrap_or_default()), ..cells }
+}
+
+/// Parses `redeliver_after` and `deliveries`.
+fn redelivery(fields: &Fields, diagnostics: &mut Diagnostics) -> Option<Redelivery> {
+    let deliveries = fields.integer("deliveries", DELIVERIES, diagnostics);
+    if deliveries.is_some() && fields.value("redeliver_after").is_none() {
+        diagnostics
+            .add(fields.key_range("deliveries"), tr!("`deliveries` requires `redeliver_after`"))
+            .hint(tr!("set the delay, such as `redeliver_after = \"30s\"`"));
     }
-    found.unwrap_or(0) as u8
+    let after = fields.span("redeliver_after", Span::ZERO..=YEAR, diagnostics)?;
+    Some(Redelivery { after, deliveries: deliveries.map_or(Redelivery::DEFAULT_DELIVERIES, |count| count as u32) })
 }

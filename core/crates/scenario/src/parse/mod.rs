@@ -7,6 +7,7 @@ mod amount;
 pub(super) mod client;
 mod clock;
 mod consistency;
+mod data_steps;
 pub(super) mod expect;
 mod fault;
 mod ignored;
@@ -43,7 +44,7 @@ use locklab_locks::LockSpec;
 use self::key::{Key, ValueType, key_names};
 use self::lock::ParsedLock;
 use self::names::Names;
-use super::{ClientSettings, Fault, FileErrors, ResourceSettings, ResourceStore, Scenario, Topology};
+use super::{ClientSettings, Fault, FileErrors, ResourceSettings, Scenario, Topology};
 use crate::config::{Diagnostics, Fields, YEAR, excerpt, report_syntax_errors, table, tables};
 
 const MAX_FILE_BYTES: usize = 1 << 20;
@@ -70,7 +71,12 @@ const KEYS: &[Key] = &[
         tr!("The initial clock offset and drift of each machine, such as \"-2s 50ppm\".")
     }),
     Key::required("lock", ValueType::Lock, || tr!("The lock and its parameters.")),
-    Key::optional("resource", ValueType::Table(resource::KEYS), || tr!("The data that the lock protects.")),
+    Key::optional("resource", ValueType::OneOrMore(&ValueType::Table(resource::KEYS)), || {
+        tr!("The data that the lock protects.")
+    }),
+    Key::optional("third_party", ValueType::Table(resource::THIRD_PARTY_KEYS), || {
+        tr!("The outside service that `call` steps reach.")
+    }),
     Key::required("client", ValueType::Array(&ValueType::Table(client::KEYS)), || tr!("A client that uses the lock.")),
     Key::optional("network", ValueType::Table(network::KEYS), || tr!("The latency and reliability of the network.")),
     Key::optional("fault", ValueType::Array(&ValueType::Fault), || tr!("A fault to inject.")),
@@ -188,17 +194,13 @@ fn scenario(name: &str, document: &DeTable, selected: &[&str], diagnostics: &mut
     let skip_live = root.text("skip_live", diagnostics);
 
     let servers_table = root.section("servers", &key_names(servers::KEYS), diagnostics);
-    let resource_table = root.section("resource", &key_names(resource::KEYS), diagnostics);
     let network_table = root.section("network", &key_names(network::KEYS), diagnostics);
 
     let mut servers = servers::servers(servers_table.as_ref(), diagnostics);
-    let stored_in = resource_table.as_ref().map(|fields| fields.key_range("stored_in")).unwrap_or(0..0);
-    let resource = resource::resource(resource_table, diagnostics);
-    if resource.stored_in == ResourceStore::Redis {
-        consistency::resource_needs_redis(servers.topology.as_ref(), stored_in, diagnostics);
-    }
-    let lock = lock(&root, &resource, diagnostics);
-    let (clients, names) = clients(&root, lock.as_ref(), &resource, servers.topology.as_ref(), diagnostics);
+    let resources = resource::resources(&root, servers.topology.as_ref(), diagnostics);
+    let third_party = resource::third_party(&root, diagnostics);
+    let lock = lock(&root, &resources, diagnostics);
+    let (clients, names) = clients(&root, lock.as_ref(), &resources, servers.topology.as_ref(), diagnostics);
     let network = network::network(network_table, &names, diagnostics);
     if let Some(value) = root.value("clocks")
         && let Some(table) = table(value, diagnostics)
@@ -232,7 +234,8 @@ fn scenario(name: &str, document: &DeTable, selected: &[&str], diagnostics: &mut
         skip_live,
         servers,
         lock: lock?.settings,
-        resource,
+        resources,
+        third_party,
         clients,
         network,
         faults,
@@ -240,7 +243,7 @@ fn scenario(name: &str, document: &DeTable, selected: &[&str], diagnostics: &mut
     })
 }
 
-fn lock(root: &Fields, resource: &ResourceSettings, diagnostics: &mut Diagnostics) -> Option<ParsedLock> {
+fn lock(root: &Fields, resources: &[ResourceSettings], diagnostics: &mut Diagnostics) -> Option<ParsedLock> {
     let Some(value) = root.value("lock") else {
         report_missing_table("[lock]", diagnostics);
         return None;
@@ -249,7 +252,8 @@ fn lock(root: &Fields, resource: &ResourceSettings, diagnostics: &mut Diagnostic
     // Accept any key here. Lock-specific parameters are validated after the expectations.
     let keys: Vec<&str> = table.keys().map(|key| key.get_ref().as_ref()).collect();
     let fields = Fields::new(table, value.span(), "[lock]", &keys, diagnostics);
-    lock::lock(table, &fields, &resource.cells, diagnostics)
+    let cells: Vec<_> = crate::resources::cells(resources).map(|(name, _)| name.clone()).collect();
+    lock::lock(table, &fields, &cells, diagnostics)
 }
 
 fn report_missing_table(key: &str, diagnostics: &mut Diagnostics) {
@@ -259,7 +263,7 @@ fn report_missing_table(key: &str, diagnostics: &mut Diagnostics) {
 fn clients(
     root: &Fields,
     lock: Option<&ParsedLock>,
-    resource: &ResourceSettings,
+    resources: &[ResourceSettings],
     topology: Option<&Topology>,
     diagnostics: &mut Diagnostics,
 ) -> (Vec<ClientSettings>, Names) {
@@ -286,7 +290,7 @@ fn clients(
             diagnostics.add(at.clone(), tr!("the name \"{name}\" is already in use", name = excerpt(name)));
         }
         names.extend(declared);
-        settings.extend(client::clients(table, at, &Context { lock, resource }, diagnostics));
+        settings.extend(client::clients(table, at, &Context { lock, resources }, diagnostics));
     }
     if names.len() > MAX_CLIENTS {
         diagnostics

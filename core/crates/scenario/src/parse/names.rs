@@ -11,6 +11,9 @@ use crate::config::{Diagnostics, SpannedStr, unknown_name};
 /// The machine name of the resource.
 pub(super) const RESOURCE: &str = "resource";
 
+/// The machine name of the receiver of calls.
+const THIRD_PARTY: &str = "third-party";
+
 /// The machines of a scenario. The `find_*` methods only look up a name; the others also report unknown names.
 pub(super) struct Names {
     clients: Vec<Arc<str>>,
@@ -47,7 +50,10 @@ impl Names {
 
     pub(super) fn find_machine(&self, name: &str) -> Option<Machine> {
         let resource = (name == RESOURCE).then_some(Machine::Resource);
-        resource.or(self.find_client(name).map(Machine::Client)).or(self.find_node(name).map(Machine::Node))
+        resource
+            .or(self.find_client(name).map(Machine::Client))
+            .or(self.find_node(name).map(Machine::Node))
+            .or((name == THIRD_PARTY).then_some(Machine::ThirdParty))
     }
 
     pub(super) fn first_node(&self) -> Option<NodeId> {
@@ -82,7 +88,7 @@ impl Names {
     pub(super) fn machine(&self, input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<Machine> {
         let found = self.find_machine(input.text);
         if found.is_none() {
-            let names = self.client_names().chain(self.node_names()).chain([RESOURCE]);
+            let names = self.client_names().chain(self.node_names()).chain([RESOURCE, THIRD_PARTY]);
             unknown_name(input, msg!("machine"), names, diagnostics);
         }
         found

@@ -126,7 +126,8 @@ pub(super) fn validate_link(from: Machine, to: Machine, input: &SpannedStr, diag
         (Machine::Node(_), Machine::Resource) | (Machine::Resource, Machine::Node(_)) => {
             msg!("there is no network link between a server and the resource")
         }
-        _ => return true,
+        (Machine::Client(_), _) | (_, Machine::Client(_)) | (Machine::Node(_), Machine::Node(_)) => return true,
+        _ => msg!("only clients have a network link to the third party"),
     };
     diagnostics
         .add(input.at.clone(), message.text())

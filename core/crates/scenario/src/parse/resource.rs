@@ -1,20 +1,26 @@
-//! Parses the `[resource]` table.
+//! Parses the `[resource]` and `[third_party]` tables.
 
 use std::sync::Arc;
 
 use locklab_history::time::Span;
 use locklab_history::{Guard, ResourceKind};
 use locklab_i18n::tr;
+use locklab_servers::database::Engine;
 
-use super::key::{Key, ValueType, keywords};
-use crate::config::{Diagnostics, Fields, excerpt, unknown_name};
-use crate::{DuplicateCost, ResourceSettings, ResourceStore};
+use super::key::{Key, ValueType, key_names, keywords};
+use crate::config::{Diagnostics, Fields, excerpt, tables, unknown_name};
+use crate::{DuplicateCost, ResourceSettings, ResourceStore, ThirdPartySettings, Topology};
 
 pub(super) const KEYS: &[Key] = &[
+    Key::optional("name", ValueType::String, || tr!("The name by which steps refer to the resource.")),
     Key::optional("kind", ValueType::Keyword(|| keywords(&KINDS)), || tr!("The type of data.")),
     Key::optional("guard", ValueType::Keyword(|| keywords(&GUARDS)), || {
         tr!("The check that the resource makes on each write.")
     }),
+    Key::optional("fence_reads", ValueType::Boolean, || {
+        tr!("Whether the fencing guard also checks and stores the token of a read.")
+    }),
+    IDEMPOTENCY_KEY,
     Key::optional("initial", ValueType::Integer(-MAX_INITIAL..=MAX_INITIAL), || tr!("The initial stock or balance.")),
     Key::optional("cells", ValueType::OneOrMore(&ValueType::String), || {
         tr!("The names of the separate values, such as one per order.")
@@ -31,11 +37,17 @@ pub(super) const KEYS: &[Key] = &[
     }),
 ];
 
+pub(super) const THIRD_PARTY_KEYS: &[Key] = &[IDEMPOTENCY_KEY];
+
+const IDEMPOTENCY_KEY: Key = Key::optional("idempotency_key", ValueType::Boolean, || {
+    tr!("Whether a repeated request is recognized by its key, changes nothing, and counts as a success.")
+});
+
 pub(crate) const KINDS: [(&str, ResourceKind); 4] = [
-    ("register", ResourceKind::Register),
-    ("stock", ResourceKind::Stock),
-    ("ledger", ResourceKind::Ledger),
-    ("job", ResourceKind::Job),
+    (ResourceKind::Register.name(), ResourceKind::Register),
+    (ResourceKind::Stock.name(), ResourceKind::Stock),
+    (ResourceKind::Ledger.name(), ResourceKind::Ledger),
+    (ResourceKind::Job.name(), ResourceKind::Job),
 ];
 
 pub(crate) const GUARDS: [(&str, Guard); 6] = [
@@ -47,8 +59,13 @@ pub(crate) const GUARDS: [(&str, Guard); 6] = [
     ("state-machine", Guard::StateMachine),
 ];
 
-pub(crate) const STORES: [(&str, ResourceStore); 3] =
-    [("separate", ResourceStore::Separate), ("redis", ResourceStore::Redis), ("database", ResourceStore::Database)];
+pub(crate) const STORES: [(&str, (ResourceStore, Engine)); 5] = [
+    ("separate", (ResourceStore::Separate, Engine::Postgres)),
+    ("redis", (ResourceStore::Redis, Engine::Postgres)),
+    ("database", (ResourceStore::Database, Engine::Postgres)),
+    ("postgresql", (ResourceStore::Database, Engine::Postgres)),
+    ("mysql", (ResourceStore::Database, Engine::Mysql)),
+];
 
 pub(crate) const DUPLICATE_COSTS: [(&str, DuplicateCost); 2] =
     [("corrupts-data", DuplicateCost::CorruptsData), ("wastes-work", DuplicateCost::WastesWork)];
@@ -57,42 +74,87 @@ const MAX_CELLS: usize = 64;
 
 const MAX_INITIAL: i64 = 1_000_000_000;
 
-/// Parses the table. The default resource is a register.
-pub(super) fn resource(fields: Option<Fields>, diagnostics: &mut Diagnostics) -> ResourceSettings {
-    let mut settings = ResourceSettings::default();
-    if let Some(fields) = &fields {
-        let kind = fields.one_of("kind", &KINDS, diagnostics);
-        settings = ResourceSettings::new(kind.unwrap_or_default());
-        settings.guard = fields.one_of("guard", &GUARDS, diagnostics);
-        settings.stored_in = fields.one_of("stored_in", &STORES, diagnostics).unwrap_or_default();
-        // Skip `initial` if `kind` is invalid, to avoid a follow-up error.
-        if kind.is_some() || fields.value("kind").is_none() {
-            settings.initial = initial(settings.kind, fields, diagnostics);
+/// Parses `[resource]`, or each `[[resource]]`. The default is one register.
+pub(super) fn resources(
+    root: &Fields,
+    topology: Option<&Topology>,
+    diagnostics: &mut Diagnostics,
+) -> Vec<ResourceSettings> {
+    let keys = key_names(KEYS);
+    let sections: Vec<Fields> = match root.value("resource") {
+        Some(list) if list.get_ref().is_array() => {
+            let tables = tables(list, "resource", diagnostics).into_iter();
+            tables.map(|(table, at)| Fields::new(table, at, "[[resource]]", &keys, diagnostics)).collect()
         }
-        let cells = cells(fields, diagnostics);
-        if !cells.is_empty() {
-            settings.cells = cells;
+        _ => root.section("resource", &keys, diagnostics).into_iter().collect(),
+    };
+    let mut resources = Vec::new();
+    for fields in &sections {
+        let resource = resource(fields, diagnostics);
+        if crate::resources::cells(&resources).count() + resource.cells.len() > MAX_CELLS {
+            report_too_many_cells(fields, diagnostics);
+            break;
         }
-        let range = Span::from_millis(1)..=Span::from_secs(3_600);
-        settings.resolution = fields.span("resolution", range, diagnostics).unwrap_or(settings.resolution);
-        settings.duplicate = fields.one_of("duplicate", &DUPLICATE_COSTS, diagnostics).unwrap_or_default();
-        settings.possible_guards = possible_guards(fields, diagnostics);
-        validate_timestamp_guard(&settings, fields, diagnostics);
-        if settings.stored_in == ResourceStore::Redis && settings.guard.is_some_and(|guard| guard != Guard::None) {
-            diagnostics
-                .add(fields.key_range("guard"), tr!("guards are not supported for a resource in Redis"))
-                .hint(tr!("remove `guard`; the `atomic` step checks and updates in one Lua script"));
+        if resource.stored_in == ResourceStore::Redis {
+            super::consistency::resource_needs_redis(topology, fields.key_range("stored_in"), diagnostics);
         }
-        if settings.stored_in == ResourceStore::Database
-            && settings.guard == Some(Guard::UniqueKey)
-            && settings.kind != ResourceKind::Job
-        {
-            diagnostics
-                .add(fields.key_range("guard"), tr!("in a database, the `unique-key` guard requires a job resource"))
-                .hint(tr!("set `kind = \"job\"`, or use the `version` or `state-machine` guard"));
-        }
+        check_against_earlier(&resource, &resources, fields, diagnostics);
+        resources.push(resource);
     }
+    if resources.is_empty() { vec![ResourceSettings::default()] } else { resources }
+}
+
+/// Parses `[third_party]`.
+pub(super) fn third_party(root: &Fields, diagnostics: &mut Diagnostics) -> ThirdPartySettings {
+    let fields = root.section("third_party", &key_names(THIRD_PARTY_KEYS), diagnostics);
+    let idempotency_key = fields.and_then(|fields| fields.boolean("idempotency_key", diagnostics));
+    ThirdPartySettings { idempotency_key: idempotency_key.unwrap_or(false) }
+}
+
+fn resource(fields: &Fields, diagnostics: &mut Diagnostics) -> ResourceSettings {
+    let kind = fields.one_of("kind", &KINDS, diagnostics);
+    let mut settings = ResourceSettings::new(kind.unwrap_or_default());
+    settings.guard = fields.one_of("guard", &GUARDS, diagnostics);
+    (settings.stored_in, settings.engine) = fields.one_of("stored_in", &STORES, diagnostics).unwrap_or_default();
+    // Skip `initial` if `kind` is invalid, to avoid a follow-up error.
+    if kind.is_some() || fields.value("kind").is_none() {
+        settings.initial = initial(settings.kind, fields, diagnostics);
+    }
+    let cells = cells(fields, diagnostics);
+    if !cells.is_empty() {
+        settings.cells = cells;
+    }
+    let range = Span::from_millis(1)..=Span::from_secs(3_600);
+    settings.resolution = fields.span("resolution", range, diagnostics).unwrap_or(settings.resolution);
+    settings.fence_reads = fields.boolean("fence_reads", diagnostics).unwrap_or(settings.fence_reads);
+    settings.idempotency_key = fields.boolean("idempotency_key", diagnostics).unwrap_or(settings.idempotency_key);
+    settings.duplicate = fields.one_of("duplicate", &DUPLICATE_COSTS, diagnostics).unwrap_or_default();
+    settings.possible_guards = possible_guards(fields, diagnostics);
+    validate_timestamp_guard(&settings, fields, diagnostics);
     settings
+}
+
+fn check_against_earlier(
+    resource: &ResourceSettings,
+    earlier: &[ResourceSettings],
+    fields: &Fields,
+    diagnostics: &mut Diagnostics,
+) {
+    if let Some((name, _)) = crate::resources::cells(earlier).find(|(name, _)| resource.cells.contains(name)) {
+        diagnostics
+            .add(fields.key_range("name"), tr!("the name \"{name}\" is already in use", name = excerpt(name)))
+            .hint(tr!("give each [[resource]] its own `name`"));
+    }
+    if earlier.iter().any(|other| other.stored_in == resource.stored_in && other.engine != resource.engine) {
+        diagnostics
+            .add(fields.key_range("stored_in"), tr!("a scenario cannot use both PostgreSQL and MySQL"))
+            .hint(tr!("all resources in a database share one server, so give them the same `stored_in`"));
+    }
+}
+
+fn report_too_many_cells(fields: &Fields, diagnostics: &mut Diagnostics) {
+    let message = tr!("too many cells");
+    diagnostics.add(fields.key_range("cells"), message).allowed(tr!("at most {max}", max = MAX_CELLS.to_string()));
 }
 
 fn possible_guards(fields: &Fields, diagnostics: &mut Diagnostics) -> Option<Vec<Guard>> {
@@ -121,10 +183,6 @@ fn validate_timestamp_guard(settings: &ResourceSettings, fields: &Fields, diagno
     }
 }
 
-pub(crate) fn kind_name(kind: ResourceKind) -> &'static str {
-    KINDS.iter().find(|(_, known)| *known == kind).map_or("register", |(name, _)| name)
-}
-
 fn initial(kind: ResourceKind, fields: &Fields, diagnostics: &mut Diagnostics) -> i64 {
     if fields.value("initial").is_none() {
         return 0;
@@ -133,7 +191,7 @@ fn initial(kind: ResourceKind, fields: &Fields, diagnostics: &mut Diagnostics) -
         ResourceKind::Stock => 0..=MAX_INITIAL,
         ResourceKind::Ledger => -MAX_INITIAL..=MAX_INITIAL,
         ResourceKind::Register | ResourceKind::Job => {
-            let name = kind_name(kind);
+            let name = kind.name();
             diagnostics
                 .add(fields.key_range("initial"), tr!("a {name} has no initial value", name))
                 .hint(tr!("`initial` applies only to a stock or a ledger"));
@@ -144,12 +202,18 @@ fn initial(kind: ResourceKind, fields: &Fields, diagnostics: &mut Diagnostics) -
 }
 
 fn cells(fields: &Fields, diagnostics: &mut Diagnostics) -> Vec<Arc<str>> {
-    let items = fields.strings("cells", diagnostics).unwrap_or_default();
+    let mut items = fields.strings("cells", diagnostics).unwrap_or_default();
+    if let Some(name) = fields.string("name", diagnostics) {
+        if !items.is_empty() {
+            diagnostics
+                .add(fields.key_range("name"), tr!("`name` and `cells` cannot be used together"))
+                .hint(tr!("`name = \"orders\"` is short for `cells = [\"orders\"]`"));
+        }
+        items.push(name);
+    }
     let mut cells: Vec<Arc<str>> = Vec::new();
     if items.len() > MAX_CELLS {
-        diagnostics
-            .add(fields.key_range("cells"), tr!("too many cells"))
-            .allowed(tr!("at most {max}", max = MAX_CELLS.to_string()));
+        report_too_many_cells(fields, diagnostics);
     }
     for input in items.iter().take(MAX_CELLS) {
         let given = excerpt(input.text);

@@ -10,6 +10,7 @@ use locklab_history::{ClientStep, Mode};
 use locklab_i18n::{Text, nearest, tr};
 use locklab_locks::MAX_TTL;
 
+use super::data_steps::{Cells, open_transaction};
 use super::lock::{KeyScheme, ParsedLock};
 use crate::config::{Diagnostics, Fields, SpannedStr, YEAR, excerpt, span, words};
 
@@ -19,7 +20,8 @@ const MAX_LOCKS: usize = 15;
 
 pub(crate) const MODES: [(&str, Mode); 2] = [("exclusive", Mode::Exclusive), ("shared", Mode::Shared)];
 
-pub(super) const KEYWORDS: [&str; 8] = ["lock", "unlock", "extend", "check", "read", "write", "atomic", "call"];
+pub(super) const KEYWORDS: [&str; 10] =
+    ["lock", "unlock", "extend", "check", "read", "write", "atomic", "call", "begin", "commit"];
 
 /// A client's steps.
 pub(super) struct Steps {
@@ -34,6 +36,7 @@ pub(super) fn steps(
     fields: &Fields,
     lock: Option<&ParsedLock>,
     mode: Mode,
+    cells: Cells,
     diagnostics: &mut Diagnostics,
 ) -> Option<Steps> {
     match (fields.value("steps"), fields.value("work")) {
@@ -47,8 +50,11 @@ pub(super) fn steps(
             fields.report_missing("work", "work = \"3s\"", diagnostics);
             None
         }
-        (None, Some(_)) => shorthand(fields, lock, mode, diagnostics),
-        (Some(_), None) => explicit_steps(fields, lock, mode, diagnostics),
+        (None, Some(_)) => {
+            cells.require_own(fields.key_range("work"), diagnostics)?;
+            shorthand(fields, lock, mode, diagnostics)
+        }
+        (Some(_), None) => explicit_steps(fields, lock, mode, cells, diagnostics),
     }
 }
 
@@ -70,6 +76,7 @@ fn explicit_steps(
     fields: &Fields,
     lock: Option<&ParsedLock>,
     mode: Mode,
+    cells: Cells,
     diagnostics: &mut Diagnostics,
 ) -> Option<Steps> {
     let items = fields.strings("steps", diagnostics)?;
@@ -80,13 +87,13 @@ fn explicit_steps(
         ));
         return None;
     }
-    let mut parser = Parser { lock, mode, steps: Vec::new(), slots: Vec::new() };
+    let mut parser = Parser { lock, mode, cells, steps: Vec::new(), slots: Vec::new() };
     for (index, input) in items.iter().enumerate() {
         if let Some(step) = parser.step(input, diagnostics) {
             // A misspelled earlier step may be the missing prerequisite, so an error about the order would mislead.
             let earlier_steps_are_valid = parser.steps.len() == index;
             if earlier_steps_are_valid {
-                check_order(&parser.steps, step, &input.at, diagnostics);
+                check_order(&parser.steps, step, cells, &input.at, diagnostics);
             }
             parser.steps.push(step);
         }
@@ -103,12 +110,18 @@ fn explicit_steps(
         return None;
     }
     let complete = parser.steps.len() == items.len();
+    if complete && let Some(begin) = open_transaction(&parser.steps) {
+        diagnostics
+            .add(items[begin].at.clone(), tr!("\"begin\" without a matching \"commit\""))
+            .hint(tr!("put \"commit\" after it"));
+    }
     complete.then_some(Steps { steps: parser.steps, slots: parser.slots })
 }
 
 struct Parser<'a> {
     lock: Option<&'a ParsedLock>,
     mode: Mode,
+    cells: Cells<'a>,
     steps: Vec<ClientStep>,
     slots: Vec<(Option<LockId>, Mode)>,
 }
@@ -121,18 +134,17 @@ impl Parser<'_> {
         };
         let step = match verb {
             "lock" | "unlock" | "extend" | "check" => return self.lock_step(input, verb, argument, diagnostics),
-            "read" => ClientStep::Read,
-            "write" => ClientStep::Write,
-            "atomic" => ClientStep::Atomic,
+            "read" | "write" | "atomic" => return self.cells.step(input, verb, argument.unwrap_or(""), diagnostics),
+            "begin" => ClientStep::Begin,
+            "commit" => ClientStep::Commit,
             "call" => ClientStep::Call,
             _ => return work_step(input, diagnostics),
         };
         if argument.is_some() {
             let given = excerpt(input.text);
-            diagnostics.add(input.at.clone(), tr!("invalid step \"{given}\"", given)).hint(tr!(
-                "\"{verb}\" takes no argument; list the `cells` in [resource], and set the client's `cell`",
-                verb
-            ));
+            diagnostics
+                .add(input.at.clone(), tr!("invalid step \"{given}\"", given))
+                .hint(tr!("\"{verb}\" takes no argument", verb));
             return None;
         }
         Some(step)
@@ -231,7 +243,13 @@ impl Parser<'_> {
 }
 
 /// Reports a step whose prerequisite is missing from the `earlier` steps.
-fn check_order(earlier: &[ClientStep], step: ClientStep, at: &Range<usize>, diagnostics: &mut Diagnostics) {
+fn check_order(
+    earlier: &[ClientStep],
+    step: ClientStep,
+    cells: Cells,
+    at: &Range<usize>,
+    diagnostics: &mut Diagnostics,
+) {
     let held = |slot: u8| {
         let locks = earlier
             .iter()
@@ -253,10 +271,10 @@ fn check_order(earlier: &[ClientStep], step: ClientStep, at: &Range<usize>, diag
         ClientStep::Check { slot } if !held(slot) => {
             (tr!("\"check\" without a matching \"lock\""), tr!("put \"lock\" before it"))
         }
-        ClientStep::Write if !earlier.contains(&ClientStep::Read) => {
-            (tr!("\"write\" without a preceding \"read\""), tr!("put \"read\" before it, or use \"atomic\""))
-        }
-        _ => return,
+        _ => match cells.problem(earlier, step) {
+            Some(problem) => problem,
+            None => return,
+        },
     };
     diagnostics.add(at.clone(), message).hint(hint);
 }

@@ -1,7 +1,8 @@
 //! Writes `[[client]]` tables.
 
-use locklab_history::ClientStep;
 use locklab_history::time::{Span, Time};
+use locklab_history::{CellId, ClientStep};
+use locklab_worker::Redelivery;
 
 use super::lock::{KeySyntax, time_limit};
 use super::table::{Table, ToToml, keyword};
@@ -30,11 +31,10 @@ fn add_settings(table: &mut Table, client: &ClientSettings, scenario: &Scenario,
     let omits_runs = client.runs == default.runs && client.every == default.every;
     table.add_entry("runs", client.runs, omits_runs);
     table.add_with_default("every", client.every, default.every);
-    let cell_name = |client: &ClientSettings| {
-        let name = scenario.resource.cells.get(usize::from(client.cell.0));
-        name.map_or("?", |name| name)
-    };
-    table.add_with_default("cell", cell_name(client), cell_name(&default));
+    // With several resources, a step that names no cell needs the client's.
+    let uses_own_cell = client.steps.iter().any(|step| step.named_cell() != step.cell(client.cell));
+    let omits_cell = client.cell == default.cell && (scenario.resources.len() == 1 || !uses_own_cell);
+    table.add_entry("cell", cell_name(scenario, client.cell), omits_cell);
     table.add_with_default("amount", client.amount, default.amount);
     table.add_keyword("mode", &MODES, client.mode(), default.mode());
     add_steps(table, client, scenario, keys);
@@ -51,6 +51,14 @@ fn add_settings(table: &mut Table, client: &ClientSettings, scenario: &Scenario,
         client.on_resource_timeout,
         default.on_resource_timeout,
     );
+    if let Some(Redelivery { after, deliveries }) = client.redelivery {
+        table.add("redeliver_after", after);
+        table.add_with_default("deliveries", deliveries, Redelivery::DEFAULT_DELIVERIES);
+    }
+}
+
+fn cell_name(scenario: &Scenario, cell: CellId) -> &str {
+    scenario.cell(cell).map_or("?", |(name, _)| name)
 }
 
 /// Adds `steps`. If the shorthand `work` can express them, it is added too, and the file omits `steps`.
@@ -75,7 +83,8 @@ fn steps(client: &ClientSettings, scenario: &Scenario, keys: &KeySyntax) -> Vec<
         let key =
             if names_keys { slot.and_then(|(lock, _)| scenario.lock.keys.get(usize::from(lock.0))) } else { None };
         let mode = slot.filter(|(_, mode)| *mode != client.mode()).map(|(_, mode)| keyword(&MODES, mode));
-        step.format(key.map(ToString::to_string).into_iter().chain(mode.map(str::to_owned)))
+        let cell = step.named_cell().map(|cell| cell_name(scenario, cell).to_owned());
+        step.format(key.map(ToString::to_string).or(cell).into_iter().chain(mode.map(str::to_owned)))
     };
     client.steps.iter().map(format).collect()
 }

@@ -27,16 +27,17 @@ impl KeySyntax {
 }
 
 /// Returns the template that gives each cell its key, if every client locks only the key of its own cell.
-fn per_cell_template(Scenario { lock, resource, clients, .. }: &Scenario) -> Option<String> {
+fn per_cell_template(scenario: &Scenario) -> Option<String> {
+    let Scenario { lock, clients, .. } = scenario;
     let locks_own_cell = |client: &ClientSettings| client.locks.iter().all(|(lock, _)| lock.0 == client.cell.0);
     if !clients.iter().all(locks_own_cell) {
         return None;
     }
     // The first cell's name may occur in its key more than once. Try replacing each occurrence, and then all of them.
-    let (key, cell) = (lock.keys.first()?, resource.cells.first()?);
+    let (key, cell) = (lock.keys.first()?, scenario.cells().next()?.0);
     let templates = key.match_indices(&**cell).map(|(at, _)| [&key[..at], CELL, &key[at + cell.len()..]].concat());
     templates.chain([key.replace(&**cell, CELL)]).find(|template| {
-        resource.cells.iter().map(|cell| template.replace(CELL, cell)).eq(lock.keys.iter().map(ToString::to_string))
+        scenario.cells().map(|(cell, _)| template.replace(CELL, cell)).eq(lock.keys.iter().map(ToString::to_string))
     })
 }
 

@@ -26,7 +26,7 @@ use self::lock::KeySyntax;
 use self::names::Names;
 use self::table::{Entry, Table, ToToml, keyword};
 use super::parse::resource::{DUPLICATE_COSTS, GUARDS, KINDS, STORES};
-use super::{ResourceSettings, Scenario};
+use super::{ResourceSettings, ResourceStore, Scenario};
 
 /// A line of a scenario file, for display: `lock.backoff = "2s"`.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -46,7 +46,9 @@ struct Document {
     pub servers: Table,
     pub clocks: Table,
     pub lock: Table,
-    pub resource: Table,
+    /// Each table with its name: `resource` or, if there are several, `resource.CELL`.
+    pub resources: Vec<(String, Table)>,
+    pub third_party: Table,
     pub network: Table,
     pub links: Vec<Table>,
     /// One table for each of [`Scenario::client_groups`], with its name.
@@ -142,7 +144,8 @@ impl Document {
             servers: servers::servers(&scenario.servers),
             clocks: servers::clocks(&scenario.servers, &names),
             lock: lock::lock(&scenario.lock, &keys),
-            resource: resource(&scenario.resource),
+            resources: scenario.resources.iter().map(|each| resource(each, scenario.resources.len() == 1)).collect(),
+            third_party: third_party(scenario),
             network: servers::network(&scenario.network),
             links: servers::links(&scenario.network, &names),
             clients: client::clients(scenario, &keys),
@@ -153,25 +156,24 @@ impl Document {
 
     /// Iterates over the tables whose keys `--set` addresses as `NAME.KEY`, with their names.
     pub fn sections(&self) -> impl Iterator<Item = (&str, &Table)> {
-        self.single_tables().into_iter().chain(self.clients.iter().map(|(name, table)| (name.as_str(), table)))
+        self.tables_before_clients().chain(self.clients.iter().map(|(name, table)| (name.as_str(), table)))
     }
 
-    fn single_tables(&self) -> [(&str, &Table); 5] {
-        [
-            ("servers", &self.servers),
-            ("clocks", &self.clocks),
-            ("lock", &self.lock),
-            ("resource", &self.resource),
-            ("network", &self.network),
-        ]
+    fn tables_before_clients(&self) -> impl Iterator<Item = (&str, &Table)> {
+        let resources = self.resources.iter().map(|(name, table)| (name.as_str(), table));
+        let first = [("servers", &self.servers), ("clocks", &self.clocks), ("lock", &self.lock)];
+        first.into_iter().chain(resources).chain([("third_party", &self.third_party), ("network", &self.network)])
     }
 }
 
 impl fmt::Display for Document {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}", self.root)?;
-        for (name, table) in self.single_tables().iter().filter(|(_, table)| table.stated().next().is_some()) {
-            write!(f, "\n[{name}]\n{table}")?;
+        for (name, table) in self.tables_before_clients().filter(|(_, table)| table.stated().next().is_some()) {
+            match name.split_once('.') {
+                Some((list, _)) => write!(f, "\n[[{list}]]\n{table}")?,
+                None => write!(f, "\n[{name}]\n{table}")?,
+            }
         }
         self.links.iter().try_for_each(|table| write!(f, "\n[[network.link]]\n{table}"))?;
         self.clients.iter().try_for_each(|(_, table)| write!(f, "\n[[client]]\n{table}"))?;
@@ -193,18 +195,33 @@ fn root(scenario: &Scenario) -> Table {
     table
 }
 
-fn resource(resource: &ResourceSettings) -> Table {
+fn third_party(scenario: &Scenario) -> Table {
+    let mut table = Table::default();
+    table.add_with_default("idempotency_key", scenario.third_party.idempotency_key, false);
+    table
+}
+
+fn resource(resource: &ResourceSettings, is_only_one: bool) -> (String, Table) {
     let (mut table, default) = (Table::default(), ResourceSettings::new(resource.kind));
     table.add_keyword("kind", &KINDS, resource.kind, ResourceSettings::default().kind);
     table.add_with_default("initial", resource.initial, default.initial);
-    table.add_with_default("cells", &resource.cells, &default.cells);
+    match &resource.cells[..] {
+        [name] if !is_only_one => table.add("name", name),
+        _ => table.add_with_default("cells", &resource.cells, &default.cells),
+    }
     table.add_some("guard", resource.guard.map(|guard| keyword(&GUARDS, &guard)));
-    table.add_keyword("stored_in", &STORES, resource.stored_in, default.stored_in);
+    table.add_with_default("fence_reads", resource.fence_reads, default.fence_reads);
+    table.add_with_default("idempotency_key", resource.idempotency_key, default.idempotency_key);
+    let engine = if resource.stored_in == ResourceStore::Database { resource.engine } else { default.engine };
+    table.add_keyword("stored_in", &STORES, (resource.stored_in, engine), (default.stored_in, default.engine));
     table.add_with_default("resolution", resource.resolution, default.resolution);
     table.add_keyword("duplicate", &DUPLICATE_COSTS, resource.duplicate, default.duplicate);
     let names = |guards: &Vec<_>| Vec::from_iter(guards.iter().map(|guard| keyword(&GUARDS, guard)));
     table.add_some("possible_guards", resource.possible_guards.as_ref().map(names));
-    table
+    match resource.cells.first() {
+        Some(cell) if !is_only_one => (format!("resource.{cell}"), table),
+        _ => ("resource".to_owned(), table),
+    }
 }
 
 /// Iterates over the keys whose values differ from those in `base`, with strings unquoted.

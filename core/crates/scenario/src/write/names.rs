@@ -35,6 +35,7 @@ impl Names {
             Machine::Client(client) => self.client(client),
             Machine::Node(node) => self.node(node),
             Machine::Resource => "resource".to_owned(),
+            Machine::ThirdParty => "third-party".to_owned(),
         }
     }
 

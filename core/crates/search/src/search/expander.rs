@@ -5,7 +5,6 @@
 //!
 //! An *order branch* runs the events of one [instant](locklab_history::time::Time) in another order.
 
-use locklab_checker::Property;
 use locklab_history::choices::ChoicePoint;
 use locklab_history::{EndReason, Event, EventKind};
 use locklab_simulator::{StepStatus, idle_limit};
@@ -342,11 +341,10 @@ impl Expander<'_> {
         self.lane.expanded += 1;
         for index in 0..self.lane.properties.len() {
             let result = &self.lane.properties[index];
-            let is_violated = world.sink().checker.is_violated(result.property);
-            // A later write can restore a lost update, so that property is decided at the end.
-            let is_decided = is_finished || result.property != Property::NoLostUpdate;
+            let is_decided = is_finished || !result.property.is_accounted();
+            let is_violated = is_decided && world.sink().checker.is_violated(result.property);
             let is_cheaper = || !result.has_counterexample_within(self.property_cost(result, world));
-            if is_violated && is_decided && !result.is_abandoned() && is_cheaper() {
+            if is_violated && !result.is_abandoned() && is_cheaper() {
                 let layer = self.lane.frontier.layer();
                 let counterexample = Counterexample::new(&self.lane.plan, result.property, layer, world);
                 self.lane.properties[index].record(counterexample);

@@ -180,7 +180,7 @@ fn summary(search: &Search) -> String {
 fn pause_gives_replayable_counterexamples() {
     let search = search("token-lua", "pause=1", &Property::ALL);
     expect_test::expect![[r#"
-        938 states
+        931 states
         mutual-exclusion: violated at 0.45s by [{ pause = "A", for = "301.001ms", at = "A.acquire-sent" }] [] until None
         no-overrun: violated at 0.401s by [{ pause = "A", for = "301.001ms", at = "A.acquire-sent" }] [] until None
         no-stale-write: violated at 0.450001s by [{ pause = "A", for = "300.001ms", at = "A.before-write" }] [] until None
@@ -195,6 +195,7 @@ fn pause_gives_replayable_counterexamples() {
         fencing-monotonic: not applicable
         no-oversell: not applicable
         exactly-once: not applicable
+        all-or-nothing: not applicable
         no-missed-run: not applicable
         fairness: not applicable
     "#]]
@@ -224,6 +225,7 @@ fn lease_tolerates_a_crash() {
         fencing-monotonic: not applicable
         no-oversell: not applicable
         exactly-once: not applicable
+        all-or-nothing: not applicable
         no-missed-run: not applicable
         fairness: not applicable
     "#]]

@@ -277,6 +277,10 @@ impl<'a> Executor<'a> {
                 }
                 (_, None) => false,
             };
+            let others = self.database.sessions.iter_mut().filter_map(|(_, other)| other.transaction.as_mut());
+            for read_view in others.filter_map(|other| other.read_view.as_mut()) {
+                read_view.try_insert((table.name.clone(), key.clone()), row.committed.clone());
+            }
             row.committed = pending.values;
             if is_created {
                 self.database.rows_created += 1;

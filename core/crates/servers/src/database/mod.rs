@@ -6,6 +6,7 @@
 //!   row locks then pass to the waiters in FIFO order.
 //! - The isolation level is `READ COMMITTED`: a statement sees the rows committed before it began, plus its own
 //!   transaction's changes. After waiting for a row, it re-evaluates `WHERE` and skips the row if it no longer matches.
+//!   [`Engine::Mysql`] selects MySQL's default level instead.
 //! - A waiter checks for a deadlock once, after `deadlock_timeout`, and fails with 40P01 if it is part of a cycle.
 //! - A session-level advisory lock belongs to the session. A connection pooler in transaction mode can hand that
 //!   session, with the lock, to another client.
@@ -60,7 +61,7 @@ mod tests;
 
 pub use datum::{Datum, Type};
 pub use error::SqlError;
-pub use settings::{ConnectionMode, DatabaseConfig};
+pub use settings::{ConnectionMode, DatabaseConfig, Engine};
 
 use std::sync::Arc;
 

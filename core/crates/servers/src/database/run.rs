@@ -3,12 +3,12 @@
 //! A statement first takes a *snapshot* of the rows that match it, and then locks and changes them one by one. If it
 //! must wait for a lock, its [`Progress`] records where it resumes.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use litemap::LiteMap;
 use locklab_history::wire::Reply;
 
-use super::SqlError;
 use super::datum::Datum;
 use super::executor::{Executor, Step};
 use super::locks::{LockTarget, Scope as LockScope};
@@ -18,6 +18,7 @@ use super::sql::{
     Advisory, AdvisoryCall, AdvisoryKey, Column, Locking, Predicate, ResultShape, SqlExpression, SqlStatement,
 };
 use super::table::{EvalContext, Pending, Table, Values};
+use super::{Engine, SqlError};
 
 /// The per-row work of an `UPDATE`, a `DELETE` or a `SELECT ... FOR UPDATE`.
 struct Scan<'a> {
@@ -90,11 +91,45 @@ impl Executor<'_> {
             relation.column(column)?;
             check_names(relation, expression)?;
         }
+        let is_plain_read = matches!(statement, SqlStatement::Select { locking: None, .. });
+        if is_plain_read
+            && self.database.settings.engine == Engine::Mysql
+            && let Some(transaction) = self.session_mut(session).and_then(|state| state.transaction.as_mut())
+        {
+            transaction.read_view.get_or_insert_default();
+        }
+        self.matching_rows(session, self.table(table)?, filter, is_plain_read)
+    }
+
+    fn matching_rows(
+        &self,
+        session: SessionId,
+        relation: &Table,
+        filter: &[Predicate],
+        is_plain_read: bool,
+    ) -> Result<Vec<SnapshotRow>, SqlError> {
+        let transaction = self.database.sessions.get(&session).and_then(|state| state.transaction.as_ref());
+        let read_view = transaction.and_then(|transaction| transaction.read_view.as_ref()).filter(|_| is_plain_read);
+        let keys: BTreeSet<Datum> = match relation.key_in(filter) {
+            Some(key) => BTreeSet::from([key]),
+            None => {
+                let changed = read_view.iter().flat_map(|view| view.keys()).filter(|(name, _)| *name == relation.name);
+                relation.rows.keys().chain(changed.map(|(_, key)| key)).cloned().collect()
+            }
+        };
+        // InnoDB locks each row that it visits before it evaluates the filter.
+        let locks_first = !is_plain_read && self.database.settings.engine == Engine::Mysql;
         let mut rows = Vec::new();
-        for key in relation.rows.keys() {
-            let Some(values) = relation.visible_row(key, session) else { continue };
-            if self.eval_context(session, relation, Some(values)).matches(filter)? {
-                rows.push(SnapshotRow { key: key.clone(), values: values.clone(), row_id: relation.row_id(key) });
+        for key in keys {
+            let row = (relation.name.clone(), key.clone());
+            let is_own = transaction.is_some_and(|transaction| transaction.touched.contains(&row));
+            let visible = match read_view.and_then(|view| view.get(&row)) {
+                Some(old) if !is_own => old.as_ref(),
+                _ => relation.visible_row(&key, session),
+            };
+            let Some(values) = visible else { continue };
+            if locks_first || self.eval_context(session, relation, Some(values)).matches(filter)? {
+                rows.push(SnapshotRow { row_id: relation.row_id(&key), key, values: values.clone() });
             }
         }
         Ok(rows)

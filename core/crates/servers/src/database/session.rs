@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use litemap::LiteMap;
 use locklab_history::time::Span;
 use locklab_history::wire::ClientId;
 
@@ -45,7 +46,12 @@ pub(super) struct Transaction {
     pub touched: BTreeSet<(Arc<str>, Datum)>,
     /// The time at which the last statement finished, or `None` while a statement is running.
     pub idle_since: Option<i64>,
+    /// `Some` once a plain read has taken a snapshot under `REPEATABLE READ`.
+    pub read_view: Option<ReadView>,
 }
+
+/// The rows that others have changed since a snapshot, as they were then. `None` is a row that did not exist.
+pub(super) type ReadView = LiteMap<(Arc<str>, Datum), Option<Values>>;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) enum TransactionKind {
@@ -113,6 +119,6 @@ impl Session {
 
 impl Transaction {
     pub fn new(kind: TransactionKind, began: i64) -> Transaction {
-        Transaction { kind, began, touched: BTreeSet::new(), idle_since: None }
+        Transaction { kind, began, touched: BTreeSet::new(), idle_since: None, read_view: None }
     }
 }

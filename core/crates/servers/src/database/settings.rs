@@ -11,6 +11,21 @@ pub struct DatabaseConfig {
     pub deadlock_timeout: Span,
     /// The time until the server detects a dead connection (`tcp_keepalives_idle` plus the probes).
     pub keep_alive: Span,
+    /// Whose isolation level the server has.
+    pub engine: Engine,
+}
+
+/// A database at its default isolation level. The statements are in PostgreSQL's syntax for both.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+pub enum Engine {
+    /// `READ COMMITTED`: each statement sees the rows that were committed before it began.
+    #[default]
+    Postgres,
+    /// InnoDB's `REPEATABLE READ`: a transaction's first plain read, of any row, takes the snapshot that all its plain
+    /// reads see. `UPDATE` and `FOR UPDATE` lock the row first, and then see its newest committed version.
+    ///
+    /// Source: "Consistent Nonlocking Reads" in the MySQL manual.
+    Mysql,
 }
 
 /// The mapping from client connections to server sessions.
@@ -33,6 +48,7 @@ impl Default for DatabaseConfig {
             connection_mode: ConnectionMode::Direct,
             deadlock_timeout: Span::from_secs(1),
             keep_alive: Span::ZERO,
+            engine: Engine::Postgres,
         }
     }
 }

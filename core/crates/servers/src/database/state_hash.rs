@@ -2,7 +2,7 @@
 
 use std::hash::{Hash, Hasher};
 
-use locklab_history::time::LocalTime;
+use locklab_history::time::{LocalTime, Span};
 
 use super::datum::Datum;
 use super::session::{LockWait, Progress, Session, SnapshotRow, Transaction};
@@ -72,16 +72,18 @@ impl Session {
         let Session { opened, peer, timeouts, transaction, waiting, orphaned, partitioned_at } = self;
         (peer, timeouts, orphaned, transaction.is_some(), waiting.is_some()).hash(hasher);
         partitioned_at.map(|at| now.monotonic - at).hash(hasher);
-        if let Some(Transaction { kind, began, touched, idle_since }) = transaction {
-            (kind, now.wall - began, touched).hash(hasher);
-            idle_since.map(|at| now.monotonic - at).hash(hasher);
+        if let Some(Transaction { kind, began, touched, idle_since, read_view }) = transaction {
+            (kind, now.wall - began, touched, read_view).hash(hasher);
+            // A duration matters only while a timer measures it.
+            idle_since.filter(|_| timeouts.idle > Span::ZERO).map(|at| now.monotonic - at).hash(hasher);
         }
         if let Some(LockWait { progress, target, since, deadlock_checked }) = waiting {
             // `Database::hash_snapshot` covers the snapshot.
             let Progress { statement, snapshot: _, processed, rows_affected, rows, started } = progress;
-            (target, now.monotonic - since, deadlock_checked).hash(hasher);
+            let is_wait_timed = !deadlock_checked || timeouts.lock > Span::ZERO;
+            (target, is_wait_timed.then(|| now.monotonic - since), deadlock_checked).hash(hasher);
             (statement, processed, rows_affected, rows).hash(hasher);
-            (now.monotonic - started).hash(hasher);
+            (timeouts.statement > Span::ZERO).then(|| now.monotonic - started).hash(hasher);
         }
         // Only a pooler acts on the age of a session.
         if matches!(mode, ConnectionMode::Pooled { .. }) {

@@ -72,6 +72,19 @@ impl Table {
         }
     }
 
+    /// Returns the only primary key that `filter` can match, if its first condition names one.
+    pub fn key_in(&self, filter: &[Predicate]) -> Option<Datum> {
+        let primary = &self.columns[self.primary];
+        match filter.first()? {
+            Predicate { column, comparison: SqlComparison::Equal, expression: SqlExpression::Quoted(key) }
+                if *column == primary.name =>
+            {
+                primary.kind.parse_literal(key).ok()
+            }
+            _ => None,
+        }
+    }
+
     /// Returns the id of the committed row with this key, or 0 if there is none.
     pub fn row_id(&self, key: &Datum) -> u64 {
         self.rows.get(key).map_or(0, |row| row.row_id)

@@ -74,16 +74,19 @@ impl<B: Backend, S: Sink> World<B, S> {
             | Pending::ServerDeadline(target) => *target == node,
             Pending::Recovery(Recovery::Failover(_)) => true,
             Pending::Replicate { replica, .. } => node == *replica || Some(node) == self.master_of(*replica),
-            Pending::Client { .. } | Pending::ResourceRequest { .. } | Pending::Inject(_) | Pending::Recovery(_) => {
-                false
-            }
+            Pending::Client { .. }
+            | Pending::ResourceRequest { .. }
+            | Pending::CloseDatabase(_)
+            | Pending::DatabaseDeadline
+            | Pending::Inject(_)
+            | Pending::Recovery(_) => false,
         }
     }
 
     /// Returns whether the pending event can make a client reach `node` at the same instant, over a zero-latency link.
     fn may_reach_immediately(&self, node: NodeId, item: &Pending) -> bool {
-        let (Pending::Client { client, .. } | Pending::Recovery(Recovery::Restart(client) | Recovery::Resume(client))) =
-            item
+        let (Pending::Client { client, .. }
+        | Pending::Recovery(Recovery::Restart(client) | Recovery::Redeliver(client) | Recovery::Resume(client))) = item
         else {
             return false;
         };
@@ -100,11 +103,10 @@ impl<B: Backend, S: Sink> World<B, S> {
                 self.faultable_nodes().for_each(|node| self.offer_node_faults(node, offer));
             }
             InjectionPoint::Received(client) => self.offer_client_faults(client, offer),
-            InjectionPoint::BeforeResourceRequest(client) => {
+            InjectionPoint::BeforeResourceRequest(client, step) => {
                 self.offer_client_faults(client, offer);
                 // A request to a resource on the lock's server is a command, which gets its message faults at `Sent`.
-                let is_standalone_resource = self.plan.resource_observer.is_none();
-                if is_standalone_resource {
+                if !self.plan.data.sends_command(step, self.plan.clients[usize::from(client.0)].cell) {
                     self.offer_message_faults(client, offer);
                 }
             }

@@ -81,10 +81,13 @@ impl<B: Backend, S: Sink> World<B, S> {
         };
         self.queue.unpark(at, |item| match item {
             Pending::Request { client, message, .. } => is_released(*client, message.request),
-            Pending::ResourceRequest { client, request, .. } => {
-                (*client, *request) == (delayed.client, delayed.request)
+            Pending::ResourceRequest { to, request } => {
+                let is_behind = self.plan.has_session_with(*to) && next_delayed.is_none_or(|next| request.id < next);
+                request.client == delayed.client && (request.id == delayed.request || is_behind)
             }
-            Pending::CloseConnection { client, .. } => *client == delayed.client && next_delayed.is_none(),
+            Pending::CloseConnection { client, .. } | Pending::CloseDatabase(client) => {
+                *client == delayed.client && next_delayed.is_none()
+            }
             Pending::Client {
                 client,
                 item: ClientItem::Reply { request, .. } | ClientItem::ResourceReply { request, .. },

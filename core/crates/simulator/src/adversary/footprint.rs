@@ -15,6 +15,7 @@ use locklab_history::wire::{ClientId, NodeId};
 use locklab_history::{ClientEvent, EventKind};
 
 use super::budget::{FaultBudget, FaultClass};
+use crate::data::DataRequest;
 use crate::state::{Pending, Recovery};
 
 /// The effects of one search step. The default is the footprint of a global step.
@@ -36,7 +37,7 @@ impl Footprint {
         let (client, node) = match *item {
             Pending::Request { client, node, .. } => (client, Some(node)),
             Pending::Client { client, .. }
-            | Pending::ResourceRequest { client, .. }
+            | Pending::ResourceRequest { request: DataRequest { client, .. }, .. }
             | Pending::Recovery(Recovery::Restart(client)) => (client, None),
             _ => return Footprint::default(),
         };

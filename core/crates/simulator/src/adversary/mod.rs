@@ -86,7 +86,7 @@ pub(super) enum InjectionPoint {
     /// A client reached a milestone.
     Client(ClientId),
     /// A client is about to send a request to the resource.
-    BeforeResourceRequest(ClientId),
+    BeforeResourceRequest(ClientId, ClientStep),
     /// A client's command is about to go on the wire.
     Sent(ClientId),
     /// A client received a reply.
@@ -99,9 +99,7 @@ impl InjectionPoint {
     /// Returns the injection point that follows a client event.
     pub fn after(client: ClientId, event: &ClientEvent) -> InjectionPoint {
         match event {
-            ClientEvent::Step { step } if *step == ClientStep::Read || step.is_write() => {
-                InjectionPoint::BeforeResourceRequest(client)
-            }
+            ClientEvent::Step { step } if step.is_request() => InjectionPoint::BeforeResourceRequest(client, *step),
             event if trigger::is_milestone(event) => InjectionPoint::Client(client),
             _ => InjectionPoint::None,
         }
@@ -243,11 +241,13 @@ impl<B: Backend, S: Sink> World<B, S> {
                 let start = self.begin_step(&item, is_race);
                 self.dispatch(item)?;
                 self.inject_triggered()?;
+                self.report_stored_values();
                 // `start` does not cover the overtaking commands. `None` makes the step conflict with all others.
                 self.end_step(if was_overtaken { None } else { start });
             }
             _ => {
                 self.advance_to(expiry)?;
+                self.report_stored_values();
                 self.end_step(None);
             }
         }

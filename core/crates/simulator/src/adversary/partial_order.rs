@@ -97,7 +97,7 @@ impl<B: Backend, S: Sink> World<B, S> {
     /// Returns whether a disconnect of `client` could release session locks or a position in a wait queue.
     fn disconnect_affects_others(&self, client: ClientId) -> bool {
         let waits = |node: &NodeState| node.blocked.iter().any(|blocked| blocked.client == client);
-        self.plan.topology == Topology::Database || self.nodes.iter().any(waits)
+        self.plan.topology == Topology::Database || self.plan.data.has_sessions() || self.nodes.iter().any(waits)
     }
 
     /// Starts tracking the step that dispatches `item`, or returns `None` if it may conflict with any other.
@@ -107,7 +107,11 @@ impl<B: Backend, S: Sink> World<B, S> {
         let adversary = self.adversary.as_mut()?;
         // The step cannot be classified without events, which a disabled sink suppresses. Nor is it independent if
         // threads share their state, or if closing a database connection ends a transaction.
-        if !S::ENABLED || self.plan.has_threads() || self.plan.topology == Topology::Database {
+        if !S::ENABLED
+            || self.plan.has_threads()
+            || self.plan.topology == Topology::Database
+            || self.plan.data.has_sessions()
+        {
             return None;
         }
         adversary.footprint = Footprint::new(item);

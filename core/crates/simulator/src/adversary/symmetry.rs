@@ -50,7 +50,7 @@ impl Plan {
             (1..self.nodes.len()).all(|node| link(node) == link(0))
         };
         matches!(self.topology, Topology::Independent { nodes: 2.. })
-            && self.resource_observer.is_none()
+            && !self.data.is_colocated()
             && !self.has_threads()
             && self
                 .clients

@@ -2,7 +2,7 @@
 
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::ClientId;
-use locklab_history::{ClientEvent, EventKind, History, LockEvent, Operation};
+use locklab_history::{Access, ClientEvent, EventKind, History, LockEvent};
 use locklab_scenario::{FaultKind, FaultTime, MessageDirection};
 
 /// An event at which a fault can be injected.
@@ -79,7 +79,9 @@ fn activity(kind: &EventKind, target: ClientId) -> Option<Activity> {
         EventKind::Executed { client: Some(client), .. } if *client == target => Some(Activity::Executed),
         EventKind::Received { client, .. } if *client == target => Some(Activity::Other),
         EventKind::Client { client, event } if *client == target => Some(match event {
-            ClientEvent::ResourceRequest { operation, .. } if *operation != Operation::Read => Activity::SentToResource,
+            ClientEvent::ResourceRequest { access, .. } if access.is_effect() || *access == Access::Commit => {
+                Activity::SentToResource
+            }
             _ => Activity::Other,
         }),
         _ => None,
@@ -92,7 +94,7 @@ fn next_phase(phase: ClientPhase, kind: &EventKind) -> ClientPhase {
         ClientEvent::Entered { .. } => ClientPhase::Holding,
         ClientEvent::Lock { event: LockEvent::OwnershipChecked { .. }, .. } => ClientPhase::Checked,
         // Once the write is sent, a pause no longer separates it from the check.
-        ClientEvent::ResourceRequest { operation, .. } if *operation != Operation::Read => ClientPhase::Holding,
+        ClientEvent::ResourceRequest { access, .. } if access.is_effect() => ClientPhase::Holding,
         ClientEvent::Left { .. } => ClientPhase::Releasing,
         _ => phase,
     }

@@ -4,12 +4,12 @@
 use locklab_explain::names::{self, clock_offset};
 use locklab_history::time::{Short, Span};
 use locklab_history::wire::{ClientId, NodeId, Record, RecordValue};
-use locklab_history::{CellId, ClientStep, Guard, Machine, NodeRole, ResourceKind};
+use locklab_history::{ClientStep, Guard, Machine, NodeRole};
 use locklab_i18n::{Text, tr};
 
 use super::Diagram;
 use crate::scene::value;
-use crate::state::{highest_token, record_value};
+use crate::state::{highest_token, record_value, third_party_state, uncommitted_value};
 use crate::{Belief, ClientSnapshot, LaneOwner, NodeSnapshot, Tone};
 
 /// The maximum number of keys or resource cells on a card.
@@ -41,7 +41,7 @@ pub(super) enum Row {
 }
 
 impl Diagram<'_> {
-    /// Returns the cards of the servers, the clients and the resource.
+    /// Returns the cards of the servers, of the clients, and of the resources and the third party.
     pub(super) fn tiers(&self) -> [Vec<Card>; 3] {
         let nodes = (0..=u8::MAX).map(NodeId).zip(&self.snapshot.nodes);
         // Like the timeline (the scene), omit the shards of a cluster on whose lanes nothing is drawn.
@@ -50,7 +50,11 @@ impl Diagram<'_> {
         let nodes = nodes.filter(|(_, node)| shards.contains(&node.shard)).map(|(id, node)| self.node_card(id, node));
         let clients =
             self.snapshot.clients.iter().enumerate().map(|(id, client)| self.client_card(ClientId(id as u16), client));
-        [nodes.collect(), clients.collect(), vec![self.resource_card()]]
+        [
+            nodes.collect(),
+            clients.collect(),
+            [self.resource_card()].into_iter().chain(self.third_party_card()).collect(),
+        ]
     }
 
     fn node_card(&self, id: NodeId, node: &NodeSnapshot) -> Card {
@@ -190,29 +194,33 @@ impl Diagram<'_> {
         Card { machine: Machine::Client(id), name, condition, rows: vec![Row::Note(Tone::Plain, status), lease] }
     }
 
+    /// Returns one card for all resources, with a row for each cell.
     fn resource_card(&self) -> Card {
-        let resource = &self.header.resource;
-        let rows = resource.cells.iter().enumerate().map(|(index, name)| {
-            let cell = self.snapshot.cells.get(&CellId(index as u8));
-            let initial =
-                if resource.kind == ResourceKind::Register { String::new() } else { resource.initial.to_string() };
-            let value = value(cell.map_or(&initial, |cell| &cell.value));
-            let value = if resource.cells.len() > 1 { tr!("{name} = {value}", name, value) } else { value };
+        let cells = &self.snapshot.cells;
+        let rows = self.header.cells().zip(cells).map(|((name, resource), cell)| {
+            let stored = cell.stored.as_ref();
+            let value = stored.map_or_else(|| tr!("unreadable"), |stored| value(&stored.value));
+            let value = if cells.len() > 1 { tr!("{name} = {value}", name, value) } else { value };
             // What the resource's guard compares a request with.
             let checked = match resource.guard {
-                Guard::Fencing => cell.and_then(highest_token),
-                Guard::Version => Some(tr!("version {version}", version = cell.map_or(0, |cell| cell.version))),
+                Guard::Fencing => highest_token(cell),
+                Guard::Version => stored.map(|stored| tr!("version {version}", version = stored.version)),
                 Guard::None | Guard::Timestamp | Guard::UniqueKey | Guard::StateMachine => None,
             };
-            let detailed = checked.map(|checked| tr!("{value} · {checked}", value, checked));
+            let detail = uncommitted_value(self.header, cell).or(checked);
+            let detailed = detail.map(|detail| tr!("{value} · {detail}", value, detail));
             Row::Value(detailed.into_iter().chain([value]).collect())
         });
-        Card {
-            machine: Machine::Resource,
-            name: self.lane_name(LaneOwner::Resource),
-            condition: "running",
-            rows: fixed_rows(rows.collect(), resource.cells.len()),
-        }
+        let name =
+            if self.header.resources.len() > 1 { tr!("resources") } else { self.lane_name(LaneOwner::Resource(0)) };
+        Card { machine: Machine::Resource, name, condition: "running", rows: fixed_rows(rows.collect(), cells.len()) }
+    }
+
+    fn third_party_card(&self) -> Option<Card> {
+        let parts = third_party_state(self.snapshot.third_party?);
+        let row = Row::Note(Tone::Plain, vec![Text::join_clauses(parts.clone()), parts[0].clone()]);
+        let name = self.lane_name(LaneOwner::ThirdParty);
+        Some(Card { machine: Machine::ThirdParty, name, condition: "running", rows: vec![row] })
     }
 
     fn lane_name(&self, owner: LaneOwner) -> Text {

@@ -57,7 +57,7 @@ impl Diagram<'_> {
             None => painter.title(&self.heading(), WIDTH / 2, 13, WIDTH),
         }
         // A client has room for two labels: above it for its last message to or from a server, and below it for its
-        // last message to or from the resource.
+        // last message to or from a resource or the third party.
         let (mut above, mut below) = (BTreeMap::new(), BTreeMap::new());
         for link in self.links() {
             let (Some(from), Some(to)) = (frames.get(&link.from), frames.get(&link.to)) else { continue };
@@ -65,7 +65,8 @@ impl Diagram<'_> {
             if let (LinkKind::Message { label, .. }, Some(client)) =
                 (link.kind, link.from.client().or(link.to.client()))
             {
-                let labels = if [link.from, link.to].contains(&Machine::Resource) { &mut below } else { &mut above };
+                let has_server = [link.from, link.to].iter().any(|end| matches!(end, Machine::Node(_)));
+                let labels = if has_server { &mut above } else { &mut below };
                 labels.insert(client, label);
             }
         }

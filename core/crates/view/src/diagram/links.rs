@@ -16,7 +16,7 @@ use locklab_history::{ActiveFault, Header, Machine};
 use locklab_i18n::{Text, tr};
 
 use super::Diagram;
-use crate::{Element, Exchange, ExchangeTarget, Focus, LaneId, LaneOwner, Point, Tone};
+use crate::{Element, Exchange, Focus, LaneId, LaneOwner, Point, Tone};
 
 pub(super) struct Link {
     pub from: Machine,
@@ -64,6 +64,9 @@ impl Diagram<'_> {
         let clients = (0..self.header.clients.len()).map(|id| Machine::Client(ClientId(id as u16)));
         let connect = |to| clients.clone().map(move |from| Link { from, to, kind: LinkKind::Connection });
         let mut links: Vec<Link> = connect(Machine::Resource).collect();
+        if self.snapshot.third_party.is_some() {
+            links.extend(connect(Machine::ThirdParty));
+        }
         for id in (0..=u8::MAX).map(NodeId).take(self.header.nodes.len()).filter(|id| !self.snapshot.is_down(*id)) {
             match self.master_of(id) {
                 Some(master) if self.snapshot.is_down(master) => {}
@@ -107,7 +110,7 @@ impl Diagram<'_> {
         let executed = exchange.executed?;
         if let Some(progress) = progress_between(exchange.sent, executed.time) {
             // The label of a resource request states its result, which is not known yet, so show the request itself.
-            let label = if is_for_resource(exchange) { &exchange.request } else { &exchange.label };
+            let label = if exchange.is_command() { &exchange.label } else { &exchange.request };
             return self.message((exchange.client, exchange.server), exchange.tone, label.clone(), progress);
         }
         // The server has not answered a command that blocks, so no reply is in flight.
@@ -138,11 +141,11 @@ impl Diagram<'_> {
         let step = self.step.filter(|step| step.at.time == self.snapshot.at);
         let Some(Element::Exchange(index)) = step.and_then(|step| step.element) else { return Vec::new() };
         let Some((current, earlier)) = self.scene.exchanges[..=index as usize].split_last() else { return Vec::new() };
-        if is_for_resource(current) {
+        if !current.is_command() {
             return vec![current];
         }
         let mut same_instant = earlier.iter().rev().take_while(|other| other.sent.time == self.snapshot.at);
-        same_instant.find(|other| is_for_resource(other)).into_iter().chain([current]).collect()
+        same_instant.find(|other| !other.is_command()).into_iter().chain([current]).collect()
     }
 
     /// Returns the request of `exchange` if it has arrived or is lost.
@@ -157,7 +160,7 @@ impl Diagram<'_> {
                 return None;
             }
             // A resource request's label already states the result, and a blocked command has no reply to show yet.
-            Some(_) if is_for_resource(exchange) || is_blocked => (exchange.label.clone(), Progress::Arrived),
+            Some(_) if !exchange.is_command() || is_blocked => (exchange.label.clone(), Progress::Arrived),
             Some(_) => (exchange.label_with_reply(), Progress::Arrived),
         };
         // A fan is the copies of one request to the nodes of a quorum. In a diagram with a focus, the copies share the
@@ -180,14 +183,10 @@ impl Diagram<'_> {
         let machine = |lane: LaneId| match self.scene.lanes[usize::from(lane.0)].owner {
             LaneOwner::Client(client) => Some(Machine::Client(client)),
             LaneOwner::Node(node) => Some(Machine::Node(node)),
-            LaneOwner::Resource => Some(Machine::Resource),
+            LaneOwner::Resource(_) => Some(Machine::Resource),
+            LaneOwner::ThirdParty => Some(Machine::ThirdParty),
             LaneOwner::Faults | LaneOwner::Lock(_) => None,
         };
         Some(Link { from: machine(from)?, to: machine(to)?, kind: LinkKind::Message { tone, label, progress } })
     }
-}
-
-/// Returns whether `exchange` reads or writes the resource, rather than being a command to the lock service.
-fn is_for_resource(exchange: &Exchange) -> bool {
-    !matches!(exchange.target, ExchangeTarget::Service(_))
 }

@@ -56,7 +56,9 @@ impl TextTone {
 impl From<RunVerdict> for TextTone {
     fn from(verdict: RunVerdict) -> TextTone {
         match verdict {
-            RunVerdict::DataCorrupted | RunVerdict::RunsMissed | RunVerdict::LockViolated => TextTone::Error,
+            RunVerdict::DataCorrupted | RunVerdict::HalfDone | RunVerdict::RunsMissed | RunVerdict::LockViolated => {
+                TextTone::Error
+            }
             RunVerdict::DataSafe | RunVerdict::Unknown | RunVerdict::NotTested => TextTone::Warning,
             RunVerdict::NoViolations => TextTone::Success,
         }

@@ -130,7 +130,7 @@ mod tests {
             page.split("id=\"steps\">").nth(1).and_then(|rest| rest.split("</script>").next()).expect("the steps");
         let steps: Vec<serde_json::Value> = serde_json::from_str(data).expect("JSON");
         assert!(steps.len() > 15);
-        let machines = history.header.clients.len() + history.header.nodes.len() + history.header.resource.cells.len();
+        let machines = history.header.clients.len() + history.header.nodes.len() + history.header.cells().count();
         for step in &steps {
             let element = step["element"].as_str().expect("an element");
             assert!(page.contains(&format!("id=\"wide-{element}\"")), "{element}");

@@ -44,7 +44,11 @@ impl Builder<'_> {
         // the last of them, move the survivors to the new master's lane.
         let is_failover_effect = matches!(
             event.kind,
-            EventKind::Key { .. } | EventKind::Grant { .. } | EventKind::Fault(_) | EventKind::Clock { .. }
+            EventKind::Key { .. }
+                | EventKind::Grant { .. }
+                | EventKind::Fault(_)
+                | EventKind::Clock { .. }
+                | EventKind::Stored { .. }
         );
         if let Some((promoted, master)) =
             self.pending_failover.take_if(|(promoted, _)| !is_failover_effect || promoted.time < point.time)
@@ -59,6 +63,7 @@ impl Builder<'_> {
             | EventKind::RequestFailed { .. }
             | EventKind::Pushed { .. } => self.on_network_event(point, &event.kind),
             EventKind::Effect(effect) => self.on_effect(point, effect),
+            EventKind::Stored { cell, value } => self.on_stored(point, *cell, value.as_ref()),
             EventKind::Client { client, event } => self.on_client_event(point, *client, event),
             EventKind::Key { node, key, change, record, by } => {
                 let creator = record.as_ref().and_then(|record| record.created_by).or(*by);

@@ -1,10 +1,10 @@
 //! A scene (a timeline) under construction, with the operations that add its marks (instants) and bars (intervals).
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use locklab_history::time::Time;
 use locklab_history::wire::{ClientId, LockId, NodeId};
-use locklab_history::{ActiveFault, ActiveFaults, GrantId, Header, History, LeaseIndex, Machine};
+use locklab_history::{ActiveFault, ActiveFaults, CellId, GrantId, Header, History, LeaseIndex, Machine};
 use locklab_i18n::Text;
 
 use super::exchange_index::ExchangeIndex;
@@ -45,6 +45,8 @@ pub(super) struct Builder<'h> {
     /// The point and the new master of a failover whose surviving leases have not yet moved to that master's lane.
     pub(super) pending_failover: Option<(Point, NodeId)>,
     pub(super) exchanges: ExchangeIndex,
+    /// The cell and version of each update that was made in a transaction and has not been committed.
+    pub(super) uncommitted: BTreeSet<(CellId, u32)>,
 }
 
 impl<'h> Builder<'h> {
@@ -81,6 +83,7 @@ impl<'h> Builder<'h> {
             changed_shard: NodeId(0),
             pending_failover: None,
             exchanges: ExchangeIndex::default(),
+            uncommitted: BTreeSet::new(),
         }
     }
 

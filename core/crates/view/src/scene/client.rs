@@ -16,8 +16,12 @@ impl Builder<'_> {
         let owner = LaneOwner::Client(client);
         let tone = Tone::Client(client);
         match event {
-            ClientEvent::Started { run } => {
+            ClientEvent::Started { run, .. } => {
                 self.add_note(owner, point, Prominence::Low, tr!("{name} starts run {run}", name, run))
+            }
+            ClientEvent::Requeued { delivery } => {
+                let description = tr!("{name}'s operation is requeued for delivery {delivery}", name, delivery);
+                self.add_mark(owner, point, MarkKind::Note, tone, Prominence::High, tr!("requeued"), description)
             }
             ClientEvent::Step { step } => {
                 self.close(BarKey::Work(client), point);
@@ -35,7 +39,12 @@ impl Builder<'_> {
                         description,
                     );
                 }
-                self.add_note(owner, point, Prominence::Low, tr!("{name}: {step}", name, step = step.to_string()))
+                self.add_note(
+                    owner,
+                    point,
+                    Prominence::Low,
+                    tr!("{name}: {step}", name, step = messages::step_text(self.header, *step)),
+                )
             }
             ClientEvent::Entered { lock, hold, .. } => self.on_enter(point, client, *lock, *hold),
             ClientEvent::Left { lock, hold, reason } => {
@@ -53,8 +62,8 @@ impl Builder<'_> {
                 )
             }
             ClientEvent::Lock { lock, event } => self.on_lock_event(point, client, *lock, event),
-            ClientEvent::ResourceRequest { request, operation, cell } => {
-                self.on_resource_request(point, client, *request, *operation, *cell)
+            ClientEvent::ResourceRequest { request, access, cell, .. } => {
+                self.on_resource_request(point, client, *request, *access, *cell)
             }
             ClientEvent::ResourceReply { request, .. } => self.on_resource_reply(point, client, *request, true),
             ClientEvent::ResourceTimeout { request } => self.on_resource_reply(point, client, *request, false),

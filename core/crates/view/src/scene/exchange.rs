@@ -6,11 +6,12 @@
 use locklab_explain::names;
 use locklab_history::time::Span;
 use locklab_history::wire::{ClientId, Command, NodeId, RequestId};
-use locklab_history::{CellId, CodeLocation, Effect, EventKind, LossReason, Operation, Outcome, Phase};
+use locklab_history::{Access, CellId, CodeLocation, Effect, EventKind, LossReason, Outcome, Phase};
 use locklab_i18n::{Text, tr};
 
 use super::builder::Builder;
 use super::command::CommandKind;
+use super::lanes::recipient;
 use super::messages;
 use super::{Element, Exchange, ExchangeTarget, LaneOwner, MarkKind, Point, Prominence, Tone};
 
@@ -118,7 +119,7 @@ impl Builder<'_> {
         point: Point,
         client: ClientId,
         request: RequestId,
-        operation: Operation,
+        access: Access,
         cell: CellId,
     ) -> Element {
         let restart_boundary = self.exchanges.restart_boundary.get(&client).copied().unwrap_or(0);
@@ -126,49 +127,68 @@ impl Builder<'_> {
         // If a server hosts the resource, the request already has an exchange as a command to that server. An exchange
         // from before the client's restart is another request that had the same id.
         if let Some(index) = existing.filter(|index| *index >= restart_boundary) {
-            self.redirect_to_resource(index, operation, cell);
+            self.redirect_to_resource(index, access, cell);
             return Element::Exchange(index);
         }
-        let index = self.begin_resource_request(point, client, operation, cell);
+        let index = self.begin_resource_request(point, client, access, cell);
         self.exchanges.by_request.insert((client, request), index);
         Element::Exchange(index)
     }
 
     fn targets_resource(&self, index: u32) -> bool {
-        matches!(self.scene.exchanges[index as usize].target, ExchangeTarget::Read | ExchangeTarget::Write(_))
+        !self.scene.exchanges[index as usize].is_command()
     }
 
     /// Handles the resource's execution of a request.
     pub(super) fn on_effect(&mut self, point: Point, effect: &Effect) -> Element {
+        if let Some(element) = self.follow_transaction(point, effect) {
+            return element;
+        }
         let existing = self.exchanges.by_request.get(&(effect.client, effect.request)).copied();
-        let index = existing
-            .unwrap_or_else(|| self.begin_resource_request(point, effect.client, effect.operation, effect.cell));
+        let index =
+            existing.unwrap_or_else(|| self.begin_resource_request(point, effect.client, effect.access, effect.cell));
         self.exchanges.record_execution(point.time, effect.client, None, index);
-        let accepted = matches!(effect.outcome, Outcome::Accepted(_));
-        let reply_text = messages::outcome(self.header.resource.guard, effect);
+        let accepted = effect.outcome.result().is_some();
+        let guard = self.header.resource_of(effect.cell).guard;
+        let reply_text = messages::outcome(guard, effect);
         let token = self.display_token(effect.token.as_ref());
         let exchange = &mut self.scene.exchanges[index as usize];
-        if exchange.executed.is_some() {
-            let description = tr!("the request is delivered again: {reply_text}", reply_text);
-            return self.add_duplicate(LaneOwner::Resource, point, description);
+        if exchange.outcome.is_some() {
+            return self.on_duplicate_effect(point, effect, reply_text);
         }
-        (exchange.executed, exchange.outcome) = (Some(point), Some(effect.outcome.clone()));
-        exchange.operation = Some(effect.operation);
+        exchange.executed.get_or_insert(point);
+        exchange.outcome = Some(effect.outcome.clone());
+        exchange.access = Some(effect.access);
         if let Some(token) = &token
-            && effect.operation != Operation::Call
+            && effect.access != Access::Call
         {
             exchange.request = tr!("{request_text} with token {token}", request_text = exchange.request, token);
         }
         if let ExchangeTarget::Write(outcome) = &mut exchange.target {
             *outcome = Some(accepted);
         }
+        if let Outcome::Repeated(_) = effect.outcome {
+            exchange.target = ExchangeTarget::Deduplicated;
+        }
         if !accepted {
             exchange.tone = Tone::Rejected;
         }
         exchange.reply = Some(reply_text);
-        exchange.label = messages::effect_label(self.header.resource.guard, effect, token);
+        exchange.label = messages::effect_label(guard, effect, token);
         self.update_description(index);
         Element::Exchange(index)
+    }
+
+    /// Handles the second delivery of a request. That of an effect is prominent if it succeeds.
+    fn on_duplicate_effect(&mut self, point: Point, effect: &Effect, reply_text: Text) -> Element {
+        let owner = recipient(self.header, effect.access, effect.cell);
+        let description = tr!("the request is delivered again: {reply_text}", reply_text);
+        let label = match effect.outcome {
+            Outcome::Repeated(_) => tr!("deduplicated"),
+            Outcome::Accepted(_) | Outcome::Uncommitted(_) if effect.access.is_effect() => tr!("accepted again"),
+            _ => return self.add_duplicate(owner, point, description),
+        };
+        self.add_mark(owner, point, MarkKind::Note, Tone::Fault, Prominence::High, label, description)
     }
 
     /// Handles the resource's reply, or a timeout if `received` is false.
@@ -227,18 +247,25 @@ impl Builder<'_> {
         self.begin(sent, client, LaneOwner::Node(node), ExchangeTarget::Service(phase), label, request_text)
     }
 
-    fn begin_resource_request(&mut self, sent: Point, client: ClientId, operation: Operation, cell: CellId) -> u32 {
-        let request_text = messages::operation(self.header, operation, cell);
-        self.begin(sent, client, LaneOwner::Resource, target(operation), request_text.clone(), request_text)
+    fn begin_resource_request(&mut self, sent: Point, client: ClientId, access: Access, cell: CellId) -> u32 {
+        let request_text = messages::access(self.header, access, cell);
+        self.begin(
+            sent,
+            client,
+            recipient(self.header, access, cell),
+            target(access),
+            request_text.clone(),
+            request_text,
+        )
     }
 
     /// Redirects a command's exchange to the resource lane, for a resource that the server hosts.
-    fn redirect_to_resource(&mut self, index: u32, operation: Operation, cell: CellId) {
-        let resource = self.lane(LaneOwner::Resource);
-        let label = messages::operation(self.header, operation, cell);
+    fn redirect_to_resource(&mut self, index: u32, access: Access, cell: CellId) {
+        let resource = self.lane(recipient(self.header, access, cell));
+        let label = messages::access(self.header, access, cell);
         let exchange = &mut self.scene.exchanges[index as usize];
         exchange.server = resource;
-        exchange.target = target(operation);
+        exchange.target = target(access);
         exchange.request = tr!("{label} via {request_text}", label, request_text = exchange.request);
         exchange.label = label;
         self.update_description(index);
@@ -263,7 +290,7 @@ impl Builder<'_> {
             reply_due: None,
             failure: None,
             target,
-            operation: None,
+            access: None,
             outcome: None,
             tone: Tone::Client(client),
             label,
@@ -284,7 +311,7 @@ impl Builder<'_> {
         let exchange = &self.scene.exchanges[index as usize];
         let client = &self.scene.lanes[usize::from(exchange.client.0)].name;
         let server = &self.scene.lanes[usize::from(exchange.server.0)].name;
-        let needs_server_name = matches!(exchange.target, ExchangeTarget::Service(_)) && self.header.nodes.len() > 1;
+        let needs_server_name = exchange.is_command() && self.header.nodes.len() > 1;
         let route = match needs_server_name {
             true => tr!("{client} to {server}", client, server),
             false => client.clone(),
@@ -306,9 +333,10 @@ impl Builder<'_> {
     }
 }
 
-fn target(operation: Operation) -> ExchangeTarget {
-    match operation {
-        Operation::Read => ExchangeTarget::Read,
-        Operation::Write | Operation::Atomic | Operation::Call => ExchangeTarget::Write(None),
+fn target(access: Access) -> ExchangeTarget {
+    match access {
+        Access::Read => ExchangeTarget::Read,
+        Access::Write | Access::Atomic | Access::Replace | Access::Call => ExchangeTarget::Write(None),
+        Access::Begin | Access::Commit | Access::Rollback => ExchangeTarget::Transaction,
     }
 }

@@ -30,6 +30,8 @@ impl Builder<'_> {
         };
         match *fault {
             FaultEvent::Crashed { client } => {
+                // A lease that ends with the session is not an effect of the client's last request.
+                self.exchanges.last_by_client.remove(&client);
                 self.close(BarKey::Work(client), point);
                 for lock in 0..self.header.locks.len() as u8 {
                     self.close(BarKey::Waiting(client, LockId(lock)), point);

@@ -233,7 +233,7 @@ impl Builder<'_> {
 
     /// Formats `token` if it is numeric or the resource checks fencing tokens.
     pub(super) fn display_token(&self, token: Option<&Token>) -> Option<String> {
-        let guarded = self.header.resource.guard == Guard::Fencing;
+        let guarded = self.header.has_guard(Guard::Fencing);
         token.filter(|token| guarded || matches!(token, Token::Fencing(_))).map(messages::token)
     }
 }

@@ -3,12 +3,14 @@
 use std::collections::BTreeSet;
 
 use locklab_history::wire::{ClientId, LockId, NodeId};
-use locklab_history::{EventKind, FaultEvent, Guard, History, Machine, NodeRole, ResourceKind};
+use locklab_history::{
+    Access, CellId, ClientEvent, EventKind, FaultEvent, Guard, Header, History, Machine, NodeRole, ResourceKind,
+};
 use locklab_i18n::{Text, tr};
 
 use super::{Lane, LaneId, LaneOwner};
 
-/// Returns the lanes in display order: faults, clients, quorum locks, servers, resource.
+/// Returns the lanes in display order: faults, clients, quorum locks, servers, resources, third party.
 pub(super) fn lanes(history: &History) -> Vec<Lane> {
     let header = &history.header;
     let lane = |owner, name, description| Lane { owner, name, description, rows: 1 };
@@ -50,8 +52,41 @@ pub(super) fn lanes(history: &History) -> Vec<Lane> {
         let label = if node.role == NodeRole::Sentinel { tr!("lane" => "sentinels") } else { Text::same(name) };
         lanes.push(lane(LaneOwner::Node(NodeId(index as u8)), label, description));
     }
-    lanes.push(lane(LaneOwner::Resource, resource_name(header.resource.kind), describe_guard(header.resource.guard)));
+    for (index, resource) in (0..=u8::MAX).zip(&header.resources) {
+        let has_own_name = matches!(&resource.cells[..], [name] if name != resource.kind.name());
+        let name = if header.resources.len() == 1 && !has_own_name {
+            resource_name(resource.kind)
+        } else {
+            Text::same(resource.cells.join(", "))
+        };
+        lanes.push(lane(LaneOwner::Resource(index), name, describe_guard(resource.guard)));
+    }
+    if calls_third_party(history) {
+        let description = tr!("An outside service, such as a payment provider. It knows nothing of the lock.");
+        lanes.push(lane(LaneOwner::ThirdParty, tr!("lane" => "third party"), description));
+    }
     lanes
+}
+
+/// Returns whether any client sends a call.
+pub(crate) fn calls_third_party(history: &History) -> bool {
+    history.events.iter().any(|event| match &event.kind {
+        EventKind::Client { event: ClientEvent::ResourceRequest { access, .. }, .. } => *access == Access::Call,
+        EventKind::Effect(effect) => effect.access == Access::Call,
+        _ => false,
+    })
+}
+
+/// Returns the resource that has `cell`.
+pub(crate) fn cell_owner(header: &Header, cell: CellId) -> LaneOwner {
+    let resources = (0..=u8::MAX).zip(&header.resources);
+    let mut owners = resources.flat_map(|(index, resource)| std::iter::repeat_n(index, resource.cells.len()));
+    LaneOwner::Resource(owners.nth(cell.0.into()).unwrap_or(0))
+}
+
+/// Returns the resource or third party that receives a request.
+pub(super) fn recipient(header: &Header, access: Access, cell: CellId) -> LaneOwner {
+    if access == Access::Call { LaneOwner::ThirdParty } else { cell_owner(header, cell) }
 }
 
 /// Returns the shards that have anything to show. The other shards of a cluster get no lanes.
@@ -76,7 +111,8 @@ pub(super) fn lane_owner(machine: Machine) -> LaneOwner {
     match machine {
         Machine::Client(client) => LaneOwner::Client(client),
         Machine::Node(node) => LaneOwner::Node(node),
-        Machine::Resource => LaneOwner::Resource,
+        Machine::Resource => LaneOwner::Resource(0),
+        Machine::ThirdParty => LaneOwner::ThirdParty,
     }
 }
 

@@ -3,7 +3,8 @@
 use locklab_explain::names::shorten;
 use locklab_history::time::Time;
 use locklab_history::{
-    CellId, Effect, EndReason, GrantEnd, Guard, Header, KeyChange, LeaveReason, LossReason, Operation, Outcome, Token,
+    Access, CellId, ClientStep, Effect, EndReason, GrantEnd, Guard, Header, KeyChange, LeaveReason, LossReason,
+    Outcome, Token,
 };
 use locklab_i18n::{Text, tr};
 
@@ -14,19 +15,23 @@ pub(super) fn token(token: &Token) -> String {
     }
 }
 
-/// Names a resource operation and, if the resource has several cells (separate values), the cell.
-pub(super) fn operation(header: &Header, operation: Operation, cell: CellId) -> Text {
-    let verb = match operation {
-        Operation::Read => tr!("read"),
-        Operation::Write => tr!("write"),
-        Operation::Atomic => tr!("atomic update"),
-        Operation::Call => tr!("call"),
+/// Names a request and, if the run has several cells (separate values), the cell.
+pub(super) fn access(header: &Header, access: Access, cell: CellId) -> Text {
+    let verb = match access {
+        Access::Read => tr!("read"),
+        Access::Write | Access::Replace => tr!("write"),
+        Access::Atomic => tr!("atomic update"),
+        Access::Call => return tr!("call"),
+        Access::Begin => return tr!("begin"),
+        Access::Commit => return tr!("commit"),
+        Access::Rollback => return tr!("rollback"),
     };
-    let cells = &header.resource.cells;
-    match cells.get(usize::from(cell.0)) {
-        Some(cell) if cells.len() > 1 => tr!("{verb} {cell}", verb, cell),
-        _ => verb,
-    }
+    if header.cells().count() > 1 { tr!("{verb} {cell}", verb, cell = header.cell_name(cell)) } else { verb }
+}
+
+/// Formats a step with the name of the cell that it names, if any.
+pub(crate) fn step_text(header: &Header, step: ClientStep) -> String {
+    step.named_cell().map_or_else(|| step.to_string(), |cell| step.format([header.cell_name(cell).to_owned()]))
 }
 
 /// Formats a resource value, which may be empty.
@@ -39,15 +44,16 @@ pub(crate) fn value(text: &str) -> Text {
 
 /// Describes the resource's reply.
 pub(super) fn outcome(guard: Guard, effect: &Effect) -> Text {
-    let operation = effect.operation;
+    let access = effect.access;
     match &effect.outcome {
         Outcome::Accepted(result) => {
             let value = value(&result.value);
             let version = result.version;
-            match operation {
-                Operation::Read => tr!("{value} (version {version})", value, version = version.to_string()),
-                Operation::Call => tr!("accepted by the third party"),
-                Operation::Write | Operation::Atomic => {
+            match access {
+                Access::Read => tr!("{value} (version {version})", value, version = version.to_string()),
+                Access::Call => tr!("accepted by the third party"),
+                Access::Begin | Access::Commit | Access::Rollback => Text::same("OK"),
+                Access::Write | Access::Atomic | Access::Replace => {
                     tr!("accepted: {value} (version {version})", value, version = version.to_string(),)
                 }
             }
@@ -72,20 +78,27 @@ pub(super) fn outcome(guard: Guard, effect: &Effect) -> Text {
             }
         }
         Outcome::SoldOut => tr!("sold out"),
+        Outcome::Repeated(_) => tr!("deduplicated by its idempotency key"),
+        Outcome::Uncommitted(result) => tr!("uncommitted: {value}", value = value(&result.value)),
+        Outcome::RolledBack => tr!("rolled back"),
+        Outcome::Failed { error } => tr!("failed: {error}", error = error.to_string()),
     }
 }
 
 /// Returns a short label for the resource's reply. `token` is the request's token, if that is worth showing.
 pub(super) fn effect_label(guard: Guard, effect: &Effect, token: Option<String>) -> Text {
     let label = match (&effect.outcome, &token) {
-        (Outcome::Accepted(result), _) if effect.operation == Operation::Read => {
+        (Outcome::Accepted(result), _) if effect.access == Access::Read => {
             return if result.value.is_empty() {
                 tr!("reads")
             } else {
                 tr!("reads {value}", value = value(&result.value))
             };
         }
-        (Outcome::Accepted(_), _) if effect.operation == Operation::Call => return tr!("calls the third party"),
+        (Outcome::Accepted(_), _) if effect.access == Access::Call => return tr!("calls the third party"),
+        (Outcome::Accepted(_), _) if effect.access == Access::Begin => return tr!("begin"),
+        (Outcome::Accepted(_), _) if effect.access == Access::Commit => return tr!("commit"),
+        (Outcome::Accepted(_), _) if effect.access == Access::Rollback => return tr!("rollback"),
         // `conflict` is the highest token that the resource has seen. If the two look equal, `<` would be false.
         (Outcome::Rejected { conflict }, Some(token)) if guard == Guard::Fencing && *token != shorten(conflict) => {
             return tr!("{token} < {highest}: rejected", token, highest = shorten(conflict));
@@ -94,6 +107,10 @@ pub(super) fn effect_label(guard: Guard, effect: &Effect, token: Option<String>)
         (Outcome::Rejected { .. }, _) if guard == Guard::Version => tr!("old version: rejected"),
         (Outcome::Rejected { .. }, _) => tr!("rejected"),
         (Outcome::SoldOut, _) => tr!("sold out"),
+        (Outcome::Repeated(_), _) => return tr!("deduplicated"),
+        (Outcome::Uncommitted(result), _) => tr!("writes {value}, uncommitted", value = value(&result.value)),
+        (Outcome::RolledBack, _) => return tr!("rolled back"),
+        (Outcome::Failed { .. }, _) => return tr!("request fails"),
     };
     match token {
         Some(token) => tr!("{label} (token {token})", label, token),

@@ -20,17 +20,19 @@ mod messages;
 mod outline;
 mod replication;
 mod signature;
+mod store;
 
 pub use build::scene;
 pub use fan::Fan;
-pub(super) use messages::{loss, value};
+pub(super) use lanes::{calls_third_party, cell_owner};
+pub(super) use messages::{loss, step_text, value};
 pub use outline::Outline;
 pub use replication::ReplicatedKey;
 
 use locklab_checker::Property;
 use locklab_history::time::Time;
 use locklab_history::wire::{ClientId, LockId, NodeId};
-use locklab_history::{LossReason, Operation, Outcome, Phase};
+use locklab_history::{Access, LossReason, Outcome, Phase};
 use locklab_i18n::Text;
 use unicode_width::UnicodeWidthStr;
 
@@ -160,8 +162,17 @@ pub enum LaneOwner {
     Lock(LockId),
     /// A server.
     Node(NodeId),
-    /// The protected resource.
-    Resource,
+    /// A protected resource, by its index in the header.
+    Resource(u8),
+    /// The outside service that `call` steps reach.
+    ThirdParty,
+}
+
+impl LaneOwner {
+    /// Returns whether this is a resource or the third party, where operations have their effects.
+    pub fn receives_effects(self) -> bool {
+        matches!(self, LaneOwner::Resource(_) | LaneOwner::ThirdParty)
+    }
 }
 
 /// A position in the history. The event index orders simultaneous events.
@@ -346,8 +357,8 @@ pub struct Exchange {
     pub failure: Option<(Point, LossReason)>,
     /// The kind of request.
     pub target: ExchangeTarget,
-    /// The operation of a request that reached the resource.
-    pub operation: Option<Operation>,
+    /// The kind of a request that reached the resource.
+    pub access: Option<Access>,
     /// The result of a request that reached the resource.
     pub outcome: Option<Outcome>,
     /// The color.
@@ -360,7 +371,7 @@ pub struct Exchange {
     pub reply: Option<Text>,
     /// For a blocking command, the description to show until the reply arrives.
     pub blocked_description: Option<Text>,
-    /// Descriptions of immediate effects on the lock service, such as a new lease.
+    /// Descriptions of immediate effects, such as a new lease or a committed update.
     pub effects: Vec<Text>,
     /// Whether the request changed a lock's holder.
     pub changed_holder: bool,
@@ -373,10 +384,14 @@ pub struct Exchange {
 }
 
 impl Exchange {
-    /// Returns whether the resource rejected this read or write.
+    /// Returns whether this is a command to a server, rather than a request to a resource or the third party.
+    pub fn is_command(&self) -> bool {
+        matches!(self.target, ExchangeTarget::Service(_))
+    }
+
+    /// Returns whether the resource rejected this request or answered it with an error.
     pub fn is_rejected(&self) -> bool {
-        self.target == ExchangeTarget::Write(Some(false))
-            || (self.target == ExchangeTarget::Read && self.tone == Tone::Rejected)
+        self.target == ExchangeTarget::Write(Some(false)) || self.tone == Tone::Rejected
     }
 
     /// Returns the label with the reply. A long reply is cut to its first word, such as an error code, or left out.
@@ -419,8 +434,12 @@ pub enum ExchangeTarget {
     Service(Phase),
     /// A read of the resource.
     Read,
-    /// A write to the resource, and whether it was accepted (`None` if unknown).
+    /// A write to a resource or a call to the third party, and whether it was accepted (`None` if unknown).
     Write(Option<bool>),
+    /// A write or call that changed nothing, because its idempotency key was already recorded.
+    Deduplicated,
+    /// A begin, commit or rollback.
+    Transaction,
 }
 
 impl std::str::FromStr for Element {
@@ -476,8 +495,8 @@ pub struct Highlight {
     pub event: Option<u32>,
     /// The clients involved.
     pub clients: Vec<ClientId>,
-    /// Whether the resource is involved.
-    pub involves_resource: bool,
+    /// The resource or third party involved, if any.
+    pub resource: Option<LaneOwner>,
     /// A short label.
     pub label: Text,
     /// A one-sentence description.

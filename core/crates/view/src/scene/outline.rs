@@ -8,14 +8,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use locklab_checker::Property;
 use locklab_explain::names;
 use locklab_history::{
-    ClientEvent, EventKind, FaultEvent, Guard, LockEvent, Machine, Mode, Operation, Phase, ResourceKind,
+    ClientEvent, EventKind, FaultEvent, Guard, LockEvent, Machine, Mode, Outcome, Phase, ResourceKind,
 };
 use locklab_i18n::{Text, tr};
 
 use super::builder::Builder;
 use super::command::CommandKind;
 use super::lanes::lane_owner;
-use super::{Bar, BarKind, Element, Exchange, ExchangeTarget, LaneId, Mark, MarkKind, Point, Prominence};
+use super::{Bar, BarKind, Element, Exchange, ExchangeTarget, LaneId, LaneOwner, Mark, MarkKind, Point, Prominence};
 
 /// How the simplified timeline differs from the full scene.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -68,9 +68,9 @@ impl Builder<'_> {
         let EventKind::Effect(effect) = &self.history.events[exchange.executed?.event as usize].kind else {
             return None;
         };
-        let resource = &self.header.resource;
-        let is_write = matches!(effect.operation, Operation::Write | Operation::Atomic);
-        if resource.kind != ResourceKind::Register || !is_write || exchange.is_rejected() {
+        let resource = &self.header.resource_of(effect.cell);
+        let is_write = effect.access.is_update() && matches!(exchange.outcome, Some(Outcome::Accepted(_)));
+        if resource.kind != ResourceKind::Register || !is_write || exchange.target == ExchangeTarget::Transaction {
             return None;
         }
         Some(match self.display_token(effect.token.as_ref()).filter(|_| resource.guard == Guard::Fencing) {
@@ -79,13 +79,19 @@ impl Builder<'_> {
         })
     }
 
-    /// Returns whether the outline keeps a request: any write, some reads, or a command that ends another's lease.
+    /// Returns whether the outline keeps a request. It omits some reads, and commands unless they end another's lease.
     fn is_essential(&self, element: Element, exchange: &Exchange, has_lost_update: bool) -> bool {
         match exchange.target {
-            ExchangeTarget::Write(_) => true,
+            ExchangeTarget::Write(_) | ExchangeTarget::Deduplicated | ExchangeTarget::Transaction => true,
             // An accepted read of a register matters only to explain a lost update.
             ExchangeTarget::Read => {
-                exchange.is_rejected() || self.header.resource.kind != ResourceKind::Register || has_lost_update
+                let is_register = match self.scene.lanes[usize::from(exchange.server.0)].owner {
+                    LaneOwner::Resource(index) => {
+                        self.header.resources[usize::from(index)].kind == ResourceKind::Register
+                    }
+                    _ => false,
+                };
+                exchange.is_rejected() || !is_register || has_lost_update
             }
             ExchangeTarget::Service(_) => {
                 let next = self.scene.last_immediate_effect(element, exchange.anchor()) as usize + 1;

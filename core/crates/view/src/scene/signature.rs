@@ -54,11 +54,16 @@ impl<'s> Signatures<'s> {
         Signatures { scene, contents }
     }
 
-    /// Returns the signature of an exchange, or `None` if it may have changed the resource.
+    /// Returns the signature of an exchange, or `None` if it may have changed a resource, is deduplicated, or begins
+    /// or ends a transaction.
     pub fn exchange(&self, index: usize) -> Option<Signature> {
         let exchange = &self.scene.exchanges[index];
         // `Write` holds whether the write was accepted, or `None` if that is unknown.
-        if let ExchangeTarget::Service(Phase::Resource) | ExchangeTarget::Write(None | Some(true)) = exchange.target {
+        if let ExchangeTarget::Service(Phase::Resource)
+        | ExchangeTarget::Write(None | Some(true))
+        | ExchangeTarget::Deduplicated
+        | ExchangeTarget::Transaction = exchange.target
+        {
             return None;
         }
         Some(Signature::Exchange {
@@ -97,8 +102,11 @@ impl Content {
             EventKind::Effect(effect) => {
                 self.cell = Some(effect.cell);
                 self.outcome = Some(discriminant(&effect.outcome));
-                self.reply = None;
-                self.version = match (&effect.outcome, header.resource.kind) {
+                self.reply = match &effect.outcome {
+                    Outcome::Failed { error } => Some(Reply::Error(error.to_string())),
+                    _ => None,
+                };
+                self.version = match (&effect.outcome, header.resource_of(effect.cell).kind) {
                     (Outcome::Accepted(result), ResourceKind::Register | ResourceKind::Job) => Some(result.version),
                     _ => None,
                 };

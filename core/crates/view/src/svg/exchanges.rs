@@ -40,16 +40,17 @@ impl Renderer<'_> {
                 && let Some((sent, executed)) = self.exchange(Element::Exchange(index as u32), exchange)
                 && exchange.fan.is_none_or(|fan| labelled_fans.insert(fan))
             {
-                let is_command = result_symbol(exchange).is_none();
-                let x = if is_command { sent } else { executed };
-                stacks.entry((exchange.client, is_command, x)).or_default().push(index);
+                let (lane, x) =
+                    if exchange.is_command() { (exchange.client, sent) } else { (exchange.server, executed) };
+                stacks.entry((exchange.client, lane, x)).or_default().push(index);
             }
         }
-        // Group the stacks whose labels compete for space: each client's commands, and (`None`) all resource requests.
-        let mut rows: BTreeMap<Option<LaneId>, Vec<(i64, Vec<usize>)>> = BTreeMap::new();
-        for ((client, is_command, x), mut stack) in stacks {
+        // Group the stacks whose labels compete for space: each client's commands, and each resource's requests.
+        let mut rows: BTreeMap<(bool, LaneId), Vec<_>> = BTreeMap::new();
+        for ((client, lane, x), mut stack) in stacks {
             stack.sort_unstable();
-            rows.entry(is_command.then_some(client)).or_default().push((x, stack));
+            // The resources come first.
+            rows.entry((lane == client, lane)).or_default().push((x, stack));
         }
         for mut row in rows.into_values() {
             row.sort_unstable();
@@ -70,7 +71,10 @@ impl Renderer<'_> {
         let end = match exchange.target {
             ExchangeTarget::Service(_) if exchange.fan.is_some() => server.middle + 4,
             ExchangeTarget::Service(_) => server.bars,
-            ExchangeTarget::Read | ExchangeTarget::Write(_) => server.middle,
+            ExchangeTarget::Read
+            | ExchangeTarget::Write(_)
+            | ExchangeTarget::Deduplicated
+            | ExchangeTarget::Transaction => server.middle,
         };
         let sent = self.x(exchange.sent);
         let executed = exchange.executed.map_or(sent, |point| self.x(point));
@@ -85,6 +89,8 @@ impl Renderer<'_> {
             ExchangeTarget::Write(Some(false)) => "rejection",
             ExchangeTarget::Write(_) => "write",
             ExchangeTarget::Read => "read",
+            ExchangeTarget::Deduplicated => "deduplicated",
+            ExchangeTarget::Transaction => "transaction",
             ExchangeTarget::Service(_) => "request",
         };
         if !self.is_visible(sent, last)
@@ -208,7 +214,7 @@ impl Renderer<'_> {
             texts.push(self.localize(&last.label).to_owned());
         }
         let priority = stack.iter().map(|exchange| label_priority(exchange)).min().unwrap_or(Priority::Normal);
-        let rows = if result_symbol(first).is_some() {
+        let rows = if !first.is_command() {
             server.marker_rows()
         } else {
             let mut rows = client.label_rows();
@@ -216,14 +222,14 @@ impl Renderer<'_> {
             rows.splice(1..1, self.layout.requests);
             rows
         };
-        self.show_from(if result_symbol(last).is_none() { visible_from(last) } else { last.anchor() });
+        self.show_from(if last.is_command() { visible_from(last) } else { last.anchor() });
         self.emphasize(last_in_focus.is_some(), true);
         let first_label = self.labels.len();
         for text in &texts {
             self.label_at(priority, &self.lane_class(first.client), text, anchor, &rows);
         }
         self.make_fallbacks(first_label + 1);
-        if result_symbol(first).is_some() {
+        if !first.is_command() {
             self.prefer_under(first_label, anchor.x, server.middle);
         }
     }
@@ -239,7 +245,7 @@ impl Renderer<'_> {
         }
         match exchange.fan {
             Some(fan) => self.localize(&self.scene.fans[fan as usize].label).to_owned(),
-            None if result_symbol(exchange).is_none() => self.localize(&exchange.label_with_reply()).to_owned(),
+            None if exchange.is_command() => self.localize(&exchange.label_with_reply()).to_owned(),
             None => label.to_owned(),
         }
     }
@@ -282,16 +288,17 @@ fn label_priority(exchange: &Exchange) -> Priority {
     match result_symbol(exchange) {
         Some(Symbol::Rejection) => Priority::Highest,
         Some(Symbol::Write) => Priority::High,
+        None if !exchange.is_command() => Priority::High,
         None if exchange.changed_key || exchange.fan.is_some() => Priority::High,
         _ => Priority::Normal,
     }
 }
 
-/// Returns the symbol for the result of a resource request, or `None` for a lock command.
+/// Returns the symbol for the result of a resource request, or `None` if it neither reads nor writes.
 fn result_symbol(exchange: &Exchange) -> Option<Symbol> {
     match exchange.target {
-        ExchangeTarget::Service(_) => None,
         _ if exchange.is_rejected() => Some(Symbol::Rejection),
+        ExchangeTarget::Service(_) | ExchangeTarget::Deduplicated | ExchangeTarget::Transaction => None,
         ExchangeTarget::Read => Some(Symbol::Read),
         ExchangeTarget::Write(_) => Some(Symbol::Write),
     }

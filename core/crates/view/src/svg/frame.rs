@@ -79,7 +79,11 @@ impl Renderer<'_> {
             let lane = &self.scene.lanes[usize::from(bounds.lane.0)];
             let class = match lane.owner {
                 LaneOwner::Client(client) => format!("lane {}", tone_class(Tone::Client(client))),
-                LaneOwner::Faults | LaneOwner::Lock(_) | LaneOwner::Node(_) | LaneOwner::Resource => "lane".into(),
+                LaneOwner::Faults
+                | LaneOwner::Lock(_)
+                | LaneOwner::Node(_)
+                | LaneOwner::Resource(_)
+                | LaneOwner::ThirdParty => "lane".into(),
             };
             let id = format!("{}lane-{}", self.options.prefix, bounds.lane.0);
             self.out.open("g", &[("id", &id), ("class", &class)]);

@@ -42,7 +42,7 @@ impl Renderer<'_> {
         let until = until.min(self.present_x()).max(from);
         let is_involved = |owner: LaneOwner| match owner {
             LaneOwner::Client(client) => highlight.clients.contains(&client),
-            LaneOwner::Resource => highlight.involves_resource,
+            LaneOwner::Resource(_) | LaneOwner::ThirdParty => highlight.resource == Some(owner),
             LaneOwner::Faults | LaneOwner::Lock(_) | LaneOwner::Node(_) => false,
         };
         let lanes: Vec<_> = self

@@ -128,13 +128,13 @@ fn lane_bounds(scene: &Scene, id: LaneId, top: i64, spacing: Spacing, has_few_la
         LaneOwner::Faults if spacing == Spacing::Compact => (18, 3, 0),
         LaneOwner::Client(_) if spacing == Spacing::Compact => (3, 17, 18),
         LaneOwner::Lock(_) | LaneOwner::Node(_) if spacing == Spacing::Compact => (0, 15, 0),
-        LaneOwner::Resource if spacing == Spacing::Compact => (2, 12, 18),
+        LaneOwner::Resource(_) | LaneOwner::ThirdParty if spacing == Spacing::Compact => (2, 12, 18),
         LaneOwner::Faults => (20 + (labels - 1).max(0) * ROW_HEIGHT, 3, 1),
         LaneOwner::Client(_) if has_few_lanes => (17, 22, 19),
         LaneOwner::Client(_) => (6, 20, 19),
         LaneOwner::Lock(_) | LaneOwner::Node(_) if has_few_lanes || labels > 0 => (4, 20, 18),
         LaneOwner::Lock(_) | LaneOwner::Node(_) => (1, 16, 1),
-        LaneOwner::Resource => (5, 12, 19),
+        LaneOwner::Resource(_) | LaneOwner::ThirdParty => (5, 12, 19),
     };
     let bars = top + above;
     let bars_end = bars + i64::from(lane.rows.max(1)) * (bar_height + BAR_GAP) - BAR_GAP;

@@ -122,6 +122,7 @@ impl Renderer<'_> {
         let first_label = self.labels.len();
         let mut rows = match bounds.lane {
             LaneId::FAULTS => bounds.marker_rows(),
+            lane if self.scene.lanes[usize::from(lane.0)].owner.receives_effects() => bounds.marker_rows(),
             // Try the rows above the bars first, because a client's requests need the row below.
             _ => bounds.label_rows().into_iter().rev().collect(),
         };

@@ -377,7 +377,11 @@ impl Renderer<'_> {
     fn lane_class(&self, lane: LaneId) -> String {
         tone_class(match self.scene.lanes[usize::from(lane.0)].owner {
             LaneOwner::Client(client) => Tone::Client(client),
-            LaneOwner::Faults | LaneOwner::Lock(_) | LaneOwner::Node(_) | LaneOwner::Resource => Tone::Plain,
+            LaneOwner::Faults
+            | LaneOwner::Lock(_)
+            | LaneOwner::Node(_)
+            | LaneOwner::Resource(_)
+            | LaneOwner::ThirdParty => Tone::Plain,
         })
     }
 }

@@ -45,13 +45,15 @@ pub(super) fn columns(scene: &Scene, language: Language, width: usize, time: usi
         .filter(|lane| match scene.lanes[usize::from(lane.0)].owner {
             LaneOwner::Faults => false,
             LaneOwner::Client(_) => true,
-            LaneOwner::Lock(_) | LaneOwner::Node(_) | LaneOwner::Resource => scene.is_used(*lane),
+            LaneOwner::Lock(_) | LaneOwner::Node(_) | LaneOwner::Resource(_) | LaneOwner::ThirdParty => {
+                scene.is_used(*lane)
+            }
         })
         .collect();
     let names: Vec<&str> =
         shown.iter().map(|lane| scene.lanes[usize::from(lane.0)].name.in_language(language)).collect();
     let ends_with_resource =
-        shown.last().is_some_and(|lane| scene.lanes[usize::from(lane.0)].owner == LaneOwner::Resource);
+        shown.last().is_some_and(|lane| matches!(scene.lanes[usize::from(lane.0)].owner, LaneOwner::Resource(_)));
     // The gutter and its padding take 4 columns, and the gap before the description takes 2.
     let fixed_width = time + 4 + 2;
     let available = width.saturating_sub(fixed_width);

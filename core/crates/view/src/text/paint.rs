@@ -288,7 +288,7 @@ impl Painter<'_> {
                 };
                 Symbol { char: '█', style, label: names.join(",") }
             }
-            LaneOwner::Resource | LaneOwner::Faults => symbol('│', Style::Faint),
+            LaneOwner::Resource(_) | LaneOwner::ThirdParty | LaneOwner::Faults => symbol('│', Style::Faint),
         }
     }
 

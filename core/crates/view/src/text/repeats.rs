@@ -28,6 +28,13 @@ impl<'s> Repeats<'s> {
         if self.count == 1 {
             return self.first.description.clone();
         }
+        if self.first.from == self.until {
+            return tr!(
+                "{description}, {count} times",
+                description = self.first.description,
+                count = self.count as u64
+            );
+        }
         let duration = if self.longest.0 == 0 {
             Text::default()
         } else {

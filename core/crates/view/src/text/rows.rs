@@ -12,9 +12,7 @@ use locklab_i18n::{Text, tr};
 use super::Style;
 use super::repeats::{self, Repeats};
 use crate::scene::loss;
-use crate::{
-    Bar, BarKind, Element, Exchange, ExchangeTarget, LaneId, LaneOwner, Mark, MarkKind, Point, Prominence, Scene, Tone,
-};
+use crate::{Bar, BarKind, Element, Exchange, ExchangeTarget, LaneId, Mark, MarkKind, Point, Prominence, Scene, Tone};
 
 /// A message with more latency than this gets separate rows for sending and arrival.
 const SLOW_LATENCY: Span = Span::from_millis(50);
@@ -76,7 +74,7 @@ pub(crate) struct Arrow {
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum ArrowKind {
-    /// A request that reaches a server.
+    /// A request that reaches a server, or that reaches a resource and neither reads nor writes it.
     Delivered,
     /// A request that reaches the resource, with the symbol for its result.
     Resource(char),
@@ -104,14 +102,14 @@ fn rows_with(scene: &Scene, violations: &[Repeats]) -> Vec<Row> {
         exchange_rows(scene, Element::Exchange(index as u32), exchange, &mut rows);
     }
     for fold in &scene.folds {
-        rows.push(plain_row(fold.from, fold.description.clone(), Style::Faint, Importance::Ordinary));
+        rows.push(plain_row(fold.from, fold.description.clone(), Style::Faint, Importance::Minor));
     }
     for (index, mark) in (0..).zip(&scene.marks).filter(|(_, mark)| mark.prominence > Prominence::Low) {
         let importance = mark_importance(scene, Element::Mark(index), mark);
         rows.push(plain_row(mark.at, mark.description.clone(), tone_style(mark.tone), importance));
     }
     // When repeated resource requests are folded into one row, hide the work between them too.
-    let folds = scene.folds.iter().filter(|fold| scene.lanes[usize::from(fold.server.0)].owner == LaneOwner::Resource);
+    let folds = scene.folds.iter().filter(|fold| scene.lanes[usize::from(fold.server.0)].owner.receives_effects());
     // Maps each fold's client and first event to its last event.
     let folds: BTreeMap<_, _> = folds.map(|fold| ((fold.client.0, fold.from.event), fold.until.event)).collect();
     let is_folded = |bar: &Bar| {
@@ -174,7 +172,7 @@ fn revives_client(scene: &Scene, mark: &Mark) -> bool {
 fn exchange_importance(scene: &Scene, element: Element, exchange: &Exchange) -> Importance {
     // In a fan (one request sent to several nodes), a change of one node's key matters only if it decides the holder.
     let changes_key_outside_fan = exchange.changed_key && exchange.fan.is_none();
-    let reaches_resource = !matches!(exchange.target, ExchangeTarget::Service(_));
+    let reaches_resource = !exchange.is_command();
     if scene.cited.contains(&element) {
         Importance::Essential
     } else if exchange.changed_holder || changes_key_outside_fan || reaches_resource || exchange.tone == Tone::Fault {
@@ -276,10 +274,9 @@ fn with_effects(description: &Text, exchange: &Exchange) -> Text {
 
 fn arrival_arrow(exchange: &Exchange) -> ArrowKind {
     match exchange.target {
-        ExchangeTarget::Service(_) => ArrowKind::Delivered,
-        ExchangeTarget::Read if exchange.tone == Tone::Rejected => ArrowKind::Resource(REJECTED),
+        _ if exchange.is_rejected() => ArrowKind::Resource(REJECTED),
+        ExchangeTarget::Service(_) | ExchangeTarget::Deduplicated | ExchangeTarget::Transaction => ArrowKind::Delivered,
         ExchangeTarget::Read => ArrowKind::Resource(READ),
-        ExchangeTarget::Write(Some(false)) => ArrowKind::Resource(REJECTED),
         ExchangeTarget::Write(_) => ArrowKind::Resource(WRITE),
     }
 }

@@ -1,0 +1,78 @@
+//! Data in Redis, and in a PostgreSQL beside the lock's server. `exact` covers the built-in scenarios.
+
+mod final_value;
+
+use locklab_core::checker::check;
+use locklab_core::history::History;
+
+use crate::exact::events;
+use crate::support::locklab;
+
+pub const DEPOSITS: &str = "cli/tests/live/data/deposits.toml";
+const DEADLOCK: &str = "cli/tests/live/data/deadlock.toml";
+
+#[test]
+fn guards_and_keys_in_redis_work_as_in_the_simulation() {
+    let failover = "fault=[{ failover = 'replica-1', at = 'A.wrote' }]";
+    for (settings, balance) in [
+        (&[][..], "10001"),
+        (&["resource.idempotency_key=false"], "10002"),
+        (&["resource.guard=none"], "101"),
+        (&["resource.guard=fencing"], "10001"),
+        (&["resource.guard=fencing", "resource.fence_reads=false"], "10001"),
+        (&["servers.redis=replicated", "servers.lag=500ms", failover], "10000"),
+    ] {
+        assert_same_events(DEPOSITS, settings, balance);
+    }
+}
+
+#[test]
+fn the_victim_of_a_deadlock_is_the_first_to_check_after_the_cycle_closes() {
+    let late_cycle = "B.steps=['begin', 'atomic right', '1600ms', 'atomic left', 'commit']";
+    assert_same_events(DEADLOCK, &[], "100");
+    assert_same_events(DEADLOCK, &[late_cycle], "1");
+}
+
+#[test]
+fn postgresql_s_own_timer_ends_a_deadlock_beside_etcd() {
+    let history = history(&["run", DEADLOCK, "--lock", "etcd", "--live"]);
+    let environment = history.header.environment.to_string();
+    assert!(environment.starts_with("etcd ") && environment.contains(" + PostgreSQL "), "{environment}");
+    assert_eq!(balance(&history), "100");
+}
+
+#[test]
+fn a_time_scale_divides_the_delay_of_a_redelivery() {
+    let history = history(&["run", DEPOSITS, "--set", "resource.idempotency_key=false", "--live", "--time-scale", "5"]);
+    assert_eq!(balance(&history), "10002");
+    let end = history.events.last().unwrap().at;
+    assert!(end.0 < 14_000_000, "the run ended at {end}, after the unscaled delay");
+}
+
+#[test]
+fn mysql_is_refused_for_a_lock_and_for_a_program() {
+    for options in [&["--live"][..], &["--exec", "true"]] {
+        let output = locklab(&[&["run", DEPOSITS, "--set", "resource.stored_in=mysql"], options].concat());
+        assert_eq!(output.code, Some(2), "{}{}", output.stdout, output.stderr);
+        assert!(output.stdout.contains("live runs use PostgreSQL"), "{}{}", output.stdout, output.stderr);
+    }
+}
+
+/// Checks that a live run has the events of its simulation, and that they leave this balance.
+fn assert_same_events(file: &str, settings: &[&str], expected: &str) {
+    let mut run = vec!["run", file];
+    run.extend(settings.iter().flat_map(|setting| ["--set", setting]));
+    assert_eq!(balance(&history(&run)), expected, "{settings:?}");
+    assert_eq!(events(&[&run[..], &["--live"]].concat()), events(&run), "{settings:?}");
+}
+
+fn history(arguments: &[&str]) -> History {
+    let output = locklab(&[arguments, &["--format", "history"]].concat());
+    assert!(output.code.is_some_and(|code| code < 2), "{arguments:?}: {}{}", output.stdout, output.stderr);
+    History::from_jsonl(&output.stdout).unwrap()
+}
+
+/// Returns the final value of the first cell.
+fn balance(history: &History) -> String {
+    check(history).accounting.cells[0].stored.as_deref().expect("the store can be read").to_owned()
+}

@@ -1,0 +1,135 @@
+//! The resources of a [`System`]: what protects each of them, and which protections they can be given.
+//!
+//! A resource is identified by its settings, which include the unique names of its cells.
+
+use locklab_history::{ClientStep, Guard, ResourceKind};
+use locklab_scenario::{ClientSettings, DuplicateCost, ResourceSettings, ResourceStore};
+
+use super::System;
+use crate::Protection;
+
+impl System {
+    /// Returns the resources that a client updates, or all of them if the clients only call the third party.
+    pub fn updated_resources(&self) -> Vec<&ResourceSettings> {
+        let all = self.scenario.resources.iter();
+        let updated: Vec<_> = all.clone().filter(|resource| !self.updates_of(resource).is_empty()).collect();
+        if updated.is_empty() { all.collect() } else { updated }
+    }
+
+    /// Returns what protects a resource apart from the lock.
+    pub fn protection_of(&self, resource: &ResourceSettings) -> Protection {
+        // Atomic updates and transactions are not guards, so infer them from the steps and the lock.
+        let updates = self.updates_of(resource);
+        let is_atomic = !updates.is_empty() && updates.iter().all(|step| matches!(step, ClientStep::Atomic { .. }));
+        match (resource.guard_for(&self.lock), resource.stored_in) {
+            (Guard::None, ResourceStore::Redis) if is_atomic => Protection::Script,
+            (Guard::None, _) if is_atomic => Protection::Atomic,
+            (Guard::None, ResourceStore::Database) if self.lock.is_transaction_scoped() => Protection::Transaction,
+            (guard, _) => guard.into(),
+        }
+    }
+
+    /// Returns the different protections of the updated resources. There is at least one.
+    pub fn protections(&self) -> Vec<Protection> {
+        distinct(self.updated_resources().into_iter().map(|resource| self.protection_of(resource)))
+    }
+
+    /// Returns the name of the protection or, if the resources differ, a list such as `script/version`.
+    pub fn protection_name(&self) -> String {
+        self.protections().into_iter().map(Protection::name).collect::<Vec<&str>>().join("/")
+    }
+
+    /// Returns the protection of the first updated resource, or [`Protection::Nothing`] if any of them has none.
+    pub fn protection(&self) -> Protection {
+        let protections = self.protections();
+        if protections.contains(&Protection::Nothing) { Protection::Nothing } else { protections[0] }
+    }
+
+    /// Returns what it costs to do the work twice, which is the highest cost among the updated resources.
+    pub fn duplicate_cost(&self) -> DuplicateCost {
+        let is_waste = self.updated_resources().iter().all(|resource| resource.duplicate == DuplicateCost::WastesWork);
+        if is_waste { DuplicateCost::WastesWork } else { DuplicateCost::CorruptsData }
+    }
+
+    /// Returns the guards that the file lists for a resource or, without a list, those that suit it, simplest first.
+    pub fn possible_guards_of(&self, resource: &ResourceSettings) -> Vec<Protection> {
+        if let Some(guards) = &resource.possible_guards {
+            return guards.iter().copied().map(Protection::from).collect();
+        }
+        if self.updates_of(resource).is_empty() {
+            return Vec::new();
+        }
+        let mut guards = Vec::new();
+        // A replacing write has no earlier read whose version could be checked, or that a script could take over.
+        let is_replaced = self.is_replaced(resource);
+        guards.extend((resource.stored_in == ResourceStore::Redis && !is_replaced).then_some(Protection::Script));
+        guards.extend((resource.kind == ResourceKind::Job).then_some(Protection::UniqueKey));
+        guards.extend((!is_replaced).then_some(Protection::Version));
+        guards.push(Protection::Fencing);
+        guards
+    }
+
+    /// Returns the guards that are possible for any updated resource.
+    pub(super) fn possible_guards(&self) -> Vec<Protection> {
+        distinct(self.updated_resources().into_iter().flat_map(|resource| self.possible_guards_of(resource)))
+    }
+
+    /// Gives the updated resource a protection. Among several, only those get it for which it is possible, and those
+    /// that have another one keep it as long as any has none.
+    pub(super) fn set_protection(&mut self, protection: Protection) {
+        let old = self.clone();
+        let mut targets = old.updated_resources();
+        if targets.len() > 1 && old.possible_guards().contains(&protection) {
+            targets.retain(|resource| old.possible_guards_of(resource).contains(&protection));
+            if old.protection() == Protection::Nothing {
+                targets.retain(|resource| old.protection_of(resource) == Protection::Nothing);
+            }
+        }
+        targets.retain(|resource| old.protection_of(resource) != protection);
+        for resource in self.scenario.resources.iter_mut().filter(|resource| targets.contains(&&**resource)) {
+            protection.configure(resource);
+        }
+        if !matches!(protection, Protection::Atomic | Protection::Script) {
+            return;
+        }
+        for (client, original) in self.scenario.clients.iter_mut().zip(&old.scenario.clients) {
+            for step in &mut client.steps {
+                if let ClientStep::Write { cell, amount } = *step
+                    && targets.iter().any(|resource| old.accesses(original, *step, resource))
+                {
+                    *step = ClientStep::Atomic { cell, amount };
+                }
+            }
+        }
+    }
+
+    /// Returns the `write` and `atomic` steps that update a resource.
+    fn updates_of(&self, resource: &ResourceSettings) -> Vec<ClientStep> {
+        let steps = self.scenario.clients.iter().flat_map(|client| self.steps_on(client, resource));
+        steps.filter(|step| step.is_write()).collect()
+    }
+
+    /// Returns whether a client writes to a resource before it has read it.
+    fn is_replaced(&self, resource: &ResourceSettings) -> bool {
+        let mut first_steps = self.scenario.clients.iter().filter_map(|client| self.steps_on(client, resource).next());
+        first_steps.any(|step| matches!(step, ClientStep::Write { .. }))
+    }
+
+    fn steps_on(&self, client: &ClientSettings, resource: &ResourceSettings) -> impl Iterator<Item = ClientStep> {
+        client.steps.iter().copied().filter(|step| self.accesses(client, *step, resource))
+    }
+
+    fn accesses(&self, client: &ClientSettings, step: ClientStep, resource: &ResourceSettings) -> bool {
+        step.cell(client.cell).and_then(|cell| self.scenario.cell(cell)).is_some_and(|(_, owner)| owner == resource)
+    }
+}
+
+fn distinct(protections: impl Iterator<Item = Protection>) -> Vec<Protection> {
+    let mut distinct = Vec::new();
+    for protection in protections {
+        if !distinct.contains(&protection) {
+            distinct.push(protection);
+        }
+    }
+    distinct
+}

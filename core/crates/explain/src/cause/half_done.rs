@@ -1,0 +1,157 @@
+//! Explains why an operation stopped between its effects.
+
+use std::ops::Range;
+
+use locklab_checker::{Violation, effect_name};
+use locklab_history::wire::ClientId;
+use locklab_history::{
+    Access, ClientEvent, Effect, EffectId, EventKind, FaultEvent, LockEvent, NEVER, OperationId, Outcome, ResourceKind,
+};
+use locklab_i18n::{Text, tr};
+
+use crate::finding::{TracedCause, join};
+use crate::trace::{Request, Trace};
+use crate::{CauseKind, data_advice};
+
+/// Finds what kept an operation from its missing effect.
+pub fn explain<'a>(trace: &Trace<'a>, violation: &Violation) -> Option<TracedCause<'a>> {
+    let (last, missing) = (trace.request_at(violation.event)?, violation.effect?);
+    let client = last.effect.client;
+    let (position, reason) = find_obstacle(trace, last, missing)?;
+    let at = trace.time(position);
+    let (done, lacking) = (effect_name(trace.header, last.effect.id?), effect_name(trace.header, missing));
+    let mut claim = if outcomes(trace, missing).any(|(_, outcome)| matches!(outcome, Outcome::Accepted(_))) {
+        tr!(
+            "At {at}, {reason}. {done} took effect, and so did {missing}, but the store no longer has it.",
+            at,
+            reason,
+            done,
+            missing = lacking
+        )
+    } else {
+        tr!(
+            "At {at}, {reason}. As a result, {done} took effect, but {missing} is missing.",
+            at,
+            reason,
+            done,
+            missing = lacking
+        )
+    };
+    let mut fix = data_advice::completion(trace.header, client, missing.operation);
+    if last.effect.access == Access::Call
+        && matches!(missing.operation, OperationId::Pass { .. })
+        && rollback(trace, missing).is_some()
+    {
+        fix = join(&tr!("Make the call after the commit."), &fix);
+    } else if position < trace.sent(last)? {
+        fix = join(&tr!("Stop after a request that fails or times out, instead of `\"continue\"`."), &fix);
+    }
+    if let Some(other) = skipping_client(trace, missing.operation, last.position) {
+        claim = join(&claim, &tr!("{name} found the job recorded as done, and skipped it.", name = trace.name(other)));
+    } else if starts(trace, client, position..NEVER).any(|operation| operation == missing.operation) {
+        claim = join(&claim, &tr!("No other delivery completed the operation."));
+        fix = join(&fix, &tr!("Allow enough `deliveries` to outlast a fault."));
+    }
+    Some(CauseKind::HalfDone.at(position, claim).with_fix(fix))
+}
+
+/// Finds the refusal that ended the operation's last delivery, or else what ended the one with the `last` effect.
+fn find_obstacle(trace: &Trace, last: Request, missing: EffectId) -> Option<(usize, Text)> {
+    let client = last.effect.client;
+    let rest = rest_of_attempt(trace, client, trace.sent(last)?)?;
+    let obstacle = |(position, kind)| Some((position, describe_obstacle(trace, client, missing, kind)?));
+    let final_refusal = || {
+        let is_delivery = |event: &ClientEvent| matches!(event, ClientEvent::Started { operation, .. } if *operation == Some(missing.operation));
+        let (start, _) = trace.client_events(client, rest.end..NEVER).rfind(|(_, event)| is_delivery(event))?;
+        let found = trace.events(rest_of_attempt(trace, client, start)?).rev().find_map(obstacle)?;
+        trace.request_at(found.0).map(|_| found)
+    };
+    // A client that ignores a failure goes on, so the missing effect can also precede the last one.
+    let ignored_failure = || {
+        let (sent, _) = trace
+            .client_events(client, 0..rest.start)
+            .rfind(|(_, event)| matches!(event, ClientEvent::ResourceRequest { id, .. } if *id == Some(missing)))?;
+        trace.events(sent..rest.start).find_map(obstacle)
+    };
+    final_refusal().or_else(|| trace.events(rest.clone()).rev().find_map(obstacle)).or_else(ignored_failure).or_else(
+        || Some((rollback(trace, missing)?, tr!("{name}'s transaction was rolled back", name = trace.name(client)))),
+    )
+}
+
+/// Iterates over the results of the requests for an effect, with their positions.
+fn outcomes<'a>(trace: &Trace<'a>, id: EffectId) -> impl Iterator<Item = (usize, &'a Outcome)> {
+    let requests = trace.requests(0..NEVER).filter(move |request| request.effect.id == Some(id));
+    requests.map(|request| (request.position, &request.effect.outcome))
+}
+
+fn rollback(trace: &Trace, id: EffectId) -> Option<usize> {
+    outcomes(trace, id).find(|(_, outcome)| **outcome == Outcome::RolledBack).map(|(position, _)| position)
+}
+
+/// Returns the events from `start` up to and including the client's next finish or crash.
+fn rest_of_attempt(trace: &Trace, owner: ClientId, start: usize) -> Option<Range<usize>> {
+    let (end, _) = trace.events(start..NEVER).find(|(_, kind)| match **kind {
+        EventKind::Client { client, event: ClientEvent::Finished { .. } }
+        | EventKind::Fault(FaultEvent::Crashed { client }) => client == owner,
+        _ => false,
+    })?;
+    Some(start..end + 1)
+}
+
+/// Describes an event that can keep a client from making the `missing` effect.
+fn describe_obstacle(trace: &Trace, owner: ClientId, missing: EffectId, kind: &EventKind) -> Option<Text> {
+    let name = trace.name(owner);
+    match kind {
+        EventKind::Fault(FaultEvent::Crashed { client }) if *client == owner => Some(tr!("{name} crashed", name)),
+        EventKind::Effect(effect) if effect.client == owner => describe_refusal(trace, effect, missing),
+        EventKind::Client { client, event } if *client == owner => match event {
+            ClientEvent::ResourceTimeout { .. } => {
+                Some(tr!("{name} stopped waiting for the answer to its request", name))
+            }
+            ClientEvent::Lock { event: LockEvent::AcquireFailed { .. }, .. } => {
+                Some(tr!("{name} did not get the lock", name))
+            }
+            ClientEvent::Lock { event: LockEvent::Lost | LockEvent::OwnershipChecked { is_owner: false }, .. } => {
+                Some(tr!("{name} was told that it had lost the lock", name))
+            }
+            _ => None,
+        },
+        _ => None,
+    }
+}
+
+fn describe_refusal(trace: &Trace, effect: &Effect, missing: EffectId) -> Option<Text> {
+    let name = trace.name(effect.client);
+    let is_needed_stock =
+        missing.step.cell == Some(effect.cell) && trace.header.resource_of(effect.cell).kind == ResourceKind::Stock;
+    let is_empty = effect.outcome.result().is_some_and(|result| result.value.parse().is_ok_and(|left: i64| left <= 0));
+    if effect.outcome == Outcome::SoldOut
+        || (is_needed_stock && is_empty && effect.access != Access::Call && effect.id != Some(missing))
+    {
+        return Some(tr!("{name} found the stock sold out", name));
+    }
+    match &effect.outcome {
+        Outcome::Rejected { .. } => Some(tr!("the resource rejected {name}'s request", name)),
+        Outcome::Failed { error } => Some(tr!("{name}'s request failed ({error})", name, error = &**error)),
+        _ => None,
+    }
+}
+
+/// Returns the first client that skipped this run of a job after `position`.
+fn skipping_client(trace: &Trace, operation: OperationId, position: usize) -> Option<ClientId> {
+    let OperationId::Job { run, .. } = operation else { return None };
+    trace.events(position..NEVER).find_map(|(position, kind)| match kind {
+        EventKind::Client { client, event } if *event == (ClientEvent::AlreadyDone { run }) => {
+            (starts(trace, *client, 0..position).next_back() == Some(operation)).then_some(*client)
+        }
+        _ => None,
+    })
+}
+
+/// Returns the operations that a client started within `range`, once for each delivery.
+fn starts(trace: &Trace, client: ClientId, range: Range<usize>) -> impl DoubleEndedIterator<Item = OperationId> {
+    trace.client_events(client, range).filter_map(|(_, event)| match event {
+        ClientEvent::Started { operation, .. } => *operation,
+        _ => None,
+    })
+}

@@ -1,0 +1,89 @@
+//! Explains why one client's effect was applied twice.
+
+use std::ops::Range;
+
+use locklab_checker::effect_name;
+use locklab_history::wire::ClientId;
+use locklab_history::{ClientEvent, FaultEvent, LockEvent, MessageFault, Outcome};
+use locklab_i18n::{Text, tr};
+
+use crate::CauseKind;
+use crate::finding::TracedCause;
+use crate::trace::{Request, Trace};
+
+/// Explains two accepted requests of one client for the same effect.
+pub fn explain<'a>(trace: &Trace<'a>, first: Request, second: Request) -> Option<TracedCause<'a>> {
+    let (one, other) = (trace.sent(first)?, trace.sent(second)?);
+    let reason = if one == other {
+        network_duplicate(trace, one, second)?
+    } else {
+        // A delayed request can arrive after its own repetition.
+        why_sent_again(trace, second.effect.client, one.min(other)..one.max(other))?
+    };
+    let claim = tr!(
+        "{reason}. Nothing recognized the repeat, so {effect} took effect at {first} and again at {second}.",
+        reason,
+        effect = effect_name(trace.header, second.effect.id?),
+        first = trace.time(first.position),
+        second = trace.time(second.position)
+    );
+    Some(CauseKind::RepeatedRequest.at(second.position, claim))
+}
+
+fn network_duplicate(trace: &Trace, sent: usize, Request { position, effect }: Request) -> Option<Text> {
+    let is_duplicated = trace.faults(sent..position).any(|fault| match *fault.event {
+        FaultEvent::Request { client, request, fault: MessageFault::Duplicated, .. } => {
+            (client, request) == (effect.client, effect.request)
+        }
+        _ => false,
+    });
+    is_duplicated.then(|| tr!("The network delivered {name}'s request twice", name = trace.name(effect.client)))
+}
+
+/// Says what happened `between` two transmissions that made the client repeat a step.
+fn why_sent_again(trace: &Trace, client: ClientId, between: Range<usize>) -> Option<Text> {
+    let name = trace.name(client);
+    let events = || trace.client_events(client, between.clone()).map(|(_, event)| event);
+    let is_requeued = events().any(|event| matches!(event, ClientEvent::Requeued { .. }));
+    match (trace.has_crashed(client, between.clone()), is_requeued) {
+        (true, true) => Some(tr!(
+            "{name} crashed before it reported its operation as finished, and the operation was redelivered",
+            name
+        )),
+        (false, true) => {
+            Some(tr!("{name} did not report its operation as finished, and the operation was redelivered", name))
+        }
+        (true, false) => Some(tr!("{name} crashed, and started the same work again after its restart", name)),
+        (false, false) => why_retried(trace, client, between),
+    }
+}
+
+fn why_retried(trace: &Trace, client: ClientId, between: Range<usize>) -> Option<Text> {
+    let name = trace.name(client);
+    let mut results = trace.client_events(client, between.clone()).filter_map(|(_, event)| match event {
+        ClientEvent::ResourceReply { .. } => Some(true),
+        // The release of a lock that lasts for a transaction is its commit.
+        ClientEvent::ResourceTimeout { .. } | ClientEvent::Lock { event: LockEvent::ReleaseFailed { .. }, .. } => {
+            Some(false)
+        }
+        _ => None,
+    });
+    let is_answered = results.next()?;
+    if !is_answered {
+        return Some(tr!("{name} got no answer to its request, and tried again", name));
+    }
+    let mut own = trace.requests(between).filter(|request| request.effect.client == client);
+    if let Some(refused) =
+        own.rfind(|request| matches!(request.effect.outcome, Outcome::Rejected { .. } | Outcome::Failed { .. }))
+    {
+        let at = trace.time(refused.position);
+        return Some(tr!(
+            "The resource rejected {name}'s request at {at}, and the retry repeated the steps before it",
+            name,
+            at
+        ));
+    }
+    results
+        .any(|is_answered| !is_answered)
+        .then(|| tr!("{name} got no answer in its transaction, and repeated all of it", name))
+}

@@ -1,0 +1,87 @@
+//! Explains a read under the lock that missed an earlier holder's update, because of a transaction or a partial fence.
+
+use locklab_history::{Access, Guard, Mode, Token};
+use locklab_i18n::tr;
+
+use crate::CauseKind;
+use crate::finding::TracedCause;
+use crate::trace::{Request, Trace};
+
+/// Explains why the read behind `write` did not include the `lost` update.
+pub fn explain<'a>(trace: &Trace<'a>, write: Request, lost: Request) -> Option<TracedCause<'a>> {
+    let read = trace
+        .base_of(write)
+        .filter(|base| base.effect.access == Access::Read && base.effect.hold == write.effect.hold)?;
+    if !trace.is_store_stable(write.effect.cell, read.position.min(lost.position)..write.position) {
+        return None;
+    }
+    if read.position > lost.position {
+        return old_snapshot(trace, read, lost);
+    }
+    unlock_before_commit(trace, lost, read).or_else(|| unfenced_read(trace, read, write, lost))
+}
+
+/// Explains a request of the `next` holder that came between the unlock and the commit of an `update`.
+pub fn unlock_before_commit<'a>(trace: &Trace<'a>, update: Request, next: Request) -> Option<TracedCause<'a>> {
+    let (earlier, later) = (trace.hold_of(update.effect)?, trace.hold_of(next.effect)?);
+    let is_handover = earlier.lock == later.lock && earlier.mode != Mode::Shared && earlier.left < later.entered;
+    if !is_handover || trace.commit_sent(update)? < earlier.left {
+        return None;
+    }
+    let claim = tr!(
+        "{name} unlocked at {unlocked}, but committed only at {committed}. In between, {other} acquired the lock and could not see {name}'s update.",
+        name = trace.name(earlier.client),
+        other = trace.name(later.client),
+        unlocked = trace.time(earlier.left),
+        committed = trace.time(update.position)
+    );
+    Some(CauseKind::UnlockBeforeCommit.at(earlier.left, claim))
+}
+
+/// Explains a read that missed an update which was already committed.
+fn old_snapshot<'a>(trace: &Trace<'a>, read: Request, lost: Request) -> Option<TracedCause<'a>> {
+    let is_own = |request: &Request| request.effect.client == read.effect.client;
+    let begin = trace
+        .accepted_before(read.position)
+        .filter(is_own)
+        .find(|request| request.effect.access.is_transaction_control())?;
+    if begin.effect.access != Access::Begin || begin.position > lost.position {
+        return None;
+    }
+    // The snapshot is no newer than the transaction's last read before the commit that it lacks.
+    let snapshot = trace
+        .requests(begin.position..lost.position)
+        .filter(is_own)
+        .rfind(|request| request.effect.access == Access::Read)?;
+    if snapshot.position > trace.hold_of(read.effect)?.entered {
+        return unlock_before_commit(trace, lost, snapshot);
+    }
+    let claim = tr!(
+        "{name}'s transaction took its snapshot with a read before the lock. So its read under the lock, at {at}, did not see the update that {other} had committed at {committed}.",
+        name = trace.name(read.effect.client),
+        other = trace.name(lost.effect.client),
+        at = trace.time(read.position),
+        committed = trace.time(lost.position)
+    );
+    Some(CauseKind::EarlySnapshot.at(snapshot.position, claim))
+}
+
+/// Explains a `lost` update that a fencing check admitted between a newer holder's `read` and `write`.
+fn unfenced_read<'a>(trace: &Trace<'a>, read: Request, write: Request, lost: Request) -> Option<TracedCause<'a>> {
+    let (&Token::Fencing(new), &Token::Fencing(old)) = (write.effect.token.as_ref()?, lost.effect.token.as_ref()?)
+    else {
+        return None;
+    };
+    let is_unfenced = trace.header.resource_of(write.effect.cell).guard == Guard::Fencing && old < new;
+    is_unfenced.then(|| {
+        let claim = tr!(
+            "{name}'s read at {at} did not store its fencing token, {new}, so {other}'s write with the older token {old} still took effect after it.",
+            name = trace.name(read.effect.client),
+            other = trace.name(lost.effect.client),
+            at = trace.time(read.position),
+            new,
+            old
+        );
+        CauseKind::UnfencedRead.at(read.position, claim)
+    })
+}

@@ -1,0 +1,65 @@
+//! Looks up a scenario's cells, and the servers that store them.
+
+use std::sync::Arc;
+
+use locklab_history::{CellId, ClientStep, ResourceKind};
+use locklab_i18n::{Text, tr};
+use locklab_locks::LockSpec;
+
+use super::{ResourceSettings, ResourceStore, Scenario, Topology};
+
+impl Scenario {
+    /// Iterates over the name and the resource of each cell, in the order of their ids.
+    pub fn cells(&self) -> impl Iterator<Item = (&Arc<str>, &ResourceSettings)> {
+        cells(&self.resources)
+    }
+
+    /// Returns the name and the resource of a cell, or `None` if there is no such cell.
+    pub fn cell(&self, cell: CellId) -> Option<(&Arc<str>, &ResourceSettings)> {
+        self.cells().nth(cell.0.into())
+    }
+
+    /// Returns whether any resource is in this kind of store.
+    pub fn stores_in(&self, store: ResourceStore) -> bool {
+        self.resources.iter().any(|resource| resource.stored_in == store)
+    }
+
+    /// Returns whether any client has this step.
+    pub fn has_step(&self, step: ClientStep) -> bool {
+        self.clients.iter().any(|client| client.steps.contains(&step))
+    }
+
+    /// Returns whether `store` is *colocated* in a run with `lock`: it is on the lock's own server.
+    ///
+    /// A client has one connection to each database. A lock that outlasts transactions must not run inside those of
+    /// `begin` steps, so their data gets a database of its own.
+    pub fn is_colocated(&self, store: ResourceStore, lock: &LockSpec) -> bool {
+        match store {
+            ResourceStore::Separate => false,
+            ResourceStore::Redis => true,
+            ResourceStore::Database => {
+                let can_share = lock.is_no_op() || lock.is_transaction_scoped() || !self.has_step(ClientStep::Begin);
+                can_share && self.topology_for(lock) == Topology::Database
+            }
+        }
+    }
+
+    /// Returns whether any resource is [colocated](Scenario::is_colocated) in a run with `lock`.
+    pub fn is_resource_colocated(&self, lock: &LockSpec) -> bool {
+        self.resources.iter().any(|resource| self.is_colocated(resource.stored_in, lock))
+    }
+}
+
+/// See [`Scenario::cells`].
+pub(crate) fn cells(resources: &[ResourceSettings]) -> impl Iterator<Item = (&Arc<str>, &ResourceSettings)> {
+    resources.iter().flat_map(|resource| resource.cells.iter().map(move |name| (name, resource)))
+}
+
+/// Returns an error if the cells that a client `uses` include two jobs. Each of its operations is a run of one job.
+pub(crate) fn job_problem(resources: &[ResourceSettings], uses: impl Iterator<Item = CellId>) -> Option<Text> {
+    let used = uses.filter_map(|cell| cells(resources).nth(cell.0.into()));
+    let mut jobs = used.filter(|(_, resource)| resource.kind == ResourceKind::Job).map(|(name, _)| &**name);
+    let first = jobs.next()?;
+    let second = jobs.find(|name| *name != first)?;
+    Some(tr!("a client can run only one job, but these steps use \"{first}\" and \"{second}\"", first, second))
+}

@@ -1,0 +1,153 @@
+//! Decides how each cell is stored and guarded in a run with one lock.
+
+use std::sync::Arc;
+
+use locklab_history::wire::{Command, NodeId, hash_slot};
+use locklab_history::{Access, CellId, ClientStep, Guard, Machine, ResourceKind};
+use locklab_i18n::tr;
+use locklab_locks::LockSpec;
+use locklab_resource::{CellSpec, KeyUse, ResourceRequest, ResourceStore, redis, sql};
+use locklab_scenario::{FaultKind, ResourceSettings, Scenario};
+use locklab_servers::database::{DatabaseConfig, Engine};
+
+use crate::NotApplicable;
+
+/// The immutable configuration of a run's data.
+#[derive(Clone, Debug)]
+pub struct DataPlan {
+    /// The cells, by id.
+    pub cells: Arc<[CellSpec]>,
+    /// The machine that runs the SQL database, if any cell is in one.
+    pub database: Option<Machine>,
+    /// The kind of that database.
+    pub engine: Engine,
+    pub(crate) colocated: Vec<ColocatedCell>,
+    /// Whether a statement may have to wait for a row lock.
+    pub(crate) may_block: bool,
+    pub(crate) calls_are_idempotent: bool,
+}
+
+/// A cell on one of the lock's servers.
+#[derive(Clone, Debug)]
+pub(crate) struct ColocatedCell {
+    pub cell: CellId,
+    /// Its host at the start of the run.
+    pub first_master: NodeId,
+    pub record_key: String,
+}
+
+impl DataPlan {
+    pub(crate) fn new(scenario: &Scenario, lock: &LockSpec) -> Result<DataPlan, NotApplicable> {
+        let topology = scenario.topology_for(lock);
+        if scenario.stores_in(ResourceStore::Redis) && !topology.is_redis() {
+            return Err(NotApplicable {
+                reason: tr!("the resource is stored in a service that this lock does not use"),
+            });
+        }
+        let cells: Arc<[CellSpec]> =
+            (0..scenario.resources.len()).flat_map(|index| cell_specs(scenario, lock, index)).collect();
+        let colocated = (0..=u8::MAX).zip(&*cells).filter(|(_, spec)| scenario.is_colocated(spec.store, lock));
+        let colocated = colocated.map(|(cell, spec)| ColocatedCell {
+            cell: CellId(cell),
+            first_master: topology.slot_master(hash_slot(spec.name.as_bytes())),
+            record_key: spec.record_key(),
+        });
+        let in_database = scenario.resources.iter().find(|resource| resource.stored_in == ResourceStore::Database);
+        let shares_database = scenario.is_colocated(ResourceStore::Database, lock);
+        let has_operator = scenario.faults.iter().any(|fault| matches!(fault.kind, FaultKind::Operator { .. }));
+        Ok(DataPlan {
+            colocated: colocated.collect(),
+            cells,
+            database: in_database.map(|_| if shares_database { Machine::Node(NodeId(0)) } else { Machine::Resource }),
+            engine: in_database.map(|resource| resource.engine).unwrap_or_default(),
+            may_block: scenario.has_step(ClientStep::Begin)
+                || (shares_database && (lock.may_send("BEGIN") || has_operator)),
+            calls_are_idempotent: scenario.third_party.idempotency_key,
+        })
+    }
+
+    /// Returns whether any cell is on one of the lock's servers.
+    pub fn is_colocated(&self) -> bool {
+        !self.colocated.is_empty()
+    }
+
+    /// Returns the configuration of the database on [`Machine::Resource`], if there is one.
+    pub fn separate_database(&self) -> Option<DatabaseConfig> {
+        let config = DatabaseConfig { engine: self.engine, ..DatabaseConfig::default() };
+        (self.database == Some(Machine::Resource)).then_some(config)
+    }
+
+    /// Returns whether the connections to [`Machine::Resource`] carry transactions, and so are ordered.
+    pub(crate) fn has_sessions(&self) -> bool {
+        self.may_block && self.database == Some(Machine::Resource)
+    }
+
+    pub(crate) fn spec(&self, cell: CellId) -> &CellSpec {
+        &self.cells[usize::from(cell.0)]
+    }
+
+    pub(crate) fn colocated_cell(&self, cell: CellId) -> Option<&ColocatedCell> {
+        self.colocated.iter().find(|colocated| colocated.cell == cell)
+    }
+
+    /// Returns where a request goes. The first master of a shard stands for its current master.
+    pub(crate) fn destination(&self, request: &ResourceRequest) -> Machine {
+        match self.colocated_cell(request.cell) {
+            _ if request.access == Access::Call => Machine::ThirdParty,
+            Some(colocated) => Machine::Node(colocated.first_master),
+            None => Machine::Resource,
+        }
+    }
+
+    /// Returns whether a step's request goes to one of the lock's servers. `own` is the client's cell.
+    pub(crate) fn sends_command(&self, step: ClientStep, own: CellId) -> bool {
+        match step.cell(own) {
+            Some(cell) => self.colocated_cell(cell).is_some(),
+            None => step != ClientStep::Call && self.database != Some(Machine::Resource),
+        }
+    }
+
+    /// Returns the commands that store the initial data on the lock's servers.
+    pub(crate) fn setup_commands(&self) -> Vec<Command> {
+        match self.database {
+            Some(Machine::Node(_)) => self.setup_statements(),
+            _ => {
+                self.cells.iter().filter(|spec| spec.store == ResourceStore::Redis).map(redis::setup_command).collect()
+            }
+        }
+    }
+
+    pub(super) fn setup_statements(&self) -> Vec<Command> {
+        sql::setup_commands(self.cells.iter().filter(|spec| spec.store == ResourceStore::Database))
+    }
+}
+
+/// Returns the cells of the scenario's resource with this index.
+fn cell_specs(scenario: &Scenario, lock: &LockSpec, index: usize) -> impl Iterator<Item = CellSpec> {
+    let resource = &scenario.resources[index];
+    let ResourceSettings { kind, initial, stored_in: store, fence_reads, resolution, .. } = *resource;
+    let guard = resource.guard_for(lock);
+    let keys = match guard {
+        _ if resource.idempotency_key => KeyUse::Idempotent,
+        Guard::UniqueKey => KeyUse::Unique,
+        _ if kind == ResourceKind::Job && scenario.clients.iter().any(|client| client.skip_if_done) => KeyUse::Recorded,
+        _ => KeyUse::Ignored,
+    };
+    // A table is named after its kind, because a cell's name may be a keyword of SQL.
+    let table: Arc<str> = match scenario.resources[..index].iter().filter(|other| other.kind == kind).count() {
+        0 => kind.name().into(),
+        earlier => format!("{}_{}", kind.name(), earlier + 1).into(),
+    };
+    let names = resource.cells.iter().cloned();
+    names.map(move |name| CellSpec {
+        name,
+        table: table.clone(),
+        kind,
+        initial,
+        store,
+        guard,
+        fence_reads: fence_reads || guard != Guard::Fencing,
+        resolution,
+        keys,
+    })
+}
