@@ -96,6 +96,11 @@ impl CellSpec {
         request.fencing_token().filter(|_| is_fenced)
     }
 
+    /// Returns whether a read locks its row in SQL, and so sees the latest commit instead of a snapshot.
+    pub(crate) fn is_locking_read(&self, request: &ResourceRequest) -> bool {
+        request.for_update || self.read_token(request).is_some()
+    }
+
     /// Returns the latest modification time that a write may overwrite under the timestamp guard, in milliseconds.
     pub(crate) fn unchanged_since_ms(&self, request: &ResourceRequest) -> Option<i64> {
         let resolution = self.resolution.as_millis().max(1) as i64;

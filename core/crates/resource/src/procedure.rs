@@ -69,8 +69,7 @@ impl Procedure {
             Stage::Main => return sql::command(spec, request),
             Stage::LookUpKey(_) => {
                 // A read that bypasses the snapshot must see the latest keys too.
-                let is_locking = request.for_update || spec.read_token(request).is_some();
-                let locking = if is_locking { " FOR UPDATE" } else { "" };
+                let locking = if spec.is_locking_read(request) { " FOR UPDATE" } else { "" };
                 format!("SELECT id FROM {table}_keys WHERE id = {}{locking}", key())
             }
             // A plain read could see an old snapshot.

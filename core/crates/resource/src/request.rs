@@ -31,7 +31,7 @@ pub struct ResourceRequest {
     pub now_ms: i64,
     /// Whether a read locks its row.
     pub for_update: bool,
-    /// Whether the request belongs to a transaction that a `begin` step started.
+    /// Whether the request belongs to a transaction that the client has open.
     pub in_transaction: bool,
 }
 

@@ -181,7 +181,7 @@ impl Versions {
             if let Some(result) = own.and_then(|update| update.outcome.result()) {
                 return result.version;
             }
-            if request.access == Access::Read && !request.for_update && spec.read_token(request).is_none() {
+            if request.access == Access::Read && !spec.is_locking_read(request) {
                 values = transaction.snapshot.as_ref().unwrap_or(values);
             }
         }
