@@ -5,7 +5,7 @@ use locklab_history::{CellId, EventKind, FaultEvent, NEVER, ServiceKind};
 use locklab_i18n::{Text, tr};
 
 use crate::finding::{TracedCause, join};
-use crate::trace::{Request, Trace, TracedFault};
+use crate::trace::{Request, Trace, TracedFault, is_expire};
 use crate::{CauseKind, names};
 
 /// Explains a lost update whose event is an [`EventKind::Stored`].
@@ -34,7 +34,7 @@ pub fn explain_change<'a>(trace: &Trace<'a>, cell: CellId, position: usize, lost
 /// Returns whether an operator gave the cell a TTL. Any other fault changes the store at once.
 fn sets_expiry(trace: &Trace, fault: &FaultEvent, cell: CellId) -> bool {
     let FaultEvent::Operator { command, .. } = fault else { return false };
-    command.name().contains("EXPIRE") && command.arg(1) == Some(trace.header.cell_name(cell))
+    is_expire(command) && command.arg(1) == Some(trace.header.cell_name(cell))
 }
 
 fn blame_fault<'a>(trace: &Trace<'a>, fault: TracedFault, lost: &Text) -> Option<TracedCause<'a>> {

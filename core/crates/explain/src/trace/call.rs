@@ -49,7 +49,7 @@ impl Call<'_> {
 
     /// Returns whether the command is `EXPIRE` or a variant of it. Given a time that has passed, these delete the key.
     pub fn only_sets_expiry(&self) -> bool {
-        self.command.name().contains("EXPIRE")
+        is_expire(self.command)
     }
 
     /// Returns whether the command was only added to a transaction. Its effects and its result are those of the `EXEC`.
@@ -200,4 +200,9 @@ fn record_execution<'a>(calls: &mut Vec<Call<'a>>, sent: Option<usize>, mut exec
     }
     calls.push(execution);
     calls.len() - 1
+}
+
+/// Returns whether a command is `EXPIRE` or a variant of it.
+pub fn is_expire(command: &Command) -> bool {
+    command.name().contains("EXPIRE")
 }

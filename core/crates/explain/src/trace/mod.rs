@@ -3,7 +3,7 @@
 //! Every `usize` position in this module is an index into the history's events.
 
 mod call;
-pub use call::Call;
+pub use call::{Call, is_expire};
 
 mod citation;
 mod commands;
