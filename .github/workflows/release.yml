@@ -1,4 +1,4 @@
-# Publishes the release archives for Linux, macOS and Windows and the static site for a tag such as v0.1.0.
+# Publishes the release archives for Linux, macOS and Windows, the static site and the single HTML file for a tag such as v0.1.0.
 name: release
 on:
   push:
@@ -10,9 +10,10 @@ jobs:
     strategy:
       matrix:
         include:
-          - { os: ubuntu-latest, container: "rust:1-bookworm", archives: "*" }
-          - { os: macos-latest, container: "", archives: "*-macos" }
-          - { os: windows-latest, container: "", archives: "*-windows" }
+          # Linux uploads every .tar.gz and .html file.
+          - { os: ubuntu-latest, container: "rust:1-bookworm", files: "locklab-*.[th]*" }
+          - { os: macos-latest, container: "", files: "*-macos.tar.gz" }
+          - { os: windows-latest, container: "", files: "*-windows.tar.gz" }
     runs-on: ${{ matrix.os }}
     container: ${{ matrix.container }}
     timeout-minutes: 60
@@ -22,7 +23,7 @@ jobs:
       - uses: actions/upload-artifact@v4
         with:
           name: dist-${{ matrix.os }}
-          path: target/dist/${{ matrix.archives }}.tar.gz
+          path: target/dist/${{ matrix.files }}
           if-no-files-found: error
   publish:
     needs: build
@@ -33,8 +34,8 @@ jobs:
       - uses: actions/download-artifact@v4
         with:
           merge-multiple: true
-      - run: sha256sum -- *.tar.gz > SHA256SUMS
-      - run: gh release create "$GITHUB_REF_NAME" --generate-notes ./*.tar.gz SHA256SUMS
+      - run: sha256sum -- *.tar.gz *.html > SHA256SUMS
+      - run: gh release create "$GITHUB_REF_NAME" --generate-notes ./*.tar.gz ./*.html SHA256SUMS
         env:
           GH_REPO: ${{ github.repository }}
           GH_TOKEN: ${{ github.token }}

@@ -18,8 +18,8 @@ pub use state::{
     MAX_COMPARED, MAX_FILE_BYTES, MatrixAction, MatrixState, Mishap, Move, Panel, ParameterValue, PendingImport,
     Picture, PointerTarget, Position, Presentation, Question, ReviewAction, ReviewState, RunComparison, RunSource,
     Runner, RunnerAction, SavedSession, ScenarioParameter, SearchAction, SearchState, Selection, Showcase, ShownRun,
-    Slide, SlideAction, SlideKind, Speed, Stage, State, TABLE, TOUR, TOUR_ROUTE, TRACK_LENGTH, Task, TourLength,
-    TourStop, UndoHistory, View, Viewport, ViewportAction, Work,
+    Slide, SlideAction, SlideKind, Speed, Stage, State, TABLE, TOUR, TOUR_ROUTE, TRACK_LENGTH, Task, TourStop,
+    UndoHistory, View, Viewport, ViewportAction, Work,
 };
 pub use worker::MAX_STEPS;
 

@@ -13,7 +13,7 @@ fn main() {
         runner: Runner::in_worker(),
         ..State::new(storage::preferred_language())
     };
-    state.game.restore_scores(storage::load_scores());
+    state.game.solved = storage::load_solved();
     let is_embedded = state.view == View::Embed;
     state.work = storage::load_work().filter(|_| !is_embedded);
     let session = storage::load_session().filter(|_| !is_embedded);

@@ -43,7 +43,7 @@ messages! {
     legend_expiry: msg!("legend" => "lock expires"),
     legend_conflict: msg!("legend" => "two holders"),
     open_row: msg!("Click a row for its timeline."),
-    to_tour: msg!("Learn why, in 10 minutes →"),
+    to_tour: msg!("Break each lock yourself →"),
     to_design: msg!("Check your own system →"),
     to_cli: msg!("Install the command line →"),
 
@@ -109,7 +109,7 @@ messages! {
 
     // File import
     open_file: msg!("Open a file…"),
-    open_hint: msg!("Open or drop a scenario (.toml), a lock definition (.lock), a history or a review report (JSON)."),
+    open_hint: msg!("Open or drop a scenario (.toml), a lock definition (.lock), a lesson (.md), a history or a review report (JSON)."),
     stale_run: msg!("The edited text did not run. This is the last valid run."),
     importing: msg!("Reading"),
     imported_from: msg!("Opened from"),
@@ -158,29 +158,34 @@ messages! {
 
     // Game
     game: msg!("Break this lock"),
-    game_intro: msg!("Attack each lock by injecting a few faults at the worst moment. Levels range from a single \
-        Redis command to an unbreakable lock."),
+    game_intro: msg!("You are the scheduler. Step, pause and crash two clients until their lock fails, and then repair it."),
+    choose_level: msg!("Choose a level"),
     all_levels: msg!("← All levels"),
     solved: msg!("solved"),
-    goal: msg!("Property to violate:"),
-    inject_fault: msg!("Inject a fault"),
-    inject_hint: msg!("Move the cursor back to the right moment, then choose a target. The fault is injected immediately \
-        after this step:"),
+    goal: msg!("Your goal:"),
     start_again: msg!("Start again"),
     hint: msg!("Hint"),
-    cannot_be_broken: msg!("It cannot be broken"),
-    you_broke_it: msg!("✓ You broke it"),
-    not_broken_yet: msg!("Not broken yet: the property still holds"),
-    over_budget: msg!("Fault budget exceeded"),
-    unbreakable_correct: msg!("✓ Correct: no attack exists within this budget"),
-    unbreakable_incorrect: msg!("It can be broken: keep trying"),
-    still_searching: msg!("searching…"),
-    minimum_faults: msg!("minimum"),
-    states_searched: msg!("states explored"),
-    faults_used: msg!("faults used"),
-    next_level: msg!("Next level →"),
+    cannot_be_broken: msg!("I say it cannot be done"),
+    you_broke_it: msg!("✓ You broke it."),
+    they_broke_it: msg!("These moves break it."),
+    borrowed_moves: msg!("These moves came from a link. Start again to solve the level yourself."),
+    unbreakable_correct: msg!("✓ Right, it cannot be done."),
+    unbreakable_incorrect: msg!("It can be done. Keep trying."),
+    pick_repair: msg!("Pick a repair:"),
+    open_as_timeline: msg!("Open as a timeline"),
+    skip_level: msg!("Skip →"),
+    next_level: msg!("Continue →"),
 
     // Lessons
+    tour_intro: msg!("From a lost update to fencing tokens. You break each lock, and a few slides explain its repair."),
+    start_tour: msg!("Start the tour"),
+    teach: msg!("Teach a class"),
+    teaching_guide: msg!("A 50-minute plan, and how to write a lesson"),
+    single_file: msg!("Download this page as one offline file"),
+    whole_lesson: msg!("The whole lesson"),
+    print_handout: msg!("Print a handout"),
+    save_lesson: msg!("Save as Markdown"),
+    predict_run: msg!("How does the run end now, and why?"),
     course: msg!("Lessons"),
     course_intro: msg!("From a single Redis command to whether you need a lock at all. Predict each outcome, then \
         watch the run."),
@@ -293,28 +298,6 @@ pub fn theme(theme: Theme, language: Language) -> &'static str {
         Theme::Auto => msg!("Auto"),
         Theme::Light => msg!("Light"),
         Theme::Dark => msg!("Dark"),
-    };
-    message.in_language(language)
-}
-
-/// Returns the label that precedes a fault's target buttons in the game.
-pub fn fault_name(class: FaultClass, language: Language) -> &'static str {
-    let message = match class {
-        FaultClass::Pause => msg!("Pause for 15 s"),
-        FaultClass::Crash => msg!("Crash"),
-        FaultClass::ClockStep => msg!("Set the clock ahead 11 s"),
-        FaultClass::Failover => msg!("Fail over to"),
-        FaultClass::DropRequest => msg!("Drop the next request from"),
-        FaultClass::DropReply => msg!("Drop the next reply to"),
-        FaultClass::Duplicate => msg!("Duplicate the next request from"),
-        FaultClass::Delay => msg!("Delay the next request from"),
-        FaultClass::CrashServer => msg!("Restart, keeping data"),
-        FaultClass::CrashDataLoss => msg!("Restart, losing data"),
-        FaultClass::Partition => msg!("Partition from Redis for 20 s"),
-        FaultClass::PartitionSilent => msg!("Drop all packets to Redis for 20 s"),
-        FaultClass::Reset => msg!("Reset the connections of"),
-        // No level offers the other classes.
-        _ => return fault_class(class, language),
     };
     message.in_language(language)
 }

@@ -1,15 +1,32 @@
-// Loads the wasm module. This is a separate file because the content security policy forbids inline scripts.
-import start from "./locklab.js";
-
-try {
-  await start();
-} catch (error) {
-  // Workers load this file too, and have no document.
-  const status = globalThis.document?.getElementById("loading-status");
-  status?.previousElementSibling.remove();
-  status?.replaceChildren("Failed to load the simulator; please reload the page. 模拟器加载失败，请刷新页面。");
-  throw error;
+// Starts the module, on the page or in a worker. The build appends this to wasm-bindgen's glue. The result is a classic
+// script, because a page that is opened from disk cannot start a module worker.
+if (globalThis.document) {
+  startPage(document.currentScript);
+} else {
+  // `reportError` reaches the page, which a rejected promise does not.
+  addEventListener("message", ({ data }) => wasm_bindgen({ module_or_path: data }).catch(reportError), { once: true });
 }
-globalThis.requestAnimationFrame?.(() => setTimeout(() => performance.mark("first-timeline")));
-// Offline support is optional, so registration errors are ignored.
-navigator.serviceWorker?.register("./sw.js").catch(() => {});
+
+async function startPage(script) {
+  const module = await compile();
+  const url = script.src || URL.createObjectURL(new Blob([script.text], { type: "text/javascript" }));
+  // Called by src/browser/worker.rs.
+  globalThis.startWorker = () => {
+    const worker = new Worker(url);
+    worker.postMessage(module);
+    return worker;
+  };
+  await wasm_bindgen({ module_or_path: module });
+  requestAnimationFrame(() => setTimeout(() => performance.mark("first-timeline")));
+  // Offline support is optional, so registration errors are ignored.
+  if (script.src) navigator.serviceWorker?.register("./sw.js").catch(() => {});
+}
+
+async function compile() {
+  // The single file has the module as compressed Base64.
+  const embedded = document.getElementById("module");
+  const response = await fetch(embedded ? `data:;base64,${embedded.text}` : "./locklab_bg.wasm");
+  if (!response.ok) throw new Error(`HTTP ${response.status}: locklab_bg.wasm`);
+  const bytes = embedded ? response.body.pipeThrough(new DecompressionStream("deflate")) : response.body;
+  return WebAssembly.compileStreaming(new Response(bytes, { headers: { "Content-Type": "application/wasm" } }));
+}

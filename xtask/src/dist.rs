@@ -17,7 +17,8 @@ pub fn install(shell: &Shell) -> anyhow::Result<()> {
     Ok(cmd!(shell, "cargo install --locked --path cli").run()?)
 }
 
-/// Writes `locklab-VERSION-ARCH-OS` and `locklab-VERSION-site` to `target/dist`, as directories and `.tar.gz` files.
+/// Writes `locklab-VERSION-ARCH-OS` and `locklab-VERSION-site` to `target/dist`, as directories and `.tar.gz` files,
+/// and the page as `locklab-VERSION.html`.
 pub fn build(shell: &Shell) -> anyhow::Result<()> {
     web::build(shell)?;
     cmd!(shell, "cargo build --release --locked --package locklab").run()?;
@@ -32,6 +33,7 @@ pub fn build(shell: &Shell) -> anyhow::Result<()> {
     for file in shell.read_dir("web/dist")?.iter().filter(is_published) {
         shell.copy_file(file, &site_directory)?;
     }
+    shell.copy_file(site_directory.join(web::SINGLE_FILE), output.join(format!("locklab-{version}.html")))?;
     let third_party = third_party_licenses(shell)?;
     for name in [program, site] {
         let (directory, archive) = (output.join(&name), output.join(format!("{name}.tar.gz")));

@@ -17,6 +17,9 @@ const MAX_COMPRESSED_BYTES: usize = 3_000_000;
 /// Marks the zlib copy of a file, which `locklab serve` sends with `Content-Encoding: deflate`.
 pub const COMPRESSED_EXTENSION: &str = "zz";
 
+/// The whole page as one file.
+pub const SINGLE_FILE: &str = "locklab.html";
+
 const SERVICE_WORKER: &str = "sw.js";
 
 /// The text in the service worker that the build replaces with the list of files to cache.
@@ -36,8 +39,8 @@ pub fn build(shell: &Shell) -> anyhow::Result<()> {
     let module = workspace::target()?.join("wasm32-unknown-unknown/web/locklab-web.wasm");
     let staging = shell.create_temp_dir()?;
     let staging = staging.path();
-    cmd!(shell, "cargo run --package locklab-web-build -- {module} {staging}").run()?;
     copy_assets(shell, staging)?;
+    cmd!(shell, "cargo run --package locklab-web-build -- {module} {staging}").run()?;
     write_precache_list(staging)?;
     add_compressed_copies(staging)?;
     let size = fs::read(staging.join(format!("locklab_bg.wasm.{COMPRESSED_EXTENSION}")))?.len();
@@ -61,7 +64,9 @@ fn copy_assets(shell: &Shell, staging: &Path) -> anyhow::Result<()> {
 
 /// Writes the list of files to cache for offline use into the service worker. A guide is cached once it is read.
 fn write_precache_list(staging: &Path) -> anyhow::Result<()> {
-    let names = file_names(staging)?.into_iter().filter(|name| name != SERVICE_WORKER && !name.starts_with("guide-"));
+    let names = file_names(staging)?
+        .into_iter()
+        .filter(|name| name != SERVICE_WORKER && name != SINGLE_FILE && !name.starts_with("guide-"));
     let urls: Vec<String> = names.map(|name| format!("./{}", name.trim_end_matches("index.html"))).collect();
     let script = fs::read_to_string(staging.join(SERVICE_WORKER))?;
     ensure!(script.contains(PRECACHE_PLACEHOLDER), "{SERVICE_WORKER} does not contain {PRECACHE_PLACEHOLDER}");
@@ -69,7 +74,8 @@ fn write_precache_list(staging: &Path) -> anyhow::Result<()> {
 }
 
 fn add_compressed_copies(staging: &Path) -> anyhow::Result<()> {
-    for name in file_names(staging)? {
+    // Most of the single file is compressed already.
+    for name in file_names(staging)?.into_iter().filter(|name| name != SINGLE_FILE) {
         let compressed = miniz_oxide::deflate::compress_to_vec_zlib(&fs::read(staging.join(&name))?, 6);
         fs::write(staging.join(format!("{name}.{COMPRESSED_EXTENSION}")), compressed)?;
     }

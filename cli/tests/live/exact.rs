@@ -5,6 +5,7 @@ use std::fs;
 use std::sync::{Arc, Mutex};
 
 use locklab_core::scenario::Scenario;
+use locklab_core::teach::game::{LEVELS, Play};
 use serde_json::Value;
 
 use crate::support::{GC_PAUSE, locklab, locklab_with, workspace};
@@ -147,4 +148,15 @@ fn failure_to_load_the_clock_shim_is_reported() {
         "{}",
         output.stderr
     );
+}
+
+#[test]
+fn the_winning_run_of_each_level_is_the_same_on_a_real_redis() {
+    let directory = tempfile::tempdir().unwrap();
+    for won in LEVELS.iter().filter_map(|level| Play::replay(level, &level.solution()?)) {
+        let file = directory.path().join(format!("{}.toml", won.level.name));
+        fs::write(&file, won.scenario().to_toml()).unwrap();
+        let file = file.to_str().unwrap();
+        assert_eq!(events(&["run", file, "--live"]), events(&["run", file]), "{file}");
+    }
 }

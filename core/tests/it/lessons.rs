@@ -1,12 +1,11 @@
 //! The errors of the lesson parser. The web crate, which contains the course, tests the lessons themselves.
 
-use locklab_core::i18n::Language;
 use locklab_core::teach::lesson::Lesson;
 
 #[test]
 fn lesson_errors_include_the_line_number() {
     let valid = include_str!("../../../docs/lessons/01-setnx.md");
-    let error = |text: &str| Lesson::parse(text, Language::English).expect_err("invalid lesson").to_string();
+    let error = |text: &str| Lesson::parse(text).expect_err("invalid lesson").to_string();
     let errors = [
         error(""),
         error("# A title"),
@@ -16,15 +15,27 @@ fn lesson_errors_include_the_line_number() {
         error(&valid.replace("violated no-deadlock", "violated no-deadlok")),
         error(&valid.replacen("locklab run", "run", 1)),
         error(&valid.replace("<!-- at A.acquired A.read B.waiting -->", "")),
+        error(&valid.replace("--lock setnx-del", "--live")),
+        error(&valid.replace("tour/holder-crash", "mine.toml")),
+        error(&valid.replace("## Key points", "## Summary")),
+        error(&valid.replace("## Question", "A late paragraph.\n\n## Question")),
+        error(&format!("```toml mine.toml\ntitle = 'x'\nlock = [\n```\n{valid}")),
+        error(&valid.repeat(40)),
     ];
     expect_test::expect![[r###"
         line 1: expected a title: `# ...`
-        line 1: expected one line under the title that says what the lesson teaches: `> ...`
+        line 1: expected the heading "## Question"
         line 15: expected the heading "## Predict"
         line 17: expected a claim after the answer, such as `<!-- violated no-stale-write -->`
-        line 17: expected violated, holds, happens or never, found "perhaps"
-        line 19: unknown property "no-deadlok"; did you mean "no-deadlock"?
-        line 32: expected a console block with `locklab run SCENARIO --lock LOCK`
-        line 8: expected the events that the sentence is about, such as `<!-- at A.read -->`"###]]
+        line 17: expected a claim after the answer, such as `<!-- violated no-stale-write -->`
+        line 19: unknown name "no-deadlok"
+        line 23: expected a code block with one command: `locklab run SCENARIO [--lock LOCK] [--set KEY=VALUE]...`
+        line 8: expected the events that the sentence is about, such as `<!-- at A.read -->`
+        line 24: expected a code block with one command: `locklab run SCENARIO [--lock LOCK] [--set KEY=VALUE]...`
+        line 24: the lesson has no scenario named mine.toml
+        line 49: no slide would show this
+        line 11: expected the heading "## Question"
+        line 3: invalid TOML: unclosed array, expected `]`
+        line 1: a lesson may have at most 64 kB"###]]
     .assert_eq(&errors.join("\n"));
 }

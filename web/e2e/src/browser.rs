@@ -8,8 +8,12 @@ use std::time::Duration;
 use anyhow::Context;
 use serde_json::json;
 use tempfile::TempDir;
+use thirtyfour::common::command::FormatRequestData;
 use thirtyfour::extensions::query::ElementPollerWithTimeout;
-use thirtyfour::{CapabilitiesHelper, ChromiumLikeCapabilities, DesiredCapabilities, LoggingPrefsLogLevel, WebDriver};
+use thirtyfour::{
+    CapabilitiesHelper, ChromiumLikeCapabilities, DesiredCapabilities, LoggingPrefsLogLevel, RequestData, SessionId,
+    WebDriver,
+};
 
 use crate::appearance::{Appearance, locale};
 use crate::process::Process;
@@ -20,6 +24,9 @@ const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Debian's Chromium without the browser's own windows, which starts much faster. Elsewhere the driver finds Chrome.
 const HEADLESS_SHELL: &str = "/usr/lib/chromium/chromium-headless-shell";
+
+/// A name that Chromium resolves to the loopback address, but does not treat as a secure context.
+pub const INSECURE_HOST: &str = "classroom.test";
 
 /// Flags for running without a display, as root and without background network traffic.
 const FLAGS: [&str; 11] = [
@@ -83,7 +90,10 @@ impl Browser {
     pub(crate) async fn start_firefox() -> anyhow::Result<Browser> {
         let profile = tempfile::Builder::new().prefix("locklab-browser-").tempdir()?;
         let mut command = Command::new(target_directory()?.join("servers/geckodriver/bin/geckodriver"));
-        command.args(["--port=0", "--websocket-port=0", "--profile-root"]).arg(profile.path()).stderr(Stdio::null());
+        command
+            .args(["--port=0", "--websocket-port=0", "--allow-system-access", "--profile-root"])
+            .arg(profile.path())
+            .stderr(Stdio::null());
         let (process, port) =
             Process::start(command, |line| line.split_once("Listening on 127.0.0.1:")?.1.parse().ok())?;
         let mut capabilities = DesiredCapabilities::firefox();
@@ -97,6 +107,20 @@ impl Browser {
     pub async fn reduce_motion(&self) -> anyhow::Result<()> {
         let features = json!({ "features": [{ "name": "prefers-reduced-motion", "value": "reduce" }] });
         self.driver.cdp().send_raw("Emulation.setEmulatedMedia", features).await?;
+        Ok(())
+    }
+
+    /// Turns the browser's network off.
+    pub async fn go_offline(&self) -> anyhow::Result<()> {
+        if self.driver.execute("return navigator.userAgent.includes('Firefox')", vec![]).await?.convert()? {
+            self.driver.handle().cmd(FirefoxContext("chrome")).await?;
+            self.driver.execute("Services.io.offline = true", vec![]).await?;
+            self.driver.handle().cmd(FirefoxContext("content")).await?;
+            return Ok(());
+        }
+        let conditions = json!({ "offline": true, "latency": 0, "downloadThroughput": -1, "uploadThroughput": -1 });
+        self.driver.cdp().send_raw("Network.enable", json!({})).await?;
+        self.driver.cdp().send_raw("Network.emulateNetworkConditions", conditions).await?;
         Ok(())
     }
 
@@ -153,6 +177,17 @@ impl Browser {
     }
 }
 
+/// Selects where Firefox runs scripts: in the page (`content`) or in the browser itself (`chrome`).
+#[derive(Debug)]
+struct FirefoxContext(&'static str);
+
+impl FormatRequestData for FirefoxContext {
+    fn format_request(&self, session: &SessionId) -> RequestData {
+        let post = "POST".parse().expect("an HTTP method");
+        RequestData::new(post, format!("session/{session}/moz/context")).add_body(json!({ "context": self.0 }))
+    }
+}
+
 async fn connect(port: u16, capabilities: impl Into<thirtyfour::Capabilities>) -> anyhow::Result<WebDriver> {
     let poller = Arc::new(ElementPollerWithTimeout::new(WAIT_TIMEOUT, POLL_INTERVAL));
     Ok(WebDriver::builder(format!("http://127.0.0.1:{port}"), capabilities).poller(poller).await?)
@@ -198,6 +233,8 @@ fn capabilities(
     }
     capabilities.add_arg(&format!("--user-data-dir={}", profile.path().display()))?;
     capabilities.add_arg(&format!("--lang={}", locale(appearance.language)))?;
+    capabilities.add_arg(&format!("--host-resolver-rules=MAP {INSECURE_HOST} 127.0.0.1"))?;
+    capabilities.add_arg("--no-proxy-server")?;
     capabilities.set_browser_log_level(LoggingPrefsLogLevel::All)?;
     Ok(capabilities)
 }

@@ -9,7 +9,7 @@ mod process;
 mod server;
 
 pub use appearance::{Appearance, Scheme, Size};
-pub use browser::{Browser, with_browser};
+pub use browser::{Browser, INSECURE_HOST, with_browser};
 pub use locklab_core::i18n::Language;
 pub use page::{Page, visit, visit_in_firefox};
 pub use server::{PageServer, StaticServer, locklab_binary};

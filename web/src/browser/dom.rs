@@ -38,16 +38,6 @@ pub fn scroll_to(selector: &str) {
     select(selector).unwrap_or_else(document_element).scroll_into_view();
 }
 
-/// Scrolls down until the bottom of an element is visible.
-pub fn reveal_bottom(selector: &str) {
-    // `client_height` is rounded, so allow one more pixel.
-    let height = f64::from(document_element().client_height() + 1);
-    let Some(element) = select(selector) else { return };
-    if element.get_bounding_client_rect().bottom() > height {
-        element.scroll_into_view_with_bool(false);
-    }
-}
-
 /// Scrolls by the shortest distance that makes an element visible.
 pub fn reveal(selector: &str) {
     let Some(element) = select(selector) else { return };

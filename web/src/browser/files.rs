@@ -2,13 +2,14 @@
 
 use gloo::events::EventListener;
 use gloo::file::{Blob, File, ObjectUrl};
-use gloo::utils::{document, document_element, window};
+use gloo::utils::{body, document, document_element, window};
 use js_sys::{Array, Reflect};
+use wasm_bindgen::prelude::wasm_bindgen;
 use wasm_bindgen::{JsCast, JsValue};
 use wasm_bindgen_futures::{JsFuture, spawn_local};
 use web_sys::{
-    CanvasRenderingContext2d, DragEvent, Event, FileList, HtmlAnchorElement, HtmlCanvasElement, HtmlImageElement,
-    HtmlInputElement,
+    CanvasRenderingContext2d, DragEvent, Event, FileList, HtmlAnchorElement, HtmlCanvasElement, HtmlElement,
+    HtmlImageElement, HtmlInputElement, HtmlTextAreaElement,
 };
 
 use super::{event_target, listen};
@@ -19,14 +20,40 @@ pub const SVG_TYPE: &str = "image/svg+xml";
 /// The width of a PNG file in pixels, which is sharp on a slide.
 const PNG_WIDTH: u32 = 2_560;
 
-/// Copies text to the clipboard. A page that is served over plain HTTP has none, and shows the text instead.
+/// Copies text to the clipboard. A page that is served over plain HTTP has none, and copies a selection.
 pub fn copy_to_clipboard(text: &str) {
     if !window().is_secure_context() {
-        return drop(window().prompt_with_message_and_default("Ctrl+C", text));
+        return drop(copy_selection(text));
     }
     let write = JsFuture::from(window().navigator().clipboard().write_text(text));
     // The browser itself notifies the user if permission is denied.
     spawn_local(async { drop(write.await) });
+}
+
+fn copy_selection(text: &str) -> Result<(), JsValue> {
+    let focused = document().active_element();
+    let field: HtmlTextAreaElement = document().create_element("textarea")?.unchecked_into();
+    field.set_class_name("visually-hidden");
+    field.set_value(text);
+    body().append_child(&field)?;
+    field.select();
+    let is_copied = exec_command("copy");
+    field.remove();
+    if !is_copied {
+        window().prompt_with_message_and_default("Ctrl+C", text)?;
+    }
+    focused.map_or(Ok(()), |element| element.unchecked_into::<HtmlElement>().focus())
+}
+
+#[wasm_bindgen]
+extern "C" {
+    #[wasm_bindgen(js_namespace = document, js_name = execCommand)]
+    fn exec_command(command: &str) -> bool;
+}
+
+/// Opens the browser's print dialog.
+pub fn print() {
+    let _ = window().print();
 }
 
 /// Downloads `text` as a file.
@@ -69,7 +96,11 @@ fn download_url(name: &str, url: &str) {
 
 /// Returns the file selected in the input that fired `event`.
 pub fn selected_file(event: &Event) -> Option<File> {
-    event_target::<HtmlInputElement>(event)?.files()?.get(0).map(File::from)
+    let input = event_target::<HtmlInputElement>(event)?;
+    let file = input.files()?.get(0);
+    // Otherwise, choosing the same file after an edit would fire no event.
+    input.set_value("");
+    file.map(File::from)
 }
 
 /// Calls `handler` with the first file dropped anywhere on the page, and highlights the page during the drag.

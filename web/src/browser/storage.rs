@@ -1,6 +1,6 @@
-//! Preferences, the user's work, game scores and the state of a presentation, in the browser's storage.
+//! Preferences, the user's work, solved levels and the state of a presentation, in the browser's storage.
 
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 
 use gloo::events::EventListener;
 use gloo::storage::{LocalStorage, SessionStorage, Storage};
@@ -16,7 +16,7 @@ use crate::state::{SavedSession, Stage, Work};
 
 const LANGUAGE_KEY: &str = "locklab.language";
 const THEME_KEY: &str = "locklab.theme";
-const SCORES_KEY: &str = "locklab.scores";
+const SOLVED_KEY: &str = "locklab.solved";
 const LESSON_KEY: &str = "locklab.lesson";
 const SESSION_KEY: &str = "locklab.session";
 const WORK_KEY: &str = "locklab.work";
@@ -63,15 +63,15 @@ pub fn save_theme(theme: Theme) {
     save(THEME_KEY, name);
 }
 
-/// Returns the saved game scores by level name.
-pub fn load_scores() -> BTreeMap<String, usize> {
-    load(SCORES_KEY).unwrap_or_default()
+/// Returns the names of the solved levels.
+pub fn load_solved() -> BTreeSet<String> {
+    load(SOLVED_KEY).unwrap_or_default()
 }
 
-/// Saves the game scores, if there are any.
-pub fn save_scores(scores: &BTreeMap<String, usize>) {
-    if !scores.is_empty() {
-        save(SCORES_KEY, scores);
+/// Saves the solved levels, if there are any.
+pub fn save_solved(solved: &BTreeSet<String>) {
+    if !solved.is_empty() {
+        save(SOLVED_KEY, solved);
     }
 }
 

@@ -6,13 +6,19 @@ use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 
 use gloo::events::EventListener;
-use wasm_bindgen::JsCast;
-use web_sys::{DedicatedWorkerGlobalScope, MessageEvent, Worker, WorkerOptions};
+use wasm_bindgen::prelude::wasm_bindgen;
+use wasm_bindgen::{JsCast, JsValue};
+use web_sys::{DedicatedWorkerGlobalScope, MessageEvent, Worker};
 
 use super::listen;
 use crate::worker::{self, JobError, JobRequest, WorkerMessage};
 
-const SCRIPT: &str = "./start.js";
+#[wasm_bindgen]
+extern "C" {
+    /// Starts a worker and sends it the compiled module; see `static/start.js`.
+    #[wasm_bindgen(catch, js_name = startWorker)]
+    fn start_worker() -> Result<Worker, JsValue>;
+}
 
 /// A worker's first message. Jobs posted earlier would be lost, because the module has no listener yet.
 const READY: &str = "ready";
@@ -41,10 +47,7 @@ enum Status {
 
 impl WorkerHandle {
     fn start() -> Option<WorkerHandle> {
-        let options = WorkerOptions::new();
-        // The script is an ES module.
-        let _ = js_sys::Reflect::set(&options, &"type".into(), &"module".into());
-        let worker = Worker::new_with_options(SCRIPT, &options).ok()?;
+        let worker = start_worker().ok()?;
         let status = Rc::new(Cell::new(Status::Loading));
         let listeners = subscribe(&worker, {
             let status = status.clone();

@@ -33,6 +33,7 @@ pub fn App(properties: &AppProperties) -> Html {
         <>
             if !is_starting {
                 { page(&state, &dispatch) }
+                { lessons::handout(&state) }
             }
             if state.runner.waiting().is_some() {
                 <p class="card run-status" role="status">

@@ -32,7 +32,7 @@ pub fn use_effects(state: &State, dispatch: &Callback<Action>) {
         dom::set_theme(*theme);
         storage::save_theme(*theme);
     });
-    use_effect_with(state.game.solved.clone(), storage::save_scores);
+    use_effect_with(state.game.solved.clone(), storage::save_solved);
     use_effect_with(state.session(), storage::save_session);
     use_effect_with(state.work.clone().filter(|_| !state.is_work_linked && state.view != View::Embed), |work| {
         work.iter().for_each(storage::save_work)
@@ -82,13 +82,14 @@ where
 fn use_scrolling(state: &State) {
     // Scenarios and lessons open at the top. The lesson list opens at the previous lesson, whose link ends with the
     // stem of its file name.
-    let previous = state.lessons.previous.map(|chapter| chapter.stem);
-    use_effect_with((state.picker_open, state.open_stem()), move |(_, open)| match (previous, open) {
+    let previous = state.lessons.previous.as_ref().map(|chapter| chapter.stem.clone());
+    let open = state.open_stem().map(str::to_owned);
+    use_effect_with((state.picker_open, open.clone()), move |(_, open)| match (previous, open) {
         (Some(stem), None) => dom::scroll_to(&format!(".course a[href$='{stem}']")),
         _ => dom::scroll_to("html"),
     });
     // The teacher's notes follow the lesson in the other window. They start at the top, with the question.
-    use_effect_with((state.open_stem(), state.lessons.notes), |(_, notes)| {
+    use_effect_with((open, state.lessons.notes), |(_, notes)| {
         if notes.is_some_and(|stage| stage != Stage::Question) {
             dom::scroll_to(CURRENT_NOTES_SECTION);
         }
@@ -109,7 +110,12 @@ fn use_routing(state: &State, dispatch: &Callback<Action>) {
     // URL updates are slow and rate-limited. Write a new view or run at once, but debounce cursor and slider moves.
     let route = state.route();
     use_effect_with(
-        (state.view, state.undo_history.current(), state.work.as_ref().filter(|_| state.view == View::Design).cloned()),
+        (
+            state.view,
+            state.game.play.clone(),
+            state.undo_history.current(),
+            state.work.as_ref().filter(|_| state.view == View::Design).cloned(),
+        ),
         move |_| {
             if let Some(route) = route {
                 location::replace_route(&route);
@@ -140,8 +146,8 @@ fn use_routing(state: &State, dispatch: &Callback<Action>) {
 #[hook]
 fn use_lessons(state: &State, dispatch: &Callback<Action>) {
     use_effect_with(state.presented_stage(), |position| {
-        if let Some(position) = position {
-            storage::publish_lesson_position(*position);
+        if let Some((stem, stage)) = position {
+            storage::publish_lesson_position((stem, *stage));
         }
     });
     use_subscription((), dispatch, |(), dispatch| {
@@ -166,8 +172,7 @@ fn use_jobs(state: &State, dispatch: &Callback<Action>) {
     use_job(state.search_job(), dispatch, |message| Action::Search(SearchAction::Worker(message)));
     use_job(state.review.job(), dispatch, |message| Action::Review(ReviewAction::Worker(message)));
     use_job(state.design_job(), dispatch, |message| Action::Design(DesignAction::Worker(message)));
-    let level = if state.view == View::Game { state.game.pending_search() } else { None };
-    use_job(level.map(JobRequest::SolveLevel), dispatch, |message| Action::Game(GameAction::Worker(message)));
+
     // The matrix's job changes with every result. `use_job` would restart the worker each time, so use another key.
     let matrix = state.matrix.clone();
     use_subscription(state.matrix_job_key(), dispatch, move |key, dispatch| {
@@ -219,8 +224,9 @@ fn shortcut(key: &str, view: View, is_lesson: bool) -> Option<Action> {
         ("PageUp", _) if has_slides => Some(Action::Slide(SlideAction::Previous)),
         ("ArrowRight" | " ", View::Lessons) if is_lesson => Some(Action::Slide(SlideAction::Next)),
         ("ArrowLeft", View::Lessons) if is_lesson => Some(Action::Slide(SlideAction::Previous)),
-        (_, View::Run | View::Embed | View::Game) => timeline_shortcut(key),
-        (_, View::Lessons | View::Compare | View::Review | View::Design) => None,
+        ("Ctrl+z", View::Game) => Some(Action::Game(GameAction::Undo)),
+        (_, View::Run | View::Embed) => timeline_shortcut(key),
+        (_, View::Lessons | View::Compare | View::Review | View::Design | View::Game) => None,
     }
 }
 

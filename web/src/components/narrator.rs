@@ -24,6 +24,7 @@ pub fn narrator(state: &State, dispatch: &Callback<Action>) -> Html {
         Some(_) if is_question => tr!("Show me"),
         Some(next) => next.action.clone().unwrap_or_else(|| tr!("Continue")),
         None if state.view != View::Lessons => tr!("Done"),
+        None if state.lessons.is_tour && state.neighbor_route(true).is_some() => tr!("Continue"),
         None if state.neighbor_route(true).is_some() => tr!("Next lesson →"),
         None => tr!("All lessons →"),
     };

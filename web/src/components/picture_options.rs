@@ -5,12 +5,13 @@ use yew::{Callback, Html, html};
 
 use crate::browser::{dom, files};
 use crate::messages::messages;
-use crate::state::{Action, Picture, State};
+use crate::state::{Action, Picture, State, View};
 
 pub fn present_button(state: &State, dispatch: &Callback<Action>) -> Html {
     let messages = messages(state.language);
     html! {
-        <button type="button" class="present" title={messages.present_hint} disabled={state.loaded.run().is_err()}
+        <button type="button" class="present" title={messages.present_hint}
+            disabled={state.view == View::Run && state.loaded.run().is_err()}
             onclick={dispatch.reform(|_| Action::Project(Picture::Timeline))}>
             { messages.present }
         </button>

@@ -5,12 +5,12 @@ use yew::{Callback, Html, MouseEvent, PointerEvent, classes, component, html, us
 
 use super::icon::Icon;
 use super::machine_state::MachineState;
-use super::matrix;
 use super::narrator::narrator;
 use super::picture_options::{detail_toggle, save_buttons};
 use super::playback::{Playback, PlaybackProperties};
 use super::player::control;
 use super::run::slide_code;
+use super::{game, matrix};
 use crate::messages::messages;
 use crate::state::{Action, Picture, SlideAction, State, View};
 
@@ -34,7 +34,11 @@ pub fn Projector(properties: &PlaybackProperties) -> Html {
     html! {
         <div class={classes!("projector", is_pointing.then_some("is-pointing"))} onpointermove={on_pointer.clone()}
             onpointerdown={on_pointer}>
-            { if state.view == View::Compare { matrix::view(state, dispatch) } else { slide(state, dispatch) } }
+            { match state.view {
+                View::Compare => matrix::view(state, dispatch),
+                View::Game => game::view(state, dispatch),
+                _ => slide(state, dispatch),
+            } }
             { options(state, dispatch) }
         </div>
     }
@@ -70,7 +74,7 @@ fn options(state: &State, dispatch: &Callback<Action>) -> Html {
         <nav class="projector-options" aria-label={messages.controls} onmousedown={keep_focus}>
             { turn(messages.previous_slide, Icon::Back, "back", SlideAction::Previous) }
             { turn(messages.next_slide, Icon::Next, "next", SlideAction::Next) }
-            if state.view != View::Compare {
+            if state.presentation.is_some() {
                 { for pictures.map(|(picture, name)| html! {
                     <button type="button" class="picture" aria-pressed={(state.projected == Some(picture)).to_string()}
                         onclick={dispatch.reform(move |_| Action::Project(picture))}>

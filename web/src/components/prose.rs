@@ -7,6 +7,9 @@ use locklab_core::view::svg::client_class;
 use pulldown_cmark::{Event, OffsetIter, Parser, Tag};
 use yew::{Html, html};
 
+/// Markdown that is nested more deeply is shown as text, so that an untrusted lesson cannot overflow the stack.
+const MAX_DEPTH: i32 = 16;
+
 const UNITS: [&str; 5] = ["s", "ms", "µs", "min", "h"];
 
 /// Renders block-level Markdown.
@@ -73,6 +76,13 @@ pub fn typeset(text: &str) -> String {
 }
 
 fn render(source: &str, clients: &[&str]) -> Html {
+    let mut depths = Parser::new(source).scan(0, |depth, event| {
+        *depth += i32::from(matches!(event, Event::Start(_))) - i32::from(matches!(event, Event::End(_)));
+        Some(*depth)
+    });
+    if depths.any(|depth| depth > MAX_DEPTH) {
+        return source.into();
+    }
     render_children(&mut Parser::new(source).into_offset_iter(), source, clients)
 }
 

@@ -1,34 +1,74 @@
-//! The course (all lessons in `docs/lessons`) and the tour (a guided selection of them, in a full and a short version).
-//!
-//! Each stop of the tour is a lesson or the comparison table. `v1` to `v5` are successive versions of a Redis lock.
+//! The course, which is all lessons in `docs/lessons`, and a teacher's own lesson.
 
-use std::sync::LazyLock;
+use std::sync::{Arc, LazyLock};
 
 use locklab_core::i18n::{Language, Text};
-use locklab_core::teach::lesson::Lesson;
+use locklab_core::jobs::Error;
+use locklab_core::replay::{pack_text, unpack_text};
+use locklab_core::teach::lesson::{Lesson, LessonError, with_own_scenarios};
 use locklab_core::tr;
 
-/// A lesson in both languages.
+/// The stem of a teacher's own lesson is this, followed by its compressed text.
+const OWN: &str = "own-";
+
+/// A lesson in both languages. A teacher's own has the same text in both.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Chapter {
-    /// The stem of its file name, which is also its route.
-    pub stem: &'static str,
-    english: Lesson,
-    chinese: Lesson,
+    /// What a route names it by, such as `01-setnx`.
+    pub stem: String,
+    /// The name of its file.
+    pub file_name: String,
+    source: Text,
+    lessons: [Lesson; 2],
 }
 
 impl Chapter {
-    /// Looks up a lesson by its stem.
-    pub fn find(stem: &str) -> Option<&'static Chapter> {
-        COURSE.iter().find(|chapter| chapter.stem == stem)
+    /// Reads a teacher's own lesson.
+    ///
+    /// # Errors
+    /// Fails with the line that does not follow the format.
+    pub fn own(file_name: &str, text: &str) -> Result<Arc<Chapter>, Error> {
+        let lesson = Lesson::parse(text).map_err(|error| error.in_file(file_name, text))?;
+        Ok(Arc::new(Chapter {
+            stem: [OWN, &pack_text(text)].concat(),
+            file_name: file_name.to_owned(),
+            source: Text::same(text),
+            lessons: [lesson.clone(), lesson],
+        }))
+    }
+
+    /// Returns the lesson with this stem, if there is one.
+    ///
+    /// # Errors
+    /// Fails if the stem holds an incomplete or invalid lesson.
+    pub fn find(stem: &str) -> Result<Option<Arc<Chapter>>, Error> {
+        let Some(code) = stem.strip_prefix(OWN) else {
+            return Ok(COURSE.iter().find(|chapter| chapter.stem == stem).cloned());
+        };
+        let text = unpack_text(code).ok_or_else(|| {
+            Error::new(tr!("the lesson in this link is incomplete; ask for the whole link, or for the file"))
+        })?;
+        Chapter::own("lesson.md", &text).map(Some)
+    }
+
+    /// Returns whether it is a teacher's own lesson, which is untrusted.
+    pub fn is_own(&self) -> bool {
+        self.stem.starts_with(OWN)
     }
 
     /// Returns the lesson in one language.
     pub fn lesson(&self, language: Language) -> &Lesson {
-        match language {
-            Language::English => &self.english,
-            Language::Chinese => &self.chinese,
-        }
+        &self.lessons[language as usize]
+    }
+
+    /// Returns the file for a teacher to edit.
+    pub fn markdown(&self, language: Language) -> String {
+        let source = self.source.in_language(language);
+        if self.is_own() { source.to_owned() } else { with_own_scenarios(source, language) }
+    }
+
+    pub(super) fn locate(&self, error: LessonError) -> Error {
+        error.in_file(&self.file_name, self.source.english())
     }
 
     /// Returns one part of the lesson in both languages.
@@ -48,7 +88,7 @@ macro_rules! course {
 }
 
 /// All lessons. The index of each is its number.
-pub static COURSE: LazyLock<Vec<Chapter>> = LazyLock::new(|| {
+pub static COURSE: LazyLock<Vec<Arc<Chapter>>> = LazyLock::new(|| {
     let files = course! {
         "00-lost-update"
         "01-setnx"
@@ -73,124 +113,15 @@ pub static COURSE: LazyLock<Vec<Chapter>> = LazyLock::new(|| {
         "20-lock-misuse"
         "21-a-lock-is-not-exactly-once"
     };
-    let chapter = |(stem, english, chinese)| {
-        let parse = |text, language| Lesson::parse(text, language).unwrap_or_else(|error| panic!("{stem}: {error}"));
-        Chapter { stem, english: parse(english, Language::English), chinese: parse(chinese, Language::Chinese) }
+    let chapter = |(stem, english, chinese): (&str, &str, &str)| {
+        let lessons =
+            [english, chinese].map(|text| Lesson::parse(text).unwrap_or_else(|error| panic!("{stem}: {error}")));
+        Arc::new(Chapter {
+            stem: stem.to_owned(),
+            file_name: format!("{stem}.md"),
+            source: Text::new(english, chinese),
+            lessons,
+        })
     };
     files.into_iter().map(chapter).collect()
-});
-
-/// A stop of the tour.
-#[derive(Debug, PartialEq, Eq)]
-pub struct TourStop {
-    /// The short name, such as `v3`.
-    pub name: Text,
-    /// The stem of its lesson, or [`TABLE`].
-    pub stem: &'static str,
-    /// The Markdown of extra slides before the lesson, which sum up the stops that were skipped.
-    pub before: Vec<Text>,
-    /// The Markdown of an extra slide after the lesson. It reuses the picture of the slide that answers the question.
-    pub after: Option<Text>,
-}
-
-impl TourStop {
-    fn new(name: Text, stem: &'static str) -> TourStop {
-        TourStop { name, stem, before: Vec::new(), after: None }
-    }
-}
-
-/// How much of the tour to take.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum TourLength {
-    /// Every stop.
-    #[default]
-    Full,
-    /// The shortest way from the lost update to fencing.
-    Short,
-}
-
-impl TourLength {
-    /// Both lengths.
-    pub const ALL: [TourLength; 2] = [TourLength::Full, TourLength::Short];
-
-    /// Returns the first segment of its routes.
-    pub const fn slug(self) -> &'static str {
-        match self {
-            TourLength::Full => "tour",
-            TourLength::Short => "short-tour",
-        }
-    }
-
-    /// Returns its stops in order.
-    pub fn stops(self) -> &'static [TourStop] {
-        match self {
-            TourLength::Full => &*TOUR,
-            TourLength::Short => &*SHORT_TOUR,
-        }
-    }
-
-    /// Returns whether it has a stop with this stem.
-    pub fn has_stop(self, stem: &str) -> bool {
-        self.stops().iter().any(|stop| stop.stem == stem)
-    }
-
-    /// Returns the estimated duration. A test checks it against the tour's number of words and slides.
-    pub fn minutes(self) -> u32 {
-        match self {
-            TourLength::Full => 25,
-            TourLength::Short => 10,
-        }
-    }
-
-    /// Returns its name and duration.
-    pub fn label(self) -> Text {
-        let minutes = self.minutes();
-        match self {
-            TourLength::Full => tr!("Full tour: {minutes} min", minutes),
-            TourLength::Short => tr!("Short tour: {minutes} min", minutes),
-        }
-    }
-}
-
-/// The stem of the stop that shows the comparison table instead of a lesson.
-pub const TABLE: &str = "table";
-
-/// The stops of the full tour, ordered so that every term is introduced before it is used.
-pub static TOUR: LazyLock<[TourStop; 12]> = LazyLock::new(|| {
-    [
-        (tr!("stop" => "Start"), "00-lost-update"),
-        (tr!("stop" => "Misuse"), "20-lock-misuse"),
-        (Text::same("v1"), "01-setnx"),
-        (Text::same("v2"), "02-setnx-and-expire"),
-        (Text::same("v3"), "03-foreign-release"),
-        (Text::same("v4 → v5"), "07-the-watchdog"),
-        (Text::same("v5"), "08-watchdog-limits"),
-        (tr!("Fencing"), "09-fencing"),
-        (tr!("Failover"), "11-failover"),
-        (Text::same("Redlock"), "14-redlock-clocks"),
-        (tr!("stop" => "Table"), TABLE),
-        (tr!("stop" => "No lock?"), "18-do-you-need-a-lock"),
-    ]
-    .map(|(name, stem)| TourStop::new(name, stem))
-});
-
-static SHORT_TOUR: LazyLock<[TourStop; 4]> = LazyLock::new(|| {
-    let skipped = vec![
-        tr!("We skip ahead to v5. One `SET` now creates the key with its TTL. The value is an *owner token*, which a \
-             small script checks, so that a client releases only its own lock."),
-        tr!(
-            "If a lease expires during a sale, a second client gets in: they are *concurrent holders*. So each holder \
-             runs a *watchdog*, a timer that renews its lease."
-        ),
-    ];
-    let end =
-        tr!("That is the end of the short tour: a lock makes clients take turns, a lease survives a crash, and a \
-                   fencing token stops a late write. The full tour adds mistakes in using a lock, and failures of \
-                   Redis itself.");
-    [
-        TourStop::new(tr!("stop" => "Start"), "00-lost-update"),
-        TourStop::new(Text::same("v1"), "01-setnx"),
-        TourStop { before: skipped, ..TourStop::new(Text::same("v5"), "08-watchdog-limits") },
-        TourStop { after: Some(end), ..TourStop::new(tr!("Fencing"), "09-fencing") },
-    ]
 });

@@ -239,7 +239,7 @@ fn duration_field(kind: &FaultKind) -> Option<(&'static str, Span)> {
 }
 
 /// Returns a jump of a machine's clock into the future.
-pub(super) fn clock_jump(machine: Machine, by: Span) -> FaultKind {
+fn clock_jump(machine: Machine, by: Span) -> FaultKind {
     FaultKind::ClockJump { machine, by: by.micros() as i64 }
 }
 

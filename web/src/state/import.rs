@@ -1,4 +1,4 @@
-//! File import. A history or a review report is displayed, a scenario is run, and a lock definition is reviewed.
+//! File import. A history, report or lesson is displayed, a scenario is run, and a lock definition is reviewed.
 //!
 //! A history or report is first validated in a worker, so that a hostile file cannot freeze the page.
 
@@ -9,7 +9,7 @@ use locklab_core::jobs::Error;
 use locklab_core::review::ReviewedLock;
 
 use super::review::pasted_definition;
-use super::{JobStatus, ReviewAction, ReviewState, RunSource, State, View, messages};
+use super::{Chapter, JobStatus, ReviewAction, ReviewState, RunSource, State, View, messages};
 use crate::worker::WorkerMessage;
 
 /// Maximum size of an imported file.
@@ -52,6 +52,7 @@ impl State {
                 let review = ReviewState { subject: ReviewedLock::Definition { name, text }, ..ReviewState::default() };
                 self.show_review(review).apply_review_action(ReviewAction::Start)
             }
+            ImportAction::File { name, text } if is_lesson(&name) => self.open_lesson(Chapter::own(&name, &text), ""),
             ImportAction::File { name, text } => match name.strip_suffix(".toml") {
                 Some(stem) => {
                     State { view: View::Run, import: None, ..self }.load(Ok(RunSource::from_text(stem, &text)))
@@ -105,6 +106,10 @@ impl State {
     fn fail_import(self, name: &str, reason: Error) -> State {
         State { import: None, error: Some(messages::import_failed(name, reason)), ..self }
     }
+}
+
+fn is_lesson(name: &str) -> bool {
+    [".md", ".markdown"].iter().any(|extension| name.to_lowercase().ends_with(extension))
 }
 
 fn is_json(name: &str, text: &str) -> bool {

@@ -1,54 +1,30 @@
-//! The user's position in the course (all lessons) or in the tour (a guided selection of them, called stops).
+//! The user's position among the lessons, the levels or the stops of the tour.
 //!
 //! A lesson is identified by the stem of its file name, such as `01-setnx`. The slides of the open lesson are in
 //! [`State::presentation`].
 
 use std::rc::Rc;
+use std::sync::Arc;
 
-use locklab_core::i18n::Language;
 use locklab_core::jobs::Error;
+use locklab_core::teach::game::{LEVELS, Level};
 use serde::{Deserialize, Serialize};
 
-use super::slides::run_demo;
-use super::{COURSE, Chapter, Deck, Slide, SlideCode, SlideKind, State, TABLE, TourLength, View};
+use super::{COURSE, Chapter, Deck, Runner, SlideCode, State, TABLE, TOUR, TOUR_ROUTE, TourStop, View};
 
 /// The open lesson, and how it is shown.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct LessonsState {
     /// The open lesson, or `None` for the lesson list.
-    pub chapter: Option<&'static Chapter>,
+    pub chapter: Option<Arc<Chapter>>,
+    /// All of its slides. The tour presents only some.
+    pub deck: Option<Rc<Deck>>,
     /// The previously open lesson, which the list scrolls to.
-    pub previous: Option<&'static Chapter>,
+    pub previous: Option<Arc<Chapter>>,
     /// Whether the user follows the tour instead of the whole course.
     pub is_tour: bool,
-    /// The length of the tour that the user follows, or last followed.
-    pub tour_length: TourLength,
     /// `Some` if this window shows the teacher's notes, with the stage that the presenting window has reached.
     pub notes: Option<Stage>,
-}
-
-impl LessonsState {
-    /// Builds the slides of a lesson. On the tour, it adds the stop's extra slides and the previous stop's last run.
-    fn deck(&self, chapter: &Chapter) -> Result<Deck, Error> {
-        let mut deck = Deck::of_lesson(chapter)?;
-        let stops = self.tour_length.stops();
-        if !self.is_tour {
-            return Ok(deck);
-        }
-        let Some(index) = stops.iter().position(|stop| stop.stem == chapter.stem) else { return Ok(deck) };
-        let previous = stops[..index].last().and_then(|stop| Chapter::find(stop.stem));
-        // The first slides show how their code differs from that of the previous lesson's last run.
-        let last_demo = previous.and_then(|previous| previous.lesson(Language::English).variations.last());
-        deck.preceding_run = last_demo.map(|demo| run_demo(demo, &[])).transpose()?;
-        for text in stops[index].before.iter().rev() {
-            deck.slides.insert(0, Slide { text: text.clone(), ..deck.slides[0].clone() });
-        }
-        let answer = deck.slides.iter().find(|slide| slide.gives_answer).cloned();
-        if let Some((text, answer)) = stops[index].after.clone().zip(answer) {
-            deck.slides.push(Slide { text, kind: SlideKind::Sentence, gives_answer: false, ..answer });
-        }
-        Ok(deck)
-    }
 }
 
 /// A part of a lesson.
@@ -70,25 +46,27 @@ pub enum LessonAction {
 }
 
 impl State {
-    /// Returns the stem of the open lesson or stop.
-    pub fn open_stem(&self) -> Option<&'static str> {
+    /// Returns the stem of the open lesson, level or stop.
+    pub fn open_stem(&self) -> Option<&str> {
         match self.view {
-            View::Lessons => self.lessons.chapter.map(|chapter| chapter.stem),
+            View::Lessons => self.lessons.chapter.as_ref().map(|chapter| chapter.stem.as_str()),
+            View::Game => self.game.level().map(|level| level.name),
             View::Compare => self.lessons.is_tour.then_some(TABLE),
-            View::Run | View::Embed | View::Review | View::Design | View::Game => None,
+            View::Run | View::Embed | View::Review | View::Design => None,
         }
     }
 
-    /// Returns whether the slides of a lesson, or the tour's table, are shown.
+    /// Returns whether the slides of a lesson, a level or the tour's table are shown.
     pub fn is_in_lesson(&self) -> bool {
         self.open_stem().is_some() && self.lessons.notes.is_none()
     }
 
     /// Returns the route of the following or the preceding lesson, in the tour if the user is on it.
     pub fn neighbor_route(&self, is_forward: bool) -> Option<String> {
-        let stems: Vec<&str> = match self.lessons.is_tour {
-            true => self.lessons.tour_length.stops().iter().map(|stop| stop.stem).collect(),
-            false => COURSE.iter().map(|chapter| chapter.stem).collect(),
+        let stems: Vec<&str> = match self.view {
+            _ if self.lessons.is_tour => TOUR.iter().map(|stop| stop.stem).collect(),
+            View::Game => LEVELS.iter().map(|level| level.name).collect(),
+            _ => COURSE.iter().map(|chapter| chapter.stem.as_str()).collect(),
         };
         let index = stems.iter().position(|stem| Some(*stem) == self.open_stem())?;
         let stem = stems.get(index.checked_add_signed(if is_forward { 1 } else { -1 })?)?;
@@ -96,21 +74,12 @@ impl State {
     }
 
     /// Returns the lesson and stage being presented, for the teacher's notes in another window.
-    pub fn presented_stage(&self) -> Option<(&'static str, Stage)> {
+    pub fn presented_stage(&self) -> Option<(String, Stage)> {
         if self.view != View::Lessons || self.lessons.notes.is_some() {
             return None;
         }
-        let shown = self.presentation.as_ref()?;
-        let passed = &shown.deck.slides[..shown.index];
-        let is_first_run = Rc::ptr_eq(&shown.slide().loaded, &shown.deck.slides[0].loaded);
-        let stage = if !is_first_run {
-            Stage::Variation
-        } else if passed.iter().any(|slide| slide.kind == SlideKind::Question) {
-            Stage::Reveal
-        } else {
-            Stage::Question
-        };
-        Some((self.open_stem()?, stage))
+        let stage = self.lessons.deck.as_ref()?.stage_of(self.presentation.as_ref()?.slide());
+        Some((self.open_stem()?.to_owned(), stage))
     }
 
     /// Returns the code of the current slide, as a diff against the code of the previous run.
@@ -122,10 +91,11 @@ impl State {
         SlideCode::new(&self.loaded, previous.map(Rc::as_ref), self.cursor.events, self.focus(), self.language)
     }
 
-    /// Returns the route of the list, or that of the open lesson with its slide number.
+    /// Returns the route of the list, of the open lesson with its slide number, or of the level with its moves.
     pub(super) fn lessons_route(&self) -> String {
         let Some(stem) = self.open_stem() else { return self.course_slug().to_owned() };
         let suffix = match self.presentation.as_ref().map_or(0, |shown| shown.index) {
+            _ if self.view == View::Game && !self.game.moves().is_empty() => format!("/{}", self.game.moves()),
             _ if self.lessons.notes.is_some() => "/notes".to_owned(),
             0 => String::new(),
             index => format!("/{}", index + 1),
@@ -134,13 +104,19 @@ impl State {
     }
 
     fn course_slug(&self) -> &'static str {
-        if self.lessons.is_tour { self.lessons.tour_length.slug() } else { "lessons" }
+        match self.view {
+            _ if self.lessons.is_tour => TOUR_ROUTE,
+            View::Game => "game",
+            _ => "lessons",
+        }
     }
 
     pub(super) fn apply_lesson_action(mut self, action: LessonAction) -> State {
         match action {
             LessonAction::Follow(stem, stage) if self.view == View::Lessons && self.lessons.notes.is_some() => {
-                self = self.navigate(&format!("lessons/{stem}/notes"));
+                if self.open_stem() != Some(&stem) {
+                    self = self.navigate(&format!("lessons/{stem}/notes"));
+                }
                 // Navigation resets the notes to the first stage.
                 if self.lessons.notes.is_some() {
                     self.lessons.notes = Some(stage);
@@ -156,6 +132,7 @@ impl State {
     pub(super) fn open_neighbor_lesson(self, is_forward: bool) -> State {
         let route = match (self.neighbor_route(is_forward), is_forward) {
             (Some(route), true) => route,
+            (Some(route), false) if route.rsplit('/').next().and_then(Level::find).is_some() => route,
             // A slide number that is too high selects the last slide.
             (Some(route), false) => format!("{route}/{}", usize::MAX),
             (None, true) if self.open_stem().is_some() && self.projected.is_none() => "lessons".to_owned(),
@@ -165,28 +142,50 @@ impl State {
         State { visits: self.visits + 1, ..self }.navigate(&route)
     }
 
-    /// Opens a stop of the tour of this length.
-    pub(super) fn navigate_to_tour(mut self, path: &str, length: TourLength) -> State {
-        self.lessons.tour_length = length;
-        self.navigate_to_lessons(path, true)
+    /// Opens a stop of the tour. A lesson that is not a stop opens outside the tour.
+    pub(super) fn navigate_to_tour(mut self, path: &str) -> State {
+        let path = if path.is_empty() { TOUR[0].stem } else { path };
+        let stem = path.split('/').next().unwrap_or_default();
+        self.lessons.is_tour = TourStop::find(stem).is_some();
+        match stem {
+            TABLE => self.navigate_to_matrix(false),
+            _ if Level::find(stem).is_some() => self.navigate_to_game(path),
+            _ => self.navigate_to_lessons(path),
+        }
     }
 
-    /// Opens a `path` such as `01-setnx/3` (a slide) or `01-setnx/notes`, in the course or in the tour. A lesson that
-    /// is not a stop opens outside the tour.
-    pub(super) fn navigate_to_lessons(mut self, path: &str, is_tour: bool) -> State {
+    /// Opens a `path` such as `01-setnx/3` (a slide) or `01-setnx/notes`.
+    pub(super) fn navigate_to_lessons(mut self, path: &str) -> State {
         let (stem, rest) = path.split_once('/').unwrap_or((path, ""));
-        let stem = if is_tour && stem.is_empty() { self.lessons.tour_length.stops()[0].stem } else { stem };
-        let is_tour = is_tour && self.lessons.tour_length.has_stop(stem);
-        let (chapter, notes) = (Chapter::find(stem), (rest == "notes").then_some(Stage::Question));
-        self.lessons = LessonsState { chapter, previous: self.lessons.chapter, is_tour, notes, ..self.lessons };
-        if is_tour && stem == TABLE {
-            return self.navigate_to_matrix(false);
-        }
+        (self.lessons.previous, self.lessons.deck) = (self.lessons.chapter.take(), None);
         let state = State { view: View::Lessons, ..self };
-        match chapter.map(|chapter| state.lessons.deck(chapter)) {
-            Some(Ok(deck)) => state.present(deck, rest.parse::<usize>().unwrap_or(0).saturating_sub(1)),
-            Some(Err(error)) => State { error: Some(error), view: View::Run, ..state },
+        match Chapter::find(stem).transpose() {
+            Some(chapter) => state.open_lesson(chapter, rest),
             None => state,
         }
+    }
+
+    /// Runs a lesson and shows the slide with the number `place`, or its `notes`. On failure, only shows the error.
+    pub(super) fn open_lesson(mut self, chapter: Result<Arc<Chapter>, Error>, place: &str) -> State {
+        let opened = chapter.and_then(|chapter| {
+            let runner = if chapter.is_own() { &mut self.runner } else { &mut Runner::default() };
+            Ok((Deck::of_lesson(&chapter, runner).map_err(|error| chapter.locate(error))?, chapter))
+        });
+        let (deck, chapter) = match opened {
+            Ok(opened) => opened,
+            Err(error) => return State { error: Some(error), ..self },
+        };
+        let stop = TourStop::find(&chapter.stem).filter(|_| self.lessons.is_tour);
+        let shown = stop.map_or_else(|| deck.clone(), |stop| deck.excerpt(stop.slides));
+        let notes = (place == "notes").then_some(Stage::Question);
+        let lessons = LessonsState {
+            chapter: Some(chapter),
+            deck: Some(Rc::new(deck)),
+            is_tour: stop.is_some(),
+            notes,
+            ..self.lessons
+        };
+        State { view: View::Lessons, lessons, ..self }
+            .present(shown, place.parse::<usize>().unwrap_or(0).saturating_sub(1))
     }
 }

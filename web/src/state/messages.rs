@@ -73,7 +73,7 @@ pub fn run_stopped() -> Error {
 }
 
 pub fn unknown_file(name: &str) -> Error {
-    Error::new(tr!("cannot open {name}: it is not a .toml, .lock or JSON file", name))
+    Error::new(tr!("cannot open {name}: it is not a .toml, .lock, .md or JSON file", name))
         .hint(tr!("for a MONITOR log, use: locklab audit {name}", name))
 }
 

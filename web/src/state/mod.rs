@@ -35,13 +35,14 @@ mod sent_commands;
 mod showcase;
 mod slides;
 mod source;
+mod tour;
 mod undo;
 mod view;
 mod viewport;
 mod work;
 
 pub use comparison::RunComparison;
-pub use course::{COURSE, Chapter, TABLE, TOUR, TourLength, TourStop};
+pub use course::{COURSE, Chapter};
 pub use cursor::{Cursor, Move, Speed, TRACK_LENGTH};
 pub use design::{DesignAction, DesignState};
 pub use fault::{DragHandle, FaultEdit, FaultTiming, LaneFault};
@@ -67,6 +68,7 @@ pub use search::{SearchAction, SearchState};
 pub use showcase::{Mishap, Showcase};
 pub use slides::{Deck, Position, Slide, SlideKind};
 pub use source::RunSource;
+pub use tour::{TABLE, TOUR, TourStop};
 pub use undo::UndoHistory;
 pub use view::{LOADED_RUN_ROUTE, Panel, TOUR_ROUTE, View, WORK_ROUTE};
 pub use viewport::{Viewport, ViewportAction};
@@ -440,7 +442,7 @@ impl State {
             state.undo_history.save_draft(invalid_draft);
             state.undo_history.push(state.loaded.source.clone(), merge_key);
         }
-        state.score_open_level()
+        state
     }
 
     /// Moves through the undo history and loads the resulting entry.

@@ -1,6 +1,6 @@
 //! Playback, which moves the cursor to the next slide and pauses there. A slide is a moment of a run with its text.
 //!
-//! The game and a comparison of runs have no slides, so their playback continues to the end.
+//! A comparison of runs has no slides, so its playback continues to the end.
 
 use std::cmp::Reverse;
 use std::rc::Rc;
@@ -80,7 +80,9 @@ impl State {
         // Without slides, the keys move between lessons (the tour's table counts as one), or control playback.
         let Some(shown) = &mut self.presentation else {
             return match (self.view, action) {
-                (View::Compare | View::Lessons, _) => self.open_neighbor_lesson(action != SlideAction::Previous),
+                (View::Compare | View::Lessons | View::Game, _) => {
+                    self.open_neighbor_lesson(action != SlideAction::Previous)
+                }
                 (_, SlideAction::Next) => self.toggle_playback(),
                 (_, SlideAction::Previous | SlideAction::Predict(_)) => self,
             };
@@ -139,8 +141,8 @@ impl State {
         }
         let restart = !self.cursor_moved || self.cursor.is_at_end(&self.loaded);
         let cursor = if restart { Cursor::default() } else { self.cursor.clone() };
-        let has_slides = self.view != View::Game && self.compared.is_empty();
-        let deck = if has_slides { Deck::of_run(&self.loaded) } else { None };
+
+        let deck = if self.compared.is_empty() { Deck::of_run(&self.loaded) } else { None };
         let state = match deck {
             Some(deck) => State { cursor, ..self.present(deck, 0) }.select_slide_at_cursor(),
             None => State { cursor: if restart { cursor.apply(&self.loaded, Move::First) } else { cursor }, ..self },

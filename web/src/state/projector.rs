@@ -2,6 +2,8 @@
 //!
 //! The [`Picture`] is the timeline, the state diagram or the code. [`State::projected`] is `Some` in this mode.
 
+use std::collections::BTreeMap;
+
 use locklab_core::view::svg::Detail;
 use serde::{Deserialize, Serialize};
 
@@ -16,6 +18,8 @@ pub struct SavedSession {
     slide: usize,
     /// The digest of the run that `slide` belongs to. If the tab next loads another run, `slide` is ignored.
     run: Option<String>,
+    /// The moves in the URL of a level are the learner's own only if they are here.
+    own_moves: BTreeMap<String, String>,
 }
 
 impl State {
@@ -31,11 +35,18 @@ impl State {
     pub fn session(&self) -> SavedSession {
         let slide = self.presentation.as_ref().map_or(0, |shown| shown.index);
         let run = self.loaded.run().ok().map(|run| run.digest.clone());
-        SavedSession { projected: self.projected, is_simple: self.detail == Detail::Simple, slide, run }
+        SavedSession {
+            projected: self.projected,
+            is_simple: self.detail == Detail::Simple,
+            slide,
+            run,
+            own_moves: self.game.own_moves.clone(),
+        }
     }
 
     /// Restores a session, after its URL has been opened.
-    pub fn resume(self, session: SavedSession) -> State {
+    pub fn resume(mut self, session: SavedSession) -> State {
+        self.game.own_moves = session.own_moves;
         let detail = if session.is_simple { Detail::Simple } else { Detail::Full };
         let slide = if session.run == self.session().run { session.slide } else { 0 };
         State { projected: session.projected, detail, ..self }.ensure_slides(slide)

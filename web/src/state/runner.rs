@@ -157,7 +157,14 @@ impl State {
 impl Action {
     fn may_load(&self) -> bool {
         self.edits_work()
-            || matches!(self, Action::Navigate(_) | Action::ToggleComparison(_) | Action::Game(_) | Action::Import(_))
+            || matches!(
+                self,
+                Action::Navigate(_)
+                    | Action::ToggleComparison(_)
+                    | Action::Game(_)
+                    | Action::Lesson(_)
+                    | Action::Import(_)
+            )
     }
 
     fn runs_work(&self) -> bool {

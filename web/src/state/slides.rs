@@ -7,21 +7,20 @@ use std::rc::Rc;
 
 use locklab_core::checker::{Property, RunVerdict};
 use locklab_core::i18n::{Language, Text};
-use locklab_core::jobs::{Error, parse_overrides};
-use locklab_core::teach::lesson::{Cue, Demo, Lesson, Narration, Picture};
+use locklab_core::teach::lesson::{Cue, Demo, Lesson, LessonError, Narration, Picture, QuizOption};
 use locklab_core::tr;
 use locklab_core::view::{Element, Focus, LaneId, Point, decisive_events, key_moments};
 
-use super::{Chapter, LoadedRun, RunSource, ShownRun};
+use super::{Chapter, LoadedRun, RunSource, Runner, ShownRun, Stage};
 
 /// The slides of one run or one lesson, with the answers to its question.
-#[derive(Debug, Default, PartialEq)]
+#[derive(Clone, Debug, Default, PartialEq)]
 pub struct Deck {
     /// The slides in order.
     pub slides: Vec<Slide>,
     /// Each answer, and whether it is correct.
     pub answers: Vec<(Text, bool)>,
-    /// The last run of the tour's previous lesson. The first slides show how their code differs from it.
+    /// In an excerpt, the lesson's run before the first slide's. The first slides show how their code differs from it.
     pub preceding_run: Option<Rc<LoadedRun>>,
 }
 
@@ -92,12 +91,15 @@ impl Slide {
     }
 
     /// Creates a slide that stops after the cue's events, or just before its `before` event if it has one.
-    fn at_cue(loaded: &Rc<LoadedRun>, cue: &Cue, text: Text) -> Result<Slide, Error> {
-        let run = require_run(loaded)?;
-        let find = |name: &String| Cue::find(&run.history, name).ok_or_else(|| unknown_name(name));
+    fn at_cue(loaded: &Rc<LoadedRun>, cue: &Cue, text: Text) -> Result<Slide, LessonError> {
+        let run = shown(loaded);
+        let find = |name: &String| cue.find(&run.history, name);
         let events = cue.events.iter().map(find).collect::<Result<_, _>>()?;
         let slide = Slide { picture: cue.picture, ..Slide::about(loaded, run, events, text) };
         let Some(event) = cue.before.as_ref().map(find).transpose()? else { return Ok(slide) };
+        if slide.focus.iter().any(|earlier| *earlier >= event) {
+            return Err(LessonError::new(cue.line, tr!("in the run, the event after `before` comes first")));
+        }
         // If the event is part of a request and its reply, stop before the request is sent.
         let next = match run.scene.owners[event as usize] {
             Element::Exchange(index) => run.scene.exchanges[index as usize].sent,
@@ -135,23 +137,24 @@ impl Deck {
     /// Runs all demos of a lesson and creates its slides. The first run decides which answers are correct.
     ///
     /// # Errors
-    /// Fails if the lesson names an unknown scenario, lock, setting or event.
-    pub fn of_lesson(chapter: &Chapter) -> Result<Deck, Error> {
+    /// Fails if the lesson names an unknown lock, setting or event, goes back in time, or has not exactly one right
+    /// answer.
+    pub fn of_lesson(chapter: &Chapter, runner: &mut Runner) -> Result<Deck, LessonError> {
         let lesson = chapter.lesson(Language::English);
         let properties: Vec<Property> = lesson.answers.iter().flat_map(|answer| answer.claim.properties()).collect();
-        let first = run_demo(&lesson.reveal, &properties)?;
-        let mut deck = Deck::default();
-        let run = require_run(&first)?;
-        for (index, answer) in lesson.answers.iter().enumerate() {
-            let is_correct = answer.claim.is_true(&run.history, &run.report).map_err(unknown_name)?;
-            deck.answers.push((chapter.text(|lesson| &lesson.answers[index].text), is_correct));
-        }
+        let first = run_demo(&lesson.reveal, &properties, runner)?;
+        let mut deck = Deck { answers: graded_answers(chapter, shown(&first))?, ..Deck::default() };
 
         deck.add_introduction(chapter, &first, |lesson| &lesson.reveal);
         deck.add_narration(chapter, &first, |lesson| &lesson.lead_up)?;
         let question = chapter.text(|lesson| &lesson.question);
         match &lesson.question_cue {
-            Some(cue) => deck.slides.push(Slide { kind: SlideKind::Question, ..Slide::at_cue(&first, cue, question)? }),
+            Some(cue) => {
+                deck.add_in_order(Slide { kind: SlideKind::Question, ..Slide::at_cue(&first, cue, question)? }, cue)?
+            }
+            None if deck.slides.is_empty() => {
+                deck.slides.push(Slide { kind: SlideKind::Question, ..Slide::new(&first, Position::Start, question) })
+            }
             None => deck.add_with_last_picture(SlideKind::Question, question),
         }
         let after_question = deck.slides.len();
@@ -161,16 +164,51 @@ impl Deck {
         deck.slides[answer].gives_answer = true;
 
         for (index, variation) in lesson.variations.iter().enumerate() {
-            let loaded = run_demo(variation, &properties)?;
+            let loaded = run_demo(variation, &properties, runner)?;
             let first_slide = deck.slides.len();
             deck.add_introduction(chapter, &loaded, |lesson| &lesson.variations[index]);
             deck.add_rest_of_run(chapter, &loaded, |lesson| &lesson.variations[index])?;
-            deck.slides[first_slide].action =
-                Some(chapter.text(|lesson| lesson.variations[index].action.as_deref().unwrap_or_default()));
+            deck.slides[first_slide].action = variation
+                .action
+                .is_some()
+                .then(|| chapter.text(|lesson| lesson.variations[index].action.as_deref().unwrap_or_default()));
         }
-        deck.add_with_last_picture(SlideKind::KeyPoints, chapter.text(|lesson| &lesson.key_points));
+        if !lesson.key_points.is_empty() {
+            deck.add_with_last_picture(SlideKind::KeyPoints, chapter.text(|lesson| &lesson.key_points));
+        }
         deck.reveal_starting_bars();
         Ok(deck)
+    }
+
+    /// Returns the slides with these numbers, which start at 1.
+    pub(super) fn excerpt(&self, numbers: &[usize]) -> Deck {
+        let mut slides: Vec<Slide> = numbers.iter().map(|number| self.slides[number - 1].clone()).collect();
+        let asks = slides.iter().any(|slide| slide.kind == SlideKind::Question);
+        slides.iter_mut().for_each(|slide| slide.gives_answer &= asks);
+        let mut earlier = self.slides[..numbers[0]].iter().map(|slide| slide.loaded.clone());
+        let preceding_run = earlier.rfind(|loaded| !Rc::ptr_eq(loaded, &slides[0].loaded));
+        Deck { slides, answers: self.answers.clone(), preceding_run }
+    }
+
+    /// Returns the part of this lesson that one of its slides is in.
+    pub(super) fn stage_of(&self, slide: &Slide) -> Stage {
+        let mut earlier = self.slides.iter().take_while(|other| other.text != slide.text);
+        if !Rc::ptr_eq(&slide.loaded, &self.slides[0].loaded) {
+            Stage::Variation
+        } else if earlier.any(|other| other.kind == SlideKind::Question) {
+            Stage::Reveal
+        } else {
+            Stage::Question
+        }
+    }
+
+    fn add_in_order(&mut self, slide: Slide, cue: &Cue) -> Result<(), LessonError> {
+        let previous = self.slides.last().filter(|previous| Rc::ptr_eq(&previous.loaded, &slide.loaded));
+        if previous.is_some_and(|previous| previous.position > slide.position) {
+            return Err(LessonError::new(cue.line, tr!("in the run, this happens before the previous slide")));
+        }
+        self.slides.push(slide);
+        Ok(())
     }
 
     /// Moves a slide slightly later if a timeline bar begins at its position, so that the bar is visible. It never
@@ -208,9 +246,10 @@ impl Deck {
         chapter: &Chapter,
         loaded: &Rc<LoadedRun>,
         part: impl Fn(&Lesson) -> &Vec<Narration>,
-    ) -> Result<(), Error> {
+    ) -> Result<(), LessonError> {
         for (index, narration) in part(chapter.lesson(Language::English)).iter().enumerate() {
-            self.slides.push(Slide::at_cue(loaded, &narration.cue, chapter.text(|lesson| &part(lesson)[index].text))?);
+            let text = chapter.text(|lesson| &part(lesson)[index].text);
+            self.add_in_order(Slide::at_cue(loaded, &narration.cue, text)?, &narration.cue)?;
         }
         Ok(())
     }
@@ -221,9 +260,9 @@ impl Deck {
         chapter: &Chapter,
         loaded: &Rc<LoadedRun>,
         demo: impl Fn(&Lesson) -> &Demo,
-    ) -> Result<(), Error> {
+    ) -> Result<(), LessonError> {
         self.add_narration(chapter, loaded, |lesson| &demo(lesson).narration)?;
-        let mut verdict = Slide::verdict(loaded, require_run(loaded)?, chapter.text(|lesson| &demo(lesson).conclusion));
+        let mut verdict = Slide::verdict(loaded, shown(loaded), chapter.text(|lesson| &demo(lesson).conclusion));
         if let Some(cue) = &demo(chapter.lesson(Language::English)).conclusion_cue {
             verdict.focus = Slide::at_cue(loaded, cue, Text::default())?.focus;
             verdict.picture = cue.picture;
@@ -269,16 +308,41 @@ fn verdict_answers(run: &ShownRun) -> Vec<(Text, bool)> {
 }
 
 /// Runs a demo for a lesson about these properties.
-pub(super) fn run_demo(demo: &Demo, properties: &[Property]) -> Result<Rc<LoadedRun>, Error> {
-    let source = RunSource::built_in(&demo.scenario)?.with_lock(&demo.lock);
-    let source = parse_overrides(&demo.settings)?.into_iter().fold(source, |source, each| source.with_override(each));
-    Ok(Rc::new(LoadedRun::new(&source)?.for_lesson(properties)))
+fn run_demo(demo: &Demo, properties: &[Property], runner: &mut Runner) -> Result<Rc<LoadedRun>, LessonError> {
+    let loaded =
+        runner.load(&RunSource::Simulated(demo.run.clone())).map_err(|error| LessonError::of_run(demo.line, error))?;
+    let problem = match loaded.run() {
+        Ok(run) if run.is_truncated => {
+            tr!("this run is too long for the page; give its scenario a shorter `time_limit`")
+        }
+        Ok(_) => return Ok(Rc::new(loaded.for_lesson(properties))),
+        Err(reason) => reason.clone(),
+    };
+    Err(LessonError::new(demo.line, problem))
 }
 
-fn require_run(loaded: &LoadedRun) -> Result<&Rc<ShownRun>, Error> {
-    loaded.run().map_err(|reason| Error::new(reason.clone()))
+fn shown(loaded: &LoadedRun) -> &ShownRun {
+    loaded.run().expect("`run_demo` has checked it")
 }
 
-fn unknown_name(error: impl ToString) -> Error {
-    Error::new(tr!("the lesson refers to an event that its run does not have: {error}", error = error.to_string()))
+/// Returns each answer, and whether the run makes it right.
+fn graded_answers(chapter: &Chapter, run: &ShownRun) -> Result<Vec<(Text, bool)>, LessonError> {
+    let options = &chapter.lesson(Language::English).answers;
+    let mut answers = Vec::new();
+    for (index, QuizOption { claim, .. }) in options.iter().enumerate() {
+        let is_correct = claim.is_true(&run.history, &run.report)?;
+        if is_correct && answers.iter().any(|(_, is_correct)| *is_correct) {
+            return Err(LessonError::new(claim.line, tr!("this answer and an earlier one are both true of the run")));
+        }
+        answers.push((chapter.text(|lesson| &lesson.answers[index].text), is_correct));
+    }
+    if answers.iter().any(|(_, is_correct)| *is_correct) {
+        return Ok(answers);
+    }
+    let claimed =
+        |property: &Property| options.iter().any(|option| option.claim.properties().any(|named| named == *property));
+    let verdicts = run.report.verdicts.iter().filter(|(property, verdict)| verdict.is_violated() || claimed(property));
+    let verdicts = verdicts.map(|(property, verdict)| Text::same(format!("`{} {}`", verdict.name(), property.name())));
+    let hint = Some(Text::join_clauses([run.report.headline()].into_iter().chain(verdicts)));
+    Err(LessonError { line: options[0].claim.line, message: tr!("no answer is true of the run"), hint })
 }

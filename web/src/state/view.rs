@@ -12,7 +12,7 @@ use locklab_core::time::{Span, Time};
 use locklab_core::view::AxisMode;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 
-use super::{Action, Cursor, DesignAction, ImportAction, MAX_COMPARED, Move, ReviewAction, State, TourLength};
+use super::{Action, Cursor, DesignAction, GameAction, ImportAction, MAX_COMPARED, Move, ReviewAction, State};
 
 /// A longer text is left out of the URL.
 pub(super) const MAX_LINKED_BYTES: usize = 16 << 10;
@@ -61,7 +61,7 @@ pub const LOADED_RUN_ROUTE: &str = "file";
 pub const WORK_ROUTE: &str = "timeline";
 
 /// The route of the tour's first stop.
-pub const TOUR_ROUTE: &str = TourLength::Full.slug();
+pub const TOUR_ROUTE: &str = "tour";
 
 impl View {
     /// The places in the navigation bar, each with its route.
@@ -85,6 +85,7 @@ impl Action {
             self,
             Action::SelectScenario(_)
                 | Action::SelectLock(_)
+                | Action::Game(GameAction::OpenTimeline)
                 | Action::Import(ImportAction::File { .. } | ImportAction::Worker(_))
                 | Action::Review(ReviewAction::SelectLock(_) | ReviewAction::ApplyFix(_))
                 | Action::Design(DesignAction::ReviewRun | DesignAction::Apply | DesignAction::Edit(_))
@@ -116,8 +117,7 @@ impl State {
             _ if self.runner.waiting().is_some() => None,
             View::Run | View::Embed => self.run_route(),
             View::Review => Some(format!("review{}", self.review.route())),
-            View::Game => Some(self.game_route()),
-            View::Lessons => Some(self.lessons_route()),
+            View::Lessons | View::Game => Some(self.lessons_route()),
             View::Compare if self.lessons.is_tour => Some(self.lessons_route()),
             View::Design => self.design_link().or(Some("design".to_owned())),
             View::Compare => Some(if self.matrix.is_full { "compare/all".to_owned() } else { self.showcase.route() }),
@@ -149,8 +149,8 @@ impl State {
         let language = self.language;
         let title = match self.view {
             View::Run | View::Embed => Some(self.loaded.scenario.title.in_language(language).to_owned()),
-            View::Lessons => self.lessons.chapter.map(|chapter| chapter.lesson(language).title.clone()),
-            View::Game => self.game.level().map(|level| level.title().in_language(language).to_owned()),
+            View::Lessons => self.lessons.chapter.as_ref().map(|chapter| chapter.lesson(language).title.clone()),
+            View::Game => self.game.level().map(|level| level.title.in_language(language).to_owned()),
             View::Compare | View::Review | View::Design => None,
         };
         title.unwrap_or_else(|| self.view.name(language).to_owned())
@@ -190,7 +190,7 @@ impl State {
     /// Opens a URL fragment.
     pub(super) fn navigate(mut self, route: &str) -> State {
         self = self.end_presentation();
-        self.lessons.is_tour = false;
+        (self.lessons.is_tour, self.lessons.notes) = (false, None);
         let (slug, rest) = route.split_once('/').unwrap_or((route, ""));
         match slug {
             LOADED_RUN_ROUTE if !self.loaded.is_lesson => State { view: View::Run, ..self },
@@ -199,12 +199,11 @@ impl State {
             }
             LOADED_RUN_ROUTE | WORK_ROUTE => self.open_work(),
             "compare" => self.navigate_to_compare(rest),
-            "lessons" => self.navigate_to_lessons(rest, false),
+            "lessons" => self.navigate_to_lessons(rest),
             "game" => self.navigate_to_game(rest),
             "design" => self.navigate_to_design(rest),
             "review" => self.navigate_to_review(rest),
-            TOUR_ROUTE => self.navigate_to_tour(rest, TourLength::Full),
-            _ if slug == TourLength::Short.slug() => self.navigate_to_tour(rest, TourLength::Short),
+            TOUR_ROUTE => self.navigate_to_tour(rest),
             _ if self.view == View::Embed => self.open_permalink(route),
             _ => State { view: View::Run, ..self }.open_permalink(route),
         }

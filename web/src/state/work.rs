@@ -62,7 +62,7 @@ impl State {
 
     /// Shows the user's work on the timeline or, if there is none, the last run that was not a lesson's.
     pub(super) fn open_work(self) -> State {
-        let is_borrowed = self.loaded.is_lesson || self.view == View::Game;
+        let is_borrowed = self.loaded.is_lesson;
         let state = State { view: View::Run, ..self };
         let Some(work) = state.work.clone().filter(|work| is_borrowed || work.text != state.editor_text()) else {
             return if is_borrowed { state.select_scenario(DEFAULT_SCENARIO) } else { state };

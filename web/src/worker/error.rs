@@ -9,7 +9,6 @@ use super::import::{MAX_EVENTS, MAX_LANES, MAX_REPORT_ENTRIES};
 pub enum JobError {
     Terminated,
     Protocol(serde_json::Error),
-    UnknownLevel,
     EmptyHistory,
     ReportTooLarge,
     HistoryTooLarge { events: usize, lanes: usize },
@@ -22,7 +21,6 @@ impl From<JobError> for Error {
             JobError::Protocol(cause) => {
                 tr!("invalid worker message: {cause}", cause = cause.to_string())
             }
-            JobError::UnknownLevel => tr!("unknown level"),
             JobError::ReportTooLarge => {
                 tr!("the report has more than {max} findings, trials and notes", max = MAX_REPORT_ENTRIES as u64)
             }

@@ -8,13 +8,11 @@ mod design;
 mod driver;
 mod error;
 mod import;
-mod level;
 mod run;
 
 pub use design::DesignPage;
 pub use driver::JobProgress;
 pub(crate) use error::JobError;
-pub use level::Solution;
 pub(crate) use run::simulate;
 pub use run::{FinishedRun, MAX_STEPS, Simulation};
 
@@ -49,8 +47,6 @@ pub enum JobRequest {
     Run(RunSpec),
     /// Evaluates matrix cells in the given order. Unknown mechanisms are skipped.
     Compare(Vec<CellKey>),
-    /// Solves the game level with this index.
-    SolveLevel(usize),
     /// Checks that a history or a review report can be displayed.
     ValidateFile(String),
 }
@@ -70,8 +66,6 @@ pub enum WorkerMessage {
     Run(Rc<Simulation>),
     /// The cells that [`JobRequest::Compare`] has evaluated since its previous message.
     Cells(Vec<(CellKey, Rc<CompareCell>)>),
-    /// The level index and result of [`JobRequest::SolveLevel`].
-    Level(usize, Solution),
     /// [`JobRequest::ValidateFile`] found a valid history.
     HistoryValid,
     /// The job failed.
@@ -105,7 +99,6 @@ fn run(job: &str, driver: Driver<'_>) -> Result<WorkerMessage, Error> {
         }
         JobRequest::Run(spec) => WorkerMessage::Run(simulate(&spec)?.into()),
         JobRequest::Compare(keys) => driver.stream_cells(keys)?,
-        JobRequest::SolveLevel(index) => WorkerMessage::Level(index, level::solve(index)?),
         JobRequest::ValidateFile(text) => import::validate(&text)?,
     })
 }

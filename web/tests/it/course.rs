@@ -2,14 +2,16 @@
 
 use std::collections::BTreeSet;
 use std::fs;
+use std::sync::Arc;
 
 use locklab_core::compare::FailureMode;
 use locklab_core::i18n::Language;
 use locklab_core::locks;
-use locklab_core::teach::lesson::{Demo, Lesson};
+use locklab_core::teach::game::LEVELS;
+use locklab_core::teach::lesson::{Cue, Demo, Lesson};
 use locklab_core::view::svg::{Hover, Options, StyleSheet, svg};
 use locklab_core::view::{AxisMode, Diagram, Point};
-use locklab_web::{Action, COURSE, Chapter, Deck, MatrixAction, Position, SlideKind, State, TourLength};
+use locklab_web::{Action, COURSE, Chapter, Deck, MatrixAction, Position, Runner, State, View};
 
 use crate::worker::run_job;
 use crate::{next_slide, render, text_of};
@@ -27,8 +29,8 @@ fn the_course_lists_every_lesson_file() {
 #[test]
 fn every_lesson_has_one_right_answer_two_outcomes_and_moments_in_order() {
     for chapter in COURSE.iter() {
-        let stem = chapter.stem;
-        let deck = Deck::of_lesson(chapter).unwrap_or_else(|error| panic!("{stem}: {error:?}"));
+        let stem = &chapter.stem;
+        let deck = Deck::of_lesson(chapter, &mut Runner::default()).unwrap_or_else(|error| panic!("{stem}: {error:?}"));
         assert_eq!(deck.answers.iter().filter(|(_, is_correct)| *is_correct).count(), 1, "{stem}");
         let runs: Vec<_> = deck.slides.chunk_by(|slide, next| slide.loaded == next.loaded).collect();
         assert!(runs.iter().all(|slides| slides.is_sorted_by_key(|slide| slide.position)), "{stem}");
@@ -42,8 +44,9 @@ fn every_lesson_has_one_right_answer_two_outcomes_and_moments_in_order() {
 fn a_lesson_has_the_same_structure_in_both_languages() {
     let structure = |lesson: &Lesson| {
         let demo = |demo: &Demo| {
-            let cues: Vec<_> = demo.narration.iter().map(|narration| narration.cue.clone()).collect();
-            let run = (demo.scenario.clone(), demo.lock.clone(), demo.settings.clone());
+            let cues: Vec<_> =
+                demo.narration.iter().map(|narration| Cue { line: 0, ..narration.cue.clone() }).collect();
+            let run = demo.run.clone();
             assert!(!demo.conclusion.is_empty(), "{}", lesson.title);
             let pictures: Vec<_> = demo.introduction.iter().map(|paragraph| paragraph.picture).collect();
             (run, cues, pictures, demo.action.is_some())
@@ -54,8 +57,10 @@ fn a_lesson_has_the_same_structure_in_both_languages() {
         }
         let variations: Vec<_> = lesson.variations.iter().map(demo).collect();
         assert!(!lesson.reveal.introduction.is_empty() && !lesson.teacher_notes.is_empty(), "{}", lesson.title);
-        let claims: Vec<_> = lesson.answers.iter().map(|answer| answer.claim.clone()).collect();
-        let cues: Vec<_> = lesson.lead_up.iter().map(|narration| narration.cue.clone()).collect();
+        let mut claims: Vec<_> = lesson.answers.iter().map(|answer| answer.claim.clone()).collect();
+        claims.iter_mut().for_each(|claim| claim.line = 0);
+        assert!(!lesson.summary.is_empty() && !lesson.key_points.is_empty(), "{}", lesson.title);
+        let cues: Vec<_> = lesson.lead_up.iter().map(|narration| Cue { line: 0, ..narration.cue.clone() }).collect();
         (cues, claims, demo(&lesson.reveal), variations, lesson.key_points.matches("\n- ").count())
     };
     for chapter in COURSE.iter() {
@@ -80,7 +85,7 @@ fn screen(state: &State, language: Language) -> (String, String) {
 }
 
 /// Returns every slide of a lesson in order.
-pub fn slides(chapter: &Chapter) -> impl Iterator<Item = State> + use<> {
+pub fn slides(chapter: &Arc<Chapter>) -> impl Iterator<Item = State> + use<> {
     let first = State::new(Language::English).apply(Action::Navigate(format!("lessons/{}", chapter.stem)));
     std::iter::successors(Some(first), |state| {
         state.presentation.as_ref()?.next()?;
@@ -88,45 +93,83 @@ pub fn slides(chapter: &Chapter) -> impl Iterator<Item = State> + use<> {
     })
 }
 
-/// Returns every slide of the tour in order.
-fn tour_slides(length: TourLength) -> Vec<State> {
-    let first = State::new(Language::English).apply(Action::Navigate(length.slug().to_owned()));
-    let states = std::iter::successors(Some(first), |state| Some(next_slide(state)));
-    states.take_while(|state| state.open_stem().is_some()).filter(|state| state.presentation.is_some()).collect()
-}
-
-/// Estimates the time for a slide: 200 words a minute, 2 s for the picture, and 10 s to choose an answer.
-fn seconds_for(state: &State) -> f64 {
-    let slide = state.presentation.as_ref().unwrap().slide();
-    let words = slide.text.english().split_whitespace().count() as f64;
-    words * 0.3 + if slide.kind == SlideKind::Question { 12.0 } else { 2.0 }
+/// Returns every slide, level and table of the tour in order.
+fn tour() -> Vec<State> {
+    let states = std::iter::successors(Some(crate::open("tour")), |state| Some(next_slide(state)));
+    states.take_while(|state| state.open_stem().is_some()).collect()
 }
 
 #[test]
-fn the_tour_takes_as_long_as_it_says() {
-    for length in TourLength::ALL {
-        let slides = tour_slides(length);
-        let minutes = slides.iter().map(seconds_for).sum::<f64>() / 60.0;
-        assert!((0.75..=1.0).contains(&(minutes / f64::from(length.minutes()))), "{length:?} takes {minutes} minutes");
-        assert!(render(slides[0].clone()).contains(length.label().english()));
-    }
+fn the_tour_has_at_most_60_slides_with_every_level_and_v1_within_five_clicks() {
+    let tour = tour();
+    assert!(tour.len() <= 60, "{}", tour.len());
+    // The first click opens the tour.
+    assert_eq!(tour[4].route().unwrap(), "tour/v1");
+    assert!(tour.iter().filter(|state| state.view == View::Game).filter_map(|state| state.game.level()).eq(&LEVELS));
 }
 
+/// The tour selects slides by number, so an edit of a lesson can change it.
 #[test]
-fn the_short_tour_keeps_its_route_and_ends_after_fencing() {
-    let last = tour_slides(TourLength::Short).pop().unwrap();
-    let route = last.route().unwrap();
-    assert!(route.starts_with("short-tour/09-fencing/") && TourLength::Short.minutes() <= 10, "{route}");
-    assert!(render(State::new(Language::English).apply(Action::Navigate(route))).contains("end of the short tour"));
+fn the_tour_has_the_intended_slides() {
+    let start = |state: &State| {
+        let words = state.presentation.as_ref()?.slide().text.english().split_whitespace();
+        Some(words.take(9).collect::<Vec<_>>().join(" ") + "\n")
+    };
+    expect_test::expect![[r#"
+        A shop has 10 items in stock. Two programs,
+        **A** reads the stock: 10. A bar marks a
+        **B** also read 10, so it writes 9, just
+        A *lock* lets one client at a time into
+        Redis keeps a key until somebody deletes it, and
+        In v2, the holder follows `SETNX` with `EXPIRE`. This
+        The TTL runs out, and Redis deletes the key.
+        **B** makes its sale. A lock that expires is
+        Redis has created **A**'s key. The network is slow,
+        **A** crashes while it waits for that answer.
+        In v3, one `SET` creates the key only if
+        **A** crashes at the same point, but its key
+        The key has expired, and **B** gets the lock.
+        The v3 lock is a lease of 6 s,
+        **B** takes the free lock. **A** and **B** are
+        `DEL` does not check who owns the key, so
+        In v4, the key's value, such as `A-1`, is
+        **A**'s script finds **B**'s token, deletes nothing and answers
+        In v5, each holder runs a *watchdog*: a timer
+        The renewals have kept the lease alive, so **B**
+        Slow work is now safe, as long as the
+        The watchdog is part of **A**, so it is
+        **B** has taken the lock and read 10. It
+        **A** wakes up, unaware that any time has passed,
+        Redis itself can crash, so it often has standby
+        A replica becomes the new master. This is a
+        The new master never saw **A**'s key, so it
+        *Redlock* does without replicas. A client asks five independent
+        A network fault, a *partition*, keeps **A** from two
+        A time correction moves the clock of node-3 forward
+        Three nodes are free, and all of them accept
+        No lease can stop a late write, so the
+        **B** writes 9. The highest token that the stock
+        The stock rejects any token lower than the highest
+        Many resources, such as a file or another company's
+        The update is lost. The protection comes from the
+        The balance is 0. **A** deposits 100, and **B**
+        After 2 s, **A** stops waiting. It cannot tell
+        The ledger adds **A**'s 100 a second time.
+        Each deposit now carries an id that stays the
+        The ledger knows the key of **A**'s retry. It
+        Ask what your lock is for. If it is
+        One item is left, and three clients try to
+        How many items are sold?
+        **A**'s command arrives first and takes the stock to
+        There is no gap between a read and a
+        - For efficiency: one Redis, an owner token, a
+    "#]]
+    .assert_eq(&tour().iter().filter_map(start).collect::<String>());
 }
 
 #[test]
 fn the_tour_introduces_each_term_before_it_shows_it_and_uses_round_numbers() {
-    TourLength::ALL.into_iter().for_each(assert_terms_and_numbers);
-}
-
-fn assert_terms_and_numbers(length: TourLength) {
-    const TERMS: [[&str; 2]; 14] = [
+    const TERMS: [[&str; 2]; 12] = [
         ["critical section", "临界区"],
         ["lost update", "丢失更新"],
         ["deadlock", "死锁"],
@@ -139,21 +182,17 @@ fn assert_terms_and_numbers(length: TourLength) {
         ["fencing token", "防护令牌"],
         ["resource", "资源"],
         ["master", "主节点"],
-        ["failover", "主从切换"],
-        ["version", "版本号"],
     ];
-    let slides = tour_slides(length);
+    let slides = Vec::from_iter(tour().into_iter().filter(|state| state.presentation.is_some()));
     for (column, language) in Language::ALL.into_iter().enumerate() {
         let screens: Vec<_> = slides.iter().map(|state| screen(state, language)).collect();
         for term in TERMS.map(|term| term[column]) {
-            // "Release" contains "lease", and the lock has versions too.
+            // "Release" contains "lease".
             let shows = |text: &str| {
-                let text = text.replace("version 1 (v1)", "");
                 text.match_indices(term).any(|(start, _)| !text[..start].ends_with(|c: char| c.is_ascii_alphabetic()))
             };
             let Some((text, _)) = screens.iter().find(|(text, pictures)| shows(text) || shows(pictures)) else {
-                assert_eq!(length, TourLength::Short, "`{term}` is never shown");
-                continue;
+                panic!("`{term}` is never shown");
             };
             assert!(text.contains(&format!("*{term}*")), "`{term}` is first shown at: {text}");
         }
@@ -188,7 +227,7 @@ fn lessons_use_round_numbers() {
         for (text, pictures) in Language::ALL.map(|language| screen(&state, language)) {
             let lines = pictures.lines().chain([text.as_str()]);
             let numbers = |line: &&str| line.split(|c: char| !c.is_ascii_digit() && c != '.').any(is_exact);
-            exact.extend(lines.filter(numbers).map(|line| (state.open_stem(), line.to_owned())));
+            exact.extend(lines.filter(numbers).map(|line| (state.route(), line.to_owned())));
         }
     }
     assert!(exact.is_empty(), "{exact:#?}");

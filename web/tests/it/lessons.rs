@@ -1,11 +1,6 @@
-use locklab_core::i18n::Language;
 use locklab_web::{Action, COURSE, LessonAction, SlideAction, SlideKind, Stage, State, TOUR, View};
 
-use crate::{next_slide, render};
-
-fn open(route: &str) -> State {
-    State::new(Language::English).apply(Action::Navigate(route.to_owned()))
-}
+use crate::{next_slide, open, render};
 
 fn question(mut state: State) -> State {
     while state.presentation.as_ref().unwrap().slide().kind != SlideKind::Question {
@@ -43,15 +38,15 @@ fn next_visits_every_stop_and_previous_retraces_it() {
     for pair in states.windows(2) {
         let back = pair[1].apply(Action::Slide(SlideAction::Previous));
         assert_eq!(back.route(), pair[0].route());
-        assert!(back.view == View::Compare || back.cursor == pair[0].cursor);
+        assert!(back.view != View::Lessons || back.cursor == pair[0].cursor);
     }
     assert_eq!(states[0].apply(Action::Slide(SlideAction::Previous)), states[0]);
 }
 
 #[test]
 fn a_link_restores_the_slide() {
-    let state = open("tour/08-watchdog-limits/10");
-    assert_eq!(state.route().as_deref(), Some("tour/08-watchdog-limits/10"));
+    let state = open("lessons/08-watchdog-limits/10");
+    assert_eq!(state.route().as_deref(), Some("lessons/08-watchdog-limits/10"));
     assert!(render(state).contains("1\u{a0}s left"));
     assert_eq!(open("lessons/01-setnx/999").route().as_deref(), Some("lessons/01-setnx/11"));
     assert_eq!(open("lessons/99-nothing").route().as_deref(), Some("lessons"));
@@ -62,7 +57,6 @@ fn a_tour_link_to_another_lesson_opens_that_lesson() {
     let route = |link| open(link).route().unwrap();
     assert_eq!(route("tour/05-a-lease-is-not-a-mutex/6"), "lessons/05-a-lease-is-not-a-mutex/6");
     assert_eq!(route("tour/99-nothing/6"), "lessons");
-    assert!(render(open("tour/11-failover")).contains("href=\"#short-tour\""), "the short tour has no such stop");
 }
 
 #[test]
@@ -72,7 +66,7 @@ fn a_card_says_what_its_lesson_teaches() {
 
 #[test]
 fn the_workbench_shows_all_of_a_lessons_run() {
-    let lesson = question(open("tour/07-the-watchdog"));
+    let lesson = question(open("lessons/07-the-watchdog"));
     assert!(!lesson.loaded.is_editable());
     let workbench = lesson.apply(Action::Navigate(lesson.run_route().unwrap()));
     assert!(workbench.view == View::Run && workbench.loaded.is_editable() && !workbench.hides_future());
@@ -83,8 +77,8 @@ fn the_workbench_shows_all_of_a_lessons_run() {
 fn teachers_notes_show_the_answers_and_follow_the_lesson() {
     let notes = open("lessons/01-setnx/notes");
     assert!(render(notes.clone()).contains("is-correct"));
-    let (stem, stage) = next_slide(&question(open("tour/02-setnx-and-expire"))).presented_stage().unwrap();
-    let followed = notes.apply(Action::Lesson(LessonAction::Follow(stem.to_owned(), stage)));
+    let (stem, stage) = next_slide(&question(open("lessons/02-setnx-and-expire"))).presented_stage().unwrap();
+    let followed = notes.apply(Action::Lesson(LessonAction::Follow(stem, stage)));
     assert_eq!(followed.route(), Some(format!("lessons/{}/notes", COURSE[2].stem)));
     assert_eq!((followed.lessons.notes, followed.presented_stage()), (Some(Stage::Reveal), None));
 }

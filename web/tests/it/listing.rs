@@ -1,13 +1,10 @@
 //! The code on a slide.
 
 use locklab_core::history::{Access, ClientEvent, EventKind};
-use locklab_core::i18n::Language;
-use locklab_web::{Action, COURSE, State};
-use similar::ChangeTag;
+use locklab_web::COURSE;
 
-fn open(route: &str) -> State {
-    State::new(Language::English).apply(Action::Navigate(route.to_owned()))
-}
+use crate::open;
+use similar::ChangeTag;
 
 fn changes(route: &str) -> Vec<String> {
     let excerpt = open(route).excerpt().unwrap();
@@ -36,12 +33,11 @@ fn a_lesson_shows_commands_instead_of_the_definition_language() {
 }
 
 #[test]
-fn a_slide_marks_what_differs_from_the_previous_run_or_stop() {
+fn a_slide_marks_what_differs_from_the_previous_run() {
     assert!(changes("tour/01-setnx").is_empty());
     assert_eq!(changes("tour/01-setnx/99"), ["+EXPIRE {key} {ttl_s}"]);
-    assert_eq!(changes("tour/20-lock-misuse/99"), ["+lock", "+unlock"]);
-    let fencing = changes("tour/09-fencing").join("\n");
-    assert!(fencing.contains("+return redis.call('INCR', KEYS[2])") && fencing.contains("-EVAL @renew"), "{fencing}");
+    assert_eq!(changes("lessons/20-lock-misuse/99"), ["+lock", "+unlock"]);
+    assert!(changes("tour/07-the-watchdog").join("\n").contains("+EVAL @renew"));
     assert!(changes("lessons/09-fencing").is_empty());
 }
 
@@ -72,7 +68,7 @@ fn a_client_is_marked_at_the_command_or_write_that_it_sends() {
 
 #[test]
 fn the_command_that_a_slide_is_about_is_in_view_with_its_script() {
-    let excerpt = open("tour/09-fencing/3").excerpt().unwrap();
+    let excerpt = open("lessons/09-fencing/3").excerpt().unwrap();
     let shown: Vec<&str> = excerpt.lock[excerpt.subject.unwrap()..].iter().map(|line| line.source.as_str()).collect();
     assert!(shown[0].contains("@acquire") && shown[1].contains("redis.call"), "{shown:?}");
 }

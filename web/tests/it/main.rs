@@ -14,6 +14,7 @@ mod lessons;
 mod listing;
 mod matrix;
 mod operations;
+mod own_lesson;
 mod playback;
 mod projector;
 mod replay_code;
@@ -29,8 +30,21 @@ mod worker;
 
 use locklab_web::{Action, App, AppProperties, SlideAction, State};
 
-/// Renders the whole page.
+/// The start of a lesson's handout, which only a printer shows.
+const HANDOUT: &str = "<article class=\"handout";
+
+fn open(route: &str) -> State {
+    State::new(locklab_core::i18n::Language::English).apply(Action::Navigate(route.to_owned()))
+}
+
+/// Renders what the screen shows.
 fn render(state: State) -> String {
+    let mut html = render_with_handout(state);
+    html.truncate(html.find(HANDOUT).unwrap_or(html.len()));
+    html
+}
+
+fn render_with_handout(state: State) -> String {
     let render = yew::LocalServerRenderer::<App>::with_props(AppProperties { state }).hydratable(false).render();
     tokio::runtime::Builder::new_current_thread().build().expect("a runtime without I/O starts").block_on(render)
 }

@@ -1,15 +1,10 @@
-use locklab_core::i18n::Language;
 use locklab_core::view::AxisMode;
 use locklab_core::view::svg::Detail;
 use locklab_web::{Action, Layout, Move, Picture, RunComparison, State, ViewportAction};
 
-use crate::{next_slide, render, text_of, with_run};
+use crate::{next_slide, open, render, text_of, with_run};
 
 const PRESENT: Action = Action::Project(Picture::Timeline);
-
-fn open(route: &str) -> State {
-    State::new(Language::English).apply(Action::Navigate(route.to_owned()))
-}
 
 fn layout_at_1080p(state: &State) -> Layout {
     state.layout_input(Some((1_920, 800))).fit(&RunComparison::new(&state.runs()))
@@ -58,7 +53,7 @@ fn an_export_has_every_picture_on_the_screen() {
         Action::Viewport(ViewportAction::ZoomIn),
         Action::SetDetail(Detail::Full),
         Action::ToggleComparison("fenced".into()),
-        Action::Navigate("tour/09-fencing/5".into()),
+        Action::Navigate("lessons/09-fencing/5".into()),
         Action::Project(Picture::Diagram),
     ] {
         let before = state.export_picture(None);

@@ -189,8 +189,8 @@ fn presented(route: &str) -> State {
 #[test]
 fn a_question_dims_nothing() {
     let is_dimmed = |route| presented(route).export_picture(None).contains(" past\"");
-    assert!(is_dimmed("tour/09-fencing/6"));
-    assert!(!is_dimmed("tour/09-fencing/7"));
+    assert!(is_dimmed("lessons/09-fencing/6"));
+    assert!(!is_dimmed("lessons/09-fencing/7"));
 }
 
 #[test]

@@ -1,11 +1,18 @@
-//! Runs wasm-bindgen on the compiled page to generate the module and JavaScript glue that a browser loads, and
-//! converts the guides.
+//! Runs wasm-bindgen on the compiled page to generate the module and JavaScript glue that a browser loads,
+//! converts the guides, and packs the site into one file. The directory must already have the static files.
 //!
 //! Using it as a library means that `Cargo.lock` keeps its version equal to that of the `wasm-bindgen` crate.
 
 mod guides;
+mod single_file;
+
+use std::fs;
+use std::path::Path;
 
 use anyhow::Context;
+
+/// The glue, followed by `start.js`.
+const SCRIPT: &str = "locklab.js";
 
 fn main() -> anyhow::Result<()> {
     let mut arguments = std::env::args_os().skip(1);
@@ -16,12 +23,16 @@ fn main() -> anyhow::Result<()> {
     wasm_bindgen_cli_support::Bindgen::new()
         .input_path(&wasm)
         .out_name("locklab")
-        .web(true)?
+        .no_modules(true)?
         .typescript(false)
-        // Load the module from a URL relative to the script.
-        .omit_default_module_path(false)
+        .omit_default_module_path(true)
         .remove_name_section(true)
         .remove_producers_section(true)
         .generate(&folder)
-        .with_context(|| format!("failed to generate bindings for {}", wasm.display()))
+        .with_context(|| format!("failed to generate bindings for {}", wasm.display()))?;
+    let site = Path::new(&folder);
+    let (glue, start) = (site.join(SCRIPT), site.join("start.js"));
+    fs::write(&glue, [fs::read(&glue)?, fs::read(&start)?].concat())?;
+    fs::remove_file(start)?;
+    single_file::write(site).context("failed to build the single file")
 }

@@ -17,7 +17,7 @@ pub mod design;
 pub mod explore;
 pub use explore::explore;
 mod fault_clause;
-pub use fault_clause::fault_clause;
+use fault_clause::fault_clause;
 
 pub mod replay;
 

@@ -36,7 +36,7 @@ mod wrap;
 
 pub use axis::{Axis, AxisMode};
 pub use code::{translate_code, translate_lines};
-pub use diagram::Diagram;
+pub use diagram::{Card, Diagram, Row as CardRow};
 pub use difference::{TimelineDifference, differences};
 pub use focus::{Focus, decisive_events};
 pub use ladder::{Ladder, LadderRow, ResultMark};

@@ -1,141 +1,258 @@
-//! The game's levels, from plain SETNX to fencing tokens.
+//! The levels, in the order of the articles.
 
 use locklab_checker::Property;
-use locklab_history::time::Span;
-use locklab_i18n::msg;
+use locklab_i18n::{Message, msg};
 
-use super::{Level, Servers};
+use super::{Level, Repair, Verb};
 
-/// The levels in playing order. The last one has no solution, which the player has to discover.
-pub const LEVELS: &[Level] = &[
+const BLOCK_FOREVER: Message = msg!("Make a client wait for a lock that will never be free.");
+const SELL_TWICE: Message = msg!("Make both clients sell the last item.");
+const OUTLAST_LEASE: Message =
+    msg!("Pause **A** after its read, and let its lease expire. Step **B** past its write, then resume **A**.");
+
+const RETRY_FASTER: Repair =
+    Repair::new(msg!("Retry more often"), msg!("A retry changes neither the key nor its owner."), &["retry=1s"]);
+const ADD_REPLICA: Repair = Repair::new(
+    msg!("Add a replica"),
+    msg!("A replica has the same key, with the same expiry."),
+    &["servers.redis=replicated"],
+);
+const USE_WATCHDOG: Repair = Repair::new(
+    msg!("Renew the lease with a watchdog"),
+    msg!("The lease now lasts as long as its holder's process runs."),
+    &["lock.kind=watchdog"],
+);
+const USE_REDLOCK: Repair = Repair::new(
+    msg!("Lock three servers (Redlock)"),
+    msg!("A lease on three servers still expires."),
+    &["lock.kind=redlock", "servers.redis=independent", "servers.nodes=3"],
+);
+const USE_FENCING: Repair = Repair::new(
+    msg!("Check a fencing token at the data"),
+    msg!("The data rejects an older holder's write. Other services do not."),
+    &["lock.kind=fenced"],
+);
+const CHECK_VERSION: Repair = Repair::new(
+    msg!("Check a version at the data"),
+    msg!("The lock may still fail, but the data rejects an outdated write."),
+    &["resource.guard=version"],
+);
+
+/// The levels in playing order.
+pub static LEVELS: [Level; 9] = [
     Level {
-        name: "setnx",
-        title: msg!("SETNX without expiry"),
-        description: msg!("The client runs SETNX, works, then runs DEL. Cause a deadlock."),
-        lock: "setnx-del",
-        servers: Servers::Single,
-        work: [Span::from_secs(3), Span::from_secs(2)],
-        budget: "crash=1",
-        goal: Property::NoDeadlock,
-    },
-    Level {
-        name: "two-commands",
-        title: msg!("SETNX, then EXPIRE"),
-        description: msg!("The key now gets a TTL. Cause a deadlock anyway."),
-        lock: "setnx-expire",
-        servers: Servers::Single,
-        work: [Span::from_secs(3), Span::from_secs(2)],
-        budget: "crash=1",
-        goal: Property::NoDeadlock,
-    },
-    Level {
-        name: "plain-del",
-        title: msg!("A plain DEL"),
-        description: msg!("The TTL is 10 s and A works for 3 s. Make A release B's lock."),
-        lock: "set-nx-ex",
-        servers: Servers::Single,
-        work: [Span::from_secs(3), Span::from_secs(8)],
-        budget: "pause=1",
-        goal: Property::NoForeignRelease,
-    },
-    Level {
-        name: "get-then-del",
-        title: msg!("GET, then DEL"),
-        description: msg!("A checks that it owns the lock before deleting it. Make it release B's lock anyway."),
-        lock: "get-then-del",
-        servers: Servers::Single,
-        work: [Span::from_secs(3), Span::from_secs(8)],
-        budget: "pause=1",
-        goal: Property::NoForeignRelease,
-    },
-    Level {
-        name: "token",
-        title: msg!("The perfect unlock script"),
+        name: "v1",
+        title: msg!("v1: SETNX"),
         description: msg!(
-            "An atomic Lua script deletes the key only if the owner token matches. Make the resource accept a stale write."
+            "`SETNX` creates the key `lock` unless it exists. Whoever created it holds the lock, until `DEL`."
         ),
-        lock: "token-lua",
-        servers: Servers::Single,
-        work: [Span::from_secs(3), Span::from_secs(2)],
-        budget: "pause=1",
-        goal: Property::NoStaleWrite,
+        task: BLOCK_FOREVER,
+        goal: Property::NoDeadlock,
+        hints: [
+            msg!("Who deletes the key if its holder never comes back? A paused client still might."),
+            msg!("Step **A** once and crash it. Then step **B**."),
+        ],
+        conclusion: msg!("A crashed client runs no `DEL`, and this key never expires."),
+        repairs: &[
+            RETRY_FASTER,
+            Repair::new(
+                msg!("Let the key expire (EXPIRE)"),
+                msg!("A key with a TTL frees itself, but only once EXPIRE has run."),
+                &["lock.kind=setnx-expire"],
+            ),
+            ADD_REPLICA,
+        ],
+        settings: &["lock.kind=setnx-del"],
+        pauses_work_only: false,
+        server_moves: &[],
+        solution: Some("s0c0s1"),
     },
     Level {
-        name: "watchdog",
-        title: msg!("The watchdog"),
-        description: msg!("A watchdog renews the lease while A works. Make the resource accept a stale write."),
-        lock: "watchdog",
-        servers: Servers::Single,
-        work: [Span::from_secs(3), Span::from_secs(2)],
-        budget: "pause=1",
-        goal: Property::NoStaleWrite,
+        name: "v2",
+        title: msg!("v2: SETNX, then EXPIRE"),
+        description: msg!("`EXPIRE` gives the key a time to live (TTL): Redis deletes it after 6 s."),
+        task: BLOCK_FOREVER,
+        goal: Property::NoDeadlock,
+        hints: [
+            msg!("Watch the key after each line. Does it always have a TTL?"),
+            msg!("Crash **A** between its first two lines. Then step **B**."),
+        ],
+        conclusion: msg!("A client can crash between any two commands."),
+        repairs: &[
+            Repair::new(msg!("Use a shorter TTL"), msg!("A TTL matters only once EXPIRE has run."), &["ttl=5s"]),
+            RETRY_FASTER,
+            Repair::new(
+                msg!("Use one command (SET NX EX)"),
+                msg!("The key never exists without its TTL."),
+                &["lock.kind=set-nx-ex"],
+            ),
+        ],
+        settings: &["lock.kind=setnx-expire"],
+        pauses_work_only: false,
+        server_moves: &[],
+        solution: Some("s0c0s1"),
     },
     Level {
-        name: "watchdog-partition",
-        title: msg!("No pauses allowed"),
-        description: msg!("The same watchdog, but your only fault is a network partition."),
-        lock: "watchdog",
-        servers: Servers::Single,
-        work: [Span::from_secs(12), Span::from_secs(2)],
-        budget: "partition=1",
-        goal: Property::NoStaleWrite,
+        name: "v3",
+        title: msg!("v3: SET NX EX"),
+        description: msg!("One command creates the key with its TTL of 6 s. A lock that expires is a *lease*."),
+        task: msg!("Make one client delete the other's lock."),
+        goal: Property::NoForeignRelease,
+        hints: [
+            msg!("Does a client know that its lease has expired? Does `DEL` ask whose key it is?"),
+            msg!("Pause **A** before its `DEL`, and let its lease expire. Step **B** once, then resume **A**."),
+        ],
+        conclusion: msg!("`DEL` removes the key, whoever owns it by then."),
+        repairs: &[
+            Repair::new(
+                msg!("Check the owner in a Lua script"),
+                msg!("A client deletes only its own key. Its lease can still expire."),
+                &["lock.kind=token-lua"],
+            ),
+            ADD_REPLICA,
+        ],
+        settings: &["lock.kind=set-nx-ex", "initial=10"],
+        pauses_work_only: false,
+        server_moves: &[],
+        solution: Some("s0s0s0p0wws1r0s0"),
     },
     Level {
-        name: "wait",
-        title: msg!("Waiting for a replica"),
-        description: msg!("A waits until one of two replicas has the key. One of them is slow."),
-        lock: "wait-replicas",
-        servers: Servers::Replicated(&[Span::from_millis(50), Span::from_secs(5)]),
-        work: [Span::from_secs(5), Span::from_secs(2)],
-        budget: "failover=1",
-        goal: Property::NoStaleWrite,
+        name: "v4",
+        title: msg!("v4: a Lua release"),
+        description: msg!(
+            "A script deletes the key only for its owner. Here a pause is a slow call: the process stays alive."
+        ),
+        task: SELL_TWICE,
+        goal: Property::NoOversell,
+        hints: [msg!("What happens if a sale takes longer than the lease?"), OUTLAST_LEASE],
+        conclusion: msg!("The script protects the key. It does not stop the lease from expiring during a sale."),
+        repairs: &[USE_REDLOCK, USE_WATCHDOG, ADD_REPLICA],
+        settings: &[],
+        pauses_work_only: true,
+        server_moves: &[],
+        solution: Some("s0s0p0wwws1s1s1r0s0"),
+    },
+    Level {
+        name: "v5",
+        title: msg!("v5: the watchdog"),
+        description: msg!(
+            "A timer in each client renews its lease every 2 s. Here a pause stops the whole process, as garbage collection does."
+        ),
+        task: SELL_TWICE,
+        goal: Property::NoOversell,
+        hints: [msg!("Where does the watchdog run?"), OUTLAST_LEASE],
+        conclusion: msg!("A pause stops the watchdog too. No lease can prevent a late write."),
+        repairs: &[USE_REDLOCK, ADD_REPLICA, USE_FENCING],
+        settings: &["lock.kind=watchdog"],
+        pauses_work_only: false,
+        server_moves: &[],
+        solution: Some("s0s0p0wwws1s1s1r0s0"),
+    },
+    Level {
+        name: "failover",
+        title: msg!("A master and its replica"),
+        description: msg!(
+            "The replica gets each change 3 s late, and takes over if the master fails. The TTL is longer than this level."
+        ),
+        task: SELL_TWICE,
+        goal: Property::NoOversell,
+        hints: [
+            msg!("Compare the two servers just after a client has taken the lock."),
+            msg!("Step **A** once, and fail over at once. Then step **B** to its write."),
+        ],
+        conclusion: msg!("The master answers before it replicates, so a failover can lose a lock."),
+        repairs: &[
+            Repair::new(msg!("Use a longer TTL"), msg!("A TTL does not help a key that is lost."), &["ttl=10m"]),
+            Repair::new(
+                msg!("Wait for one of two replicas (WAIT)"),
+                msg!("This only lowers the risk: the other replica may take over."),
+                &["lock.kind=wait-replicas", "lock.wait_timeout=5s", "servers.replicas=2"],
+            ),
+            CHECK_VERSION,
+        ],
+        settings: &["ttl=2m", "servers.redis=replicated", "servers.lag=3s"],
+        pauses_work_only: false,
+        server_moves: &[Verb::FailOver],
+        solution: Some("s0f0s1s1s1"),
     },
     Level {
         name: "redlock",
-        title: msg!("Three nodes"),
+        title: msg!("Redlock"),
         description: msg!(
-            "The client needs a majority of three independent nodes, and checks the elapsed time after the last reply."
+            "A client needs its key on two of three independent servers. The TTL is longer than this level."
         ),
-        lock: "redlock",
-        servers: Servers::Independent(3),
-        work: [Span::from_secs(3), Span::from_secs(2)],
-        budget: "pause=1",
-        goal: Property::NoStaleWrite,
+        task: SELL_TWICE,
+        goal: Property::NoOversell,
+        hints: [
+            msg!("How many servers must forget a key before another client gets a majority?"),
+            msg!("Step **A** once, and restart two servers. Then step **B** to its write."),
+        ],
+        conclusion: msg!("A majority helps only while each server keeps the key for the whole TTL."),
+        repairs: &[
+            Repair::new(
+                msg!("Save every write to disk"),
+                msg!("The key now survives a restart, but not a clock jump."),
+                &["servers.persistence=always"],
+            ),
+            RETRY_FASTER,
+            CHECK_VERSION,
+        ],
+        settings: &["lock.kind=redlock", "ttl=2m", "servers.redis=independent", "servers.nodes=3"],
+        pauses_work_only: false,
+        server_moves: &[Verb::Restart, Verb::JumpClock],
+        solution: Some("s0b0b1s1s1s1"),
     },
     Level {
-        name: "redlock-servers",
-        title: msg!("Server faults only"),
-        description: msg!("The same three nodes. You may restart one without its data and make one clock jump."),
-        lock: "redlock",
-        servers: Servers::Independent(3),
-        // A works for 4 s so that it does not finish just as B retries. The cheapest solution would then reorder the
-        // two events, which players cannot do.
-        work: [Span::from_secs(4), Span::from_secs(2)],
-        budget: "crash-data-loss=1,clock-step=1",
-        goal: Property::NoStaleWrite,
-    },
-    Level {
-        name: "counter",
-        title: msg!("A replicated counter"),
-        description: msg!(
-            "The resource rejects any fencing token lower than the highest it has seen. The counter is in the same Redis as the lock."
-        ),
-        lock: "fenced",
-        servers: Servers::Replicated(&[Span::from_secs(1)]),
-        work: [Span::from_secs(5), Span::from_secs(2)],
-        budget: "failover=1",
-        goal: Property::NoStaleWrite,
-    },
-    Level {
-        name: "fenced",
+        name: "fencing",
         title: msg!("Fencing tokens"),
         description: msg!(
-            "Fencing tokens from a single Redis that stays up. You have one pause and one crash. If you think it cannot be done, say so."
+            "Each lease comes with a number, its *fencing token*. The stock refuses a lower number than it has seen."
         ),
-        lock: "fenced",
-        servers: Servers::Single,
-        work: [Span::from_secs(3), Span::from_secs(2)],
-        budget: "pause=1,crash=1",
-        goal: Property::NoStaleWrite,
+        task: SELL_TWICE,
+        goal: Property::NoOversell,
+        hints: [msg!("Which number has the stock seen when a late write arrives?"), OUTLAST_LEASE],
+        conclusion: msg!(
+            "Once the newer holder has read the stock, the older one cannot write it. No pause or crash of a client changes that."
+        ),
+        repairs: &[],
+        settings: &["lock.kind=fenced"],
+        pauses_work_only: false,
+        server_moves: &[],
+        solution: None,
+    },
+    Level {
+        name: "double-charge",
+        title: msg!("One order, sent twice"),
+        description: msg!(
+            "Both clients get the same order. Under the lock, each checks that it is not paid yet, and calls a payment service."
+        ),
+        task: msg!("Charge the card twice."),
+        goal: Property::ExactlyOnce,
+        hints: [
+            msg!("Is there a moment at which the card is charged, but the order does not say so?"),
+            msg!("Crash **A** just after its charge. Then step **B** until it charges."),
+        ],
+        conclusion: msg!("A client can stop between its check, its charge and its record. No lock closes those gaps."),
+        repairs: &[
+            USE_FENCING,
+            Repair::new(
+                msg!("Send an idempotency key with the charge"),
+                msg!("The service ignores a second charge with the same order id."),
+                &["third_party.idempotency_key=true"],
+            ),
+            USE_WATCHDOG,
+        ],
+        settings: &[
+            "resource.kind=job",
+            "resource.initial=",
+            "resource.name=paid",
+            // Marking an order as paid twice is harmless.
+            "resource.idempotency_key=true",
+            "skip_if_done=true",
+            "steps=['lock', '1s', 'read', '1s', 'call', '1s', 'write', '1s', 'unlock']",
+        ],
+        pauses_work_only: false,
+        server_moves: &[],
+        solution: Some("s0s0s0c0wws1s1s1"),
     },
 ];

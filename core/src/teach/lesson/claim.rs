@@ -2,11 +2,16 @@
 
 use locklab_checker::{Property, Report, UnknownName, Verdict};
 use locklab_history::History;
+use locklab_i18n::tr;
+
+use super::LessonError;
 
 /// A conjunction of statements about a run, such as `violated no-stale-write; happens B.acquired`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Claim {
     statements: Vec<Statement>,
+    /// Its line in the lesson.
+    pub line: usize,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -21,25 +26,14 @@ enum Statement {
     Never(String),
 }
 
-/// An error from parsing a claim.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum ClaimError {
-    /// A statement starts with an unknown keyword.
-    #[error("expected violated, holds, happens or never, found \"{0}\"")]
-    UnknownKeyword(String),
-    /// The property, client or event name is unknown.
-    #[error(transparent)]
-    Name(#[from] UnknownName),
-}
-
 impl Claim {
     /// Parses semicolon-separated statements.
     ///
     /// # Errors
     /// Fails on an unknown keyword or property.
-    pub fn parse(text: &str) -> Result<Claim, ClaimError> {
-        let statements = text.split(';').map(|statement| Statement::parse(statement.trim()));
-        Ok(Claim { statements: statements.collect::<Result<_, _>>()? })
+    pub fn parse(text: &str, line: usize) -> Result<Claim, LessonError> {
+        let statements = text.split(';').map(|statement| Statement::parse(statement.trim(), line));
+        Ok(Claim { statements: statements.collect::<Result<_, _>>()?, line })
     }
 
     /// Returns the properties that the statements name.
@@ -54,26 +48,34 @@ impl Claim {
     ///
     /// # Errors
     /// Fails on an unknown client or event name.
-    pub fn is_true(&self, history: &History, report: &Report) -> Result<bool, UnknownName> {
+    pub fn is_true(&self, history: &History, report: &Report) -> Result<bool, LessonError> {
+        let mut is_true = true;
         for statement in &self.statements {
-            if !statement.is_true(history, report)? {
-                return Ok(false);
-            }
+            is_true &= statement.is_true(history, report).map_err(|name| LessonError::unknown(self.line, &name))?;
         }
-        Ok(true)
+        Ok(is_true)
     }
 }
 
 impl Statement {
-    fn parse(text: &str) -> Result<Statement, ClaimError> {
+    fn parse(text: &str, line: usize) -> Result<Statement, LessonError> {
         let (keyword, operand) = text.split_once(' ').unwrap_or((text, ""));
         let operand = operand.trim();
+        let property = || operand.parse().map_err(|name| LessonError::unknown(line, &name));
         Ok(match keyword {
-            "violated" => Statement::Violated(operand.parse()?),
-            "holds" => Statement::Holds(operand.parse()?),
+            "violated" => Statement::Violated(property()?),
+            "holds" => Statement::Holds(property()?),
             "happens" => Statement::Happens(operand.to_owned()),
             "never" => Statement::Never(operand.to_owned()),
-            other => return Err(ClaimError::UnknownKeyword(other.to_owned())),
+            _ => {
+                return Err(LessonError {
+                    line,
+                    message: tr!("expected a claim after the answer, such as `<!-- violated no-stale-write -->`"),
+                    hint: Some(tr!(
+                        "a claim is `violated PROPERTY`, `holds PROPERTY`, `happens EVENT` or `never EVENT`"
+                    )),
+                });
+            }
         })
     }
 

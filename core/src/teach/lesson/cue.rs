@@ -1,12 +1,16 @@
 //! Cues: the comments in a lesson that say which events of a run a sentence is about.
 
-use locklab_checker::matching_events;
+use std::collections::BTreeSet;
+
+use locklab_checker::{event_names, matching_events};
 use locklab_explain::names;
 use locklab_history::{
     ClientEvent, EventKind, FaultEvent, GrantEnd, GrantEvent, History, LeaseIndex, LockEvent, Machine, MessageFault,
 };
 
-use super::Picture;
+use locklab_i18n::{Text, tr};
+
+use super::{LessonError, Picture};
 
 /// The events that a sentence names, written as `at B.wrote A.wrote` or `at A.entered before A.wrote`.
 ///
@@ -21,11 +25,18 @@ pub struct Cue {
     pub before: Option<String>,
     /// What the page shows in projector mode: the timeline, unless the cue ends with words such as `in diagram`.
     pub picture: Picture,
+    /// Its line in the lesson.
+    pub line: usize,
 }
 
 impl Cue {
+    pub(super) fn parse(text: &str, line: usize) -> Result<Cue, LessonError> {
+        let message = tr!("expected the events that the sentence is about, such as `<!-- at A.read -->`");
+        Cue::from_comment(text, line).ok_or(LessonError::new(line, message))
+    }
+
     /// Returns `None` unless `text` starts with `at` and a name, and any picture that it names exists.
-    pub fn parse(text: &str) -> Option<Cue> {
+    fn from_comment(text: &str, line: usize) -> Option<Cue> {
         let (text, picture) = match text.split_once(" in ") {
             Some((events, name)) => (events, Picture::from_name(name)?),
             None => (text, Picture::Timeline),
@@ -35,26 +46,45 @@ impl Cue {
             [events @ .., keyword, next] if keyword == "before" => (events, Some(next.clone())),
             events => (events, None),
         };
-        (!events.is_empty()).then(|| Cue { events: events.to_vec(), before, picture })
+        (!events.is_empty()).then(|| Cue { events: events.to_vec(), before, picture, line })
     }
 
-    /// Returns the index of the event with this name, or `None` if the name is unknown or the run has no such event.
-    pub fn find(history: &History, name: &str) -> Option<u32> {
-        let (name, ordinal) = name.split_once('#').unwrap_or((name, "1"));
-        let events = matching_events(history, name).unwrap_or_else(|_| machine_events(history, name));
-        events.get(ordinal.parse::<usize>().ok()?.checked_sub(1)?).map(|index| *index as u32)
+    /// Returns the index of the event with this name.
+    ///
+    /// # Errors
+    /// Fails if the run has no such event, and lists those that it has.
+    pub fn find(&self, history: &History, name: &str) -> Result<u32, LessonError> {
+        find_event(history, name).ok_or_else(|| LessonError {
+            line: self.line,
+            message: tr!("the run has no event \"{name}\"", name),
+            hint: Some(tr!("its events are {names}", names = Text::list(occurring_names(history)))),
+        })
     }
 }
 
-/// Returns the indices of the events with a name that only lessons use.
-fn machine_events(history: &History, name: &str) -> Vec<usize> {
-    let leases = LeaseIndex::new(history);
-    let events = history.events.iter().enumerate().filter(|(_, event)| {
-        subject_and_verb(&event.kind, &leases).is_some_and(|(machine, verb)| {
-            name.split_once('.') == Some((names::machine(&history.header, machine).english(), verb))
-        })
+fn find_event(history: &History, name: &str) -> Option<u32> {
+    let (name, ordinal) = name.split_once('#').unwrap_or((name, "1"));
+    let events = matching_events(history, name).unwrap_or_else(|_| {
+        machine_events(history).into_iter().filter(|(_, known)| known == name).map(|(index, _)| index).collect()
     });
-    events.map(|(index, _)| index).collect()
+    events.get(ordinal.parse::<usize>().ok()?.checked_sub(1)?).map(|index| *index as u32)
+}
+
+fn occurring_names(history: &History) -> BTreeSet<String> {
+    let clients = history.header.clients.iter();
+    let names = clients.flat_map(|client| event_names().map(move |(verb, _)| format!("{}.{verb}", client.name)));
+    let names = names.filter(|name| find_event(history, name).is_some());
+    names.chain(machine_events(history).into_iter().map(|(_, name)| name)).collect()
+}
+
+/// Returns the index and the name of each event with a name that only lessons use.
+fn machine_events(history: &History) -> Vec<(usize, String)> {
+    let leases = LeaseIndex::new(history);
+    let events = history.events.iter().enumerate().filter_map(|(index, event)| {
+        let (machine, verb) = subject_and_verb(&event.kind, &leases)?;
+        Some((index, format!("{}.{verb}", names::machine(&history.header, machine).english())))
+    });
+    events.collect()
 }
 
 /// Returns the two parts of an event's `MACHINE.VERB` name, if it has one of the verbs that only lessons use.

@@ -1,18 +1,24 @@
-//! Lessons: a multiple-choice question, two or more runs and the key points.
+//! Lessons: a multiple-choice question, its runs and the key points.
 //!
 //! A lesson is a Markdown file whose console blocks specify the runs. A list item with a [`Cue`] in an HTML comment
 //! narrates one moment of a run. Each answer has a [`Claim`] in such a comment; checking the claims against the first
 //! run determines the correct answer.
 
+mod block;
 mod claim;
 mod cue;
+mod error;
 mod parse;
 mod picture;
+mod scenarios;
 
-pub use claim::{Claim, ClaimError};
+pub use claim::Claim;
 pub use cue::Cue;
-pub use parse::{LessonError, LessonErrorKind};
+pub use error::LessonError;
 pub use picture::Picture;
+pub use scenarios::with_own_scenarios;
+
+use locklab_jobs::RunSpec;
 
 /// A lesson in one language. All texts are Markdown.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -31,9 +37,9 @@ pub struct Lesson {
     pub answers: Vec<QuizOption>,
     /// The run that answers the question.
     pub reveal: Demo,
-    /// The further runs, each with one change; at least one. The last is usually the fix.
+    /// The further runs, each with one change. The last is usually the fix.
     pub variations: Vec<Demo>,
-    /// The key points, as a list.
+    /// The key points, as a list. May be empty.
     pub key_points: String,
     /// Notes that are shown only to the teacher.
     pub teacher_notes: String,
@@ -69,12 +75,10 @@ pub struct QuizOption {
 /// A run with commentary.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Demo {
-    /// The name of a built-in scenario.
-    pub scenario: String,
-    /// The name of a built-in lock.
-    pub lock: String,
-    /// Changes to the scenario, each as `KEY=VALUE`.
-    pub settings: Vec<String>,
+    /// What its command runs.
+    pub run: RunSpec,
+    /// The line of that command.
+    pub line: usize,
     /// The name of the change that this run makes, such as "Fix: add a lock".
     pub action: Option<String>,
     /// The paragraphs to read before the run starts.

@@ -1,252 +1,221 @@
-//! Parses a lesson's Markdown file.
+//! Parses a lesson's Markdown file. `docs/teaching.md` describes the format.
 //!
-//! A lesson has a title, a one-line summary, an introduction, and then six sections with fixed headings. HTML comments
-//! hold the machine-readable parts: a [`Cue`] names the events that a sentence is about, and a [`Claim`] says when an
-//! answer is correct. A [`Demo`] is a `locklab run` command with the text around it.
+//! A lesson has a title, a summary, an introduction, and then sections with fixed headings. HTML comments hold the
+//! machine-readable parts: a [`Cue`] names the events that a sentence is about, and a [`Claim`] says when an answer is
+//! correct. A [`Demo`] is a `locklab run` command with the text around it. Text that no slide would show is an error.
 
-use locklab_i18n::{Language, msg};
-use pulldown_cmark::{Event, HeadingLevel, Parser, Tag};
+use locklab_i18n::{Language, Message, Text, msg, tr};
+use pulldown_cmark::HeadingLevel::{H1, H2, H3};
 
-use super::{Claim, ClaimError, Cue, Demo, Introduction, Lesson, Narration, Picture, QuizOption};
+use super::block::{Block, BlockKind, blocks};
+use super::scenarios::{Scenarios, expected_command};
+use super::{Claim, Cue, Demo, Introduction, Lesson, LessonError, Narration, Picture, QuizOption};
 
-/// An error in a lesson file.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("line {line}: {kind}")]
-pub struct LessonError {
-    /// The 1-based line number.
-    pub line: usize,
-    /// The kind of error.
-    pub kind: LessonErrorKind,
-}
+const QUESTION: Message = msg!("lesson heading" => "Question");
+const PREDICT: Message = msg!("lesson heading" => "Predict");
+const REVEAL: Message = msg!("lesson heading" => "Reveal");
+const VARIATIONS: Message = msg!("lesson heading" => "Change one thing");
+const KEY_POINTS: Message = msg!("lesson heading" => "Key points");
+const TEACHER_NOTES: Message = msg!("lesson heading" => "For the teacher");
 
-/// The kinds of [`LessonError`].
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum LessonErrorKind {
-    /// The title is missing.
-    #[error("expected a title: `# ...`")]
-    MissingTitle,
-    /// The summary is missing.
-    #[error("expected one line under the title that says what the lesson teaches: `> ...`")]
-    MissingSummary,
-    /// A heading is missing or in the wrong place.
-    #[error("expected the heading \"## {0}\"")]
-    MissingHeading(&'static str),
-    /// An answer has no claim.
-    #[error("expected a claim after the answer, such as `<!-- violated no-stale-write -->`")]
-    MissingClaim,
-    /// A claim is invalid.
-    #[error(transparent)]
-    Claim(#[from] ClaimError),
-    /// There are fewer than two answers.
-    #[error("expected at least two answers")]
-    TooFewAnswers,
-    /// An item of a narration has no cue.
-    #[error("expected the events that the sentence is about, such as `<!-- at A.read -->`")]
-    MissingCue,
-    /// The comment after an introduction names no picture.
-    #[error("expected `<!-- in timeline -->`, `<!-- in diagram -->` or `<!-- in code -->`")]
-    UnknownPicture,
-    /// A run is missing.
-    #[error("expected a console block with `locklab run SCENARIO --lock LOCK`")]
-    MissingRun,
-}
-
-/// The headings of a lesson, in order.
-fn headings(language: Language) -> [&'static str; 6] {
-    [
-        msg!("lesson heading" => "Question"),
-        msg!("lesson heading" => "Predict"),
-        msg!("lesson heading" => "Reveal"),
-        msg!("lesson heading" => "Change one thing"),
-        msg!("lesson heading" => "Key points"),
-        msg!("lesson heading" => "For the teacher"),
-    ]
-    .map(|heading| heading.in_language(language))
-}
+const MAX_BYTES: usize = 64_000;
+const MAX_BLOCKS: usize = 200;
+const MAX_COMMENT_WORDS: usize = 16;
+const MAX_VARIATIONS: usize = 7;
 
 impl Lesson {
-    /// Parses a lesson whose headings are in `language`.
+    /// Parses a lesson. Its headings may be in either language.
     ///
     /// # Errors
-    /// Fails at the first missing heading, invalid list item or missing `locklab run` command.
-    pub fn parse(text: &str, language: Language) -> Result<Lesson, LessonError> {
-        let blocks = blocks(text);
-        let [title @ Block { tag: Tag::Heading { level: HeadingLevel::H1, .. }, .. }, body @ ..] = &blocks[..] else {
-            return Err(LessonError { line: 1, kind: LessonErrorKind::MissingTitle });
-        };
-        let [summary @ Block { tag: Tag::BlockQuote(_), .. }, body @ ..] = body else {
-            return Err(LessonError { line: title.line, kind: LessonErrorKind::MissingSummary });
-        };
-        let [question_heading, predict_heading, reveal_heading, change_heading, key_points_heading, teacher_heading] =
-            headings(language);
-        // Each section is read up to the heading of the next one, so the notes for the teacher are what remains.
-        let mut rest = Section { blocks: body, end_line: text.lines().count() + 1 };
-        let introduction = rest.take_until(question_heading)?;
-        let question = rest.take_until(predict_heading)?;
-        let answers = rest.take_until(reveal_heading)?.answers()?;
-        Ok(Lesson {
-            title: title.content().to_owned(),
-            summary: summary.content().to_owned(),
-            lead_up: introduction.narration()?,
-            question: prose(question.blocks),
-            question_cue: question.cue()?,
-            answers,
-            reveal: Demo {
-                introduction: introductions(introduction.blocks)?,
-                ..rest.take_until(change_heading)?.demo()?
-            },
-            variations: rest.take_until(key_points_heading)?.demos()?,
-            key_points: rest.take_until(teacher_heading)?.list_source(),
-            teacher_notes: prose(rest.blocks),
-        })
-    }
-}
-
-/// A top-level Markdown block, or an item of a top-level list.
-struct Block<'t> {
-    tag: Tag<'t>,
-    line: usize,
-    source: &'t str,
-}
-
-impl Block<'_> {
-    /// Returns the source of a heading, a list item or a one-line quote without its marker.
-    fn content(&self) -> &str {
-        self.source.split_once(' ').map_or("", |(_, content)| content.trim())
-    }
-}
-
-/// Splits Markdown into its text and the HTML comment that ends it.
-fn split_comment(source: &str) -> Option<(String, &str)> {
-    let (text, comment) = source.strip_suffix("-->")?.split_once("<!--")?;
-    Some((text.trim().to_owned(), comment))
-}
-
-/// Splits Markdown into blocks. Anything nested in a block, except the items of a top-level list, is skipped.
-fn blocks(text: &str) -> Vec<Block<'_>> {
-    let mut blocks = Vec::new();
-    let mut previous_end = 0;
-    for (event, range) in Parser::new(text).into_offset_iter() {
-        if let Event::Start(tag) = event
-            && range.start >= previous_end
-            && !matches!(tag, Tag::List(_))
-        {
-            previous_end = range.end;
-            blocks.push(Block { tag, line: text[..range.start].matches('\n').count() + 1, source: text[range].trim() });
+    /// Fails at the first line that does not follow the format, or exceeds its limits.
+    pub fn parse(text: &str) -> Result<Lesson, LessonError> {
+        if text.len() > MAX_BYTES {
+            return Err(LessonError::new(1, tr!("a lesson may have at most {max} kB", max = MAX_BYTES as u64 / 1_000)));
         }
+        let text = text.trim_start_matches('\u{feff}').replace("\r\n", "\n");
+        let mut blocks = blocks(&text)?;
+        if let Some(excess) = blocks.get(MAX_BLOCKS) {
+            let message = tr!("a lesson may have at most {max} paragraphs and list items", max = MAX_BLOCKS as u64);
+            return Err(LessonError::new(excess.line, message));
+        }
+        // Each name in a comment takes a pass over the run.
+        let words = |block: &Block| block.text_and_comment().1.map_or(0, |comment| comment.split_whitespace().count());
+        if let Some(block) = blocks.iter().find(|block| words(block) > MAX_COMMENT_WORDS) {
+            let message = tr!("a comment may have at most {max} words", max = MAX_COMMENT_WORDS as u64);
+            return Err(LessonError::new(block.last_line(), message));
+        }
+        let scenarios = Scenarios::extract(&mut blocks)?;
+        Reader { blocks: &blocks, last_line: text.lines().count().max(1), scenarios }.lesson()
     }
-    blocks
 }
 
-fn paragraphs<'b>(blocks: &'b [Block]) -> impl Iterator<Item = &'b Block<'b>> {
-    blocks.iter().filter(|block| block.tag == Tag::Paragraph)
-}
-
-/// Parses the paragraphs before a run. Each may end with a comment that selects a picture, such as `<!-- in code -->`.
-fn introductions(blocks: &[Block]) -> Result<Vec<Introduction>, LessonError> {
-    let introduce = |block: &Block| {
-        let Some((text, comment)) = split_comment(block.source) else {
-            return Ok(Introduction { text: block.source.to_owned(), picture: Picture::Diagram });
-        };
-        let picture = comment.trim().strip_prefix("in ").and_then(Picture::from_name);
-        let picture = picture.ok_or(LessonError { line: block.line, kind: LessonErrorKind::UnknownPicture })?;
-        Ok(Introduction { text, picture })
-    };
-    paragraphs(blocks).map(introduce).collect()
-}
-
-fn prose(blocks: &[Block]) -> String {
-    paragraphs(blocks).map(|block| block.source).collect::<Vec<_>>().join("\n\n")
-}
-
-/// The blocks between two headings.
-struct Section<'t> {
+struct Reader<'t> {
+    /// The blocks that have not been read.
     blocks: &'t [Block<'t>],
-    /// The line number of the next heading, or of the end of the file.
-    end_line: usize,
+    last_line: usize,
+    scenarios: Scenarios,
 }
 
-impl<'t> Section<'t> {
-    /// Splits off the blocks before the next `##` heading, which must be `heading`, and skips that heading.
-    fn take_until(&mut self, heading: &'static str) -> Result<Section<'t>, LessonError> {
-        let missing_at = |line| LessonError { line, kind: LessonErrorKind::MissingHeading(heading) };
-        let is_heading = |block: &Block| matches!(block.tag, Tag::Heading { level: HeadingLevel::H2, .. });
-        let index = self.blocks.iter().position(is_heading).ok_or(missing_at(self.end_line))?;
-        let next_heading = &self.blocks[index];
-        if next_heading.content() != heading {
-            return Err(missing_at(next_heading.line));
+impl<'t> Reader<'t> {
+    fn lesson(mut self) -> Result<Lesson, LessonError> {
+        let title = self.next_if(|block| block.kind == BlockKind::Heading(H1) && block.source.starts_with("# "));
+        let title = title.ok_or_else(|| self.error(tr!("expected a title: `# ...`")))?.content().to_owned();
+        let summary = self.next_if(|block| block.source.starts_with("> "));
+        let summary = summary.map_or("", Block::content).replace("\n>", "");
+        let (introduction, lead_up) = (self.introduction()?, self.narration()?);
+        self.require(QUESTION)?;
+        let (question, question_cue) = self.prose()?;
+        if question.is_empty() {
+            return Err(self.error(tr!("expected a paragraph with the question")));
         }
-        let section = Section { blocks: &self.blocks[..index], end_line: next_heading.line };
-        self.blocks = &self.blocks[index + 1..];
-        Ok(section)
-    }
-
-    fn items(&self) -> impl Iterator<Item = &Block<'_>> {
-        self.blocks.iter().filter(|block| block.tag == Tag::Item)
-    }
-
-    fn list_source(&self) -> String {
-        self.items().map(|item| item.source).collect::<Vec<_>>().join("\n")
-    }
-
-    fn answers(&self) -> Result<Vec<QuizOption>, LessonError> {
-        let answers = self.items().map(|item| {
-            let error = |kind| LessonError { line: item.line, kind };
-            let (text, claim) = split_comment(item.content()).ok_or_else(|| error(LessonErrorKind::MissingClaim))?;
-            let claim = Claim::parse(claim).map_err(|cause| error(cause.into()))?;
-            Ok(QuizOption { text, claim })
-        });
-        let answers: Vec<QuizOption> = answers.collect::<Result<_, _>>()?;
-        if answers.len() < 2 {
-            return Err(LessonError { line: self.end_line, kind: LessonErrorKind::TooFewAnswers });
+        self.require(PREDICT)?;
+        let answers = self.answers()?;
+        self.require(REVEAL)?;
+        let reveal = self.demo(None, introduction)?;
+        let variations = if self.heading(VARIATIONS) { self.variations()? } else { Vec::new() };
+        let (key_points, teacher_notes) = (self.free_text(KEY_POINTS), self.free_text(TEACHER_NOTES));
+        if !self.blocks.is_empty() {
+            return Err(self.misplaced(tr!("no slide would show this")));
         }
-        Ok(answers)
-    }
-
-    /// Parses the comment that ends the section on a line of its own, if there is one.
-    fn cue(&self) -> Result<Option<Cue>, LessonError> {
-        let Some(comment) = self.blocks.last().filter(|block| block.tag == Tag::HtmlBlock) else { return Ok(None) };
-        let cue = Cue::parse(comment.source.trim_start_matches("<!--").trim_end_matches("-->"));
-        cue.map(Some).ok_or(LessonError { line: comment.line, kind: LessonErrorKind::MissingCue })
-    }
-
-    fn narration(&self) -> Result<Vec<Narration>, LessonError> {
-        let narrate = |item: &Block| {
-            let narration =
-                split_comment(item.content()).and_then(|(text, cue)| Some(Narration { cue: Cue::parse(cue)?, text }));
-            narration.ok_or(LessonError { line: item.line, kind: LessonErrorKind::MissingCue })
-        };
-        self.items().map(narrate).collect()
-    }
-
-    /// Parses one run for each subheading.
-    fn demos(&self) -> Result<Vec<Demo>, LessonError> {
-        if self.blocks.is_empty() {
-            return Err(LessonError { line: self.end_line, kind: LessonErrorKind::MissingRun });
-        }
-        let parts = self.blocks.chunk_by(|_, next| !matches!(next.tag, Tag::Heading { .. }));
-        parts.map(|blocks| Section { blocks, end_line: self.end_line }.demo()).collect()
-    }
-
-    /// Parses `locklab run SCENARIO --lock LOCK [--set KEY=VALUE]...`, and the text before and after its block.
-    fn demo(&self) -> Result<Demo, LessonError> {
-        let run = self.blocks.iter().enumerate().find_map(|(index, block)| {
-            let arguments = block.source.lines().find_map(|line| line.strip_prefix("locklab run "))?;
-            Some((index, arguments.split_once(" --lock ")?))
-        });
-        let (index, (scenario, rest)) =
-            run.ok_or(LessonError { line: self.end_line, kind: LessonErrorKind::MissingRun })?;
-        let mut values = rest.split(" --set ").map(|value| value.trim().to_owned());
-        let heading = self.blocks.iter().find(|block| matches!(block.tag, Tag::Heading { .. }));
-        Ok(Demo {
-            scenario: scenario.trim().to_owned(),
-            lock: values.next().unwrap_or_default(),
-            settings: values.collect(),
-            action: heading.map(|heading| heading.content().to_owned()),
-            introduction: introductions(&self.blocks[..index])?,
-            narration: self.narration()?,
-            conclusion: prose(&self.blocks[index..]),
-            conclusion_cue: self.cue()?,
+        Ok(Lesson {
+            title,
+            summary,
+            lead_up,
+            question,
+            question_cue,
+            answers,
+            reveal,
+            variations,
+            key_points,
+            teacher_notes,
         })
+    }
+
+    /// Reads the paragraphs before a run. Each may end with a comment that selects a picture.
+    fn introduction(&mut self) -> Result<Vec<Introduction>, LessonError> {
+        let introduce = |block: &Block| {
+            let (text, comment) = block.text_and_comment();
+            let picture = comment.unwrap_or("in diagram").strip_prefix("in ").and_then(Picture::from_name);
+            let message = tr!("expected `<!-- in timeline -->`, `<!-- in diagram -->` or `<!-- in code -->`");
+            Ok(Introduction {
+                text: text.to_owned(),
+                picture: picture.ok_or(LessonError::new(block.last_line(), message))?,
+            })
+        };
+        self.take_while(|kind| *kind == BlockKind::Prose).iter().map(introduce).collect()
+    }
+
+    fn narration(&mut self) -> Result<Vec<Narration>, LessonError> {
+        let narrate = |item: &Block| {
+            let (text, comment) = item.text_and_comment();
+            Ok(Narration { cue: Cue::parse(comment.unwrap_or_default(), item.last_line())?, text: text.to_owned() })
+        };
+        self.take_while(|kind| *kind == BlockKind::Item).iter().map(narrate).collect()
+    }
+
+    /// Reads the paragraphs of one slide, up to and including a cue.
+    fn prose(&mut self) -> Result<(String, Option<Cue>), LessonError> {
+        let (mut paragraphs, mut cue) = (Vec::new(), None);
+        while cue.is_none()
+            && let Some(block) = self.next_if(|block| matches!(block.kind, BlockKind::Prose | BlockKind::Comment))
+        {
+            let (text, comment) = block.text_and_comment();
+            paragraphs.push(text);
+            cue = comment.map(|comment| Cue::parse(comment, block.last_line())).transpose()?;
+        }
+        Ok((paragraphs.join("\n\n").trim().to_owned(), cue))
+    }
+
+    fn answers(&mut self) -> Result<Vec<QuizOption>, LessonError> {
+        let too_few = self.error(tr!("expected a list of at least two answers"));
+        let items @ [_, _, ..] = self.take_while(|kind| *kind == BlockKind::Item) else { return Err(too_few) };
+        let answer = |item: &Block| {
+            let (text, comment) = item.text_and_comment();
+            Ok(QuizOption {
+                text: text.to_owned(),
+                claim: Claim::parse(comment.unwrap_or_default(), item.last_line())?,
+            })
+        };
+        items.iter().map(answer).collect()
+    }
+
+    /// Reads one run for each subheading.
+    fn variations(&mut self) -> Result<Vec<Demo>, LessonError> {
+        let mut demos = Vec::new();
+        loop {
+            let heading = self.next_if(|block| block.kind == BlockKind::Heading(H3));
+            if heading.is_none() && !demos.is_empty() {
+                return Ok(demos);
+            }
+            if demos.len() == MAX_VARIATIONS {
+                return Err(self.error(tr!("a lesson may have at most {max} runs", max = MAX_VARIATIONS as u64 + 1)));
+            }
+            let introduction = self.introduction()?;
+            demos.push(self.demo(heading.map(|heading| heading.content().to_owned()), introduction)?);
+        }
+    }
+
+    fn demo(&mut self, action: Option<String>, introduction: Vec<Introduction>) -> Result<Demo, LessonError> {
+        let block = self.next_if(|block| block.kind == BlockKind::Run).ok_or_else(|| expected_command(self.line()))?;
+        let line = block.line + 1;
+        let run = self.scenarios.parse_command(block.code(), line)?;
+        let narration = self.narration()?;
+        let (conclusion, conclusion_cue) = self.prose()?;
+        Ok(Demo { run, line, action, introduction, narration, conclusion, conclusion_cue })
+    }
+
+    /// Reads an optional section that has no structure of its own.
+    fn free_text(&mut self, heading: Message) -> String {
+        if !self.heading(heading) {
+            return String::new();
+        }
+        let blocks = self.take_while(|kind| !matches!(kind, BlockKind::Heading(_))).iter();
+        let text = blocks.map(|block| match block.kind {
+            BlockKind::Item => format!("{}\n", block.source),
+            _ => format!("\n{}\n\n", block.source),
+        });
+        text.collect::<String>().trim().to_owned()
+    }
+
+    fn heading(&mut self, heading: Message) -> bool {
+        let is_named =
+            |text: &str| Language::ALL.iter().any(|language| text.eq_ignore_ascii_case(heading.in_language(*language)));
+        self.next_if(|block| block.kind == BlockKind::Heading(H2) && is_named(block.content())).is_some()
+    }
+
+    fn require(&mut self, heading: Message) -> Result<(), LessonError> {
+        let error = self.misplaced(tr!("expected the heading \"## {heading}\"", heading = Text::from(heading)));
+        if self.heading(heading) { Ok(()) } else { Err(error) }
+    }
+
+    fn next_if(&mut self, is_wanted: impl Fn(&Block) -> bool) -> Option<&'t Block<'t>> {
+        self.blocks.first().filter(|block| is_wanted(block))?;
+        self.blocks.split_off_first()
+    }
+
+    fn take_while(&mut self, is_wanted: impl Fn(&BlockKind) -> bool) -> &'t [Block<'t>] {
+        let count = self.blocks.iter().take_while(|block| is_wanted(&block.kind)).count();
+        self.blocks.split_off(..count).expect("the count is in range")
+    }
+
+    fn line(&self) -> usize {
+        self.blocks.first().map_or(self.last_line, |block| block.line)
+    }
+
+    fn error(&self, message: Text) -> LessonError {
+        LessonError::new(self.line(), message)
+    }
+
+    fn misplaced(&self, message: Text) -> LessonError {
+        let sections = [QUESTION, PREDICT, REVEAL, VARIATIONS, KEY_POINTS, TEACHER_NOTES]
+            .map(|heading| tr!("## {heading}", heading = Text::from(heading)))
+            .to_vec();
+        let hint = match self.blocks.first().map(|block| &block.kind) {
+            None | Some(BlockKind::Heading(_)) => tr!("the sections are, in this order: {sections}", sections),
+            Some(_) => tr!(
+                "the introduction has paragraphs and then a list; a run has its command, a list and then paragraphs"
+            ),
+        };
+        LessonError { hint: Some(hint), ..self.error(message) }
     }
 }

@@ -65,14 +65,14 @@ fn lessons_and_game_pass_axe() -> anyhow::Result<()> {
             for (route, selector) in [
                 ("lessons", ".course li:last-child .muted:not(:empty)"),
                 ("lessons/01-setnx/notes", ".answer-key"),
-                ("tour/01-setnx/4", ".answers"),
+                ("lessons/01-setnx/4", ".answers"),
                 ("game", ".game .course"),
-                ("game/token", ".fault-panel"),
+                ("game/v4", ".board"),
             ] {
                 page.open(&format!("?lang={}#{route}", appearance.language.tag())).await?;
                 page.query(By::Css(selector)).first().await?;
                 ensure_accessible(page, &format!("{route}, {}", appearance.name())).await?;
-                if route == "tour/01-setnx/4" {
+                if route == "lessons/01-setnx/4" {
                     page.click(".answer").await?;
                     page.click(".continue").await?;
                     page.element(".findings .is-incorrect").await?;

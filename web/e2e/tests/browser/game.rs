@@ -1,94 +1,59 @@
 //! The "Break this lock" game.
 
-use std::time::Duration;
+use locklab_core::teach::game::{LEVELS, Level};
+use locklab_e2e::{Appearance, Page, Size, visit};
 
-use anyhow::bail;
-use locklab_e2e::{Appearance, By, ElementQueryable, Page, Size, visit};
-use thirtyfour::Key;
+use crate::accessibility::ensure_accessible;
+use crate::workbench::ensure_in_viewport;
 
-/// Steps forward from the start until the current step's description contains `text`.
-async fn step_until(page: &Page<'_>, text: &str) -> anyhow::Result<()> {
-    page.action_chain().send_keys(Key::Home).perform().await?;
-    for _ in 0..100 {
-        if page.text_of(".step-description").await?.contains(text) {
-            return Ok(());
-        }
-        page.click(".control.next").await?;
+async fn win(page: &Page<'_>, level: &Level) -> anyhow::Result<()> {
+    let Some(moves) = level.solution() else {
+        page.click("[data-move=s0]").await?;
+        return page.click(".declare-unbreakable:enabled").await;
+    };
+    for next in moves {
+        page.click(&format!("[data-move={next}]:enabled")).await?;
     }
-    bail!("no step contains {text}")
+    Ok(())
+}
+
+/// Goes from the lesson list through every level, by clicks alone.
+pub async fn win_every_level(page: &Page<'_>) -> anyhow::Result<()> {
+    page.click("a[href='#game']").await?;
+    page.click(".game .course a").await?;
+    for level in &LEVELS {
+        page.element(".level .undo:disabled ~ .hint").await?;
+        win(page, level).await?;
+        assert!(page.text_of(".level-result").await?.starts_with('✓'), "{}", level.name);
+        if !level.repairs.is_empty() {
+            page.click(".repair").await?;
+            page.element(".repaired svg").await?;
+        }
+        page.click(".next-level").await?;
+    }
+    page.element(".game .course").await?;
+    page.refresh().await?;
+    assert_eq!(page.text_of(".game .course").await?.matches("✓ solved").count(), LEVELS.len());
+    Ok(())
 }
 
 #[test]
-fn a_well_timed_fault_solves_a_level() -> anyhow::Result<()> {
-    visit(Appearance::default(), async |page| {
-        page.open("#game").await?;
-        page.click(".course a[href='#game/setnx']").await?;
-        assert!(page.text_of(".outcome").await?.contains("still holds"));
-        step_until(page, "SETNX").await?;
-        page.click(".fault-panel .inject").await?;
-        page.query(By::Css(".verdict.is-solved")).first().await?;
-        assert!(page.text_of(".outcome").await?.contains("You broke it"));
-        page.query(By::Css(".timeline .bars .crashed")).first().await?;
-
-        page.click(".fault-panel .fault-list button").await?;
-        assert!(page.text_of(".outcome").await?.contains("still holds"));
-        page.goto("about:blank").await?;
-        page.open("#game").await?;
-        page.query(By::Css(".course a[href='#game/setnx'] .solved")).first().await?;
-        page.ensure_clean_console().await
-    })
-}
-
-#[test]
-fn the_result_scrolls_into_view_on_a_phone() -> anyhow::Result<()> {
-    visit(Appearance { size: Size::Phone, ..Appearance::default() }, async |page| {
-        page.browser().set_width(360).await?;
-        page.open("#game/setnx").await?;
-        step_until(page, "SETNX").await?;
-        page.click(".fault-panel .inject").await?;
-        page.query(By::Css(".verdict.is-solved")).first().await?;
-        let is_visible = "return ['.outcome', '.next-level'].every((target) => {
-            const rect = document.querySelector(target).getBoundingClientRect();
-            return rect.top >= 0 && rect.bottom <= innerHeight })";
-        assert!(page.execute(is_visible, vec![]).await?.convert::<bool>()?, "the result is not visible");
-        page.save_screenshot("level-won-phone").await?;
-        page.ensure_clean_console().await
-    })
-}
-
-#[test]
-fn hints_come_from_a_search_in_the_browser() -> anyhow::Result<()> {
-    visit(Appearance::default(), async |page| {
-        page.open("#game/setnx").await?;
-        let hint = page.query(By::Css("button.hint:enabled"));
-        hint.wait(Duration::from_secs(60), Duration::from_millis(100)).first().await?.click().await?;
-        page.query(By::Css(".hints li")).first().await?;
-        assert!(page.text_of(".score").await?.contains("minimum: 1"));
-        page.ensure_clean_console().await
-    })
-}
-
-#[test]
-fn levels_fit_every_appearance() -> anyhow::Result<()> {
+fn a_level_fits_every_screen_and_can_be_presented() -> anyhow::Result<()> {
     visit(Appearance::default(), async |page| {
         for appearance in Appearance::pairwise() {
             page.browser().emulate(appearance).await?;
-            if appearance.size == Size::Phone {
-                page.browser().set_width(360).await?;
-            }
-            page.open(&format!("?lang={}#game", appearance.language.tag())).await?;
-            page.query(By::Css(".course a")).first().await?;
-            page.ensure_no_overflow().await?;
-            page.save_screenshot(&format!("game-{}", appearance.name())).await?;
             page.goto("about:blank").await?;
-            page.open(&format!("?lang={}#game/token", appearance.language.tag())).await?;
-            step_until(page, "SET").await?;
-            page.click(".fault-panel .inject").await?;
-            page.query(By::Css(".fault-panel .fault-list li")).first().await?;
+            page.open(&format!("?lang={}#tour/redlock", appearance.language.tag())).await?;
+            if appearance.size != Size::Phone {
+                page.click("button.present").await?;
+                ensure_in_viewport(page, &[".projector .board", ".level-pictures"], &appearance.name()).await?;
+            }
+            win(page, Level::find("redlock").unwrap()).await?;
+            ensure_in_viewport(page, &[".next-level"], &appearance.name()).await?;
             page.ensure_no_overflow().await?;
+            ensure_accessible(page, &appearance.name()).await?;
             page.save_screenshot(&format!("level-{}", appearance.name())).await?;
-            page.execute("document.querySelector('.fault-panel').scrollIntoView()", vec![]).await?;
-            page.save_screenshot(&format!("level-faults-{}", appearance.name())).await?;
+            page.execute("sessionStorage.clear()", vec![]).await?;
         }
         page.ensure_clean_console().await
     })

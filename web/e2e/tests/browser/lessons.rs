@@ -22,9 +22,9 @@ pub async fn advance_to(page: &Page<'_>, selector: &str) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Takes the first stop as a new visitor would, and then skips to the workbench.
+/// Takes the first lesson as a new visitor would, and then skips to the workbench.
 async fn first_visit(page: &Page<'_>) -> anyhow::Result<()> {
-    page.open("#tour").await?;
+    page.open("#lessons/00-lost-update").await?;
     assert!(page.text_of(".slide").await?.contains("A shop has 10 items"));
     for slide in 2..=6 {
         page.click(".continue").await?;
@@ -41,7 +41,7 @@ async fn first_visit(page: &Page<'_>) -> anyhow::Result<()> {
 }
 
 #[test]
-fn the_tour_asks_a_question_and_leads_to_its_run() -> anyhow::Result<()> {
+fn a_lesson_asks_a_question_and_leads_to_its_run() -> anyhow::Result<()> {
     visit(Appearance::default(), async |page| {
         first_visit(page).await?;
         page.ensure_clean_console().await
@@ -49,7 +49,7 @@ fn the_tour_asks_a_question_and_leads_to_its_run() -> anyhow::Result<()> {
 }
 
 #[test]
-fn the_tour_and_a_search_work_in_firefox() -> anyhow::Result<()> {
+fn a_lesson_and_a_search_work_in_firefox() -> anyhow::Result<()> {
     visit_in_firefox(async |page| {
         first_visit(page).await?;
         ensure_in_viewport(page, &[".timeline svg", ".diagram", ".control.play"], "Firefox").await?;
@@ -61,20 +61,19 @@ fn the_tour_and_a_search_work_in_firefox() -> anyhow::Result<()> {
 }
 
 #[test]
-fn the_question_and_both_verdicts_of_every_stop_fit_one_screen() -> anyhow::Result<()> {
+fn the_question_and_both_verdicts_of_the_tours_lessons_fit_one_screen() -> anyhow::Result<()> {
     visit(Appearance::default(), async |page| {
         let screens = [(Size::Desktop, Language::English), (Size::Phone, Language::Chinese)];
         for (size, language) in screens {
             page.browser().emulate(Appearance { size, scheme: Scheme::Light, language }).await?;
-            page.open(&format!("?lang={}#tour", language.tag())).await?;
-            for link in page.find_all(By::Css(".tour a:not([data-stop=Table])")).await? {
-                let stop = link.attr("data-stop").await?.unwrap_or_default();
-                link.click().await?;
-                page.element(&format!("[data-stop='{stop}'][aria-current]")).await?;
+            for stop in locklab_web::TOUR.iter().filter(|stop| !stop.slides.is_empty()).map(|stop| stop.stem) {
+                page.open(&format!("?lang={}#lessons/{stop}", language.tag())).await?;
+                page.element(&format!(".notes-link[href*='{stop}']")).await?;
                 for slide in [".answers", ".outcome", ".outcome"] {
                     advance_to(page, slide).await?;
                     let context = format!("{stop}, {slide}, {size:?}");
-                    let visible = [".tour", ".slide", ".continue", ".timeline svg", ".diagram", ".slide-code", "body"];
+                    let visible =
+                        [".lesson-nav", ".slide", ".continue", ".timeline svg", ".diagram", ".slide-code", "body"];
                     ensure_in_viewport(page, &visible[..if size == Size::Phone { 4 } else { 7 }], &context).await?;
                     ensure_legible(page, &context).await?;
                 }

@@ -1,6 +1,7 @@
 //! End-to-end tests of the web UI.
 
 mod accessibility;
+mod classroom;
 mod design;
 mod editing;
 mod front;

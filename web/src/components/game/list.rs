@@ -4,7 +4,7 @@ use locklab_core::i18n::Language;
 use locklab_core::teach::game::LEVELS;
 use yew::{Html, html};
 
-use crate::components::prose::typeset;
+use crate::components::prose::inline;
 use crate::messages::messages;
 use crate::state::Game;
 
@@ -18,18 +18,18 @@ pub fn levels(language: Language, game: &Game) -> Html {
             </section>
             <ol class="course">
                 { for LEVELS.iter().enumerate().map(|(index, level)| {
-                    let is_solved = game.solved.contains_key(level.name);
+                    let is_solved = game.solved.contains(level.name);
                     html! {
                         <li>
                             <a class="card" href={format!("#game/{}", level.name)}>
                                 <span class="number" aria-hidden="true">{ index + 1 }</span>
                                 <strong>
-                                    { level.title().in_language(language) }
+                                    { level.title.in_language(language) }
                                     if is_solved {
                                         <span class="solved">{ format!(" ✓ {}", messages.solved) }</span>
                                     }
                                 </strong>
-                                <span class="muted">{ typeset(level.description().in_language(language)) }</span>
+                                <span class="muted">{ inline(level.description.in_language(language)) }</span>
                             </a>
                         </li>
                     }

@@ -1,21 +1,17 @@
 //! The "Break this lock" game.
 
+mod board;
 mod level;
 mod list;
+mod picture;
 
 use yew::{Callback, Html, html};
 
-use self::level::LevelView;
-use self::list::levels;
 use crate::state::{Action, State};
 
 pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
-    html! {
-        <main key="game" class="game">
-            { match state.game.level() {
-                None => levels(state.language, &state.game),
-                Some(level) => html! { <LevelView state={state.clone()} {level} dispatch={dispatch.clone()} /> },
-            } }
-        </main>
+    match &state.game.play {
+        None => html! { <main key="game" class="game">{ list::levels(state.language, &state.game) }</main> },
+        Some(play) => level::level(state, play, dispatch),
     }
 }

@@ -1,27 +1,33 @@
 //! The lessons view: the list, a lesson or the teacher's notes.
 //!
-//! A [`Chapter`] is one lesson in both languages. The tour is a guided selection of the lessons.
+//! A [`Chapter`] is one lesson in both languages.
 
+mod handout;
 mod list;
 mod notes;
 
+use std::sync::Arc;
+
 use yew::{Callback, Html, html};
 
+use self::handout::Handout;
 use self::list::list;
 use self::notes::notes;
+use super::copy::CopyLink;
 use super::machine_state::MachineState;
 use super::narrator::narrator;
 use super::picture_options::present_button;
 use super::playback::Playback;
 use super::run::slide_code;
 use super::tour;
+use crate::browser::files;
 use crate::messages::messages;
-use crate::state::{Action, Chapter, State};
+use crate::state::{Action, Chapter, State, View};
 
 pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
     let language = state.language;
-    let (Some(chapter), Some(presentation)) = (state.lessons.chapter, &state.presentation) else {
-        return html! { <main key="lessons" class="lessons">{ list(language) }</main> };
+    let (Some(chapter), Some(presentation)) = (&state.lessons.chapter, &state.presentation) else {
+        return html! { <main key="lessons" class="lessons">{ list(language, dispatch) }</main> };
     };
     match state.lessons.notes {
         Some(stage) => {
@@ -31,16 +37,24 @@ pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
     }
 }
 
+/// Renders the open lesson for a printer. It is hidden on the screen.
+pub fn handout(state: &State) -> Option<Html> {
+    let (chapter, deck) = state.lessons.chapter.clone().zip(state.lessons.deck.clone())?;
+    let is_shown = state.view == View::Lessons && state.is_in_lesson();
+    is_shown.then(|| html! { <Handout language={state.language} {chapter} {deck} /> })
+}
+
 /// Renders a lesson on one screen: the slide's text above the timeline and the state diagram.
-fn lesson(state: &State, chapter: &Chapter, dispatch: &Callback<Action>) -> Html {
+fn lesson(state: &State, chapter: &Arc<Chapter>, dispatch: &Callback<Action>) -> Html {
     let (language, lessons) = (state.language, &state.lessons);
     let messages = messages(language);
+    let saved = chapter.clone();
+    let save = move |_| files::download(&saved.file_name, "text/markdown", &saved.markdown(language));
     html! {
         <main key="lesson" class="lesson">
             <div class="lesson-nav">
                 if lessons.is_tour {
-                    { tour::stops(lessons.tour_length, Some(chapter.stem), language) }
-                    { tour::lengths(lessons.tour_length, chapter.stem, language) }
+                    { tour::stops(state) }
                 } else {
                     <a class="all-lessons" href="#lessons">{ messages.all_lessons }</a>
                 }
@@ -51,6 +65,13 @@ fn lesson(state: &State, chapter: &Chapter, dispatch: &Callback<Action>) -> Html
             <div class="card lesson-text">
                 <div class="lesson-title">
                     <h2>{ &chapter.lesson(language).title }</h2>
+                    if lessons.is_tour {
+                        <a class="notes-link" href={format!("#lessons/{}", chapter.stem)}>{ messages.whole_lesson }</a>
+                    } else {
+                        <CopyLink {language} route={state.route()} />
+                        <button type="button" class="save-lesson" onclick={save}>{ messages.save_lesson }</button>
+                        <button type="button" onclick={|_| files::print()}>{ messages.print_handout }</button>
+                    }
                     { present_button(state, dispatch) }
                     <a class="notes-link" href={format!("#lessons/{}/notes", chapter.stem)} target="_blank" rel="noopener">
                         { messages.teachers_notes }

@@ -12,6 +12,7 @@ pub fn notes(language: Language, chapter: &Chapter, deck: &Deck, stage: Stage) -
     let messages = messages(language);
     let document = chapter.lesson(language);
     let current = |section: Stage| (section == stage).then_some("step");
+    let variations: Vec<&str> = document.variations.iter().map(|variation| variation.conclusion.as_str()).collect();
     html! {
         <>
             <section class="intro">
@@ -33,19 +34,18 @@ pub fn notes(language: Language, chapter: &Chapter, deck: &Deck, stage: Stage) -
                     }) }
                 </ol>
             </section>
-            <section class="card">
-                <h3>{ messages.for_the_teacher }</h3>
-                { prose(&document.teacher_notes) }
-            </section>
-            <section class="card" aria-current={current(Stage::Reveal)}>
-                <h3>{ messages.reveal }</h3>
-                { prose(&document.reveal.conclusion) }
-            </section>
-            <section class="card" aria-current={current(Stage::Variation)}>
-                <h3>{ messages.change_one_thing }</h3>
-                { for document.variations.iter().map(|variation| prose(&variation.conclusion)) }
-            </section>
+            { section(messages.for_the_teacher, &document.teacher_notes, None) }
+            { section(messages.reveal, &document.reveal.conclusion, current(Stage::Reveal)) }
+            { section(messages.change_one_thing, &variations.join("\n\n"), current(Stage::Variation)) }
             <p><a href={format!("#lessons/{}", chapter.stem)}>{ messages.to_the_lesson }</a></p>
         </>
+    }
+}
+
+fn section(heading: &'static str, markdown: &str, current: Option<&'static str>) -> Html {
+    html! {
+        if !markdown.is_empty() {
+            <section class="card" aria-current={current}><h3>{ heading }</h3>{ prose(markdown) }</section>
+        }
     }
 }

@@ -16,7 +16,7 @@ use super::showcase::{ShowcaseView, doors};
 use super::tour;
 use crate::browser;
 use crate::messages::messages;
-use crate::state::{Action, MatrixAction, State, TABLE};
+use crate::state::{Action, MatrixAction, State};
 
 pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
     let (language, matrix) = (state.language, &state.matrix);
@@ -48,7 +48,7 @@ pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
         <main key="matrix" class={classes!("matrix", is_brief.then_some("is-brief"))}>
             if let Some(next) = next_tour_stop {
                 <div class="lesson-nav">
-                    { tour::stops(state.lessons.tour_length, Some(TABLE), language) }
+                    { tour::stops(state) }
                     <a class="primary continue" href={format!("#{next}")}>{ messages.last_stop }</a>
                 </div>
             } else if is_brief {

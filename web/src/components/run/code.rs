@@ -25,13 +25,11 @@ pub struct CodeProperties {
     pub language: Language,
     pub loaded: Rc<LoadedRun>,
     pub cursor: Cursor,
-    #[prop_or_default]
-    pub hides_summary: bool,
 }
 
 #[component]
 pub fn Code(properties: &CodeProperties) -> Html {
-    let CodeProperties { language, loaded, cursor, hides_summary } = properties;
+    let CodeProperties { language, loaded, cursor } = properties;
     let Ok(run) = loaded.run() else { return Html::default() };
     let mut lines = CodeLine::definition(run, *language);
     for (index, client) in run.snapshots.after(cursor.events).clients.iter().enumerate() {
@@ -45,9 +43,7 @@ pub fn Code(properties: &CodeProperties) -> Html {
         <section class="card code">
             <h3>{ messages(*language).code }{ " " }<span class="muted mono">{ &run.history.header.lock }</span></h3>
             <Listing language={*language} loaded={loaded.clone()} {revealed} {lines} />
-            if !hides_summary {
-                <p class="muted small summary">{ loaded.summary.in_language(*language) }</p>
-            }
+            <p class="muted small summary">{ loaded.summary.in_language(*language) }</p>
         </section>
     }
 }

@@ -47,7 +47,7 @@ pub fn Faults(properties: &FaultsProperties) -> Html {
 }
 
 /// Renders a fault's description and its TOML definition.
-pub fn fault_description(number: usize, loaded: &LoadedRun, language: Language) -> Html {
+fn fault_description(number: usize, loaded: &LoadedRun, language: Language) -> Html {
     let Ok(run) = loaded.run() else { return Html::default() };
     let event = loaded.fault_timings().into_iter().find(|(_, timing)| timing.number == number).map(|(event, _)| event);
     let step = run.steps.iter().find(|step| Some(step.at.event) == event);

@@ -20,9 +20,7 @@ mod verdict;
 use yew::{Callback, Html, classes, html};
 
 pub use self::changed::changes_banner;
-pub use self::code::{Code, slide_code};
-pub use self::explanation::Explanation;
-pub use self::faults::fault_description;
+pub use self::code::slide_code;
 use self::imported::import_info;
 use self::lock_picker::LockPicker;
 pub use self::lock_picker::lock_select;

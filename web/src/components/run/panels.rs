@@ -2,12 +2,13 @@
 
 use yew::{Callback, Html, html};
 
+use super::code::Code;
 use super::editor::Editor;
+use super::explanation::Explanation;
 use super::faults::Faults;
 use super::metrics::Metrics;
 use super::steps::Steps;
 use super::verdict::PropertyList;
-use super::{Code, Explanation};
 use crate::components::machine_state::MachineState;
 use crate::components::search;
 use crate::messages::messages;

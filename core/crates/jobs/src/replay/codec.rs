@@ -197,3 +197,13 @@ fn read_choices(reader: &mut CodeReader<'_>) -> Result<Vec<Choice>, ReplayCodeEr
     }
     Ok(recorded)
 }
+
+/// Encodes any text for a URL, with the compression and the alphabet of a replay code.
+pub fn pack_text(text: &str) -> String {
+    URL_SAFE_NO_PAD.encode(compress(text.as_bytes()))
+}
+
+/// Reverses [`pack_text`]. Returns `None` if the code is incomplete, or the text exceeds 2 MB.
+pub fn unpack_text(code: &str) -> Option<String> {
+    String::from_utf8(decompress(&URL_SAFE_NO_PAD.decode(code).ok()?).ok()?).ok()
+}

@@ -15,6 +15,7 @@ mod bytes;
 mod codec;
 mod error;
 
+pub use codec::{pack_text, unpack_text};
 pub use error::ReplayCodeError;
 
 use std::fmt;

@@ -15,8 +15,12 @@ use crate::{Belief, ClientSnapshot, LaneOwner, NodeSnapshot, Tone};
 /// The maximum number of keys or resource cells on a card.
 const MAX_ENTRIES: usize = 3;
 
-pub(super) struct Card {
+/// The state of one machine, in words.
+#[derive(Debug)]
+pub struct Card {
+    /// The machine.
     pub machine: Machine,
+    /// The heading.
     pub name: Text,
     /// The CSS classes: `running`, or one or both of `stopped` and `inside` (the critical section).
     pub condition: &'static str,
@@ -24,25 +28,23 @@ pub(super) struct Card {
     pub rows: Vec<Row>,
 }
 
-#[derive(Clone)]
-pub(super) enum Row {
+/// A line of a [`Card`].
+#[derive(Clone, Debug)]
+#[expect(missing_docs, reason = "the variants document their fields")]
+pub enum Row {
+    /// Nothing.
     Blank,
     /// Alternative texts, longest first. The first that fits is drawn.
     Note(Tone, Vec<Text>),
     /// The contents of a cell, which is one value of the resource. The texts are alternatives, as in a note.
     Value(Vec<Text>),
     /// A key, with a bar that drains with its TTL. `names` are alternatives, as in a note.
-    Key {
-        tone: Tone,
-        names: Vec<Text>,
-        ttl: Text,
-        percent_left: i64,
-    },
+    Key { tone: Tone, names: Vec<Text>, ttl: Text, percent_left: i64 },
 }
 
 impl Diagram<'_> {
     /// Returns the cards of the servers, of the clients, and of the resources and the third party.
-    pub(super) fn tiers(&self) -> [Vec<Card>; 3] {
+    pub fn tiers(&self) -> [Vec<Card>; 3] {
         let nodes = (0..=u8::MAX).map(NodeId).zip(&self.snapshot.nodes);
         // Like the timeline (the scene), omit the shards of a cluster on whose lanes nothing is drawn.
         let is_used = |id| self.scene.lane_of(LaneOwner::Node(id)).is_some_and(|lane| self.scene.is_used(lane));

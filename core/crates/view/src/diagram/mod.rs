@@ -7,6 +7,8 @@ mod cards;
 mod draw;
 mod links;
 
+pub use cards::{Card, Row};
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use locklab_explain::names;

@@ -16,6 +16,8 @@ pub struct Fan {
     pub sent: Point,
     /// The command and its count, such as `SET NX 3/5 OK`.
     pub label: Text,
+    /// The count alone.
+    pub count: Text,
 }
 
 /// Fills [`Scene::fans`]. Must run before repetitions are folded, which can remove some copies of a request.
@@ -36,11 +38,11 @@ pub(super) fn group(scene: &mut Scene, history: &History) {
         let exchanges = members.iter().map(|index| &scene.exchanges[*index]);
         let ok = exchanges.filter(|exchange| exchange.changed_key && !exchange.is_lost()).count() as u64;
         let (total, asked) = (header.nodes.len() as u64, members.len() as u64);
-        let label = match writes.contains(&kind(first)) {
-            true => tr!("{label} {ok}/{total} OK", label, ok, total),
-            false => tr!("{label} ×{asked}", label, asked),
+        let count = match writes.contains(&kind(first)) {
+            true => tr!("{ok}/{total} OK", ok, total),
+            false => Text::same(format!("×{asked}")),
         };
-        scene.fans.push(Fan { sent: *sent, label });
+        scene.fans.push(Fan { sent: *sent, label: tr!("{label} {count}", label, count = count.clone()), count });
         for index in members {
             scene.exchanges[index].fan = Some(scene.fans.len() as u32 - 1);
         }

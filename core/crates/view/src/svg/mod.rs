@@ -383,7 +383,8 @@ pub fn client_class(index: usize) -> String {
     format!("client-{}", index % 6)
 }
 
-pub(super) fn tone_class(tone: Tone) -> String {
+/// Returns the CSS class that gives a tone its color.
+pub fn tone_class(tone: Tone) -> String {
     match tone {
         Tone::Plain => "plain".into(),
         Tone::Client(client) => client_class(client.0.into()),

@@ -1,0 +1,84 @@
+//! A level: a shop with two clients, and a property to violate.
+
+use locklab_checker::Property;
+use locklab_history::History;
+use locklab_history::choices::Choices;
+use locklab_i18n::Message;
+use locklab_scenario::{Scenario, set};
+
+use super::{LEVELS, Move, Repair, Verb};
+
+const SHOP: &str = r#"title = "Shop"
+
+[lock]
+kind  = "token-lua"
+ttl   = "6s"
+retry = "2s"
+
+[resource]
+kind    = "stock"
+initial = 1
+
+[[client]]
+name  = "A"
+steps = ["lock", "1s", "read", "2s", "write", "1s", "unlock"]
+
+[[client]]
+name  = "B"
+steps = ["lock", "1s", "read", "2s", "write", "1s", "unlock"]
+"#;
+
+/// A level of the game. Its texts are Markdown.
+#[derive(Debug, PartialEq, Eq)]
+pub struct Level {
+    /// The identifier used in URLs.
+    pub name: &'static str,
+    /// The title.
+    pub title: Message,
+    /// How the lock works.
+    pub description: Message,
+    /// The goal in plain words.
+    pub task: Message,
+    /// The property to violate.
+    pub goal: Property,
+    /// A question, and then something to try. Neither says whether the level can be won.
+    pub hints: [Message; 2],
+    /// What the level teaches, to read once it is solved.
+    pub conclusion: Message,
+    /// The changes to try after a win.
+    pub repairs: &'static [Repair],
+    /// The changes to the shop, as for `--set`.
+    pub(super) settings: &'static [&'static str],
+    /// Whether a pause leaves the client's timers running, as a slow call does.
+    pub(super) pauses_work_only: bool,
+    pub(super) server_moves: &'static [Verb],
+    /// Winning moves, as [`Move::parse_all`] reads them.
+    pub(super) solution: Option<&'static str>,
+}
+
+impl Level {
+    /// Looks up a level by name.
+    pub fn find(name: &str) -> Option<&'static Level> {
+        LEVELS.iter().find(|level| level.name == name)
+    }
+
+    /// Returns moves that win, or `None` if there are none. The tests check that with a search.
+    pub fn solution(&self) -> Option<Vec<Move>> {
+        self.solution.and_then(Move::parse_all)
+    }
+
+    /// Returns the scenario before any move.
+    pub fn scenario(&self) -> Scenario {
+        Scenario { title: self.title.into(), ..with_settings(&format!("level-{}", self.name), SHOP, self.settings) }
+    }
+}
+
+pub(super) fn with_settings(name: &str, text: &str, settings: &[&str]) -> Scenario {
+    let text = settings.iter().fold(text.to_owned(), |text, setting| set(&text, setting).expect("a known key"));
+    Scenario::parse(name, &text).expect("levels and their repairs are valid scenarios")
+}
+
+pub(super) fn simulate(scenario: &Scenario) -> History {
+    let lock = scenario.lock.spec().expect("levels use built-in locks");
+    locklab_simulator::run(scenario, &lock, Choices::defaults()).expect("moves apply to every lock").history
+}

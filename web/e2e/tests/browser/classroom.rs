@@ -1,0 +1,88 @@
+//! Teaching: the single file from disk, a teacher's lesson, handouts and plain HTTP.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use locklab_e2e::{Appearance, INSECURE_HOST, Page, StaticServer, visit, visit_in_firefox};
+use serde_json::json;
+use thirtyfour::Key;
+use thirtyfour::common::print::PrintParameters;
+
+use crate::game::win_every_level;
+use crate::lessons::advance_to;
+
+fn built(name: &str) -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("../dist").join(name)
+}
+
+/// Opens a copy of the single file, with no other file of the site beside it, and with the network off.
+async fn teach_from_disk(page: &Page<'_>) -> anyhow::Result<()> {
+    let stick = tempfile::tempdir()?;
+    let (file, lesson) = (stick.path().join("class.html"), stick.path().join("seats.md"));
+    fs::copy(built("locklab.html"), &file)?;
+    page.browser().go_offline().await?;
+    page.goto(format!("file://{}#lessons", file.display())).await?;
+    assert!(!page.execute("return navigator.onLine", vec![]).await?.convert::<bool>()?);
+
+    page.click("a[href$='teaching.html']").await?;
+    fs::write(&lesson, page.text_of("dialog .language-markdown").await?)?;
+    page.click("dialog .masthead a").await?;
+    // Only a worker runs a teacher's scenario.
+    page.element(".open-file input").await?.send_keys(lesson.display().to_string()).await?;
+    assert!(page.text_of(".slide").await?.contains("the last seat"));
+    advance_to(page, ".answers").await?;
+    page.click(".answer").await?;
+    assert!(page.text_of(".findings .is-correct").await?.contains("Two."));
+
+    page.click(".all-lessons").await?;
+    win_every_level(page).await
+}
+
+#[test]
+fn a_class_works_from_disk_in_chromium() -> anyhow::Result<()> {
+    visit(Appearance::default(), async |page| {
+        page.goto("about:blank").await?;
+        teach_from_disk(page).await?;
+        page.ensure_clean_console().await?;
+        page.goto(format!("file://{}", built("index.html").display())).await?;
+        assert!(page.text_of(".loading:not(:has(progress))").await?.contains("open locklab.html"));
+        Ok(())
+    })
+}
+
+#[test]
+fn a_class_works_from_disk_in_firefox() -> anyhow::Result<()> {
+    visit_in_firefox(teach_from_disk)
+}
+
+#[test]
+fn a_link_is_copied_over_plain_http() -> anyhow::Result<()> {
+    visit(Appearance::default(), async |page| {
+        let link = format!("{}#game/v1", StaticServer::start("/")?.url().replace("127.0.0.1", INSECURE_HOST));
+        page.goto(&link).await?;
+        assert!(!page.execute("return isSecureContext", vec![]).await?.convert::<bool>()?);
+        page.click("[data-move=s0]").await?;
+        page.click("button.copy").await?;
+        let field = page
+            .execute("return document.body.appendChild(document.createElement('input'))", vec![])
+            .await?
+            .element()?;
+        field.send_keys(Key::Control + "v").await?;
+        assert_eq!(field.value().await?, Some(format!("{link}/s0")));
+        page.ensure_clean_console().await
+    })
+}
+
+#[test]
+fn printing_a_lesson_gives_a_page_of_questions_and_a_page_of_answers() -> anyhow::Result<()> {
+    visit(Appearance::default(), async |page| {
+        for link in ["?lang=en#lessons/09-fencing/4", "?lang=zh#lessons/21-a-lock-is-not-exactly-once"] {
+            page.open(link).await?;
+            let pdf = page.print_page(PrintParameters::default()).await?;
+            assert_eq!(String::from_utf8_lossy(&pdf).matches("/Type /Page\n").count(), 2, "{link}");
+        }
+        page.cdp().send_raw("Emulation.setEmulatedMedia", json!({ "media": "print" })).await?;
+        assert_eq!(page.text_of("body").await?, page.text_of(".handout").await?);
+        Ok(())
+    })
+}

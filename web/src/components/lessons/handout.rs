@@ -1,0 +1,117 @@
+//! What printing a lesson gives: its questions with their pictures, and the answers on a new page.
+
+use std::rc::Rc;
+use std::sync::Arc;
+
+use locklab_core::i18n::Language;
+use locklab_core::view::AxisMode;
+use locklab_core::view::svg::{Detail, Hover, Options, Spacing, StyleSheet, Symbols, Theme, svg};
+use yew::{Html, Properties, component, html};
+
+use crate::components::outcome::headline;
+use crate::components::prose::{inline, prose};
+use crate::messages::messages;
+use crate::state::{Chapter, Deck, Position, Slide, SlideKind};
+
+/// The width of a picture in pixels, which is about that of a printed page.
+const WIDTH: u32 = 760;
+
+#[derive(PartialEq, Properties)]
+pub struct HandoutProperties {
+    pub language: Language,
+    pub chapter: Arc<Chapter>,
+    pub deck: Rc<Deck>,
+}
+
+#[component]
+pub fn Handout(HandoutProperties { language, chapter, deck }: &HandoutProperties) -> Html {
+    let (language, messages) = (*language, messages(*language));
+    let lesson = chapter.lesson(language);
+    let runs = || (1..).zip(deck.slides.chunk_by(|slide, next| Rc::ptr_eq(&slide.loaded, &next.loaded)));
+    html! {
+        <article class="handout locklab light">
+            <h2>{ &lesson.title }</h2>
+            { for runs().map(|(number, slides)| question(number, slides, deck, language)) }
+            <div class="handout-answers">
+                <h2>{ messages.answers }{ " · " }{ &lesson.title }</h2>
+                <p>{ inline(&lesson.summary) }</p>
+                { for runs().map(|(number, slides)| answer(number, slides, deck, language)) }
+                if !lesson.key_points.is_empty() {
+                    <section><h3>{ messages.key_points }</h3>{ prose(&lesson.key_points) }</section>
+                }
+            </div>
+        </article>
+    }
+}
+
+/// Tells a run up to its question. A run without one gets its introduction, and room for a prediction.
+fn question(number: usize, slides: &[Slide], deck: &Deck, language: Language) -> Html {
+    let text = |slide: &Slide| prose(slide.text.in_language(language));
+    let Some(asked) = slides.iter().position(|slide| slide.kind == SlideKind::Question) else {
+        return html! {
+            <section>
+                <h3>{ format!("{number}. ") }{ slides[0].action.as_ref().map(|name| inline(name.in_language(language))) }</h3>
+                { for slides.iter().take_while(|slide| slide.position == Position::Start).map(text) }
+                <p class="prediction">{ messages(language).predict_run }</p>
+            </section>
+        };
+    };
+    html! {
+        <>
+            { for slides[..asked].iter().map(text) }
+            { picture(&slides[..=asked], "question-".to_owned(), language) }
+            <section>
+                <div class="asked">{ format!("{number}.") }{ text(&slides[asked]) }</div>
+                <ol type="a">
+                    for (answer, _) in &deck.answers { <li>{ inline(answer.in_language(language)) }</li> }
+                </ol>
+            </section>
+        </>
+    }
+}
+
+fn answer(number: usize, slides: &[Slide], deck: &Deck, language: Language) -> Html {
+    let Some(end) = slides.iter().position(|slide| slide.kind == SlideKind::Verdict) else { return Html::default() };
+    let correct = ('a'..).zip(&deck.answers).filter(|(_, (_, is_correct))| *is_correct);
+    html! {
+        <section>
+            <h3>
+                { format!("{number}. ") }
+                if number == 1 {
+                    { for correct.map(|(letter, (text, _))| inline(&format!("({letter}) {}", text.in_language(language)))) }
+                } else {
+                    { headline(&slides[end].loaded, language) }
+                }
+            </h3>
+            { prose(slides[end].text.in_language(language)) }
+            { picture(&slides[..=end], format!("answer-{number}-"), language) }
+        </section>
+    }
+}
+
+/// Draws the timeline of the last slide, with the events that any of them is about.
+fn picture(slides: &[Slide], prefix: String, language: Language) -> Option<Html> {
+    let slide = slides.last()?;
+    let scene = &slide.loaded.run().ok()?.scene;
+    let present = match slide.position {
+        Position::Start => return None,
+        Position::At(point) => Some(point),
+        Position::End => None,
+    };
+    let options = Options {
+        language,
+        prefix,
+        present,
+        mentioned: slides.iter().flat_map(|slide| slide.focus.iter().copied()).collect(),
+        width: WIDTH,
+        axis: AxisMode::suited_to(scene),
+        theme: Theme::Light,
+        style: StyleSheet::External,
+        hover: Hover::Page,
+        legend: Some(Symbols::default()),
+        detail: Detail::Simple,
+        spacing: Spacing::Compact,
+        ..Options::default()
+    };
+    Some(Html::from_html_unchecked(svg(scene, &options).into()))
+}
