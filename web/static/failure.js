@@ -16,7 +16,7 @@
     const lines = ["Failed to load the simulator. 模拟器加载失败。", reason(error), error ?? ""];
     document.getElementById("loading-status")?.replaceChildren(lines.join("\n"));
   };
-  addEventListener("unhandledrejection", (event) => show(event.reason));
+  globalThis.showFailure = show;
   // The main script is missing, cut off or not understood.
   addEventListener("load", () => globalThis.startPage || show());
 }

@@ -1,7 +1,7 @@
 // Starts the module, on the page or in a worker. The build appends this to wasm-bindgen's glue. The result is a classic
 // script, because a page that is opened from disk cannot start a module worker.
 if (globalThis.document) {
-  startPage(document.currentScript);
+  startPage(document.currentScript).catch(showFailure);
 } else {
   // `reportError` reaches the page, which a rejected promise does not.
   addEventListener("message", ({ data }) => wasm_bindgen({ module_or_path: data }).catch(reportError), { once: true });

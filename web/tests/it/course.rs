@@ -126,10 +126,11 @@ fn the_tour_has_the_intended_slides() {
         **B** makes its sale. A lock that expires is
         Redis has created **A**'s key. The network is slow,
         **A** crashes while it waits for that answer.
+        **A** never sent `EXPIRE`, so the key has no
         In v3, one `SET` creates the key only if
         **A** crashes at the same point, but its key
-        The key has expired, and **B** gets the lock.
         The v3 lock is a lease of 6 s,
+        **A**'s lease expires. Nobody tells **A**, which still believes
         **B** takes the free lock. **A** and **B** are
         `DEL` does not check who owns the key, so
         In v4, the key's value, such as `A-1`, is
@@ -137,10 +138,11 @@ fn the_tour_has_the_intended_slides() {
         In v5, each holder runs a *watchdog*: a timer
         The renewals have kept the lease alive, so **B**
         Slow work is now safe, as long as the
+        A GC pause has frozen **A**. It will last
         The watchdog is part of **A**, so it is
-        **B** has taken the lock and read 10. It
         **A** wakes up, unaware that any time has passed,
         Redis itself can crash, so it often has standby
+        The master crashes before the key is replicated.
         A replica becomes the new master. This is a
         The new master never saw **A**'s key, so it
         *Redlock* does without replicas. A client asks five independent
@@ -148,13 +150,14 @@ fn the_tour_has_the_intended_slides() {
         A time correction moves the clock of node-3 forward
         Three nodes are free, and all of them accept
         No lease can stop a late write, so the
+        **A** is paused, and its lease expires.
         **B** writes 9. The highest token that the stock
         The stock rejects any token lower than the highest
         Many resources, such as a file or another company's
         The update is lost. The protection comes from the
         The balance is 0. **A** deposits 100, and **B**
-        After 2 s, **A** stops waiting. It cannot tell
-        The ledger adds **A**'s 100 a second time.
+        **A** holds the lock and adds 100. The ledger's
+        **A** retries, and the ledger adds its 100 a
         Each deposit now carries an id that stays the
         The ledger knows the key of **A**'s retry. It
         Ask what your lock is for. If it is
@@ -162,7 +165,6 @@ fn the_tour_has_the_intended_slides() {
         How many items are sold?
         **A**'s command arrives first and takes the stock to
         There is no gap between a read and a
-        - For efficiency: one Redis, an owner token, a
     "#]]
     .assert_eq(&tour().iter().filter_map(start).collect::<String>());
 }

@@ -19,7 +19,7 @@ const ADD_REPLICA: Repair = Repair::new(
 );
 const USE_WATCHDOG: Repair = Repair::new(
     msg!("Renew the lease with a watchdog"),
-    msg!("The lease now lasts as long as its holder's process runs."),
+    msg!("A watchdog covers slow work. A frozen or crashed process stops it too."),
     &["lock.kind=watchdog"],
 );
 const USE_REDLOCK: Repair = Repair::new(

@@ -5,7 +5,7 @@ use std::rc::Rc;
 use locklab_core::checker::{Property, check};
 use locklab_core::history::History;
 use locklab_core::i18n::{Language, Text};
-use locklab_core::teach::game::{Play, Repair, RepairResult, RepairedRun};
+use locklab_core::teach::game::{LEVELS, Play, Repair, RepairResult, RepairedRun};
 use locklab_core::time::{Span, Time};
 use locklab_core::tr;
 use locklab_core::view::svg::{Detail, Options, Spacing, StyleSheet, Symbols, Theme, svg_with_axis};
@@ -70,7 +70,11 @@ fn caption(repair: &Repair, run: &RepairedRun, language: Language) -> Html {
         RepairResult::Stopped => ("verdict-ok", tr!("✓ This attack no longer reaches the goal.")),
         RepairResult::Inconclusive => ("verdict-warning", tr!("? Not every move could be repeated in this run.")),
     };
-    let others: Vec<Text> = run.report.violated().map(Property::violation).collect();
+    let is_notable = |property: &Property| {
+        LEVELS.iter().any(|level| level.goal == *property)
+            || [Property::MutualExclusion, Property::NoLostUpdate].contains(property)
+    };
+    let others: Vec<Text> = run.report.violated().filter(is_notable).map(Property::violation).collect();
     let has_others = run.result == RepairResult::Stopped && !others.is_empty();
     let others = has_others.then(|| tr!("The run still has: {others}.", others));
     let localize = |text: Text| text.in_language(language).to_owned();
