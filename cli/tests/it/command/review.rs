@@ -25,7 +25,7 @@ fn ids(report: &ReviewReport, class: FindingClass) -> Vec<&str> {
 #[test]
 #[ignore = "slow; run by cargo xtask test --all"]
 fn sound_locks_pass_unless_warnings_are_denied() {
-    for (lock, fencing) in [("v5", Fencing::Needed), ("fenced", Fencing::Provided)] {
+    for (lock, fencing) in [("v5", Fencing::Needed), ("fenced", Fencing::Unreliable)] {
         let (code, report) = review(&[lock]);
         assert_eq!((ids(&report, FindingClass::Defect), code, report.fencing), (vec![], Some(0), fencing), "{lock}");
         let limits = ids(&report, FindingClass::Inherent);

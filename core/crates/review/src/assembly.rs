@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 
 use locklab_checker::{Coverage, Property, RunVerdict};
 use locklab_explain::{CauseClass, CauseKind};
-use locklab_history::{ClientEvent, Event, EventKind, History, LockEvent, Script};
+use locklab_history::{ClientEvent, Event, EventKind, History, LockEvent, LockFailure, Script};
 use locklab_i18n::Text;
 use locklab_jobs::CoverageReport;
 use locklab_locks::UNCHECKED_MODELS;
@@ -37,6 +37,7 @@ pub(super) fn assemble(review: &Review) -> ReviewReport {
         notes.push(messages::no_exclusion().into());
     }
     notes.extend(dismissed.into_iter().map(Remark::from));
+    notes.extend(minor_harm(review).sentences().into_iter().map(Remark::from));
     for name in &review.request.accepted {
         match accepted_key(name, findings.iter().map(Finding::key)) {
             Ok(key) => findings.iter_mut().for_each(|finding| finding.accepted |= finding.key() == key),
@@ -121,11 +122,49 @@ fn inconclusive_trials(review: &Review) -> TrialReasons<'_> {
             Some(Ok(_)) if entry.is_selected && is_unexplained && !entry.trial.is_everyday_use() => {
                 messages::unexplained()
             }
-            _ => continue,
+            _ => match unexplained_release_failure(entry) {
+                Some(failure) => messages::release_failed(failure),
+                None => continue,
+            },
         };
         failed.add(&entry.trial.id, reason);
     }
     failed
+}
+
+/// Returns the trials that violated a property although they have no cause that would be a finding.
+fn minor_harm(review: &Review) -> TrialReasons<'_> {
+    let mut trials = TrialReasons::default();
+    for entry in review.selected().filter(|entry| entry.causes().next().is_none()) {
+        let of_mutex = entry.witnesses().filter(|witness| permits(&witness.history.header).is_none());
+        if let Some(property) = of_mutex.flat_map(|witness| witness.report.violated()).next() {
+            trials.add(&entry.trial.id, messages::minor_harm(&property.violation()));
+        }
+    }
+    trials
+}
+
+/// Returns how a holder's release failed in a trial in which nothing may go wrong, unless a defect accounts for it.
+fn unexplained_release_failure(entry: &Entry) -> Option<&LockFailure> {
+    if !entry.is_selected
+        || !entry.trial.is_everyday_use()
+        || entry.causes().any(|cause| cause.class != CauseClass::Warning)
+    {
+        return None;
+    }
+    let mut holders = BTreeSet::new();
+    for event in &entry.history()?.events {
+        let EventKind::Client { client, event: ClientEvent::Lock { event, .. } } = &event.kind else { continue };
+        match event {
+            LockEvent::Acquired { .. } => _ = holders.insert(client),
+            LockEvent::Released | LockEvent::ReleaseFailed { reason: LockFailure::Cancelled } => {
+                _ = holders.remove(client)
+            }
+            LockEvent::ReleaseFailed { reason } if holders.contains(client) => return Some(reason),
+            _ => {}
+        }
+    }
+    None
 }
 
 /// Returns whether two competing clients were in the critical section together although there was no fault.
@@ -187,7 +226,9 @@ fn scripts(review: &Review, findings: &[Finding]) -> Vec<Script> {
 /// Decides what the report says about fencing tokens: whether the lock has usable ones, or the resource needs them.
 fn fencing(review: &Review, findings: &[Finding]) -> Fencing {
     let mut witnesses = review.entries.iter().flat_map(Entry::witnesses);
-    if findings.iter().any(|finding| finding.id == CauseKind::TokenOrder) {
+    let mut selected = review.selected().flat_map(Entry::witnesses);
+    let has_gone_back = selected.any(|witness| witness.report.verdict(Property::FencingMonotonic).is_violated());
+    if has_gone_back || findings.iter().any(|finding| finding.id == CauseKind::TokenOrder) {
         Fencing::Unreliable
     } else if review.header().is_some_and(|header| header.guarantees.fencing) {
         Fencing::Provided

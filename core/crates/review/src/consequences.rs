@@ -21,7 +21,7 @@ pub(super) fn accounts_for(mistake: &Candidate<'_>, effect: &Candidate<'_>) -> b
             && cites_commands_of(effect, mistake);
     }
     // Classes sort from most to least severe. A mistake never hides a more severe finding.
-    if effect.class < mistake.class {
+    if effect.class < mistake.class || mistake.cause.is_negligible {
         return false;
     }
     // A rule that is broken without a fault or long work does not follow from a mistake that needs a fault.

@@ -1,6 +1,6 @@
 //! The runs of each trial, and the causes that they show.
 
-use locklab_checker::{Report, check};
+use locklab_checker::{Property, Report, check};
 use locklab_explain::{CauseKind, RootCause};
 use locklab_history::{Header, History};
 use locklab_i18n::Text;
@@ -66,7 +66,11 @@ impl Witness {
     pub fn new(scenario: Scenario, choices: ChoiceSpec, history: History) -> Witness {
         let report = check(&history);
         let mut causes = locklab_explain::findings(&history, &report);
-        causes.retain(|cause| !cause.is_negligible);
+        let is_serious = |property: &Property| {
+            matches!(property, Property::MutualExclusion | Property::NoDeadlock)
+                || report.corrupting_properties.contains(property)
+        };
+        causes.retain(|cause| !cause.is_negligible || cause.properties.iter().any(is_serious));
         // The trials update one value, which a semaphore is not meant to protect, so harm to that value is ignored.
         if permits(&history.header).is_some() {
             causes.retain(|cause| cause.kind != CauseKind::Unprotected);

@@ -46,7 +46,7 @@ pub(super) fn collect(review: &Review) -> Findings {
     findings
 }
 
-/// Returns the clearest confirmed candidate of each finding. An unconfirmed defect gets a note in `findings`.
+/// Returns the clearest confirmed candidate of each finding. An unconfirmed defect or harm gets a note.
 fn pick_examples<'a>(review: &Review, groups: &[Vec<Candidate<'a>>], findings: &mut Findings) -> Vec<Candidate<'a>> {
     let mut examples: Vec<Candidate<'a>> = Vec::new();
     for group in groups {
@@ -58,7 +58,7 @@ fn pick_examples<'a>(review: &Review, groups: &[Vec<Candidate<'a>>], findings: &
         }
         if let Some(confirmed) = group.iter().find(|candidate| is_confirmed(review, candidate)) {
             examples.push(*confirmed);
-        } else if clearest.class == FindingClass::Defect {
+        } else if clearest.class == FindingClass::Defect || !clearest.cause.properties.is_empty() {
             findings.add_unconfirmed(clearest);
         }
     }
@@ -72,10 +72,10 @@ fn finding_to_report(
     examples: &[Candidate<'_>],
     groups: &[Vec<Candidate<'_>>],
 ) -> Option<Finding> {
-    if example.class == FindingClass::Inherent {
-        return Some(build_finding(review, example, &[example]));
-    }
     let all = occurrences(example.key(), groups);
+    if example.class == FindingClass::Inherent {
+        return Some(build_finding(review, example, &all));
+    }
     let mistakes: Vec<&Candidate> = examples.iter().flat_map(|other| occurrences(other.key(), groups)).collect();
     let is_consequence = |effect: &Candidate<'_>| {
         effect.cause.is_consequence || mistakes.iter().any(|mistake| accounts_for(mistake, effect))
@@ -94,7 +94,7 @@ impl Findings {
     fn add_unconfirmed(&mut self, defect: &Candidate<'_>) {
         let note = messages::unconfirmed(&defect.cause.kind.title(), &defect.entry.trial.id, defect.repeats());
         // Only a trial whose runs all gave a verdict can rule the defect out.
-        if defect.entry.runs.iter().all(Result::is_ok) {
+        if defect.class != FindingClass::Defect || defect.entry.runs.iter().all(Result::is_ok) {
             self.dismissed.push(note);
         } else {
             self.undecided.push(note);

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use locklab_explain::names;
+use locklab_history::LockFailure;
 use locklab_i18n::{Text, tr};
 use locklab_jobs::Error;
 use locklab_view::document::Remark;
@@ -75,6 +77,14 @@ pub(super) fn unexplained() -> Text {
     tr!("the run violated a property, and no finding explains why")
 }
 
+pub(super) fn release_failed(failure: &LockFailure) -> Text {
+    tr!("the holder's release failed without any fault ({reason})", reason = names::lock_failure(failure))
+}
+
+pub(super) fn minor_harm(violation: &Text) -> Text {
+    tr!("{violation}. It was brief or unavoidable, so it counts as a limit.", violation)
+}
+
 pub(super) fn only(filters: &[String]) -> Text {
     tr!("This report covers only {filters}.", filters = Text::list(filters))
 }
@@ -91,7 +101,7 @@ pub(super) fn no_exclusion() -> Text {
 }
 
 pub(super) fn no_validity_check() -> Text {
-    tr!("Like most locks, it does not check that a slow acquire has time left.")
+    tr!("Like most locks, it does not check that a slow acquire has time left. A pause there can admit two holders.")
 }
 
 pub(super) fn semaphore() -> Text {

@@ -125,7 +125,7 @@ pub enum Fencing {
     Needed,
     /// The lock issues fencing tokens, and the resource checked them in every trial.
     Provided,
-    /// The lock issues fencing tokens, but a defect puts them out of order.
+    /// The lock issues fencing tokens, but in some trial they repeated or went back.
     Unreliable,
     /// The lock issues no fencing tokens, but no trial corrupted the data.
     NotShown,

@@ -128,15 +128,16 @@ impl ReviewReport {
 
     /// Says whether fencing protects the data. A server that loses the lock can also lose its token counter.
     fn describe_fencing(&self) -> Text {
-        let breaks_order = |finding: &&Finding| finding.properties.contains(&Property::FencingMonotonic);
-        let ids: Vec<&str> = self.findings.iter().filter(breaks_order).map(|finding| finding.id.id()).collect();
-        if self.fencing != Fencing::Provided || ids.is_empty() {
+        let is_defect = self.findings.iter().any(|finding| finding.id == CauseKind::TokenOrder);
+        let trials = self.trials.iter().filter(|trial| trial.violated.contains(&Property::FencingMonotonic));
+        let faults: BTreeSet<&str> = trials.filter_map(|trial| trial.id.split('/').nth(1)).collect();
+        if is_defect || faults.is_empty() {
             return self.fencing.description();
         }
         tr!(
             "The resource must check this lock's fencing tokens, but that is not always enough: a token can repeat or \
              go back ({ids}). A version check does not depend on tokens.",
-            ids = Text::list(ids)
+            ids = Text::list(faults)
         )
     }
 

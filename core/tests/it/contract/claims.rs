@@ -33,14 +33,11 @@ fn finding<'a>(report: &'a ReviewReport, key: &str) -> &'a Finding {
 
 #[test]
 #[ignore = "slow; run by cargo xtask test --all"]
-fn a_defect_that_only_follows_another_is_to_be_checked_again() {
+fn a_sound_renewal_is_not_blamed_for_the_lease_of_an_earlier_token() {
     let lock = include_str!("../data/locks/fail-open-with-renewal.lock");
     let report = trials(lock, &["acquire-1/reset-request", "release-1/failover/again"]);
     assert_eq!(defects(&report), ["success-without-lease:acquire"]);
-    assert_eq!(
-        [&report.recheck[0].key, &report.recheck[0].after[0]],
-        ["ineffective-renewal:renew", &defects(&report)[0]]
-    );
+    assert_eq!(report.recheck, []);
 
     let broken = lock.replace("redis.call('PEXPIRE', KEYS[1], ARGV[2])", "1");
     let report = trials(&broken, &["acquire-1/reset-request", "no-fault/long-work"]);
@@ -49,11 +46,14 @@ fn a_defect_that_only_follows_another_is_to_be_checked_again() {
 
 #[test]
 #[ignore = "slow; run by cargo xtask test --all"]
-fn a_warning_that_only_follows_a_defect_is_to_be_checked_again() {
-    let lock = include_str!("../data/locks/fail-open-with-renewal.lock").replace("0: stop", "0: lost");
-    let report = trials(&lock, &["acquire-1/reset-request", "release-1/failover/again"]);
-    assert_eq!(report.recheck[0].key, "ineffective-renewal:renew");
-    assert!(keys(&report, FindingClass::Warning).is_empty());
+fn a_finding_that_only_follows_a_defect_is_to_be_checked_again() {
+    let report = review(&request(include_str!("../../corpus/count-renewed-for-ever.lock")), ReviewExtent::Coverage);
+    assert_eq!(defects(&report), ["ineffective-release:release"]);
+    assert_eq!(
+        [&report.recheck[0].key, &report.recheck[0].after[0]],
+        ["renewed-after-release:renew", &defects(&report)[0]]
+    );
+    assert!(finding(&report, "ineffective-release:release").cause.english().contains("the count that was left"));
 }
 
 #[test]

@@ -18,8 +18,10 @@ use std::fs;
 use std::path::PathBuf;
 
 use expect_test::expect_file;
+use locklab_core::checker::Property;
+use locklab_core::explain::CauseKind;
 use locklab_core::jobs::{Job, parse_overrides, run_job};
-use locklab_core::review::{FindingClass, ReviewExtent, ReviewJob, ReviewReport, ReviewRequest};
+use locklab_core::review::{Fencing, FindingClass, ReviewExtent, ReviewJob, ReviewReport, ReviewRequest};
 
 use super::{assert_none, definition, keys};
 
@@ -52,6 +54,31 @@ fn mismatch(report: &ReviewReport, class: FindingClass, listed: &str) -> Option<
     (found != expected(listed)).then_some(list)
 }
 
+/// Lists the harm in a report's trials that its summary leaves out.
+fn unreported_harm(report: &ReviewReport) -> Vec<String> {
+    let mut omissions = Vec::new();
+    let has_defect = report.findings_of(FindingClass::Defect).next().is_some();
+    for trial in report.trials.iter().filter(|trial| !trial.violated.is_empty()) {
+        let has_note = |text: &str| report.notes.iter().any(|note| note.text.english().contains(text));
+        let is_reported = report.findings.iter().any(|finding| trial.findings.contains(&finding.id))
+            || (trial.findings.contains(&CauseKind::NoValidityCheck) && has_note("slow acquire"))
+            || (trial.findings.is_empty() && trial.violated == [Property::NoLeak] && has_note("leaked lock"));
+        // A report lists a mistake instead of its consequences. Without a watchdog, that includes a failed extension.
+        let mut warned = report
+            .findings_of(FindingClass::Warning)
+            .filter(|warning| warning.rule.is_some() || trial.findings == [CauseKind::CutOff])
+            .flat_map(|warning| &warning.properties);
+        let is_consequence =
+            !trial.findings.is_empty() && (has_defect || warned.any(|property| trial.violated.contains(property)));
+        let is_unexplained = trial.findings.contains(&CauseKind::Unexplained) && !report.incomplete.is_empty();
+        let trusts_tokens = report.fencing == Fencing::Provided && trial.violated.contains(&Property::FencingMonotonic);
+        if !(is_reported || is_consequence || is_unexplained) || trusts_tokens {
+            omissions.push(format!("{}: {:?} {:?}", trial.id, trial.violated, trial.findings));
+        }
+    }
+    omissions
+}
+
 /// Reviews the locks in a folder, and checks their findings and the suggested edits.
 #[expect(clippy::disallowed_methods, reason = "the test reads its inputs from files")]
 fn check(folder: &str) {
@@ -76,6 +103,7 @@ fn check(folder: &str) {
             (None, Some(_)) => surprises.push(format!("{folder}/{name}: no longer a miss")),
             (Some(_), Some(_)) | (None, None) => {}
         }
+        surprises.extend(unreported_harm(&report).iter().map(|harm| format!("{folder}/{name}: unreported: {harm}")));
         surprises.extend(warnings.map(|found| format!("{folder}/{name}: found Warnings: {found}")));
         for defect in report.findings_of(FindingClass::Defect) {
             let edit = defect.patch.as_deref().unwrap_or("Advice only.\n");

@@ -70,7 +70,26 @@ impl<'a> Leak<'_, 'a> {
 
         let finding = self.finding(CauseKind::IneffectiveRelease, Phase::Release, claim).negligible_if(is_unavoidable);
         let finding = flow::with_no_effect_reason(trace, finding, lease, &attempt);
-        flow::with_repetition(trace, finding, created..violation.event)
+        flow::with_repetition(trace, self.with_lost_release(finding), created..violation.event)
+    }
+
+    /// Adds that the release wrote to a lease that two acquires had entered, because a release between them failed.
+    fn with_lost_release(&self, finding: TracedCause<'a>) -> TracedCause<'a> {
+        let Leak { trace, lease, operation: release, .. } = *self;
+        let calls = |phase, start| trace.calls(lease.holder, phase, start..release.start);
+        let Some(lost) = calls(Phase::Release, lease.start).rfind(|call| !call.is_answered() && !call.wrote) else {
+            return finding;
+        };
+        let has_reentered = calls(Phase::Acquire, lost.sent).any(|call| trace.has_changed_value(call));
+        if !has_reentered || !self.last_attempt(Phase::Release).iter().any(|call| call.wrote) {
+            return finding;
+        }
+        let reason = tr!(
+            "Its release at {at} had failed, and its next acquire added to the count that was left.",
+            at = trace.time(lost.sent)
+        );
+        let fix = tr!("Start a new count in an outermost acquire, and stop renewing after every outermost release.");
+        finding.adding(reason).citing([lost]).with_fix(fix)
     }
 
     /// Finds that the lease includes a vote from an earlier attempt, which failed and was not rolled back.
@@ -215,7 +234,11 @@ fn was_cut_off(trace: &Trace, operation: &LockOperation) -> bool {
 /// Rates a leftover `lease` as negligible if it was `unused` only briefly. Otherwise it is a defect if it needed no
 /// fault or if renewals kept it for long, and else a warning. A wrong TTL is left to `bounded-lease`.
 fn rate_leftover<'a>(trace: &Trace, finding: TracedCause<'a>, lease: &Lease, unused: Span) -> TracedCause<'a> {
-    let is_blocking = finding.operation == Phase::Renew && trace.is_long_block(unused);
+    let later_terms = lease.terms.iter().filter(|term| term.position > finding.event);
+    let is_renewed =
+        later_terms.filter_map(|term| trace.call_behind(term.position)).any(|call| call.phase == Phase::Renew);
+    let is_kept_alive = finding.operation == Phase::Renew || (finding.operation == Phase::Release && is_renewed);
+    let is_blocking = is_kept_alive && trace.is_long_block(unused);
     let needed_fault = trace.is_influenced(lease.holder, flow::requested_at(trace, lease)..finding.event);
     let is_brief = trace.minus_margin(unused) < trace.percent_of_ttl(BRIEF_PERCENT);
     finding.affecting(lease).defect_if(is_blocking || !needed_fault).negligible_if(is_brief)

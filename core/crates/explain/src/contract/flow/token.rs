@@ -38,7 +38,7 @@ pub fn shared_token_with<'a>(trace: &Trace<'a>, creator: Call<'a>, call: Call<'a
         stored.retain(|token| !is_timestamp(trace, &creator, token));
     }
     let preceding = preceding_calls(trace, call);
-    let token = *stored.iter().find(|token| presents(&call, token) || find_read(&preceding, token).is_some())?;
+    let token = *stored.iter().find(|token| presents(trace, &call, token) || find_read(&preceding, token).is_some())?;
     let read = find_read(&preceding, token);
     // If the creator had merely copied the token from an earlier lease, that copy is the mistake.
     if let Some(finding) = stale_write_back(trace, creator) {
@@ -128,10 +128,15 @@ pub fn reads_own_token(trace: &Trace, call: &Call) -> bool {
     value.is_some_and(|value| is_own_token(trace, call, &value))
 }
 
-/// Returns whether `call` sends `token` for the server to compare. A plain command of an acquire only stores it.
-fn presents(call: &Call, token: &str) -> bool {
+/// Returns whether `call` sends `token` for the server to compare. A plain command only stores it if it belongs to an
+/// acquire, or if its one mention of the token becomes the value of the key.
+fn presents(trace: &Trace, call: &Call, token: &str) -> bool {
     let can_compare = call.phase != Phase::Acquire || (call.wrote && call.is_script());
-    can_compare && sends(call, token)
+    let mentions = call.command.args().iter().filter(|arg| ***arg == *token.as_bytes()).count();
+    let mut records = trace.changes(*call).filter_map(|change| change.record);
+    let is_value = records.any(|record| matches!(&record.value, RecordValue::Text(text) if text == token));
+    let only_stores = !call.is_script() && mentions == 1 && is_value;
+    can_compare && !only_stores && sends(call, token)
 }
 
 /// Returns the first of `calls` whose reply was `token`. An integer reply is a count or a status, not a token.

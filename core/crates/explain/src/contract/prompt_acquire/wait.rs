@@ -116,7 +116,10 @@ impl<'t, 'a> Wait<'t, 'a> {
 
     /// Returns whether an outstanding reply to `call` kept the client from trying again.
     fn is_pending(&self, call: &Call) -> bool {
-        let outlasts_wait = call.end() >= self.range.end;
+        // A command from the last moment of the wait, such as a clean-up, does not account for the time before it.
+        let is_at_end =
+            self.period.end.since(self.trace.time(call.sent)) < self.trace.percent_of_ttl(SAME_MOMENT_PERCENT);
+        let outlasts_wait = call.end() >= self.range.end && !is_at_end;
         let is_lost = call.received == NEVER && call.failed > self.range.start;
         let is_late = is_most_of(self.trace.span(call.sent.max(self.range.start)..call.end()), self.length);
         // On a quorum, one node's lost or late reply holds up the attempt, even if it does not outlast the wait.

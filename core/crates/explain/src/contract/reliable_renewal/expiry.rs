@@ -77,7 +77,7 @@ fn was_only_fault(trace: &Trace, lease: &Lease, hold: &Hold, renewals: &[Call], 
 /// Returns whether the last term gave the holder no fair chance: it was short, or was not set for this hold.
 fn is_cut_short(trace: &Trace, lease: &Lease, hold: &Hold) -> bool {
     let term = lease.last_term();
-    let is_stale_write = trace.call_behind(term.position).is_some_and(|call| call.sent < hold.requested);
+    let is_stale_write = last_term_requested(trace, lease) < hold.requested;
     let is_short = trace.span(term.position..lease.end) < trace.percent_of_ttl(RENEWAL_INTERVAL_PERCENT);
     term.by != Some(lease.holder) || is_stale_write || is_short
 }
