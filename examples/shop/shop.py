@@ -66,7 +66,7 @@ class Shop(BaseHTTPRequestHandler):
 
 
 if __name__ == "__main__":
-    address = ("127.0.0.1", int(sys.argv[2]))
+    address = ("127.0.0.1", int(sys.argv[2] if sys.argv[2:] else os.environ["PORT"]))
     if sys.argv[1] == "serve":
         redis("SET", "stock", 1)
         ThreadingHTTPServer(address, Shop).serve_forever()
