@@ -79,7 +79,7 @@ impl Comparer {
         }
         application.wait(Span(CLOCK_TICK.micros().saturating_sub(self.rehearsed_at.elapsed().as_micros() as u64)))?;
         for experiment in experiments {
-            self.run(application, &mut pace.clone(), &experiment)?;
+            self.run(application, baseline, &mut pace.clone(), &experiment)?;
         }
         let problem = self.problem_in_last_run(application, baseline);
         if let Some(problem) = &problem {
@@ -88,7 +88,13 @@ impl Comparer {
         Ok(problem)
     }
 
-    fn run(&mut self, application: &mut Application, pace: &mut Pace, experiment: &Experiment) -> Result<(), Stop> {
+    fn run(
+        &mut self,
+        application: &mut Application,
+        baseline: &Baseline,
+        pace: &mut Pace,
+        experiment: &Experiment,
+    ) -> Result<(), Stop> {
         application.reset()?;
         // Advancing a sequence or counter changes the generated ids, which reveals the values that are or contain ids.
         match &experiment.skips {
@@ -97,9 +103,11 @@ impl Comparer {
             None => {}
         }
         self.read_contents_before(application)?;
-        pace.run_both(application, experiment.first)?;
-        let changes = self.read_changes(application)?;
-        self.comparison.record(experiment, changes);
+        let run = pace.run_both(application, experiment.first)?;
+        if baseline.duplicate_work(&run.trace).is_none() {
+            let changes = self.read_changes(application)?;
+            self.comparison.record(experiment, changes);
+        }
         Ok(())
     }
 

@@ -14,6 +14,9 @@ pub trait Console {
     /// Shows the trial that starts now.
     fn show_progress(&self, progress: RaceProgress);
 
+    /// Shows a message that stays, while the search goes on.
+    fn warn(&self, message: &Text);
+
     /// Shows a message, and asks the user to say when to go on.
     fn prompt(&self, message: &Text);
 

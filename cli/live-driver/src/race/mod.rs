@@ -81,6 +81,13 @@ fn search(application: &mut Application) -> Result<RaceReport, Stop> {
     let mut comparer = Comparer::new(application);
     let rehearsal = rehearse(application, &mut comparer)?;
     let mut search = RaceSearch::new(&rehearsal.baseline);
+    let scope = conditions(application, &comparer, &rehearsal, /* is_interrupted */ false).scope;
+    if options.trial.is_none()
+        && rehearsal.serial_failure.is_none()
+        && let Some(reason) = search.shorten_if_hopeless(&scope)
+    {
+        application.console.warn(&tr!("this search cannot pass, and will end early: {reason}", reason));
+    }
     let mut trials = Trials::new(application, &mut comparer, &rehearsal);
     let result = match &options.trial {
         // A serial run has already shown a race, so no trial is needed.

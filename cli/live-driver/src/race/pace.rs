@@ -7,7 +7,7 @@
 //! The user supplies the commands. An [action](locklab_core::race::Spec::actions) sends a request, the optional `done`
 //! succeeds once the request's work has finished, and the optional `state` prints the data.
 
-use locklab_core::race::schedule::{Finishing, QUIET, SHORT_WATCH, WATCH, watch_time};
+use locklab_core::race::schedule::{Finishing, QUIET, WATCH, watch_time};
 use locklab_core::race::{Actor, Noise, RunTrace, SerialRun, Step};
 use locklab_core::time::{Span, Time};
 use locklab_core::tr;
@@ -66,7 +66,7 @@ impl Pace {
         let state_at_end = application.read_state()?;
         let is_state_unchanged = initial.is_some() && state_at_end.as_deref() == initial;
         let period = match application.spec.done {
-            Some(_) => SHORT_WATCH,
+            Some(_) => WATCH,
             None => watch_time(&application.recorder.state().run.trace, actor, is_state_unchanged),
         };
         let work = remove_background(application, period)?;

@@ -8,7 +8,8 @@
 use locklab_core::i18n::Text;
 use locklab_core::race::schedule::{SHORT_WATCH, WATCH};
 use locklab_core::race::{
-    Actor, Answer, Baseline, Judge, Origin, Problem, RunTrace, SerialFailure, SerialRun, Unreached, survives_in_state,
+    Actor, Answer, Baseline, Judge, Origin, Problem, RunTrace, SerialFailure, SerialRun, Unreached, WriteCounts,
+    survives_in_state,
 };
 use locklab_core::tr;
 
@@ -61,7 +62,7 @@ pub fn rehearse(application: &mut Application, comparer: &mut Comparer) -> Resul
         expect_steps(application, &runs[number], sqlite.as_deref())?;
         let has_tried_both_orders = number == 1;
         if has_tried_both_orders {
-            expect_a_success(&runs)?;
+            expect_a_success(application, &runs)?;
         }
         match application.run_judge()? {
             Some(reading) if !reading.is_success => {
@@ -74,6 +75,7 @@ pub fn rehearse(application: &mut Application, comparer: &mut Comparer) -> Resul
             comparer.add_serial(application, first, states.last().cloned())?;
         }
     }
+    expect_no_duplicate_work(application, comparer, &mut pace.clone(), &runs)?;
     expect_restored_rows(application, comparer)?;
     if let Some(initial) = &initial {
         expect_stable_state(application, comparer, initial, &states)?;
@@ -127,9 +129,24 @@ fn warm_up(application: &mut Application, pace: &mut Pace, initial: Option<&str>
     Ok(application.recorder.state().noise.remove_from(&trace))
 }
 
+/// Restarts the servers and warms them up again, so that the next run has the usual steps.
+pub fn restart(application: &mut Application, pace: &mut Pace) -> Result<(), Stop> {
+    application.end_actions();
+    if application.spec.servers.is_empty() {
+        return Ok(());
+    }
+    application.servers.clear();
+    application.restore_redis()?;
+    servers::start(application)?;
+    application.reset()?;
+    await_first_answer(application)?;
+    pace.finish_alone(application, Actor::A)?;
+    pace.run_alone(application, Actor::B)
+}
+
 /// Runs action A. If it fails and no server listens on the port that Locklab assigned, a server may still be starting
 /// on a local port that the action hard-codes, so the action is retried.
-pub fn await_first_answer(application: &mut Application) -> Result<(), Stop> {
+fn await_first_answer(application: &mut Application) -> Result<(), Stop> {
     let has_answered = |application: &mut Application| {
         application.recorder.next_run();
         application.start_action(Actor::A)?;
@@ -154,7 +171,7 @@ fn explain_failure(
     run: &SerialRun,
     Reading { text, log, .. }: Reading,
 ) -> Result<SerialFailure, Stop> {
-    expect_a_success(std::slice::from_ref(run))?;
+    expect_a_success(application, std::slice::from_ref(run))?;
     if application.spec.judge.is_state() {
         return Err(Stop::could_not_run(quote(tr!("`state` failed"), &log), None));
     }
@@ -168,10 +185,12 @@ fn explain_failure(
         "it must pass when the requests run one after the other, and `reset` must undo all that they do ({answers})",
         answers = describe_answers(&run.trace, run.first)
     );
-    if let Some(indexes) = run.trace.write_by_two_workers() {
+    if let Some(indexes) = run.trace.writes_by_two_servers().next() {
         let [write, duplicate] = indexes.map(|index| &run.trace.steps[index]);
         let later_server = write.origin.max(duplicate.origin);
-        if passes_without(application, pace, run, later_server)? {
+        if run_without(application, pace, run, later_server)?.is_some()
+            && application.run_judge()?.is_some_and(|reading| reading.is_success)
+        {
             return Ok(SerialFailure { trace: run.trace.clone(), problem: Problem::Check(text) });
         }
         hint =
@@ -185,19 +204,48 @@ fn explain_failure(
     Err(Stop::bad_input(quote(problem, &log), hint))
 }
 
-/// Stops a server for good, repeats `run`, and returns whether the actions end as they did and the check passes.
-fn passes_without(
+/// Fails if two workers made the same write to compared data, and one worker alone makes it less often.
+fn expect_no_duplicate_work(
+    application: &mut Application,
+    comparer: &Comparer,
+    pace: &mut Pace,
+    runs: &[SerialRun],
+) -> Result<(), Stop> {
+    let mut twins = runs.iter().flat_map(|run| run.trace.writes_by_two_servers().map(move |writes| (run, writes)));
+    let suspect = twins.find_map(|(run, writes)| {
+        let write = Some(&run.trace.steps[writes[0]]).filter(|write| comparer.comparison.sees(write))?;
+        Some((run, write, run.trace.redundant_worker(writes)?))
+    });
+    let Some((run, write, worker)) = suspect else { return Ok(()) };
+    let again = run_without(application, pace, run, worker)?;
+    if !again.is_some_and(|again| WriteCounts::new(&run.trace).exceeds(&WriteCounts::new(&again), write)) {
+        return restart(application, pace);
+    }
+    let problem = tr!(
+        "two workers both sent `{step}` for one request, without any pause, and one worker alone sends it less often",
+        step = write.text()
+    );
+    let hint = tr!(
+        "if they took the same job, claim it in one atomic step; for a verdict, write a `check` that counts the work"
+    );
+    Err(Stop::could_not_run(problem, Some(hint)))
+}
+
+/// Stops a server and repeats `run`. Returns its trace if the work gets done, and the actions end as they did.
+fn run_without(
     application: &mut Application,
     pace: &mut Pace,
     run: &SerialRun,
     server: Origin,
-) -> Result<bool, Stop> {
-    let Origin::Server(index) = server else { return Ok(false) };
+) -> Result<Option<RunTrace>, Stop> {
+    let Origin::Server(index) = server else { return Ok(None) };
     application.servers.remove(index);
-    application.reset()?;
-    let again = pace.run_both(application, run.first)?;
     let statuses = |run: &SerialRun| Actor::BOTH.map(|actor| run.trace.answer(actor).map(|answer| answer.status));
-    Ok(statuses(&again) == statuses(run) && application.run_judge()?.is_some_and(|reading| reading.is_success))
+    match application.reset().and_then(|()| pace.run_both(application, run.first)) {
+        Ok(again) => Ok((statuses(&again) == statuses(run)).then_some(again.trace)),
+        Err(Stop::Interrupted) => Err(Stop::Interrupted),
+        Err(Stop::Failed(_) | Stop::ServerExited(_)) => Ok(None),
+    }
 }
 
 fn describe_answers(trace: &RunTrace, first: Actor) -> Text {
@@ -229,7 +277,7 @@ fn expect_steps(application: &Application, run: &SerialRun, sqlite: Option<&str>
 }
 
 /// Fails if no action succeeded, because two failed requests cannot race.
-fn expect_a_success(runs: &[SerialRun]) -> Result<(), Stop> {
+fn expect_a_success(application: &Application, runs: &[SerialRun]) -> Result<(), Stop> {
     let mut answers = runs.iter().flat_map(|run| Actor::BOTH.map(|actor| run.trace.answer(actor))).flatten();
     match runs[0].trace.answer(runs[0].first) {
         Some(first) if answers.all(Answer::is_failure) => {
@@ -239,13 +287,28 @@ fn expect_a_success(runs: &[SerialRun]) -> Result<(), Stop> {
             );
             Err(Stop::bad_input(
                 quote(problem, &first.output),
-                tr!(
-                    "at least one must succeed every time, so `snapshot = true` or `reset` must undo what earlier requests did"
+                with_port_hint(
+                    application,
+                    tr!(
+                        "at least one must succeed every time, so `snapshot = true` or `reset` must undo what earlier requests did"
+                    ),
                 ),
             ))
         }
         _ => Ok(()),
     }
+}
+
+/// Puts a likelier reason for a failed action before `hint`, if no server listens yet.
+fn with_port_hint(application: &Application, hint: Text) -> Text {
+    if !servers::has_no_open_port(application) {
+        return hint;
+    }
+    tr!(
+        "the server is not listening on $PORT. If it is still starting, begin its command with `PORT=$PORT`, so that \
+         Locklab waits for that port. Otherwise, {hint}",
+        hint
+    )
 }
 
 fn nothing_sent_error(application: &Application, actor: Actor, answer: Option<&Answer>) -> Stop {
@@ -260,7 +323,7 @@ fn nothing_sent_error(application: &Application, actor: Actor, answer: Option<&A
     );
     if answer.is_some_and(Answer::is_failure) {
         problem = application.with_server_output(problem);
-        hint = tr!("check the action first; if it is right, {hint}", hint);
+        hint = with_port_hint(application, tr!("check the action first; if it is right, {hint}", hint));
     }
     let background = application.recorder.state().noise.labels();
     if !background.is_empty() {

@@ -18,7 +18,7 @@ use crate::net::forward::{Listener, Open, ProxiedConnection};
 /// A worker is ready once it has connected to a proxy, and has opened no further connection for this long.
 const WORKER_QUIET: Duration = Duration::from_millis(500);
 
-/// A worker that connects only when it has work is taken to be ready after this time.
+/// A server that stays silent is taken to be ready after this time, if its first action can be retried.
 const WORKER_LIMIT: Span = Span::from_secs(10);
 
 /// The pause between two attempts to connect to a server that is starting.
@@ -145,7 +145,13 @@ fn await_worker(application: &mut Application, index: usize, connections_before:
         };
         Ok(has_settled || probe(application, port)?)
     };
-    application.wait_until(WORKER_LIMIT, is_ready).map(drop)
+    if application.wait_until(WORKER_LIMIT, is_ready)? || application.spec.names_local_host() {
+        return Ok(());
+    }
+    // A process that has not even connected is probably still starting.
+    let has_connected = application.recorder.state().connections > connections_before;
+    let limit = if has_connected { Span::ZERO } else { application.options.command_limit() };
+    application.wait_until(limit, is_ready).map(drop)
 }
 
 /// Returns whether the port accepts connections, after a short wait if it does not.

@@ -16,16 +16,15 @@ use locklab_core::race::schedule::{
     patience_with_both, silence_limit,
 };
 use locklab_core::race::{
-    Actor, Baseline, Blocked, Control, Key, Kind, Lab, Pause, Preemption, Problem, RaceProgress, RequestEventKind,
-    RequestHold, RunTrace, Trial, TrialOutcome, TrialPlan,
+    Actor, Baseline, Blocked, Control, Key, Kind, Lab, Pause, Preemption, Problem, RaceProgress, Repetition,
+    RequestEventKind, RequestHold, RunTrace, Trial, TrialOutcome, TrialPlan,
 };
 use locklab_core::time::Span;
 use locklab_core::tr;
 
 use super::application::Application;
 use super::comparer::Comparer;
-use super::rehearsal::{Rehearsal, await_first_answer};
-use super::servers;
+use super::rehearsal::{Rehearsal, restart};
 use super::stop::Stop;
 use super::turns::Turns;
 
@@ -51,6 +50,8 @@ pub struct Trials<'a, 'r> {
     was_hostile: bool,
     /// What `check` last printed in the current trial.
     reading: Option<String>,
+    /// What has been sent again in the current trial.
+    repetition: Repetition,
 }
 
 /// The result of a trial, without its plan.
@@ -122,6 +123,7 @@ impl<'a, 'r> Trials<'a, 'r> {
             waits_for_user: false,
             was_hostile: false,
             reading: None,
+            repetition: Repetition::default(),
         }
     }
 
@@ -157,6 +159,7 @@ impl<'a, 'r> Trials<'a, 'r> {
             trace,
             blocked,
             reading: self.reading.take(),
+            repetition: std::mem::take(&mut self.repetition),
             duration: elapsed(start),
         })
     }
@@ -386,13 +389,7 @@ impl<'a, 'r> Trials<'a, 'r> {
         match ending {
             Ending::Finished | Ending::Reached => {
                 let trace = self.application.recorder.next_run();
-                let outcome = match self.judge(&trace, was_blocked)? {
-                    TrialOutcome::Failed(problem) => self
-                        .comparer
-                        .rule_out_noise(self.application, self.baseline, &self.rehearsal.pace, problem)?
-                        .map_or(TrialOutcome::Passed, TrialOutcome::Failed),
-                    outcome => outcome,
-                };
+                let outcome = self.judge(&trace, was_blocked)?;
                 Ok(Report { outcome, trace, blocked: None })
             }
             Ending::GaveUp => self.abandon(TrialOutcome::GaveUp),
@@ -426,7 +423,11 @@ impl<'a, 'r> Trials<'a, 'r> {
                 }
             }
         }
-        for &actor in &turned_away {
+        if turned_away.is_empty() {
+            return Ok(self.rule_out_noise(problem)?.map_or(TrialOutcome::Passed, TrialOutcome::Failed));
+        }
+        for actor in turned_away {
+            self.repetition.actors.push(actor);
             // A comparison includes the answers, so it needs the new answer. A check keeps seeing the original answer.
             if is_compared {
                 self.application.start_action(actor)?
@@ -435,19 +436,22 @@ impl<'a, 'r> Trials<'a, 'r> {
             }
             if self.finish(Kind::Pause)? != Ending::Finished {
                 self.recover()?;
-                return Ok(TrialOutcome::Failed(problem));
+                return Ok(self.rule_out_noise(problem)?.map_or(TrialOutcome::GaveUp, TrialOutcome::Failed));
             }
-            self.application.recorder.next_run();
+            let again = self.application.recorder.next_run();
+            if let Some(answer) = again.answer(actor).filter(|answer| !self.baseline.profiles[actor].is_usual(answer)) {
+                self.repetition.second_refusal = Some(answer.clone());
+            }
         }
-        if turned_away.is_empty() {
-            return Ok(TrialOutcome::Failed(problem));
-        }
-        Ok(match self.find_problem()? {
-            None => TrialOutcome::TurnedAway,
-            // A comparison reports only the differences that remain after the repetition.
-            Some(remaining) if is_compared => TrialOutcome::Failed(remaining),
-            Some(_) => TrialOutcome::Failed(problem),
-        })
+        let remaining = match self.find_problem()? {
+            Some(remaining) => self.rule_out_noise(remaining)?,
+            None => None,
+        };
+        Ok(self.repetition.judge(self.baseline, trace, problem, remaining))
+    }
+
+    fn rule_out_noise(&mut self, problem: Problem) -> Result<Option<Problem>, Stop> {
+        self.comparer.rule_out_noise(self.application, self.baseline, &self.rehearsal.pace, problem)
     }
 
     /// Runs `check` or compares the outcome with the serial orders, and returns what is wrong.
@@ -489,20 +493,8 @@ impl<'a, 'r> Trials<'a, 'r> {
         if is_over { Ok(()) } else { self.restart() }
     }
 
-    /// Restarts the servers and warms them up again, so that the next trial sees the usual steps.
     fn restart(&mut self) -> Result<(), Stop> {
-        self.application.end_actions();
-        if self.application.spec.servers.is_empty() {
-            return Ok(());
-        }
-        self.application.servers.clear();
-        self.application.restore_redis()?;
-        servers::start(self.application)?;
-        self.application.reset()?;
-        await_first_answer(self.application)?;
-        let mut pace = self.rehearsal.pace.clone();
-        pace.finish_alone(self.application, Actor::A)?;
-        pace.run_alone(self.application, Actor::B)
+        restart(self.application, &mut self.rehearsal.pace.clone())
     }
 
     fn turns(&mut self) -> Turns<'a, '_> {

@@ -54,10 +54,14 @@ impl Console for Terminal {
         self.line.borrow_mut().log(done as u64, planned, &tr!("trials"));
     }
 
-    fn prompt(&self, message: &Text) {
-        // A spinner would draw over the prompt.
+    fn warn(&self, message: &Text) {
+        // A spinner would draw over the message.
         self.line.replace(ProgressLine::new(self.language));
-        note(&tr!("{message} Press Enter to go on.", message), self.language);
+        note(message, self.language);
+    }
+
+    fn prompt(&self, message: &Text) {
+        self.warn(&tr!("{message} Press Enter to go on.", message));
         // The end of the input, or an error, counts as an answer.
         self.reader.replace(Some(thread::spawn(|| drop(io::stdin().read_line(&mut String::new())))));
     }

@@ -28,7 +28,10 @@ fn a_lock_time_out_that_is_ignored_needs_a_long_pause() {
 
 #[test]
 fn a_lock_that_an_error_leaves_behind_is_found() {
-    let case = Case::new(&["action = 'lock l && r SET report 1 && unlock l'", "check = 'test $(r EXISTS report) = 1'"]);
+    let case = Case::new(&[
+        "action = '[ $(r EXISTS l) = 0 ] && lock l && r SET report 1 && unlock l'",
+        "check = 'test $(r EXISTS report) = 1'",
+    ]);
     assert_eq!(case.race(), "error: SET l .. SET report (lock-left-behind)");
 }
 

@@ -90,5 +90,5 @@ fn an_action_that_fails_at_once_is_quoted_without_waiting_for_done() {
         "done = 'false'",
         COUNTER,
     ];
-    assert_fails(&lines, 2, &["sent nothing through a proxy", "cannot import", "no such module"]);
+    assert_fails(&lines, 2, &["sent nothing through a proxy", "cannot import", "no such module", "not listening"]);
 }

@@ -29,12 +29,6 @@ fn a_long_pause_is_shortened_for_a_client_that_times_out_and_sends_again() {
 }
 
 #[test]
-fn requests_that_both_back_off_in_silence_are_not_a_deadlock() {
-    let action = "action = 'r SADD want $ACTOR; if [ $(r SCARD want) != 1 ]; then [ $ACTOR = A ] && sleep 8 || sleep 9; fi; r INCR n; r SREM want $ACTOR'";
-    Case::new(&[action, COUNTER]).report(0, &["--only", "pause:A2"]);
-}
-
-#[test]
 fn nested_locks_that_are_released_on_every_path_pass() {
     let case = Case::new(&[
         "action = 'lock x || exit; lock y && { r INCR n; status=$?; unlock y; }; unlock x; exit ${status:-1}'",

@@ -28,7 +28,7 @@ fn ids_from_a_counter_times_and_durations_are_no_difference() {
         r RPUSH slow $(( ($(date +%s%N) - start) / 1000000000 ))'";
     let report = Case::new(&[action]).report(0, &["--only", "pause:A2"]);
     assert!(
-        count(&report, "passed") == 1 && report["comparison"]["left_out"].to_string().contains("order:*.at"),
+        count(&report, "passed") == 1 && report["comparison"]["left_out"].to_string().contains("order:<random>.at"),
         "{report}"
     );
 }
@@ -50,4 +50,36 @@ fn state_is_compared_without_its_noise_and_has_a_diff() {
         output.stdout,
         output.stderr
     );
+}
+
+#[test]
+fn a_request_that_is_sent_again_adds_no_difference_and_shows_its_first_answer() {
+    let action = "action = 'r INCR requests >/dev/null; lock l || exit; increment; unlock l'";
+    let report = Case::new(&[action]).report(0, &["--only", "pause:A4"]);
+    assert!(
+        report["warnings"].to_string().contains("`requests`") && report["observations"].to_string().contains("busy"),
+        "{report}"
+    );
+}
+
+#[test]
+fn a_debit_or_a_quota_before_the_refusal_gives_no_result() {
+    for first in ["r DECRBY balance 10 >/dev/null", "r RPUSH orders 1 >/dev/null", "[ $(r INCR rate) -le 2 ] || exit 2"]
+    {
+        let action = format!("action = '{first}; lock l || exit; increment; unlock l'");
+        Case::new(&[&action]).report(3, &["--only", "pause:A4"]);
+    }
+}
+
+#[test]
+fn keys_that_are_only_a_token_get_their_own_entry_and_ignoring_everything_is_no_pass() {
+    let case = Case::new(&[
+        "action = '[ $(r EXISTS used) = 0 ] || exit 0; r MSET used 1 $(mktemp -u XXXX7XXXX) 1 >/dev/null'",
+    ]);
+    assert_eq!(case.report(1, &["--only", "pause:A2"])["races"][0]["accept"], r#"ignore = ["<random>"]"#);
+    assert_eq!(
+        case.report(0, &["--ignore", "<random>"])["comparison"]["compared"],
+        serde_json::json!(["used", "answers"])
+    );
+    assert_eq!(case.report(3, &["--ignore", "*"])["trials"], serde_json::json!([]));
 }

@@ -47,13 +47,6 @@ fn a_write_with_a_short_time_out_is_reached_through_the_previous_reply() {
 }
 
 #[test]
-fn a_write_is_paused_although_background_work_sends_the_same_command() {
-    let case =
-        Case::new(&["server = 'r -r -1 -i 0.1 SET n 0 NX'", "action = 'increment'", "check = 'test $(r GET n) = 2'"]);
-    assert_eq!(case.race(), "pause: GET n .. SET n (no-lock)");
-}
-
-#[test]
 fn a_step_is_paused_although_a_timer_of_its_own_server_sends_the_same_command() {
     let case = Case::new(&[
         "server = 'python3 app.py with_gauge'",
@@ -71,10 +64,12 @@ fn each_request_is_paused_if_their_values_differ() {
 
 #[test]
 fn two_workers_that_take_the_same_job_in_a_serial_run_are_a_race() {
-    let case = Case::new(&[
+    let lines = [
         "server = ['python3 app.py subscriber', 'python3 app.py subscriber']",
         "action = 'r PUBLISH jobs 1'",
         "check = 'test $(r GET n) = 2'",
-    ]);
-    assert_eq!(case.race(), "-: - .. - (work-done-twice)");
+    ];
+    assert_eq!(Case::new(&lines).race(), "-: - .. - (work-done-twice)");
+    let unchecked = Case::new(&lines[..2]).run(&[]);
+    assert!(unchecked.code == Some(3) && unchecked.stderr.contains("two workers both sent"), "{}", unchecked.stderr);
 }

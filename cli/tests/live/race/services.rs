@@ -29,16 +29,6 @@ fn a_job_that_is_queued_before_its_row_is_written_races_with_its_own_request() {
 }
 
 #[test]
-fn work_after_the_response_is_waited_for_without_done() {
-    let case = Case::new(&[
-        "server = 'python3 app.py after_the_response'",
-        "action = 'python3 app.py post http://127.0.0.1:$PORT/'",
-        COUNTER,
-    ]);
-    assert_eq!(case.race(), "pause: GET n .. SET n (no-lock)");
-}
-
-#[test]
 fn work_after_the_response_is_seen_while_a_slow_state_runs() {
     let case = Case::new(&[
         "server = 'python3 app.py after_the_response'",

@@ -11,6 +11,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::actor::Actor;
+use crate::approaches::{approaches, is_bypassed};
 use crate::baseline::Baseline;
 use crate::locks::{LockAction, RequestHold};
 use crate::plan::{Kind, Preemption, TrialPlan};
@@ -67,6 +68,12 @@ pub(crate) struct Agenda<'a> {
     pub requirements: BTreeMap<Requirement, bool>,
     /// The requirements that were dropped, because their write never came when a trial was to pause at it.
     pub vanished: BTreeSet<Requirement>,
+    /// The writes that the other request has [bypassed](crate::approaches), each with the most pauses that were tried.
+    bypassed: BTreeMap<Requirement, usize>,
+    /// Those of them whose next approach is still to be chosen.
+    awaiting_approach: BTreeSet<Requirement>,
+    /// For each write and number of pauses, the approach whose pauses are the latest.
+    approaches: BTreeMap<(Requirement, usize), TrialPlan>,
     /// The number of long pauses that each requirement has had.
     long_pauses: BTreeMap<Requirement, usize>,
     /// Whether both requests have been seen to use one connection. Fewer schedules can then be skipped as equivalent.
@@ -82,6 +89,9 @@ impl<'a> Agenda<'a> {
             planned: BTreeSet::new(),
             requirements: BTreeMap::new(),
             vanished: BTreeSet::new(),
+            bypassed: BTreeMap::new(),
+            awaiting_approach: BTreeSet::new(),
+            approaches: BTreeMap::new(),
             long_pauses: BTreeMap::new(),
             shares_connection: false,
         };
@@ -104,7 +114,10 @@ impl<'a> Agenda<'a> {
 
     /// Returns whether the candidate would meet a requirement that is still open.
     pub fn is_required(&self, candidate: &Candidate) -> bool {
-        candidate.requirement.as_ref().is_some_and(|requirement| self.requirements.get(requirement) == Some(&false))
+        candidate.requirement.as_ref().is_some_and(|requirement| {
+            let needs_approach = self.bypassed.get(requirement) >= Some(&candidate.plan.preemptions.len());
+            self.requirements.get(requirement) == Some(&false) && !needs_approach
+        })
     }
 
     /// Takes the plan of `trial` off the agenda, and adds the trials that its result calls for.
@@ -129,7 +142,9 @@ impl<'a> Agenda<'a> {
         if is_passed_pause && self.tested_actors.contains(&trial.plan.first().actor) {
             self.add_long_pause(trial);
             self.add_continuations(trial);
+            self.note_approaches(trial);
         }
+        self.add_approaches();
     }
 
     /// Adds an error and an expiry at each step that is sent under the lock with this name.
@@ -203,6 +218,13 @@ impl<'a> Agenda<'a> {
 
     /// Notes whether `trial` has met the requirement of `candidate`, and plans another attempt if that may help.
     fn meet_or_retry(&mut self, requirement: &Requirement, candidate: &Candidate, trial: &Trial, is_conclusive: bool) {
+        if is_bypassed(self.baseline, trial) {
+            if self.is_required(candidate) {
+                self.bypassed.insert(requirement.clone(), trial.plan.preemptions.len());
+                self.awaiting_approach.insert(requirement.clone());
+            }
+            return;
+        }
         if is_conclusive {
             self.requirements.insert(requirement.clone(), true);
             self.vanished.remove(requirement);
@@ -274,6 +296,40 @@ impl<'a> Agenda<'a> {
         }
     }
 
+    fn note_approaches(&mut self, trial: &Trial) {
+        for Continuation { plan, step } in approaches(self.baseline, trial) {
+            let best = self
+                .approaches
+                .entry((self.requirement_for(step), plan.preemptions.len()))
+                .or_insert_with(|| plan.clone());
+            if *best < plan {
+                *best = plan;
+            }
+        }
+    }
+
+    /// Plans an approach to each bypassed write, once the other required pauses have shown the best one.
+    fn add_approaches(&mut self) {
+        if self.pending.iter().any(|candidate| candidate.plan.kind == Kind::Pause && self.is_required(candidate)) {
+            return;
+        }
+        for requirement in std::mem::take(&mut self.awaiting_approach) {
+            let Some(plan) = self.approaches.remove(&(requirement.clone(), self.bypassed[&requirement] + 1)) else {
+                // Wherever one request was paused, a guard kept the other from this write.
+                self.requirements.insert(requirement, true);
+                continue;
+            };
+            self.pending.retain(|candidate| candidate.plan != plan);
+            self.planned.insert(plan.clone());
+            self.pending.push(Candidate { plan, rank: Rank::Write, requirement: Some(requirement), is_retry: false });
+        }
+    }
+
+    /// If B sends the same steps as A, its writes are recorded under A, so that they are not listed twice.
+    fn requirement_for(&self, write: &Step) -> Requirement {
+        Requirement::write(if self.tested_actors.contains(&write.actor) { write.actor } else { Actor::A }, write)
+    }
+
     /// Adds the plans that extend `trial` by one preemption. One at a write that is not a usual step is required.
     fn add_continuations(&mut self, trial: &Trial) {
         let baseline = self.baseline;
@@ -284,9 +340,7 @@ impl<'a> Agenda<'a> {
         continuations.sort_by_key(|continuation| !continuation.step.may_write());
         for Continuation { plan, step } in continuations {
             if is_new(step) && step.may_write() {
-                // If B sends the same steps as A, record the requirement under A, so that it is not listed twice.
-                let actor = if self.tested_actors.contains(&step.actor) { step.actor } else { step.actor.other() };
-                self.add(plan, Rank::Write, Some(Requirement::write(actor, step)));
+                self.add(plan, Rank::Write, Some(self.requirement_for(step)));
             } else {
                 let rank = if has_branched { Rank::Branch } else { Rank::Schedule(plan.preemptions.len()) };
                 self.add(plan, rank, None);

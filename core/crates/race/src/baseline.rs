@@ -8,13 +8,15 @@ use std::collections::BTreeSet;
 use locklab_i18n::Text;
 
 use crate::actor::{Actor, PerActor};
+use crate::exclusion::private_keys;
 use crate::locks::{LockAction, LockUse, Locks};
 use crate::names::Names;
 use crate::profile::Profile;
 use crate::secrets::without_tokens;
-use crate::step::{ReplyKind, Step};
+use crate::step::{MULTI, ReplyKind, Step};
 use crate::trace::{Answer, RunTrace, SerialRun};
 use crate::unreached::{self, Unreached};
+use crate::workers::{WriteCounts, uneven_writes};
 
 /// What the serial runs showed.
 #[derive(Clone, Debug)]
@@ -25,6 +27,12 @@ pub struct Baseline {
     pub profiles: PerActor<Profile>,
     /// The signs of state that the proxies or `reset` do not reach.
     pub unreached: Vec<Unreached>,
+    /// The names of the keys that are used like locks, but that the requests never share.
+    pub(crate) private_keys: BTreeSet<String>,
+    /// The writes of each serial run.
+    pub(crate) write_counts: Vec<WriteCounts>,
+    /// The writes whose number varies between identical runs.
+    pub(crate) uneven_writes: Vec<Step>,
     /// Whether B is the same command as A, and sends the same steps.
     is_mirror: bool,
     /// Whether a step of one request conflicts with a step of the other, or of its own background work.
@@ -61,7 +69,21 @@ impl Baseline {
             profiles[actor].steps().iter().filter(|step| !step.is_like_background).map(|step| &step.name)
         };
         let is_mirror = has_same_command && step_names(Actor::A).eq(step_names(Actor::B));
-        Baseline { names, profiles, unreached, is_mirror, has_conflicts, locks }
+        let private = runs.iter().map(|run| private_keys(&locks.read(&run.trace, &names).holds));
+        let private_keys = private.reduce(|common, keys| &common & &keys).unwrap_or_default();
+        let write_counts: Vec<WriteCounts> = runs.iter().map(|run| WriteCounts::new(&run.trace)).collect();
+        let uneven_writes = uneven_writes(&runs, &write_counts);
+        Baseline {
+            names,
+            profiles,
+            unreached,
+            private_keys,
+            write_counts,
+            uneven_writes,
+            is_mirror,
+            has_conflicts,
+            locks,
+        }
     }
 
     /// Returns how the steps of `trace` used the keys that are used like locks.
@@ -111,7 +133,13 @@ impl Baseline {
     pub(crate) fn has_writes(&self, locks: &BTreeSet<String>) -> bool {
         Actor::BOTH.iter().map(|actor| &self.profiles[*actor]).any(|profile| {
             let lock_actions = profile.locks.clone().only(locks).events;
-            let mut data_steps = profile.steps().iter().zip(lock_actions).filter(|(_, action)| action.is_none());
+            // A transaction can both write data and release a lock.
+            let has_data = |step: &Step| {
+                step.label.verb == MULTI
+                    && step.touches.iter().any(|touch| touch.is_write && !locks.contains(&touch.name))
+            };
+            let mut data_steps =
+                profile.steps().iter().zip(lock_actions).filter(|(step, action)| action.is_none() || has_data(step));
             // A status means an HTTP call, which may have an effect whatever its method.
             data_steps.any(|(step, _)| step.may_have_written() || matches!(step.reply, Some(ReplyKind::Status(_))))
         })

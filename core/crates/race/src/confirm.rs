@@ -91,6 +91,11 @@ impl RaceSearch<'_> {
             return Ok(trial);
         }
         let in_order = lab.run_control(&trial, Control::InOrder)?;
+        // Workers that take the same job there too have raced again, which does not excuse the trial.
+        let has_duplicate_work = |run: &Trial| self.baseline.duplicate_work(&run.trace).is_some();
+        if trial.plan.kind == Kind::Pause && has_duplicate_work(&in_order) && in_order.outcome.problem().is_some() {
+            return Ok(if has_duplicate_work(&alone) { alone } else { in_order });
+        }
         let by_delay = problem.split_by(in_order.outcome.problem());
         // An expiry trial also deletes the lease, so it cannot show that a delay alone makes a difference.
         if trial.plan.kind != Kind::Expiry

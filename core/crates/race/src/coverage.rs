@@ -3,18 +3,20 @@
 //! A pass needs a conclusive [trial](crate::Trial) for each [`Requirement`], such as a pause at each write that
 //! conflicts with a [step](crate::Step) of the other request. The *baseline* is what the requests do in serial runs.
 
+use std::collections::BTreeSet;
+
 use locklab_history::time::Span;
 use locklab_i18n::{Text, tr};
 use serde::Serialize;
 
 use crate::actor::Actor;
+use crate::baseline::Baseline;
+use crate::comparison::{ANSWERS, ComparedScope, Reason};
 use crate::conditions::Conditions;
-use crate::locks::LockAction;
 use crate::plan::Kind;
+use crate::repetition::{crash, doubtful_retry};
 use crate::requirement::Requirement;
 use crate::search::RaceSearch;
-use crate::step::{Access, ReplyKind, Step};
-use crate::trace::RunTrace;
 use crate::trial::{Trial, TrialOutcome};
 
 /// An estimate of the budget is rounded up to a multiple of this.
@@ -77,13 +79,16 @@ impl ScheduleCoverage {
 
     /// Returns why the search cannot pass although it found no race, if there is a reason.
     pub(crate) fn why_no_result(&self, search: &RaceSearch, conditions: &Conditions) -> Option<Text> {
-        let baseline = search.baseline;
         if conditions.is_interrupted {
             return Some(tr!("interrupted before any race was found"));
         }
-        if search.is_replay {
+        let retry = doubtful_retry(search, conditions).map(|_| tr!("a trial fails unless a request is sent again"));
+        if let Some(crash) = crash(search) {
+            return Some(crash);
+        }
+        if search.is_replay && !conditions.scope.is_all_ignored() {
             let inconclusive = search.trials.iter().find(|trial| !trial.outcome.is_conclusive());
-            return inconclusive.map(|trial| search.describe(trial));
+            return inconclusive.map(|trial| search.describe(trial)).or(retry);
         }
         let affects_verdict = |trial: &&Trial| trial.plan.kind != Kind::Expiry || conditions.denies_expiry;
         let has_open_failure = |trial: &&Trial| trial.outcome.is_unexplained() || search.is_unreported_failure(trial);
@@ -91,21 +96,11 @@ impl ScheduleCoverage {
             let id = trial.plan.id().to_string();
             return Some(tr!("trial {id}: {outcome}", id, outcome = search.describe(trial)));
         }
-        if doubtful_retry(search, conditions).is_some() {
-            return Some(tr!("a trial fails unless a request is sent again"));
+        if retry.is_some() {
+            return retry;
         }
-        // The application seems to keep state that the proxies or `reset` do not reach.
-        if let Some(unreached) = baseline.unreached.first() {
-            return Some(unreached.summary());
-        }
-        if let Some(name) = conditions.scope.blurred.first() {
-            return Some(tr!("`{name}` differs between identical serial runs, which would hide a race", name));
-        }
-        if !baseline.has_writes(&search.locks) {
-            return Some(tr!("neither request wrote any data through a proxy"));
-        }
-        if !baseline.has_conflicts() {
-            return Some(tr!("neither request uses a table or key that the other writes"));
+        if let Some(obstacle) = serial_obstacle(search.baseline, &conditions.scope, &search.locks) {
+            return Some(obstacle);
         }
         let count = self.untested.len() as u64;
         match self.untested.as_slice() {
@@ -152,54 +147,25 @@ pub(crate) fn tallies(search: &RaceSearch) -> Vec<Tally> {
     tallies
 }
 
-/// Describes a trial that passed only after a request was sent again, if it is unclear whether that was right.
-///
-/// Say that B fails on a duplicate key. That is a deliberate refusal in one application, and an unhandled error in the
-/// next. The same goes for an unusual exit code or output that no lock explains. Sending B again hides both, and only
-/// the user can tell whether they are bugs, so the search has no result.
-pub(crate) fn doubtful_retry(search: &RaceSearch, conditions: &Conditions) -> Option<Text> {
-    let mut passed_on_retry = search
-        .trials
-        .iter()
-        .filter(|trial| trial.outcome == TrialOutcome::TurnedAway && trial.plan.kind != Kind::Expiry);
-    passed_on_retry.find_map(|trial| {
-        let trace = &trial.trace;
-        // Without a `check`, a request that skipped its work silently was also sent again.
-        let counts_silence = !conditions.judge.is_check();
-        let compares_answers = conditions.judges_answers && !conditions.judge.is_check();
-        let actor = search.baseline.turned_away(trace, counts_silence).into_iter().find(|actor| {
-            let has_duplicate = trace.steps_of(*actor).any(|step| is_unexpected_duplicate(search, step));
-            let is_answer_unexplained = trial.blocked.is_none() && !was_refused(search, trace, *actor);
-            // If the user gave a `state` command, only its output is judged, so a duplicate key alone does not count.
-            (has_duplicate && !conditions.judge.is_state()) || (is_answer_unexplained && compares_answers)
-        })?;
-        Some(tr!(
-            "In trial {id}, {actor} ended with {answer}, and the result was right only after {actor} had been sent \
-             again. If that answer is a bug, write a `check` that fails on it. If callers are meant to retry, let the \
-             action do so.",
-            id = trial.plan.id().to_string(),
-            actor,
-            answer = search.baseline.masked(trace.answer(actor)?).describe()
-        ))
-    })
-}
-
-/// Returns whether `step` hit a duplicate key. A table from which the request also deletes does not count, because its
-/// rows may be locks.
-fn is_unexpected_duplicate(search: &RaceSearch, step: &Step) -> bool {
-    let mut usual_steps = search.baseline.profiles[step.actor].steps().iter();
-    step.reply == Some(ReplyKind::Duplicate)
-        && !usual_steps.any(|usual| usual.label.verb == "DELETE" && usual.writes_object_of(step))
-}
-
-/// Returns whether `actor` may have found a lock taken, or a service declined one of its writes, as with an `UPDATE`
-/// that matches no row. A `Touched` lock counts, because the request may have read the key and seen another owner.
-fn was_refused(search: &RaceSearch, trace: &RunTrace, actor: Actor) -> bool {
-    let locks = search.baseline.lock_use(trace);
-    locks.steps_of(trace, actor).any(|(step, event)| {
-        // Only Redis steps have `keys`. Redis declines with a null or a 0, so an error from it is not a refusal.
-        let is_redis_error = step.reply == Some(ReplyKind::Error) && !step.keys.is_empty();
-        let is_declined = step.may_write() && !step.took_effect() && step.access != Access::Unknown && !is_redis_error;
-        is_declined || matches!(event, Some(LockAction::Refused(_) | LockAction::Touched(_)))
-    })
+/// Returns a reason against a pass that needs no trial. `locks` are the names of the keys that are known to be locks.
+pub(crate) fn serial_obstacle(baseline: &Baseline, scope: &ComparedScope, locks: &BTreeSet<String>) -> Option<Text> {
+    // Answers that are the same in either order say nothing about the data.
+    let mut profiles = Actor::BOTH.into_iter().map(|actor| &baseline.profiles[actor]);
+    let are_answers_fixed =
+        profiles.all(|profile| profile.second_answers.iter().all(|answer| profile.is_first_answer(answer)));
+    let ignores_data = scope.compared == [ANSWERS] && scope.left_out.contains_key(&Reason::Ignored);
+    if scope.is_all_ignored() || (ignores_data && are_answers_fixed) {
+        return Some(tr!("no data was compared, because `ignore` lists all that the requests change"));
+    }
+    // The application seems to keep state that the proxies or `reset` do not reach.
+    if let Some(unreached) = baseline.unreached.first() {
+        return Some(unreached.summary());
+    }
+    if let Some(name) = scope.blurred.first() {
+        return Some(tr!("`{name}` differs between identical serial runs, which would hide a race", name));
+    }
+    if !baseline.has_writes(locks) {
+        return Some(tr!("neither request wrote any data through a proxy"));
+    }
+    (!baseline.has_conflicts()).then(|| tr!("neither request uses a table or key that the other writes"))
 }

@@ -3,6 +3,9 @@
 //! The candidates are the keys that a request creates and later deletes. A [`RequestHold`] is the time in between. A
 //! request's [`Profile`] has the [steps](crate::Step) that it sends in a serial run.
 
+use std::collections::BTreeSet;
+
+use crate::actor::Actor;
 use crate::baseline::Baseline;
 use crate::locks::{LockAction, RequestHold};
 use crate::profile::Profile;
@@ -29,11 +32,23 @@ pub(crate) fn locks_shown_by(baseline: &Baseline, trace: &RunTrace) -> Vec<Strin
         let has_ended = trace.ending(rival).is_some();
         !works_without_key && (has_tried_again || has_ended)
     };
-    usage.holds.iter().filter(keeps_out).map(|hold| hold.name.clone()).collect()
+    let shared = usage.holds.iter().filter(|hold| !baseline.private_keys.contains(&hold.name));
+    shared.filter(keeps_out).map(|hold| hold.name.clone()).collect()
+}
+
+/// Returns the names, such as `job:*`, under which each request of a serial run holds only random keys of its own.
+pub(crate) fn private_keys(holds: &[RequestHold]) -> BTreeSet<String> {
+    let is_private = |name: &String| {
+        let named = || holds.iter().filter(|hold| hold.name == *name);
+        let keys = |actor| named().filter(|hold| hold.actor == actor).map(|hold| &hold.key).collect::<BTreeSet<_>>();
+        let [of_a, of_b] = Actor::BOTH.map(keys);
+        !of_a.is_empty() && !of_b.is_empty() && of_a.is_disjoint(&of_b)
+    };
+    holds.iter().map(|hold| hold.name.clone()).filter(is_private).collect()
 }
 
 /// Returns whether `step` used the key during `hold` and found that it exists, without taking or releasing it.
-fn finds_taken(step: &Step, event: Option<&LockAction>, hold: &RequestHold) -> bool {
+pub(crate) fn finds_taken(step: &Step, event: Option<&LockAction>, hold: &RequestHold) -> bool {
     matches!(event, Some(LockAction::Refused(_) | LockAction::Touched(_)))
         && step.keys.iter().any(|change| change.key == hold.key && change.existed)
         && step.delivered.is_some_and(|at| hold.covers(at))
@@ -64,5 +79,17 @@ mod tests {
             let trace = trace(&format!("A SETNX k, {steps_of_b}, A GET n, A SET n, A DEL k"));
             assert_eq!(!locks_shown_by(&baseline, &trace).is_empty(), is_lock, "{steps_of_b}");
         }
+    }
+
+    #[test]
+    fn the_key_of_a_job_keeps_nobody_out_whoever_seems_to_ask_for_it() {
+        let job = |actor: Actor, id: &str| {
+            format!("{actor} SETNX job:{id}{actor}, {actor} SET n, {actor} DEL job:{id}{actor}")
+        };
+        let runs = [(Actor::A, "k"), (Actor::B, "l"), (Actor::A, "m"), (Actor::B, "n")].map(|(first, id)| {
+            crate::SerialRun { first, trace: trace(&[job(first, id), job(first.other(), id)].join(", ")) }
+        });
+        let baseline = Baseline::learn(&runs[0].trace, &runs, true);
+        assert!(locks_shown_by(&baseline, &trace("A SETNX job:x, B SETNX job:x").renamed(&baseline.names)).is_empty());
     }
 }

@@ -16,6 +16,7 @@ use crate::plan::Kind;
 use crate::preemptions::numbered_steps;
 use crate::problem::Problem;
 use crate::profile::Profile;
+use crate::repetition::first_answers;
 use crate::search::RaceSearch;
 use crate::step::{Access, Step, StepName};
 use crate::timeline::{self, Timeline};
@@ -102,7 +103,9 @@ impl RaceFinding {
         let problem = trial.outcome.problem().expect("the trial failed");
         let expired = if window.class == Kind::Expiry { search.expired_lease(trial) } else { None };
         let finding = RaceFinding::of_run(search, &trial.trace, problem, edges, expired, conditions);
-        RaceFinding { place: Some(place), trial: describe_with_retries(search, trial), ..finding }
+        // What a leaked lock keeps from happening is not intended.
+        let accept = finding.accept.filter(|_| window.class != Kind::Error);
+        RaceFinding { accept, place: Some(place), trial: describe_with_retries(search, trial), ..finding }
     }
 
     /// Describes a race between two of the application's workers, which showed in a serial run.
@@ -126,7 +129,8 @@ impl RaceFinding {
         let baseline = search.baseline;
         let message = baseline.mask_text(&problem.describe(), trace);
         let locks = search.lock_use(trace);
-        let evidence = Evidence { baseline, trace, locks: &locks, edges, expired_lease };
+        let evidence =
+            Evidence { baseline, trace, locks: &locks, edges, expired_lease, differences: problem.differences() };
         let cause = evidence.cause();
         let cited = cause.iter().flat_map(|cause| cause.steps.iter().copied());
         let at_edges = (0..trace.steps.len())
@@ -246,16 +250,10 @@ pub(crate) fn describe_preemptions(search: &RaceSearch, trial: &Trial) -> Text {
 /// Describes a trial, and names each request that was turned away: refused, as by a busy lock, and so sent again.
 fn describe_with_retries(search: &RaceSearch, trial: &Trial) -> Text {
     let description = describe_trial(search, trial);
-    // The second attempt is worth a mention only if the finding shows data from after it, which means differences from
-    // the serial orders. A trial that injects an error never sends a request again before it compares the data.
-    if trial.outcome.differences().is_empty() || trial.plan.kind == Kind::Error {
-        return description;
+    match first_answers(search.baseline, trial) {
+        Some(answers) => tr!("{description} Before it was sent again, {answers}.", description, answers),
+        None => description,
     }
-    // A request that found the lock busy and skipped its work silently is also sent again.
-    let sent_again = search.baseline.turned_away(&trial.trace, /* counts_silence */ true);
-    sent_again.into_iter().fold(description, |trial, actor| {
-        tr!("{trial} {actor} is turned away, and is sent again afterwards.", trial, actor)
-    })
 }
 
 fn describe_trial(search: &RaceSearch, trial: &Trial) -> Text {

@@ -47,6 +47,8 @@
 //! | `schedule::situation`, `schedule::finishing` | That the work of a run is over, or that it is stuck |
 //! | `schedule::sender` | Which request a server was working for when it sent a step |
 //! | [`Baseline::turned_away`] | Which requests were refused, and are sent again before a failure counts |
+//! | `repetition`, `crash` | That an unusual answer is a refusal or a crash, and that a write only counts requests |
+//! | `workers` | That two workers have done the same job |
 //! | `expiry` | That a failure is due to an expired lease and is no race, because a key vanished after its TTL |
 //! | `comparison::masks` | How much of a value that varies between runs is hidden |
 //! | `comparison::expiring` | That a key with a TTL may be missing |
@@ -61,6 +63,7 @@ mod actor;
 mod address;
 mod agenda;
 mod answers;
+mod approaches;
 mod baseline;
 mod cause;
 mod comparison;
@@ -68,6 +71,7 @@ mod conditions;
 mod confirm;
 mod conflict;
 mod coverage;
+mod crash;
 mod document;
 mod edges;
 mod exclusion;
@@ -85,6 +89,7 @@ mod preemptions;
 mod problem;
 mod profile;
 mod remarks;
+mod repetition;
 mod report;
 mod requirement;
 pub mod schedule;
@@ -102,6 +107,7 @@ mod trial;
 mod unreached;
 mod window;
 mod words;
+mod workers;
 
 pub use actor::{Actor, PerActor};
 pub use address::ServiceAddress;
@@ -122,6 +128,7 @@ pub use options::RaceOptions;
 pub use plan::{Kind, Preemption, TrialId, TrialPlan};
 pub use problem::Problem;
 pub use profile::Profile;
+pub use repetition::Repetition;
 pub use report::{RaceReport, RaceVerdict, RequestSummary, TrialSummary};
 pub use search::{Control, Lab, RaceProgress, RaceSearch};
 pub use secrets::Secrets;
@@ -131,5 +138,6 @@ pub use touch::Touch;
 pub use trace::{Answer, Pause, RequestEvent, RequestEventKind, RunTrace, SerialRun};
 pub use trial::{Blocked, Trial, TrialOutcome};
 pub use unreached::Unreached;
+pub use workers::WriteCounts;
 
 locklab_i18n::translations!();

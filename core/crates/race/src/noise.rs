@@ -69,6 +69,7 @@ impl Noise {
     /// A step that looks like background traffic is kept if all of these are true:
     ///
     /// - It conflicts with a step that has another label. Otherwise there is no order worth testing.
+    /// - It has an effect, or comes from the process in which the request begins.
     /// - It occurs in every run in which its request goes first. A poll falls into a run only by chance.
     /// - If it is a read, it is more frequent than while idle, because a fast poll falls into every run. A write needs
     ///   no such test: pausing it in a later trial shows whether the request waits for it.
@@ -78,7 +79,7 @@ impl Noise {
         let is_own = |step: &Step| {
             let mut runs_as_first = runs.iter().filter(|run| run.first == step.actor);
             let can_matter = steps().any(|other| other.label != step.label && other.conflicts_with(step));
-            can_matter && runs_as_first.all(|run| self.is_sent_often_enough(run, step))
+            can_matter && runs_as_first.all(|run| !is_poll_of_worker(run, step) && self.is_sent_often_enough(run, step))
         };
         let like_background = steps().filter(|step| step.is_like_background);
         let own: BTreeSet<(Actor, Label)> =
@@ -123,8 +124,11 @@ impl Noise {
         // The steps of dedicated connections have been removed from the run, so none of them are expected.
         let is_still_in_run = |family: &&Family| !family.connections.is_subset(&self.dedicated);
         let idle_count = self.families.get(label).filter(is_still_in_run).map_or(0, |family| family.count as u64);
-        let expected =
-            if sample.may_write() { 0 } else { idle_count * duration.micros() / self.watched_for.micros().max(1) };
+        let expected = if sample.may_have_written() {
+            0
+        } else {
+            idle_count * duration.micros() / self.watched_for.micros().max(1)
+        };
         trace.steps_of(run.first).filter(|step| without_numbers(&step.label) == *label).count() as u64 > expected
     }
 
@@ -153,6 +157,11 @@ impl Family {
     }
 }
 
+fn is_poll_of_worker(run: &SerialRun, step: &Step) -> bool {
+    let first = run.trace.steps_of(run.first).find(|own| !own.is_like_background);
+    !step.may_have_written() && first.is_some_and(|first| first.origin != step.origin)
+}
+
 fn without_numbers(label: &Label) -> Label {
     Label { object: shape(&label.object), ..label.clone() }
 }
@@ -171,5 +180,14 @@ mod tests {
             .for_each(|step| _ = noise.add(step));
         let steps = trace("A GET stock:1, A GET stock:2, A SET beat:170000019").steps;
         assert_eq!(Vec::from_iter(steps.iter().map(|step| noise.contains(step))), [false, true, true]);
+    }
+
+    #[test]
+    fn a_poll_from_another_process_is_no_step() {
+        let mut trace = trace("A SELECT jobs, A UPDATE jobs");
+        (trace.steps[0].is_like_background, trace.steps[0].origin) = (true, Origin::Server(1));
+        let mut runs = [SerialRun { first: Actor::A, trace }];
+        Noise::default().separate(&mut runs);
+        assert_eq!(runs[0].trace.steps.len(), 1);
     }
 }

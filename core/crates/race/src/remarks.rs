@@ -7,9 +7,10 @@ use locklab_i18n::{Text, tr};
 use locklab_view::document::Remark;
 
 use crate::conditions::{Conditions, Protocol, ProxiedService};
-use crate::coverage::{ScheduleCoverage, doubtful_retry};
+use crate::coverage::ScheduleCoverage;
 use crate::finding::RaceFinding;
 use crate::plan::Kind;
+use crate::repetition::{doubtful_retry, first_answers, side_effects};
 use crate::search::RaceSearch;
 use crate::spec::Judge;
 use crate::step::list_labels;
@@ -37,6 +38,7 @@ pub(crate) fn warnings(
     if races.is_empty() {
         warnings.extend(unusual_check_output(search, conditions).map(Remark::from));
         warnings.extend(doubtful_retry(search, conditions).map(Remark::from));
+        warnings.extend(side_effects(search).map(Remark::from));
         warnings.extend(gaps(search, coverage, conditions));
         warnings.extend(configuration_hint(search, conditions).map(Remark::from));
     }
@@ -133,12 +135,10 @@ fn configuration_hint(search: &RaceSearch, conditions: &Conditions) -> Option<Te
         None
     } else if !conditions.scope.blurred.is_empty() {
         Some(tr!(
-            "The requests read and write {names}. Make that the same in every run, write a `check` for it, or list it \
+            "The requests write {names}. Make that the same in every run, write a `check` for it, or list it \
              under `ignore`.",
             names = list_labels(&conditions.scope.blurred, UNTESTED_SAMPLE)
         ))
-    } else if !conditions.judge.is_check() && conditions.scope.compared.is_empty() {
-        Some(tr!("Nothing was compared, because `ignore` lists all that the requests change."))
     } else if !baseline.has_writes(&search.locks) {
         Some(tr!("Check that the requests succeed, and that `proxy` lists the service with their data."))
     } else if !baseline.has_conflicts() {
@@ -179,6 +179,10 @@ fn outcome_notes(search: &RaceSearch, trials: &[&Trial]) -> Vec<Text> {
             count
         ));
     }
+    let mut answers: Vec<Text> = trials.iter().filter_map(|trial| first_answers(search.baseline, trial)).collect();
+    answers.sort_by(|first, second| first.english().cmp(second.english()));
+    answers.dedup();
+    notes.extend(answers.into_iter().map(|answers| tr!("Before it was sent again, {answers}.", answers)));
     if let count @ 1.. = with_outcome(TrialOutcome::GaveUp) {
         notes.push(tr!(
             "In {count} trial a client gave up during the pause."

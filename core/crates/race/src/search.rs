@@ -14,16 +14,21 @@ use locklab_jobs::Error;
 
 use crate::agenda::{Agenda, Candidate, Rank, faulty_holds};
 use crate::baseline::Baseline;
-use crate::comparison::{Difference, Reason};
+use crate::comparison::{ComparedScope, Difference, Reason};
+use crate::coverage::serial_obstacle;
 use crate::exclusion::locks_shown_by;
 use crate::locks::LockUse;
 use crate::plan::{Kind, Point, Preemption, TrialId, TrialPlan};
 use crate::preemptions::numbered_steps;
+use crate::repetition::first_answers;
 use crate::requirement::Requirement;
 use crate::step::Step;
 use crate::trace::RunTrace;
 use crate::trial::{Blocked, Trial, TrialOutcome};
 use crate::window::Window;
+
+/// The number of trials of a search that cannot pass.
+const SHORT_SEARCH: usize = 8;
 
 /// Runs trials on the real application.
 pub trait Lab {
@@ -86,6 +91,8 @@ pub struct RaceSearch<'a> {
     pub(crate) excused: BTreeSet<(Reason, String)>,
     /// Whether the user asked to replay a single trial, so that the agenda is not run.
     pub(crate) is_replay: bool,
+    /// The number of trials after which a search that has found no race ends.
+    max_trials: usize,
 }
 
 impl<'a> RaceSearch<'a> {
@@ -100,7 +107,15 @@ impl<'a> RaceSearch<'a> {
             deadlines: BTreeMap::new(),
             excused: BTreeSet::new(),
             is_replay: false,
+            max_trials: usize::MAX,
         }
+    }
+
+    /// Returns why the search cannot pass, if the serial runs already show that. It then runs only a few trials.
+    pub fn shorten_if_hopeless(&mut self, scope: &ComparedScope) -> Option<Text> {
+        let obstacle = serial_obstacle(self.baseline, scope, &self.locks)?;
+        self.max_trials = if scope.is_all_ignored() { 0 } else { SHORT_SEARCH };
+        Some(obstacle)
     }
 
     /// Runs trials until none is left or the time is up.
@@ -165,7 +180,7 @@ impl<'a> RaceSearch<'a> {
                 (false, true) => {
                     is_required && candidate.rank == Rank::WriteAfterRead && !is_in_window(&candidate.plan)
                 }
-                (false, false) => !is_in_window(&candidate.plan),
+                (false, false) => self.trials.len() < self.max_trials && !is_in_window(&candidate.plan),
             }
         });
         remaining
@@ -193,7 +208,11 @@ impl<'a> RaceSearch<'a> {
 
     /// Describes the outcome of `trial`.
     pub(crate) fn describe(&self, trial: &Trial) -> Text {
-        self.baseline.mask_text(&trial.outcome.describe(), &trial.trace)
+        let outcome = self.baseline.mask_text(&trial.outcome.describe(), &trial.trace);
+        match first_answers(self.baseline, trial) {
+            Some(answers) => tr!("{outcome} (at first, {answers})", outcome, answers),
+            None => outcome,
+        }
     }
 
     /// Returns whether `trial` failed outside every window. That can happen while the edges of a window are probed.

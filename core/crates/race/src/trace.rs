@@ -6,7 +6,7 @@ use serde::Serialize;
 
 use crate::actor::Actor;
 use crate::names::Names;
-use crate::step::{Access, Key, Label, Origin, ReplyKind, Step, StepName};
+use crate::step::{Access, Key, Label, ReplyKind, Step, StepName};
 
 /// The number of characters of a command's output that a report quotes on one line.
 pub(crate) const EXCERPT_CHARS: usize = 48;
@@ -97,8 +97,9 @@ impl Answer {
     /// Describes the answer in one line, such as `exit 22, "sold out"`.
     pub fn describe(&self) -> Text {
         let status = self.status.to_string();
-        let last_line = self.output.lines().last().unwrap_or_default();
-        match excerpt(last_line, EXCERPT_CHARS).as_str() {
+        let error = self.crash_line();
+        let line = error.or(self.output.lines().last()).unwrap_or_default();
+        match excerpt(line, if error.is_some() { 3 * EXCERPT_CHARS } else { EXCERPT_CHARS }).as_str() {
             "" => tr!("exit {status}", status),
             output => tr!("exit {status}, \"{output}\"", status, output),
         }
@@ -150,19 +151,6 @@ impl RunTrace {
         let first = second.actor.other();
         self.pauses().iter().any(|pause| pause.actor == first && pause.until > second.at)
             || self.steps_of(first).any(|step| step.sent > second.at)
-    }
-
-    /// Returns the indexes of two writes with the same label that different worker processes made for one request.
-    pub fn write_by_two_workers(&self) -> Option<[usize; 2]> {
-        let is_by_worker = |step: &Step| {
-            step.access == Access::Write && step.took_effect() && matches!(step.origin, Origin::Server(_))
-        };
-        let writes = || self.steps.iter().enumerate().filter(|(_, step)| is_by_worker(step));
-        writes().find_map(|(second, step)| {
-            let is_twin =
-                |twin: &Step| twin.actor == step.actor && twin.label == step.label && twin.origin != step.origin;
-            writes().find(|(first, twin)| *first < second && is_twin(twin)).map(|(first, _)| [first, second])
-        })
     }
 
     /// Returns the pauses, in order.

@@ -6,6 +6,7 @@ use locklab_i18n::{Text, tr};
 use crate::comparison::Difference;
 use crate::plan::{Preemption, TrialPlan};
 use crate::problem::Problem;
+use crate::repetition::Repetition;
 use crate::step::Label;
 use crate::trace::RunTrace;
 
@@ -22,6 +23,8 @@ pub struct Trial {
     pub blocked: Option<Blocked>,
     /// What the user's `check` command printed, if it ran.
     pub reading: Option<String>,
+    /// What was sent again before the outcome was judged.
+    pub repetition: Repetition,
     /// The time that it took, with the reset and the check.
     pub duration: Span,
 }

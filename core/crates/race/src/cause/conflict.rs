@@ -18,6 +18,7 @@ use locklab_i18n::{Text, tr};
 
 use super::{Evidence, Fact};
 use crate::actor::Actor;
+use crate::comparison::Difference;
 use crate::secrets::without_tokens;
 use crate::step::{Access, ReplyKind, Step};
 use crate::touch::Touch;
@@ -56,11 +57,21 @@ pub(super) struct Conflict<'a> {
     pub last: Use<'a>,
 }
 
+impl Dependency<'_> {
+    /// Returns whether `earlier` is an SQL write that `later` could not see yet.
+    fn is_uncommitted(&self, trace: &RunTrace) -> bool {
+        let Use { index, step, is_write, .. } = self.earlier;
+        let is_sql_write = is_write && step.access == Access::Write && step.keys.is_empty();
+        is_sql_write && trace.transaction_end(index).is_some_and(|end| trace.steps[end].last_time() > self.later.at)
+    }
+}
+
 impl<'a> Conflict<'a> {
     /// Returns the conflict that best explains the failure. A conflict is preferred if its steps are the edges of the
     /// [window](crate::window::Window), or if it looks like a lost update.
     pub fn find(evidence: &Evidence<'a>) -> Option<Conflict<'a>> {
-        let dependencies = dependencies(&uses(evidence));
+        let mut dependencies = dependencies(&uses(evidence));
+        dependencies.retain(|dependency| !dependency.is_uncommitted(evidence.trace));
         // `into` leads from the interrupted request to the other, and `back` returns to a later step of the first.
         let conflicts = dependencies.iter().flat_map(|into| {
             let closes_cycle = |back: &&Dependency| {
@@ -75,14 +86,23 @@ impl<'a> Conflict<'a> {
         });
         let intervening = conflicts
             .filter(|conflict| conflict.intruder.at < conflict.last.at && conflict.first.at < conflict.overtaker.at);
-        intervening.max_by_key(|conflict| {
-            let is_edge = |step: &Step| evidence.edges.iter().any(|edge| edge.name == step.name);
+        let is_edge = |step: &Step| evidence.edges.iter().any(|edge| edge.name == step.name);
+        // A conflict on other data, such as a flag that decides about the write, must be shown to matter by the window.
+        let relevant = intervening.filter(|conflict| {
+            let is_read = !conflict.first.is_write || !conflict.intruder.is_write;
+            let names_no_data = evidence.differences.iter().all(Difference::is_state);
+            names_no_data
+                || evidence.differences.iter().any(|difference| conflict.starts_at(difference))
+                || (is_read && (is_edge(conflict.first.step) || is_edge(conflict.last.step)))
+        });
+        relevant.max_by_key(|conflict| {
             let opens_window = is_edge(conflict.first.step);
             // Both requests may have a step of that name, but the window belongs to the request that was paused.
             let closes_window = is_edge(conflict.last.step) && evidence.edges[0].actor == conflict.actor();
             let is_lost_update = conflict.is_on_one_object() && conflict.is_check_then_act();
             // Arrays compare in order, so the first criterion weighs most. Ties go to the latest, shortest conflict.
             let criteria = [
+                is_lost_update && evidence.differences.first().is_some_and(|worst| conflict.starts_at(worst)),
                 is_lost_update && (opens_window || closes_window),
                 opens_window,
                 conflict.is_on_one_object(),
@@ -131,6 +151,10 @@ impl<'a> Conflict<'a> {
             text,
             [self.first, self.intruder, self.overtaker, self.last].map(|used| used.index).into_iter().chain(same_read),
         )
+    }
+
+    fn starts_at(&self, difference: &Difference) -> bool {
+        difference.subject.is_used_by(self.first.touch)
     }
 
     fn is_on_one_object(&self) -> bool {

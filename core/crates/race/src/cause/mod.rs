@@ -13,6 +13,7 @@ use serde::Serialize;
 
 use self::conflict::Conflict;
 use crate::baseline::Baseline;
+use crate::comparison::Difference;
 use crate::locks::LockUse;
 use crate::step::Step;
 use crate::trace::RunTrace;
@@ -75,6 +76,8 @@ pub(crate) struct Evidence<'a> {
     pub locks: &'a LockUse,
     /// The edges of the [window](crate::window::Window): the step just before it, and its last step.
     pub edges: Vec<&'a Step>,
+    /// How the outcome differs from the serial orders, the worst first. Empty with a `check`.
+    pub differences: &'a [Difference],
     /// The key or table of a lease that ran out by itself.
     pub expired_lease: Option<String>,
 }
@@ -147,7 +150,8 @@ mod tests {
     fn cause(baseline: &Baseline, steps: &str) -> Option<Cause> {
         let trace = trace(steps);
         let locks = baseline.lock_use(&trace).only(&BTreeSet::from(["l".to_owned()]));
-        Evidence { baseline, trace: &trace, locks: &locks, edges: Vec::new(), expired_lease: None }.cause()
+        Evidence { baseline, trace: &trace, locks: &locks, edges: Vec::new(), differences: &[], expired_lease: None }
+            .cause()
     }
 
     #[test]
@@ -206,5 +210,15 @@ mod tests {
         let baseline = baseline("A SETNX l, A SELECT t, A UPDATE t, A DEL l");
         let steps = "A SETNX l, A SELECT t, B SETNX l, A UPDATE t, A DEL l, B SETNX l, B SELECT t, B UPDATE t, B DEL l";
         assert!(cause(&baseline, steps).is_none());
+    }
+
+    #[test]
+    fn an_uncommitted_write_is_not_blamed_for_a_read_that_cannot_see_it() {
+        let baseline = baseline_of("A SELECT t, A UPDATE t", "B UPDATE t, B COMMIT");
+        let trace = trace("B UPDATE t, A SELECT t, B COMMIT, A UPDATE t");
+        let (locks, edges) = (&baseline.lock_use(&trace), vec![&trace.steps[0], &trace.steps[2]]);
+        let evidence =
+            Evidence { baseline: &baseline, trace: &trace, locks, edges, differences: &[], expired_lease: None };
+        assert!(evidence.cause().unwrap().description.english().starts_with("A read `t`, B committed"));
     }
 }

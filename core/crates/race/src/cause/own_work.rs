@@ -1,4 +1,4 @@
-//! Explains a failure in a run whose requests did not overlap: one of them raced with itself.
+//! Explains a failure in which a request raced with itself.
 //!
 //! For example, a request queues a job before its `COMMIT`, and the worker reads the row while that `COMMIT` is paused.
 //! The worker's read is then the *overtaker*: it was sent after the held step, but ran before it.
@@ -12,20 +12,23 @@ use crate::trace::RunTrace;
 /// Returns the sentence of the report that says how a request raced with itself, if one did.
 pub(super) fn race_with_itself(evidence: &Evidence) -> Option<Fact> {
     let trace = evidence.trace;
-    if trace.has_overlap() {
-        return None;
+    // A failure without any pause has been traced to a worker by running without it.
+    let is_serial = evidence.edges.is_empty() && !trace.has_overlap();
+    let twice = if is_serial { trace.writes_by_two_servers().next() } else { evidence.baseline.duplicate_work(trace) };
+    match twice {
+        Some(writes) => Some(explain_job_run_twice(trace, writes)),
+        None if trace.has_overlap() => None,
+        None => explain_overtaken_step(trace),
     }
-    explain_job_run_twice(trace).or_else(|| explain_overtaken_step(trace))
 }
 
 /// Explains a job that two workers both ran.
-fn explain_job_run_twice(trace: &RunTrace) -> Option<Fact> {
-    let [first, second] = trace.write_by_two_workers()?;
+fn explain_job_run_twice(trace: &RunTrace, [first, second]: [usize; 2]) -> Fact {
     let Step { actor, .. } = trace.steps[first];
     let text =
         tr!("Two workers both sent `{step}` for the one request {actor}.", step = trace.steps[first].text(), actor);
     let fix = tr!("Claim a job in one atomic step, such as a conditional `UPDATE` or `FOR UPDATE SKIP LOCKED`.");
-    Some(Fact::new(text, [first, second]).mistake(CauseKind::WorkDoneTwice, fix))
+    Fact::new(text, [first, second]).mistake(CauseKind::WorkDoneTwice, fix)
 }
 
 /// Explains a held step that a conflicting step of the same request overtook.

@@ -3,6 +3,7 @@
 use locklab_i18n::tr;
 
 use super::{CauseKind, Evidence, Fact};
+use crate::exclusion::finds_taken;
 use crate::locks::LockAction;
 use crate::trace::RequestEventKind;
 
@@ -40,7 +41,9 @@ fn left_behind(evidence: &Evidence) -> Option<Fact> {
     let locks = evidence.baseline.lock_use(trace);
     let hold = locks.holds.iter().filter(|hold| hold.until.is_none()).find(|hold| {
         let refusal = LockAction::Refused(hold.key.clone());
-        let mut refused = locks.steps_of(trace, hold.actor.other()).filter(|(_, event)| *event == Some(&refusal));
+        let mut refused = locks.steps_of(trace, hold.actor.other()).filter(|(step, event)| {
+            *event == Some(&refusal) || (evidence.locks.holds.contains(hold) && finds_taken(step, *event, hold))
+        });
         trace.ending(hold.actor).is_some_and(|(ended, _)| refused.any(|(step, _)| step.sent > ended))
     })?;
     let holder = hold.actor;

@@ -12,7 +12,7 @@ use locklab_i18n::{Text, tr};
 use serde::Serialize;
 use similar::TextDiff;
 
-use super::item::{Changes, Field, NULL, Segment, SubjectSource};
+use super::item::{Changes, Field, NULL, Segment, Subject, SubjectSource};
 use super::masks::{MASK, REPEATED, is_masked};
 use super::mismatch::{Aspect, Mismatch};
 use crate::actor::{Actor, PerActor};
@@ -43,12 +43,17 @@ pub struct Difference {
     pub diff: Option<String>,
     #[serde(skip)]
     pub(crate) rank: Rank,
+    #[serde(skip)]
+    pub(crate) subject: Subject,
     /// Whether the requests change its table or key in a serial run.
     #[serde(skip)]
     pub(crate) is_in_usual_place: bool,
     /// Whether it is a value that the requests write but never read, such as a recorded duration.
     #[serde(skip)]
     pub(crate) is_only_recorded: bool,
+    /// Whether it is one more in a counter that the requests never read.
+    #[serde(skip)]
+    pub(crate) is_extra_count: bool,
 }
 
 /// Orders differences, the worst first.

@@ -4,7 +4,7 @@
 
 use glob::Pattern;
 
-use super::item::{Field, Item, ItemFate, SubjectSource};
+use super::item::{Field, Item, ItemFate, RANDOM, SubjectSource, with_random_parts};
 
 /// The entries of `ignore`.
 #[derive(Clone, Debug, Default)]
@@ -17,8 +17,17 @@ struct Entry {
     has_matched: bool,
 }
 
+impl Entry {
+    fn matches(&self, name: &str) -> bool {
+        if self.text.contains(RANDOM) {
+            return self.pattern.matches(&with_random_parts(name));
+        }
+        self.pattern.matches(name)
+    }
+}
+
 impl Ignore {
-    /// Reads entries in which only `*` is special: it stands for any text.
+    /// Reads entries in which `*` stands for any text.
     pub fn new(entries: &[String]) -> Ignore {
         let entry = |text: &String| {
             let mut pattern: Vec<char> =
@@ -43,7 +52,7 @@ impl Ignore {
             names.extend(paths);
         }
         let mut is_ignored = false;
-        for entry in self.0.iter_mut().filter(|entry| names.iter().any(|name| entry.pattern.matches(name))) {
+        for entry in self.0.iter_mut().filter(|entry| names.iter().any(|name| entry.matches(name))) {
             entry.has_matched = true;
             is_ignored = true;
         }

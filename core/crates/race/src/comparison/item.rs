@@ -15,6 +15,9 @@ pub const NULL: &str = "NULL";
 /// The name of the answers (each request's exit code and output) in reports and in the `ignore` setting.
 pub const ANSWERS: &str = "answers";
 
+/// Stands for a part of a name that differs from run to run. Unlike `*`, it matches no fixed text in `ignore`.
+pub const RANDOM: &str = "<random>";
+
 /// What a run changed.
 #[derive(Clone, Debug, Default)]
 pub struct Changes {
@@ -127,9 +130,9 @@ impl Field {
         self.names.iter().fold(self.subject.name.clone(), |text, name| format!("{text}.{name}"))
     }
 
-    /// Returns the name for reports, with `*` for each token in it. That is also a pattern for `ignore`.
+    /// Returns the name for reports, which is also its entry for `ignore`.
     pub fn name(&self) -> String {
-        with_stars_for_tokens(&self.full_name())
+        with_random_parts(&self.full_name())
     }
 }
 
@@ -177,6 +180,11 @@ impl Values {
             }
         }
     }
+}
+
+/// Returns `name` with [`RANDOM`] for each token, and for each part that is known to vary.
+pub fn with_random_parts(name: &str) -> String {
+    with_stars_for_tokens(name).replace('*', RANDOM)
 }
 
 /// Returns `path` with one more segment.

@@ -50,6 +50,7 @@ use self::usage::Usage;
 use crate::actor::{Actor, PerActor};
 use crate::baseline::Baseline;
 use crate::secrets::Secrets;
+use crate::step::Step;
 
 /// The outcomes of the serial runs so far, and their noise.
 #[derive(Debug)]
@@ -108,16 +109,21 @@ impl Comparison {
         self.ignore.matches(&Subject { source: SubjectSource::Table, name: name.to_owned() }.field(&[]))
     }
 
+    /// Returns whether the outcome of a serial run includes data that `write` changes.
+    pub fn sees(&self, write: &Step) -> bool {
+        self.runs.iter().flat_map(|run| &run.changes.items).any(|item| item.subject.is_written_by(write))
+    }
+
     /// Adds a serial run, and learns the noise anew.
     pub fn add_serial(&mut self, first: Actor, changes: Changes) {
         self.runs.push(Serial { first, changes });
         self.masks = Masks::learn(&self.runs);
-        self.serial = self.runs.iter().map(|run| self.masks.apply(&run.changes)).collect();
+        self.serial = self.runs.iter().map(|run| compared_part(&run.changes, &self.masks, &mut self.ignore)).collect();
     }
 
     /// Returns how `changes` differ from the nearest serial order, the worst first. There must be a run of each order.
     pub fn differences(&self, changes: &Changes, baseline: &Baseline, secrets: &Secrets) -> Vec<Difference> {
-        let found = self.masks.apply(changes);
+        let found = compared_part(changes, &self.masks, &mut self.ignore.clone());
         // Each serial order is indexed by the request that runs first in it.
         let nearest = PerActor::from_fn(|first| self.nearest(&found, first));
         let orders = PerActor::from_fn(|first| nearest[first].1.clone());
@@ -201,9 +207,18 @@ impl Comparison {
             name: writer.name(&mismatch.field),
             description: writer.describe(mismatch),
             diff: None,
+            subject: subject.clone(),
             rank: writer.rank(mismatch, usage.reads + usage.writes),
             is_in_usual_place: self.serial.iter().flat_map(|run| &run.items).any(|item| item.subject == *subject),
+            is_extra_count: usage.reads == 0 && usage.writes > 0 && mismatch.is_one_more(),
             is_only_recorded: mismatch.aspect == Aspect::Value && !may_be_read_back,
         }
     }
+}
+
+/// Removes the noise, and then what `ignore` matches only once the random parts of names are known.
+fn compared_part(changes: &Changes, masks: &Masks, ignore: &mut Ignore) -> Changes {
+    let mut changes = masks.apply(changes);
+    changes.items.retain_mut(|item| ignore.strip(item));
+    changes
 }

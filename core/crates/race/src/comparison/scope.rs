@@ -25,11 +25,17 @@ pub struct ComparedScope {
     pub left_out: BTreeMap<Reason, BTreeSet<String>>,
     /// The entries of `ignore` that match nothing.
     pub unmatched: Vec<String>,
-    /// The data that the requests read and write, but that varies too much to be compared. It prevents a pass.
+    /// The data that the requests write, but that varies too much to be compared. It prevents a pass.
     pub blurred: Vec<String>,
     /// All entries of `ignore`.
     #[serde(skip)]
     pub(crate) ignore: Vec<String>,
+}
+
+impl ComparedScope {
+    pub(crate) fn is_all_ignored(&self) -> bool {
+        self.compared.is_empty() && self.left_out.contains_key(&Reason::Ignored)
+    }
 }
 
 /// Why something is not compared.
@@ -113,7 +119,7 @@ impl Comparison {
     ///
     /// For example, a serialized object that contains a timestamp differs in every run, so all of it is masked,
     /// including a counter within it. Other cases are a table whose number of rows varies, and a key that holds
-    /// nothing but a varying number.
+    /// nothing but a varying number. Data that is only written counts if the amount of work varies.
     fn blurred_fields(&self, baseline: &Baseline) -> Vec<Field> {
         let has_compared_value = |subject: &Subject| {
             let mut items = self.serial.iter().flat_map(|run| &run.items).filter(|item| item.subject == *subject);
@@ -138,10 +144,18 @@ impl Comparison {
             Hidden::Encoded | Hidden::Number => !has_compared_value(&field.subject),
             Hidden::Time | Hidden::Id | Hidden::Other => false,
         });
-        let uncountable = self.masks.uncountable.iter().filter(|(_, fate)| *fate != ItemFate::Updated);
-        let fields = masked.map(|(field, _)| field.clone()).chain(uncountable.map(|(subject, _)| subject.field(&[])));
-        let fields: BTreeSet<Field> =
-            fields.filter(|field| Usage::of(&field.subject, baseline).is_read_and_written()).collect();
+        let masked = masked.filter(|(field, _)| Usage::of(&field.subject, baseline).is_read_and_written());
+        let is_uneven = |subject: &Subject| baseline.uneven_writes.iter().any(|write| subject.is_written_by(write));
+        let counts = self.masks.fields.iter().filter(|(field, hidden)| {
+            // A small count that happens to rise from run to run is masked as an id.
+            matches!(hidden, Hidden::Number | Hidden::Id) && is_uneven(&field.subject)
+        });
+        let uncountable = self.masks.uncountable.iter().filter(|(subject, fate)| {
+            *fate != ItemFate::Updated && (Usage::of(subject, baseline).writes > 0 || is_uneven(subject))
+        });
+        let fields = masked.chain(counts).map(|(field, _)| field.clone());
+        let mut fields: BTreeSet<Field> = fields.chain(uncountable.map(|(subject, _)| subject.field(&[]))).collect();
+        fields.retain(|field| !self.ignore.clone().matches(field));
         fields.into_iter().collect()
     }
 }

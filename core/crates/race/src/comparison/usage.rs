@@ -5,6 +5,7 @@ use super::item::{Subject, SubjectSource};
 use crate::actor::Actor;
 use crate::baseline::Baseline;
 use crate::step::Step;
+use crate::touch::Touch;
 
 /// How many steps of the serial runs read a subject, and how many write it.
 #[derive(Clone, Copy, Debug, Default)]
@@ -17,8 +18,9 @@ impl Usage {
     /// Counts the steps that name `subject`.
     pub fn of(subject: &Subject, baseline: &Baseline) -> Usage {
         let steps = Actor::BOTH.into_iter().flat_map(|actor| baseline.profiles[actor].known_steps());
-        let uses: Vec<bool> = steps.flat_map(|step| write_flags(step, subject)).collect();
-        let writes = uses.iter().filter(|is_write| **is_write).count();
+        let uses: Vec<&Touch> =
+            steps.flat_map(|step| &step.touches).filter(|touch| subject.is_used_by(touch)).collect();
+        let writes = uses.iter().filter(|touch| touch.is_write).count();
         Usage { reads: uses.len() - writes, writes }
     }
 
@@ -28,13 +30,25 @@ impl Usage {
     }
 }
 
-/// Returns a flag for each use of `subject` by `step`: `true` for a write, and `false` for a read.
-fn write_flags(step: &Step, subject: &Subject) -> Vec<bool> {
-    let names_subject = |name: &str| match subject.source {
-        // A step names a table without its schema, and in the letter case of its statement.
-        SubjectSource::Table => subject.name.rsplit('.').next().is_some_and(|table| table.eq_ignore_ascii_case(name)),
-        SubjectSource::Key => subject.name == name,
-        SubjectSource::Calls | SubjectSource::State | SubjectSource::Answers => false,
-    };
-    step.touches.iter().filter(|touch| names_subject(&touch.name)).map(|touch| touch.is_write).collect()
+impl Subject {
+    /// Returns whether `touch` uses this table or key.
+    pub(crate) fn is_used_by(&self, touch: &Touch) -> bool {
+        match self.source {
+            // A step names a table without its schema, and in the letter case of its statement.
+            SubjectSource::Table => {
+                self.name.rsplit('.').next().is_some_and(|table| table.eq_ignore_ascii_case(&touch.name))
+            }
+            SubjectSource::Key => self.name == touch.name,
+            SubjectSource::Calls | SubjectSource::State | SubjectSource::Answers => false,
+        }
+    }
+
+    /// Returns whether `step` may change it.
+    pub(super) fn is_written_by(&self, step: &Step) -> bool {
+        let is_call = self.source == SubjectSource::Calls
+            && self.name == format!("{} {}", step.label.verb, step.name.label.object);
+        is_call
+            || self.source == SubjectSource::State
+            || step.touches.iter().any(|touch| touch.is_write && self.is_used_by(touch))
+    }
 }

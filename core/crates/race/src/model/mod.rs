@@ -11,8 +11,8 @@ use locklab_jobs::Error;
 
 use crate::test_support::Recording;
 use crate::{
-    Actor, Baseline, Blocked, Control, Kind, Lab, PerActor, Problem, RaceProgress, RequestEventKind, SerialRun, Trial,
-    TrialOutcome, TrialPlan,
+    Actor, Baseline, Blocked, Control, Kind, Lab, PerActor, Problem, RaceProgress, Repetition, RequestEventKind,
+    SerialRun, Trial, TrialOutcome, TrialPlan,
 };
 
 /// The instructions of both requests, each a verb and a key.
@@ -171,6 +171,7 @@ impl ModelLab {
             trace: machine.recording.trace,
             blocked,
             reading: None,
+            repetition: Repetition::default(),
             duration: Span::from_secs(1),
         }
     }

@@ -156,3 +156,14 @@ fn requests_without_common_data_do_not_pass() {
     let report = search(&mut ModelLab::new(&ModelProgram::parse("get x; put x", "get y; put y")));
     assert_eq!(report.verdict, RaceVerdict::Inconclusive);
 }
+
+#[test]
+fn no_budget_passes_a_race_behind_a_guard() {
+    let verdicts = (1..12).map(|runs| {
+        let mut lab = lab("add a; add b; get g; unless; put g; unless; get x; unless; add x");
+        lab.runs_left = runs;
+        search(&mut lab).verdict
+    });
+    let verdicts: Vec<RaceVerdict> = verdicts.collect();
+    assert!(!verdicts.contains(&RaceVerdict::NoRaceFound) && verdicts.contains(&RaceVerdict::Race), "{verdicts:?}");
+}

@@ -46,7 +46,9 @@ pub fn admit(run: &mut ScheduledRun, mut step: Step, noise: &Noise, baseline: Op
 /// record the message, and [`Noise::separate`] decides afterwards.
 fn may_be_own(run: &ScheduledRun, step: &Step, noise: &Noise, baseline: Option<&Baseline>) -> bool {
     let name = name_as_next_step(run, step.actor, step);
-    let is_usual = |baseline: &Baseline| baseline.profiles[step.actor].steps().iter().any(|usual| usual.name == name);
+    let is_usual = |baseline: &Baseline| {
+        baseline.profiles[step.actor].steps().iter().any(|usual| usual.name == name && usual.is_like_background)
+    };
     run.trace.ending(step.actor).is_none() && !noise.is_dedicated(step.connection) && baseline.is_none_or(is_usual)
 }
 

@@ -23,7 +23,7 @@ pub const WATCH: Span = Span::from_millis(1_200);
 /// Replaces [`WATCH`] if the request seems to have left its work to a worker.
 const LONG_WATCH: Span = Span::from_secs(4);
 
-/// Replaces [`WATCH`] if `done` tells when the work has finished, so that only background traffic is left to find.
+/// The shortest wait for a step or a reply that may never come.
 pub const SHORT_WATCH: Span = Span::from_millis(400);
 
 /// The time without a step that must pass before a request counts as finished, even if its work is known to be over.

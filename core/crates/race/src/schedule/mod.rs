@@ -17,6 +17,8 @@ mod progress;
 mod run;
 mod sender;
 mod situation;
+#[cfg(test)]
+mod tests;
 
 pub use admission::admit;
 pub use finishing::{Finishing, QUIET, SHORT_WATCH, WATCH, watch_time};
