@@ -79,9 +79,9 @@ fn lessons_and_game_pass_axe() -> anyhow::Result<()> {
                     ensure_accessible(page, &format!("{route} revealed, {}", appearance.name())).await?;
                 }
             }
-            page.click(".fault-panel .inject").await?;
-            page.query(By::Css(".fault-panel .fault-list li")).first().await?;
-            ensure_accessible(page, &format!("a level with a fault, {}", appearance.name())).await?;
+            page.open("#game/v1/s0c0s1").await?;
+            page.click(".repair").await?;
+            ensure_accessible(page, &format!("a level with a repair, {}", appearance.name())).await?;
         }
         Ok(())
     })

@@ -56,7 +56,7 @@ fn back_forward_and_reload_work_in_every_view() -> anyhow::Result<()> {
         ("a[href='#tour']", ".narrator"),
         (".views a[href='#lessons']", ".lessons .course"),
         ("a[href='#game']", ".game .course"),
-        (".course a", ".fault-panel"),
+        (".course a", ".board"),
         (".views a[href='#timeline']", ".workbench [data-value=set-nx-ex]"),
     ];
     visit(Appearance::default(), async |page| {
