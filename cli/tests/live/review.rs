@@ -145,5 +145,5 @@ fn daemon_of_an_adapter_does_not_outlive_the_review() {
 fn a_release_that_raises_without_a_fault_is_no_pass() {
     let patch = r#"free = locks.V4.release; locks.V4.release = lambda s: (free(s), open("/no/such/file"))"#;
     let (code, report) = review(&["--exec", &patched("v4", patch), "--only", "no-fault/alone"]);
-    assert!(code == Some(3) && report.incomplete[0].english().contains("release failed"), "{:?}", report.incomplete);
+    assert!(code == Some(1) && report.incomplete[0].english().contains("release failed"), "{:?}", report.incomplete);
 }
