@@ -439,8 +439,8 @@ impl<'a, 'r> Trials<'a, 'r> {
                 return Ok(self.rule_out_noise(problem)?.map_or(TrialOutcome::GaveUp, TrialOutcome::Failed));
             }
             let again = self.application.recorder.next_run();
-            if let Some(answer) = again.answer(actor).filter(|answer| !self.baseline.profiles[actor].is_usual(answer)) {
-                self.repetition.second_refusal = Some(answer.clone());
+            if self.baseline.turned_away(&again, is_compared).contains(&actor) {
+                self.repetition.second_refusal = again.answer(actor).cloned();
             }
         }
         let remaining = match self.find_problem()? {

@@ -168,8 +168,8 @@ impl Baseline {
         for actor in Actor::BOTH {
             let Some(answer) = trace.answer(actor) else { continue };
             let profile = &self.profiles[actor];
-            let reports_refusal =
-                !profile.is_usual(answer) && (answer.is_failure() || !profile.made_all_writes(actor, trace, &locks));
+            let reports_refusal = !profile.is_usual(answer)
+                && (answer.is_failure() || profile.may_have_skipped_work(actor, trace, &locks));
             let found_lock_busy =
                 locks.steps_of(trace, actor).any(|(_, event)| matches!(event, Some(LockAction::Refused(_))));
             let has_skipped_silently =

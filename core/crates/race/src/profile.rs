@@ -134,6 +134,18 @@ impl Profile {
             || self.steps()[index].access == Access::Unlock
     }
 
+    /// Returns whether the request wrote some table or key less often than usual, or made extra writes that may undo
+    /// its work. A branch that uses other means, such as an `UPDATE` after a refused `INSERT`, has skipped nothing.
+    pub(crate) fn may_have_skipped_work(&self, actor: Actor, trace: &RunTrace, locks: &LockUse) -> bool {
+        let usual = || self.locks.writes_of(&self.trace, actor);
+        let is_skipped = |write: &Step| {
+            let is_alike = |step: &&Step| step.name.label.object == write.name.label.object;
+            locks.writes_of(trace, actor).filter(is_alike).count() < usual().filter(is_alike).count()
+        };
+        let is_undone = usual().count() < locks.writes_of(trace, actor).count();
+        is_undone || usual().any(is_skipped) || self.steps().iter().any(|step| step.access == Access::Unknown)
+    }
+
     /// Returns whether the request made the same writes in `trace` as when it runs first. That is never certain if it
     /// has a step with an unknown effect.
     pub(crate) fn made_all_writes(&self, actor: Actor, trace: &RunTrace, locks: &LockUse) -> bool {

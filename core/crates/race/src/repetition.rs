@@ -21,7 +21,7 @@ use crate::trial::{Trial, TrialOutcome};
 pub struct Repetition {
     /// The requests. The trial's trace has only their first attempts.
     pub actors: Vec<Actor>,
-    /// The answer to a second attempt, if no serial run has that one either.
+    /// The answer to a second attempt, if that was turned away too.
     pub second_refusal: Option<Answer>,
     /// The names of the data that may differ only because they were sent again, such as a count of all requests.
     pub side_effects: Vec<String>,

@@ -58,11 +58,13 @@ pub(super) struct Conflict<'a> {
 }
 
 impl Dependency<'_> {
-    /// Returns whether `earlier` is an SQL write that `later` could not see yet.
+    /// Returns whether `earlier` is an SQL write that the read `later` could not see yet.
     fn is_uncommitted(&self, trace: &RunTrace) -> bool {
         let Use { index, step, is_write, .. } = self.earlier;
         let is_sql_write = is_write && step.access == Access::Write && step.keys.is_empty();
-        is_sql_write && trace.transaction_end(index).is_some_and(|end| trace.steps[end].last_time() > self.later.at)
+        is_sql_write
+            && !self.later.is_write
+            && trace.transaction_end(index).is_some_and(|end| trace.steps[end].last_time() > self.later.at)
     }
 }
 
