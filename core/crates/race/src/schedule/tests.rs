@@ -201,10 +201,11 @@ fn a_step_on_the_held_connection_is_queued_unless_the_moving_request_has_its_own
 }
 
 #[test]
-fn a_step_from_an_action_is_never_given_to_the_other_request() {
+fn a_step_from_an_action_is_neither_background_traffic_nor_given_to_the_other_request() {
     let mut replay = paused_counter(TrapEffect::Pause);
     replay.play("15 B starts");
     let step = Step { origin: Origin::Action(A), ..trace("B GET n").steps.remove(0) };
+    replay.noise.add(&step);
     admit(&mut replay.run, step, &replay.noise, Some(&replay.baseline));
     assert_eq!(replay.senders(), "AAA");
 }
