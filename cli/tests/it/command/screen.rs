@@ -116,7 +116,7 @@ fn a_review_gives_the_trigger_of_each_finding_and_the_limits_of_fencing() {
     let report = locklab(&["review", "v2"]).stdout;
     assert_eq!(report.matches("Trigger:").count(), 3, "{report}");
     let report = locklab(&["review", "fenced"]).stdout.split_whitespace().collect::<Vec<_>>().join(" ");
-    assert!(report.contains("a token can repeat or go back (failover"), "{report}");
+    assert!(report.contains("a token can repeat or go back (crash-data-loss, failover)"), "{report}");
 }
 
 #[test]
