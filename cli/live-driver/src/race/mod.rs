@@ -81,7 +81,7 @@ fn search(application: &mut Application) -> Result<RaceReport, Stop> {
     let mut comparer = Comparer::new(application);
     let rehearsal = rehearse(application, &mut comparer)?;
     let mut search = RaceSearch::new(&rehearsal.baseline);
-    let scope = conditions(application, &comparer, &rehearsal, /* is_interrupted */ false).scope;
+    let scope = comparer.comparison.scope(&rehearsal.baseline, &application.recorder.state().secrets);
     if options.trial.is_none()
         && rehearsal.serial_failure.is_none()
         && let Some(reason) = search.shorten_if_hopeless(&scope)

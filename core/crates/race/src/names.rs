@@ -100,6 +100,11 @@ pub(crate) fn shape(text: &str) -> String {
     words(text).map(|word| if has_digit(word) { "#" } else { word }).collect()
 }
 
+/// Returns `label` with the [`shape`] of its object.
+pub(crate) fn without_numbers(label: &Label) -> Label {
+    Label { object: shape(&label.object), ..label.clone() }
+}
+
 /// Splits a text into runs of letters and digits, and the runs between them.
 fn words(mut text: &str) -> impl Iterator<Item = &str> {
     std::iter::from_fn(move || {

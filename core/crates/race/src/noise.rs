@@ -12,7 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use locklab_history::time::Span;
 
 use crate::actor::Actor;
-use crate::names::{has_long_number, shape};
+use crate::names::{has_long_number, without_numbers};
 use crate::step::{Access, Label, Origin, Step};
 use crate::trace::{RequestEventKind, RunTrace, SerialRun};
 
@@ -160,10 +160,6 @@ impl Family {
 fn is_poll_of_worker(run: &SerialRun, step: &Step) -> bool {
     let first = run.trace.steps_of(run.first).find(|own| !own.is_like_background);
     !step.may_have_written() && first.is_some_and(|first| first.origin != step.origin)
-}
-
-fn without_numbers(label: &Label) -> Label {
-    Label { object: shape(&label.object), ..label.clone() }
 }
 
 #[cfg(test)]

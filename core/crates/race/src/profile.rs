@@ -85,9 +85,14 @@ impl Profile {
         step.name.occurrence == 1 || usual.any(|(index, usual)| usual.name == step.name || has_got_lock(index))
     }
 
+    /// Returns its answers in all serial runs.
+    pub(crate) fn answers(&self) -> impl Iterator<Item = &Answer> {
+        self.first_answers.iter().chain(&self.second_answers)
+    }
+
     /// Returns whether the request gives this answer in some serial order.
     pub fn is_usual(&self, answer: &Answer) -> bool {
-        self.first_answers.iter().chain(&self.second_answers).any(|usual| self.likeness.are_equivalent(usual, answer))
+        self.answers().any(|usual| self.likeness.are_equivalent(usual, answer))
     }
 
     /// Returns whether steps may still follow once the action has ended with `answer`.

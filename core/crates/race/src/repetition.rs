@@ -94,7 +94,7 @@ pub(crate) fn crash(search: &RaceSearch) -> Option<Text> {
     let has_crashed = |trial: &Trial, actor: Actor| {
         let profile = &baseline.profiles[actor];
         let Some(answer) = trial.trace.answer(actor) else { return false };
-        let mut serial = profile.first_answers.iter().chain(&profile.second_answers);
+        let mut serial = profile.answers();
         answer.is_crash() && (!profile.is_usual(answer) || (answer.is_failure() && !serial.any(Answer::is_crash)))
     };
     let has_right_data = |trial: &&Trial| trial.outcome.has_passed() || trial.outcome == TrialOutcome::Missed;

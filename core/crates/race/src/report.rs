@@ -174,7 +174,7 @@ fn compared_scope(search: &RaceSearch, conditions: &Conditions) -> ComparedScope
 
 fn serial_answers<'a>(search: &RaceSearch<'a>) -> impl Iterator<Item = &'a Answer> {
     let profiles = Actor::BOTH.map(|actor| &search.baseline.profiles[actor]);
-    profiles.into_iter().flat_map(|profile| profile.first_answers.iter().chain(&profile.second_answers))
+    profiles.into_iter().flat_map(|profile| profile.answers())
 }
 
 fn summarize_request(search: &RaceSearch, actor: Actor) -> RequestSummary {

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::baseline::Baseline;
-use crate::names::shape;
+use crate::names::without_numbers;
 use crate::step::{Access, Label, MULTI, Origin, Step};
 use crate::trace::{RunTrace, SerialRun};
 
@@ -83,5 +83,5 @@ fn is_work(step: &Step) -> bool {
 }
 
 fn family(step: &Step) -> Label {
-    Label { object: shape(&step.label.object), ..step.label.clone() }
+    without_numbers(&step.label)
 }

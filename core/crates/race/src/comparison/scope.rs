@@ -155,7 +155,8 @@ impl Comparison {
         });
         let fields = masked.chain(counts).map(|(field, _)| field.clone());
         let mut fields: BTreeSet<Field> = fields.chain(uncountable.map(|(subject, _)| subject.field(&[]))).collect();
-        fields.retain(|field| !self.ignore.clone().matches(field));
+        let mut ignore = self.ignore.clone();
+        fields.retain(|field| !ignore.matches(field));
         fields.into_iter().collect()
     }
 }
