@@ -57,7 +57,7 @@
 //!
 //! | To | Use |
 //! | --- | --- |
-//! | Test your own lock | [`scenario::parse_custom_lock`], as in `examples/find_a_race.rs`; [`review`] |
+//! | Test your own lock | [`scenario::parse_custom_lock`], as in `examples/find_a_race.rs`; [`lock_review`] |
 //! | Read or write a scenario file | [`scenario::Scenario::parse`], [`scenario::Scenario::to_toml`] |
 //! | Check events that you recorded | [`History::from_jsonl`](history::History::from_jsonl), [`checker::check`] |
 //! | Use threads, a time limit or cancellation | [`jobs::Job`] |
@@ -69,7 +69,7 @@
 #[doc(inline)]
 pub use {
     locklab_audit as audit, locklab_checker as checker, locklab_history as history, locklab_history::time,
-    locklab_jobs as jobs, locklab_review as review, locklab_scenario as scenario,
+    locklab_jobs as jobs, locklab_lock_review as lock_review, locklab_scenario as scenario,
 };
 
 #[doc(inline)]

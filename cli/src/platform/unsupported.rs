@@ -7,10 +7,10 @@ use std::time::Duration;
 
 use locklab_core::i18n::Language;
 use locklab_core::jobs::{LoadedScenario, RunResult};
+use locklab_core::lock_review::Program;
 use locklab_core::locks::LockSpec;
 use locklab_core::race::{RaceOptions, RaceReport, Spec};
 use locklab_core::replay::ChoiceSpec;
-use locklab_core::review::Program;
 use locklab_core::time::Span;
 use locklab_core::tr;
 

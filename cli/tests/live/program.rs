@@ -3,7 +3,7 @@
 use std::fs;
 
 use locklab_core::explain::CauseKind;
-use locklab_core::review::{Finding, FindingClass, ReviewReport, ReviewVerdict, TrialStatus};
+use locklab_core::lock_review::{Finding, FindingClass, ReviewReport, ReviewVerdict, TrialStatus};
 use locklab_live_driver::testing::TestRedis;
 
 use crate::review::{patched, review};

@@ -4,7 +4,7 @@ use std::fs;
 use std::path::Path;
 use std::process::Stdio;
 
-use locklab_core::review::{Finding, FindingClass, ReviewExtent, ReviewReport, TrialStatus};
+use locklab_core::lock_review::{Finding, FindingClass, ReviewExtent, ReviewReport, TrialStatus};
 use rustix::process::{Pid, Signal, kill_process};
 
 use crate::cleanup::wait_until;

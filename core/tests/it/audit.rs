@@ -6,7 +6,7 @@
 use locklab_core::audit::{Audit, AuditFinding, AuditReport, Certainty, FamilyReport, Longest};
 use locklab_core::history::History;
 use locklab_core::i18n::Language;
-use locklab_core::review::{FindingClass, ReviewExtent, ReviewRequest, ReviewedLock};
+use locklab_core::lock_review::{FindingClass, ReviewExtent, ReviewRequest, ReviewedLock};
 use locklab_core::time::Span;
 use locklab_core::view::document;
 use proptest::prelude::*;

@@ -13,7 +13,9 @@ mod stopped;
 use std::collections::BTreeSet;
 
 use locklab_core::jobs::{Job, run_job};
-use locklab_core::review::{Finding, FindingClass, ReviewExtent, ReviewJob, ReviewReport, ReviewRequest, ReviewedLock};
+use locklab_core::lock_review::{
+    Finding, FindingClass, ReviewExtent, ReviewJob, ReviewReport, ReviewRequest, ReviewedLock,
+};
 
 /// Returns a request for the review of a definition.
 pub fn definition(text: &str) -> ReviewRequest {

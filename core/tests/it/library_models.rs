@@ -6,11 +6,11 @@ use std::fs;
 
 use expect_test::expect_file;
 use locklab_core::jobs::{Job, run_job};
-use locklab_core::locks;
-use locklab_core::replay::Override;
-use locklab_core::review::{
+use locklab_core::lock_review::{
     Finding, FindingClass, ReviewExtent, ReviewJob, ReviewReport, ReviewRequest, ReviewedLock, TrialStatus,
 };
+use locklab_core::locks;
+use locklab_core::replay::Override;
 use locklab_core::time::Span;
 use toml_edit::{DocumentMut, Item, Table};
 

@@ -9,7 +9,7 @@ use locklab_core::choices::Choices;
 use locklab_core::compare::{Cell, FailureMode, Timing, find_mechanisms};
 use locklab_core::history::{ClientStep, Guard, History, Machine, Margins, RenewalMargin};
 use locklab_core::jobs::{Job, run_job};
-use locklab_core::review::{ReviewJob, ReviewRequest, ReviewedLock};
+use locklab_core::lock_review::{ReviewJob, ReviewRequest, ReviewedLock};
 use locklab_core::scenario::{ClientSettings, Fault, FaultKind, FaultTime, LinkSettings, MessageDirection, Scenario};
 use locklab_core::simulator::planner::{Activity, ClientPhase, InjectionPoint, faults, injection_points};
 use locklab_core::simulator::{self, Plan};

@@ -3,7 +3,7 @@
 use locklab_core::audit::Audit;
 use locklab_core::i18n::Language;
 use locklab_core::jobs::{Job, StopReason, run_job};
-use locklab_core::review::{self, ReviewJob, ReviewRequest, ReviewVerdict, ReviewedLock};
+use locklab_core::lock_review::{self, ReviewJob, ReviewRequest, ReviewVerdict, ReviewedLock};
 use locklab_core::view::document::{Document, Embedding, Extent};
 
 /// Fails if a report's HTML has a flag or a terminal's notation. It may quote the flags in `code`, as etcd's has some.
@@ -31,7 +31,7 @@ fn assert_in_order(document: &Document, parts: &[&str]) {
 #[test]
 fn a_review_leads_with_a_sentence_and_a_timeline_and_folds_its_trials() {
     let request = ReviewRequest::new(ReviewedLock::BuiltIn("set-nx-ex".into()));
-    let mut report = crate::contract::review(&request, review::ReviewExtent::Sweep);
+    let mut report = crate::contract::review(&request, lock_review::ReviewExtent::Sweep);
     report.findings[0].patch = Some("@@ -1 +1 @@\n-old\n+<new>\n@@ -9,0 +9 @@\n+more\n".into());
     report.coverage.skipped_trials = 2;
     let document = report.document(Extent::Full);

@@ -6,7 +6,7 @@ use std::rc::Rc;
 
 use locklab_core::history::History;
 use locklab_core::jobs::Error;
-use locklab_core::review::ReviewedLock;
+use locklab_core::lock_review::ReviewedLock;
 
 use super::review::pasted_definition;
 use super::{Chapter, JobStatus, ReviewAction, ReviewState, RunSource, State, View, messages};

@@ -3,8 +3,8 @@
 use std::rc::Rc;
 
 use locklab_core::jobs::Error;
+use locklab_core::lock_review::{ReviewReport, ReviewRequest, ReviewedLock};
 use locklab_core::locks::{self, Implementation};
-use locklab_core::review::{ReviewReport, ReviewRequest, ReviewedLock};
 use locklab_core::scenario::Scenario;
 use locklab_core::time::Span;
 

@@ -3,7 +3,7 @@
 use locklab_core::history::History;
 use locklab_core::i18n::Language;
 use locklab_core::jobs::{CheckedRun, Error};
-use locklab_core::review::ReviewReport;
+use locklab_core::lock_review::ReviewReport;
 use locklab_core::view;
 
 use super::{JobError, WorkerMessage};

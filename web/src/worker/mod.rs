@@ -23,7 +23,7 @@ use locklab_core::jobs::compare::CompareCell;
 use locklab_core::jobs::design::{DesignJob, DesignRequest};
 use locklab_core::jobs::explore::{ExploreJob, ExploreReport, ExploreRequest};
 use locklab_core::jobs::{Error, RunSpec};
-use locklab_core::review::{ReviewJob, ReviewReport, ReviewRequest};
+use locklab_core::lock_review::{ReviewJob, ReviewReport, ReviewRequest};
 use serde::{Deserialize, Serialize};
 
 use self::driver::Driver;

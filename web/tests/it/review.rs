@@ -1,5 +1,5 @@
 use locklab_core::i18n::Language;
-use locklab_core::review::ReviewReport;
+use locklab_core::lock_review::ReviewReport;
 use locklab_web::{Action, JobStatus, ReviewAction, State, View};
 
 use crate::import::import_file;

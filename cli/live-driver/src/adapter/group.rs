@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use locklab_core::review::OptionalCalls;
+use locklab_core::lock_review::OptionalCalls;
 use locklab_core::simulator::{Plan, ProgramView};
 use locklab_core::time::Time;
 use locklab_core::tr;

@@ -1,6 +1,6 @@
 //! The JSON lines that an adapter reads and prints. See `docs/review.md`.
 
-use locklab_core::review::OptionalCalls;
+use locklab_core::lock_review::OptionalCalls;
 use locklab_core::time::Span;
 use serde_json::{Value, json};
 

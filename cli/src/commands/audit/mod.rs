@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use locklab_core::audit::Audit;
 use locklab_core::i18n::Language;
-use locklab_core::review::FindingClass;
+use locklab_core::lock_review::FindingClass;
 use locklab_core::time::Span;
 use locklab_core::tr;
 

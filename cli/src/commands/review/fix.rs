@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use locklab_core::i18n::{Language, Text};
-use locklab_core::review::ReviewReport;
+use locklab_core::lock_review::ReviewReport;
 use locklab_core::tr;
 
 use super::ReviewArgs;

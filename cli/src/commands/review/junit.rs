@@ -1,7 +1,7 @@
 //! The JUnit report of a review, with one test case per finding and one for its completeness.
 
 use locklab_core::i18n::{Language, Text};
-use locklab_core::review::ReviewReport;
+use locklab_core::lock_review::ReviewReport;
 use locklab_core::tr;
 
 use crate::output::junit::{self, JunitCase, JunitStatus};

@@ -4,9 +4,9 @@ use std::fs;
 use std::path::Path;
 
 use locklab_core::jobs::LoadedScenario;
+use locklab_core::lock_review::quote;
 use locklab_core::locks::LockSpec;
 use locklab_core::replay::ChoiceSpec;
-use locklab_core::review::quote;
 use locklab_core::tr;
 use locklab_live_driver::{LiveError, LiveErrorKind};
 

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::sync::{Arc, mpsc};
 use std::thread;
 
-use locklab_core::review::{OptionalCalls, Program, ProgramRun, TrialError};
+use locklab_core::lock_review::{OptionalCalls, Program, ProgramRun, TrialError};
 use locklab_core::scenario::{FaultTime, Scenario};
 use locklab_core::tr;
 use locklab_live_driver::Adapter;

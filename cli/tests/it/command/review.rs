@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use locklab_core::review::{Fencing, FindingClass, ReviewJob, ReviewReport, ReviewRequest, ReviewedLock};
+use locklab_core::lock_review::{Fencing, FindingClass, ReviewJob, ReviewReport, ReviewRequest, ReviewedLock};
 
 use super::locklab;
 

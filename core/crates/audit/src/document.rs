@@ -6,7 +6,7 @@
 use locklab_explain::CauseKind;
 use locklab_history::Phase;
 use locklab_i18n::{Text, tr};
-use locklab_review::{FindingClass, write_timeline};
+use locklab_lock_review::{FindingClass, write_timeline};
 use locklab_view::document::{
     Bucket, Document, Extent, FindingHeading, Histogram, Inline, Medium, Priority, Remark, TextTone,
 };

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use locklab_history::time::Span;
 use locklab_i18n::Text;
-use locklab_review::quote;
+use locklab_lock_review::quote;
 use locklab_view::document::Remark;
 use serde::Serialize;
 

@@ -11,7 +11,7 @@ use locklab_checker::{Property, check};
 use locklab_explain::{CauseKind, Rule};
 use locklab_history::{History, Phase};
 use locklab_i18n::{Text, tr};
-use locklab_review::{Finding, FindingClass, finding_key};
+use locklab_lock_review::{Finding, FindingClass, finding_key};
 use serde::Serialize;
 
 use super::count::Count;

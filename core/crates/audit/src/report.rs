@@ -6,7 +6,7 @@ use locklab_history::Phase;
 use locklab_history::time::{Span, Time};
 use locklab_i18n::{Text, tr};
 use locklab_jobs::{Job, run_job};
-use locklab_review::{FindingClass, ReviewExtent, ReviewJob, ReviewRequest, ReviewedLock, accepted_key};
+use locklab_lock_review::{FindingClass, ReviewExtent, ReviewJob, ReviewRequest, ReviewedLock, accepted_key};
 use locklab_view::document::Remark;
 use serde::Serialize;
 

@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 
 use locklab_i18n::tr;
 use locklab_jobs::Error;
-use locklab_review::check_accepted;
+use locklab_lock_review::check_accepted;
 use locklab_view::document::Remark;
 
 use super::count::Count;

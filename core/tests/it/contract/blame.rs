@@ -1,7 +1,7 @@
 //! In single trials, the review blames the right operation, and gives advice that the lock does not follow yet.
 
 use expect_test::expect;
-use locklab_core::review::{ReviewExtent, ReviewRequest};
+use locklab_core::lock_review::{ReviewExtent, ReviewRequest};
 
 use super::corpus::request;
 use super::review;

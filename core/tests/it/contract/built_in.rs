@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use locklab_core::lock_review::{FindingClass, ReviewExtent, ReviewRequest, ReviewedLock};
 use locklab_core::locks::{self, LockSpec};
-use locklab_core::review::{FindingClass, ReviewExtent, ReviewRequest, ReviewedLock};
 use locklab_core::view::document;
 use toml_edit::{DocumentMut, Item};
 

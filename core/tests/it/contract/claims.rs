@@ -2,7 +2,9 @@
 
 use locklab_core::checker::Property;
 use locklab_core::jobs::{Job, run_job};
-use locklab_core::review::{Finding, FindingClass, ReviewExtent, ReviewJob, ReviewReport, ReviewRequest, ReviewedLock};
+use locklab_core::lock_review::{
+    Finding, FindingClass, ReviewExtent, ReviewJob, ReviewReport, ReviewRequest, ReviewedLock,
+};
 
 use super::corpus::request;
 use super::{keys, review};

@@ -1,7 +1,7 @@
 //! One planted mistake gives exactly its finding, and two give both.
 
 use locklab_core::jobs::parse_overrides;
-use locklab_core::review::{Finding, FindingClass, ReviewExtent, ReviewRequest};
+use locklab_core::lock_review::{Finding, FindingClass, ReviewExtent, ReviewRequest};
 use locklab_core::time::Span;
 
 use super::generator::{ACQUIRES, Lock, RELEASES, RENEWALS, Spelling};

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use locklab_core::review::ReviewRequest;
+use locklab_core::lock_review::ReviewRequest;
 use locklab_core::time::Span;
 
 /// One section of a lock. `KEY` and `VALUE` stand for the lock's key and its owner token.

@@ -5,7 +5,7 @@ use locklab_core::checker::check;
 use locklab_core::explain::{self, CauseKind, Rule};
 use locklab_core::history::{EndReason, EventKind, Phase};
 use locklab_core::i18n::Language;
-use locklab_core::review::{FindingClass, REFERENCE_LOCK, ReviewExtent};
+use locklab_core::lock_review::{FindingClass, REFERENCE_LOCK, ReviewExtent};
 use locklab_core::wire::{Command, RequestId};
 
 use super::{assert_none, definition, review};

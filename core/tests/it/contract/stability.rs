@@ -3,8 +3,8 @@
 use locklab_core::checker::check;
 use locklab_core::choices::Choices;
 use locklab_core::explain::findings;
+use locklab_core::lock_review::{FindingClass, ReviewExtent};
 use locklab_core::locks::LockSpec;
-use locklab_core::review::{FindingClass, ReviewExtent};
 use locklab_core::simulator;
 use locklab_core::time::Span;
 

@@ -1,7 +1,7 @@
 //! What a review reports after a signal.
 
 use locklab_core::jobs::{Job, StopReason, run_job};
-use locklab_core::review::{ReviewJob, ReviewRequest, ReviewVerdict, ReviewedLock, TrialStatus};
+use locklab_core::lock_review::{ReviewJob, ReviewRequest, ReviewVerdict, ReviewedLock, TrialStatus};
 
 #[test]
 fn finished_trials_are_reported_and_the_interrupted_one_is_not() {

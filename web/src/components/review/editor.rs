@@ -1,7 +1,7 @@
 //! The editor of a lock definition, with the findings at their lines, examples and a summary of the syntax.
 
 use locklab_core::i18n::{Language, Text};
-use locklab_core::review::FindingClass;
+use locklab_core::lock_review::FindingClass;
 use locklab_core::tr;
 use yew::{Callback, Html, InputEvent, html};
 

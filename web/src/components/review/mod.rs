@@ -3,7 +3,7 @@
 mod editor;
 mod report;
 
-use locklab_core::review::ReviewedLock;
+use locklab_core::lock_review::ReviewedLock;
 use yew::{Callback, Html, InputEvent, html};
 
 use super::notice::error_message;

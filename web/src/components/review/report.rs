@@ -5,7 +5,7 @@
 use std::rc::Rc;
 
 use locklab_core::i18n::Language;
-use locklab_core::review::ReviewReport;
+use locklab_core::lock_review::ReviewReport;
 use locklab_core::view::document::{Embedding, Extent};
 use yew::{Callback, Html, MouseEvent, Properties, component, html};
 

@@ -7,8 +7,8 @@ use std::thread;
 
 use locklab_core::history::{ClientEvent, ClientStep, EventKind, History, LockEvent, Phase, Script};
 use locklab_core::i18n::Text;
+use locklab_core::lock_review::OptionalCalls;
 use locklab_core::locks::{self, Acquisition, HolderRule, InferenceTrial, Probe, Undo, infer_holder_rule};
-use locklab_core::review::OptionalCalls;
 use locklab_core::scenario::{ClientSettings, FaultKind, FaultTime, Milestone, Scenario};
 use locklab_core::simulator::Plan;
 use locklab_core::time::{Span, Time};

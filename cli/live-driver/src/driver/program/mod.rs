@@ -13,7 +13,7 @@ use std::time::Duration;
 
 use locklab_core::choices::Choices;
 use locklab_core::history::{Event, EventKind, GrantEvent};
-use locklab_core::review::{OptionalCalls, Program, ProgramRun, TrialError};
+use locklab_core::lock_review::{OptionalCalls, Program, ProgramRun, TrialError};
 use locklab_core::scenario::{FaultTime, Scenario};
 use locklab_core::time::{Span, Time};
 use locklab_core::tr;

@@ -2,8 +2,8 @@
 
 use locklab_core::history::{ClientStep, Machine};
 use locklab_core::i18n::Text;
+use locklab_core::lock_review::OptionalCalls;
 use locklab_core::locks::LockSpec;
-use locklab_core::review::OptionalCalls;
 use locklab_core::scenario::{FaultKind, Scenario, Topology};
 use locklab_core::simulator::{self, Plan};
 use locklab_core::time::{Span, Time};
