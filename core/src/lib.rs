@@ -74,6 +74,7 @@ pub use {
 
 #[doc(inline)]
 pub use self::{
+    application::Reaction,
     explain::{CauseClass, CauseKind, Explanation, RootCause, Rule},
     i18n::{Language, Text},
     locks::{LockParameter, LockSpec, TokenFormat, UnknownLock, all_specs as built_in_locks, find as find_lock},
@@ -81,7 +82,6 @@ pub use self::{
     search::{Bound, Cost},
     simulator::{FaultBudget, FaultClass},
     wire::{ClientId, Command, LockId, NodeId, Reply},
-    worker::Reaction,
 };
 
 // The rest is for Locklab's own front ends.
@@ -92,13 +92,13 @@ pub mod teach;
 
 #[doc(hidden)]
 pub use {
-    locklab_compare as compare, locklab_explain as explain,
+    locklab_application as application, locklab_compare as compare, locklab_explain as explain,
     locklab_history::{choices, wire},
     locklab_i18n as i18n,
     locklab_i18n::{msg, tr, translations},
     locklab_jobs::replay,
     locklab_locks as locks, locklab_race as race, locklab_resource as resource, locklab_search as search,
-    locklab_servers as servers, locklab_simulator as simulator, locklab_view as view, locklab_worker as worker,
+    locklab_servers as servers, locklab_simulator as simulator, locklab_view as view,
 };
 
 locklab_i18n::translations!();

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use locklab_core::application::Reaction;
 use locklab_core::checker::{Property, check};
 use locklab_core::choices::Choices;
 use locklab_core::compare::{
@@ -11,7 +12,6 @@ use locklab_core::history::{ClientStep, EventKind, FaultEvent, Guard, History, M
 use locklab_core::scenario::{Fault, FaultKind, MessageDirection, ResourceStore, Scenario, library};
 use locklab_core::search::{Search, SearchAnswer};
 use locklab_core::simulator::parse_budget;
-use locklab_core::worker::Reaction;
 use locklab_core::{locks, simulator};
 
 use crate::support;

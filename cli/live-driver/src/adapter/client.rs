@@ -4,11 +4,11 @@
 
 use std::collections::VecDeque;
 
+use locklab_core::application::{Worker, WorkerInput, WorkerOutput};
 use locklab_core::history::LockFailure;
 use locklab_core::simulator::Route;
 use locklab_core::time::LocalTime;
 use locklab_core::wire::{ClientId, NodeId, Reply};
-use locklab_core::worker::{Worker, WorkerInput, WorkerOutput};
 
 use super::lock::AdapterLock;
 use super::process::AdapterProcess;

@@ -7,12 +7,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use locklab_core::application::Worker;
 use locklab_core::lock_review::OptionalCalls;
 use locklab_core::simulator::{Plan, ProgramView};
 use locklab_core::time::Time;
 use locklab_core::tr;
 use locklab_core::wire::{ClientId, NodeId, Reply};
-use locklab_core::worker::Worker;
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::process::Signal;
 

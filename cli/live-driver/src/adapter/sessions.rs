@@ -10,10 +10,10 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
+use locklab_core::application::WorkerOutput;
 use locklab_core::history::{LossReason, Phase};
 use locklab_core::simulator::Route;
 use locklab_core::wire::{Command, NodeId, RequestId, script_digest};
-use locklab_core::worker::WorkerOutput;
 
 use super::servers::AdapterServers;
 use crate::deadline::IO_TIMEOUT;

@@ -3,10 +3,10 @@
 use std::sync::Arc;
 use std::time::Instant;
 
+use locklab_core::application::{WorkerInput, WorkerOutput};
 use locklab_core::simulator::{DatabaseAction, Executed, Plan};
 use locklab_core::time::{EPOCH, LocalTime, Time};
 use locklab_core::wire::ClientId;
-use locklab_core::worker::{WorkerInput, WorkerOutput};
 use rustix::process::Signal;
 
 use crate::adapter::AdapterGroup;

@@ -12,6 +12,7 @@ use std::sync::Arc;
 use std::thread;
 use std::time::Duration;
 
+use locklab_core::application::{WorkerInput, WorkerOutput};
 use locklab_core::history::KeyChange;
 use locklab_core::simulator::{
     Backend, DatabaseAction, Delivery, Executed, FailoverStep, NodeContext, ProgramView, RecordChange, ServerCall,
@@ -19,7 +20,6 @@ use locklab_core::simulator::{
 };
 use locklab_core::time::{LocalTime, Span, Time};
 use locklab_core::wire::{ClientId, Command, NodeId, Records, Reply};
-use locklab_core::worker::{WorkerInput, WorkerOutput};
 
 use super::context::{Clients, LiveContext, delegate_to_context};
 use crate::clock::source::ClockSource;

@@ -6,11 +6,11 @@
 use std::sync::Arc;
 use std::time::Instant;
 
+use locklab_core::application::{WorkerInput, WorkerOutput};
 use locklab_core::history::KeyChange;
 use locklab_core::simulator::{Backend, DatabaseAction, Executed, NodeContext, RecordChange, ServerCall};
 use locklab_core::time::{LocalTime, Time};
 use locklab_core::wire::{ClientId, Command, NodeId, Records, Reply};
-use locklab_core::worker::{WorkerInput, WorkerOutput};
 
 use super::context::{LiveContext, delegate_to_context};
 use crate::error::LiveError;

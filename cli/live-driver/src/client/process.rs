@@ -3,8 +3,8 @@
 use std::io::{self, BufRead, Write};
 use std::net::SocketAddr;
 
+use locklab_core::application::{Worker, WorkerInput, WorkerOutput};
 use locklab_core::locks::AnyLockClient;
-use locklab_core::worker::{Worker, WorkerInput, WorkerOutput};
 
 use super::pool::ConnectionPool;
 use super::protocol::{ClientInput, ClientOutput, Poll, Setup, write_message};

@@ -4,12 +4,12 @@ use std::io::{self, Write};
 use std::net::SocketAddr;
 use std::sync::Arc;
 
+use locklab_core::application::{Worker, WorkerInput, WorkerOutput};
 use locklab_core::locks::{self, AnyLockClient, LockSpec};
 use locklab_core::scenario::Scenario;
 use locklab_core::simulator::Plan;
 use locklab_core::time::LocalTime;
 use locklab_core::wire::{ClientId, NodeId, RequestId};
-use locklab_core::worker::{Worker, WorkerInput, WorkerOutput};
 use serde::{Deserialize, Serialize};
 
 use crate::error::LiveError;

@@ -5,9 +5,9 @@ use std::io::{BufRead, BufReader};
 use std::process::{Child, ChildStdin, ChildStdout, Stdio};
 use std::sync::Arc;
 
+use locklab_core::application::{WorkerInput, WorkerOutput};
 use locklab_core::time::LocalTime;
 use locklab_core::wire::RequestId;
-use locklab_core::worker::{WorkerInput, WorkerOutput};
 use rustix::process::{Pid, Signal, kill_process};
 
 use super::SUBCOMMAND;

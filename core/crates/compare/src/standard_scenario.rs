@@ -2,13 +2,13 @@
 //!
 //! Client A ([`FAULTY_CLIENT`]) starts first and suffers the faults. B ([`HEALTHY_CLIENT`]) competes with it.
 
+use locklab_application::Reaction;
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::NodeId;
 use locklab_history::{ClientStep, Machine};
 use locklab_locks::ServerRequirement;
 use locklab_scenario::{FailoverMode, LinkSettings, Replication, Scenario, Topology};
 use locklab_simulator::planner::Fraction;
-use locklab_worker::Reaction;
 
 use super::outcome::{FAULTY_CLIENT, HEALTHY_CLIENT};
 use super::setup::{Load, Setup, Variant};

@@ -1,10 +1,10 @@
 //! The clients of a trial, and what each of them does.
 
+use locklab_application::Reaction;
 use locklab_history::time::Span;
 use locklab_history::wire::{ClientId, LockId};
 use locklab_history::{ClientStep, Mode};
 use locklab_scenario::ClientSettings;
-use locklab_worker::Reaction;
 
 use super::timing::{SHORT_WORK, WAIT, WAITER_START, WAITER_WORK};
 

@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use locklab_application::Reaction;
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::{ClientId, LockId};
 use locklab_history::{CellId, ClientStep, Mode, ResourceKind};
 use locklab_i18n::Text;
 use locklab_locks::LockSpec;
 use locklab_servers::database::Engine;
-use locklab_worker::Reaction;
 
 use super::{
     ClientSettings, ConnectionSettings, DuplicateCost, Fault, FaultKind, FaultTime, LockSettings, Milestone,

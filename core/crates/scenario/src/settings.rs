@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use locklab_application::{Reaction, Redelivery};
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::{LockId, NodeId, slot_shard};
 use locklab_history::{CellId, ClientStep, Guard, Machine, Mode, ResourceKind};
@@ -13,7 +14,6 @@ use locklab_locks::{ConnectionPolicy, Defaults, LockParameter, LockSpec, ServerR
 use locklab_resource::ResourceStore;
 use locklab_servers::database::Engine;
 use locklab_servers::redis::Version;
-use locklab_worker::{Reaction, Redelivery};
 use serde::{Deserialize, Serialize};
 
 use super::{EditKind, FailoverMode, Replication};

@@ -13,10 +13,10 @@ use locklab_history::KeyChange;
 
 use super::FailoverStep;
 use super::ProgramView;
+use locklab_application::{WorkerInput, WorkerOutput};
 use locklab_history::time::{EPOCH, LocalClock, LocalTime, Span, Time};
 use locklab_history::wire::{ClientId, Command, NodeId, Record, Records, Reply};
 pub use locklab_servers::Delivery;
-use locklab_worker::{WorkerInput, WorkerOutput};
 
 /// The clients, servers and resource that a [`World`](super::World) drives.
 pub trait Backend {

@@ -5,10 +5,10 @@
 
 use std::sync::Arc;
 
+use locklab_application::{WorkerInput, WorkerOutput};
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::{ClientId, NodeId, RequestId};
 use locklab_history::{ClientEvent, CodeLocation, EventKind, LossReason, Machine};
-use locklab_worker::{WorkerInput, WorkerOutput};
 
 use super::Backend;
 use super::adversary::InjectionPoint;

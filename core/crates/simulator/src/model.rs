@@ -8,6 +8,7 @@ use std::hash::Hasher;
 use std::sync::Arc;
 
 use educe::Educe;
+use locklab_application::{RequestAge, Worker, WorkerInput, WorkerOutput};
 use locklab_history::time::{LocalClock, LocalTime, Time};
 use locklab_history::wire::{ClientId, Command, NodeId, Records, Reply, RequestId};
 use locklab_history::{ClientEvent, InvalidValue, KeyChange, LockEvent};
@@ -16,7 +17,6 @@ use locklab_servers::Service as _;
 use locklab_servers::Unsupported;
 use locklab_servers::database::Database;
 use locklab_servers::redis::{self, ClusterView, Persisted, Redis, ReplicationEntry};
-use locklab_worker::{RequestAge, Worker, WorkerInput, WorkerOutput};
 
 use super::backend::{Delivery, Executed, RecordChange, ServerCall, ServerResponse};
 use super::plan::Plan;

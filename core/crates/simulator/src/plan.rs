@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use locklab_application::{Requests, Worker};
 use locklab_history::time::{EPOCH, LocalClock, Span, Time, add_span};
 use locklab_history::wire::{ClientId, Command, NodeId};
 use locklab_history::{
@@ -18,7 +19,6 @@ use locklab_scenario::{
     Scenario, Topology, Trigger,
 };
 use locklab_servers::{database, redis};
-use locklab_worker::{Requests, Worker};
 
 use super::DataPlan;
 use super::shards::assign_shard;
@@ -109,7 +109,7 @@ pub struct ClientPlan {
     /// The cell, one of the resource's independent values, that the client accesses.
     pub cell: CellId,
     /// The client's steps and error handling.
-    pub worker: Arc<locklab_worker::WorkerPlan>,
+    pub worker: Arc<locklab_application::WorkerPlan>,
     /// The initial state of the first incarnation, shared copy-on-write by all worlds.
     pub initial_worker: Arc<Worker<AnyLockClient>>,
 }
@@ -507,7 +507,7 @@ fn client_plan(scenario: &Scenario, spec: &LockSpec, id: usize, params: &[Params
     let starts =
         threads.iter().map(|id| global_start(&scenario.clients[usize::from(id.0)])).fold(Time::NEVER, Time::min);
     let start_delay = global_start(client).since(starts);
-    let plan = locklab_worker::WorkerPlan {
+    let plan = locklab_application::WorkerPlan {
         name: client.name.clone(),
         steps: client.steps.clone(),
         runs: client.runs,
@@ -561,7 +561,7 @@ fn previous_twin(scenario: &Scenario, id: usize) -> Option<ClientId> {
 fn worker(
     spec: &LockSpec,
     params: &[Params],
-    plan: Arc<locklab_worker::WorkerPlan>,
+    plan: Arc<locklab_application::WorkerPlan>,
     incarnation: u32,
     holds: u32,
 ) -> Worker<AnyLockClient> {

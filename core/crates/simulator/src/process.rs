@@ -4,10 +4,10 @@
 
 use std::sync::Arc;
 
+use locklab_application::{Progress, WorkerInput};
 use locklab_history::time::Span;
 use locklab_history::wire::{ClientId, LockId, NodeId};
 use locklab_history::{ClientEvent, EventKind, FaultEvent, LeaveReason, Machine};
-use locklab_worker::{Progress, WorkerInput};
 
 use super::Backend;
 use super::plan::Threads;

@@ -5,12 +5,12 @@
 
 use std::sync::Arc;
 
+use locklab_application::{Progress, WorkerInput};
 use locklab_history::time::{LocalClock, Span, Time};
 use locklab_history::wire::{ClientId, Command, LockId, NodeId, Reply, RequestId, SharedRecords};
 use locklab_history::{Machine, MessageFault, Phase, WriteError};
 use locklab_resource::{CellValues, ResourceRequest, ResourceResponse};
 use locklab_scenario::MAX_SHARDS;
-use locklab_worker::{Progress, WorkerInput};
 use smallvec::SmallVec;
 
 use super::data::DataRequest;

@@ -6,10 +6,10 @@
 use std::collections::VecDeque;
 use std::hash::{Hash, Hasher};
 
+use locklab_application::RequestAge;
 use locklab_history::wire::{ClientId, Command};
 use locklab_history::{Access, ClientEvent, ClientStep, Event, EventKind, LockEvent, Phase};
 use locklab_scenario::{FaultTime, Milestone, Trigger};
-use locklab_worker::RequestAge;
 
 use super::Plan;
 

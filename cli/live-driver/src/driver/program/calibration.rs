@@ -5,6 +5,7 @@
 
 use std::thread;
 
+use locklab_core::application::Reaction;
 use locklab_core::history::{ClientEvent, ClientStep, EventKind, History, LockEvent, Phase, Script};
 use locklab_core::i18n::Text;
 use locklab_core::lock_review::OptionalCalls;
@@ -13,7 +14,6 @@ use locklab_core::scenario::{ClientSettings, FaultKind, FaultTime, Milestone, Sc
 use locklab_core::simulator::Plan;
 use locklab_core::time::{Span, Time};
 use locklab_core::wire::ClientId;
-use locklab_core::worker::Reaction;
 
 use crate::adapter::{Watchdog, messages, name_scripts};
 use crate::driver::LiveRun;

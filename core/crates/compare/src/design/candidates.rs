@@ -2,11 +2,11 @@
 //!
 //! No rule here says which edit cures what. A design takes at most one choice from each *dimension*, and runs decide.
 
+use locklab_application::Reaction;
 use locklab_history::RenewalMargin;
 use locklab_history::time::Span;
 use locklab_locks::{LockSpec, ServerRequirement};
 use locklab_scenario::{DuplicateCost, Fault, FaultKind, ResourceStore};
-use locklab_worker::Reaction;
 
 use super::{DesignChange, MeasuredSystem, MisplacedStep, System};
 use crate::Protection;

@@ -1,10 +1,10 @@
 //! The changes that turn the [`System`] in a scenario file into an alternative design, such as a longer TTL.
 
+use locklab_application::{Reaction, Redelivery};
 use locklab_history::time::Span;
 use locklab_history::{ClientStep, Guard};
 use locklab_locks::{LockParameter, LockSpec};
 use locklab_scenario::{ClientSettings, EditKind, LockSettings, ResourceStore, Scenario};
-use locklab_worker::{Reaction, Redelivery};
 
 use super::{MisplacedStep, System, carry_over, program, triggers};
 use crate::Protection;

@@ -9,12 +9,12 @@
 //! starts together with the holder, soon after it, or so late that it reads just before the holder's update.
 //! A [`Setup`] is a pairing under one failure mode, and a [`Baseline`] is the fault-free run of one variant.
 
+use locklab_application::{Reaction, Redelivery};
 use locklab_history::time::{Span, Time};
 use locklab_history::{Access, ClientEvent, ClientStep, EventKind, Guard, History, ResourceKind};
 use locklab_locks::LockSpec;
 use locklab_scenario::{ClientSettings, ResourceStore, Scenario, Topology};
 use locklab_simulator::planner::Fraction;
-use locklab_worker::{Reaction, Redelivery};
 
 use super::System;
 use super::condition::expects_duplicates;

@@ -1,10 +1,10 @@
 //! The edits to one client's steps. Each changes nothing where it does not apply, and none drops an effect or work.
 
+use locklab_application::Reaction;
 use locklab_history::wire::LockId;
 use locklab_history::{CellId, ClientStep, ResourceKind};
 use locklab_scenario::{ClientSettings, ResourceStore, Scenario};
 use locklab_servers::database::Engine;
-use locklab_worker::Reaction;
 
 /// A step that belongs inside the lock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -6,13 +6,13 @@
 
 use std::sync::Arc;
 
+use locklab_application::Reaction;
 use locklab_history::choices::Choices;
 use locklab_history::time::Span;
 use locklab_history::{EventKind, History, Margins, Outcome};
 use locklab_i18n::{Text, tr};
 use locklab_scenario::Scenario;
 use locklab_simulator::{MAX_LONG_RUN_STEPS, Plan};
-use locklab_worker::Reaction;
 
 use super::role::{Role, pairs, roles};
 use super::{Pairing, System};

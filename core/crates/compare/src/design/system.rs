@@ -1,10 +1,10 @@
 //! A system under design review: a scenario and its lock.
 
+use locklab_application::Reaction;
 use locklab_history::time::Span;
 use locklab_history::{ClientStep, ResourceKind};
 use locklab_locks::{LockSpec, Params};
 use locklab_scenario::{ClientSettings, ResourceStore, Scenario, Topology};
-use locklab_worker::Reaction;
 
 use super::DesignChange;
 use crate::Mechanism;

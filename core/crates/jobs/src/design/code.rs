@@ -1,5 +1,6 @@
 //! What a colleague has to write: the steps of a design, their SQL or Lua, and what to do on each answer.
 
+use locklab_application::{Reaction, Redelivery, WorkerPlan};
 use locklab_compare::design::System;
 use locklab_history::{Access, ClientStep, Guard, ResourceKind};
 use locklab_i18n::{Text, tr};
@@ -9,7 +10,6 @@ use locklab_scenario::step_names;
 use locklab_servers::database::Engine;
 use locklab_simulator::Plan;
 use locklab_view::whole_diff;
-use locklab_worker::{Reaction, Redelivery, WorkerPlan};
 use serde::Serialize;
 
 use super::wording::paragraph;

@@ -3,6 +3,7 @@
 //! A [`System`] is the user's scenario file with its lock. A [`MeasuredSystem`] adds what its fault-free runs showed,
 //! such as the `margins` of its lease, which are `None` if the lease cannot expire.
 
+use locklab_application::Reaction;
 use locklab_compare::design::{MeasuredSystem, System};
 use locklab_history::time::Span;
 use locklab_history::wire::ClientId;
@@ -13,7 +14,6 @@ use locklab_scenario::{
     DuplicateCost, FailoverMode, Persistence, ResourceSettings, ResourceStore, StatedKeys, Topology, step_names,
 };
 use locklab_servers::database::Engine;
-use locklab_worker::Reaction;
 
 use super::wording::list;
 

@@ -3,11 +3,11 @@
 use std::ops::{Range, RangeInclusive};
 use std::sync::Arc;
 
+use locklab_application::{Reaction, Redelivery};
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::LockId;
 use locklab_history::{CellId, ResourceKind};
 use locklab_i18n::tr;
-use locklab_worker::{Reaction, Redelivery};
 use toml::de::DeTable;
 
 use super::data_steps::Cells;

@@ -1,8 +1,8 @@
 //! Writes `[[client]]` tables.
 
+use locklab_application::Redelivery;
 use locklab_history::time::{Span, Time};
 use locklab_history::{CellId, ClientStep};
-use locklab_worker::Redelivery;
 
 use super::lock::{KeySyntax, time_limit};
 use super::table::{Table, ToToml, keyword};
