@@ -3,9 +3,9 @@
 use std::io::{self, ErrorKind};
 use std::process::ExitCode;
 
+use locklab_core::api;
 use locklab_core::catalog::CatalogEntry;
 use locklab_core::i18n::Text;
-use locklab_core::jobs;
 use locklab_core::scenario::FileErrors;
 use locklab_core::tr;
 
@@ -122,12 +122,12 @@ pub fn hide_password(argument: &str) -> String {
     }
 }
 
-impl From<jobs::Error> for CliError {
-    fn from(error: jobs::Error) -> CliError {
+impl From<api::Error> for CliError {
+    fn from(error: api::Error) -> CliError {
         match error {
-            jobs::Error::File(errors) => CliError::File(errors),
-            jobs::Error::Invalid { message, hint } => CliError::Input { message, hint },
-            jobs::Error::Server { message, hint } => CliError::Server { message, hint },
+            api::Error::File(errors) => CliError::File(errors),
+            api::Error::Invalid { message, hint } => CliError::Input { message, hint },
+            api::Error::Server { message, hint } => CliError::Server { message, hint },
         }
     }
 }

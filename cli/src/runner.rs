@@ -1,7 +1,7 @@
 //! Executes a run in the simulator or against real servers.
 
+use locklab_core::api::{LoadedScenario, RunResult};
 use locklab_core::i18n::Language;
-use locklab_core::jobs::{LoadedScenario, RunResult};
 use locklab_core::locks::LockSpec;
 use locklab_core::replay::ChoiceSpec;
 use locklab_core::tr;

@@ -4,9 +4,9 @@
 
 use std::error::Error;
 
+use locklab_core::api::explore::ExploreRequest;
+use locklab_core::api::{self, RunSpec};
 use locklab_core::checker::Property;
-use locklab_core::jobs::explore::ExploreRequest;
-use locklab_core::jobs::{self, RunSpec};
 use locklab_core::scenario::{ClientSettings, Scenario, parse_custom_lock};
 use locklab_core::time::Span;
 use locklab_core::{FaultBudget, FaultClass};
@@ -28,11 +28,11 @@ fn main() -> Result<(), Box<dyn Error>> {
     scenario.add_client(ClientSettings::new("B", Span::from_secs(1)).starting_at(Span::from_millis(500)));
     let spec = RunSpec::from(&scenario);
 
-    let result = jobs::run(&spec)?;
+    let result = api::run(&spec)?;
     let run = result.checked().ok_or("the lock does not fit the scenario")?;
     println!("Without faults: {}", run.report.headline().english());
 
-    let search = jobs::explore(&ExploreRequest {
+    let search = api::explore(&ExploreRequest {
         faults: Some(FaultBudget::default().with(FaultClass::Pause, 1)),
         properties: vec![Property::NoForeignRelease],
         ..ExploreRequest::new(spec)

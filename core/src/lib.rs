@@ -10,7 +10,7 @@
 //! A holds a 10 s lease and is paused for 15 s. B acquires the lock in the meantime, and both write.
 //!
 //! ```
-//! use locklab_core::jobs::{self, RunSpec};
+//! use locklab_core::api::{self, RunSpec};
 //! use locklab_core::checker::{Property, RunVerdict};
 //! use locklab_core::scenario::{ClientSettings, FaultKind, FaultTime, Milestone, Scenario};
 //! use locklab_core::time::Span;
@@ -25,7 +25,7 @@
 //!     FaultTime::milestone(a, Milestone::Acquired).plus(secs(2)),
 //! );
 //!
-//! let result = jobs::run(&RunSpec::from(&scenario))?;
+//! let result = api::run(&RunSpec::from(&scenario))?;
 //! let run = result.checked().expect("the lock fits the scenario");
 //! assert_eq!(run.report.run_verdict, RunVerdict::DataCorrupted);
 //! assert!(run.report.verdict(Property::MutualExclusion).is_violated());
@@ -39,18 +39,18 @@
 //! returns the smallest counterexample for each property. A verdict covers only the bounds that the report lists.
 //!
 //! ```
-//! use locklab_core::jobs::explore::{ExploreRequest, SearchVerdict};
-//! use locklab_core::jobs::{self, RunSpec, ScenarioSource};
+//! use locklab_core::api::explore::{ExploreRequest, SearchVerdict};
+//! use locklab_core::api::{self, RunSpec, ScenarioSource};
 //! use locklab_core::checker::Property;
 //! use locklab_core::{FaultBudget, FaultClass};
 //!
-//! let report = jobs::explore(&ExploreRequest {
+//! let report = api::explore(&ExploreRequest {
 //!     faults: Some(FaultBudget::default().with(FaultClass::Pause, 1)),
 //!     properties: vec![Property::MutualExclusion],
 //!     ..ExploreRequest::new(RunSpec::new(ScenarioSource::built_in("expiry/gc-pause")?))
 //! })?;
 //! assert_eq!(report.verdict, SearchVerdict::Violated);
-//! # Ok::<(), jobs::Error>(())
+//! # Ok::<(), api::Error>(())
 //! ```
 //!
 //! # Where to go next
@@ -60,7 +60,7 @@
 //! | Test your own lock | [`scenario::parse_custom_lock`], as in `examples/find_a_race.rs`; [`lock_review`] |
 //! | Read or write a scenario file | [`scenario::Scenario::parse`], [`scenario::Scenario::to_toml`] |
 //! | Check events that you recorded | [`History::from_jsonl`](history::History::from_jsonl), [`checker::check`] |
-//! | Use threads, a time limit or cancellation | [`jobs::Job`] |
+//! | Use threads, a time limit or cancellation | [`api::Job`] |
 //! | Show a message in Chinese | [`Text::in_language`] |
 //!
 //! The library consists of the items on this page. The crate's other re-exports are public only for Locklab's own front
@@ -68,8 +68,8 @@
 
 #[doc(inline)]
 pub use {
-    locklab_audit as audit, locklab_checker as checker, locklab_history as history, locklab_history::time,
-    locklab_jobs as jobs, locklab_lock_review as lock_review, locklab_scenario as scenario,
+    locklab_api as api, locklab_audit as audit, locklab_checker as checker, locklab_history as history,
+    locklab_history::time, locklab_lock_review as lock_review, locklab_scenario as scenario,
 };
 
 #[doc(inline)]
@@ -92,11 +92,11 @@ pub mod teach;
 
 #[doc(hidden)]
 pub use {
+    locklab_api::replay,
     locklab_application as application, locklab_compare as compare, locklab_explain as explain,
     locklab_history::{choices, wire},
     locklab_i18n as i18n,
     locklab_i18n::{msg, tr, translations},
-    locklab_jobs::replay,
     locklab_locks as locks, locklab_race as race, locklab_resource as resource, locklab_search as search,
     locklab_servers as servers, locklab_simulator as simulator, locklab_view as view,
 };

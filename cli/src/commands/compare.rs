@@ -1,10 +1,10 @@
 //! `locklab compare`: the table of locks and faults.
 
 use clap::Args;
+use locklab_core::api::compare::{CompareJob, CompareRequest};
+use locklab_core::api::{Job, Shard};
 use locklab_core::compare::Timing;
 use locklab_core::i18n::Language;
-use locklab_core::jobs::compare::{CompareJob, CompareRequest};
-use locklab_core::jobs::{Job, Shard};
 use locklab_core::tr;
 
 use crate::error::{CliError, Exit};

@@ -4,8 +4,8 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use clap::{Args, ValueEnum};
+use locklab_core::api::ScenarioSource;
 use locklab_core::i18n::Language;
-use locklab_core::jobs::ScenarioSource;
 use locklab_core::locks::{self, ServerRequirement};
 use locklab_core::view::document::Document;
 use locklab_core::view::translate_lines;

@@ -6,8 +6,8 @@
 use std::sync::Mutex;
 use std::time::Duration;
 
+use locklab_core::api::{Job, StopReason, TaskProgress};
 use locklab_core::i18n::{Language, Text};
-use locklab_core::jobs::{Job, StopReason, TaskProgress};
 use locklab_core::time::Span;
 use rayon::prelude::{IndexedParallelIterator, IntoParallelIterator, ParallelIterator};
 use rayon::{ThreadPool, ThreadPoolBuilder};

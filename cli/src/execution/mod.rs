@@ -1,4 +1,4 @@
-//! Supplies the jobs of [`locklab_core::jobs`] with requests, threads, time, cancellation and shard files.
+//! Supplies the jobs of [`locklab_core::api`] with requests, threads, time, cancellation and shard files.
 
 mod executor;
 pub use executor::Executor;

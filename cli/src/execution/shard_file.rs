@@ -1,8 +1,8 @@
 //! The JSON file that `--shard` writes and `locklab merge` reads. See `docs/deploy/README.md` for the format.
 
-use locklab_core::jobs::Shard;
-use locklab_core::jobs::compare::CompareShard;
-use locklab_core::jobs::explore::ExploreShard;
+use locklab_core::api::Shard;
+use locklab_core::api::compare::CompareShard;
+use locklab_core::api::explore::ExploreShard;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 

@@ -2,9 +2,9 @@
 
 use std::path::{Path, PathBuf};
 
+use locklab_core::api::ScenarioSource;
 use locklab_core::compare::FailureMode;
 use locklab_core::history::History;
-use locklab_core::jobs::ScenarioSource;
 use locklab_core::scenario::library::{self, BuiltIn};
 
 use super::file::InputFile;

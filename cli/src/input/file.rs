@@ -4,7 +4,7 @@ use std::fs::File;
 use std::io::{self, Cursor, Read};
 use std::path::{Path, PathBuf};
 
-use locklab_core::jobs::ScenarioSource;
+use locklab_core::api::ScenarioSource;
 
 use super::kind::ArgumentKind;
 use super::messages;

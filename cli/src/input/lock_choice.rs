@@ -3,9 +3,9 @@
 use std::fmt;
 use std::path::Path;
 
+use locklab_core::api::compare::{CompareRequest, LockSelector};
+use locklab_core::api::{self, LoadedScenario, ScenarioSource};
 use locklab_core::compare::Protection;
-use locklab_core::jobs::compare::{CompareRequest, LockSelector};
-use locklab_core::jobs::{self, LoadedScenario, ScenarioSource};
 use locklab_core::locks::{self, LockSpec};
 use locklab_core::replay::Override;
 
@@ -84,7 +84,7 @@ impl LockChoice {
     }
 
     /// Resolves the guard. Fails if it is unknown, or does not work with `lock`.
-    pub fn protection(&self, lock: &LockSpec) -> Result<Option<Protection>, jobs::Error> {
+    pub fn protection(&self, lock: &LockSpec) -> Result<Option<Protection>, api::Error> {
         Ok(self.guard.as_deref().map(|guard| Protection::find(guard, lock)).transpose()?)
     }
 }

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use locklab_core::jobs::LoadedScenario;
+use locklab_core::api::LoadedScenario;
 use locklab_core::locks::{self, LockSpec};
 use locklab_core::scenario::{self, ClientSettings, Scenario};
 use locklab_core::time::Span;

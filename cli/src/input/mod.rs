@@ -19,7 +19,7 @@ pub mod vocabulary;
 
 use std::path::Path;
 
-use locklab_core::jobs::ScenarioSource;
+use locklab_core::api::ScenarioSource;
 
 use self::file::InputFile;
 use self::kind::ArgumentKind;

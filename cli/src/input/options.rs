@@ -7,10 +7,10 @@ use std::path::PathBuf;
 use std::str::FromStr;
 
 use clap::{Args, ValueEnum};
+use locklab_core::api::{self, Shard};
 use locklab_core::catalog::{CatalogEntry, Topic};
 use locklab_core::compare::FailureMode;
 use locklab_core::i18n::{Language, Text};
-use locklab_core::jobs::{self, Shard};
 use locklab_core::replay::Override;
 use locklab_core::simulator::{FaultBudget, FaultClass, parse_budget};
 use locklab_core::time::Span;
@@ -52,7 +52,7 @@ pub struct WorkloadValues {
 impl ScenarioArgs {
     /// Parses all changed values.
     pub fn overrides(&self) -> Result<Vec<Override>, CliError> {
-        Ok(jobs::parse_overrides(&self.settings())?)
+        Ok(api::parse_overrides(&self.settings())?)
     }
 
     /// Returns all changed values as `KEY=VALUE`. `--ttl 5s` is `--set ttl=5s`.
@@ -96,7 +96,7 @@ pub fn failure_modes(names: &[String]) -> Result<Vec<FailureMode>, CliError> {
 /// Parses `--faults`. A name that the search does not know gets the nearest that it does.
 pub fn fault_budget(text: &str) -> Result<FaultBudget, CliError> {
     parse_budget(text).map_err(|error| {
-        let error = CliError::from(jobs::Error::from(error));
+        let error = CliError::from(api::Error::from(error));
         let CliError::Input { message, .. } = &error else { return error };
         let entry = |class: FaultClass| CatalogEntry::new(&class.name(), class.case().0.description());
         let mut names = text.split(',').filter_map(|item| item.split('=').next());

@@ -2,8 +2,8 @@
 
 use std::path::Path;
 
+use locklab_core::api::ScenarioSource;
 use locklab_core::history::History;
-use locklab_core::jobs::ScenarioSource;
 use locklab_core::locks;
 use locklab_core::scenario::{library, set};
 

@@ -5,8 +5,8 @@ use std::process::ExitCode;
 use std::sync::Arc;
 use std::time::Duration;
 
+use locklab_core::api::{LoadedScenario, RunResult};
 use locklab_core::i18n::Language;
-use locklab_core::jobs::{LoadedScenario, RunResult};
 use locklab_core::lock_review::Program;
 use locklab_core::locks::LockSpec;
 use locklab_core::race::{RaceOptions, RaceReport, Spec};

@@ -1,5 +1,7 @@
 //! Verdicts, witnesses and overhead in the comparison matrix.
 
+use locklab_core::api::compare::{CompareCell, CompareJob, CompareReport, CompareRequest, LockSelector};
+use locklab_core::api::{Job, StopReason, run_job};
 use locklab_core::checker;
 use locklab_core::compare::{
     Cell, CellResult, CellVerdict, FailureMode, Inapplicable, Mechanism, Overhead, Timing, Untested, Witness,
@@ -7,8 +9,6 @@ use locklab_core::compare::{
 };
 use locklab_core::history::{ClientStep, History};
 use locklab_core::i18n::{Language, Localize};
-use locklab_core::jobs::compare::{CompareCell, CompareJob, CompareReport, CompareRequest, LockSelector};
-use locklab_core::jobs::{Job, StopReason, run_job};
 use locklab_core::locks::{self, LockCategory};
 use locklab_core::scenario::{Scenario, library, set};
 use locklab_core::time::Span;

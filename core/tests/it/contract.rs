@@ -12,7 +12,7 @@ mod stopped;
 
 use std::collections::BTreeSet;
 
-use locklab_core::jobs::{Job, run_job};
+use locklab_core::api::{Job, run_job};
 use locklab_core::lock_review::{
     Finding, FindingClass, ReviewExtent, ReviewJob, ReviewReport, ReviewRequest, ReviewedLock,
 };

@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
+use locklab_core::api::compare::LockSelector;
+use locklab_core::api::design::{DesignCell, DesignReport, DesignRequest, review_design};
+use locklab_core::api::{self, Error, RunSpec, ScenarioSource};
 use locklab_core::checker::RunVerdict;
 use locklab_core::choices::Choices;
 use locklab_core::compare::design::{Condition, DesignChange, MeasuredSystem, System};
 use locklab_core::compare::{CellVerdict, FailureMode, Protection};
-use locklab_core::jobs::compare::LockSelector;
-use locklab_core::jobs::design::{DesignCell, DesignReport, DesignRequest, review_design};
-use locklab_core::jobs::{self, Error, RunSpec, ScenarioSource};
 use locklab_core::scenario::{Scenario, format_faults};
 use locklab_core::simulator::Plan;
 use locklab_core::{ReplayCode, find_lock};
@@ -47,7 +47,7 @@ fn verdict(settings: &str, condition: Condition) -> CellVerdict {
 fn replay(cell: &DesignCell) -> Option<RunVerdict> {
     let code: ReplayCode = cell.replay_code.as_ref()?.parse().unwrap();
     let (spec, _) = RunSpec::from_replay_code::<Error>(&code, |_| unreachable!("the scenario is embedded")).unwrap();
-    let result = jobs::run(&spec).unwrap_or_else(|error| panic!("{}: {error}", cell.condition));
+    let result = api::run(&spec).unwrap_or_else(|error| panic!("{}: {error}", cell.condition));
     assert_eq!(result.verify_replay(&code), None, "{}", cell.condition);
     result.verdict()
 }
@@ -125,7 +125,7 @@ fn an_update_that_redis_forgets_is_lost() {
         let run = |faults: &str| {
             let clients = format!("A.steps={steps} ; A.starts=2s ; B.steps={steps} ; B.starts=5s");
             let scenario = scenario(&format!("{in_redis} ; servers.lag=1s ; {clients} ; fault={faults}"));
-            jobs::run(&RunSpec::from(&scenario)).unwrap().verdict()
+            api::run(&RunSpec::from(&scenario)).unwrap().verdict()
         };
         assert_eq!(run("[{failover='replica-1',at='2.5s'}]"), Some(RunVerdict::DataCorrupted), "{steps}");
         assert_ne!(run("[{failover='replica-1',at='4s'}]"), Some(RunVerdict::DataCorrupted), "{steps}");
@@ -145,7 +145,7 @@ fn a_crash_between_two_effects_needs_redelivery_and_keys() {
         let finding =
             MeasuredSystem::new(system(settings)).unwrap().evaluate(Condition::Mode(FailureMode::CrashHolding));
         assert_eq!(finding.result.verdict, expected, "{settings}");
-        let replayed = jobs::run(&RunSpec::from(&finding.worst_run.unwrap())).unwrap().verdict();
+        let replayed = api::run(&RunSpec::from(&finding.worst_run.unwrap())).unwrap().verdict();
         assert_eq!(replayed == Some(RunVerdict::HalfDone), expected == CellVerdict::HalfDone, "{settings}");
     }
 }

@@ -1,10 +1,10 @@
 //! The design review's search: what it recommends, and attacks on its recommendations.
 
+use locklab_core::api::design::{DesignJob, DesignReport, DesignRequest, RecommendationKind, review_design};
+use locklab_core::api::explore::ExploreRequest;
+use locklab_core::api::{self, Job, RunSpec, ScenarioSource, StopReason, run_job};
 use locklab_core::checker::RunVerdict;
 use locklab_core::compare::design::{DesignChange, MeasuredSystem, Review, System};
-use locklab_core::jobs::design::{DesignJob, DesignReport, DesignRequest, RecommendationKind, review_design};
-use locklab_core::jobs::explore::ExploreRequest;
-use locklab_core::jobs::{self, Job, RunSpec, ScenarioSource, StopReason, run_job};
 use locklab_core::scenario::Scenario;
 use locklab_core::simulator::parse_budget;
 use proptest::prelude::Strategy;
@@ -175,7 +175,7 @@ fn a_fault_stays_at_its_step_when_the_steps_change_places() {
 fn search_finds_damage(scenario: &Scenario) -> bool {
     ["none", "crash=1", "pause=1", "drop-reply=1"].into_iter().any(|budget| {
         let faults = Some(parse_budget(budget).unwrap());
-        let report = jobs::explore(&ExploreRequest { faults, ..ExploreRequest::new(RunSpec::from(scenario)) }).unwrap();
+        let report = api::explore(&ExploreRequest { faults, ..ExploreRequest::new(RunSpec::from(scenario)) }).unwrap();
         matches!(report.run_verdict, RunVerdict::DataCorrupted | RunVerdict::HalfDone)
     })
 }

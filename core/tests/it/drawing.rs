@@ -1,10 +1,10 @@
 //! The SVG timeline and the state diagram of the built-in scenarios.
 
+use locklab_core::api::{RunSpec, ScenarioSource};
 use locklab_core::checker::{Property, check};
 use locklab_core::choices::Choices;
 use locklab_core::history::History;
 use locklab_core::i18n::Language;
-use locklab_core::jobs::{RunSpec, ScenarioSource};
 use locklab_core::scenario::library;
 use locklab_core::simulator;
 use locklab_core::time::Time;

@@ -1,8 +1,8 @@
 //! Scenarios, comparisons, searches and reviews share one vocabulary of faults.
 
+use locklab_core::api::{Job, run_job};
 use locklab_core::compare::FailureMode;
 use locklab_core::explain::CauseKind;
-use locklab_core::jobs::{Job, run_job};
 use locklab_core::lock_review::{ReviewExtent, ReviewJob, ReviewRequest, ReviewedLock};
 use locklab_core::scenario::{FaultType, Scenario, library};
 use locklab_core::simulator::{FaultClass, parse_budget};

@@ -1,6 +1,6 @@
 //! Every setting acts, is rejected or is reported.
 
-use locklab_core::jobs::{self, CheckedRun, LoadedScenario, RunSpec, ScenarioSource};
+use locklab_core::api::{self, CheckedRun, LoadedScenario, RunSpec, ScenarioSource};
 use locklab_core::scenario::{ExecutionMode, file_keys, library};
 
 const SETTINGS: &str = include_str!("data/settings.txt");
@@ -51,8 +51,8 @@ fn key(setting: &str) -> &str {
 
 /// Returns `None` if the settings are rejected.
 fn run(lock: &str, settings: &[String]) -> Option<CheckedRun> {
-    let (scenario, overrides) = (ScenarioSource::new("base", SCENARIO), jobs::parse_overrides(settings).unwrap());
-    jobs::run(&RunSpec { lock: Some(lock.into()), overrides, ..RunSpec::new(scenario) }).ok()?.checked().cloned()
+    let (scenario, overrides) = (ScenarioSource::new("base", SCENARIO), api::parse_overrides(settings).unwrap());
+    api::run(&RunSpec { lock: Some(lock.into()), overrides, ..RunSpec::new(scenario) }).ok()?.checked().cloned()
 }
 
 #[test]

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 
 use expect_test::expect_file;
-use locklab_core::jobs::{Job, run_job};
+use locklab_core::api::{Job, run_job};
 use locklab_core::lock_review::{
     Finding, FindingClass, ReviewExtent, ReviewJob, ReviewReport, ReviewRequest, ReviewedLock, TrialStatus,
 };

@@ -4,11 +4,11 @@
 
 use std::sync::Arc;
 
+use locklab_core::api::{Job, run_job};
 use locklab_core::checker::{self, Property};
 use locklab_core::choices::Choices;
 use locklab_core::compare::{Cell, FailureMode, Timing, find_mechanisms};
 use locklab_core::history::{ClientStep, Guard, History, Machine, Margins, RenewalMargin};
-use locklab_core::jobs::{Job, run_job};
 use locklab_core::lock_review::{ReviewJob, ReviewRequest, ReviewedLock};
 use locklab_core::scenario::{ClientSettings, Fault, FaultKind, FaultTime, LinkSettings, MessageDirection, Scenario};
 use locklab_core::simulator::planner::{Activity, ClientPhase, InjectionPoint, faults, injection_points};

@@ -1,8 +1,8 @@
 //! Tests of scenarios that are built, changed and written as values.
 
 use expect_test::expect;
+use locklab_core::api::{self, LoadedScenario, RunSpec, ScenarioSource};
 use locklab_core::history::{CellId, ClientStep};
-use locklab_core::jobs::{self, LoadedScenario, RunSpec, ScenarioSource};
 use locklab_core::locks::{self, LockSpec};
 use locklab_core::replay::{ChoiceSpec, ScenarioRef};
 use locklab_core::scenario::{ClientSettings, FaultKind, FaultTime, Milestone, Scenario, Topology, library};
@@ -30,8 +30,8 @@ fn paused_holder() -> Scenario {
 fn run_and_replay(loaded: &LoadedScenario) -> ScenarioRef {
     let result = loaded.run(lock(), ChoiceSpec::Defaults).expect("supported commands");
     let code = result.replay_code().expect("the lock applies");
-    let (spec, _) = RunSpec::from_replay_code::<jobs::Error>(code, |_| unreachable!("no file")).expect("a valid code");
-    assert_eq!(jobs::run(&spec).expect("a valid spec").verify_replay(code), None);
+    let (spec, _) = RunSpec::from_replay_code::<api::Error>(code, |_| unreachable!("no file")).expect("a valid code");
+    assert_eq!(api::run(&spec).expect("a valid spec").verify_replay(code), None);
     code.scenario.clone()
 }
 

@@ -1,7 +1,7 @@
 //! Tests that a short report keeps the answer at any width, and that its timeline reads without a guide.
 
+use locklab_core::api::{self, RunResult, RunSpec, ScenarioSource};
 use locklab_core::i18n::Language;
-use locklab_core::jobs::{self, RunResult, RunSpec, ScenarioSource};
 use locklab_core::scenario::library;
 use locklab_core::view::document::{Document, Extent};
 use locklab_core::view::{self, Highlight, Scene};
@@ -9,7 +9,7 @@ use locklab_core::view::{self, Highlight, Scene};
 use crate::support;
 
 fn run(name: &str) -> RunResult {
-    jobs::run(&RunSpec::new(ScenarioSource::built_in(name).unwrap())).unwrap()
+    api::run(&RunSpec::new(ScenarioSource::built_in(name).unwrap())).unwrap()
 }
 
 fn scene(text: &str, lock: &str) -> Scene {

@@ -1,11 +1,11 @@
 //! A run or search that reaches a command which is not modelled gets no verdict.
 
+use locklab_core::api::compare::{CompareJob, CompareRequest, LockSelector};
+use locklab_core::api::explore::{ExploreJob, ExploreRequest};
+use locklab_core::api::{Job, RunSpec, ScenarioSource, run_job};
 use locklab_core::checker::Property;
 use locklab_core::choices::Choices;
 use locklab_core::compare::FailureMode;
-use locklab_core::jobs::compare::{CompareJob, CompareRequest, LockSelector};
-use locklab_core::jobs::explore::{ExploreJob, ExploreRequest};
-use locklab_core::jobs::{Job, RunSpec, ScenarioSource, run_job};
 use locklab_core::locks::{self, LockSpec};
 use locklab_core::scenario::Scenario;
 use locklab_core::search::{Search, SearchAnswer, SearchProgress};

@@ -1,8 +1,8 @@
 //! Reports as web pages. The tests of audits and of the built-in locks also pass their reports to [`assert_web_style`].
 
+use locklab_core::api::{Job, StopReason, run_job};
 use locklab_core::audit::Audit;
 use locklab_core::i18n::Language;
-use locklab_core::jobs::{Job, StopReason, run_job};
 use locklab_core::lock_review::{self, ReviewJob, ReviewRequest, ReviewVerdict, ReviewedLock};
 use locklab_core::view::document::{Document, Embedding, Extent};
 

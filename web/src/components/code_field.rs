@@ -1,6 +1,6 @@
 //! A text area with line numbers, marked lines and syntax highlighting.
 
-use locklab_core::jobs::Error;
+use locklab_core::api::Error;
 use yew::{Html, classes, html};
 
 use crate::state::TokenKind;

@@ -1,7 +1,7 @@
 //! A dismissible error notice.
 
+use locklab_core::api::Error;
 use locklab_core::i18n::Language;
-use locklab_core::jobs::Error;
 use yew::{Callback, Html, html};
 
 use crate::messages::messages;

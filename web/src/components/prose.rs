@@ -1,7 +1,7 @@
 //! Renders lesson Markdown as virtual DOM nodes. Raw HTML is displayed as text, and links as their labels.
 
+use locklab_core::api::CoverageReport;
 use locklab_core::i18n::{Language, Text};
-use locklab_core::jobs::CoverageReport;
 use locklab_core::tr;
 use locklab_core::view::svg::client_class;
 use pulldown_cmark::{Event, OffsetIter, Parser, Tag};

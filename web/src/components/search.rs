@@ -1,7 +1,7 @@
 //! The progress and the result of "Find a failure".
 
+use locklab_core::api::explore::{ExploreReport, SearchVerdict};
 use locklab_core::i18n::{Language, Text};
-use locklab_core::jobs::explore::{ExploreReport, SearchVerdict};
 use locklab_core::tr;
 use yew::{Callback, Html, classes, html};
 

@@ -2,8 +2,8 @@
 
 use std::sync::{Arc, LazyLock};
 
+use locklab_core::api::Error;
 use locklab_core::i18n::{Language, Text};
-use locklab_core::jobs::Error;
 use locklab_core::replay::{pack_text, unpack_text};
 use locklab_core::teach::lesson::{Lesson, LessonError, with_own_scenarios};
 use locklab_core::tr;

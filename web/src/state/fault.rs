@@ -2,9 +2,9 @@
 //!
 //! The timeline has a lane for each machine. It draws a fault as a bar if it lasts for some time, or else as a mark.
 
+use locklab_core::api::Error;
 use locklab_core::history::{EventKind, Machine};
 use locklab_core::i18n::Text;
-use locklab_core::jobs::Error;
 use locklab_core::replay::Override;
 use locklab_core::scenario::{self, Fault, FaultKind, FaultTime, FaultType, Trigger};
 use locklab_core::time::{Span, Time};

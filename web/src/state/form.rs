@@ -1,8 +1,8 @@
 //! The edits that the design review's form makes to a scenario's text. They keep everything else in it.
 
+use locklab_core::api::Error;
 use locklab_core::history::{ClientStep, ResourceKind};
 use locklab_core::i18n::Message;
-use locklab_core::jobs::Error;
 use locklab_core::scenario::{
     ClientSettings, DuplicateCost, EditKind, Fault, FaultKind, FaultTime, Milestone, Scenario, Trigger, set,
 };

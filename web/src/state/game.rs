@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
-use locklab_core::jobs::Error;
+use locklab_core::api::Error;
 use locklab_core::teach::game::{Level, Move, Play};
 use locklab_core::tr;
 

@@ -4,8 +4,8 @@
 
 use std::rc::Rc;
 
+use locklab_core::api::Error;
 use locklab_core::history::History;
-use locklab_core::jobs::Error;
 use locklab_core::lock_review::ReviewedLock;
 
 use super::review::pasted_definition;

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use locklab_core::jobs::Error;
+use locklab_core::api::Error;
 
 use crate::worker::{JobProgress, WorkerMessage};
 

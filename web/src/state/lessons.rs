@@ -6,7 +6,7 @@
 use std::rc::Rc;
 use std::sync::Arc;
 
-use locklab_core::jobs::Error;
+use locklab_core::api::Error;
 use locklab_core::teach::game::{LEVELS, Level};
 use serde::{Deserialize, Serialize};
 

@@ -6,10 +6,10 @@
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
+use locklab_core::api::Error;
+use locklab_core::api::compare::CompareCell;
 use locklab_core::compare::{FailureMode, Mechanism, find_mechanisms, mechanisms, trade_offs};
 use locklab_core::i18n::{Language, Message as Label, Text};
-use locklab_core::jobs::Error;
-use locklab_core::jobs::compare::CompareCell;
 use locklab_core::msg;
 
 use super::{State, View};

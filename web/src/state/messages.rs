@@ -1,7 +1,7 @@
 //! Error messages of the reducer, and the summary of a scenario's modifications.
 
+use locklab_core::api::{Error, RunSpec};
 use locklab_core::i18n::Text;
-use locklab_core::jobs::{Error, RunSpec};
 use locklab_core::replay::ChoiceSpec;
 use locklab_core::scenario::{Scenario, library};
 use locklab_core::search::fault_class;

@@ -76,8 +76,8 @@ pub use work::Work;
 
 use std::rc::Rc;
 
+use locklab_core::api::{Error, ReplayWarning};
 use locklab_core::i18n::Language;
-use locklab_core::jobs::{Error, ReplayWarning};
 use locklab_core::replay::Override;
 use locklab_core::time::Time;
 use locklab_core::view::svg::{Detail, Theme};

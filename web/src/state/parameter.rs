@@ -4,9 +4,9 @@
 
 use std::fmt;
 
+use locklab_core::api::Error;
 use locklab_core::history::{ClientStep, Header};
 use locklab_core::i18n::{Language, Localize, Text};
-use locklab_core::jobs::Error;
 use locklab_core::locks::{self, LockParameter};
 use locklab_core::replay::Override;
 use locklab_core::scenario::{FaultKind, Scenario, Topology, fault_table_number, format_steps, set};

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use locklab_core::jobs::Error;
+use locklab_core::api::Error;
 use locklab_core::lock_review::{ReviewReport, ReviewRequest, ReviewedLock};
 use locklab_core::locks::{self, Implementation};
 use locklab_core::scenario::Scenario;

@@ -5,11 +5,11 @@
 
 use std::rc::Rc;
 
+use locklab_core::api::{CheckedRun, CoverageReport, Error, LoadedScenario, RunResult, RunSpec, RunStatus};
 use locklab_core::checker::{Property, Report};
 use locklab_core::explain::Explanation;
 use locklab_core::history::{EndReason, EventKind, History};
 use locklab_core::i18n::{Language, Text};
-use locklab_core::jobs::{CheckedRun, CoverageReport, Error, LoadedScenario, RunResult, RunSpec, RunStatus};
 use locklab_core::locks;
 use locklab_core::replay::Checksum;
 use locklab_core::scenario::Scenario;

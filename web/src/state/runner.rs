@@ -5,8 +5,8 @@
 
 use std::rc::Rc;
 
+use locklab_core::api::{Error, RunSpec};
 use locklab_core::i18n::Text;
-use locklab_core::jobs::{Error, RunSpec};
 
 use super::{Action, Draft, LoadedRun, Panel, RunSource, State, View, WORK_ROUTE, messages};
 use crate::worker::{JobRequest, Simulation, WorkerMessage};

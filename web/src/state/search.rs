@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use locklab_core::jobs::explore::{ExploreReport, ExploreRequest};
+use locklab_core::api::explore::{ExploreReport, ExploreRequest};
 use locklab_core::search::scenario_budget;
 use locklab_core::simulator::{FaultBudget, FaultClass};
 

@@ -2,8 +2,8 @@
 
 use std::rc::Rc;
 
+use locklab_core::api::{Error, ReplayWarning, RunSpec, ScenarioSource};
 use locklab_core::history::History;
-use locklab_core::jobs::{Error, ReplayWarning, RunSpec, ScenarioSource};
 use locklab_core::replay::{Checksum, ChoiceSpec, Override, ReplayCode};
 use locklab_core::scenario::{Scenario, library};
 

@@ -1,7 +1,7 @@
 //! Lays out a design review for the page.
 
+use locklab_core::api::design::DesignReport;
 use locklab_core::i18n::Text;
-use locklab_core::jobs::design::DesignReport;
 use locklab_core::view::document::{Document, Embedding};
 use serde::{Deserialize, Serialize};
 

@@ -2,9 +2,9 @@
 
 use std::rc::Rc;
 
+use locklab_core::api::compare::CompareCell;
+use locklab_core::api::{self, Error, StopReason, TaskProgress};
 use locklab_core::compare::{self, Cell};
-use locklab_core::jobs::compare::CompareCell;
-use locklab_core::jobs::{self, Error, StopReason, TaskProgress};
 use locklab_core::search::Cost;
 use serde::{Deserialize, Serialize};
 
@@ -43,7 +43,7 @@ impl<'a> Driver<'a> {
         Driver { time_limit: millis, ..self }
     }
 
-    pub fn run<J: jobs::Job>(mut self, mut job: J) -> Result<Rc<J::Report>, Error> {
+    pub fn run<J: api::Job>(mut self, mut job: J) -> Result<Rc<J::Report>, Error> {
         let start = self.last_update;
         let mut progress = JobProgress::default();
         loop {

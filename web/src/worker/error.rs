@@ -1,6 +1,6 @@
 //! Job failures that are specific to the browser, and their messages.
 
-use locklab_core::jobs::Error;
+use locklab_core::api::Error;
 use locklab_core::tr;
 
 use super::WorkerMessage;

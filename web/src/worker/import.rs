@@ -1,8 +1,8 @@
 //! Validates an untrusted file in a worker, so that a hang or panic cannot freeze the page.
 
+use locklab_core::api::{CheckedRun, Error};
 use locklab_core::history::History;
 use locklab_core::i18n::Language;
-use locklab_core::jobs::{CheckedRun, Error};
 use locklab_core::lock_review::ReviewReport;
 use locklab_core::view;
 

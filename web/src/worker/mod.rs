@@ -18,11 +18,11 @@ pub use run::{FinishedRun, MAX_STEPS, Simulation};
 
 use std::rc::Rc;
 
+use locklab_core::api::compare::CompareCell;
+use locklab_core::api::design::{DesignJob, DesignRequest};
+use locklab_core::api::explore::{ExploreJob, ExploreReport, ExploreRequest};
+use locklab_core::api::{Error, RunSpec};
 use locklab_core::compare::FailureMode;
-use locklab_core::jobs::compare::CompareCell;
-use locklab_core::jobs::design::{DesignJob, DesignRequest};
-use locklab_core::jobs::explore::{ExploreJob, ExploreReport, ExploreRequest};
-use locklab_core::jobs::{Error, RunSpec};
 use locklab_core::lock_review::{ReviewJob, ReviewReport, ReviewRequest};
 use serde::{Deserialize, Serialize};
 

@@ -1,10 +1,10 @@
 //! Simulates one run.
 
 use locklab_core::ReplayCode;
+use locklab_core::api::{CheckedRun, Error, PreparedRun, Reproducibility, RunSpec, RunStatus};
 use locklab_core::explain::Explanation;
 use locklab_core::history::History;
 use locklab_core::i18n::Text;
-use locklab_core::jobs::{CheckedRun, Error, PreparedRun, Reproducibility, RunSpec, RunStatus};
 use locklab_core::scenario::IgnoredSetting;
 use serde::{Deserialize, Serialize};
 

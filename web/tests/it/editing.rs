@@ -1,5 +1,5 @@
+use locklab_core::api::Error;
 use locklab_core::i18n::Language;
-use locklab_core::jobs::Error;
 use locklab_core::replay::Override;
 use locklab_core::scenario::{Scenario, library, set};
 use locklab_core::time::Span;

@@ -1,6 +1,6 @@
+use locklab_core::api::Error;
 use locklab_core::history::History;
 use locklab_core::i18n::Language;
-use locklab_core::jobs::Error;
 use locklab_core::time::Time;
 use locklab_core::view::{BarKind, LaneOwner};
 use locklab_core::wire::ClientId;

@@ -1,6 +1,6 @@
+use locklab_core::api::Error;
 use locklab_core::compare::{FailureMode, mechanisms};
 use locklab_core::i18n::{Language, Text};
-use locklab_core::jobs::Error;
 use locklab_web::worker::{JobRequest, WorkerMessage};
 use locklab_web::{Action, MatrixAction, State, View};
 

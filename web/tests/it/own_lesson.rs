@@ -1,7 +1,7 @@
 //! A teacher's own lesson, and handouts.
 
+use locklab_core::api::Error;
 use locklab_core::i18n::Language;
-use locklab_core::jobs::Error;
 use locklab_web::{Action, COURSE, ImportAction, Runner, RunnerAction, State};
 
 use crate::worker::run_job;

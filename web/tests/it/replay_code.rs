@@ -1,5 +1,5 @@
+use locklab_core::api::{Error, RunSpec};
 use locklab_core::i18n::Language;
-use locklab_core::jobs::{Error, RunSpec};
 use locklab_core::replay::Override;
 use locklab_core::scenario::library;
 use locklab_web::{Action, LoadedRun, RunSource, State};

@@ -1,6 +1,6 @@
+use locklab_core::api::Error;
 use locklab_core::choices::Choices;
 use locklab_core::i18n::Language;
-use locklab_core::jobs::Error;
 use locklab_core::scenario::{Scenario, library};
 use locklab_core::{locks, simulator};
 use locklab_web::{Action, LoadedRun, MAX_STEPS, RunSource, State};

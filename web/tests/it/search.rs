@@ -1,5 +1,5 @@
-use locklab_core::jobs::explore::ExploreJob;
-use locklab_core::jobs::{self, Job as _, StopReason};
+use locklab_core::api::explore::ExploreJob;
+use locklab_core::api::{self, Job as _, StopReason};
 use locklab_web::worker::{JobProgress, JobRequest, WorkerMessage};
 use locklab_web::{Action, JobStatus, SearchAction, State};
 
@@ -36,11 +36,11 @@ fn stopping_or_changing_the_run_ends_a_search() {
 }
 
 #[test]
-fn a_search_that_runs_out_of_memory_is_unknown_and_shows_its_bounds() -> Result<(), jobs::Error> {
+fn a_search_that_runs_out_of_memory_is_unknown_and_shows_its_bounds() -> Result<(), api::Error> {
     let state = start_search();
     let Some(JobRequest::Explore(request)) = state.search_job() else { panic!("a search is running") };
     let mut job = ExploreJob::new(&request)?;
-    jobs::run_job(&mut job, &mut |_| Some(StopReason::Memory));
+    api::run_job(&mut job, &mut |_| Some(StopReason::Memory));
     let html = render(receive(state, WorkerMessage::Explore(job.report()?.into())));
     assert!(html.contains("Unknown: memory limit") && html.contains("Faults: "));
     Ok(())

@@ -1,10 +1,10 @@
 use std::cell::Cell;
 
+use locklab_core::api::explore::{ExploreRequest, SearchVerdict};
+use locklab_core::api::{RunSpec, ScenarioSource};
 use locklab_core::checker::Property;
 use locklab_core::compare::{self, CellVerdict, FailureMode};
 use locklab_core::i18n::Language;
-use locklab_core::jobs::explore::{ExploreRequest, SearchVerdict};
-use locklab_core::jobs::{RunSpec, ScenarioSource};
 use locklab_core::simulator::parse_budget;
 use locklab_web::worker::{self, JobRequest, WorkerMessage};
 use locklab_web::{Action, State};

@@ -11,7 +11,7 @@ use std::sync::OnceLock;
 
 use locklab_core::i18n::Text;
 use locklab_core::simulator::NotApplicable;
-use locklab_core::{jobs, tr};
+use locklab_core::{api, tr};
 
 /// The number of characters of an error reply that a message shows.
 const MAX_REPLY_CHARS: usize = 300;
@@ -164,8 +164,8 @@ impl From<NotApplicable> for LiveError {
     }
 }
 
-impl From<LiveError> for jobs::Error {
-    fn from(LiveError { kind, message, hint }: LiveError) -> jobs::Error {
+impl From<LiveError> for api::Error {
+    fn from(LiveError { kind, message, hint }: LiveError) -> api::Error {
         use LiveErrorKind as Kind;
         match kind {
             Kind::NotApplicable
@@ -173,7 +173,7 @@ impl From<LiveError> for jobs::Error {
             | Kind::InvalidInput
             | Kind::AdapterExited
             | Kind::WarmUpFailed
-            | Kind::CallFailed => jobs::Error::Invalid { message, hint },
+            | Kind::CallFailed => api::Error::Invalid { message, hint },
             Kind::NotInstalled { .. }
             | Kind::NotStarted
             | Kind::Unreachable
@@ -181,7 +181,7 @@ impl From<LiveError> for jobs::Error {
             | Kind::Refused
             | Kind::Late
             | Kind::ProxyFault
-            | Kind::Other => jobs::Error::Server { message, hint },
+            | Kind::Other => api::Error::Server { message, hint },
         }
     }
 }

@@ -38,7 +38,7 @@ mod turns;
 pub use console::Console;
 
 use locklab_core::race::{Conditions, ProxiedService, RaceOptions, RaceReport, RaceSearch, Spec};
-use locklab_core::{jobs, tr};
+use locklab_core::{api, tr};
 
 use self::application::Application;
 use self::comparer::Comparer;
@@ -54,7 +54,7 @@ use crate::net::endpoint::shell_word;
 /// Fails if the application cannot be run, if its check fails without concurrency, or if the user interrupts before
 /// the first trial. A race that has been found is reported in spite of a later error, unless a database cannot be
 /// restored.
-pub fn race(spec: &Spec, options: &RaceOptions, console: &dyn Console) -> Result<RaceReport, jobs::Error> {
+pub fn race(spec: &Spec, options: &RaceOptions, console: &dyn Console) -> Result<RaceReport, api::Error> {
     let prepared = Application::prepare(spec, options, console);
     let mut application = prepared.map_err(|stop| into_error(or_interrupt(stop, console)))?;
     let result = search(&mut application).map_err(|stop| or_interrupt(stop, console));
@@ -67,9 +67,9 @@ fn or_interrupt(stop: Stop, console: &dyn Console) -> Stop {
     if console.is_interrupted() { Stop::Interrupted } else { stop }
 }
 
-fn into_error(stop: Stop) -> jobs::Error {
+fn into_error(stop: Stop) -> api::Error {
     match stop {
-        Stop::Interrupted => jobs::Error::Server { message: tr!("interrupted before the first trial"), hint: None },
+        Stop::Interrupted => api::Error::Server { message: tr!("interrupted before the first trial"), hint: None },
         Stop::ServerExited(error) => error.into(),
         Stop::Failed(error) => error,
     }

@@ -3,7 +3,7 @@
 use std::net::SocketAddr;
 
 use locklab_core::i18n::Text;
-use locklab_core::{jobs, tr};
+use locklab_core::{api, tr};
 
 use crate::error::{LiveError, LiveErrorKind};
 
@@ -13,7 +13,7 @@ pub enum Stop {
     Interrupted,
     /// One of the application's servers has exited. That is expected after some faults.
     ServerExited(LiveError),
-    Failed(jobs::Error),
+    Failed(api::Error),
 }
 
 impl Stop {
@@ -41,8 +41,8 @@ impl From<LiveError> for Stop {
     }
 }
 
-impl From<jobs::Error> for Stop {
-    fn from(error: jobs::Error) -> Stop {
+impl From<api::Error> for Stop {
+    fn from(error: api::Error) -> Stop {
         Stop::Failed(error)
     }
 }

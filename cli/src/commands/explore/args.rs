@@ -1,7 +1,7 @@
 //! Arguments of `locklab explore`.
 
 use clap::Args;
-use locklab_core::jobs::Shard;
+use locklab_core::api::Shard;
 
 use crate::input::options::{ScenarioArgs, integer_in, parse_shard, parse_size};
 use crate::output::destination::OutputArgs;

@@ -6,9 +6,9 @@ pub use args::ExploreArgs;
 use std::io::IsTerminal;
 use std::time::{Duration, Instant};
 
+use locklab_core::api::explore::{ExploreJob, ExploreRequest};
+use locklab_core::api::{self, Job, RunSpec, Shard, StopReason};
 use locklab_core::i18n::Language;
-use locklab_core::jobs::explore::{ExploreJob, ExploreRequest};
-use locklab_core::jobs::{self, Job, RunSpec, Shard, StopReason};
 use locklab_core::search::Arrivals;
 use locklab_core::time::Span;
 use locklab_core::tr;
@@ -62,7 +62,7 @@ fn requests(selection: &Selection, args: &ExploreArgs, language: Language) -> Re
         faults: args.faults.as_deref().map(fault_budget).transpose()?,
         arrivals: if args.scripted_starts { Arrivals::Scripted } else { Arrivals::Free },
         clients: args.clients,
-        properties: jobs::parse_properties(&args.properties)?,
+        properties: api::parse_properties(&args.properties)?,
         split_after: args.split_after,
     };
     template.reject_fault_overrides()?;

@@ -6,9 +6,9 @@ mod messages;
 use std::path::PathBuf;
 
 use clap::Args;
+use locklab_core::api::compare::{CompareJob, CompareRequest, CompareShard};
+use locklab_core::api::explore::{ExploreJob, ExploreRequest, ExploreShard};
 use locklab_core::i18n::Language;
-use locklab_core::jobs::compare::{CompareJob, CompareRequest, CompareShard};
-use locklab_core::jobs::explore::{ExploreJob, ExploreRequest, ExploreShard};
 
 use crate::error::{CliError, Exit};
 use crate::execution::shard_file::{JobKind, ShardFile};

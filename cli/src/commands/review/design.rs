@@ -2,9 +2,9 @@
 
 use std::path::Path;
 
+use locklab_core::api::design::{DesignJob, DesignReport, DesignRequest, RecommendationKind};
+use locklab_core::api::{Job, RunSpec};
 use locklab_core::i18n::Language;
-use locklab_core::jobs::design::{DesignJob, DesignReport, DesignRequest, RecommendationKind};
-use locklab_core::jobs::{Job, RunSpec};
 use locklab_core::tr;
 use locklab_core::view::document::Document;
 

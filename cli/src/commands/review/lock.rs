@@ -2,8 +2,8 @@
 
 use std::path::Path;
 
+use locklab_core::api::Job;
 use locklab_core::i18n::Language;
-use locklab_core::jobs::Job;
 use locklab_core::lock_review::{Deployment, ReviewJob, ReviewReport, ReviewRequest, ReviewVerdict, ReviewedLock};
 use locklab_core::view::document::Extent;
 use locklab_core::{locks, tr};

@@ -4,8 +4,8 @@ use std::sync::mpsc::{self, RecvTimeoutError};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use locklab_core::api::{RunResult, StopReason};
 use locklab_core::i18n::Language;
-use locklab_core::jobs::{RunResult, StopReason};
 
 use super::RunArgs;
 use super::cases::Case;

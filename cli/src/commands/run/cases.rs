@@ -1,6 +1,6 @@
 //! Loads the scenarios of `locklab run` with their locks, and plans the report.
 
-use locklab_core::jobs::{LoadedScenario, ScenarioSource};
+use locklab_core::api::{LoadedScenario, ScenarioSource};
 use locklab_core::locks::LockSpec;
 use locklab_core::replay::Override;
 use unicode_width::UnicodeWidthStr;

@@ -7,8 +7,8 @@ mod background;
 mod cases;
 mod unavailable;
 
+use locklab_core::api::RunResult;
 use locklab_core::i18n::Language;
-use locklab_core::jobs::RunResult;
 use locklab_core::tr;
 
 use self::unavailable::ServerErrors;

@@ -3,10 +3,10 @@
 //! A report's `verdict` says whether the properties hold within the bounds, which are the limits of the search. Its
 //! `run_verdict` also considers the effect on the data, and ranks the reports from worst to best.
 
+use locklab_core::api::explore::{ExploreReport, ExploreRequest, SearchVerdict};
+use locklab_core::api::{CheckedRun, RunResult, ScenarioSource, Verdicts, subject};
 use locklab_core::checker::Property;
 use locklab_core::i18n::Text;
-use locklab_core::jobs::explore::{ExploreReport, ExploreRequest, SearchVerdict};
-use locklab_core::jobs::{CheckedRun, RunResult, ScenarioSource, Verdicts, subject};
 use locklab_core::search::Bound;
 use locklab_core::tr;
 use locklab_core::view::document::{Document, Extent, Inline, TextTone};

@@ -2,7 +2,7 @@
 
 pub mod explore;
 
-use locklab_core::jobs::CounterexampleReport;
+use locklab_core::api::CounterexampleReport;
 use locklab_core::view::document::Document;
 
 /// Adds the start times and faults of a counterexample and the command that replays it.

@@ -1,7 +1,7 @@
 //! Renders a comparison as CSV, with one record per cell.
 
+use locklab_core::api::compare::CompareReport;
 use locklab_core::i18n::{Language, Localize};
-use locklab_core::jobs::compare::CompareReport;
 use serde::Serialize;
 
 use crate::output::data;

@@ -3,12 +3,12 @@
 //! A *mechanism* is a lock with a resource guard, such as `fenced+fencing`, and a *cell* is its result under one
 //! failure mode. The table is transposed: each [`CompareRow`] of the report is a column here.
 
+use locklab_core::api::compare::{CompareCell, CompareReport, CompareRequest, CompareRow};
 use locklab_core::checker::Amount;
 use locklab_core::compare::{CellVerdict, FailureMode, Timing, counter_note, failover_note, workload_note};
 use locklab_core::i18n::{Language, Text};
-use locklab_core::jobs::compare::{CompareCell, CompareReport, CompareRequest, CompareRow};
 use locklab_core::view::document::{Document, Extent, Inline, Priority, Table, TextTone};
-use locklab_core::{jobs, tr};
+use locklab_core::{api, tr};
 
 use super::messages;
 use crate::error::CliError;
@@ -77,7 +77,7 @@ impl<'a> FinishedComparison<'a> {
             self.write_warning(&mut doc);
             write_details(&mut doc, row, cell, /* verbose */ false);
             if let Some(code) = &cell.replay_code
-                && let Some(run) = jobs::run(&replay::load(code, language)?.0)?.checked()
+                && let Some(run) = api::run(&replay::load(code, language)?.0)?.checked()
             {
                 doc.gap();
                 run.write_cause_and_timeline(&mut doc);

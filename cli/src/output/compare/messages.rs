@@ -1,7 +1,7 @@
 //! Headings and notes for comparison tables.
 
+use locklab_core::api::compare::{CompareCell, CompareReport, CompareRow};
 use locklab_core::i18n::Text;
-use locklab_core::jobs::compare::{CompareCell, CompareReport, CompareRow};
 use locklab_core::tr;
 
 pub fn cell_heading(row: &CompareRow, cell: &CompareCell) -> Text {

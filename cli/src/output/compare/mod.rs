@@ -4,8 +4,8 @@ mod csv;
 mod document;
 mod messages;
 
+use locklab_core::api::compare::{CompareReport, CompareRequest};
 use locklab_core::i18n::Language;
-use locklab_core::jobs::compare::{CompareReport, CompareRequest};
 
 use self::document::FinishedComparison;
 use super::data;

@@ -1,10 +1,10 @@
 //! The accounting of a run in the JSON report, with its ids resolved to names.
 
+use locklab_core::api::CheckedRun;
 use locklab_core::checker::{CellAccount, Completion, OperationAccount, effect_name};
 use locklab_core::explain::names;
 use locklab_core::history::{EffectId, Header, OperationId, OperationOutcome};
 use locklab_core::i18n::Text;
-use locklab_core::jobs::CheckedRun;
 use serde::Serialize;
 
 /// The `accounting` field of a run.

@@ -1,7 +1,7 @@
 //! The compact reports of a run: one line of text, or one JUnit test case.
 
+use locklab_core::api::{CheckedRun, RunResult, RunStatus};
 use locklab_core::i18n::Text;
-use locklab_core::jobs::{CheckedRun, RunResult, RunStatus};
 use locklab_core::tr;
 use locklab_core::view::document::Inline;
 use unicode_width::UnicodeWidthStr;

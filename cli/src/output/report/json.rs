@@ -1,10 +1,10 @@
 //! The JSON report, specified in `docs/reports.md`. Times are in microseconds.
 
+use locklab_core::api::{CheckedRun, CoverageReport, RunResult, RunStatus};
 use locklab_core::checker::{Amount, IneffectiveFault, METRICS, RunVerdict, Violation};
 use locklab_core::explain::RootCause;
 use locklab_core::history::{Header, VERSION as HISTORY_VERSION};
 use locklab_core::i18n::Text;
-use locklab_core::jobs::{CheckedRun, CoverageReport, RunResult, RunStatus};
 use locklab_core::time::Time;
 use serde::Serialize;
 use serde_json::{Map, Value, json};

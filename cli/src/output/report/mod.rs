@@ -8,8 +8,8 @@ mod text;
 
 pub use tally::{Batch, Layout};
 
+use locklab_core::api::{self, CheckedRun, RunResult, RunStatus};
 use locklab_core::i18n::Language;
-use locklab_core::jobs::{self, CheckedRun, RunResult, RunStatus};
 use locklab_core::tr;
 use locklab_core::view::document::{Document, Extent};
 use locklab_core::view::{mermaid, svg};
@@ -114,7 +114,7 @@ impl Reporter {
             Format::Json => json::render(&self.json_runs),
             Format::Junit => junit::render(self.test_cases.clone(), language),
             Format::Svg if self.batch.layout == Layout::Ladder => {
-                jobs::ladder(&self.text.runs).svg_file(&main()?.title, language)
+                api::ladder(&self.text.runs).svg_file(&main()?.title, language)
             }
             Format::Svg => {
                 let run = require_checked(main()?)?;

@@ -1,8 +1,8 @@
 //! Counts the results of a batch, which is all the runs of one command, and sums them up in one line.
 
+use locklab_core::api::RunResult;
 use locklab_core::checker::DataOutcome;
 use locklab_core::i18n::Text;
-use locklab_core::jobs::RunResult;
 use locklab_core::tr;
 use locklab_core::view::document::{Inline, TextTone};
 

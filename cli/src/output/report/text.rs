@@ -1,7 +1,7 @@
 //! The document of a batch, in the batch's [`Layout`].
 
+use locklab_core::api::{self, RunResult};
 use locklab_core::i18n::Text;
-use locklab_core::jobs::{self, RunResult};
 use locklab_core::tr;
 use locklab_core::view::ResultMark;
 use locklab_core::view::document::{Document, Extent, Inline, TextTone};
@@ -66,7 +66,7 @@ impl TextReport {
         let Batch { layout, replay_flags, .. } = &self.batch;
         let mut doc = Document::new(extent);
         match (layout, &self.main) {
-            (Layout::Ladder, _) => jobs::write_ladder(&mut doc, &self.runs, replay_flags),
+            (Layout::Ladder, _) => api::write_ladder(&mut doc, &self.runs, replay_flags),
             (Layout::Suite, _) | (_, None) => {
                 doc.title(counts.conclusion(&self.batch));
                 for result in &self.runs {

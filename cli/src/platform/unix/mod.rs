@@ -12,9 +12,9 @@ pub use review::review_program;
 mod external;
 mod refusal;
 
+use locklab_core::api::{LoadedScenario, PreparedRun, Reproducibility, RunResult};
 use locklab_core::history::History;
 use locklab_core::i18n::Text;
-use locklab_core::jobs::{LoadedScenario, PreparedRun, Reproducibility, RunResult};
 use locklab_core::locks::LockSpec;
 use locklab_core::replay::ChoiceSpec;
 use locklab_core::scenario::Topology;
@@ -105,7 +105,7 @@ pub fn cleanup_error() -> Option<CliError> {
 
 impl From<LiveError> for CliError {
     fn from(error: LiveError) -> CliError {
-        locklab_core::jobs::Error::from(error).into()
+        locklab_core::api::Error::from(error).into()
     }
 }
 

@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::Path;
 
-use locklab_core::jobs::LoadedScenario;
+use locklab_core::api::LoadedScenario;
 use locklab_core::lock_review::quote;
 use locklab_core::locks::LockSpec;
 use locklab_core::replay::ChoiceSpec;

@@ -18,7 +18,7 @@
 //!                   1700000002.500000 [0 10.0.0.1:5000] "DEL" "order:7""#);
 //! let family = &audit.finish()?.families[0];
 //! assert_eq!((family.name.as_str(), family.findings[0].key().as_str()), ("order:*", "no-owner-check:release"));
-//! # Ok::<(), locklab_jobs::Error>(())
+//! # Ok::<(), locklab_api::Error>(())
 //! ```
 
 mod access;

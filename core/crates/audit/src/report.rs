@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use locklab_api::{Job, run_job};
 use locklab_history::Phase;
 use locklab_history::time::{Span, Time};
 use locklab_i18n::{Text, tr};
-use locklab_jobs::{Job, run_job};
 use locklab_lock_review::{FindingClass, ReviewExtent, ReviewJob, ReviewRequest, ReviewedLock, accepted_key};
 use locklab_view::document::Remark;
 use serde::Serialize;

@@ -7,8 +7,8 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
+use locklab_api::Error;
 use locklab_i18n::tr;
-use locklab_jobs::Error;
 use locklab_lock_review::check_accepted;
 use locklab_view::document::Remark;
 

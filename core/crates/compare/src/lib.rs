@@ -11,7 +11,7 @@
 //! workload -> B's start times -> fault-free baselines -> injection points -> runs -> verdict
 //! ```
 //!
-//! Cells are independent and deterministic. `locklab_jobs::compare::CompareJob` evaluates a matrix of them.
+//! Cells are independent and deterministic. `locklab_api::compare::CompareJob` evaluates a matrix of them.
 //!
 //! A [`design`] review puts a user's system in the place of the fixed workload, and recommends a change to it.
 //!

@@ -2,9 +2,9 @@
 //!
 //! A finding's *key* is `id:operation`, such as `no-owner-check:release`. A user can give the key, or only the id.
 
+use locklab_api::Error;
 use locklab_explain::CauseKind;
 use locklab_i18n::Text;
-use locklab_jobs::Error;
 
 use super::{errors, messages};
 

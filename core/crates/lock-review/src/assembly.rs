@@ -5,11 +5,11 @@
 
 use std::collections::BTreeSet;
 
+use locklab_api::CoverageReport;
 use locklab_checker::{Coverage, Property, RunVerdict};
 use locklab_explain::{CauseClass, CauseKind};
 use locklab_history::{ClientEvent, Event, EventKind, History, LockEvent, LockFailure, Script};
 use locklab_i18n::Text;
-use locklab_jobs::CoverageReport;
 use locklab_locks::UNCHECKED_MODELS;
 use locklab_view::document::Remark;
 

@@ -2,8 +2,8 @@
 //!
 //! An `if` sends no command, so a history does not show it. Instead, the run is repeated with each `if` removed.
 
+use locklab_api::{LoadedScenario, PreparedRun};
 use locklab_history::History;
-use locklab_jobs::{LoadedScenario, PreparedRun};
 use locklab_locks::dsl::Statement;
 
 use super::candidate::Candidate;

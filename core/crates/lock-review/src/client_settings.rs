@@ -2,9 +2,9 @@
 //!
 //! A definition says which commands a lock sends, but not how long its client waits between attempts or for a reply.
 
+use locklab_api::replay::Override;
 use locklab_history::time::Span;
 use locklab_history::{EventKind, History};
-use locklab_jobs::replay::Override;
 use locklab_locks::dsl::RenewalInterval;
 use locklab_locks::{Implementation, LockCategory, LockParameter, LockSpec, RENEW_EVERY, ServerRequirement};
 use locklab_scenario::{LockSettings, Scenario};

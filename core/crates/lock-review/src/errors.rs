@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
+use locklab_api::Error;
 use locklab_history::time::Span;
 use locklab_i18n::{Text, tr};
-use locklab_jobs::Error;
 use locklab_scenario::FaultType;
 
 pub(super) fn unknown_finding(name: &str) -> Error {

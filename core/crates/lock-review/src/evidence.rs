@@ -1,10 +1,10 @@
 //! The runs of each trial, and the causes that they show.
 
+use locklab_api::replay::ChoiceSpec;
 use locklab_checker::{Property, Report, check};
 use locklab_explain::{CauseKind, RootCause};
 use locklab_history::{Header, History};
 use locklab_i18n::Text;
-use locklab_jobs::replay::ChoiceSpec;
 use locklab_scenario::Scenario;
 
 use super::program::TrialError;

@@ -5,9 +5,9 @@
 
 use std::collections::BTreeSet;
 
+use locklab_api::replay::ReplayCode;
+use locklab_api::{LoadedScenario, PreparedRun, history_checksum};
 use locklab_i18n::Text;
-use locklab_jobs::replay::ReplayCode;
-use locklab_jobs::{LoadedScenario, PreparedRun, history_checksum};
 
 use super::branches::deciding_branches;
 use super::candidate::{Candidate, FindingKey, candidates};

@@ -8,7 +8,7 @@
 
 use std::sync::Arc;
 
-use locklab_jobs::{Checkpoint, Error, Job, StopReason, TaskProgress, run_job};
+use locklab_api::{Checkpoint, Error, Job, StopReason, TaskProgress, run_job};
 
 use super::assembly::assemble;
 use super::evidence::TrialRun;

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use locklab_api::Error;
 use locklab_explain::names;
 use locklab_history::LockFailure;
 use locklab_i18n::{Text, tr};
-use locklab_jobs::Error;
 use locklab_view::document::Remark;
 
 use super::report::Repeats;

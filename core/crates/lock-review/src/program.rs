@@ -1,8 +1,8 @@
 //! The interface through which a review runs its trials on real lock code.
 
+use locklab_api::Error;
 use locklab_history::History;
 use locklab_i18n::Text;
-use locklab_jobs::Error;
 use locklab_scenario::{FaultTime, Scenario};
 
 /// Real lock code that can run a scenario in place of the scenario's own lock.

@@ -4,8 +4,8 @@
 
 use std::collections::BTreeSet;
 
+use locklab_api::replay::Override;
 use locklab_explain::CauseKind;
-use locklab_jobs::replay::Override;
 use locklab_locks::{LockSpec, ServerRequirement};
 use locklab_scenario::FaultType;
 

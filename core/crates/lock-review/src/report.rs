@@ -1,11 +1,11 @@
 //! The result of a review. Its serialized form is the CLI's JSON report, which the page can load.
 
+use locklab_api::Error;
+use locklab_api::replay::ReplayCode;
 use locklab_checker::Property;
 use locklab_explain::{CauseKind, Rule};
 use locklab_history::{Environment, History, Phase, Script};
 use locklab_i18n::Text;
-use locklab_jobs::Error;
-use locklab_jobs::replay::ReplayCode;
 use locklab_view::document::Remark;
 use serde::{Deserialize, Serialize};
 

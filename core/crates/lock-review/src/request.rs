@@ -1,8 +1,8 @@
 //! The inputs of a review.
 
+use locklab_api::Error;
+use locklab_api::replay::Override;
 use locklab_history::time::Span;
-use locklab_jobs::Error;
-use locklab_jobs::replay::Override;
 use locklab_locks::{Implementation, LockSpec, ServerRequirement};
 use locklab_scenario::FaultType;
 use locklab_scenario::parse_custom_lock;

@@ -2,12 +2,12 @@
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use locklab_api::replay::{ChoiceSpec, Override};
+use locklab_api::{Checkpoint, Error, LoadedScenario, PreparedRun, RunSpec};
 use locklab_history::time::Span;
 use locklab_history::wire::NodeId;
 use locklab_history::{EndReason, EventKind, History};
 use locklab_i18n::Text;
-use locklab_jobs::replay::{ChoiceSpec, Override};
-use locklab_jobs::{Checkpoint, Error, LoadedScenario, PreparedRun, RunSpec};
 use locklab_locks::{Capability, Identity, LockClient, LockSpec, ServerRequirement};
 use locklab_scenario::Scenario;
 use locklab_servers::redis::Scripting;

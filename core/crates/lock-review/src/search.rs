@@ -1,9 +1,9 @@
 //! The model-checking trials: three clients that arrive at any time, every order of events, and one fault.
 
+use locklab_api::{Checkpoint, LoadedScenario, TaskProgress, recorded_choices};
 use locklab_checker::Property;
 use locklab_history::time::Span;
 use locklab_i18n::{Text, tr};
-use locklab_jobs::{Checkpoint, LoadedScenario, TaskProgress, recorded_choices};
 use locklab_locks::LockSpec;
 use locklab_search::{Arrivals, Search, SearchAnswer, SearchOptions, SearchProgress};
 use locklab_simulator::{FaultBudget, FaultClass, FaultDurations};

@@ -1,7 +1,7 @@
 //! The state of a review: its trials, and their runs so far.
 
+use locklab_api::Error;
 use locklab_history::{Header, History};
-use locklab_jobs::Error;
 use locklab_locks::{Defaults, Implementation};
 
 use super::baseline::Baseline;

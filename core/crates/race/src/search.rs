@@ -8,9 +8,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use locklab_api::Error;
 use locklab_history::time::Span;
 use locklab_i18n::{Text, tr};
-use locklab_jobs::Error;
 
 use crate::agenda::{Agenda, Candidate, Rank, faulty_holds};
 use crate::baseline::Baseline;

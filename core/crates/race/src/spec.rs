@@ -1,7 +1,7 @@
 //! What the user writes: the commands that start, reset, exercise and check an application.
 
+use locklab_api::Error;
 use locklab_i18n::{msg, tr};
-use locklab_jobs::Error;
 use locklab_scenario::FileErrors;
 use locklab_scenario::config::{Diagnostics, Fields, TomlValue, integer, report_syntax_errors, table, wrong_type};
 use toml::de::{DeTable, DeValue};

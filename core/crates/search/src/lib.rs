@@ -1,6 +1,6 @@
 //! The model checker. A [`Search`] finds a minimal counterexample, or that a property holds within explicit [`Bound`]s.
 //!
-//! This crate contains the algorithms. `locklab-jobs` validates requests, schedules the work and builds reports.
+//! This crate contains the algorithms. `locklab-api` validates requests, schedules the work and builds reports.
 
 mod budget;
 mod cost;

@@ -1,8 +1,8 @@
 //! Errors in a lesson file.
 
+use locklab_api::Error;
 use locklab_checker::UnknownName;
 use locklab_i18n::{Text, tr};
-use locklab_jobs::Error;
 use locklab_scenario::config::Diagnostics;
 
 /// An error at one line of a lesson.

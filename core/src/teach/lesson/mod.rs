@@ -18,7 +18,7 @@ pub use error::LessonError;
 pub use picture::Picture;
 pub use scenarios::with_own_scenarios;
 
-use locklab_jobs::RunSpec;
+use locklab_api::RunSpec;
 
 /// A lesson in one language. All texts are Markdown.
 #[derive(Clone, Debug, PartialEq, Eq)]

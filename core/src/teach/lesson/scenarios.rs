@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use locklab_api::{RunSpec, ScenarioSource, parse_overrides};
 use locklab_i18n::{Language, Text, tr};
-use locklab_jobs::{RunSpec, ScenarioSource, parse_overrides};
 use locklab_scenario::{Scenario, library};
 
 use super::LessonError;

@@ -1,9 +1,9 @@
 //! Root causes, their triggers, and leaks, through the application API.
 
+use locklab_core::api::{self, CheckedRun, RunSpec, ScenarioSource};
 use locklab_core::checker::{Property, check};
 use locklab_core::explain::{CauseKind, findings};
 use locklab_core::history::History;
-use locklab_core::jobs::{self, CheckedRun, RunSpec, ScenarioSource};
 use locklab_core::search::{Search, SearchAnswer, SearchProgress};
 use locklab_core::simulator::{self, FaultBudget};
 use locklab_core::time::Time;
@@ -15,8 +15,8 @@ const FORGOTTEN_UNLOCK: &str = include_str!("../../field/forgotten-unlock-under-
 
 fn run(source: ScenarioSource, settings: &[&str]) -> CheckedRun {
     let settings: Vec<String> = settings.iter().map(ToString::to_string).collect();
-    let spec = RunSpec { overrides: jobs::parse_overrides(&settings).expect("valid settings"), ..RunSpec::new(source) };
-    jobs::run(&spec).expect("a valid run").checked().expect("an applicable lock").clone()
+    let spec = RunSpec { overrides: api::parse_overrides(&settings).expect("valid settings"), ..RunSpec::new(source) };
+    api::run(&spec).expect("a valid run").checked().expect("an applicable lock").clone()
 }
 
 fn built_in(name: &str, settings: &[&str]) -> CheckedRun {

@@ -1,10 +1,10 @@
 //! What runs and searches say that they reached.
 
-use locklab_core::jobs::explore::ExploreRequest;
-use locklab_core::jobs::{self, CoverageReport, RunSpec, ScenarioSource};
+use locklab_core::api::explore::ExploreRequest;
+use locklab_core::api::{self, CoverageReport, RunSpec, ScenarioSource};
 
 fn spec(scenario: &str, lock: &str, settings: &[&str]) -> RunSpec {
-    let overrides = jobs::parse_overrides(&settings.iter().map(ToString::to_string).collect::<Vec<_>>()).unwrap();
+    let overrides = api::parse_overrides(&settings.iter().map(ToString::to_string).collect::<Vec<_>>()).unwrap();
     RunSpec { lock: Some(lock.into()), overrides, ..RunSpec::new(ScenarioSource::built_in(scenario).unwrap()) }
 }
 
@@ -25,7 +25,7 @@ fn a_run_lists_what_it_did_and_did_not_reach() {
         spec("redlock/pause-after-validity-check", "redlock", &[]),
         spec("redlock/clock-jump-on-one-node", "redlock", &[]),
     ];
-    let lines = runs.map(|spec| describe(&jobs::run(&spec).unwrap().checked().unwrap().coverage()));
+    let lines = runs.map(|spec| describe(&api::run(&spec).unwrap().checked().unwrap().coverage()));
     expect_test::expect![[r#"
         Tried: competing clients, taking over an unreleased lock, a write that the lock did not protect, a fault (pause). Not tried: line 6 of the lock
         Tried: taking over an unreleased lock, a fault (pause). Not tried: competing clients, a write that the lock did not protect, line 6 of the lock
@@ -44,7 +44,7 @@ fn a_search_reaches_the_union_of_its_runs() {
     let search = |faults: &str| {
         let faults = Some(locklab_core::simulator::parse_budget(faults).unwrap());
         let spec = spec("expiry/gc-pause", "token-lua", &["retry=4s"]);
-        describe(&jobs::explore(&ExploreRequest { faults, ..ExploreRequest::new(spec) }).unwrap().coverage)
+        describe(&api::explore(&ExploreRequest { faults, ..ExploreRequest::new(spec) }).unwrap().coverage)
     };
     expect_test::expect![[r#"
         Tried: competing clients. Not tried: taking over an unreleased lock, a write that the lock did not protect, line 6 of the lock

@@ -1,7 +1,7 @@
 //! A review says only what its runs have shown, and each defect stands on its own.
 
+use locklab_core::api::{Job, run_job};
 use locklab_core::checker::Property;
-use locklab_core::jobs::{Job, run_job};
 use locklab_core::lock_review::{
     Finding, FindingClass, ReviewExtent, ReviewJob, ReviewReport, ReviewRequest, ReviewedLock,
 };

@@ -18,9 +18,9 @@ use std::fs;
 use std::path::PathBuf;
 
 use expect_test::expect_file;
+use locklab_core::api::{Job, parse_overrides, run_job};
 use locklab_core::checker::Property;
 use locklab_core::explain::CauseKind;
-use locklab_core::jobs::{Job, parse_overrides, run_job};
 use locklab_core::lock_review::{Fencing, FindingClass, ReviewExtent, ReviewJob, ReviewReport, ReviewRequest};
 
 use super::{assert_none, definition, keys};

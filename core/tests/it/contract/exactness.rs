@@ -1,6 +1,6 @@
 //! One planted mistake gives exactly its finding, and two give both.
 
-use locklab_core::jobs::parse_overrides;
+use locklab_core::api::parse_overrides;
 use locklab_core::lock_review::{Finding, FindingClass, ReviewExtent, ReviewRequest};
 use locklab_core::time::Span;
 

@@ -1,6 +1,6 @@
 //! What a review reports after a signal.
 
-use locklab_core::jobs::{Job, StopReason, run_job};
+use locklab_core::api::{Job, StopReason, run_job};
 use locklab_core::lock_review::{ReviewJob, ReviewRequest, ReviewVerdict, ReviewedLock, TrialStatus};
 
 #[test]

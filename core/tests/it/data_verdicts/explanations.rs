@@ -1,8 +1,8 @@
 //! Each kind of damage has a root cause, and its advised fix works.
 
+use locklab_core::api::{self, CheckedRun, RunSpec, ScenarioSource};
 use locklab_core::checker::Completion;
 use locklab_core::explain::CauseKind;
-use locklab_core::jobs::{self, CheckedRun, RunSpec, ScenarioSource};
 use locklab_core::scenario;
 
 const DEPOSITS: &str = "
@@ -40,7 +40,7 @@ impl Case {
 
     fn edited(text: &str, settings: &[&str]) -> Case {
         let text = settings.iter().fold(text.to_owned(), |text, setting| scenario::set(&text, setting).unwrap());
-        let result = jobs::run(&RunSpec::new(ScenarioSource::new("test", &text))).unwrap();
+        let result = api::run(&RunSpec::new(ScenarioSource::new("test", &text))).unwrap();
         Case { text, run: result.checked().expect("an applicable lock").clone() }
     }
 

@@ -1,9 +1,9 @@
 //! What the reports of runs and searches say about the data.
 
+use locklab_core::api::explore::{ExploreJob, ExploreReport, ExploreRequest};
+use locklab_core::api::{self, Job, RunSpec, ScenarioSource, run_job};
 use locklab_core::checker::RunVerdict;
 use locklab_core::i18n::Language;
-use locklab_core::jobs::explore::{ExploreJob, ExploreReport, ExploreRequest};
-use locklab_core::jobs::{self, Job, RunSpec, ScenarioSource, run_job};
 use locklab_core::scenario::{self, Scenario, library};
 use locklab_core::simulator::{Plan, parse_budget};
 use locklab_core::{locks, view};
@@ -40,7 +40,7 @@ fn built_in(name: &str) -> &'static str {
 
 /// Returns the conclusion, the explanation and the timeline of a run.
 fn report(text: &str, settings: &[&str]) -> String {
-    let result = jobs::run(&spec(text, settings)).unwrap();
+    let result = api::run(&spec(text, settings)).unwrap();
     let run = result.checked().unwrap();
     let texts = [run.report.conclusion(&run.history)].into_iter().chain(run.explanation.texts());
     let lines: String = texts.map(|text| format!("{}\n", text.english())).collect();

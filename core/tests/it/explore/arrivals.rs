@@ -1,10 +1,10 @@
 //! Tests that the verdict of a search does not depend on the start times that a scenario happens to have.
 
+use locklab_core::api::explore::{ExploreReport, ExploreRequest, SearchVerdict};
+use locklab_core::api::{self, RunSpec};
 use locklab_core::checker::{self, Property, RunVerdict};
 use locklab_core::choices::{ChoiceKind, Choices};
 use locklab_core::history::{Machine, MessageFault};
-use locklab_core::jobs::explore::{ExploreReport, ExploreRequest, SearchVerdict};
-use locklab_core::jobs::{self, RunSpec};
 use locklab_core::scenario::{
     ClientSettings, FailoverMode, FaultKind, FaultTime, MessageDirection, Replication, Scenario, Topology,
 };
@@ -31,7 +31,7 @@ fn request(scenario: &Scenario, faults: &str) -> ExploreRequest {
 }
 
 fn explore(request: &ExploreRequest) -> ExploreReport {
-    jobs::explore(request).expect("a valid request")
+    api::explore(request).expect("a valid request")
 }
 
 /// Returns a positive duration of up to `seconds`.
@@ -74,7 +74,7 @@ fn an_arrival_can_aim_at_a_lease_that_does_not_exist_yet() {
 fn added_clients_take_part() {
     let mut scenario = two_clients("setnx-unchecked", Topology::Single, [Span::ZERO; 2]);
     scenario.clients.pop();
-    let with = |clients| jobs::explore(&ExploreRequest { clients: Some(clients), ..request(&scenario, "none") });
+    let with = |clients| api::explore(&ExploreRequest { clients: Some(clients), ..request(&scenario, "none") });
     let overlaps = |report: ExploreReport| report.counterexamples().any(|(name, _)| name == Property::MutualExclusion);
     assert_eq!([1, 2].map(|clients| with(clients).map(overlaps)), [Ok(false), Ok(true)]);
     assert!(with(0).is_err() && with(65).is_err());

@@ -2,9 +2,9 @@
 
 use std::fmt::Debug;
 
+use locklab_core::api::explore::{ExploreJob, ExploreRequest};
+use locklab_core::api::{Job, RunSpec, ScenarioSource, run_job};
 use locklab_core::checker::{Property, RunVerdict};
-use locklab_core::jobs::explore::{ExploreJob, ExploreRequest};
-use locklab_core::jobs::{Job, RunSpec, ScenarioSource, run_job};
 use locklab_core::simulator::parse_budget;
 use serde::Serialize;
 use serde::de::DeserializeOwned;

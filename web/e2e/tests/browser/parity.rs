@@ -2,11 +2,11 @@
 
 use std::process::Command;
 
+use locklab_core::api::compare::CompareReport;
+use locklab_core::api::design::DesignRequest;
+use locklab_core::api::explore::ExploreRequest;
+use locklab_core::api::{self, RunSpec, ScenarioSource};
 use locklab_core::compare::FailureMode;
-use locklab_core::jobs::compare::CompareReport;
-use locklab_core::jobs::design::DesignRequest;
-use locklab_core::jobs::explore::ExploreRequest;
-use locklab_core::jobs::{self, RunSpec, ScenarioSource};
 use locklab_e2e::locklab_binary;
 use locklab_web::worker::{self, JobRequest, WorkerMessage};
 use locklab_web::{LoadedRun, RunSource};
@@ -19,7 +19,7 @@ const SPEC: &str = "expiry/gc-pause --lock token-lua --set ttl=4s";
 fn spec() -> RunSpec {
     RunSpec {
         lock: Some("token-lua".to_owned()),
-        overrides: jobs::parse_overrides(&["ttl=4s".to_owned()]).expect("valid override"),
+        overrides: api::parse_overrides(&["ttl=4s".to_owned()]).expect("valid override"),
         ..RunSpec::new(ScenarioSource::built_in("expiry/gc-pause").expect("built-in scenario"))
     }
 }

@@ -1,8 +1,8 @@
 //! The form of the design review. It shows what the scenario's text says, and each control edits that text.
 
+use locklab_core::api::Error;
 use locklab_core::history::ClientStep;
 use locklab_core::i18n::{Language, Text};
-use locklab_core::jobs::Error;
 use locklab_core::scenario::{Scenario, step_names};
 use locklab_core::tr;
 use yew::{Callback, Event, Html, Properties, component, html};
@@ -142,7 +142,7 @@ fn possible_edits(
     let ruled_out = scenario
         .ruled_out
         .iter()
-        .map(|kind| (kind.name().to_owned(), locklab_core::jobs::design::assumption(*kind), false));
+        .map(|kind| (kind.name().to_owned(), locklab_core::api::design::assumption(*kind), false));
     let all = ruled_out.chain(assumed.iter().map(|(name, text)| (name.clone(), text.clone(), true)));
     all.map(|(name, text, is_possible)| {
         checkbox(text.in_language(language), is_possible, FormEdit::ToggleRuledOut(name), edit)

@@ -2,8 +2,8 @@
 
 use std::rc::Rc;
 
+use locklab_core::api::compare::CompareCell;
 use locklab_core::i18n::Language;
-use locklab_core::jobs::compare::CompareCell;
 use yew::{Callback, Html, Properties, component, html, use_effect_with};
 
 use crate::browser;

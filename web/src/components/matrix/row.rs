@@ -4,9 +4,9 @@
 
 use std::rc::Rc;
 
+use locklab_core::api::compare::CompareCell;
 use locklab_core::compare::{CellResult, CellVerdict, FailureMode, Mechanism};
 use locklab_core::i18n::{Language, Localize};
-use locklab_core::jobs::compare::CompareCell;
 use locklab_core::tr;
 use yew::{Callback, Html, Properties, component, html};
 

@@ -2,8 +2,8 @@
 
 use std::rc::Rc;
 
+use locklab_core::api::Error;
 use locklab_core::i18n::Language;
-use locklab_core::jobs::Error;
 use wasm_bindgen::JsCast;
 use yew::{
     Callback, FocusEvent, Html, InputEvent, KeyboardEvent, Properties, classes, component, html, use_effect_with,

@@ -11,7 +11,7 @@
 //!               +-> candidates, combinations of edits -------------------------------+
 //! ```
 //!
-//! A [`Review`] says which conditions to evaluate next. `locklab_jobs::design::DesignJob` runs it and reports on it.
+//! A [`Review`] says which conditions to evaluate next. `locklab_api::design::DesignJob` runs it and reports on it.
 
 mod candidates;
 pub use candidates::Alternative;

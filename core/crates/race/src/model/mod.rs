@@ -6,8 +6,8 @@ mod tests;
 
 use std::collections::BTreeMap;
 
+use locklab_api::Error;
 use locklab_history::time::Span;
-use locklab_jobs::Error;
 
 use crate::test_support::Recording;
 use crate::{

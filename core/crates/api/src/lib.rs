@@ -4,12 +4,12 @@
 //! supply files, threads, time and cancellation.
 //!
 //! ```
-//! use locklab_jobs::{RunSpec, ScenarioSource};
+//! use locklab_api::{RunSpec, ScenarioSource};
 //!
 //! let spec = RunSpec::new(ScenarioSource::built_in("expiry/gc-pause")?);
-//! let result = locklab_jobs::run(&spec)?;
+//! let result = locklab_api::run(&spec)?;
 //! assert_eq!(result.passed(), Some(true));
-//! # Ok::<(), locklab_jobs::Error>(())
+//! # Ok::<(), locklab_api::Error>(())
 //! ```
 
 pub mod compare;
