@@ -34,16 +34,18 @@ const STARTERS: [&str; 6] = [
 ];
 
 /// `cargo xtask messages`: rewrites the catalogs in source order, with an empty translation for each new message.
+/// A message that has moved to another crate keeps its translation.
 pub fn update() -> anyhow::Result<()> {
     let tree = Tree::read(&workspace::root())?;
+    let catalogs = read_catalogs(&tree)?;
     for (path, sources) in sources_by_catalog(&tree)? {
-        let Some(text) = tree.text(&path) else { continue };
-        let old = po_file::parse_from_reader(text.as_bytes()).with_context(|| format!("failed to parse {path}"))?;
+        let (Some(text), Some(old)) = (tree.text(&path), catalogs.get(path.as_str())) else { continue };
         let mut new = Catalog::new(old.metadata.clone());
         for (file, source) in &sources {
             for call in &source.calls {
                 if find(&new, &call.key).is_none() {
-                    new.append_or_update(entry(&call.key, file, find(&old, &call.key)));
+                    let known = [old].into_iter().chain(catalogs.values()).find_map(|catalog| find(catalog, &call.key));
+                    new.append_or_update(entry(&call.key, file, known));
                 }
             }
         }
@@ -58,6 +60,16 @@ pub fn update() -> anyhow::Result<()> {
         println!("{path}: {} messages, {untranslated} to translate", new.count());
     }
     Ok(())
+}
+
+/// Parses the catalog of each crate, and returns them by path.
+fn read_catalogs(tree: &Tree) -> anyhow::Result<BTreeMap<&str, Catalog>> {
+    let mut catalogs = BTreeMap::new();
+    for (path, text) in tree.with_suffix("/locales/zh.po") {
+        let catalog = po_file::parse_from_reader(text.as_bytes()).with_context(|| format!("failed to parse {path}"))?;
+        catalogs.insert(path, catalog);
+    }
+    Ok(catalogs)
 }
 
 /// Parses every file with messages, and groups the files by their crate's catalog, which need not exist.
