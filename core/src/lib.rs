@@ -87,8 +87,6 @@ pub use self::{
 // The rest is for Locklab's own front ends.
 #[doc(hidden)]
 pub mod catalog;
-#[doc(hidden)]
-pub mod teach;
 
 #[doc(hidden)]
 pub use {
@@ -98,7 +96,7 @@ pub use {
     locklab_i18n as i18n,
     locklab_i18n::{msg, tr, translations},
     locklab_locks as locks, locklab_race as race, locklab_resource as resource, locklab_search as search,
-    locklab_servers as servers, locklab_simulator as simulator, locklab_view as view,
+    locklab_servers as servers, locklab_simulator as simulator, locklab_teach as teach, locklab_view as view,
 };
 
 locklab_i18n::translations!();

@@ -2,3 +2,5 @@
 
 pub mod game;
 pub mod lesson;
+
+locklab_i18n::translations!();
