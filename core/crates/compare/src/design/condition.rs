@@ -3,11 +3,11 @@
 //! Most runs use a [`Pairing`] of two clients. A [`Baseline`] is a fault-free run of such a pair, into which the faults
 //! are then injected.
 
-use locklab_history::MessageFault;
 use locklab_history::time::Span;
-use locklab_scenario::{Fault, FaultKind, Milestone, ResourceStore, Scenario, Trigger};
+use locklab_scenario::{Fault, Milestone, ResourceStore, Scenario, Trigger};
 use locklab_simulator::NotApplicable;
 
+use super::expected::expects_duplicates;
 use super::{MeasuredSystem, Pairing};
 use crate::baseline::Baseline;
 use crate::outcome::{RunOutcome, Severity};
@@ -217,13 +217,6 @@ impl MeasuredSystem {
 
 fn follows_read(fault: &Fault) -> bool {
     matches!(fault.at.trigger, Trigger::Client { milestone: Milestone::Read, .. })
-}
-
-/// Returns whether the scenario says that messages can arrive twice. If not, TCP is assumed to deliver them once.
-pub(super) fn expects_duplicates(scenario: &Scenario) -> bool {
-    let is_duplicate = |fault: &Fault| matches!(fault.kind, FaultKind::Message { fault: MessageFault::Duplicated, .. });
-    let mut links = scenario.network.links.iter().map(|(.., link)| link).chain([&scenario.network.default]);
-    scenario.faults.iter().any(is_duplicate) || links.any(|link| link.duplicate_ppm > 0)
 }
 
 impl<'a> Runs<'a> {

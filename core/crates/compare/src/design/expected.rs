@@ -6,7 +6,7 @@
 use locklab_history::time::Span;
 use locklab_history::wire::ClientId;
 use locklab_history::{Machine, MessageFault};
-use locklab_scenario::{Fault, FaultKind};
+use locklab_scenario::{Fault, FaultKind, Scenario};
 
 use super::System;
 use crate::FailureMode;
@@ -73,6 +73,13 @@ impl System {
     fn fault_kinds(&self) -> impl Iterator<Item = &FaultKind> {
         self.scenario.faults.iter().map(|fault| &fault.kind)
     }
+}
+
+/// Returns whether the scenario says that messages can arrive twice. If not, TCP is assumed to deliver them once.
+pub(super) fn expects_duplicates(scenario: &Scenario) -> bool {
+    let is_duplicate = |fault: &Fault| matches!(fault.kind, FaultKind::Message { fault: MessageFault::Duplicated, .. });
+    let mut links = scenario.network.links.iter().map(|(.., link)| link).chain([&scenario.network.default]);
+    scenario.faults.iter().any(is_duplicate) || links.any(|link| link.duplicate_ppm > 0)
 }
 
 /// Redirects the client faults to `client`. Drops duplicates, and faults whose target an earlier fault has crashed.

@@ -17,11 +17,10 @@ use locklab_scenario::{ClientSettings, ResourceStore, Scenario, Topology};
 use locklab_simulator::planner::Fraction;
 
 use super::System;
-use super::condition::expects_duplicates;
+use super::expected::expects_duplicates;
 use super::program::{is_unlock, job_of};
-use super::role::{Role, free_name, scenario_with};
+use super::role::{ASSUMED_LATENCY, Role, free_name, scenario_with};
 use super::system::{can_repeat, effect_steps, work_time};
-use super::throughput::ASSUMED_LATENCY;
 use crate::baseline::Baseline;
 use crate::outcome::{FAULTY_CLIENT, Goal, HEALTHY_CLIENT, RunOutcome, Severity};
 use crate::setup::{Load, MAX_TIMEOUT, Setup, Variant};

@@ -16,8 +16,10 @@ use locklab_scenario::{ClientSettings, Scenario};
 use super::System;
 use super::program::is_lock;
 use super::system::{active_steps, work_time};
-use super::throughput::ASSUMED_LATENCY;
 use crate::workload::FIRST_START;
+
+/// The one-way latency where the file has none, but round trips must take time.
+pub(super) const ASSUMED_LATENCY: Span = Span(500);
 
 /// A group of clients that update the data in the same way. One of them represents the group.
 #[derive(Clone, Debug)]

@@ -8,13 +8,11 @@ use locklab_scenario::Scenario;
 use serde::Serialize;
 
 use super::System;
-use super::role::{roles, scenario_with};
+use super::role::{ASSUMED_LATENCY, roles, scenario_with};
 use super::system::work_time;
 
 /// The number of clients, unless the file has more than the two that any race needs.
 const ASSUMED_CLIENTS: usize = 16;
-/// The one-way latency where the file has none, but round trips must take time.
-pub(super) const ASSUMED_LATENCY: Span = Span(500);
 
 /// The result of a run in which many clients arrive together on one key, with one operation each.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
