@@ -1,6 +1,6 @@
 //! Decides whether a failure mode can affect a mechanism at all.
 //!
-//! The answer can differ between the standard comparison table and a design review, which uses the user's servers.
+//! The answer can differ between the standard workload and a custom one, which brings its own servers.
 
 use locklab_history::EventKind;
 use locklab_locks::ServerRequirement;
@@ -11,7 +11,7 @@ use super::{FailureMode, Inapplicable};
 
 impl Baseline<'_> {
     /// Fails if the mechanism lacks the part that the failure mode breaks.
-    pub fn check_applicable(&self) -> Result<(), Inapplicable> {
+    pub(super) fn check_applicable(&self) -> Result<(), Inapplicable> {
         let (failure_mode, lock) = (self.setup.cell.failure_mode.base(), &self.plan.lock);
         let uses_servers = self.history.events.iter().any(|event| matches!(event.kind, EventKind::Sent { .. }));
         if involves_server(failure_mode) && !uses_servers {
@@ -20,7 +20,7 @@ impl Baseline<'_> {
         let is_quorum = matches!(lock.requires, ServerRequirement::IndependentRedis { .. });
         let is_redis = self.plan.topology.is_redis();
         let is_single_server = matches!(lock.requires, ServerRequirement::Redis | ServerRequirement::Database);
-        let is_review = matches!(self.setup.load, Load::System(_));
+        let is_custom = matches!(self.setup.load, Load::Custom(_));
         match failure_mode {
             FailureMode::Reentry | FailureMode::PauseAfterCheck | FailureMode::DelayRelease
                 if !lock.guarantees.exclusion =>
@@ -32,11 +32,11 @@ impl Baseline<'_> {
             FailureMode::Failover | FailureMode::CrashDataLoss if !is_redis => Err(Inapplicable::Durable),
             FailureMode::CrashDataLoss if self.plan.data_kept => Err(Inapplicable::Durable),
             FailureMode::Evict | FailureMode::CommandDelete if !is_redis => Err(Inapplicable::NoRedisKeys),
-            // Only a review counts replicas as servers to lose. The standard table treats such a Redis as one server.
-            FailureMode::CrashMajority if self.plan.is_replicated && is_review => Ok(()),
+            // Only a custom workload counts replicas as servers to lose. The standard table treats them as one server.
+            FailureMode::CrashMajority if self.plan.is_replicated && is_custom => Ok(()),
             FailureMode::CrashMajority if is_single_server => Err(Inapplicable::SingleServer),
-            // The standard table shows this row for every lock. In a review, it would only repeat `clock-server`.
-            FailureMode::ClockMajority if !is_quorum && is_review => Err(Inapplicable::SameAsOneClock),
+            // The standard table shows this row for every lock. Elsewhere, it would only repeat `clock-server`.
+            FailureMode::ClockMajority if !is_quorum && is_custom => Err(Inapplicable::SameAsOneClock),
             _ => Ok(()),
         }
     }

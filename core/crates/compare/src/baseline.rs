@@ -18,12 +18,15 @@ use super::{Cell, FailureMode, Timing, Untested, Witness, messages};
 
 /// A variant of a workload prepared for one lock, with its fault-free history.
 #[derive(Clone, Debug)]
-pub(super) struct Baseline<'a> {
+pub struct Baseline<'a> {
+    /// What all runs of the cell share.
     pub setup: Setup<'a>,
+    /// The times of this run.
     pub variant: Variant,
+    /// The scenario, without faults.
     pub scenario: Scenario,
-    pub plan: Plan,
-    pub history: History,
+    pub(super) plan: Plan,
+    pub(super) history: History,
 }
 
 impl<'a> Setup<'a> {
@@ -31,7 +34,7 @@ impl<'a> Setup<'a> {
     ///
     /// A lock for one Redis first runs without replicas, unless the failure mode is a failover. If no client acquires
     /// the lock that way, as with a lock that uses WAIT, a second attempt adds replicas.
-    pub fn new(cell: Cell<'a>, timing: Timing) -> Result<Setup<'a>, Rejection> {
+    pub(super) fn new(cell: Cell<'a>, timing: Timing) -> Result<Setup<'a>, Rejection> {
         let is_redis = cell.mechanism.lock.requires == ServerRequirement::Redis;
         let needs_replicas = is_redis && cell.failure_mode.base() == FailureMode::Failover;
         for is_replicated in [needs_replicas, is_redis] {
@@ -47,7 +50,7 @@ impl<'a> Setup<'a> {
     pub fn baseline(&self, variant: Variant) -> Result<Baseline<'a>, Rejection> {
         let scenario = match self.load {
             Load::Standard { .. } => self.standard_scenario(variant),
-            Load::System(pairing) => pairing.scenario(self, variant),
+            Load::Custom(workload) => workload.scenario(self.cell, variant),
         };
         let plan = Plan::new(&scenario, self.cell.mechanism.lock)
             .map_err(|error| Rejection::Untested(Untested::Incompatible(error.reason)))?;
@@ -58,13 +61,13 @@ impl<'a> Setup<'a> {
 }
 
 impl Baseline<'_> {
-    pub fn has_acquisition(&self) -> bool {
+    pub(super) fn has_acquisition(&self) -> bool {
         let entered = |kind: &EventKind| matches!(kind, EventKind::Client { event: ClientEvent::Entered { .. }, .. });
         self.history.events.iter().any(|event| entered(&event.kind))
     }
 
     /// Returns the longest lease that the service granted or extended, if any had a TTL.
-    pub fn longest_lease(&self) -> Option<Span> {
+    pub(super) fn longest_lease(&self) -> Option<Span> {
         let leases = LeaseIndex::new(&self.history);
         let terms = leases.iter().flat_map(|lease| &lease.terms);
         terms.filter_map(|term| Some(term.expires_at?.since(term.since))).max()
@@ -96,14 +99,17 @@ impl Baseline<'_> {
 
     fn classify(&self, history: &History) -> RunOutcome {
         let outcome = RunOutcome::new(history, self.setup.goal());
-        let outcome = if matches!(self.setup.load, Load::System(_)) { outcome.in_review(history) } else { outcome };
+        let outcome = match self.setup.load {
+            Load::Custom(workload) => workload.judge(outcome, history),
+            Load::Standard { .. } => outcome,
+        };
         // A duplicated request competes with its own copy, so such a run is contended even without a second client.
         let contended = outcome.contended || self.setup.cell.failure_mode == FailureMode::Duplicate;
         RunOutcome { contended, ..outcome }
     }
 
     /// Returns the inputs that repeat the run with these faults.
-    pub fn witness(&self, faults: &[Fault]) -> Witness {
+    pub(super) fn witness(&self, faults: &[Fault]) -> Witness {
         let (workload, lock) = (self.setup.workload(), self.setup.cell.mechanism.lock);
         let scenario = Scenario { faults: faults.to_vec(), ..self.scenario.clone() };
         Witness {

@@ -39,7 +39,7 @@ impl Setup<'_> {
     /// 3. One that ends after the next holder's work.
     ///
     /// With a TTL of 3 s and 1.5 s of work, they are 2 s, 3.5 s and 5 s.
-    pub fn fault_durations(&self) -> [Span; 3] {
+    pub(super) fn fault_durations(&self) -> [Span; 3] {
         [
             self.past_expiry() - self.timing.work_within_lease(self.cell.failure_mode),
             self.past_expiry(),
@@ -48,36 +48,36 @@ impl Setup<'_> {
     }
 
     /// Returns the durations of temporary outages: one that only breaks connections, and one that outlasts the lease.
-    pub fn outage_durations(&self) -> [Span; 2] {
+    pub(super) fn outage_durations(&self) -> [Span; 2] {
         [self.downtime(), self.past_expiry()]
     }
 
-    pub fn past_next_holder(&self) -> Span {
+    pub(super) fn past_next_holder(&self) -> Span {
         PAST_NEXT_HOLDER.of(self.timing.ttl())
     }
 
-    pub fn lasting_delay(&self) -> Span {
+    pub(super) fn lasting_delay(&self) -> Span {
         LASTING_DELAY.of(self.timing.ttl())
     }
 
-    pub fn election(&self) -> Span {
+    pub(super) fn election(&self) -> Span {
         ELECTION.of(self.timing.ttl())
     }
 
-    pub fn clock_jump(&self) -> Span {
+    pub(super) fn clock_jump(&self) -> Span {
         CLOCK_JUMP.of(self.timing.ttl())
     }
 
-    pub fn downtime(&self) -> Span {
+    pub(super) fn downtime(&self) -> Span {
         self.timing.downtime(self.cell.failure_mode)
     }
 
-    pub fn client_restart(&self) -> Span {
+    pub(super) fn client_restart(&self) -> Span {
         CLIENT_RESTART.of(self.timing.ttl())
     }
 
     /// Returns the time from A's acquisition to a moment in the next holder's work, after A's lease has expired.
-    pub fn past_expiry(&self) -> Span {
+    pub(super) fn past_expiry(&self) -> Span {
         self.timing.ttl() + PAST_EXPIRY.of(self.timing.ttl())
     }
 }

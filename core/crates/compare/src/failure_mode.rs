@@ -134,7 +134,7 @@ impl FailureMode {
     }
 
     /// Returns whether the fault can make a server forget a lock, or be unable to confirm it.
-    pub(super) fn changes_server(self) -> bool {
+    pub fn changes_server(self) -> bool {
         use FailureMode::{ClockMajority, ClockServer, CrashDataLoss, CrashServer, Evict};
         matches!(self, ClockServer | ClockMajority | CrashDataLoss | CrashServer | Evict)
     }

@@ -13,7 +13,7 @@
 //!
 //! Cells are independent and deterministic. `locklab_api::compare::CompareJob` evaluates a matrix of them.
 //!
-//! A [`design`] review puts a user's system in the place of the fixed workload, and recommends a change to it.
+//! [`sweep`] injects the same faults into a workload of the caller's own.
 //!
 //! # Limits
 //!
@@ -37,6 +37,7 @@ mod setup;
 #[cfg(test)]
 mod slow_tests;
 mod standard_scenario;
+pub mod sweep;
 mod tally;
 mod threshold;
 mod timing;

@@ -73,7 +73,7 @@ impl Protection {
     }
 
     /// Fails if the protection needs something that `lock` does not provide.
-    pub(super) fn check(self, lock: &LockSpec) -> Result<(), UnknownMechanism> {
+    pub fn check(self, lock: &LockSpec) -> Result<(), UnknownMechanism> {
         match self {
             Protection::Fencing if !lock.guarantees.fencing => Err(messages::no_fencing_tokens(&lock.name)),
             Protection::Transaction if !lock.is_transaction_scoped() => Err(messages::not_a_transaction(&lock.name)),
@@ -82,7 +82,7 @@ impl Protection {
     }
 
     /// Returns the check that the resource makes.
-    pub(super) fn guard(self) -> Guard {
+    pub fn guard(self) -> Guard {
         match self {
             Protection::Nothing | Protection::Transaction | Protection::Atomic | Protection::Script => Guard::None,
             Protection::Fencing => Guard::Fencing,
@@ -94,7 +94,7 @@ impl Protection {
     }
 
     /// Gives a resource the guard and the server that the protection needs.
-    pub(super) fn configure(self, resource: &mut ResourceSettings) {
+    pub fn configure(self, resource: &mut ResourceSettings) {
         resource.guard = Some(self.guard());
         match self {
             Protection::Transaction | Protection::Timestamp => resource.stored_in = ResourceStore::Database,

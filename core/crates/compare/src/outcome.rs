@@ -4,15 +4,15 @@ use locklab_checker::{Checker, Property, Situation, Verdict, Violation};
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::ClientId;
 use locklab_history::{
-    CellId, ClientEvent, Effect, EndReason, Event, EventKind, FaultEvent, Header, History, Lease, LeaseIndex,
-    LockEvent, OperationId, Outcome, Phase,
+    CellId, ClientEvent, Effect, EndReason, Event, EventKind, FaultEvent, Header, History, LockEvent, OperationId,
+    Outcome, Phase,
 };
 use locklab_i18n::{Text, tr};
 
 /// Client A, the target of client faults.
-pub(super) const FAULTY_CLIENT: ClientId = ClientId(0);
+pub const FAULTY_CLIENT: ClientId = ClientId(0);
 /// Client B, the rival, which should be able to finish whatever happens to A.
-pub(super) const HEALTHY_CLIENT: ClientId = ClientId(1);
+pub const HEALTHY_CLIENT: ClientId = ClientId(1);
 
 /// The step limit. A run that reaches it without corrupting data is undecided.
 pub(super) const MAX_STEPS: u64 = 50_000;
@@ -50,7 +50,7 @@ struct Classifier {
 
 /// What a run must achieve, apart from leaving the data intact.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Goal {
+pub enum Goal {
     /// The resource accepts the healthy client's update.
     RivalUpdate,
     /// The resource accepts an update from either client, because the task needs to be done only once.
@@ -70,7 +70,8 @@ struct AcceptedUpdates {
 
 /// The classification of one run.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct RunOutcome {
+pub struct RunOutcome {
+    /// How the run ended.
     pub severity: Severity,
     /// Whether two requests competed for the lock or the resource.
     pub contended: bool,
@@ -90,6 +91,7 @@ pub(super) struct RunOutcome {
     pub last_update: Option<Time>,
     /// When a server executed the last command of the faulty client's release.
     pub last_release: Option<Time>,
+    /// The violated properties that count against the mechanism.
     pub violated: Vec<Property>,
     /// The number of injected faults that had no effect.
     pub ineffective_faults: usize,
@@ -99,7 +101,7 @@ pub(super) struct RunOutcome {
 
 /// The severity of a run, from best to worst.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Severity {
+pub enum Severity {
     /// The data is safe and the healthy client finished.
     #[default]
     Safe,
@@ -118,28 +120,11 @@ pub(super) enum Severity {
 }
 
 impl RunOutcome {
+    /// Classifies a run.
     pub fn new(history: &History, goal: Goal) -> RunOutcome {
         let mut classifier = Classifier::new(&history.header, goal);
         history.events.iter().for_each(|event| classifier.observe(event));
         classifier.finish(&history.header)
-    }
-
-    /// Applies the rules of a design review. A lock is stuck only if it is still held, and a job that a client took
-    /// on, but that nobody completed, is half done.
-    pub fn in_review(self, history: &History) -> RunOutcome {
-        let is_held = || {
-            let has_expired = |lease: &Lease| {
-                lease.last_term().expires_at.zip(history.events.last()).is_some_and(|(expiry, end)| expiry <= end.at)
-            };
-            LeaseIndex::new(history).iter().any(|lease| lease.ended_by.is_none() && !has_expired(lease))
-        };
-        let severity = match self.severity {
-            Severity::Stuck if !self.violated.contains(&Property::NoDeadlock) && !is_held() => Severity::Unavailable,
-            Severity::Unavailable if self.is_abandoned && !self.is_outlasted => Severity::HalfDone,
-            Severity::HalfDone if self.is_outlasted => Severity::Unfinished,
-            severity => severity,
-        };
-        RunOutcome { severity, ..self }
     }
 
     /// Classifies a user's own scenario, whose result counts even if its clients never compete.

@@ -5,19 +5,19 @@
 //! Every lock gets the same work time and the same start times. Only what belongs to the mechanism differs: its
 //! servers, its default settings and the kind of update that its resource protects.
 
+use locklab_history::History;
 use locklab_history::time::Span;
 use locklab_locks::LockSpec;
-use locklab_scenario::Topology;
+use locklab_scenario::{Scenario, Topology};
 use locklab_simulator::NotApplicable;
 use locklab_simulator::planner::Fraction;
 
-use super::design::Pairing;
-use super::outcome::Goal;
+use super::outcome::{Goal, RunOutcome};
 use super::workload::FIRST_START;
 use super::{Cell, FailureMode, Inapplicable, Timing, Untested, Workload};
 
 /// The longest request timeout that a scenario accepts.
-pub(super) const MAX_TIMEOUT: Span = Span::from_secs(3_600);
+pub const MAX_TIMEOUT: Span = Span::from_secs(3_600);
 
 /// The time, in TTLs, by which B starts after A, so that A gets the lock first.
 const STAGGER: Fraction = Fraction::new(1, 30);
@@ -27,10 +27,11 @@ const TIME_AFTER_WORK: Fraction = Fraction::times(6);
 
 /// What all runs of a cell have in common.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Setup<'a> {
+pub struct Setup<'a> {
+    /// The mechanism and the failure mode.
     pub cell: Cell<'a>,
-    pub timing: Timing,
-    pub load: Load<'a>,
+    pub(super) timing: Timing,
+    pub(super) load: Load<'a>,
 }
 
 /// The source of the clients and servers in a cell's runs.
@@ -38,13 +39,35 @@ pub(super) struct Setup<'a> {
 pub(super) enum Load<'a> {
     /// The standard workload. `is_replicated` adds replicas to the server of a lock that uses one Redis.
     Standard { is_replicated: bool },
-    /// Two clients from the user's scenario, in a design review.
-    System(&'a Pairing),
+    /// The caller's own clients and servers.
+    Custom(&'a dyn CustomWorkload),
+}
+
+/// Clients and servers that take the place of the standard workload. The first client suffers the faults, and the
+/// second competes with it.
+pub trait CustomWorkload: std::fmt::Debug {
+    /// Returns the TTL and the work time to which the faults are scaled.
+    fn timing(&self) -> Timing;
+
+    /// Returns what a run must achieve.
+    fn goal(&self) -> Goal;
+
+    /// Returns the time at which the first client begins to use the lock.
+    fn first_start(&self, failure_mode: FailureMode) -> Span;
+
+    /// Returns the variants that decide a cell, simplest first. There must be at least one.
+    fn variants(&self, cell: Cell) -> Vec<Variant>;
+
+    /// Returns the fault-free scenario of a variant.
+    fn scenario(&self, cell: Cell, variant: Variant) -> Scenario;
+
+    /// Applies the workload's own rules to the outcome of a run.
+    fn judge(&self, outcome: RunOutcome, history: &History) -> RunOutcome;
 }
 
 /// One choice of the times in a workload. A cell is run with several.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Variant {
+pub struct Variant {
     /// Client A's work time.
     pub work: Span,
     /// The time from A's start to B's.
@@ -53,63 +76,69 @@ pub(super) struct Variant {
     pub timeout: Option<Span>,
 }
 
+impl Variant {
+    /// Returns the simplest variant, in which B starts soon after A.
+    pub fn soon(ttl: Span, work: Span) -> Variant {
+        Variant { work, stagger: STAGGER.of(ttl).min(Span(work.0 / 2)), timeout: None }
+    }
+}
+
 /// The reason that a cell has no runs to report.
 #[derive(Clone, Debug)]
-pub(super) enum Rejection {
+pub enum Rejection {
+    /// The failure mode cannot affect the mechanism.
     Inapplicable(Inapplicable),
+    /// It can, but no run exercised it.
     Untested(Untested),
     /// A run used a command that is not modelled.
     Unsupported(NotApplicable),
 }
 
 impl<'a> Setup<'a> {
-    /// Creates the setup for a design review, in which the user's scenario gives the topology and the timing.
-    pub fn of_system(cell: Cell<'a>, pairing: &'a Pairing) -> Setup<'a> {
-        Setup { cell, timing: pairing.timing, load: Load::System(pairing) }
+    /// Creates the setup of a cell for the caller's own workload.
+    pub fn custom(cell: Cell<'a>, workload: &'a dyn CustomWorkload) -> Setup<'a> {
+        Setup { cell, timing: workload.timing(), load: Load::Custom(workload) }
     }
 
-    pub fn lock(&self) -> &'a LockSpec {
+    pub(super) fn lock(&self) -> &'a LockSpec {
         self.cell.mechanism.lock
     }
 
-    /// Returns the time at which A begins to use the lock. In a review's failover runs, A connects and then idles for
-    /// as long as an automatic failover takes, so that it can end up on a replaced master (a split brain).
-    pub fn first_start(&self) -> Span {
+    /// Returns the time at which A begins to use the lock.
+    pub(super) fn first_start(&self) -> Span {
         match self.load {
-            Load::System(pairing) if self.cell.failure_mode == FailureMode::Failover => {
-                FIRST_START + pairing.failover_time()
-            }
-            Load::System(_) | Load::Standard { .. } => FIRST_START,
+            Load::Custom(workload) => workload.first_start(self.cell.failure_mode),
+            Load::Standard { .. } => FIRST_START,
         }
     }
 
     /// Returns which update the resource must accept for a run to count as completed.
-    pub fn goal(&self) -> Goal {
+    pub(super) fn goal(&self) -> Goal {
         match (self.load, self.workload()) {
             // B never starts, and A's request competes with its own copy.
             _ if self.cell.failure_mode == FailureMode::Duplicate => Goal::AnyUpdate,
-            (Load::System(pairing), _) => pairing.goal,
+            (Load::Custom(workload), _) => workload.goal(),
             (Load::Standard { .. }, Workload::Update | Workload::Queue) => Goal::RivalUpdate,
             (Load::Standard { .. }, Workload::Once | Workload::Stock) => Goal::AnyUpdate,
         }
     }
 
     /// Returns client A's work time.
-    pub fn work(&self) -> Span {
+    pub(super) fn work(&self) -> Span {
         self.timing.work_under(self.cell.failure_mode)
     }
 
     /// Returns whether the lock service is a replicated cluster that is modelled as one server.
-    pub fn uses_consensus(&self) -> bool {
+    pub(super) fn uses_consensus(&self) -> bool {
         Topology::default_for(self.lock()).is_consensus()
     }
 
     /// Returns the variants that decide the cell, simplest first. There is at least one.
     pub fn variants(&self) -> Vec<Variant> {
-        let [soon, together, late] = self.contended_variants(self.work());
-        if let Load::System(pairing) = self.load {
-            return pairing.variants(self, soon);
+        if let Load::Custom(workload) = self.load {
+            return workload.variants(self.cell);
         }
+        let [soon, together, late] = self.contended_variants(self.work());
         match self.cell.failure_mode.base() {
             FailureMode::Reentry => vec![soon],
             // B starts after the time limit, so that only the duplicated message can cause a second effect.
@@ -128,14 +157,14 @@ impl<'a> Setup<'a> {
 
     /// Returns three variants in which B starts soon after A, together with A, and at the end of A's work. In the last,
     /// B's first attempt comes just before A's write, so the result does not depend on how often B polls.
-    pub fn contended_variants(&self, work: Span) -> [Variant; 3] {
-        let soon = STAGGER.of(self.timing.ttl()).min(Span(work.0 / 2));
-        [soon, Span::ZERO, work].map(|stagger| Variant { work, stagger, timeout: None })
+    pub(super) fn contended_variants(&self, work: Span) -> [Variant; 3] {
+        let soon = Variant::soon(self.timing.ttl(), work);
+        [soon, Variant { stagger: Span::ZERO, ..soon }, Variant { stagger: work, ..soon }]
     }
 
     /// Returns the built-in scenario to adapt. A duplicate is tested on a job that must run once, and a delayed release
     /// with a third client that can take the wrongly released lock.
-    pub fn workload(&self) -> Workload {
+    pub(super) fn workload(&self) -> Workload {
         match self.cell.failure_mode {
             FailureMode::Duplicate => Workload::Once,
             FailureMode::DelayRelease => Workload::Queue,
@@ -144,7 +173,7 @@ impl<'a> Setup<'a> {
     }
 
     /// Returns the time limit of a run, which lets A work twice, in case it restarts.
-    pub fn time_limit(&self, work: Span) -> Span {
+    pub(super) fn time_limit(&self, work: Span) -> Span {
         FIRST_START + work + work + TIME_AFTER_WORK.of(self.timing.ttl())
     }
 }

@@ -23,7 +23,7 @@ const HEALTHY_WORK: Fraction = Fraction::new(1, 6);
 const THIRD_START: Fraction = Fraction::new(1, 15);
 
 /// The time, in TTLs, within which a waiting client must make progress once the faults have ended.
-pub(super) const LIVENESS_TIMEOUT: Fraction = Fraction::times(2);
+pub const LIVENESS_TIMEOUT: Fraction = Fraction::times(2);
 
 /// Replaces [`LIVENESS_TIMEOUT`] in the workload with three clients, where the last waits longer.
 const QUEUE_LIVENESS_TIMEOUT: Fraction = Fraction::times(3);
@@ -117,7 +117,7 @@ fn protect(scenario: &mut Scenario, protection: Protection) {
 }
 
 /// Puts client A further from a minority of the nodes, so that it wins a simultaneous start by a bare majority.
-pub(super) fn split_vote(scenario: &mut Scenario, nodes: u8) {
+pub fn split_vote(scenario: &mut Scenario, nodes: u8) {
     scenario.servers.topology = Some(Topology::Independent { nodes });
     let latency = scenario.network.default.latency + DISTANT_NODE_LATENCY;
     let distant = LinkSettings { latency, latency_max: latency, ..scenario.network.default };

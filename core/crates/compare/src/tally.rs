@@ -8,7 +8,7 @@ use super::{CellResult, CellVerdict, Untested};
 
 /// Accumulates the runs of a cell.
 #[derive(Debug, Default)]
-pub(super) struct Tally {
+pub struct Tally {
     result: CellResult,
     worst: Severity,
 }
@@ -59,7 +59,7 @@ impl Tally {
 
 impl CellResult {
     /// Returns the result of a cell that has no runs to report. A command that is not modelled stays an error.
-    pub(super) fn without_runs(rejection: Rejection) -> Result<CellResult, NotApplicable> {
+    pub fn without_runs(rejection: Rejection) -> Result<CellResult, NotApplicable> {
         let verdict = match rejection {
             Rejection::Inapplicable(reason) => CellVerdict::NotApplicable { reason },
             Rejection::Untested(reason) => CellVerdict::NotTested { reason },

@@ -20,13 +20,13 @@ pub struct Timing {
 pub(super) const SHORT_WORK: Fraction = Fraction::new(1, 2);
 
 /// Work, in TTLs, that needs many renewals.
-pub(super) const LONG_WORK: Fraction = Fraction::times(4);
+pub const LONG_WORK: Fraction = Fraction::times(4);
 
 /// The request timeout of the workloads, in TTLs.
 pub(super) const REQUEST_TIMEOUT: Fraction = Fraction::new(1, 6);
 
 /// The time between two attempts to acquire the lock, in TTLs.
-pub(super) const RETRY_DELAY: Fraction = Fraction::new(1, 15);
+pub const RETRY_DELAY: Fraction = Fraction::new(1, 15);
 
 /// The longest TTL. A run lasts several TTLs, and a scenario's durations are limited to a year.
 const MAX_TTL: Span = Span::from_secs(30 * 86_400);
@@ -50,13 +50,13 @@ impl Timing {
         Ok(Timing { ttl, work })
     }
 
-    /// Returns the timing of a system under review. A TTL below [`TTL_RANGE`] is raised to its minimum.
-    pub(super) fn of_system(ttl: Span, work: Span) -> Timing {
+    /// Returns the timing of a custom workload. A TTL below 100 ms is raised to that.
+    pub fn custom(ttl: Span, work: Span) -> Timing {
         Timing { ttl: ttl.max(*TTL_RANGE.start()), work: Some(work) }
     }
 
-    /// Fails if `ttl` exceeds [`MAX_TTL`]. For a lock without a lease, the caller derives `ttl` from the work time.
-    pub(super) fn check_ttl_limit(ttl: Span) -> Result<(), Text> {
+    /// Fails if `ttl` exceeds 30 days. For a lock without a lease, the caller derives `ttl` from the work time.
+    pub fn check_ttl_limit(ttl: Span) -> Result<(), Text> {
         if ttl > MAX_TTL { Err(tr!("its lease or its work is too long; the limit is 30 days")) } else { Ok(()) }
     }
 

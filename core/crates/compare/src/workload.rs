@@ -8,7 +8,7 @@ use locklab_locks::LockSpec;
 use locklab_scenario::{Scenario, library};
 
 /// Client A's start time in every workload. By then, the replicas have the initial data.
-pub(super) const FIRST_START: Span = Span::from_secs(3);
+pub const FIRST_START: Span = Span::from_secs(3);
 
 /// A base scenario of the comparison.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]

@@ -1,18 +1,17 @@
 //! The conditions under which a design review tests a system, and their evaluation.
 //!
-//! Most runs use a [`Pairing`] of two clients. A [`Baseline`] is a fault-free run of such a pair, into which the faults
-//! are then injected.
+//! Most runs use a [`Pairing`] of two clients. A [`PairedRun`] is a fault-free run of such a pair, into which the
+//! faults are then injected.
 
 use locklab_history::time::Span;
 use locklab_scenario::{Fault, Milestone, ResourceStore, Scenario, Trigger};
 use locklab_simulator::NotApplicable;
 
 use super::expected::expects_duplicates;
+use super::judgement::judge;
+use super::pairing::PairedRun;
 use super::{MeasuredSystem, Pairing};
-use crate::baseline::Baseline;
-use crate::outcome::{RunOutcome, Severity};
-use crate::setup::Rejection;
-use crate::tally::Tally;
+use crate::sweep::{Rejection, RunOutcome, Severity, Tally};
 use crate::{CellResult, FailureMode, Inapplicable, Untested};
 
 /// The failure modes of a review, most instructive first. Those that change a client's steps or work time, such as
@@ -141,7 +140,7 @@ impl MeasuredSystem {
         let mut is_enough = CellResult::has_wrong_data;
         let mut runs = Runs::new(&mut is_enough);
         let result = self.baselines(&self.pairings, mode).and_then(|baselines| {
-            baselines.iter().try_for_each(|baseline| runs.inject(baseline, baseline.injections_of_size(size)))?;
+            baselines.iter().try_for_each(|run| runs.inject(run, run.baseline.injections_of_size(size)))?;
             runs.tally.finish()
         });
         let is_clean =
@@ -156,7 +155,7 @@ impl MeasuredSystem {
                 self.run_as_written(Scenario { faults: Vec::new(), ..scenario.clone() }, runs)?;
                 // Also try the worst start times. `LongWork` provides them: it injects no fault, and in a review it
                 // does not change the work time.
-                for baseline in self.baselines(&self.pairings, FailureMode::LongWork)? {
+                for PairedRun { baseline, .. } in self.baselines(&self.pairings, FailureMode::LongWork)? {
                     runs.add(baseline.outcome(), 0, || baseline.scenario.clone());
                 }
                 Ok(())
@@ -177,13 +176,13 @@ impl MeasuredSystem {
     fn run_as_written(&self, scenario: Scenario, runs: &mut Runs) -> Result<(), Rejection> {
         let history = self.system.simulate(&scenario);
         let history = history.map_err(|reason| Rejection::Untested(Untested::Incompatible(reason)))?;
-        runs.add(RunOutcome::as_written(&history).in_review(&history), scenario.faults.len(), || scenario);
+        runs.add(judge(RunOutcome::as_written(&history), &history), scenario.faults.len(), || scenario);
         Ok(())
     }
 
     fn inject(&self, mode: FailureMode, runs: &mut Runs) -> Result<(), Rejection> {
         let baselines = self.baselines(&self.pairings, mode)?;
-        let injections: Vec<_> = baselines.iter().map(Baseline::injections).collect();
+        let injections: Vec<_> = baselines.iter().map(|run| run.baseline.injections()).collect();
         // The failure mode is inapplicable only if it can be injected into none of the baselines.
         if injections.iter().all(Result::is_err)
             && let Err(reason) = &injections[0]
@@ -201,17 +200,23 @@ impl MeasuredSystem {
         let (sets, duration) = (self.system.expected_fault_sets(), self.system.total_fault_duration());
         let pairings: Vec<Pairing> = self.pairings.iter().map(|pairing| pairing.with_extra_time(duration)).collect();
         for workload in self.system.expected_workloads() {
-            for baseline in self.baselines(&pairings, workload)? {
-                runs.inject(&baseline, baseline.at_each_point(&sets))?;
+            for run in self.baselines(&pairings, workload)? {
+                runs.inject(&run, run.baseline.at_each_point(&sets))?;
             }
         }
         Ok(())
     }
 
     /// Runs each pairing without faults, once for each start time of the rival that `mode` calls for.
-    fn baselines<'a>(&'a self, pairings: &'a [Pairing], mode: FailureMode) -> Result<Vec<Baseline<'a>>, Rejection> {
-        let setups = pairings.iter().map(|pairing| self.setup(pairing, mode));
-        setups.flat_map(|setup| setup.variants().into_iter().map(move |variant| setup.baseline(variant))).collect()
+    fn baselines<'a>(&'a self, pairings: &'a [Pairing], mode: FailureMode) -> Result<Vec<PairedRun<'a>>, Rejection> {
+        let mut runs = Vec::new();
+        for pairing in pairings {
+            let setup = self.setup(pairing, mode);
+            for variant in setup.variants() {
+                runs.push(PairedRun { pairing, baseline: setup.baseline(variant)? });
+            }
+        }
+        Ok(runs)
     }
 }
 
@@ -226,7 +231,8 @@ impl<'a> Runs<'a> {
 
     /// Runs a baseline with each of `injections`. If the faults delay the holder's update, repeats that run with a
     /// rival that starts correspondingly later.
-    fn inject(&mut self, baseline: &Baseline, mut injections: Vec<Vec<Fault>>) -> Result<(), Rejection> {
+    fn inject(&mut self, run: &PairedRun, mut injections: Vec<Vec<Fault>>) -> Result<(), Rejection> {
+        let baseline = &run.baseline;
         // The report shows the first run that corrupts data. Start with the faults that come just after the holder's
         // read, because those runs are the easiest to understand.
         injections.sort_by_key(|faults| !faults.iter().any(follows_read));
@@ -235,7 +241,7 @@ impl<'a> Runs<'a> {
                 break;
             }
             let outcome = baseline.run(&faults)?;
-            let rescheduled = baseline.with_later_rival(&outcome);
+            let rescheduled = run.with_later_rival(&outcome);
             self.add(outcome, faults.len(), || Scenario { faults: faults.clone(), ..baseline.scenario.clone() });
             if let Some(mut scenario) = rescheduled {
                 scenario.faults = faults;

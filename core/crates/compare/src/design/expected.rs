@@ -10,7 +10,7 @@ use locklab_scenario::{Fault, FaultKind, Scenario};
 
 use super::System;
 use crate::FailureMode;
-use crate::outcome::{FAULTY_CLIENT, HEALTHY_CLIENT};
+use crate::sweep::{FAULTY_CLIENT, HEALTHY_CLIENT};
 
 impl System {
     /// Returns the scenario's longest pause of a whole client process. Pauses of only its task are ignored.

@@ -29,8 +29,10 @@ pub use entry::ReviewedSystem;
 
 mod expected;
 
+mod judgement;
+
 mod pairing;
-pub(crate) use pairing::Pairing;
+use pairing::Pairing;
 
 mod program;
 pub use program::MisplacedStep;

@@ -7,7 +7,7 @@
 //!
 //! A *stagger* is the time from the holder's start to the rival's. Each [`Variant`] of a run has its own: the rival
 //! starts together with the holder, soon after it, or so late that it reads just before the holder's update.
-//! A [`Setup`] is a pairing under one failure mode, and a [`Baseline`] is the fault-free run of one variant.
+//! A [`Baseline`] is the fault-free run of one variant.
 
 use locklab_application::{Reaction, Redelivery};
 use locklab_history::time::{Span, Time};
@@ -18,16 +18,15 @@ use locklab_simulator::planner::Fraction;
 
 use super::System;
 use super::expected::expects_duplicates;
+use super::judgement::judge;
 use super::program::{is_unlock, job_of};
 use super::role::{ASSUMED_LATENCY, Role, free_name, scenario_with};
 use super::system::{can_repeat, effect_steps, work_time};
-use crate::baseline::Baseline;
-use crate::outcome::{FAULTY_CLIENT, Goal, HEALTHY_CLIENT, RunOutcome, Severity};
-use crate::setup::{Load, MAX_TIMEOUT, Setup, Variant};
-use crate::standard_scenario::{LIVENESS_TIMEOUT, split_vote};
-use crate::timing::RETRY_DELAY;
-use crate::workload::FIRST_START;
-use crate::{FailureMode, Timing};
+use crate::sweep::{
+    Baseline, CustomWorkload, FAULTY_CLIENT, FIRST_START, Goal, HEALTHY_CLIENT, LIVENESS_TIMEOUT, MAX_TIMEOUT,
+    RETRY_DELAY, RunOutcome, Severity, Variant, split_vote,
+};
+use crate::{Cell, FailureMode, Timing};
 
 /// The time by which the rival's read precedes the holder's update or release.
 const HEAD_START: Span = Span::from_millis(1);
@@ -58,8 +57,8 @@ const MAX_ATTEMPTS: u64 = 300;
 pub(crate) struct Pairing {
     /// The scenario of the two clients, without faults. [`Pairing::scenario`] adds a variant's start times.
     scenario: Scenario,
-    pub timing: Timing,
-    pub goal: Goal,
+    timing: Timing,
+    goal: Goal,
     /// The time from the holder's start to its last update.
     holder_update: Span,
     /// The time from the rival's start to the read on which it bases its update, if the lock is free.
@@ -80,7 +79,7 @@ impl Pairing {
         let holder_update = holder_effects.iter().rfind(|(_, access)| access.is_effect());
         Pairing {
             scenario: scenario_with(system, &roles),
-            timing: Timing::of_system(ttl, work_time(&roles[0].client)),
+            timing: Timing::custom(ttl, work_time(&roles[0].client)),
             goal: if roles[1].has_effects() { Goal::AnyUpdate } else { Goal::Nothing },
             extra_time: Span::ZERO,
             arrivals: arrivals(system, roles[0], alone[0], ttl),
@@ -150,17 +149,64 @@ impl Pairing {
         self.stagger_before(self.holder_update)
     }
 
-    /// Returns the variants for a failure mode. `soon` is the one in which the rival starts just after the holder.
-    pub fn variants(&self, setup: &Setup, soon: Variant) -> Vec<Variant> {
+    /// Returns the variant in which the rival starts just after the holder.
+    fn soon(&self) -> Variant {
+        Variant::soon(self.timing.ttl(), work_time(&self.scenario.clients[usize::from(FAULTY_CLIENT.0)]))
+    }
+
+    fn assumed_timeout(&self) -> Span {
+        ASSUMED_TIMEOUT.of(self.timing.ttl()).max(LEAST_ASSUMED_TIMEOUT).min(MAX_TIMEOUT)
+    }
+
+    /// Returns the time that the servers need to replace a failed master by themselves, or zero if they do not.
+    fn failover_time(&self) -> Span {
+        let replication = self.scenario.servers.topology.as_ref().map(Topology::replication);
+        replication.filter(|replication| replication.is_automatic()).map_or(Span::ZERO, |it| it.down_after + PROMOTION)
+    }
+
+    /// Returns the time limit of a run, which lets every client work twice, and leaves time for redeliveries.
+    fn time_limit(&self) -> Span {
+        let work_times = self.scenario.clients.iter().map(work_time);
+        let one_round = work_times.fold(self.failover_time(), |total, work| total + work);
+        let timeout = self.scenario.lock.timeout.unwrap_or(self.assumed_timeout());
+        let redeliveries = self.scenario.clients.iter().filter_map(|client| {
+            let Redelivery { after, deliveries } = client.redelivery?;
+            Some(Span((after + work_time(client) + timeout).0 * u64::from(deliveries - 1)))
+        });
+        let work = one_round + one_round + redeliveries.max().unwrap_or_default();
+        FIRST_START + work + timeout + self.extra_time + TIME_FOR_FAULTS.of(self.timing.ttl())
+    }
+}
+
+impl CustomWorkload for Pairing {
+    fn timing(&self) -> Timing {
+        self.timing
+    }
+
+    fn goal(&self) -> Goal {
+        self.goal
+    }
+
+    /// In a failover run, the holder connects and then idles for as long as an automatic failover takes, so that it can
+    /// end up on a replaced master (a split brain).
+    fn first_start(&self, failure_mode: FailureMode) -> Span {
+        if failure_mode == FailureMode::Failover { FIRST_START + self.failover_time() } else { FIRST_START }
+    }
+
+    fn judge(&self, outcome: RunOutcome, history: &History) -> RunOutcome {
+        judge(outcome, history)
+    }
+
+    fn variants(&self, cell: Cell) -> Vec<Variant> {
         use FailureMode::{DelayRelease, DelayRequest, DropReply, Duplicate, LongWork, PartitionSilent};
-        let failure_mode = setup.cell.failure_mode;
+        let (failure_mode, soon) = (cell.failure_mode, self.soon());
         // Assume a timeout if the scenario has none. Otherwise a holder would wait forever for a lost reply while its
         // watchdog renews the lease, and every lock with a watchdog would be reported as stuck.
         let can_hang = matches!(failure_mode, DropReply | DelayRequest | DelayRelease | PartitionSilent);
         let timeout = (can_hang && self.scenario.lock.timeout.is_none()).then(|| self.assumed_timeout());
         // Clients that start together (a zero stagger) can split the nodes of a quorum lock between them. The holder
         // then has a bare majority, which a fault on a single server can take away.
-        let is_quorum = matches!(self.scenario.topology_for(setup.lock()), Topology::Independent { nodes: 2.. });
+        let is_quorum = matches!(self.scenario.topology_for(cell.mechanism.lock), Topology::Independent { nodes: 2.. });
         let mut staggers = match failure_mode {
             // The rival never starts, so only the duplicate can cause a second update.
             Duplicate => vec![self.time_limit()],
@@ -178,48 +224,25 @@ impl Pairing {
         if self.scenario.stores_in(ResourceStore::Redis)
             && matches!(failure_mode, FailureMode::Failover | FailureMode::CrashDataLoss)
         {
-            staggers.push(self.holder_update + self.failover_time() + setup.timing.ttl());
+            staggers.push(self.holder_update + self.failover_time() + self.timing.ttl());
         }
         staggers.into_iter().map(|stagger| Variant { stagger, timeout, ..soon }).collect()
     }
 
-    fn assumed_timeout(&self) -> Span {
-        ASSUMED_TIMEOUT.of(self.timing.ttl()).max(LEAST_ASSUMED_TIMEOUT).min(MAX_TIMEOUT)
-    }
-
-    /// Returns the time that the servers need to replace a failed master by themselves, or zero if they do not.
-    pub fn failover_time(&self) -> Span {
-        let replication = self.scenario.servers.topology.as_ref().map(Topology::replication);
-        replication.filter(|replication| replication.is_automatic()).map_or(Span::ZERO, |it| it.down_after + PROMOTION)
-    }
-
-    /// Returns the time limit of a run, which lets every client work twice, and leaves time for redeliveries.
-    fn time_limit(&self) -> Span {
-        let work_times = self.scenario.clients.iter().map(work_time);
-        let one_round = work_times.fold(self.failover_time(), |total, work| total + work);
-        let timeout = self.scenario.lock.timeout.unwrap_or(self.assumed_timeout());
-        let redeliveries = self.scenario.clients.iter().filter_map(|client| {
-            let Redelivery { after, deliveries } = client.redelivery?;
-            Some(Span((after + work_time(client) + timeout).0 * u64::from(deliveries - 1)))
-        });
-        let work = one_round + one_round + redeliveries.max().unwrap_or_default();
-        FIRST_START + work + timeout + self.extra_time + TIME_FOR_FAULTS.of(self.timing.ttl())
-    }
-
-    /// Returns the fault-free scenario of a variant.
-    pub fn scenario(&self, setup: &Setup, Variant { stagger, timeout, .. }: Variant) -> Scenario {
+    fn scenario(&self, cell: Cell, Variant { stagger, timeout, .. }: Variant) -> Scenario {
         let mut scenario = self.scenario.clone();
         let ttl = self.timing.ttl();
-        let start = Time::START + setup.first_start();
+        let first_start = self.first_start(cell.failure_mode);
+        let start = Time::START + first_start;
         // In a failover run, the holder connects at the usual time and then idles, so its master may be replaced first.
-        if setup.first_start() > FIRST_START {
+        if first_start > FIRST_START {
             let holder = &mut scenario.clients[usize::from(FAULTY_CLIENT.0)];
-            holder.steps.insert(0, ClientStep::Work(setup.first_start() - FIRST_START));
+            holder.steps.insert(0, ClientStep::Work(first_start - FIRST_START));
         }
         scenario.clients[usize::from(HEALTHY_CLIENT.0)].starts = start + stagger;
         // Two cases need a third client to do damage. It takes the lock after the holder's late release has deleted the
         // rival's key, or it wins a quorum after the holder and the rival have split the nodes between them.
-        if stagger == Span::ZERO || setup.cell.failure_mode == FailureMode::DelayRelease {
+        if stagger == Span::ZERO || cell.failure_mode == FailureMode::DelayRelease {
             let (name, starts) = (free_name(&scenario, [], "third"), start + self.late_stagger());
             scenario.add_client(ClientSettings {
                 name,
@@ -227,15 +250,15 @@ impl Pairing {
                 ..scenario.clients[usize::from(HEALTHY_CLIENT.0)].clone()
             });
         }
-        if let (Topology::Independent { nodes }, Span::ZERO) = (scenario.topology_for(setup.lock()), stagger) {
+        if let (Topology::Independent { nodes }, Span::ZERO) = (scenario.topology_for(cell.mechanism.lock), stagger) {
             split_vote(&mut scenario, nodes);
         }
         // Without latency or a fault, no rival could come between two steps that have no work between them.
-        if setup.cell.failure_mode == FailureMode::LongWork && scenario.network.default.latency == Span::ZERO {
+        if cell.failure_mode == FailureMode::LongWork && scenario.network.default.latency == Span::ZERO {
             scenario.network.set_latency(ASSUMED_LATENCY);
         }
         if let Some(timeout) = timeout {
-            add_timeout(&mut scenario, setup.lock(), timeout);
+            add_timeout(&mut scenario, cell.mechanism.lock, timeout);
         }
         // Limit how often the rival polls, so that a long run stays within the step limit.
         let least_retry = RETRY_DELAY.of(ttl).max(Span::from_millis(self.time_limit().as_millis() / MAX_ATTEMPTS));
@@ -248,22 +271,28 @@ impl Pairing {
     }
 }
 
-impl Baseline<'_> {
+/// A pairing, and the fault-free run of one of its variants.
+pub(super) struct PairedRun<'a> {
+    pub pairing: &'a Pairing,
+    pub baseline: Baseline<'a>,
+}
+
+impl PairedRun<'_> {
     /// If the fault in `run` delayed the holder's update, returns the scenario with a rival that starts late enough to
     /// read just before that update. For `DelayRelease`, the holder's release takes the place of its update.
     pub(super) fn with_later_rival(&self, run: &RunOutcome) -> Option<Scenario> {
-        let Load::System(pairing) = self.setup.load else { return None };
-        let is_release = self.setup.cell.failure_mode == FailureMode::DelayRelease;
+        let PairedRun { pairing, baseline } = self;
+        let is_release = baseline.setup.cell.failure_mode == FailureMode::DelayRelease;
         let moment = if is_release { run.last_release? } else { run.last_update? };
-        let start = Time::START + self.setup.first_start();
+        let start = Time::START + pairing.first_start(baseline.setup.cell.failure_mode);
         let stagger = pairing.stagger_before(moment.since(start));
-        let is_first_variant = self.variant == self.setup.variants()[0];
+        let is_first_variant = baseline.variant == baseline.setup.variants()[0];
         // Skip the extra run if it would show nothing new: the first variant stands for all of them, the data is
         // already corrupted, or the variant with `late_stagger` starts the rival at least this late.
         if !is_first_variant || run.severity == Severity::Corrupted || stagger <= pairing.late_stagger() {
             return None;
         }
-        let mut scenario = self.scenario.clone();
+        let mut scenario = baseline.scenario.clone();
         scenario.clients[usize::from(HEALTHY_CLIENT.0)].starts = start + stagger;
         if is_release {
             scenario.clients[THIRD_CLIENT].starts = moment + HEAD_START;

@@ -16,7 +16,7 @@ use locklab_scenario::{ClientSettings, Scenario};
 use super::System;
 use super::program::is_lock;
 use super::system::{active_steps, work_time};
-use crate::workload::FIRST_START;
+use crate::sweep::FIRST_START;
 
 /// The one-way latency where the file has none, but round trips must take time.
 pub(super) const ASSUMED_LATENCY: Span = Span(500);

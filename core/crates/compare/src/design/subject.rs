@@ -16,9 +16,7 @@ use locklab_simulator::{MAX_LONG_RUN_STEPS, Plan};
 
 use super::role::{Role, pairs, roles};
 use super::{Pairing, System};
-use crate::outcome::Severity;
-use crate::setup::Setup;
-use crate::timing::LONG_WORK;
+use crate::sweep::{LONG_WORK, Setup, Severity};
 use crate::{Cell, FailureMode, Protection, Timing};
 
 /// A system that can run, with what its runs without faults show.
@@ -107,7 +105,7 @@ impl MeasuredSystem {
     }
 
     pub(super) fn setup<'a>(&'a self, pairing: &'a Pairing, failure_mode: FailureMode) -> Setup<'a> {
-        Setup::of_system(Cell { mechanism: self.system.mechanism(), failure_mode }, pairing)
+        Setup::custom(Cell { mechanism: self.system.mechanism(), failure_mode }, pairing)
     }
 
     /// Pairs a holder with a *persistent* rival, which retries until it gets the lock.
