@@ -58,6 +58,7 @@
 //! | To | Use |
 //! | --- | --- |
 //! | Test your own lock | [`scenario::parse_custom_lock`], as in `examples/find_a_race.rs`; [`lock_review`] |
+//! | Find the best lock and guard for a scenario | [`design_review::review_design`] |
 //! | Read or write a scenario file | [`scenario::Scenario::parse`], [`scenario::Scenario::to_toml`] |
 //! | Check events that you recorded | [`History::from_jsonl`](history::History::from_jsonl), [`checker::check`] |
 //! | Use threads, a time limit or cancellation | [`api::Job`] |
@@ -68,8 +69,9 @@
 
 #[doc(inline)]
 pub use {
-    locklab_api as api, locklab_audit as audit, locklab_checker as checker, locklab_history as history,
-    locklab_history::time, locklab_lock_review as lock_review, locklab_scenario as scenario,
+    locklab_api as api, locklab_audit as audit, locklab_checker as checker, locklab_design_review as design_review,
+    locklab_history as history, locklab_history::time, locklab_lock_review as lock_review,
+    locklab_scenario as scenario,
 };
 
 #[doc(inline)]

@@ -6,6 +6,7 @@ use std::path::Path;
 use locklab_core::api::compare::{CompareRequest, LockSelector};
 use locklab_core::api::{self, LoadedScenario, ScenarioSource};
 use locklab_core::compare::Protection;
+use locklab_core::design_review::with_protection;
 use locklab_core::locks::{self, LockSpec};
 use locklab_core::replay::Override;
 
@@ -73,7 +74,7 @@ impl LockChoice {
         let loaded = LoadedScenario::new(&source, overrides.to_vec(), &names)?;
         let lock = loaded.lock(own_name)?;
         match self.protection(&lock)? {
-            Some(protection) => Ok((loaded.with_protection(protection, &lock)?, lock)),
+            Some(protection) => Ok((with_protection(&loaded, protection, &lock)?, lock)),
             None => Ok((loaded, lock)),
         }
     }

@@ -3,12 +3,13 @@
 use std::sync::Arc;
 
 use locklab_core::api::compare::LockSelector;
-use locklab_core::api::design::{DesignCell, DesignReport, DesignRequest, review_design};
 use locklab_core::api::{self, Error, RunSpec, ScenarioSource};
 use locklab_core::checker::RunVerdict;
 use locklab_core::choices::Choices;
-use locklab_core::compare::design::{Condition, DesignChange, MeasuredSystem, System};
 use locklab_core::compare::{CellVerdict, FailureMode, Protection};
+use locklab_core::design_review::{
+    Condition, DesignCell, DesignChange, DesignReport, DesignRequest, MeasuredSystem, System, review_design,
+};
 use locklab_core::scenario::{Scenario, format_faults};
 use locklab_core::simulator::Plan;
 use locklab_core::{ReplayCode, find_lock};

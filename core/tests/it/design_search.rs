@@ -1,10 +1,12 @@
 //! The design review's search: what it recommends, and attacks on its recommendations.
 
-use locklab_core::api::design::{DesignJob, DesignReport, DesignRequest, RecommendationKind, review_design};
 use locklab_core::api::explore::ExploreRequest;
 use locklab_core::api::{self, Job, RunSpec, ScenarioSource, StopReason, run_job};
 use locklab_core::checker::RunVerdict;
-use locklab_core::compare::design::{DesignChange, MeasuredSystem, Review, System};
+use locklab_core::design_review::{
+    DesignChange, DesignJob, DesignReport, DesignRequest, MeasuredSystem, RecommendationKind, Review, System,
+    review_design,
+};
 use locklab_core::scenario::Scenario;
 use locklab_core::simulator::parse_budget;
 use proptest::prelude::Strategy;

@@ -1,7 +1,7 @@
 //! State of the design review, which reviews the user's work whenever its view is open.
 
-use locklab_core::api::design::DesignRequest;
 use locklab_core::api::{Error, RunSpec, ScenarioSource};
+use locklab_core::design_review::DesignRequest;
 
 use super::source::PASTED_SCENARIO_NAME;
 use super::view::{MAX_LINKED_BYTES, escape, unescape};

@@ -3,7 +3,7 @@
 //! Lessons, levels and links show runs of their own, and leave the work alone.
 
 use locklab_core::api::Error;
-use locklab_core::compare::design::{DesignChange, System};
+use locklab_core::design_review::{DesignChange, System};
 use locklab_core::i18n::Text;
 use locklab_core::locks::{self, LockSpec};
 use locklab_core::scenario::{Scenario, Topology, library};

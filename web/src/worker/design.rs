@@ -1,6 +1,6 @@
 //! Lays out a design review for the page.
 
-use locklab_core::api::design::DesignReport;
+use locklab_core::design_review::DesignReport;
 use locklab_core::i18n::Text;
 use locklab_core::view::document::{Document, Embedding};
 use serde::{Deserialize, Serialize};

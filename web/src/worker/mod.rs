@@ -19,10 +19,10 @@ pub use run::{FinishedRun, MAX_STEPS, Simulation};
 use std::rc::Rc;
 
 use locklab_core::api::compare::CompareCell;
-use locklab_core::api::design::{DesignJob, DesignRequest};
 use locklab_core::api::explore::{ExploreJob, ExploreReport, ExploreRequest};
 use locklab_core::api::{Error, RunSpec};
 use locklab_core::compare::FailureMode;
+use locklab_core::design_review::{DesignJob, DesignRequest};
 use locklab_core::lock_review::{ReviewJob, ReviewReport, ReviewRequest};
 use serde::{Deserialize, Serialize};
 

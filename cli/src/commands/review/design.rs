@@ -2,8 +2,8 @@
 
 use std::path::Path;
 
-use locklab_core::api::design::{DesignJob, DesignReport, DesignRequest, RecommendationKind};
 use locklab_core::api::{Job, RunSpec};
+use locklab_core::design_review::{DesignJob, DesignReport, DesignRequest, RecommendationKind};
 use locklab_core::i18n::Language;
 use locklab_core::tr;
 use locklab_core::view::document::Document;

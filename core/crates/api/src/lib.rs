@@ -13,11 +13,10 @@
 //! ```
 
 pub mod compare;
-pub mod design;
 pub mod explore;
 pub use explore::explore;
 mod fault_clause;
-use fault_clause::fault_clause;
+pub use fault_clause::fault_clause;
 
 pub mod replay;
 

@@ -24,7 +24,6 @@ mod applicability;
 mod baseline;
 mod cell;
 mod coverage;
-pub mod design;
 mod durations;
 mod failure_mode;
 mod injection;

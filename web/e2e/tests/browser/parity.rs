@@ -3,10 +3,10 @@
 use std::process::Command;
 
 use locklab_core::api::compare::CompareReport;
-use locklab_core::api::design::DesignRequest;
 use locklab_core::api::explore::ExploreRequest;
 use locklab_core::api::{self, RunSpec, ScenarioSource};
 use locklab_core::compare::FailureMode;
+use locklab_core::design_review::DesignRequest;
 use locklab_e2e::locklab_binary;
 use locklab_web::worker::{self, JobRequest, WorkerMessage};
 use locklab_web::{LoadedRun, RunSource};

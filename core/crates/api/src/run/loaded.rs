@@ -4,8 +4,6 @@
 
 use std::borrow::Cow;
 
-use locklab_compare::Protection;
-use locklab_compare::design::System;
 use locklab_history::History;
 use locklab_i18n::Text;
 use locklab_locks::LockSpec;
@@ -72,19 +70,6 @@ impl LoadedScenario {
             return derived;
         }
         changed.into()
-    }
-
-    /// Returns the scenario with the overrides that give its data this protection in a run with `lock`.
-    ///
-    /// # Errors
-    /// Fails if the data cannot have the protection.
-    pub fn with_protection(&self, protection: Protection, lock: &LockSpec) -> Result<LoadedScenario, Error> {
-        let mut system = System::new(self.scenario.clone(), lock.clone());
-        system.set_protection(protection);
-        let Scenario { resources, clients, .. } = system.scenario;
-        let changes = Scenario { resources, clients, ..self.scenario.clone() }.overrides_from(&self.scenario, lock);
-        let added = changes.into_iter().filter(|(key, _)| key != "fault").map(|(key, value)| Override { key, value });
-        LoadedScenario::new(&self.source, self.overrides.iter().cloned().chain(added).collect(), &[&lock.name])
     }
 
     /// Returns the TOML text with the overrides applied.

@@ -1,14 +1,14 @@
 //! The runs that a design review shows as evidence.
 
+use locklab_api::{CheckedRun, LoadedScenario};
 use locklab_checker::RunVerdict;
-use locklab_compare::design::{ConditionResult, Review, ReviewedSystem, System};
 use locklab_history::time::Time;
 use locklab_i18n::{Text, tr};
 use locklab_scenario::Scenario;
 use locklab_view::{LadderRow, ResultMark};
 
 use super::wording::{list, paragraph};
-use crate::{CheckedRun, LoadedScenario};
+use crate::{ConditionResult, Review, ReviewedSystem, System};
 
 /// The factor by which a time limit grows for the recommended design, which may retry and redeliver.
 const EXTRA_TIME: u64 = 4;
@@ -67,7 +67,7 @@ pub(super) fn outcome(run: &CheckedRun) -> Text {
 fn faults(scenario: &Scenario, run: &CheckedRun) -> Text {
     match &scenario.faults[..] {
         [] => tr!("no fault"),
-        faults => list(faults.iter().map(|fault| crate::fault_clause(&fault.kind, &run.history.header))),
+        faults => list(faults.iter().map(|fault| locklab_api::fault_clause(&fault.kind, &run.history.header))),
     }
 }
 

@@ -4,7 +4,6 @@
 //! those in the user's scenario file, as opposed to the standard failure *modes*. They are tested both at their written
 //! times (`AsWritten`) and at every other moment (`WorstMoment`).
 
-use locklab_compare::design::{Condition, ConditionResult, MeasuredSystem, ReviewedSystem};
 use locklab_compare::{CellVerdict, FailureMode};
 use locklab_history::time::{Rounded, Span};
 use locklab_history::{Machine, Margins, RenewalMargin};
@@ -13,6 +12,7 @@ use locklab_scenario::DuplicateCost;
 
 use super::ListSentence;
 use super::wording::{is_damaged, paragraph, tested_modes, title, titles};
+use crate::{Condition, ConditionResult, MeasuredSystem, ReviewedSystem};
 
 /// Lists the conditions that corrupt the data or, if a duplicate only wastes work, that cause duplicate work.
 pub(super) fn damage(entry: &ReviewedSystem) -> ListSentence {

@@ -8,6 +8,7 @@
 use std::cmp::Reverse;
 use std::sync::Arc;
 
+use locklab_compare::sweep::FIRST_START;
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::ClientId;
 use locklab_history::{CellId, ClientStep, Machine, ResourceKind};
@@ -16,7 +17,6 @@ use locklab_scenario::{ClientSettings, Scenario};
 use super::System;
 use super::program::is_lock;
 use super::system::{active_steps, work_time};
-use crate::sweep::FIRST_START;
 
 /// The one-way latency where the file has none, but round trips must take time.
 pub(super) const ASSUMED_LATENCY: Span = Span(500);

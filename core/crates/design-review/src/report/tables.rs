@@ -1,7 +1,6 @@
 //! The tables of a design review: one row for each design, and every result.
 
 use locklab_compare::CellVerdict;
-use locklab_compare::design::Throughput;
 use locklab_history::time::Rounded;
 use locklab_i18n::{Text, tr};
 use locklab_scenario::DuplicateCost;
@@ -9,6 +8,7 @@ use locklab_view::document::{Document, Inline, Table, TextTone};
 
 use super::wording::{is_damaged, list, paragraph};
 use super::{DesignCell, DesignReport, SystemReport};
+use crate::Throughput;
 
 impl DesignReport {
     /// Returns every result, with a row for each condition and a column for each design that could run.

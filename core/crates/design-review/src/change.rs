@@ -1,13 +1,13 @@
 //! The changes that turn the [`System`] in a scenario file into an alternative design, such as a longer TTL.
 
 use locklab_application::{Reaction, Redelivery};
+use locklab_compare::Protection;
 use locklab_history::time::Span;
 use locklab_history::{ClientStep, Guard};
 use locklab_locks::{LockParameter, LockSpec};
 use locklab_scenario::{ClientSettings, EditKind, LockSettings, ResourceStore, Scenario};
 
 use super::{MisplacedStep, System, carry_over, program, triggers};
-use crate::Protection;
 
 /// An *edit*: one difference from the system in the file.
 #[derive(Clone, Debug)]

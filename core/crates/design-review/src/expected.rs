@@ -3,14 +3,14 @@
 //! The review discards their triggers, and injects them at every moment into runs of two clients: the holder
 //! ([`FAULTY_CLIENT`]) and a rival ([`HEALTHY_CLIENT`]).
 
+use locklab_compare::FailureMode;
+use locklab_compare::sweep::{FAULTY_CLIENT, HEALTHY_CLIENT};
 use locklab_history::time::Span;
 use locklab_history::wire::ClientId;
 use locklab_history::{Machine, MessageFault};
 use locklab_scenario::{Fault, FaultKind, Scenario};
 
 use super::System;
-use crate::FailureMode;
-use crate::sweep::{FAULTY_CLIENT, HEALTHY_CLIENT};
 
 impl System {
     /// Returns the scenario's longest pause of a whole client process. Pauses of only its task are ignored.

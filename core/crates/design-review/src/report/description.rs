@@ -4,7 +4,6 @@
 //! such as the `margins` of its lease, which are `None` if the lease cannot expire.
 
 use locklab_application::Reaction;
-use locklab_compare::design::{MeasuredSystem, System};
 use locklab_history::time::Span;
 use locklab_history::wire::ClientId;
 use locklab_history::{ClientStep, Header, ResourceKind};
@@ -16,6 +15,7 @@ use locklab_scenario::{
 use locklab_servers::database::Engine;
 
 use super::wording::list;
+use crate::{MeasuredSystem, System};
 
 /// Writes the descriptions, and knows which values to mark.
 struct Describer<'a> {

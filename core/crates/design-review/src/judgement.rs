@@ -1,9 +1,8 @@
 //! The rules by which a design review judges a run differently from the comparison table.
 
 use locklab_checker::Property;
+use locklab_compare::sweep::{RunOutcome, Severity};
 use locklab_history::{History, LeaseIndex};
-
-use crate::sweep::{RunOutcome, Severity};
 
 /// Applies the rules. A lock is stuck only if it is still held, and a job that a client took on, but that nobody
 /// completed, is half done.

@@ -3,12 +3,12 @@
 //! An `entry` is one reviewed system: the user's lock and guard, or an alternative. A `finding` is its result under one
 //! [`Condition`]: no fault, the faults in the user's file, or a standard failure mode such as a failover.
 
-use locklab_compare::design::{Condition, ConditionResult, ReviewedSystem, System};
 use locklab_compare::{CellResult, FailureMode, Protection};
 use locklab_i18n::{Text, tr};
 use locklab_scenario::DuplicateCost;
 
 use super::ListSentence;
+use crate::{Condition, ConditionResult, ReviewedSystem, System};
 
 /// The number of items that the brief form of a list keeps.
 const BRIEF_ITEMS: usize = 2;

@@ -7,6 +7,8 @@
 use std::sync::Arc;
 
 use locklab_application::Reaction;
+use locklab_compare::sweep::{LONG_WORK, Setup, Severity};
+use locklab_compare::{Cell, FailureMode, Protection, Timing};
 use locklab_history::choices::Choices;
 use locklab_history::time::Span;
 use locklab_history::{EventKind, History, Margins, Outcome};
@@ -16,8 +18,6 @@ use locklab_simulator::{MAX_LONG_RUN_STEPS, Plan};
 
 use super::role::{Role, pairs, roles};
 use super::{Pairing, System};
-use crate::sweep::{LONG_WORK, Setup, Severity};
-use crate::{Cell, FailureMode, Protection, Timing};
 
 /// A system that can run, with what its runs without faults show.
 #[derive(Clone, Debug)]

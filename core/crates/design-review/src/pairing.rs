@@ -10,6 +10,11 @@
 //! A [`Baseline`] is the fault-free run of one variant.
 
 use locklab_application::{Reaction, Redelivery};
+use locklab_compare::sweep::{
+    Baseline, CustomWorkload, FAULTY_CLIENT, FIRST_START, Goal, HEALTHY_CLIENT, LIVENESS_TIMEOUT, MAX_TIMEOUT,
+    RETRY_DELAY, RunOutcome, Severity, Variant, split_vote,
+};
+use locklab_compare::{Cell, FailureMode, Timing};
 use locklab_history::time::{Span, Time};
 use locklab_history::{Access, ClientEvent, ClientStep, EventKind, Guard, History, ResourceKind};
 use locklab_locks::LockSpec;
@@ -22,11 +27,6 @@ use super::judgement::judge;
 use super::program::{is_unlock, job_of};
 use super::role::{ASSUMED_LATENCY, Role, free_name, scenario_with};
 use super::system::{can_repeat, effect_steps, work_time};
-use crate::sweep::{
-    Baseline, CustomWorkload, FAULTY_CLIENT, FIRST_START, Goal, HEALTHY_CLIENT, LIVENESS_TIMEOUT, MAX_TIMEOUT,
-    RETRY_DELAY, RunOutcome, Severity, Variant, split_vote,
-};
-use crate::{Cell, FailureMode, Timing};
 
 /// The time by which the rival's read precedes the holder's update or release.
 const HEAD_START: Span = Span::from_millis(1);

@@ -1,12 +1,12 @@
 //! Puts designs and their edits into words.
 
 use locklab_compare::Protection;
-use locklab_compare::design::{DesignChange, MisplacedStep, System};
 use locklab_i18n::{Text, tr};
 use locklab_locks::LockSpec;
 use locklab_scenario::{EditKind, ResourceSettings};
 
 use super::wording::{guard_title, join_with_and};
+use crate::{DesignChange, MisplacedStep, System};
 
 /// The products whose names are those of built-in locks.
 const PROPER_NAMES: [&str; 5] = ["Redisson", "Redlock", "ZooKeeper", "Kubernetes", "ShedLock"];

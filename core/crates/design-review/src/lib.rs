@@ -2,8 +2,8 @@
 //!
 //! A [`System`] is a scenario with its lock, and an alternative is that system with some [`DesignChange`]s. Each is
 //! tested under the same [`Condition`]s: no fault, the scenario's own faults, and every failure mode. For the failure
-//! modes, two of its clients take the place of the standard workload (`pairing`), so the rest of the crate applies
-//! unchanged.
+//! modes, two of its clients take the place of the standard workload (`pairing`), and [`locklab_compare::sweep`]
+//! injects the faults.
 //!
 //! ```text
 //! scenario -> System -> MeasuredSystem -> a ConditionResult for each Condition -> Rank -> the best
@@ -11,7 +11,8 @@
 //!               +-> candidates, combinations of edits -------------------------------+
 //! ```
 //!
-//! A [`Review`] says which conditions to evaluate next. `locklab_api::design::DesignJob` runs it and reports on it.
+//! A [`Review`] says which conditions to evaluate next. A [`DesignJob`] runs it, and `report` writes the
+//! [`DesignReport`]. See `docs/design-review.md`.
 
 mod candidates;
 pub use candidates::Alternative;
@@ -29,6 +30,9 @@ pub use entry::ReviewedSystem;
 
 mod expected;
 
+mod job;
+pub use job::{DesignJob, DesignRequest, review_design};
+
 mod judgement;
 
 mod pairing;
@@ -37,8 +41,17 @@ use pairing::Pairing;
 mod program;
 pub use program::MisplacedStep;
 
+mod protect;
+pub use protect::with_protection;
+
 mod rank;
 pub use rank::Criteria;
+
+mod report;
+pub use report::{
+    Contrast, DesignCell, DesignCode, DesignReport, ListSentence, Program, Recommendation, RecommendationKind,
+    RecommendedEdit, RequestCode, SystemReport, assumption,
+};
 
 mod resources;
 mod review;
@@ -56,3 +69,5 @@ mod throughput;
 pub use throughput::Throughput;
 
 mod triggers;
+
+locklab_i18n::translations!();

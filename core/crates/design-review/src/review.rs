@@ -4,13 +4,13 @@
 //! next tests. Findings only make a rank worse, so a leader that has been tested in full beats all candidates. Its
 //! neighbours then become candidates too: all combinations of edits with its lock, and its edits with other locks.
 
+use locklab_compare::{CellResult, FailureMode};
 use locklab_scenario::EditKind;
 
 use super::candidates::Options;
 use super::{
     Alternative, Condition, ConditionResult, Criteria, DesignChange, MeasuredSystem, ReviewedSystem, System, Throughput,
 };
-use crate::{CellResult, FailureMode};
 
 /// The index of the user's own system among the entries.
 const CURRENT: usize = 0;

@@ -1,7 +1,6 @@
 //! What a colleague has to write: the steps of a design, their SQL or Lua, and what to do on each answer.
 
 use locklab_application::{Reaction, Redelivery, WorkerPlan};
-use locklab_compare::design::System;
 use locklab_history::{Access, ClientStep, Guard, ResourceKind};
 use locklab_i18n::{Text, tr};
 use locklab_locks::LockSpec;
@@ -13,6 +12,7 @@ use locklab_view::whole_diff;
 use serde::Serialize;
 
 use super::wording::paragraph;
+use crate::System;
 
 /// The code of a design.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]

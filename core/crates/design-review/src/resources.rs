@@ -2,11 +2,11 @@
 //!
 //! A resource is identified by its settings, which include the unique names of its cells.
 
+use locklab_compare::Protection;
 use locklab_history::{ClientStep, Guard, ResourceKind};
 use locklab_scenario::{ClientSettings, DuplicateCost, EditKind, ResourceSettings, ResourceStore};
 
 use super::{DesignChange, System};
-use crate::Protection;
 
 impl System {
     /// Returns the resources that a client updates, or all of them if the clients only call the third party.

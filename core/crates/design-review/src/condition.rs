@@ -3,6 +3,8 @@
 //! Most runs use a [`Pairing`] of two clients. A [`PairedRun`] is a fault-free run of such a pair, into which the
 //! faults are then injected.
 
+use locklab_compare::sweep::{Rejection, RunOutcome, Severity, Tally};
+use locklab_compare::{CellResult, FailureMode, Inapplicable, Untested};
 use locklab_history::time::Span;
 use locklab_scenario::{Fault, Milestone, ResourceStore, Scenario, Trigger};
 use locklab_simulator::NotApplicable;
@@ -11,8 +13,6 @@ use super::expected::expects_duplicates;
 use super::judgement::judge;
 use super::pairing::PairedRun;
 use super::{MeasuredSystem, Pairing};
-use crate::sweep::{Rejection, RunOutcome, Severity, Tally};
-use crate::{CellResult, FailureMode, Inapplicable, Untested};
 
 /// The failure modes of a review, most instructive first. Those that change a client's steps or work time, such as
 /// `Reentry`, are left out, because a review takes both from the user's scenario.

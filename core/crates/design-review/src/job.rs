@@ -1,37 +1,14 @@
-//! The design review of a scenario: `locklab review FILE`. See `docs/design-review.md`.
-//!
-//! A review tests the user's *system* (a scenario with its lock and guard) and alternatives to it under each
-//! *condition*: no fault, the scenario's own faults, and every standard failure mode. `locklab_compare::design` runs
-//! the tests and picks the system to recommend. This module wraps that in a [`Job`], and writes the report.
+//! Runs a [`Review`] as a [`Job`].
 
-mod code;
-pub use code::{DesignCode, Program, RequestCode};
-mod description;
-mod document;
-mod duties;
-mod edits;
-pub use edits::assumption;
-mod example;
-pub use example::Contrast;
-mod recommendation;
-pub use recommendation::{Recommendation, RecommendationKind, RecommendedEdit};
-
-mod report;
-pub use report::{DesignCell, DesignReport, ListSentence, SystemReport};
-
-mod risks;
-mod tables;
-mod wording;
-
-use locklab_compare::design::{Alternative, Condition, MeasuredSystem, Review, System, Task, TaskResult};
+use locklab_api::compare::LockSelector;
+use locklab_api::{Checkpoint, Error, Job, LoadedScenario, RunSpec, StopReason, TaskProgress};
 use locklab_compare::{FailureMode, Protection};
 use locklab_history::ClientStep;
 use locklab_i18n::{Text, tr};
 use locklab_scenario::{ExecutionMode, IgnoredSetting};
 use serde::{Deserialize, Serialize};
 
-use crate::compare::LockSelector;
-use crate::{Checkpoint, Error, Job, LoadedScenario, RunSpec, StopReason, TaskProgress};
+use crate::{Alternative, Condition, DesignReport, MeasuredSystem, Review, System, Task, TaskResult};
 
 /// The system to review, and the alternatives to compare it with.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -62,23 +39,6 @@ impl DesignRequest {
     }
 }
 
-impl LockSelector {
-    /// Returns the lock and its protection. Without one, the alternative keeps the scenario's.
-    fn alternative(&self, loaded: &LoadedScenario) -> Result<Alternative, Error> {
-        match self {
-            LockSelector::BuiltIn(name) => {
-                let (name, guard) = name.split_once('+').map_or((&**name, None), |(name, guard)| (name, Some(guard)));
-                let lock = loaded.lock(name)?;
-                Ok(Alternative { protection: guard.map(|guard| Protection::find(guard, &lock)).transpose()?, lock })
-            }
-            LockSelector::Custom { name, definition, protection } => {
-                let lock = locklab_scenario::parse_custom_lock(name, name, definition)?;
-                Ok(Alternative { lock, protection: *protection })
-            }
-        }
-    }
-}
-
 impl DesignJob {
     /// Loads the scenario and plans its review.
     ///
@@ -86,7 +46,7 @@ impl DesignJob {
     /// Fails if the request is invalid, or if the scenario's clients update no data, so that there is nothing to judge.
     pub fn new(request: &DesignRequest) -> Result<DesignJob, Error> {
         let (loaded, lock) = request.spec.load()?;
-        let listed = request.alternatives.iter().map(|selector| selector.alternative(&loaded));
+        let listed = request.alternatives.iter().map(|selector| alternative(selector, &loaded));
         let listed = listed.collect::<Result<Vec<Alternative>, Error>>()?;
         let execution = if loaded.scenario.seed.is_some() { ExecutionMode::Seeded } else { ExecutionMode::Unseeded };
         let ignored = loaded.ignored_settings(&lock, execution);
@@ -154,8 +114,23 @@ impl Job for DesignJob {
 /// See [`DesignJob::new`].
 pub fn review_design(request: &DesignRequest) -> Result<DesignReport, Error> {
     let mut job = DesignJob::new(request)?;
-    crate::run_job(&mut job, &mut |_| None);
+    locklab_api::run_job(&mut job, &mut |_| None);
     job.report()
+}
+
+/// Returns the lock and its protection. Without one, the alternative keeps the scenario's.
+fn alternative(selector: &LockSelector, loaded: &LoadedScenario) -> Result<Alternative, Error> {
+    match selector {
+        LockSelector::BuiltIn(name) => {
+            let (name, guard) = name.split_once('+').map_or((&**name, None), |(name, guard)| (name, Some(guard)));
+            let lock = loaded.lock(name)?;
+            Ok(Alternative { protection: guard.map(|guard| Protection::find(guard, &lock)).transpose()?, lock })
+        }
+        LockSelector::Custom { name, definition, protection } => {
+            let lock = locklab_scenario::parse_custom_lock(name, name, definition)?;
+            Ok(Alternative { lock, protection: *protection })
+        }
+    }
 }
 
 fn missing_update_hint(system: &System) -> Text {

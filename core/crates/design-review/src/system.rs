@@ -1,13 +1,13 @@
 //! A system under design review: a scenario and its lock.
 
 use locklab_application::Reaction;
+use locklab_compare::Mechanism;
 use locklab_history::time::Span;
 use locklab_history::{ClientStep, ResourceKind};
 use locklab_locks::{LockSpec, Params};
 use locklab_scenario::{ClientSettings, ResourceStore, Scenario, Topology};
 
 use super::DesignChange;
-use crate::Mechanism;
 
 /// The system in a scenario file, or an alternative to it.
 #[derive(Clone, Debug)]

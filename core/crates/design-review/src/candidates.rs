@@ -3,13 +3,13 @@
 //! No rule here says which edit cures what. A design takes at most one choice from each *dimension*, and runs decide.
 
 use locklab_application::Reaction;
+use locklab_compare::Protection;
 use locklab_history::RenewalMargin;
 use locklab_history::time::Span;
 use locklab_locks::{LockSpec, ServerRequirement};
 use locklab_scenario::{DuplicateCost, Fault, FaultKind, ResourceStore};
 
 use super::{DesignChange, MeasuredSystem, MisplacedStep, System};
-use crate::Protection;
 
 /// The locks that a review may recommend besides the user's, simplest first.
 const OTHER_LOCKS: [&str; 5] = ["token-lua", "watchdog", "redlock", "etcd", NO_LOCK];

@@ -3,8 +3,8 @@
 //! A *system* is a lock with a guard and settings; the [`Review`] has an `entry` for each. A `finding` is a system's
 //! result under one [`Condition`]: no fault, the faults in the file, or a standard failure mode such as a failover.
 
+use locklab_api::{Error, LoadedScenario, PreparedRun, StopReason, history_checksum};
 use locklab_compare::CellResult;
-use locklab_compare::design::{Condition, ConditionResult, Review, System, Throughput};
 use locklab_history::{History, Margins};
 use locklab_i18n::{Text, tr};
 use locklab_scenario::{DuplicateCost, Scenario, StatedKeys};
@@ -12,7 +12,7 @@ use locklab_simulator::MAX_LONG_RUN_STEPS;
 use serde::Serialize;
 
 use super::{Contrast, DesignCode, Recommendation, description, duties, edits, risks, wording};
-use crate::{Error, LoadedScenario, PreparedRun, StopReason, history_checksum};
+use crate::{Condition, ConditionResult, Review, System, Throughput};
 
 /// The result of a design review. See `docs/design-review.md` for its JSON form.
 #[derive(Clone, Debug, PartialEq, Serialize)]
@@ -116,13 +116,14 @@ pub struct DesignCell {
 }
 
 impl DesignReport {
-    pub(super) fn new(review: &Review, source: &str, stopped: Option<StopReason>) -> Result<Self, Error> {
+    pub(crate) fn new(review: &Review, source: &str, stopped: Option<StopReason>) -> Result<Self, Error> {
         let stated = &StatedKeys::new(source);
         let current = &review.entries[0];
         let measured = current.runnable().expect("a review begins with a system that can run");
         let scenario = &current.system.scenario;
         let header = locklab_simulator::Plan::new(scenario, &current.system.lock)?.header;
-        let faults: Vec<Text> = scenario.faults.iter().map(|fault| crate::fault_clause(&fault.kind, &header)).collect();
+        let faults: Vec<Text> =
+            scenario.faults.iter().map(|fault| locklab_api::fault_clause(&fault.kind, &header)).collect();
         let recommended = &review.entries[review.best()];
         let system = |index: usize| SystemReport::new(index, review, &faults);
         let scripted_run = replay(&current.system, scenario);

@@ -2,7 +2,6 @@
 //!
 //! `current` is the system in the user's file. A `finding` is a design's result under one [`Condition`].
 
-use locklab_compare::design::{Condition, ConditionResult, DesignChange, Review, ReviewedSystem};
 use locklab_compare::{CellResult, Protection};
 use locklab_history::ClientStep;
 use locklab_history::time::{Rounded, Span};
@@ -13,6 +12,7 @@ use serde::Serialize;
 use super::edits::{advice, assumption, design_name, edit};
 use super::example::worst_case;
 use super::wording::{count_modes, is_damaged, join_with_and, list, tested_modes, title, titles};
+use crate::{Condition, ConditionResult, DesignChange, Review, ReviewedSystem};
 
 /// What a team should do.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]

@@ -1,0 +1,20 @@
+//! The report of a design review: its data, its wording and the code that it recommends.
+
+mod code;
+pub use code::{DesignCode, Program, RequestCode};
+mod description;
+mod document;
+mod duties;
+mod edits;
+pub use edits::assumption;
+mod example;
+pub use example::Contrast;
+mod recommendation;
+pub use recommendation::{Recommendation, RecommendationKind, RecommendedEdit};
+
+mod summary;
+pub use summary::{DesignCell, DesignReport, ListSentence, SystemReport};
+
+mod risks;
+mod tables;
+mod wording;
