@@ -37,6 +37,7 @@ mod scenario_file;
 mod scenario_hints;
 mod scenario_library;
 mod scenario_schema;
+mod scenario_validation;
 mod scenario_values;
 mod short_reports;
 mod support;

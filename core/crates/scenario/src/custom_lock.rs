@@ -3,8 +3,9 @@
 use locklab_locks::LockSpec;
 use toml_edit::{DocumentMut, Item, Table, TomlError, Value};
 
-use super::parse::{invalid_sql, is_valid_name, token_range};
 use crate::config::{Diagnostics, FileErrors};
+use crate::rules::name::is_valid_name;
+use crate::rules::sql::{invalid_sql, token_range};
 
 /// Parses a lock definition. The lock is named after the file's `stem`; `file` is the path shown in errors.
 ///

@@ -18,6 +18,7 @@ mod parse;
 mod replication;
 mod resources;
 mod rewrite;
+mod rules;
 mod set;
 mod settings;
 mod shorthand;
@@ -28,7 +29,7 @@ mod verify;
 mod write;
 
 pub use complete::{Completion, complete};
-pub use config::{Diagnostic, FileErrors, YEAR};
+pub use config::{Diagnostic, FileErrors, Place, YEAR};
 pub use custom_lock::{parse_custom_lock, with_custom_lock};
 pub use edit::{fault_table_number, with_fault, without_fault};
 pub use edit_kind::EditKind;
@@ -38,15 +39,16 @@ pub use fault_type::FaultType;
 pub use ignored::{ExecutionMode, IgnoreReason, IgnoredSetting};
 pub use locklab_resource::ResourceStore;
 pub use milestone::Milestone;
-pub use parse::{MAX_CLIENTS, decode, fault_keys, file_keys, json_schema};
+pub use parse::{decode, fault_keys, file_keys, json_schema};
 pub use replication::{FailoverMode, MAX_SHARDS, Replication};
+pub use rules::limits::MAX_CLIENTS;
 pub use set::{SetError, set};
 pub use settings::{
     ClientSettings, ConnectionSettings, DatabaseSettings, DuplicateCost, LinkSettings, LockSettings, Memory,
     NetworkSettings, Persistence, ResourceSettings, ServerSettings, ThirdPartySettings, Topology,
 };
 pub use stated::StatedKeys;
-pub use validate::InvalidScenario;
+pub use validate::{InvalidScenario, Section};
 pub use verify::ExpectationDiff;
 pub use write::{Setting, format_fault_time, format_faults, format_steps, step_names};
 

@@ -2,8 +2,7 @@
 
 use std::sync::Arc;
 
-use locklab_history::{CellId, ClientStep, ResourceKind};
-use locklab_i18n::{Text, tr};
+use locklab_history::{CellId, ClientStep};
 use locklab_locks::LockSpec;
 
 use super::{ResourceSettings, ResourceStore, Scenario, Topology};
@@ -53,13 +52,4 @@ impl Scenario {
 /// See [`Scenario::cells`].
 pub(crate) fn cells(resources: &[ResourceSettings]) -> impl Iterator<Item = (&Arc<str>, &ResourceSettings)> {
     resources.iter().flat_map(|resource| resource.cells.iter().map(move |name| (name, resource)))
-}
-
-/// Returns an error if the cells that a client `uses` include two jobs. Each of its operations is a run of one job.
-pub(crate) fn job_problem(resources: &[ResourceSettings], uses: impl Iterator<Item = CellId>) -> Option<Text> {
-    let used = uses.filter_map(|cell| cells(resources).nth(cell.0.into()));
-    let mut jobs = used.filter(|(_, resource)| resource.kind == ResourceKind::Job).map(|(name, _)| &**name);
-    let first = jobs.next()?;
-    let second = jobs.find(|name| *name != first)?;
-    Some(tr!("a client can run only one job, but these steps use \"{first}\" and \"{second}\"", first, second))
 }

@@ -177,7 +177,7 @@ impl Plan {
     /// Like [`Plan::new`], but without holder rules, so runs of the plan do not record who holds the lock.
     /// `scenario` must already use the defaults of `spec`.
     pub(super) fn without_holder_rules(scenario: &Scenario, spec: &LockSpec) -> Result<Plan, NotApplicable> {
-        scenario.validate().map_err(|error| NotApplicable { reason: error.reason })?;
+        scenario.check_runnable().map_err(|error| NotApplicable { reason: error.reason })?;
         let topology = scenario.topology_for(spec);
         let names = topology.names();
         check_quorum_nodes(scenario, spec, &topology)?;

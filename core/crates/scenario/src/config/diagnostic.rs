@@ -9,6 +9,8 @@ use locklab_i18n::{Language, Text, did_you_mean, msg, nearest, sort_by_similarit
 use serde::{Deserialize, Serialize};
 use unicode_width::UnicodeWidthChar;
 
+use super::problem::Problem;
+
 /// An error at one location in a file.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Diagnostic {
@@ -134,6 +136,17 @@ impl<'t> Diagnostics<'t> {
         }
         self.entries.push((at, diagnostic));
         &mut self.entries.last_mut().expect("just pushed").1
+    }
+
+    /// Adds each problem at a byte range. Returns whether there was any.
+    pub(crate) fn report(&mut self, at: &Range<usize>, problems: impl IntoIterator<Item = Problem>) -> bool {
+        let mut found = false;
+        for Problem { place: _, message, allowed, hint } in problems {
+            let diagnostic = self.add(at.clone(), message);
+            (diagnostic.allowed, diagnostic.hint) = (allowed, hint);
+            found = true;
+        }
+        found
     }
 
     /// Returns whether no error has been reported.

@@ -10,6 +10,7 @@ use locklab_i18n::{Localize, Message, Text, msg, tr};
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
+use super::problem::{Place, Problem};
 use super::{Diagnostic, Diagnostics};
 
 /// The maximum duration in a configuration file.
@@ -81,6 +82,34 @@ impl<'t> Fields<'t> {
     /// Returns the byte range of `key`, or of the table header if the key is absent.
     pub fn key_range(&self, key: &str) -> Range<usize> {
         self.table.keys().find(|name| name.get_ref() == key).map_or_else(|| self.at.clone(), Spanned::span)
+    }
+
+    /// Returns the keys that the table has.
+    pub(crate) fn keys(&self) -> Vec<&'t str> {
+        self.table.keys().map(|key| key.get_ref().as_ref()).collect()
+    }
+
+    /// Reports each problem at its place in this table. Returns whether there was any.
+    pub(crate) fn report(&self, problems: impl IntoIterator<Item = Problem>, diagnostics: &mut Diagnostics) -> bool {
+        let mut found = false;
+        for problem in problems {
+            let at = self.locate(&problem.place).unwrap_or_else(|| self.at.clone());
+            found |= diagnostics.report(&at, [problem]);
+        }
+        found
+    }
+
+    /// Returns the byte range of a place. Items are counted as [`Fields::strings`] returns them.
+    fn locate(&self, place: &Place) -> Option<Range<usize>> {
+        Some(match place {
+            Place::Whole => self.at.clone(),
+            Place::Key(key) => self.key_range(key),
+            Place::Value(key) => self.value(key)?.span(),
+            Place::Item(key, index) => match self.value(key)?.get_ref() {
+                DeValue::Array(list) => list.iter().filter(|item| item.get_ref().is_str()).nth(*index)?.span(),
+                _ => self.value(key)?.span(),
+            },
+        })
     }
 
     /// Reports a missing key.

@@ -2,12 +2,12 @@
 
 use locklab_history::time::Span;
 
-use crate::config::YEAR;
+use crate::rules::limits;
 
 /// Parses a signed duration of at most a year into microseconds.
 pub(super) fn signed_span(text: &str) -> Option<i64> {
     let (sign, rest) = split_sign(text);
-    let span: Span = rest.parse().ok().filter(|span| *span <= YEAR)?;
+    let span: Span = rest.parse().ok().filter(|span| limits::CLOCK_STEP.range.contains(span))?;
     Some(sign * i64::try_from(span.micros()).ok()?)
 }
 
@@ -27,7 +27,7 @@ pub(super) fn ratio(text: &str) -> Option<u32> {
     let fraction = fraction.trim_end_matches('0');
     let scale = 10_u64.pow(fraction.len() as u32);
     let scaled = (whole.parse::<u64>().ok()? * scale + fraction.parse::<u64>().unwrap_or(0)) * unit_ppm;
-    let is_valid = scaled.is_multiple_of(scale) && scaled / scale <= 1_000_000;
+    let is_valid = scaled.is_multiple_of(scale) && scaled / scale <= limits::MAX_PPM as u64;
     if is_valid { u32::try_from(scaled / scale).ok() } else { None }
 }
 

@@ -7,9 +7,7 @@ use toml::de::DeTable;
 use super::amount::{signed_ratio, signed_span};
 use super::names::Names;
 use crate::config::{Diagnostics, SpannedStr, excerpt, string, words};
-
-/// The maximum drift in parts per million. It keeps every clock moving forward.
-const MAX_DRIFT_PPM: i64 = 500_000;
+use crate::rules::limits;
 
 /// Parses `[clocks]`: `A = "+3s"`, `redis = "200ppm"`, or both in one string. Returns `(machine, offset in
 /// microseconds, drift in ppm)` for each entry.
@@ -46,7 +44,7 @@ pub(super) fn step(input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<
 
 /// Parses a drift rate such as `200ppm` or `-0.5%` into parts per million.
 pub(super) fn drift(input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<i64> {
-    let ppm = signed_ratio(input.text).filter(|ppm| ppm.abs() <= MAX_DRIFT_PPM);
+    let ppm = signed_ratio(input.text).filter(|ppm| limits::DRIFT.range.contains(ppm));
     if ppm.is_none() {
         let given = excerpt(input.text);
         diagnostics

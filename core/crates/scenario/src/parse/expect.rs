@@ -4,24 +4,21 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use locklab_checker::{Amount, Interval, METRICS, MetricInfo, Metrics, Property, event_names};
-use locklab_history::time::{Span, Time};
+use locklab_history::time::Time;
 use locklab_i18n::{msg, tr};
 use locklab_locks::LockSpec;
 use toml::de::{DeTable, DeValue};
 
-use super::MAX_FAULTS;
 use super::key::{Key, ValueType, has_key, key_names};
 use super::kind::built_in;
 use super::lock::ParsedLock;
 use super::names::Names;
 use crate::Expectation;
 use crate::config::{
-    Diagnostics, Fields, SpannedStr, TomlValue, YEAR, excerpt, integer, span, span_value, string, table, unknown_key,
+    Diagnostics, Fields, SpannedStr, TomlValue, excerpt, integer, span, span_value, string, table, unknown_key,
     unknown_name, wrong_type,
 };
-
-/// The wildcard client in `events`.
-const ANY_CLIENT: &str = "any";
+use crate::rules::{self, limits};
 
 pub(super) const KEYS: &[Key] = &[
     Key::optional("violated", ValueType::OneOrMore(&PROPERTY), || tr!("The exact set of violated properties.")),
@@ -30,7 +27,7 @@ pub(super) const KEYS: &[Key] = &[
         tr!("Events that must occur, such as \"A.acquired\".")
     }),
     Key::optional("metrics", ValueType::Metrics, || tr!("Exact metric values.")),
-    Key::optional("ineffective_faults", ValueType::Array(&ValueType::Integer(1..=MAX_FAULTS as i64)), || {
+    Key::optional("ineffective_faults", ValueType::Array(&ValueType::Integer(1..=limits::MAX_FAULTS as i64)), || {
         tr!("The faults that have no effect with this lock, by position in the file.")
     }),
     Key::optional("skip_live", ValueType::Text, || tr!("Disables live runs for this lock. The value is the reason.")),
@@ -71,11 +68,8 @@ pub(super) fn expectations(
             continue;
         };
         let Some(inner) = table(inner, diagnostics) else { continue };
-        if expectations.iter().any(|expectation| expectation.lock == spec.name) {
-            let name = &spec.name;
-            diagnostics
-                .add(input.at, tr!("duplicate expectation for `{name}`", name))
-                .hint(tr!("a plain `[expect]` already applies to the lock in [lock]"));
+        let earlier = expectations.iter().map(|expectation| &*expectation.lock);
+        if diagnostics.report(&input.at, rules::expect::lock_is_new(&spec.name, earlier)) {
             continue;
         }
         expectations.extend(parser.expectation(&spec.name, inner, key.span(), false, diagnostics));
@@ -122,20 +116,7 @@ impl Parser<'_> {
         let metrics = metrics(&fields, diagnostics);
         let ineffective_faults = ineffective_faults(&fields, self.fault_count, diagnostics);
         let skip_live = fields.text("skip_live", diagnostics);
-        // After an error, the lists may be empty only because their entries were invalid.
-        if violated.is_empty() && events.is_empty() && diagnostics.count() == previous_errors {
-            let example = self.names.example_event();
-            diagnostics
-                .add(
-                    fields.at.clone(),
-                    tr!("the expectation for `{lock}` lists no violation and no event", lock = excerpt(lock)),
-                )
-                .hint(tr!(
-                    "it would pass even if the lock were never acquired; add `events = [\"{example}\"]`",
-                    example
-                ));
-        }
-        Some(Expectation {
+        let expectation = Expectation {
             lock: Arc::from(lock),
             is_plain,
             violated,
@@ -144,7 +125,17 @@ impl Parser<'_> {
             metrics,
             ineffective_faults,
             skip_live,
-        })
+        };
+        // After an error, the lists may be empty only because their entries were invalid.
+        if diagnostics.count() == previous_errors
+            && let Some(problem) = rules::expect::can_fail(&expectation)
+        {
+            let example = self.names.example_event();
+            let hint =
+                tr!("it would pass even if the lock were never acquired; add `events = [\"{example}\"]`", example);
+            fields.report([problem.hint(hint)], diagnostics);
+        }
+        Some(expectation)
     }
 
     fn events(&self, fields: &Fields, diagnostics: &mut Diagnostics) -> Vec<Arc<str>> {
@@ -164,7 +155,8 @@ impl Parser<'_> {
         let split = client.len();
         let client = SpannedStr { text: client, at: input.subrange(0..split, diagnostics) };
         let event_name = SpannedStr { text: event_name, at: input.subrange(split + 1..input.text.len(), diagnostics) };
-        let is_known_client = client.text == ANY_CLIENT || self.names.client(&client, diagnostics).is_some();
+        let is_known_client =
+            client.text == rules::expect::ANY_CLIENT || self.names.client(&client, diagnostics).is_some();
         if !event_names().any(|(name, _)| name == event_name.text) {
             unknown_name(&event_name, msg!("event"), event_names().map(|(name, _)| name), diagnostics);
             return None;
@@ -177,11 +169,11 @@ fn properties(fields: &Fields, key: &'static str, diagnostics: &mut Diagnostics)
     let mut properties = Vec::new();
     for input in fields.strings(key, diagnostics).unwrap_or_default() {
         match input.text.parse::<Property>() {
-            Ok(property) if properties.contains(&property) => {
-                let text = tr!("duplicate property `{property}`", property = property.to_string());
-                diagnostics.add(input.at, text);
+            Ok(property) => {
+                if !diagnostics.report(&input.at, rules::expect::property_is_new(key, property, &properties)) {
+                    properties.push(property);
+                }
             }
-            Ok(property) => properties.push(property),
             Err(_) => {
                 unknown_name(&input, msg!("property"), Property::ALL.map(Property::name), diagnostics);
             }
@@ -203,7 +195,7 @@ fn ineffective_faults(fields: &Fields, fault_count: usize, diagnostics: &mut Dia
         return Vec::new();
     }
     list.iter()
-        .filter_map(|fault| integer(fault, 1..=fault_count as i64, diagnostics))
+        .filter_map(|fault| integer(fault, limits::ineffective_faults(fault_count).range, diagnostics))
         .map(|fault| fault as u32)
         .collect()
 }
@@ -234,7 +226,7 @@ fn metrics(fields: &Fields, diagnostics: &mut Diagnostics) -> Vec<(&'static str,
 /// Parses an amount of the same type as `default`.
 fn amount(value: &TomlValue, default: &Amount, diagnostics: &mut Diagnostics) -> Option<Amount> {
     match default {
-        Amount::Span(_) => Some(Amount::Span(span_value(value, Span::ZERO..=YEAR, diagnostics)?)),
+        Amount::Span(_) => Some(Amount::Span(span_value(value, limits::METRIC_DURATION.range, diagnostics)?)),
         Amount::Count(_) => Some(Amount::Count(integer(value, 0..=i64::MAX, diagnostics)? as u64)),
         Amount::Intervals(_) => intervals(value, diagnostics).map(Amount::Intervals),
         Amount::Ratio(_) => {
@@ -270,10 +262,10 @@ fn interval(value: &TomlValue, diagnostics: &mut Diagnostics) -> Option<Interval
             .allowed(tr!("[\"10s\", \"12s\"] or [\"30s\", \"never\"]"));
         return None;
     };
-    let from = span(from, Span::ZERO..=YEAR, diagnostics)?;
+    let from = span(from, limits::METRIC_DURATION.range, diagnostics)?;
     let until = match until.text {
         "never" | "open" => Time::NEVER,
-        _ => Time::START + span(until, from..=YEAR, diagnostics)?,
+        _ => Time::START + span(until, limits::interval_end(from).range, diagnostics)?,
     };
     Some((Time::START + from, until))
 }

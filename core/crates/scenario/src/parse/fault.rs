@@ -9,13 +9,14 @@ use std::sync::Arc;
 use locklab_history::time::Span;
 use locklab_history::wire::{ClientId, Command, NodeId, hash_slot, key_slots};
 use locklab_history::{Machine, MessageFault, WriteError};
-use locklab_i18n::{Text, did_you_mean, msg, tr};
+use locklab_i18n::{Text, msg, tr};
 use toml::de::DeTable;
 
 use super::key::{Key, ValueType, has_key, key_names, keywords};
 use super::names::Names;
-use super::{clock, network, trigger};
-use crate::config::{Diagnostics, Fields, SpannedStr, YEAR, unknown_key, unknown_name};
+use super::{clock, trigger};
+use crate::config::{Diagnostics, Fields, SpannedStr, unknown_key, unknown_name};
+use crate::rules::{self, limits};
 use crate::{Fault, FaultKind, FaultTime, FaultType, MessageDirection, Topology, Trigger};
 
 /// The syntax of one fault type: the keys that its table can have besides its own, and its parser.
@@ -128,8 +129,6 @@ const PAUSE_SCOPES: [&str; 3] = ["process", "work", "renewal"];
 
 const WRITE_ERRORS: [WriteError; 2] = [WriteError::NoReplicas, WriteError::OutOfMemory];
 
-const MAX_COMMAND_BYTES: usize = 1_000;
-
 /// Whether a server keeps its data.
 const DATA_OUTCOMES: [(&str, bool); 2] = [("kept", true), ("lost", false)];
 
@@ -207,14 +206,13 @@ fn report_invalid_type(table: &DeTable, at: Range<usize>, kinds: &[&FaultSyntax]
 
 impl Parser<'_> {
     fn duration(&self, diagnostics: &mut Diagnostics) -> Option<Span> {
-        self.fields.span("for", Span(1)..=YEAR, diagnostics)
+        limits::FOR.read(&self.fields, diagnostics)
     }
 
-    fn required_span(&self, key: &str, example: &str, diagnostics: &mut Diagnostics) -> Option<Span> {
-        if self.fields.value(key).is_none() {
-            self.fields.report_missing(key, example, diagnostics);
-        }
-        self.fields.span(key, Span(1)..=YEAR, diagnostics)
+    /// Reads `by`, which is required.
+    fn added_delay(&self, example: &str, diagnostics: &mut Diagnostics) -> Option<Span> {
+        self.fields.required(limits::BY.key, example, diagnostics);
+        limits::BY.read(&self.fields, diagnostics)
     }
 
     /// Returns the client whose message is affected: `client` if given, otherwise the trigger's client.
@@ -247,25 +245,12 @@ impl Parser<'_> {
 
     /// Resolves the replica to promote.
     fn replica(&self, input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<NodeId> {
-        if self.topology.is_some_and(|topology| topology.replication().is_automatic()) {
-            let message = tr!("Sentinel and Cluster promote a replica themselves");
-            diagnostics
-                .add(input.at.clone(), message)
-                .hint(tr!("use `crash` or `partition` on the master, or set `redis = \"replicated\"`"));
+        if diagnostics.report(&input.at, rules::fault::manual_promotion(self.topology)) {
             return None;
         }
-        let (message, hint) = match self.topology {
-            Some(Topology::Replicated { .. }) => match self.names.node(input, diagnostics)? {
-                NodeId(0) => (tr!("this node is already the master"), did_you_mean("replica-1")),
-                node => return Some(node),
-            },
-            _ => (
-                tr!("there is no replica to promote"),
-                tr!("set `redis = \"replicated\"` in [servers] and use `replica-1` here"),
-            ),
-        };
-        diagnostics.add(input.at.clone(), message).hint(hint);
-        None
+        let node = self.names.node(input, diagnostics)?;
+        let is_master = diagnostics.report(&input.at, rules::fault::promoted_node(node, self.topology));
+        (!is_master).then_some(node)
     }
 }
 
@@ -298,7 +283,7 @@ fn refuse_writes(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnost
 }
 
 fn crash(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<Vec<FaultKind>> {
-    let restart = parser.fields.span("restart_after", Span::ZERO..=YEAR, diagnostics);
+    let restart = limits::RESTART_AFTER.read(&parser.fields, diagnostics);
     let data_kept = parser.fields.one_of("data", &DATA_OUTCOMES, diagnostics);
     if let Some(node) = parser.names.find_node(input.text) {
         return Some(vec![FaultKind::Down { node, restart, data_kept }]);
@@ -311,7 +296,7 @@ fn crash(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnostics) -> 
 }
 
 fn failover(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<Vec<FaultKind>> {
-    let after = parser.fields.span("after", Span::ZERO..=YEAR, diagnostics).unwrap_or_default();
+    let after = limits::AFTER.read(&parser.fields, diagnostics).unwrap_or_default();
     Some(vec![FaultKind::Failover { to: parser.replica(input, diagnostics)?, after }])
 }
 
@@ -335,7 +320,7 @@ fn partition(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnostics)
     let mut faults = Vec::new();
     for other in &others {
         let Some(to) = parser.names.machine(other, diagnostics) else { continue };
-        if network::validate_link(from, to, other, diagnostics) {
+        if !diagnostics.report(&other.at, rules::network::link_exists(from, to)) {
             faults.push(if silent {
                 FaultKind::SilentPartition { from, to, duration }
             } else {
@@ -365,7 +350,7 @@ fn drop_message(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnosti
 }
 
 fn delay(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<Vec<FaultKind>> {
-    let by = parser.required_span("by", "by = \"2s\"", diagnostics);
+    let by = parser.added_delay("by = \"2s\"", diagnostics);
     message(parser, input, MessageFault::Delayed(by?), diagnostics)
 }
 
@@ -408,7 +393,7 @@ fn clock_fault(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnostic
 }
 
 fn slow(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<Vec<FaultKind>> {
-    let by = parser.required_span("by", "by = \"200ms\"", diagnostics);
+    let by = parser.added_delay("by = \"200ms\"", diagnostics);
     let duration = parser.duration(diagnostics);
     Some(vec![FaultKind::Slow { node: parser.names.node(input, diagnostics)?, by: by?, duration }])
 }
@@ -423,14 +408,12 @@ fn flush_scripts(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnost
 }
 
 fn command(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<Vec<FaultKind>> {
-    let command = if input.text.len() <= MAX_COMMAND_BYTES { Command::parse(input.text) } else { None };
+    let command = if input.text.len() <= limits::MAX_COMMAND_BYTES { Command::parse(input.text) } else { None };
     let Some(command) = command else {
-        diagnostics.add(input.at.clone(), tr!("invalid command")).hint(tr!("for example: `command = \"DEL lock\"`"));
+        diagnostics.report(&input.at, [rules::fault::invalid_command()]);
         return None;
     };
-    if command.is_sql() || matches!(parser.topology, Some(Topology::Database)) {
-        super::sql::check_command(&command, input.at.clone(), diagnostics);
-    }
+    diagnostics.report(&input.at, rules::fault::command_syntax(&command, parser.topology));
     let node = parser.target_node(key_slots(command.args()).next(), diagnostics)?;
     Some(vec![FaultKind::Operator { node, command: Arc::new(command) }])
 }

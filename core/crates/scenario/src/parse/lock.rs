@@ -1,18 +1,18 @@
 //! Parses the `[lock]` table.
 
 use std::collections::BTreeMap;
-use std::ops::{Range, RangeInclusive};
+use std::ops::Range;
 use std::sync::Arc;
 
 use locklab_history::time::Span;
-use locklab_history::wire::hash_tag;
 use locklab_i18n::{msg, tr};
 use locklab_locks::{LockParameter, LockSpec, TokenFormat};
 use toml::de::{DeTable, DeValue};
 
 use super::key::{FOREVER, Key, ValueType, has_key, keywords};
 use super::kind;
-use crate::config::{Diagnostics, Fields, SpannedStr, TomlValue, YEAR, excerpt, integer, span, string, wrong_type};
+use crate::config::{Diagnostics, Fields, TomlValue, integer, span, string, wrong_type};
+use crate::rules::{self, limits};
 use crate::{ConnectionSettings, LockSettings};
 
 /// The keys common to all locks.
@@ -43,29 +43,17 @@ pub(super) const KEYS: &[Key] = &[
     Key::optional("read_timeout", ValueType::DurationOrForever, || {
         tr!("How long the Redis client waits for each reply.")
     }),
-    Key::optional("reconnects", ValueType::Integer(RETRY_COUNTS), || {
+    Key::optional("reconnects", ValueType::Integer(limits::RECONNECTS.range), || {
         tr!("How many times to retry after a refused connection.")
     }),
-    Key::optional("resends", ValueType::Integer(RETRY_COUNTS), || {
+    Key::optional("resends", ValueType::Integer(limits::RESENDS.range), || {
         tr!("How many times to resend a command after a reset or a read timeout.")
     }),
     Key::optional("reconnect_delay", ValueType::Duration, || tr!("A fixed delay before each reconnect or resend.")),
 ];
 
-const RETRY_COUNTS: RangeInclusive<i64> = 0..=1_000;
-
-/// The minimum TTL, retry delay and timeout.
-const MIN_DURATION: Span = Span::from_millis(1);
-
-const MAX_TTL: Span = Span::from_secs(100 * 24 * 3_600);
-
-/// The maximum retry delay and timeout.
-const MAX_DELAY: Span = Span::from_secs(3_600);
-
 pub(crate) const TOKEN_FORMATS: [(&str, TokenFormat); 3] =
     [("unique", TokenFormat::Unique), ("per-client", TokenFormat::PerClient), ("fixed", TokenFormat::Fixed)];
-
-const MAX_KEYS: usize = 15;
 
 /// The parsed `[lock]` table, with the context needed to parse the rest of the file.
 pub(super) struct ParsedLock {
@@ -107,11 +95,11 @@ pub(super) fn lock(
     let spec = kind.and_then(|kind| kind::resolve(&kind, definition.as_ref(), diagnostics));
     let (keys, key_scheme) = keys(fields, cells, diagnostics);
     let defaults = spec.as_ref().map(|spec| spec.defaults).unwrap_or_default();
-    let ttl = fields.span("ttl", MIN_DURATION..=MAX_TTL, diagnostics).unwrap_or(defaults.ttl);
-    let retry = fields.span("retry", MIN_DURATION..=MAX_DELAY, diagnostics).unwrap_or(defaults.retry);
-    let backoff = fields.span("backoff", retry..=MAX_DELAY, diagnostics).unwrap_or(Span::ZERO);
-    let jitter = fields.span("jitter", Span::ZERO..=MAX_DELAY, diagnostics).unwrap_or(defaults.jitter);
-    let timeout = fields.span("timeout", MIN_DURATION..=MAX_DELAY, diagnostics).or(defaults.timeout);
+    let ttl = limits::TTL.read(fields, diagnostics).unwrap_or(defaults.ttl);
+    let retry = limits::RETRY.read(fields, diagnostics).unwrap_or(defaults.retry);
+    let backoff = limits::backoff(retry).read(fields, diagnostics).unwrap_or(Span::ZERO);
+    let jitter = limits::JITTER.read(fields, diagnostics).unwrap_or(defaults.jitter);
+    let timeout = limits::TIMEOUT.read(fields, diagnostics).or(defaults.timeout);
     let token = fields.one_of("token", &TOKEN_FORMATS, diagnostics).unwrap_or(defaults.token);
     let wait = wait(fields, diagnostics);
     let connection = connection(fields, diagnostics);
@@ -147,14 +135,13 @@ pub(super) fn lock(
 fn connection(fields: &Fields, diagnostics: &mut Diagnostics) -> ConnectionSettings {
     let read_timeout = fields.string("read_timeout", diagnostics).map(|input| match input.text {
         FOREVER => None,
-        _ => span(&input, MIN_DURATION..=MAX_DELAY, diagnostics),
+        _ => span(&input, limits::READ_TIMEOUT.range, diagnostics),
     });
-    let mut count = |key| fields.integer(key, RETRY_COUNTS, diagnostics).map(|count| count as u16);
     ConnectionSettings {
         read_timeout,
-        reconnects: count("reconnects"),
-        resends: count("resends"),
-        reconnect_delay: fields.span("reconnect_delay", Span::ZERO..=MAX_DELAY, diagnostics),
+        reconnects: limits::RECONNECTS.read(fields, diagnostics).map(|count| count as u16),
+        resends: limits::RESENDS.read(fields, diagnostics).map(|count| count as u16),
+        reconnect_delay: limits::RECONNECT_DELAY.read(fields, diagnostics),
         has_explicit_timeout: fields.value("timeout").is_some(),
         ..ConnectionSettings::default()
     }
@@ -163,7 +150,7 @@ fn connection(fields: &Fields, diagnostics: &mut Diagnostics) -> ConnectionSetti
 /// Parses `wait`, the acquisition timeout. `"forever"` yields `None`.
 pub(super) fn wait(fields: &Fields, diagnostics: &mut Diagnostics) -> Option<Span> {
     let input = fields.string("wait", diagnostics).filter(|input| input.text != FOREVER)?;
-    span(&input, Span::ZERO..=YEAR, diagnostics)
+    span(&input, limits::WAIT.range, diagnostics)
 }
 
 fn keys(fields: &Fields, cells: &[Arc<str>], diagnostics: &mut Diagnostics) -> (Vec<Arc<str>>, KeyScheme) {
@@ -171,46 +158,19 @@ fn keys(fields: &Fields, cells: &[Arc<str>], diagnostics: &mut Diagnostics) -> (
         if fields.value("key").is_some() {
             diagnostics.add(fields.key_range("keys"), tr!("`key` and `keys` cannot be used together"));
         }
-        if items.is_empty() || items.len() > MAX_KEYS {
-            diagnostics
-                .add(fields.key_range("keys"), tr!("invalid number of keys"))
-                .allowed(tr!("1 to {max}", max = MAX_KEYS.to_string()));
-        }
-        let mut keys: Vec<Arc<str>> = Vec::new();
-        for input in items.iter().take(MAX_KEYS) {
-            if validate_key(input, diagnostics) && keys.iter().any(|key| **key == *input.text) {
-                let given = excerpt(input.text);
-                diagnostics.add(input.at.clone(), tr!("duplicate key \"{given}\"", given));
-            }
-            keys.push(Arc::from(input.text));
-        }
+        let mut keys: Vec<Arc<str>> = items.iter().map(|input| Arc::from(input.text)).collect();
+        fields.report(rules::lock::key_list(&keys), diagnostics);
+        keys.truncate(limits::MAX_KEYS);
         return (keys, KeyScheme::Named);
     }
-    let Some(input) = fields.string("key", diagnostics).filter(|input| validate_key(input, diagnostics)) else {
+    let input = fields.string("key", diagnostics);
+    let Some(input) = input.filter(|input| !fields.report(rules::lock::key(input.text), diagnostics)) else {
         return (vec![Arc::from(LockSettings::DEFAULT_KEY)], KeyScheme::One);
     };
     if input.text.contains("{cell}") {
         return (cells.iter().map(|cell| Arc::from(input.text.replace("{cell}", cell))).collect(), KeyScheme::PerCell);
     }
     (vec![Arc::from(input.text)], KeyScheme::One)
-}
-
-fn validate_key(input: &SpannedStr, diagnostics: &mut Diagnostics) -> bool {
-    // Remove the braces that are allowed: `{cell}` and one Redis Cluster hash tag.
-    let mut plain = input.text.replace("{cell}", "cell");
-    if hash_tag(plain.as_bytes()).is_some() {
-        plain = plain.replacen('{', "", 1).replacen('}', "", 1);
-    }
-    let is_valid = !input.text.is_empty()
-        && input.text.chars().count() <= 64
-        && !plain.contains(|letter: char| letter.is_whitespace() || letter.is_control() || "{}\"'".contains(letter));
-    if !is_valid {
-        let given = excerpt(input.text);
-        diagnostics.add(input.at.clone(), tr!("invalid key \"{given}\"", given)).allowed(tr!(
-            "1 to 64 characters without spaces or quotes, with braces only around a hash tag; `{{cell}}` expands to the client's cell"
-        ));
-    }
-    is_valid
 }
 
 /// Parses a lock-specific parameter. It is validated later, once the set of locks is known.

@@ -6,7 +6,6 @@
 mod amount;
 pub(super) mod client;
 mod clock;
-mod consistency;
 mod data_steps;
 pub(super) mod expect;
 mod fault;
@@ -20,14 +19,11 @@ mod parameters;
 pub(super) mod resource;
 mod schema;
 pub(super) mod servers;
-mod sql;
 pub(super) mod steps;
 mod trigger;
 
 pub use fault::fault_keys;
-pub(super) use kind::token_range;
 pub use schema::json_schema;
-pub(super) use sql::invalid_sql;
 
 use std::ops::{Range, RangeInclusive};
 use std::sync::Arc;
@@ -35,21 +31,20 @@ use std::sync::Arc;
 use toml::de::DeTable;
 
 use self::client::Context;
-pub use self::client::MAX_CLIENTS;
-use locklab_history::time::{Span, Time};
+use locklab_history::time::Time;
 use locklab_history::wire::NodeId;
-use locklab_i18n::{Message, msg, tr};
+use locklab_i18n::tr;
 use locklab_locks::LockSpec;
 
 use self::key::{Key, ValueType, key_names};
 use self::lock::ParsedLock;
 use self::names::Names;
 use super::{ClientSettings, Fault, FileErrors, ResourceSettings, Scenario, Topology};
-use crate::config::{Diagnostics, Fields, YEAR, excerpt, report_syntax_errors, table, tables};
+use crate::config::{Diagnostics, Fields, report_syntax_errors, table, tables};
+use crate::rules::limits::{MAX_CLIENTS, MAX_FAULTS};
+use crate::rules::{self, limits};
 
 const MAX_FILE_BYTES: usize = 1 << 20;
-
-const MAX_FAULTS: usize = 100;
 
 const KEYS: &[Key] = &[
     Key::required("title", ValueType::Text, || tr!("A short description.")),
@@ -111,15 +106,6 @@ pub(crate) fn table_of_key(key: &str) -> Option<&'static str> {
         ("client", client::KEYS),
     ];
     tables.into_iter().find(|(_, keys)| key_names(keys).contains(&key)).map(|(table, _)| table)
-}
-
-/// Describes valid names.
-const NAME_RULE: Message = msg!("1 to 24 ASCII letters, digits, - and _, beginning with a letter");
-
-pub(super) fn is_valid_name(text: &str) -> bool {
-    text.len() <= LockSpec::MAX_NAME_CHARS
-        && text.starts_with(|first: char| first.is_ascii_alphabetic())
-        && text.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-' || byte == b'_')
 }
 
 /// Detects a lock definition that was passed as a scenario by mistake.
@@ -202,8 +188,8 @@ fn scenario(name: &str, document: &DeTable, selected: &[&str], diagnostics: &mut
     let takeaway = root.text("takeaway", diagnostics).unwrap_or_default();
     let source = root.string("source", diagnostics).map(|input| input.text.to_owned());
     let seed = root.integer("seed", SEEDS, diagnostics).map(|seed| seed as u64);
-    let time_limit = root.span("time_limit", Span(1)..=YEAR, diagnostics).map(|time_limit| Time::START + time_limit);
-    let liveness_timeout = root.span("liveness_timeout", Span(1)..=YEAR, diagnostics);
+    let time_limit = limits::TIME_LIMIT.read(&root, diagnostics).map(|time_limit| Time::START + time_limit);
+    let liveness_timeout = limits::LIVENESS_TIMEOUT.read(&root, diagnostics);
     let skip_live = root.text("skip_live", diagnostics);
 
     let servers_table = root.section("servers", &key_names(servers::KEYS), diagnostics);
@@ -229,11 +215,7 @@ fn scenario(name: &str, document: &DeTable, selected: &[&str], diagnostics: &mut
         let mut specs: Vec<&LockSpec> = selected.collect();
         specs.extend([&lock.spec].into_iter().chain(&named_locks));
         ignored::keys(&root, servers.topology.as_ref(), &specs, diagnostics);
-        let topology = servers.topology.as_ref();
-        let uses_redis = topology.map_or_else(|| Topology::Single.can_host(&lock.spec), Topology::is_redis);
-        if uses_redis {
-            ignored::mistyped_commands(&root, diagnostics);
-        }
+        ignored::mistyped_commands(&root, servers.topology.as_ref(), &lock.spec, diagnostics);
     }
     Some(Scenario {
         name: Arc::from(name),
@@ -286,6 +268,7 @@ fn clients(
         return (Vec::new(), Names::new(Vec::new(), nodes(topology)));
     };
     let nodes = nodes(topology);
+    let servers: Vec<_> = nodes.iter().map(|(name, _)| name.clone()).collect();
     let mut names: Vec<Arc<str>> = Vec::new();
     let mut settings = Vec::new();
     for (table, at) in tables(value, "client", diagnostics) {
@@ -294,23 +277,12 @@ fn clients(
             break;
         }
         let declared = client::names(table, &at);
-        if let Some(name) = declared.iter().find(|name| nodes.iter().any(|(node, _)| node == *name)) {
-            let free = table.get("name").and_then(|name| name.get_ref().as_str()).map(|name| format!("app-{name}"));
-            diagnostics
-                .add(at.clone(), tr!("the name \"{name}\" is reserved for a server", name))
-                .hint(tr!("rename the client, for example to \"{free}\"", free = free.unwrap_or_default()));
-        }
-        if let Some(name) = declared.iter().find(|name| names.contains(name)) {
-            diagnostics.add(at.clone(), tr!("the name \"{name}\" is already in use", name = excerpt(name)));
-        }
+        let name = table.get("name").and_then(|name| name.get_ref().as_str()).unwrap_or_default();
+        diagnostics.report(&at, rules::client::unique_names(name, &declared, &names, &servers));
         names.extend(declared);
         settings.extend(client::clients(table, at, &Context { lock, resources }, diagnostics));
     }
-    if names.len() > MAX_CLIENTS {
-        diagnostics
-            .add(root.key_range("client"), tr!("too many clients"))
-            .allowed(tr!("at most {max}", max = MAX_CLIENTS.to_string()));
-    }
+    root.report(rules::client::count(names.len()), diagnostics);
     // If a client failed to parse, ids no longer match positions. Drop all, so that no check looks at the wrong client.
     if settings.len() != names.len() {
         settings.clear();
@@ -320,7 +292,7 @@ fn clients(
 
 /// Returns the server names and ids. Without an explicit topology, the servers depend on the lock, so the names
 /// of every default topology are valid, including Redlock's five nodes.
-fn nodes(topology: Option<&Topology>) -> Vec<(Arc<str>, NodeId)> {
+pub(super) fn nodes(topology: Option<&Topology>) -> Vec<(Arc<str>, NodeId)> {
     let numbered =
         |names: Vec<Arc<str>>| names.into_iter().zip(0..).map(|(name, id)| (name, NodeId(id))).collect::<Vec<_>>();
     match topology {
@@ -355,13 +327,12 @@ fn faults(
             fault::fault(table, at, names, topology, diagnostics).into_iter().map(|fault| (fault, range.clone())),
         );
     }
-    if faults.len() > MAX_FAULTS {
-        diagnostics
-            .add(root.key_range("fault"), tr!("too many faults"))
-            .allowed(tr!("at most {max}", max = MAX_FAULTS.to_string()));
-    }
+    root.report(rules::fault::count(faults.len()), diagnostics);
+    let (faults, ranges): (Vec<Fault>, Vec<Range<usize>>) = faults.into_iter().unzip();
     if diagnostics.is_empty() {
-        consistency::faults(&faults, clients, time_limit, diagnostics);
+        for (index, at) in ranges.iter().enumerate() {
+            diagnostics.report(at, rules::fault::timing(&faults[index], &faults[..index], clients, time_limit));
+        }
     }
-    faults.into_iter().map(|(fault, _)| fault).collect()
+    faults
 }

@@ -7,9 +7,7 @@ use locklab_history::wire::{ClientId, NodeId};
 use locklab_i18n::msg;
 
 use crate::config::{Diagnostics, SpannedStr, unknown_name};
-
-/// The machine name of the resource.
-pub(super) const RESOURCE: &str = "resource";
+use crate::rules::name::RESOURCE;
 
 /// The machine name of the receiver of calls.
 const THIRD_PARTY: &str = "third-party";

@@ -2,12 +2,13 @@
 
 use locklab_history::Machine;
 use locklab_history::time::Span;
-use locklab_i18n::{msg, tr};
+use locklab_i18n::tr;
 
 use super::amount::ratio;
 use super::key::{Key, ValueType, key_names};
 use super::names::Names;
 use crate::config::{Diagnostics, Fields, SpannedStr, excerpt, span, tables};
+use crate::rules::{self, limits};
 use crate::{LinkSettings, NetworkSettings};
 
 pub(super) const KEYS: &[Key] = &[
@@ -36,9 +37,6 @@ const LOSS: Key =
 const DUPLICATES: Key =
     Key::optional("duplicates", ValueType::String, || tr!("The ratio of messages that are delivered twice."));
 
-/// The maximum one-way latency of a link.
-const MAX_LATENCY: Span = Span::from_secs(3_600);
-
 /// Parses the table. The default network has no latency and no loss.
 pub(super) fn network(fields: Option<Fields>, names: &Names, diagnostics: &mut Diagnostics) -> NetworkSettings {
     let Some(fields) = fields else { return NetworkSettings::default() };
@@ -53,9 +51,7 @@ pub(super) fn network(fields: Option<Fields>, names: &Names, diagnostics: &mut D
             continue;
         };
         let Some((from, to)) = endpoints(&items, &fields, names, diagnostics) else { continue };
-        if settings.links.iter().any(|(one, other, _)| [(*one, *other), (*other, *one)].contains(&(from, to))) {
-            diagnostics.add(fields.key_range("between"), tr!("duplicate link"));
-        }
+        fields.report(rules::network::link_is_new(from, to, &settings.links), diagnostics);
         settings.links.push((from, to, link));
     }
     settings
@@ -78,14 +74,14 @@ fn link(fields: &Fields, default: LinkSettings, diagnostics: &mut Diagnostics) -
 /// Parses `"1ms"`, or a range such as `"1ms..5ms"`.
 fn latency(input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<(Span, Span)> {
     let Some((low, high)) = input.text.split_once("..") else {
-        let latency = span(input, Span::ZERO..=MAX_LATENCY, diagnostics)?;
+        let latency = span(input, limits::LATENCY.range, diagnostics)?;
         return Some((latency, latency));
     };
     let end = input.text.len();
     let low = SpannedStr { text: low.trim(), at: input.subrange(0..low.len(), diagnostics) };
     let high = SpannedStr { text: high.trim(), at: input.subrange(end - high.len()..end, diagnostics) };
-    let low = span(&low, Span::ZERO..=MAX_LATENCY, diagnostics)?;
-    Some((low, span(&high, low..=MAX_LATENCY, diagnostics)?))
+    let low = span(&low, limits::LATENCY.range, diagnostics)?;
+    Some((low, span(&high, low..=*limits::LATENCY.range.end(), diagnostics)?))
 }
 
 fn probability(input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<u32> {
@@ -115,22 +111,6 @@ pub(super) fn endpoints(
         return None;
     };
     let (from_machine, to_machine) = (names.machine(from, diagnostics)?, names.machine(to, diagnostics)?);
-    validate_link(from_machine, to_machine, to, diagnostics).then_some((from_machine, to_machine))
-}
-
-/// Returns whether the two machines have a network link, and reports an error if not.
-pub(super) fn validate_link(from: Machine, to: Machine, input: &SpannedStr, diagnostics: &mut Diagnostics) -> bool {
-    let message = match (from, to) {
-        _ if from == to => msg!("a machine has no network link to itself"),
-        (Machine::Client(_), Machine::Client(_)) => msg!("there is no network link between clients"),
-        (Machine::Node(_), Machine::Resource) | (Machine::Resource, Machine::Node(_)) => {
-            msg!("there is no network link between a server and the resource")
-        }
-        (Machine::Client(_), _) | (_, Machine::Client(_)) | (Machine::Node(_), Machine::Node(_)) => return true,
-        _ => msg!("only clients have a network link to the third party"),
-    };
-    diagnostics
-        .add(input.at.clone(), message.text())
-        .allowed(tr!("a client and a server, a client and the resource, two servers"));
-    false
+    let is_invalid = diagnostics.report(&to.at, rules::network::link_exists(from_machine, to_machine));
+    (!is_invalid).then_some((from_machine, to_machine))
 }

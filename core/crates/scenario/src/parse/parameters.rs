@@ -3,15 +3,15 @@
 //! The common parameters, such as `ttl`, have fields of their own. The lock-specific ones are in `extra`.
 
 use std::ops::Range;
-use std::sync::Arc;
 
 use locklab_i18n::{Text, tr};
-use locklab_locks::{LockParameter, LockSpec, ParamError, Params};
+use locklab_locks::{LockParameter, LockSpec, Params};
 
 use super::key::{ValueType, has_key, key_names};
 use super::lock::ParsedLock;
 use super::{network, resource, servers};
-use crate::config::{Diagnostics, excerpt};
+use crate::config::{Diagnostics, Place, Problem, excerpt};
+use crate::rules;
 
 /// Validates the parameters for the locks `selected` with `--lock` or, if there are none, for every lock that the
 /// scenario names: `lock` itself, and the `others` that have an `[expect.LOCK]` table.
@@ -27,59 +27,28 @@ pub(super) fn validate_parameters(
     if selected.is_empty() {
         specs.extend(named());
     }
-    for spec in &specs {
-        let mut params = common_params(lock, spec);
-        if let Err(error) = spec.check(&params) {
-            let at = lock.ranges.get(&error.name).cloned().unwrap_or(0..0);
-            report_param_error(at, spec, &error, diagnostics);
-        }
-        // `check` stops at the first error, so pass the parameters one at a time.
-        for (name, value) in lock.settings.extra.iter().filter(|(name, _)| spec.parameter(name).is_ok()) {
-            params.extra = [(name.clone(), value.clone())].into();
-            if let Err(error) = spec.check(&params) {
-                report_param_error(lock.ranges.get(name).cloned().unwrap_or(0..0), spec, &error, diagnostics);
-            }
-        }
+    for problem in specs.iter().flat_map(|spec| rules::lock::parameter_values(&lock.settings, spec)) {
+        diagnostics.report(&locate(lock, &problem.place), [problem]);
     }
-    // A parameter is unknown only if none of the named or selected locks accepts it.
+    // A parameter is unknown only if none of the selected or named locks accepts it.
+    specs.extend(named());
     for name in lock.settings.extra.keys() {
-        if named().chain(specs.iter().copied()).all(|spec| spec.parameter(name).is_err()) {
-            let spec = specs.first().copied().unwrap_or(&lock.spec);
-            unknown_parameter(lock, name, spec, diagnostics);
+        if let Some(problem) = rules::lock::parameter_exists(name, &specs) {
+            unknown_parameter(lock, name, specs[0], problem, diagnostics);
         }
     }
 }
 
-/// Returns the parameters that are common to all locks, without the lock-specific ones.
-fn common_params(lock: &ParsedLock, spec: &LockSpec) -> Params {
-    let mut settings = lock.settings.clone();
-    settings.use_defaults_of(spec);
-    Params {
-        key: settings.keys.first().cloned().unwrap_or_else(|| Arc::from("lock")),
-        ttl: settings.ttl,
-        retry: settings.retry,
-        backoff: settings.backoff,
-        jitter: settings.jitter,
-        timeout: settings.timeout,
-        token: settings.token,
-        nodes: Vec::new(),
-        extra: Default::default(),
-    }
+/// Returns the byte range of a key, or the start of the file for one that is left to its default.
+fn locate(table: &ParsedLock, place: &Place) -> Range<usize> {
+    let Place::Key(key) = place else { return 0..0 };
+    table.ranges.get(key).cloned().unwrap_or(0..0)
 }
 
-fn report_param_error(at: Range<usize>, spec: &LockSpec, error: &ParamError, diagnostics: &mut Diagnostics) {
-    let (name, message) = (&spec.name, error.message());
-    let key = &error.name;
-    let unset = spec.parameter(key).is_ok().then(|| tr!("for the default, remove the key, or use --set {key}=", key));
-    diagnostics.add(at, tr!("{message} (lock `{name}`)", message, name)).hint = error.hint().or(unset);
-}
-
-fn unknown_parameter(table: &ParsedLock, name: &str, spec: &LockSpec, diagnostics: &mut Diagnostics) {
-    let at = table.ranges.get(name).cloned().unwrap_or(0..0);
+fn unknown_parameter(table: &ParsedLock, name: &str, spec: &LockSpec, problem: Problem, diagnostics: &mut Diagnostics) {
     let lock_specific = spec.parameters.iter().map(|parameter| parameter.name.as_str());
     let given = excerpt(name);
-    let lock = &spec.name;
-    let diagnostic = diagnostics.add(at, tr!("the lock `{lock}` has no parameter `{given}`", lock, given));
+    let diagnostic = diagnostics.add(locate(table, &problem.place), problem.message);
     diagnostic.names(&given, key_names(super::lock::KEYS).into_iter().chain(lock_specific));
     let hint = library_hint(table, name, spec).or_else(|| table_hint(name)).or_else(|| lock_hint(table, name, spec));
     if let Some(hint) = hint {
@@ -109,7 +78,7 @@ fn table_hint(key: &str) -> Option<Text> {
 
 /// Suggests a lock that has the parameter, preferably one for the same servers that accepts all of the table's keys.
 fn lock_hint(table: &ParsedLock, name: &str, spec: &LockSpec) -> Option<Text> {
-    let params = Params { extra: table.settings.extra.clone(), ..common_params(table, spec) };
+    let params = Params { extra: table.settings.extra.clone(), ..rules::lock::common_params(&table.settings, spec) };
     let mut owners = locklab_locks::all_specs().iter().filter(|other| other.parameter(name).is_ok()).peekable();
     let first = owners.peek()?.name.clone();
     Some(match owners.find(|other| other.requires == spec.requires && other.check(&params).is_ok()) {

@@ -2,13 +2,14 @@
 
 use std::sync::Arc;
 
-use locklab_history::time::Span;
 use locklab_history::{Guard, ResourceKind};
 use locklab_i18n::tr;
 use locklab_servers::database::Engine;
 
 use super::key::{Key, ValueType, key_names, keywords};
-use crate::config::{Diagnostics, Fields, excerpt, tables, unknown_name};
+use crate::config::{Diagnostics, Fields, tables, unknown_name};
+use crate::rules::limits::{MAX_CELLS, MAX_INITIAL};
+use crate::rules::{self, limits};
 use crate::{DuplicateCost, EditKind, ResourceSettings, ResourceStore, ThirdPartySettings, Topology};
 
 pub(super) const KEYS: &[Key] = &[
@@ -73,10 +74,6 @@ pub(crate) const STORES: [(&str, (ResourceStore, Engine)); 5] = [
 pub(crate) const DUPLICATE_COSTS: [(&str, DuplicateCost); 2] =
     [("corrupts-data", DuplicateCost::CorruptsData), ("wastes-work", DuplicateCost::WastesWork)];
 
-const MAX_CELLS: usize = 64;
-
-const MAX_INITIAL: i64 = 1_000_000_000;
-
 /// Parses `[resource]`, or each `[[resource]]`. The default is one register.
 pub(super) fn resources(
     root: &Fields,
@@ -94,14 +91,11 @@ pub(super) fn resources(
     let mut resources = Vec::new();
     for fields in &sections {
         let resource = resource(fields, diagnostics);
-        if crate::resources::cells(&resources).count() + resource.cells.len() > MAX_CELLS {
-            report_too_many_cells(fields, diagnostics);
+        let cell_count = crate::resources::cells(&resources).count() + resource.cells.len();
+        if fields.report(rules::resource::cell_count(cell_count), diagnostics) {
             break;
         }
-        if resource.stored_in == ResourceStore::Redis {
-            super::consistency::resource_needs_redis(topology, fields.key_range("stored_in"), diagnostics);
-        }
-        check_against_earlier(&resource, &resources, fields, diagnostics);
+        fields.report(rules::resource::settings(&resource, &resources, topology), diagnostics);
         resources.push(resource);
     }
     if resources.is_empty() { vec![ResourceSettings::default()] } else { resources }
@@ -127,37 +121,15 @@ fn resource(fields: &Fields, diagnostics: &mut Diagnostics) -> ResourceSettings 
     if !cells.is_empty() {
         settings.cells = cells;
     }
-    let range = Span::from_millis(1)..=Span::from_secs(3_600);
-    settings.resolution = fields.span("resolution", range, diagnostics).unwrap_or(settings.resolution);
+    settings.resolution = limits::RESOLUTION.read(fields, diagnostics).unwrap_or(settings.resolution);
     settings.fence_reads = fields.boolean("fence_reads", diagnostics).unwrap_or(settings.fence_reads);
     settings.idempotency_key = fields.boolean("idempotency_key", diagnostics).unwrap_or(settings.idempotency_key);
     settings.duplicate = fields.one_of("duplicate", &DUPLICATE_COSTS, diagnostics).unwrap_or_default();
     settings.possible_guards = edit_kinds("possible_guards", fields, diagnostics);
-    validate_timestamp_guard(&settings, fields, diagnostics);
+    if fields.value("resolution").is_some() {
+        fields.report(rules::resource::stated_resolution(&settings), diagnostics);
+    }
     settings
-}
-
-fn check_against_earlier(
-    resource: &ResourceSettings,
-    earlier: &[ResourceSettings],
-    fields: &Fields,
-    diagnostics: &mut Diagnostics,
-) {
-    if let Some((name, _)) = crate::resources::cells(earlier).find(|(name, _)| resource.cells.contains(name)) {
-        diagnostics
-            .add(fields.key_range("name"), tr!("the name \"{name}\" is already in use", name = excerpt(name)))
-            .hint(tr!("give each [[resource]] its own `name`"));
-    }
-    if earlier.iter().any(|other| other.stored_in == resource.stored_in && other.engine != resource.engine) {
-        diagnostics
-            .add(fields.key_range("stored_in"), tr!("a scenario cannot use both PostgreSQL and MySQL"))
-            .hint(tr!("all resources in a database share one server, so give them the same `stored_in`"));
-    }
-}
-
-fn report_too_many_cells(fields: &Fields, diagnostics: &mut Diagnostics) {
-    let message = tr!("too many cells");
-    diagnostics.add(fields.key_range("cells"), message).allowed(tr!("at most {max}", max = MAX_CELLS.to_string()));
 }
 
 /// Parses a list of edits, if the table has it.
@@ -173,36 +145,12 @@ pub(super) fn edit_kinds(key: &'static str, fields: &Fields, diagnostics: &mut D
     Some(kinds)
 }
 
-fn validate_timestamp_guard(settings: &ResourceSettings, fields: &Fields, diagnostics: &mut Diagnostics) {
-    let uses_timestamps = settings.guard == Some(Guard::Timestamp);
-    if uses_timestamps && settings.stored_in != ResourceStore::Database {
-        diagnostics
-            .add(fields.key_range("guard"), tr!("the `timestamp` guard requires a resource in a database"))
-            .hint(tr!("set `stored_in = \"database\"`"));
-    }
-    if !uses_timestamps && fields.value("resolution").is_some() {
-        diagnostics
-            .add(fields.key_range("resolution"), tr!("`resolution` requires the `timestamp` guard"))
-            .hint(tr!("set `guard = \"timestamp\"` and `stored_in = \"database\"`"));
-    }
-}
-
 fn initial(kind: ResourceKind, fields: &Fields, diagnostics: &mut Diagnostics) -> i64 {
     if fields.value("initial").is_none() {
         return 0;
     }
-    let bounds = match kind {
-        ResourceKind::Stock => 0..=MAX_INITIAL,
-        ResourceKind::Ledger => -MAX_INITIAL..=MAX_INITIAL,
-        ResourceKind::Register | ResourceKind::Job => {
-            let name = kind.name();
-            diagnostics
-                .add(fields.key_range("initial"), tr!("a {name} has no initial value", name))
-                .hint(tr!("`initial` applies only to a stock or a ledger"));
-            return 0;
-        }
-    };
-    fields.integer("initial", bounds, diagnostics).unwrap_or(0)
+    fields.report(rules::resource::stated_initial(kind), diagnostics);
+    limits::initial(kind).and_then(|limit| limit.read(fields, diagnostics)).unwrap_or(0)
 }
 
 fn cells(fields: &Fields, diagnostics: &mut Diagnostics) -> Vec<Arc<str>> {
@@ -216,16 +164,9 @@ fn cells(fields: &Fields, diagnostics: &mut Diagnostics) -> Vec<Arc<str>> {
         items.push(name);
     }
     let mut cells: Vec<Arc<str>> = Vec::new();
-    if items.len() > MAX_CELLS {
-        report_too_many_cells(fields, diagnostics);
-    }
+    fields.report(rules::resource::cell_count(items.len()), diagnostics);
     for input in items.iter().take(MAX_CELLS) {
-        let given = excerpt(input.text);
-        if !super::is_valid_name(input.text) {
-            diagnostics.add(input.at.clone(), tr!("invalid name \"{given}\"", given)).allowed(super::NAME_RULE.text());
-        } else if cells.iter().any(|cell| **cell == *input.text) {
-            diagnostics.add(input.at.clone(), tr!("duplicate cell \"{given}\"", given));
-        }
+        diagnostics.report(&input.at, rules::resource::cell_name(input.text, &cells));
         cells.push(Arc::from(input.text));
     }
     cells

@@ -1,19 +1,20 @@
 //! Parses the `[servers]` table.
 
-use std::ops::RangeInclusive;
-
 use locklab_history::time::Span;
 use locklab_i18n::{msg, tr};
 use locklab_servers::redis::Version;
 
 use super::key::{Key, ValueType, keywords};
-use crate::config::{Diagnostics, Fields, YEAR, excerpt, span, unknown_name};
-use crate::{DatabaseSettings, FailoverMode, MAX_SHARDS, Memory, Persistence, Replication, ServerSettings, Topology};
+use crate::config::{Diagnostics, Fields, Limit, span, unknown_name};
+use crate::rules::{self, limits};
+use crate::{DatabaseSettings, FailoverMode, Memory, Persistence, Replication, ServerSettings, Topology};
 
 pub(super) const KEYS: &[Key] = &[
     Key::optional("redis", ValueType::Keyword(|| REDIS_TOPOLOGIES.to_vec()), || tr!("The Redis topology.")),
     Key::optional("service", ValueType::Keyword(|| keywords(&SERVICES)), || tr!("A lock service other than Redis.")),
-    Key::optional("replicas", ValueType::Integer(REPLICA_COUNTS), || tr!("The number of replicas of each master.")),
+    Key::optional("replicas", ValueType::Integer(0..=limits::MAX_REPLICAS), || {
+        tr!("The number of replicas of each master.")
+    }),
     Key::optional("lag", ValueType::OneOrMore(&ValueType::Duration), || {
         tr!("The replication lag of all replicas, or of each one.")
     }),
@@ -23,14 +24,14 @@ pub(super) const KEYS: &[Key] = &[
     Key::optional("down_after", ValueType::Duration, || {
         tr!("Sentinel's down-after-milliseconds or Cluster's cluster-node-timeout.")
     }),
-    Key::optional("min_replicas_to_write", ValueType::Integer(REPLICA_COUNTS), || {
+    Key::optional("min_replicas_to_write", ValueType::Integer(limits::MIN_REPLICAS_TO_WRITE.range), || {
         tr!("The number of replicas that a master needs to accept writes.")
     }),
     Key::optional("min_replicas_max_lag", ValueType::Duration, || {
         tr!("The maximum lag of a replica that counts for min_replicas_to_write.")
     }),
-    Key::optional("shards", ValueType::Integer(SHARD_COUNTS), || tr!("The number of masters in a cluster.")),
-    Key::optional("nodes", ValueType::Integer(NODE_COUNTS), || tr!("The number of independent masters.")),
+    Key::optional("shards", ValueType::Integer(limits::SHARDS.range), || tr!("The number of masters in a cluster.")),
+    Key::optional("nodes", ValueType::Integer(limits::NODES.range), || tr!("The number of independent masters.")),
     Key::optional("persistence", ValueType::Keyword(|| keywords(&PERSISTENCE_MODES)), || {
         tr!("Whether Redis keeps its data across a restart.")
     }),
@@ -68,16 +69,6 @@ const POOLERS: [(&str, bool); 2] = [("none", false), ("transaction", true)];
 /// Whether clients read from a replica.
 const READ_SOURCES: [(&str, bool); 2] = [("master", false), ("replica", true)];
 
-const MAX_REPLICAS: usize = 5;
-/// The maximum number of replicas of each shard. The largest cluster then has 15 nodes.
-const MAX_CLUSTER_REPLICAS: usize = 2;
-
-const REPLICA_COUNTS: RangeInclusive<i64> = 0..=MAX_REPLICAS as i64;
-
-const SHARD_COUNTS: RangeInclusive<i64> = 3..=MAX_SHARDS as i64;
-
-const NODE_COUNTS: RangeInclusive<i64> = 1..=15;
-
 const DEFAULT_NODE_COUNT: i64 = 5;
 
 /// Parses the table. By default, the lock determines the topology.
@@ -87,7 +78,7 @@ pub(super) fn servers(fields: Option<&Fields>, diagnostics: &mut Diagnostics) ->
     settings.topology = topology(fields, diagnostics);
     settings.persistence = fields.one_of("persistence", &PERSISTENCE_MODES, diagnostics).unwrap_or_default();
     settings.memory = fields.one_of("memory", &MEMORY_STATES, diagnostics).unwrap_or_default();
-    settings.delayed_restart = fields.span("delayed_restart", Span::ZERO..=YEAR, diagnostics).unwrap_or_default();
+    settings.delayed_restart = limits::DELAYED_RESTART.read(fields, diagnostics).unwrap_or_default();
     settings.version = version(fields, diagnostics).unwrap_or_default();
     settings.database = database(fields, settings.topology.as_ref(), diagnostics);
     settings
@@ -97,48 +88,40 @@ fn version(fields: &Fields, diagnostics: &mut Diagnostics) -> Option<Version> {
     let input = fields.string("version", diagnostics)?;
     let version = Version::parse(input.text);
     if version.is_none() {
-        let given = excerpt(input.text);
-        diagnostics
-            .add(input.at, tr!("unsupported server version \"{given}\"", given))
-            .allowed(tr!("\"redis 7.0\" or later, \"valkey 7.2\" or later"));
+        fields.report([rules::servers::unsupported_version(input.text)], diagnostics);
     }
     version
 }
 
 /// Parses the database options.
 fn database(fields: &Fields, topology: Option<&Topology>, diagnostics: &mut Diagnostics) -> DatabaseSettings {
-    if topology != Some(&Topology::Database) {
-        reject_keys(fields, &["pooler", "keep_alive"], "service = \"database\"", diagnostics);
-        // The hint adds the outer backticks, so this reads as two quoted settings.
-        reject_keys(fields, &["pool_lifetime"], "service = \"database\"`, `pooler = \"transaction\"", diagnostics);
+    if fields.report(rules::servers::database_keys(topology, &fields.keys()), diagnostics) {
         return DatabaseSettings::default();
     }
     let pooled = fields.one_of("pooler", &POOLERS, diagnostics).unwrap_or(false);
     if !pooled {
-        reject_keys(fields, &["pool_lifetime"], "pooler = \"transaction\"", diagnostics);
+        fields.report(
+            rules::servers::reject_keys(&fields.keys(), &["pool_lifetime"], "pooler = \"transaction\""),
+            diagnostics,
+        );
     }
-    let lifetime =
-        fields.span("pool_lifetime", Span(1)..=YEAR, diagnostics).unwrap_or(DatabaseSettings::DEFAULT_POOL_LIFETIME);
-    let keep_alive = fields.span("keep_alive", Span::ZERO..=YEAR, diagnostics).unwrap_or_default();
+    let lifetime = limits::POOL_LIFETIME.read(fields, diagnostics).unwrap_or(DatabaseSettings::DEFAULT_POOL_LIFETIME);
+    let keep_alive = limits::KEEP_ALIVE.read(fields, diagnostics).unwrap_or_default();
     DatabaseSettings { pool_lifetime: pooled.then_some(lifetime), keep_alive }
 }
 
 fn topology(fields: &Fields, diagnostics: &mut Diagnostics) -> Option<Topology> {
     let redis = fields.string("redis", diagnostics);
-    let redis_is = |way| redis.as_ref().is_some_and(|redis| redis.text == way);
-    let has_automatic_failover = redis_is("sentinel") || redis_is("cluster");
-    if !redis_is("replicated") && !has_automatic_failover {
-        reject_keys(fields, &["replicas", "lag", "read_from"], "redis = \"replicated\"", diagnostics);
-    }
-    if !has_automatic_failover {
-        let keys = ["down_after", "min_replicas_to_write", "min_replicas_max_lag"];
-        reject_keys(fields, &keys, "redis = \"sentinel\"", diagnostics);
-    }
-    if !redis_is("cluster") {
-        reject_keys(fields, &["shards"], "redis = \"cluster\"", diagnostics);
-    }
-    if !redis_is("independent") {
-        reject_keys(fields, &["nodes"], "redis = \"independent\"", diagnostics);
+    let keyword = redis.as_ref().map(|redis| redis.text);
+    let failover = match keyword {
+        Some("replicated") => Some(FailoverMode::Manual),
+        Some("sentinel") => Some(FailoverMode::Sentinel),
+        Some("cluster") => Some(FailoverMode::Cluster),
+        _ => None,
+    };
+    fields.report(rules::servers::replication_keys(failover, &fields.keys()), diagnostics);
+    if keyword != Some("independent") {
+        fields.report(rules::servers::reject_keys(&fields.keys(), &["nodes"], "redis = \"independent\""), diagnostics);
     }
     if let Some(service) = fields.string("service", diagnostics) {
         if redis.is_some() {
@@ -152,15 +135,15 @@ fn topology(fields: &Fields, diagnostics: &mut Diagnostics) -> Option<Topology> 
         }
         return found.map(|(_, topology)| topology.clone());
     }
+    if let Some(failover) = failover {
+        return replicated(failover, fields, diagnostics);
+    }
     let redis = redis?;
     match redis.text {
         "single" => Some(Topology::Single),
-        "replicated" => replicated(FailoverMode::Manual, fields, diagnostics),
-        "sentinel" => replicated(FailoverMode::Sentinel, fields, diagnostics),
-        "cluster" => replicated(FailoverMode::Cluster, fields, diagnostics),
         "independent" => {
             let nodes = match fields.value("nodes") {
-                Some(_) => fields.integer("nodes", NODE_COUNTS, diagnostics)?,
+                Some(_) => limits::NODES.read(fields, diagnostics)?,
                 None => DEFAULT_NODE_COUNT,
             };
             Some(Topology::Independent { nodes: nodes as u8 })
@@ -174,16 +157,10 @@ fn topology(fields: &Fields, diagnostics: &mut Diagnostics) -> Option<Topology> 
 
 fn replicated(failover: FailoverMode, fields: &Fields, diagnostics: &mut Diagnostics) -> Option<Topology> {
     let default = Replication::new(failover);
-    let timeouts = Span::from_secs(1)..=Span::from_secs(600);
-    let max_lag = fields.span("min_replicas_max_lag", timeouts.clone(), diagnostics);
-    if max_lag.is_some_and(|lag| !lag.0.is_multiple_of(Span::from_secs(1).0)) {
-        diagnostics.add(
-            fields.key_range("min_replicas_max_lag"),
-            tr!("`min_replicas_max_lag` must be a whole number of seconds"),
-        );
-    }
-    let shards = fields.integer("shards", SHARD_COUNTS, diagnostics);
-    let min_replicas = fields.integer("min_replicas_to_write", REPLICA_COUNTS, diagnostics);
+    let max_lag = limits::MIN_REPLICAS_MAX_LAG.read(fields, diagnostics);
+    fields.report(max_lag.and_then(rules::servers::max_lag), diagnostics);
+    let shards = limits::SHARDS.read(fields, diagnostics);
+    let min_replicas = limits::MIN_REPLICAS_TO_WRITE.read(fields, diagnostics);
     let read_from = fields.one_of("read_from", &READ_SOURCES, diagnostics);
     let replication = Replication {
         failover,
@@ -191,27 +168,26 @@ fn replicated(failover: FailoverMode, fields: &Fields, diagnostics: &mut Diagnos
             Some(shards) if default.is_cluster() => shards as usize,
             _ => default.shards,
         },
-        down_after: fields.span("down_after", timeouts, diagnostics).unwrap_or(default.down_after),
+        down_after: limits::DOWN_AFTER.read(fields, diagnostics).unwrap_or(default.down_after),
         min_replicas_to_write: min_replicas.unwrap_or(0) as u8,
         min_replicas_max_lag: max_lag.unwrap_or(default.min_replicas_max_lag),
         reads_from_replica: read_from.unwrap_or(false),
     };
-    let counts = if default.is_cluster() { 0..=MAX_CLUSTER_REPLICAS } else { 1..=MAX_REPLICAS };
-    Some(Topology::Replicated { lags: lags(fields, counts, diagnostics)?, replication })
+    Some(Topology::Replicated { lags: lags(fields, &limits::replicas(&replication), diagnostics)?, replication })
 }
 
 /// Returns the lag of each replica. `lag` is either one value for all replicas or an array. `counts` are the valid
 /// numbers of replicas.
-fn lags(fields: &Fields, counts: RangeInclusive<usize>, diagnostics: &mut Diagnostics) -> Option<Vec<Span>> {
-    let (min, max) = counts.into_inner();
+fn lags(fields: &Fields, counts: &Limit<i64>, diagnostics: &mut Diagnostics) -> Option<Vec<Span>> {
+    let max = *counts.range.end() as usize;
     let replicas = match fields.value("replicas") {
-        Some(_) => Some(fields.integer("replicas", min as i64..=max as i64, diagnostics)? as usize),
+        Some(_) => Some(counts.read(fields, diagnostics)? as usize),
         None => None,
     };
     let Some(items) = fields.strings("lag", diagnostics) else {
         return Some(vec![Replication::DEFAULT_LAG; replicas.unwrap_or(1)]);
     };
-    let lags: Vec<Span> = items.iter().filter_map(|input| span(input, Span::ZERO..=YEAR, diagnostics)).collect();
+    let lags: Vec<Span> = items.iter().filter_map(|input| span(input, limits::LAG.range, diagnostics)).collect();
     if lags.len() < items.len() {
         return None;
     }
@@ -235,13 +211,4 @@ fn lags(fields: &Fields, counts: RangeInclusive<usize>, diagnostics: &mut Diagno
         return None;
     }
     Some(lags)
-}
-
-/// Reports any of `keys` that is present, because they all depend on the absent setting `required`.
-fn reject_keys(fields: &Fields, keys: &[&str], required: &str, diagnostics: &mut Diagnostics) {
-    for key in keys.iter().filter(|key| fields.value(key).is_some()) {
-        diagnostics
-            .add(fields.key_range(key), tr!("`{key}` does not apply to this server configuration", key))
-            .hint(tr!("remove it, or set `{required}` and use a lock that runs on such servers", required));
-    }
 }

@@ -2,21 +2,15 @@
 //!
 //! A *slot* is a lock that a client uses, together with its mode (exclusive or shared). Steps refer to slots by index.
 
-use std::ops::Range;
-
 use locklab_history::time::{Span, SpanError};
 use locklab_history::wire::LockId;
 use locklab_history::{ClientStep, Mode};
 use locklab_i18n::{Text, nearest, tr};
-use locklab_locks::MAX_TTL;
 
-use super::data_steps::{Cells, open_transaction};
+use super::data_steps::Cells;
 use super::lock::{KeyScheme, ParsedLock};
-use crate::config::{Diagnostics, Fields, SpannedStr, YEAR, excerpt, span, words};
-
-const MAX_STEPS: usize = 100;
-
-const MAX_LOCKS: usize = 15;
+use crate::config::{Diagnostics, Fields, SpannedStr, excerpt, span, words};
+use crate::rules::{self, limits};
 
 pub(crate) const MODES: [(&str, Mode); 2] = [("exclusive", Mode::Exclusive), ("shared", Mode::Shared)];
 
@@ -24,6 +18,7 @@ pub(super) const KEYWORDS: [&str; 10] =
     ["lock", "unlock", "extend", "check", "read", "write", "atomic", "call", "begin", "commit"];
 
 /// A client's steps.
+#[derive(Default)]
 pub(super) struct Steps {
     /// The steps, which refer to locks by their index in `slots`.
     pub(super) steps: Vec<ClientStep>,
@@ -59,7 +54,7 @@ pub(super) fn steps(
 }
 
 fn shorthand(fields: &Fields, lock: Option<&ParsedLock>, mode: Mode, diagnostics: &mut Diagnostics) -> Option<Steps> {
-    let span = fields.span("work", Span::ZERO..=YEAR, diagnostics)?;
+    let span = limits::WORK.read(fields, diagnostics)?;
     if let Some(lock) = lock.filter(|lock| lock.key_scheme == KeyScheme::Named) {
         let key = lock.settings.keys.first().map_or_else(|| "a".to_owned(), |key| excerpt(key));
         diagnostics.add(fields.key_range("work"), tr!("`work` cannot be used with named lock keys")).hint(tr!(
@@ -80,11 +75,7 @@ fn explicit_steps(
     diagnostics: &mut Diagnostics,
 ) -> Option<Steps> {
     let items = fields.strings("steps", diagnostics)?;
-    if items.is_empty() || items.len() > MAX_STEPS {
-        diagnostics.add(fields.key_range("steps"), tr!("invalid number of steps")).allowed(tr!(
-            "steps" => "1 to {max}",
-            max = MAX_STEPS.to_string()
-        ));
+    if fields.report(rules::steps::count(items.len()), diagnostics) {
         return None;
     }
     let mut parser = Parser { lock, mode, cells, steps: Vec::new(), slots: Vec::new() };
@@ -93,7 +84,8 @@ fn explicit_steps(
             // A misspelled earlier step may be the missing prerequisite, so an error about the order would mislead.
             let earlier_steps_are_valid = parser.steps.len() == index;
             if earlier_steps_are_valid {
-                check_order(&parser.steps, step, cells, &input.at, diagnostics);
+                let own = cells.own.unwrap_or_default();
+                fields.report(rules::steps::step(&parser.steps, step, own, cells.resources), diagnostics);
             }
             parser.steps.push(step);
         }
@@ -102,19 +94,10 @@ fn explicit_steps(
         // A client needs a slot even if it never acquires the lock. With named keys, there is no default lock to add.
         parser.slots.push((None, mode));
     }
-    if parser.slots.len() > MAX_LOCKS {
-        diagnostics.add(fields.key_range("steps"), tr!("too many different locks")).allowed(tr!(
-            "at most {max}; a lock used in both shared and exclusive mode counts twice",
-            max = MAX_LOCKS.to_string()
-        ));
+    if fields.report(rules::steps::lock_count(parser.slots.len()), diagnostics) {
         return None;
     }
     let complete = parser.steps.len() == items.len();
-    if complete && let Some(begin) = open_transaction(&parser.steps) {
-        diagnostics
-            .add(items[begin].at.clone(), tr!("\"begin\" without a matching \"commit\""))
-            .hint(tr!("put \"commit\" after it"));
-    }
     complete.then_some(Steps { steps: parser.steps, slots: parser.slots })
 }
 
@@ -168,10 +151,10 @@ impl Parser<'_> {
             let value = SpannedStr { text, at: input.at.clone() };
             match (verb, name) {
                 ("lock" | "extend", "ttl") if ttl.is_none() => {
-                    ttl = Some(span(&value, Span::from_millis(1)..=MAX_TTL, diagnostics)?)
+                    ttl = Some(span(&value, limits::STEP_TTL.range, diagnostics)?)
                 }
                 ("lock" | "unlock", "cancel") if cancel.is_none() => {
-                    cancel = Some(span(&value, Span::ZERO..=YEAR, diagnostics)?)
+                    cancel = Some(span(&value, limits::STEP_CANCEL.range, diagnostics)?)
                 }
                 _ => {
                     let given = excerpt(option);
@@ -242,43 +225,6 @@ impl Parser<'_> {
     }
 }
 
-/// Reports a step whose prerequisite is missing from the `earlier` steps.
-fn check_order(
-    earlier: &[ClientStep],
-    step: ClientStep,
-    cells: Cells,
-    at: &Range<usize>,
-    diagnostics: &mut Diagnostics,
-) {
-    let held = |slot: u8| {
-        let locks = earlier
-            .iter()
-            .filter(|step| matches!(step, ClientStep::Lock { slot: other, .. } if *other == slot))
-            .count();
-        let unlocks = earlier
-            .iter()
-            .filter(|step| matches!(step, ClientStep::Unlock { slot: other, .. } if *other == slot))
-            .count();
-        locks > unlocks
-    };
-    let (message, hint) = match step {
-        ClientStep::Extend { slot, .. } if !held(slot) => {
-            (tr!("\"extend\" without a matching \"lock\""), tr!("put \"lock\" before it"))
-        }
-        ClientStep::Unlock { slot, .. } if !held(slot) => {
-            (tr!("\"unlock\" without a matching \"lock\""), tr!("put \"lock\" before it"))
-        }
-        ClientStep::Check { slot } if !held(slot) => {
-            (tr!("\"check\" without a matching \"lock\""), tr!("put \"lock\" before it"))
-        }
-        _ => match cells.problem(earlier, step) {
-            Some(problem) => problem,
-            None => return,
-        },
-    };
-    diagnostics.add(at.clone(), message).hint(hint);
-}
-
 /// Splits a trailing `shared` or `exclusive` off a step's argument.
 fn split_mode(argument: &str) -> (Option<&str>, Option<Mode>) {
     let (rest, last) = argument.rsplit_once(' ').map_or((None, argument), |(rest, last)| (Some(rest.trim()), last));
@@ -293,7 +239,7 @@ fn work_step(input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<Client
     if starts_with_digit
         || matches!(input.text.parse::<Span>(), Ok(_) | Err(SpanError::TooLong | SpanError::TooPrecise))
     {
-        return span(input, Span::ZERO..=YEAR, diagnostics).map(ClientStep::Work);
+        return span(input, limits::WORK.range, diagnostics).map(ClientStep::Work);
     }
     let given = excerpt(input.text);
     let diagnostic = diagnostics.add(input.at.clone(), tr!("invalid step \"{given}\"", given));

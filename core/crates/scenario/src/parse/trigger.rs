@@ -7,10 +7,9 @@ use locklab_history::wire::NodeId;
 use locklab_i18n::{msg, tr};
 
 use super::names::Names;
-use crate::config::{self, Diagnostics, SpannedStr, YEAR};
+use crate::config::{self, Diagnostics, SpannedStr};
+use crate::rules::{self, limits};
 use crate::{FaultTime, Milestone, Trigger};
-
-const MAX_OCCURRENCE: u32 = 100_000;
 
 /// The client events that take a command name.
 const COMMAND_EVENTS: [&str; 2] = ["sent", "received"];
@@ -22,11 +21,11 @@ pub(super) fn fault_time(input: &SpannedStr, names: &Names, diagnostics: &mut Di
         None => (input.text, None),
     };
     if head.trim().starts_with(|first: char| first.is_ascii_digit() || first == '-') {
-        let delay = config::span(input, Span::ZERO..=YEAR, diagnostics)?;
+        let delay = config::span(input, limits::FAULT_DELAY.range, diagnostics)?;
         return Some(FaultTime::at(delay));
     }
     let delay = match delay {
-        Some(delay) => config::span(&delay, Span::ZERO..=YEAR, diagnostics),
+        Some(delay) => config::span(&delay, limits::FAULT_DELAY.range, diagnostics),
         None => Some(Span::ZERO),
     };
     let (head, occurrence) = match head.split_once('#') {
@@ -119,23 +118,19 @@ fn command(event: &SpannedStr, name: Option<SpannedStr>, diagnostics: &mut Diagn
             .hint(tr!("for example: \"{event} SET\"", event = event.text));
         return None;
     };
-    if name.text.is_empty() || !name.text.bytes().all(|byte| byte.is_ascii_uppercase() || byte == b'_') {
-        let given = config::excerpt(name.text);
-        diagnostics
-            .add(name.at, tr!("invalid command name \"{given}\"", given))
-            .allowed(tr!("an uppercase name, such as SET or EVAL"));
+    if diagnostics.report(&name.at, rules::fault::trigger_command(name.text)) {
         return None;
     }
     Some(Arc::from(name.text))
 }
 
 fn occurrence(input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<u32> {
-    let count = input.text.parse::<u32>().ok().filter(|count| (1..=MAX_OCCURRENCE).contains(count));
+    let count = input.text.parse::<u32>().ok().filter(|count| limits::OCCURRENCE.range.contains(&i64::from(*count)));
     if count.is_none() {
         let given = config::excerpt(input.text);
         diagnostics
             .add(input.at.clone(), tr!("invalid occurrence \"#{given}\"", given))
-            .allowed(tr!("#1 to #{max}", max = MAX_OCCURRENCE.to_string()));
+            .allowed(tr!("#1 to #{max}", max = limits::OCCURRENCE.range.end().to_string()));
     }
     count
 }

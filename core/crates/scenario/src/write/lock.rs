@@ -10,7 +10,7 @@ use crate::{ClientSettings, LockSettings, Scenario};
 const CELL: &str = "{cell}";
 
 /// The way in which a file declares the lock keys.
-pub(super) enum KeySyntax {
+pub(crate) enum KeySyntax {
     /// `key = "order:{cell}"`: one key, or one for each cell. Steps do not name it.
     Template(String),
     /// `keys = ["a", "b"]`: each step names its key.

@@ -14,6 +14,7 @@ mod table;
 pub use client::{format_steps, step_names};
 pub(super) use fault::fault_entries;
 pub use fault::{format_fault_time, format_faults};
+pub(super) use lock::KeySyntax;
 
 use std::fmt;
 
@@ -22,7 +23,6 @@ use locklab_history::time::Time;
 use locklab_i18n::Text;
 use locklab_locks::LockSpec;
 
-use self::lock::KeySyntax;
 use self::names::Names;
 use self::table::{Entry, Table, ToToml, keyword};
 use super::parse::resource::{DUPLICATE_COSTS, GUARDS, KINDS, STORES};

@@ -44,10 +44,20 @@ impl Version {
             [major, minor] | [major, minor, _] => (major, minor),
             _ => return None,
         };
-        match product.to_ascii_lowercase().as_str() {
-            "redis" if major >= 7 => Some(Version::Redis(major, minor)),
-            "valkey" if (major, minor) >= (7, 2) => Some(Version::Valkey(major, minor)),
-            _ => None,
+        let version = match product.to_ascii_lowercase().as_str() {
+            "redis" => Version::Redis(major, minor),
+            "valkey" => Version::Valkey(major, minor),
+            _ => return None,
+        };
+        version.is_modelled().then_some(version)
+    }
+
+    /// Returns whether this is Redis 7.0, Valkey 7.2 or later.
+    pub fn is_modelled(self) -> bool {
+        match self {
+            Version::Unspecified => true,
+            Version::Redis(major, _) => major >= 7,
+            Version::Valkey(major, minor) => (major, minor) >= (7, 2),
         }
     }
 

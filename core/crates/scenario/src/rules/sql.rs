@@ -1,4 +1,4 @@
-//! Parses the SQL in a file when it is loaded, including the lines that only a real server would reach.
+//! Checks the SQL of a lock definition or a fault, including the lines that only a real server would reach.
 
 use std::ops::Range;
 
@@ -9,8 +9,7 @@ use locklab_locks::{Implementation, LockSpec};
 use locklab_servers::database::SqlError;
 use locklab_servers::database::sql::SqlStatement;
 
-use super::token_range;
-use crate::config::Diagnostics;
+use crate::config::Problem;
 
 /// A line of a lock definition that is not in the supported SQL subset.
 pub(crate) struct InvalidSql {
@@ -33,11 +32,21 @@ pub(crate) fn invalid_sql(lock: &LockSpec, text: &str) -> Vec<InvalidSql> {
     lines.into_iter().filter_map(|line| check_line(line, text)).collect()
 }
 
-/// Reports the statement of a `command` fault if it is invalid.
-pub(super) fn check_command(command: &Command, at: Range<usize>, diagnostics: &mut Diagnostics) {
-    if let Err(error) = SqlStatement::parse(&command.str_args().unwrap_or_default().join(" ")) {
-        diagnostics.add(at, message(&error));
-    }
+/// Checks the statement of a `command` fault.
+pub(super) fn check_command(command: &Command) -> Option<Problem> {
+    let error = SqlStatement::parse(&command.str_args().unwrap_or_default().join(" ")).err()?;
+    Some(Problem::at_value("command", message(&error)))
+}
+
+/// Returns the byte range of the token at a line and column (both starting at 1) of a lock definition.
+pub(crate) fn token_range(definition: &str, line: u32, column: u32) -> Range<usize> {
+    let start: usize = definition.split_inclusive('\n').take(line.saturating_sub(1) as usize).map(str::len).sum();
+    let rest = &definition[start.min(definition.len())..];
+    let before = rest.chars().take(column.saturating_sub(1) as usize).map(char::len_utf8).sum::<usize>();
+    let at = start + before;
+    let length =
+        rest[before..].find(|letter: char| letter.is_whitespace() || letter == ',').unwrap_or(rest.len() - before);
+    at..at + length
 }
 
 fn check_line(line: &DefinitionLine, text: &str) -> Option<InvalidSql> {

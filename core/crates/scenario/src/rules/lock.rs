@@ -1,0 +1,127 @@
+//! The rules of the `[lock]` table.
+//!
+//! A scenario can name several locks: its own, and those that have an `[expect.LOCK]` table. A value must suit each
+//! lock that uses it, and a key must be used by at least one.
+
+use std::sync::Arc;
+
+use locklab_history::wire::hash_tag;
+use locklab_i18n::tr;
+use locklab_locks::{LockSpec, ParamError, Params};
+
+use super::limits::MAX_KEYS;
+use super::name;
+use crate::config::{Place, Problem, excerpt};
+use crate::ignored::is_unsupported;
+use crate::{LockSettings, Topology};
+
+/// Checks the name of a lock that the scenario defines.
+pub(crate) fn custom_name(kind: &str) -> Option<Problem> {
+    if locklab_locks::lookup(kind).is_some() {
+        let problem =
+            Problem::at_value("kind", tr!("\"{given}\" is the name of a built-in lock", given = excerpt(kind)));
+        return Some(problem.hint(tr!("choose a different name for a custom lock")));
+    }
+    name::check("kind", kind)
+}
+
+/// Checks a lock key, which may contain `{cell}`.
+pub(crate) fn key(key: &str) -> Option<Problem> {
+    // Remove the braces that are allowed: `{cell}` and one Redis Cluster hash tag.
+    let mut plain = key.replace("{cell}", "cell");
+    if hash_tag(plain.as_bytes()).is_some() {
+        plain = plain.replacen('{', "", 1).replacen('}', "", 1);
+    }
+    let is_valid = (1..=64).contains(&key.chars().count())
+        && !plain.contains(|letter: char| letter.is_whitespace() || letter.is_control() || "{}\"'".contains(letter));
+    if is_valid {
+        return None;
+    }
+    let allowed = tr!(
+        "1 to 64 characters without spaces or quotes, with braces only around a hash tag; `{{cell}}` expands to the client's cell"
+    );
+    Some(Problem::at_value("key", tr!("invalid key \"{given}\"", given = excerpt(key))).allowed(allowed))
+}
+
+/// Checks the list `keys`.
+pub(crate) fn key_list(keys: &[Arc<str>]) -> Vec<Problem> {
+    let mut problems = Vec::new();
+    if !(1..=MAX_KEYS).contains(&keys.len()) {
+        let allowed = tr!("1 to {max}", max = MAX_KEYS.to_string());
+        problems.push(Problem::at_key("keys", tr!("invalid number of keys")).allowed(allowed));
+    }
+    for (index, name) in keys.iter().enumerate().take(MAX_KEYS) {
+        let place = Place::Item("keys", index);
+        if let Some(problem) = key(name) {
+            problems.push(problem.at(place));
+        } else if keys[..index].contains(name) {
+            problems.push(Problem::new(tr!("duplicate key \"{given}\"", given = excerpt(name))).at(place));
+        }
+    }
+    problems
+}
+
+/// Checks that one of `locks` uses a key that `[servers]` or `[lock]` states. Reports name the settings that only the
+/// lock of their run ignores; see `crate::ignored`.
+pub(crate) fn has_effect(
+    section: &str,
+    key: &str,
+    topology: Option<&Topology>,
+    locks: &[&LockSpec],
+) -> Option<Problem> {
+    locks.iter().all(|lock| is_unsupported(lock, topology, section, key)).then(|| {
+        Problem::at_key(key, tr!("this `{key}` setting has no effect on the lock `{lock}`", key, lock = locks[0].name))
+            .hint(tr!("remove it, or choose a lock that supports it"))
+    })
+}
+
+/// Checks that one of `locks` has a lock-specific parameter with this name.
+pub(crate) fn parameter_exists(name: &str, locks: &[&LockSpec]) -> Option<Problem> {
+    locks.iter().all(|lock| lock.parameter(name).is_err()).then(|| {
+        let (lock, given) = (&locks[0].name, excerpt(name));
+        Problem::at_key(name, tr!("the lock `{lock}` has no parameter `{given}`", lock, given))
+    })
+}
+
+/// Checks the values of the parameters that `lock` has.
+pub(crate) fn parameter_values(settings: &LockSettings, lock: &LockSpec) -> Vec<Problem> {
+    let mut problems = Vec::new();
+    let mut params = common_params(settings, lock);
+    if let Err(error) = lock.check(&params) {
+        problems.push(invalid_parameter(&error.name, lock, &error));
+    }
+    // `check` stops at the first error, so pass the parameters one at a time.
+    for (name, value) in settings.extra.iter().filter(|(name, _)| lock.parameter(name).is_ok()) {
+        params.extra = [(name.clone(), value.clone())].into();
+        if let Err(error) = lock.check(&params) {
+            problems.push(invalid_parameter(name, lock, &error));
+        }
+    }
+    problems
+}
+
+/// Returns the parameters that are common to all locks, without the lock-specific ones.
+pub(crate) fn common_params(settings: &LockSettings, lock: &LockSpec) -> Params {
+    let mut settings = settings.clone();
+    settings.use_defaults_of(lock);
+    Params {
+        key: settings.keys.first().cloned().unwrap_or_else(|| Arc::from("lock")),
+        ttl: settings.ttl,
+        retry: settings.retry,
+        backoff: settings.backoff,
+        jitter: settings.jitter,
+        timeout: settings.timeout,
+        token: settings.token,
+        nodes: Vec::new(),
+        extra: Default::default(),
+    }
+}
+
+fn invalid_parameter(checked: &str, lock: &LockSpec, error: &ParamError) -> Problem {
+    let (name, message, key) = (&lock.name, error.message(), &error.name);
+    let unset = lock.parameter(key).is_ok().then(|| tr!("for the default, remove the key, or use --set {key}=", key));
+    Problem {
+        hint: error.hint().or(unset),
+        ..Problem::at_key(checked, tr!("{message} (lock `{name}`)", message, name))
+    }
+}

@@ -1,0 +1,87 @@
+//! The rules of `[resource]` tables.
+
+use std::sync::Arc;
+
+use locklab_history::{Guard, ResourceKind};
+use locklab_i18n::tr;
+
+use super::limits::{self, MAX_CELLS};
+use super::name;
+use crate::config::{Problem, excerpt};
+use crate::resources::cells;
+use crate::{ResourceSettings, ResourceStore, Topology};
+
+/// Checks the number of cells, of one resource or of all.
+pub(crate) fn cell_count(cells: usize) -> Option<Problem> {
+    (cells > MAX_CELLS).then(|| {
+        Problem::at_key("cells", tr!("too many cells")).allowed(tr!("at most {max}", max = MAX_CELLS.to_string()))
+    })
+}
+
+/// Checks the name of a cell that follows the `earlier` cells of its resource.
+pub(crate) fn cell_name(name: &str, earlier: &[Arc<str>]) -> Option<Problem> {
+    name::check("cells", name).or_else(|| {
+        let is_taken = earlier.iter().any(|cell| **cell == *name);
+        is_taken.then(|| Problem::at_value("cells", tr!("duplicate cell \"{given}\"", given = excerpt(name))))
+    })
+}
+
+/// Checks a resource that states `initial`.
+pub(crate) fn stated_initial(kind: ResourceKind) -> Option<Problem> {
+    limits::initial(kind).is_none().then(|| {
+        Problem::at_key("initial", tr!("a {name} has no initial value", name = kind.name()))
+            .hint(tr!("`initial` applies only to a stock or a ledger"))
+    })
+}
+
+/// Checks a resource that states `resolution`.
+pub(crate) fn stated_resolution(resource: &ResourceSettings) -> Option<Problem> {
+    (resource.guard != Some(Guard::Timestamp)).then(|| {
+        Problem::at_key("resolution", tr!("`resolution` requires the `timestamp` guard"))
+            .hint(tr!("set `guard = \"timestamp\"` and `stored_in = \"database\"`"))
+    })
+}
+
+/// Checks that a resource's settings go with each other, with the `earlier` resources and with the servers.
+pub(crate) fn settings(
+    resource: &ResourceSettings,
+    earlier: &[ResourceSettings],
+    topology: Option<&Topology>,
+) -> Vec<Problem> {
+    let mut problems = Vec::new();
+    problems.extend(guard_suits_store(resource));
+    problems.extend(store_suits_servers(resource, topology));
+    if let Some((name, _)) = cells(earlier).find(|(name, _)| resource.cells.contains(name)) {
+        let problem = Problem::at_key("name", tr!("the name \"{name}\" is already in use", name = excerpt(name)));
+        problems.push(problem.hint(tr!("give each [[resource]] its own `name`")));
+    }
+    if is_in_database(resource) && earlier.iter().any(|other| is_in_database(other) && other.engine != resource.engine)
+    {
+        let problem = Problem::at_key("stored_in", tr!("a scenario cannot use both PostgreSQL and MySQL"));
+        let hint = tr!("all resources in a database share one server, so give them the same `stored_in`");
+        problems.push(problem.hint(hint));
+    }
+    problems
+}
+
+/// Checks that the store can apply the guard.
+pub(crate) fn guard_suits_store(resource: &ResourceSettings) -> Option<Problem> {
+    (resource.guard == Some(Guard::Timestamp) && !is_in_database(resource)).then(|| {
+        Problem::at_key("guard", tr!("the `timestamp` guard requires a resource in a database"))
+            .hint(tr!("set `stored_in = \"database\"`"))
+    })
+}
+
+/// Checks that there is a Redis for a resource that is stored in one.
+pub(crate) fn store_suits_servers(resource: &ResourceSettings, topology: Option<&Topology>) -> Option<Problem> {
+    if resource.stored_in != ResourceStore::Redis || topology.is_none_or(Topology::is_one_redis) {
+        return None;
+    }
+    let problem = Problem::at_key("stored_in", tr!("`stored_in = \"redis\"` requires a single or replicated Redis"));
+    let hint = tr!("remove `stored_in`, or set `redis = \"single\"` in [servers] and use a lock that runs on it");
+    Some(problem.hint(hint))
+}
+
+fn is_in_database(resource: &ResourceSettings) -> bool {
+    resource.stored_in == ResourceStore::Database
+}
