@@ -1,24 +1,16 @@
 //! The kinds of things that an argument can be, and how a file's name and first bytes tell them apart.
+//!
+//! The content counts for more than the name, so `ours.txt` with a `[lock]` table is a scenario. There are two
+//! exceptions, because such files may quote others: source code is known by its extension, and a `.toml` file with an
+//! `acquire:` line is not a lock definition, but holds one in a string.
 
 use std::path::Path;
 
 use locklab_core::i18n::Text;
 use locklab_core::tr;
 
+use super::source_language::SourceLanguage;
 use crate::error::CliError;
-
-/// The extensions of programs, each with the command that starts such a file.
-const LAUNCHERS: [(&str, &str); 9] = [
-    ("py", "python3"),
-    ("js", "node"),
-    ("mjs", "node"),
-    ("ts", "node"),
-    ("java", "java"),
-    ("go", "go run"),
-    ("rb", "ruby"),
-    ("php", "php"),
-    ("sh", "sh"),
-];
 
 /// What an argument is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -33,74 +25,134 @@ pub enum ArgumentKind {
     Shard,
     /// A Lua script.
     Script,
-    /// An adapter, with the command that starts it.
-    Program(&'static str),
-    /// Any other source code, with the nearest starter of `locklab init`.
-    SourceCode(&'static str),
+    /// An adapter, or a script that starts one.
+    Program(SourceLanguage),
+    /// Any other source code.
+    SourceCode(SourceLanguage),
 }
 
 impl ArgumentKind {
-    /// Recognizes a file by the text at its `start`, or else by its extension.
+    /// Recognizes a file by its name and the text at its `start`. Returns `None` if neither says what it is.
     pub fn of_file(path: &Path, start: &str) -> Option<ArgumentKind> {
         let extension = path.extension().and_then(|extension| extension.to_str()).unwrap_or_default();
-        if let Some((_, launcher)) = LAUNCHERS.iter().find(|(known, _)| *known == extension) {
-            // An adapter reads requests with these words, or is started by a script.
-            let is_adapter = extension == "sh" || ["acquire", "wait_ms"].iter().all(|word| start.contains(word));
-            return Some(if is_adapter {
-                ArgumentKind::Program(launcher)
-            } else {
-                ArgumentKind::SourceCode(starter(launcher))
-            });
+        if let Some(language) = SourceLanguage::of_extension(extension) {
+            return Some(source_kind(language, start));
         }
+        // Some Windows editors write a byte order mark.
         let start = start.trim_start_matches('\u{feff}');
-        let has_line = |wanted: &str| start.lines().any(|line| line.replace(' ', "").starts_with(wanted));
-        let is_json_with = |key: &str| start.starts_with('{') && start.contains(&format!("\"{key}\":"));
-        Some(match extension {
-            _ if is_json_with("shard_count") => ArgumentKind::Shard,
-            _ if start.starts_with("{\"") && (is_json_with("version") || is_json_with("scenario")) => {
-                ArgumentKind::History
-            }
-            _ if ["[[client]]", "client=[", "[lock]"].into_iter().any(has_line) => ArgumentKind::Scenario,
-            _ if has_line("action=") => ArgumentKind::RaceFile,
-            "toml" => return None,
-            _ if has_line("acquire:") => ArgumentKind::Lock,
-            _ if start.lines().take(3).any(is_monitor_line) => ArgumentKind::MonitorLog,
-            "lock" => ArgumentKind::Lock,
-            "lua" => ArgumentKind::Script,
-            "jsonl" => ArgumentKind::History,
-            _ => return None,
-        })
+        if let Some(kind) = json_kind(start).or_else(|| toml_kind(start)) {
+            return Some(kind);
+        }
+        if extension == "toml" {
+            return None;
+        }
+        plain_text_kind(start).or_else(|| extension_kind(extension))
+    }
+
+    /// Recognizes a file by its name alone.
+    pub fn of_name(path: &Path) -> Option<ArgumentKind> {
+        ArgumentKind::of_file(path, "")
     }
 
     /// Returns the error for an argument that this command does not take. It names the command that does.
     pub fn misplaced(self, name: &str) -> CliError {
-        let command = |words: &[&str]| words.iter().map(|word| (*word).to_owned()).collect();
-        let (kind, command): (Text, Vec<String>) = match self {
-            ArgumentKind::Scenario => (tr!("a scenario"), command(&["run", name])),
-            ArgumentKind::Lock => (tr!("a lock"), command(&["review", name])),
-            ArgumentKind::Fault => (tr!("a fault"), command(&["compare", "--only", name])),
-            ArgumentKind::History => (tr!("a saved history"), command(&["run", name])),
-            ArgumentKind::ReplayCode => (tr!("a replay code"), command(&["replay", name])),
-            ArgumentKind::RaceFile => (tr!("the description of an application"), command(&["race", name])),
-            ArgumentKind::MonitorLog => (tr!("a MONITOR log"), command(&["audit", name])),
-            ArgumentKind::Script => {
-                (tr!("a Lua script; paste it into a lock definition, and review that"), command(&["init", "lock"]))
-            }
-            ArgumentKind::Shard => (tr!("a shard of a job"), command(&["merge", name])),
-            ArgumentKind::Program(launcher) => {
-                (tr!("a program"), command(&["review", "--exec", &format!("{launcher} {name}")]))
-            }
-            ArgumentKind::SourceCode(starter) => {
-                (tr!("source code, which a review calls through a small adapter"), command(&["init", starter]))
-            }
-        };
-        CliError::WrongCommand { message: tr!("{name} is {kind}", name, kind), command }
+        CliError::WrongCommand {
+            message: tr!("{name} is {kind}", name, kind = self.description()),
+            command: self.command(name),
+        }
+    }
+
+    fn description(self) -> Text {
+        match self {
+            ArgumentKind::Scenario => tr!("a scenario"),
+            ArgumentKind::Lock => tr!("a lock"),
+            ArgumentKind::Fault => tr!("a fault"),
+            ArgumentKind::History => tr!("a saved history"),
+            ArgumentKind::ReplayCode => tr!("a replay code"),
+            ArgumentKind::RaceFile => tr!("the description of an application"),
+            ArgumentKind::MonitorLog => tr!("a MONITOR log"),
+            ArgumentKind::Script => tr!("a Lua script; paste it into a lock definition, and review that"),
+            ArgumentKind::Shard => tr!("a shard of a job"),
+            ArgumentKind::Program(_) => tr!("a program"),
+            ArgumentKind::SourceCode(_) => tr!("source code, which a review calls through a small adapter"),
+        }
+    }
+
+    /// Returns the arguments of the command that takes `name`, or that writes the starter which it needs.
+    fn command(self, name: &str) -> Vec<String> {
+        match self {
+            ArgumentKind::Scenario | ArgumentKind::History => words(&["run", name]),
+            ArgumentKind::Lock => words(&["review", name]),
+            ArgumentKind::Fault => words(&["compare", "--only", name]),
+            ArgumentKind::ReplayCode => words(&["replay", name]),
+            ArgumentKind::RaceFile => words(&["race", name]),
+            ArgumentKind::MonitorLog => words(&["audit", name]),
+            ArgumentKind::Script => words(&["init", "lock"]),
+            ArgumentKind::Shard => words(&["merge", name]),
+            ArgumentKind::Program(language) => words(&["review", "--exec", &language.start_command(name)]),
+            ArgumentKind::SourceCode(language) => words(&["init", language.starter()]),
+        }
     }
 }
 
-/// Returns the adapter of `locklab init` that is nearest to the programs that `launcher` starts.
-fn starter(launcher: &str) -> &'static str {
-    ["node", "java", "go"].into_iter().find(|name| launcher.starts_with(name)).unwrap_or("python")
+fn words(words: &[&str]) -> Vec<String> {
+    words.iter().map(|word| (*word).to_owned()).collect()
+}
+
+/// Tells an adapter from other code. An adapter reads `acquire` requests, which have the field `wait_ms`.
+fn source_kind(language: SourceLanguage, code: &str) -> ArgumentKind {
+    let reads_requests = code.contains("acquire") && code.contains("wait_ms");
+    let may_start_adapter = language == SourceLanguage::Shell;
+    if reads_requests || may_start_adapter {
+        ArgumentKind::Program(language)
+    } else {
+        ArgumentKind::SourceCode(language)
+    }
+}
+
+/// Recognizes the JSON files that Locklab both writes and reads.
+fn json_kind(text: &str) -> Option<ArgumentKind> {
+    if text.starts_with('{') && has_json_key(text, "shard_count") {
+        return Some(ArgumentKind::Shard);
+    }
+    // A history has one object on each line. A JSON report has the same keys, but is indented.
+    let is_compact = text.starts_with("{\"");
+    let has_header = has_json_key(text, "version") || has_json_key(text, "scenario");
+    (is_compact && has_header).then_some(ArgumentKind::History)
+}
+
+/// Recognizes a TOML file by a key that it must have. It is not parsed, because one with errors must be recognized too.
+fn toml_kind(text: &str) -> Option<ArgumentKind> {
+    if has_line(text, "[[client]]") || has_line(text, "client=[") || has_line(text, "[lock]") {
+        return Some(ArgumentKind::Scenario);
+    }
+    has_line(text, "action=").then_some(ArgumentKind::RaceFile)
+}
+
+fn plain_text_kind(text: &str) -> Option<ArgumentKind> {
+    if has_line(text, "acquire:") {
+        return Some(ArgumentKind::Lock);
+    }
+    // Before the first command, redis-cli prints `OK`, and possibly a warning.
+    text.lines().take(3).any(is_monitor_line).then_some(ArgumentKind::MonitorLog)
+}
+
+fn extension_kind(extension: &str) -> Option<ArgumentKind> {
+    match extension {
+        "lock" => Some(ArgumentKind::Lock),
+        "lua" => Some(ArgumentKind::Script),
+        "jsonl" => Some(ArgumentKind::History),
+        _ => None,
+    }
+}
+
+fn has_json_key(text: &str, key: &str) -> bool {
+    text.contains(&format!("\"{key}\":"))
+}
+
+/// Returns whether a line begins with `prefix`, ignoring spaces: `action=` matches `action = "curl ..."`.
+fn has_line(text: &str, prefix: &str) -> bool {
+    text.lines().any(|line| line.replace(' ', "").starts_with(prefix))
 }
 
 /// Recognizes `1700000000.123456 [0 127.0.0.1:5000] "SET" ...`.

@@ -21,7 +21,8 @@ pub fn not_found(name: &str, usual: ArgumentKind) -> CliError {
         let create = tr!("to create it: locklab init scenario {name}", name);
         return error.hint(built_in.map_or(create, |scenario| did_you_mean(scenario.name)));
     }
-    if let Some(ArgumentKind::SourceCode(starter)) = ArgumentKind::of_file(Path::new(name), "") {
+    if let Some(ArgumentKind::SourceCode(language)) = ArgumentKind::of_name(Path::new(name)) {
+        let starter = language.starter();
         return error.hint(tr!("to review your own code, start from: locklab init {starter}", starter));
     }
     keywords::offer(&message, name, topics).unwrap_or_else(|| match usual {

@@ -13,6 +13,7 @@ mod messages;
 pub mod options;
 pub mod replay;
 pub mod selection;
+mod source_language;
 mod stream;
 pub use stream::stream;
 pub mod vocabulary;
