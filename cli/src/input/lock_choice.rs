@@ -40,9 +40,9 @@ impl LockChoice {
         locks::lookup(split(text).0).is_some()
     }
 
-    /// Returns whether `text` has the form of a lock file, with or without a guard.
+    /// Returns whether `text` names a [lock file](lock_file::is_file), with or without a guard.
     pub fn names_file(text: &str) -> bool {
-        Path::new(split(text).0).extension().is_some_and(|extension| extension == "lock")
+        lock_file::is_file(split(text).0)
     }
 
     /// Returns the lock as a comparison or a design review takes it.

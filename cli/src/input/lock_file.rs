@@ -18,11 +18,13 @@ const MAX_DEFINITION_BYTES: u64 = 1 << 20;
 /// The work time in a trial run: long enough to show a renewal at half the default TTL, but shorter than that TTL.
 const TRIAL_WORK: Span = Span::from_millis(5_500);
 
-/// Returns whether a lock argument is a file path. Built-in lock names take precedence.
+/// Returns whether `name`, where a lock is expected, stands for a file: one that exists, or a missing `.lock` file.
+/// Built-in lock names take precedence.
 pub fn is_file(name: &str) -> bool {
     let path = Path::new(name);
-    locks::lookup(name).is_none()
-        && (path.is_file() || name.contains('/') || path.extension().is_some_and(|extension| extension == "lock"))
+    // Unlike `Path::is_file`, this includes pipes and dangling symlinks.
+    let exists = path.symlink_metadata().is_ok() && !path.is_dir();
+    locks::lookup(name).is_none() && (exists || ArgumentKind::of_name(path) == Some(ArgumentKind::Lock))
 }
 
 /// Reads a lock definition and validates it with a trial run.

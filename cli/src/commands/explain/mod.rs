@@ -52,12 +52,13 @@ fn describe_name(doc: &mut Document, name: &str, language: Language) -> Result<(
             }
             return Ok(());
         }
-        if !Path::new(name).is_file() && !name.ends_with(".lock") {
-            subjects = lookup::implied(&id);
+        if lock_file::is_file(name) {
+            return describe::custom_lock(doc, name);
         }
+        subjects = lookup::implied(&id);
     }
     if subjects.is_empty() {
-        return if lock_file::is_file(name) { describe::custom_lock(doc, name) } else { Err(unknown_name(name)) };
+        return Err(unknown_name(name));
     }
     subjects.into_iter().for_each(|subject| describe_subject(doc, subject, language));
     Ok(())
