@@ -5,17 +5,17 @@ use std::path::{Path, PathBuf};
 
 use clap::{Args, ValueEnum};
 use locklab_core::api::ScenarioSource;
-use locklab_core::i18n::Language;
+use locklab_core::i18n::{Language, Text};
 use locklab_core::locks::{self, ServerRequirement};
 use locklab_core::view::document::Document;
 use locklab_core::view::translate_lines;
 use locklab_core::{scenario, tr};
 
-use crate::error::{CliError, Exit, describe_io_error};
+use crate::error::{CliError, Exit};
 use crate::input::kind::ArgumentKind;
 use crate::input::options::ScenarioArgs;
 use crate::input::selection::Selection;
-use crate::output::terminal;
+use crate::output::{overwrite, terminal, write_error, write_new};
 
 /// The gettext context under which `cargo xtask messages` lists the comments of the starters.
 const CONTEXT: &str = "starter";
@@ -83,20 +83,17 @@ pub fn init(args: &InitArgs, language: Language) -> Result<Exit, CliError> {
     let dir = if names_file { target.parent().unwrap_or(target) } else { target };
     let path = |name: &str| if names_file { target.to_owned() } else { dir.join(name) };
     let paths: Vec<String> = files.iter().map(|(name, _)| path(name).display().to_string()).collect();
-    if let Some(path) = paths.iter().find(|path| Path::new(path).symlink_metadata().is_ok()) {
+    if let Err(error) = paths.iter().try_for_each(|path| overwrite::check_new(Path::new(path))) {
         let kind = args.kind.to_possible_value().expect("every starter has a name");
-        return Err(CliError::input(tr!("{path} already exists", path))
-            .hint(tr!("name another directory, as in `locklab init {kind} new`", kind = kind.get_name())));
+        return Err(error.hint(tr!("name another directory, as in `locklab init {kind} new`", kind = kind.get_name())));
     }
     for (path, (name, content)) in paths.iter().zip(files) {
         // The comments of a starter quote commands with its file name.
         let content = translate_lines(content, language, translate_comment)
             .replace(name, &Path::new(path).file_name().unwrap_or_default().to_string_lossy());
         let content = with_settings(content, args)?;
-        fs::create_dir_all(dir).and_then(|()| fs::write(path, content)).map_err(|error| {
-            let reason = describe_io_error(&error);
-            CliError::input(tr!("cannot write to {path}: {reason}", path, reason))
-        })?;
+        fs::create_dir_all(dir).map_err(|error| write_error(Text::same(path.as_str()), &error))?;
+        write_new(Path::new(path), &content)?;
     }
     let mut doc = Document::default();
     doc.paragraph(match args.kind {

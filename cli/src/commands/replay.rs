@@ -13,7 +13,7 @@ use crate::input::options::LiveArgs;
 use crate::output::destination::OutputArgs;
 use crate::output::note::note;
 use crate::output::report::{self, Batch, Reporter};
-use crate::output::{ReportOutput, format};
+use crate::output::{format, write_new};
 use crate::runner::RunMode;
 
 /// Arguments of `locklab replay`.
@@ -30,13 +30,13 @@ pub struct ReplayArgs {
 
 /// Repeats the run and reports it. Prints a note if it differs from the original.
 ///
-/// With `-o FILE.toml`, saves the scenario instead, and runs nothing.
+/// With `-o FILE.toml`, saves the scenario to a new file instead, and runs nothing.
 pub fn replay(args: &ReplayArgs, language: Language) -> Result<Exit, CliError> {
     input::argument::require(Path::new(&args.code), ArgumentKind::ReplayCode)?;
     let (spec, code) = input::replay::load(&args.code, language)?;
     let (loaded, lock) = spec.load()?;
     if let Some(file) = scenario_file(&args.output) {
-        ReportOutput::create(Some(file))?.finish(&loaded.text())?;
+        write_new(file, &loaded.text())?;
         note(&tr!("wrote the scenario to {path}", path = file.display().to_string()), language);
         return Ok(Exit::Success);
     }

@@ -9,13 +9,12 @@ pub mod format;
 pub mod help;
 pub mod junit;
 pub mod note;
+pub mod overwrite;
 pub mod page;
 pub mod progress;
 pub mod report;
 pub mod terminal;
 
-use std::env;
-use std::ffi::OsString;
 use std::fs::{self, OpenOptions};
 use std::io::{self, ErrorKind, Write};
 use std::path::{Path, PathBuf};
@@ -56,16 +55,10 @@ impl ReportOutput {
         ReportOutput::Stdout { is_open: true }
     }
 
-    /// Opens `path`, or stdout for `None` or `-`. Fails if the path is unwritable or is an input of the command.
+    /// Opens `path`, or stdout for `None` or `-`. Fails if the path is unwritable or is an [input](overwrite).
     pub fn create(path: Option<&Path>) -> Result<ReportOutput, CliError> {
         let Some(path) = path.filter(|path| *path != Path::new("-")) else { return Ok(ReportOutput::stdout()) };
-        if is_input(path, env::args_os().skip(1)) {
-            return Err(CliError::input(tr!(
-                "refusing to overwrite the input file {label}",
-                label = path.display().to_string()
-            ))
-            .hint(tr!("pass a different path to -o")));
-        }
+        overwrite::check_replaceable(path)?;
         ReportOutput::open(path).map_err(|error| file_error(path, &error))
     }
 
@@ -123,6 +116,20 @@ impl ReportOutput {
     }
 }
 
+/// Writes something for the user to edit, such as a scenario, to a [new file](overwrite), or to stdout for `-`.
+pub fn write_new(path: &Path, text: &str) -> Result<(), CliError> {
+    if path == Path::new("-") {
+        return ReportOutput::stdout().finish(text);
+    }
+    overwrite::check_new(path)?;
+    let file = fs::File::create_new(path).map_err(|error| file_error(path, &error))?;
+    write_plain(file, text).map_err(|error| {
+        // An incomplete file would block the next attempt.
+        let _ = fs::remove_file(path);
+        file_error(path, &error)
+    })
+}
+
 /// Returns the `locklab` command with these arguments, quoted for a shell.
 pub fn command_line(arguments: &[String]) -> String {
     let is_plain =
@@ -130,30 +137,6 @@ pub fn command_line(arguments: &[String]) -> String {
     let quote =
         |word: &String| if is_plain(word) { word.clone() } else { shlex::try_quote(word).unwrap_or_default().into() };
     format!("locklab {}", arguments.iter().map(quote).collect::<Vec<_>>().join(" "))
-}
-
-/// Returns whether any argument other than `-o` refers to `path`, directly or as a glob pattern.
-fn is_input(path: &Path, args: impl Iterator<Item = OsString>) -> bool {
-    let Ok(target) = fs::canonicalize(path) else { return false };
-    let mut after_output_flag = false;
-    args.into_iter().any(|argument| {
-        let text = argument.to_string_lossy();
-        let is_output_path = after_output_flag || text.starts_with("--output=");
-        after_output_flag = matches!(&*text, "-o" | "--output");
-        // In `--lock=my.lock`, the file is the part after the `=`.
-        let file = text.split_once('=').filter(|(option, _)| option.starts_with("--")).map_or(&*text, |(_, file)| file);
-        !is_output_path && (refers_to(file, &target) || file.split([',', '+']).any(|part| refers_to(part, &target)))
-    })
-}
-
-fn refers_to(argument: &str, target: &Path) -> bool {
-    let is_target = |file: &Path| fs::canonicalize(file).is_ok_and(|file| file == target);
-    let is_scenario = target.extension().is_some_and(|extension| extension == "toml");
-    if is_scenario && fs::canonicalize(argument).is_ok_and(|folder| target.starts_with(folder)) {
-        return true;
-    }
-    is_target(Path::new(argument))
-        || glob::glob(argument).is_ok_and(|files| files.flatten().any(|file| is_target(&file)))
 }
 
 /// Creates a temporary file whose permissions follow the umask. The `tempfile` default is 0600.

@@ -50,6 +50,7 @@ fn a_replay_code_with_its_own_commands_must_be_saved_to_run_on_an_external_serve
         assert_eq!(locklab(&["replay", &code, "-o", file]).code, Some(0));
         assert!(fs::read_to_string(file).unwrap().contains("UNLINK {key}"));
         assert_eq!(locklab(&["run", file, "--lock", "mine", "--redis", NO_SERVER]).code, Some(3));
+        fs::remove_file(file).unwrap();
     }
     let built_in = code_of_run(&["--lock", "token-lua", "--set", "ttl=5s"]);
     assert_eq!(locklab(&["replay", &built_in, "--redis", NO_SERVER]).code, Some(3));

@@ -12,7 +12,7 @@ use locklab_core::tr;
 
 use crate::error::CliError;
 use crate::output::note::note;
-use crate::output::{ReportOutput, write_error};
+use crate::output::{overwrite, write_error, write_new};
 
 const MAX_NAME_CHARS: usize = 60;
 
@@ -32,11 +32,14 @@ pub fn write(report: &AuditReport, dir: &Path, language: Language) -> Result<(),
         let text = draft.definition.in_language(language);
         let names =
             (1..).map(|number| if number == 1 { format!("{stem}.lock") } else { format!("{stem}-{number}.lock") });
-        // A file with the same text is an unedited draft, and may be overwritten.
-        let is_free = |path: &_| !Path::exists(path) || fs::read_to_string(path).is_ok_and(|old| old == text);
-        let path = names.map(|name| dir.join(name)).find(|path| is_free(path) && used.insert(path.clone()));
-        let path = path.expect("some name is free");
-        ReportOutput::create(Some(&path))?.finish(text)?;
+        let path = names
+            .map(|name| dir.join(name))
+            .find(|path| (overwrite::check_new(path).is_ok() || has_text(path, text)) && used.insert(path.clone()))
+            .expect("some name is free");
+        // An earlier audit may have written the same draft.
+        if !has_text(&path, text) {
+            write_new(&path, text)?;
+        }
         let command = draft.review_command(&path.to_string_lossy());
         let message = match draft.gaps.is_empty() {
             true => tr!("check the assumptions in the draft of {name}, then run: {command}", name, command),
@@ -45,4 +48,8 @@ pub fn write(report: &AuditReport, dir: &Path, language: Language) -> Result<(),
         note(&message, language);
     }
     Ok(())
+}
+
+fn has_text(path: &Path, text: &str) -> bool {
+    fs::read_to_string(path).is_ok_and(|existing| existing == text)
 }

@@ -17,7 +17,7 @@ use crate::input::options::failure_modes;
 use crate::input::selection::Selection;
 use crate::output::format::Format;
 use crate::output::note::note;
-use crate::output::{ReportOutput, data};
+use crate::output::{data, write_new};
 
 /// Reviews the scenario beside the selected locks. The exit status says whether the system passes as it is.
 pub fn review(
@@ -63,7 +63,7 @@ fn write_fix(report: &DesignReport, file: &Path, language: Language) -> Result<E
         note(&tr!("nothing was written"), language);
         return Ok(Exit::Failure);
     }
-    ReportOutput::create(Some(file))?.finish(&report.fixed_scenario)?;
+    write_new(file, &report.fixed_scenario)?;
     if file != Path::new("-") {
         note(&tr!("wrote {path} ({format})", path = file.display().to_string(), format = "toml"), language);
     }

@@ -8,19 +8,20 @@ use locklab_core::tr;
 
 use super::ReviewArgs;
 use crate::error::{CliError, Exit};
-use crate::output::{ReportOutput, note};
+use crate::output::{note, overwrite, write_new};
 
 /// Returns what to review, and the file to write. In `review --fix our.lock`, the only name is the input.
 ///
-/// Fails if the file exists, so that nothing is overwritten.
+/// Fails if the file exists, so that the review is not run in vain.
 pub fn split_arguments(args: &ReviewArgs) -> Result<(&[String], Option<&Path>), CliError> {
     let has_input = !args.names.is_empty() || !args.scenario.locks.is_empty();
     // `--fix` without a value parses as `-`, which means stdout.
     match args.fix.as_deref() {
         Some("-") if !has_input => Err(CliError::input(tr!("--fix needs a file to review"))),
         Some(_) if !has_input => Ok((args.fix.as_slice(), Some(Path::new("-")))),
-        Some(file) if file != "-" && Path::new(file).exists() => {
-            Err(CliError::input(tr!("{file} already exists", file)).hint(tr!("--fix writes only to a new file")))
+        Some(file) if file != "-" => {
+            overwrite::check_new(Path::new(file))?;
+            Ok((&args.names, Some(Path::new(file))))
         }
         file => Ok((&args.names, file.map(Path::new))),
     }
@@ -38,7 +39,7 @@ pub fn write(report: &ReviewReport, file: &Path, language: Language) -> Result<E
     if let Some(patched) = &report.patched
         && (!fixed.is_empty() || (remaining.is_empty() && !report.coverage.is_stopped))
     {
-        ReportOutput::create(Some(file))?.finish(&patched.definition)?;
+        write_new(file, &patched.definition)?;
     }
     if !fixed.is_empty() {
         note::note(&tr!("Fixed and verified: {ids}.", ids = Text::list(&fixed)), language);

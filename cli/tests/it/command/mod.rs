@@ -13,6 +13,7 @@ mod help;
 #[cfg(unix)]
 mod interrupt;
 mod ladder;
+mod overwriting;
 mod readme;
 mod replay;
 mod report;
