@@ -21,7 +21,7 @@ const DEFAULT_SCENARIO: &str = "expiry/gc-pause";
 pub const LIST_SEPARATORS: [char; 3] = [',', '，', '、'];
 
 /// Words that only join names, as in `redlock vs etcd`.
-pub const CONNECTIVES: [&str; 3] = ["vs", "and", "with"];
+const CONNECTIVES: [&str; 3] = ["vs", "and", "with"];
 
 /// The resolved arguments, each kind in the order typed.
 #[derive(Default)]

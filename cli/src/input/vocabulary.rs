@@ -1,8 +1,8 @@
 //! The words that people type in place of Locklab's own, in either language. The lists are in `cli/data`.
 
-/// Returns the commands or flags that may stand for `word`, best first.
-pub fn replacements(word: &str) -> impl Iterator<Item = &'static str> {
-    look_up(include_str!("../../data/replacements.txt"), move |known| known == word)
+/// Returns the command for which `word` is another name, such as `list` for `ls`.
+pub fn command_meant_by(word: &str) -> Option<&'static str> {
+    look_up(include_str!("../../data/command-names.txt"), |known| known == word).next()
 }
 
 /// Returns the entries of the catalog that `name` may stand for. Chinese has no spaces, so a part of it suffices.

@@ -1,31 +1,68 @@
-//! Localizes usage errors. English output uses `clap`'s messages, except for invalid values.
+//! Localizes usage errors. English output uses `clap`'s messages, except for unknown names and invalid values.
 
 use std::error::Error as _;
 
+use clap::builder::StyledStr;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
-use clap::{Command, Error};
-use locklab_core::i18n::{Language, Text};
+use clap::{Arg, Command, Error};
+use locklab_core::i18n::{Language, Text, did_you_mean, nearest};
 use locklab_core::time::SpanError;
 use locklab_core::tr;
 
+use super::typed_line::TypedLine;
 use crate::error::CliError;
+use crate::input::argument::Argument;
+use crate::input::kind::ArgumentKind;
 use crate::input::options::InvalidOptionValue;
+use crate::input::vocabulary::command_meant_by;
 
-/// Returns a localized error about `command`, or `None` if `clap`'s output should be printed unchanged.
-pub fn localize(error: &Error, command: &Command, language: Language) -> Option<CliError> {
-    if error.kind() == ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand {
-        return None;
-    }
-    let hint = match language {
-        _ if matches!(error.kind(), ErrorKind::MissingRequiredArgument | ErrorKind::UnknownArgument) => usage(command),
+/// Returns a localized error about the `typed` line, or `None` if `clap`'s output should be printed unchanged.
+pub fn localize(error: &Error, typed: &TypedLine, language: Language) -> Option<CliError> {
+    let command = typed.command();
+    let hint = match (error.kind(), language) {
+        (ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand, _) => return None,
+        (ErrorKind::InvalidSubcommand, _) => return unknown_command(error, typed.root()),
+        (ErrorKind::UnknownArgument, _) => similar_flag(error, command).unwrap_or_else(|| usage(command)),
+        (ErrorKind::MissingRequiredArgument, _) => usage(command),
         // In English, any other error than one from a value parser returns `None` here.
-        Language::English => describe_valid_input(error)?,
-        Language::Chinese => hint(error, command),
+        (_, Language::English) => describe_valid_input(error)?,
+        (_, Language::Chinese) => hint(error, command),
     };
     Some(CliError::input(message(error)).hint(hint))
 }
 
-pub fn message(error: &Error) -> Text {
+/// Answers another name for a command, an argument without its command, or a typo.
+fn unknown_command(error: &Error, root: &Command) -> Option<CliError> {
+    let word = error.get(ContextKind::InvalidSubcommand)?.to_string();
+    let unknown = CliError::input(message(error));
+    if let Some(name) = command_meant_by(&word) {
+        return Some(unknown.hint(did_you_mean(name)));
+    }
+    if let Ok(argument) = Argument::resolve(&word, ArgumentKind::Scenario) {
+        return Some(argument.kind().misplaced(&word));
+    }
+    let similar = nearest(&word, root.get_subcommands().map(Command::get_name));
+    Some(unknown.hint(match similar.and_then(|name| root.find_subcommand(name)) {
+        Some(command) => suggest(command.get_name(), command.get_about()),
+        None => usage(root),
+    }))
+}
+
+/// Suggests the flag of which the unknown one is a typo.
+fn similar_flag(error: &Error, command: &Command) -> Option<Text> {
+    let word = error.get(ContextKind::InvalidArg)?.to_string();
+    let name = nearest(word.strip_prefix("--")?, command.get_arguments().filter_map(Arg::get_long))?;
+    let flag = command.get_arguments().find(|flag| flag.get_long() == Some(name))?;
+    Some(suggest(&format!("--{name}"), flag.get_help()))
+}
+
+/// Suggests a name with its help, because a similar name can do something quite different.
+fn suggest(name: &str, help: Option<&StyledStr>) -> Text {
+    let help = help.map(ToString::to_string).unwrap_or_default();
+    tr!("{question} ({help})", question = did_you_mean(name), help)
+}
+
+fn message(error: &Error) -> Text {
     let argument = context(error, ContextKind::InvalidArg);
     let value = context(error, ContextKind::InvalidValue);
     match error.kind() {
@@ -49,18 +86,16 @@ pub fn message(error: &Error) -> Text {
 }
 
 fn hint(error: &Error, command: &Command) -> Text {
-    let suggestions = [ContextKind::SuggestedArg, ContextKind::SuggestedSubcommand, ContextKind::SuggestedValue];
-    let mut suggestions = suggestions.into_iter().map(|kind| context(error, kind));
     let all = context(error, ContextKind::ValidValue);
-    match suggestions.find(|suggestion| *suggestion != Text::default()) {
-        Some(name) => tr!("did you mean \"{name}\"?", name),
+    match error.get(ContextKind::SuggestedValue) {
+        Some(name) => did_you_mean(&name.to_string()),
         None if all != Text::default() => tr!("expected one of: {all}", all),
         None => describe_valid_input(error).unwrap_or_else(|| usage(command)),
     }
 }
 
 /// Returns the usage line of a built command, and its examples or where to find its options.
-pub fn usage(command: &Command) -> Text {
+fn usage(command: &Command) -> Text {
     let usage = command.clone().render_usage().to_string().trim_start_matches("Usage: ").to_owned();
     let name = command.get_bin_name().unwrap_or("locklab");
     let examples = command.get_after_help().map(|examples| format!("\n{examples}")).unwrap_or_default();

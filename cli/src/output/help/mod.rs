@@ -1,11 +1,9 @@
 //! Parses the command line, with localized help and usage errors.
 
-mod correction;
 mod errors;
 mod groups;
-mod guess;
-mod server;
 mod translation;
+mod typed_line;
 
 use std::env;
 use std::ffi::OsString;
@@ -15,10 +13,10 @@ use clap::{Command, CommandFactory, FromArgMatches, Subcommand};
 use locklab_core::i18n::Language;
 use locklab_core::view::document::escape_controls;
 
-use self::guess::Guess;
+use self::typed_line::TypedLine;
 use crate::args::{Cli, CliCommand};
 use crate::error::{CliError, hide_password};
-use crate::input::vocabulary::replacements;
+use crate::input::vocabulary::command_meant_by;
 
 /// Parses the arguments. For `--help`, `--version` or a usage error, prints the text and returns the exit code.
 pub fn parse(language: Language) -> Result<Cli, ExitCode> {
@@ -28,16 +26,12 @@ pub fn parse(language: Language) -> Result<Cli, ExitCode> {
     };
     let command = groups::apply(command, language);
     try_parse(command.clone(), arguments().into_iter()).map_err(|error| {
-        let root = built(command.clone());
-        let guess = guess(&root);
+        let typed = typed_line(command.clone());
         let error = sanitize_error(command, error);
-        if let Some(corrected) = guess.correct(&error) {
-            return corrected.print(language);
-        }
         if error.use_stderr()
-            && let Some(localized) = errors::localize(&error, guess.command(), language)
+            && let Some(localized) = errors::localize(&error, &typed, language)
         {
-            return localized.print(language);
+            return with_typed_flags(localized).print(language);
         }
         // There is nowhere to report a failure to print.
         let _ = error.print();
@@ -45,40 +39,32 @@ pub fn parse(language: Language) -> Result<Cli, ExitCode> {
     })
 }
 
-/// If an argument belongs to another verb or after `--redis`, keeps the rest of the command line in the hint.
-pub fn with_typed_flags(error: CliError) -> CliError {
-    let root = built(Cli::command());
-    let typed = guess(&root);
-    match error {
-        CliError::WrongCommand { message, command }
-            if command[0] != "init" && !command.iter().any(|word| word.starts_with('-')) =>
-        {
-            let command = typed.with_verb(&command[0]).map_or(command, |line| line.words);
-            CliError::WrongCommand { message, command }
-        }
-        CliError::Input { message, hint } => match typed.with_server_url().filter(|line| line.parse().is_ok()) {
-            Some(line) => CliError::WrongCommand { message, command: line.words },
-            None => CliError::Input { message, hint },
-        },
-        other => other,
+/// If an argument belongs to another verb, keeps the rest of the command line in the hint.
+pub fn with_typed_flags(mut error: CliError) -> CliError {
+    if let CliError::WrongCommand { command, .. } = &mut error
+        && command[0] != "init"
+        && !command.iter().any(|word| word.starts_with('-'))
+        && let Some(whole_line) = typed_line(Cli::command()).with_verb(&command[0])
+    {
+        *command = whole_line;
     }
+    error
 }
 
 /// Returns the command line with `new` in place of the name `old`.
 pub fn with_name(old: &str, new: &str) -> Vec<String> {
-    guess(&built(Cli::command())).with_name(old, new).with_known_names().words
+    typed_line(Cli::command()).with_name(old, new)
 }
 
 /// Returns the arguments of the process, with `help run` as `run --help` and `help lease` as `explain lease`.
 fn arguments() -> Vec<OsString> {
     let mut arguments: Vec<OsString> = env::args_os().collect();
-    let is_help = |word: &OsString| word == "help" || replacements(&word.to_string_lossy()).any(|new| new == "help");
+    let is_help = |word: &OsString| word == "help" || command_meant_by(&word.to_string_lossy()) == Some("help");
     let is_verb = |word: &OsString| is_help(word) || CliCommand::has_subcommand(&word.to_string_lossy());
     if let Some(index) = arguments.iter().position(is_verb).filter(|index| is_help(&arguments[*index])) {
         let topic = arguments.get(index + 1).map(|topic| topic.to_string_lossy().into_owned());
-        let is_command = |word: &str| {
-            word.starts_with('-') || CliCommand::has_subcommand(word) || replacements(word).next().is_some()
-        };
+        let is_command =
+            |word: &str| word.starts_with('-') || CliCommand::has_subcommand(word) || command_meant_by(word).is_some();
         if topic.is_some_and(|topic| !is_command(&topic)) {
             arguments[index] = "explain".into();
         } else {
@@ -89,13 +75,8 @@ fn arguments() -> Vec<OsString> {
     arguments
 }
 
-fn built(mut root: Command) -> Command {
-    root.build();
-    root
-}
-
-fn guess(root: &Command) -> Guess<'_> {
-    Guess::new(root, arguments().into_iter().skip(1).map(|argument| argument.to_string_lossy().into_owned()))
+fn typed_line(root: Command) -> TypedLine {
+    TypedLine::new(root, arguments().into_iter().skip(1).map(|argument| argument.to_string_lossy().into_owned()))
 }
 
 fn try_parse(command: Command, args: impl Iterator<Item = OsString>) -> Result<Cli, clap::Error> {

@@ -402,8 +402,8 @@ fn removed_commands_point_to_review() {
     assert_rejected(
         &locklab(&["advise", "--task", "once"]),
         expect![[r#"
-            error: unknown command advise (the hint leaves out --task)
-            hint: use: locklab review once
+            error: unknown command advise
+            hint: did you mean "review"?
         "#]],
     );
     for name in ["advise", "envelope"] {
@@ -412,7 +412,7 @@ fn removed_commands_point_to_review() {
                 let result = locklab(&[&["--lang", language], args].concat());
                 assert_eq!((result.code, result.stdout.as_str()), (Some(2), ""), "{args:?}");
                 assert!(result.stderr.contains(unknown) && result.stderr.contains(name), "{}", result.stderr);
-                assert!(result.stderr.contains(" review"), "{}", result.stderr);
+                assert!(result.stderr.contains("review"), "{}", result.stderr);
             }
         }
     }
@@ -482,7 +482,7 @@ fn usage_errors_are_translated() {
         &result,
         expect![[r#"
             错误：未知参数 --fromat
-            提示：请使用：locklab run scenarios/expiry/gc-pause.toml --format json --lang zh
+            提示：是不是想写 "--format"？该文件的格式；未指定文件时为标准输出的格式（可选值：text、md、html、svg、json、junit、mermaid、history）
         "#]],
     );
 }

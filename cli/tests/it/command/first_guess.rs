@@ -83,8 +83,11 @@ fn a_starter_leads_to_its_command() {
     folder.assert_works("run scenario.toml", "locklab review scenario.toml");
     folder.assert_hints("race scenario.toml", "locklab run scenario.toml");
     folder.assert_hints("compare scenario.toml", "locklab review scenario.toml");
-    folder.assert_hints("run v3 -o scenario.toml --format text", "cannot be written as a .toml file");
-    folder.assert_hints("init ours.toml", "locklab init scenario ours.toml");
+    folder.assert_hints("run v3 -o report.toml --format text", "cannot be written as a .toml file");
+    folder.assert_hints("init race --lock redisson", "edit the file");
+    folder.assert_hints("race http://127.0.0.1:1/checkout", "locklab init race");
+    folder.assert_works("init scenario etcd.toml --lock etcd", "Wrote etcd.toml");
+    folder.assert_works("run etcd.toml", "lock: etcd");
     folder.assert_works("init lock", "locklab review my.lock");
     folder.assert_works("init python ours", "adapter.py");
     folder.assert_hints("review ours/adapter.py", "locklab review --exec 'python3 ours/adapter.py'");
@@ -123,48 +126,32 @@ fn the_pause_the_work_and_the_ttl_can_be_changed() {
 }
 
 #[test]
-fn a_flag_of_other_tools_gets_its_equivalent() {
+fn a_mistyped_command_or_flag_gets_the_nearest_name() {
     let folder = Folder::new();
-    folder.assert_hints("run gc-pause --json", "locklab run gc-pause --format json");
-    folder.assert_hints("run gc-pause -q", "| tail -1");
-    folder.assert_hints("run gc-pause --color", "CLICOLOR_FORCE=1");
+    folder.assert_hints("ls", "did you mean \"list\"?");
+    folder.assert_hints("reveiw v4", "did you mean \"review\"?");
+    folder.assert_hints("run gc-pause --locks v4", "did you mean \"--lock\"?");
+    folder.assert_hints("gc-pause --ttl 5s", "use: locklab run gc-pause --ttl 5s");
 }
 
 #[test]
-fn an_address_leads_to_the_flag_or_file_that_takes_it() {
-    let folder = Folder::new();
-    folder.assert_hints("doctor 127.0.0.1:1", "locklab doctor --redis redis://127.0.0.1:1");
-    folder.assert_hints("audit 127.0.0.1:1", "locklab audit --redis redis://127.0.0.1:1");
-    folder.assert_hints("monitor --redis redis://127.0.0.1:1", "locklab audit --redis");
-    folder.assert_hints("doctor --host 127.0.0.1", "--redis redis://127.0.0.1");
-    folder.assert_hints("race http://127.0.0.1:1/checkout", "locklab init race");
-    folder.assert_hints("web 9000", "locklab serve --port 9000");
-    assert!(!folder.run("audit redis://:secret@127.0.0.1:1").2.contains("secret"));
+fn an_unknown_flag_gets_the_usage_and_no_guess() {
+    for line in ["run gc-pause --pause 500", "run gc-pause --clients 1"] {
+        let (code, _, stderr) = Folder::new().run(line);
+        assert!(code == Some(2) && stderr.contains("hint: usage: locklab run"), "{stderr}");
+    }
 }
 
 #[test]
-fn the_meaning_of_a_flag_counts_for_more_than_its_spelling() {
-    let folder = Folder::new();
-    folder.assert_hints("audit 127.0.0.1:1 --duration 2s", "--timeout");
-    folder.assert_hints("run gc-pause --lease=10000 --clients 3", "--ttl");
-    folder.assert_hints("ls --faults", "locklab list faults");
-    folder.assert_hints("init race --lock redisson", "edit the file");
-}
-
-#[test]
-fn a_server_in_the_form_of_other_tools_gets_its_url() {
-    let folder = Folder::new();
-    for (line, hint) in [
-        ("doctor redis://127.0.0.1:1", "doctor --redis redis://127.0.0.1:1"),
-        ("doctor -h 127.0.0.1 -p 1", "doctor --redis redis://127.0.0.1:1"),
-        ("audit 127.0.0.1:1", "audit --redis redis://127.0.0.1:1"),
-        ("audit redis://:sesame@localhost --duration 2s", "audit --timeout 2s --redis"),
-        ("monitor --host localhost --port 1 -a sesame", "redis://:PASSWORD@localhost:1"),
-        ("run gc-pause --redis localhost:1 --password sesame", "redis://:PASSWORD@localhost:1"),
-        ("run gc-pause --redis=redis://:sesame@localhost --json", "redis://:PASSWORD@localhost"),
+fn a_usage_error_shows_no_password() {
+    for line in [
+        "doctor redis://:sesame@127.0.0.1:1",
+        "audit redis://:sesame@127.0.0.1:1",
+        "run gc-pause --password=sesame",
+        "gc-pause --redis=redis://:sesame@localhost",
     ] {
-        folder.assert_hints(line, hint);
-        assert!(!folder.run(line).2.contains("sesame"), "{line}");
+        let (code, _, stderr) = Folder::new().run(line);
+        assert!(code == Some(2) && !stderr.contains("sesame"), "{stderr}");
     }
 }
 
@@ -188,9 +175,6 @@ fn a_description_in_place_of_a_name_gets_the_commands_that_match_it() {
 fn a_hint_follows_the_meaning_of_a_word() {
     let folder = Folder::new();
     folder.assert_works("list 锁", "token-lua");
-    folder.assert_hints("run gc-pause --leaseTime 10000", "--ttl");
-    folder.assert_hints("serve --server.port=1", "locklab serve --port 1");
-    folder.assert_hints("run gc-pause --fencing", "--lock fenced");
     folder.assert_hints("compare v4 -o x.xlsx", "-o x.csv");
     folder.copy("LICENSE-MIT", "Orders.java");
     folder.assert_hints("review Orders.java", "locklab init java");
@@ -221,29 +205,4 @@ fn a_report_says_which_lock_it_means() {
     folder.assert_works("run gc-pause --lock old/my.lock,new/my.lock", "new/my.lock");
     let (code, _, stderr) = folder.run("run gc-pause --lock v1,v4 --timeout 1us");
     assert!(code == Some(3) && stderr.contains("in a run of expiry/gc-pause (setnx-del)"), "{stderr}");
-}
-
-#[test]
-fn one_hint_corrects_every_mistake_of_a_line() {
-    let folder = Folder::new();
-    for (line, corrected) in [
-        (
-            "sim full-gc --locks 红锁,pg --leaseTime 30000",
-            "run expiry/gc-pause --lock redlock,advisory-lock --ttl 30000ms",
-        ),
-        ("run --lock v4 --fault pause --workers 3", "run --lock v4 pause --set B.count=2"),
-        ("run gc-pause --pause-duration 5 --bogus 1", "run gc-pause --set pause=5s"),
-        ("compare v3 vs v4 --fault gc-pause", "compare v3 vs v4 --only pause"),
-        ("sim --lock redis --gc-pause 45", "run --lock token-lua --set pause=45s"),
-        ("new b.toml --template pg", "init scenario b.toml --lock advisory-lock"),
-        ("sim --lock 乐观锁 --gc 40s", "run --lock none+version --set pause=40s"),
-        ("run v4 --format png -o a.png", "run v4 --format svg -o a.svg"),
-        ("init --lang java", "init java"),
-        ("init etcd", "init --lock etcd"),
-        ("-version", "--version"),
-    ] {
-        folder.assert_hints(line, &format!("use: locklab {corrected}\n"));
-        folder.assert_works(corrected, "");
-    }
-    folder.assert_works("run scenario.toml", "lock: etcd");
 }
