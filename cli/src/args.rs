@@ -49,7 +49,7 @@ pub enum CliCommand {
     Init(init::InitArgs),
     /// Is ours right? Review a design, a lock or real lock code.
     Review(review::ReviewArgs),
-    /// Find races between two requests to your application.
+    /// Run a file's shell commands to find races in your application.
     Race(race::RaceArgs),
     /// Find and check the locks in real Redis traffic.
     Audit(audit::AuditArgs),

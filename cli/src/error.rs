@@ -53,6 +53,8 @@ pub enum CliError {
         message: Text,
         /// The arguments of the command to use, starting with its verb.
         command: Vec<String>,
+        /// What the user must know first, if that command executes the contents of a file.
+        warning: Option<Text>,
     },
     /// A name that resembles or describes some of the known ones. Exit code 2.
     UnknownName {

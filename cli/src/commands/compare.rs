@@ -74,6 +74,7 @@ fn request(args: &CompareArgs) -> Result<CompareRequest, CliError> {
         return Err(CliError::WrongCommand {
             message: tr!("compare takes locks, and {name} is a scenario", name = scenario.label),
             command: command.into_iter().map(str::to_owned).collect(),
+            warning: None,
         });
     }
     let values = args.scenario.workload()?;

@@ -100,8 +100,19 @@ pub fn init(args: &InitArgs, language: Language) -> Result<Exit, CliError> {
         Starter::Scenario => {
             tr!("Wrote {paths}. Describe your own system in it, then see one run and review the design:", paths)
         }
-        Starter::Race => tr!("Wrote {paths}. Put your own commands into it, or try the starter as it is:", paths),
-        _ => tr!("Wrote {paths}. Put your own lock into {main}, or try the starter as it is:", paths, main = paths[0]),
+        Starter::Race => tr!(
+            "Wrote {paths}. Put your own commands into it, or try the starter as it is. This runs them in a shell:",
+            paths
+        ),
+        Starter::Python | Starter::Node | Starter::Java | Starter::Go => tr!(
+            "Wrote {paths}. Put your own lock into {main}, or try the starter as it is. This installs its libraries \
+             and runs it:",
+            paths,
+            main = paths[0]
+        ),
+        Starter::Lock => {
+            tr!("Wrote {paths}. Put your own lock into {main}, or try the starter as it is:", paths, main = paths[0])
+        }
     });
     let file = shlex::try_quote(&paths[0]).unwrap_or_default();
     doc.code(&match args.kind {

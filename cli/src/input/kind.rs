@@ -59,6 +59,7 @@ impl ArgumentKind {
         CliError::WrongCommand {
             message: tr!("{name} is {kind}", name, kind = self.description()),
             command: self.command(name),
+            warning: self.warning(),
         }
     }
 
@@ -91,6 +92,23 @@ impl ArgumentKind {
             ArgumentKind::Shard => words(&["merge", name]),
             ArgumentKind::Program(language) => words(&["review", "--exec", &language.start_command(name)]),
             ArgumentKind::SourceCode(language) => words(&["init", language.starter()]),
+        }
+    }
+
+    /// Says so if that command executes the file, which somebody may have sent as a harmless scenario.
+    fn warning(self) -> Option<Text> {
+        match self {
+            ArgumentKind::RaceFile => Some(tr!("testing this file runs the shell commands in it, so read it first")),
+            ArgumentKind::Program(_) => Some(tr!("a review runs this program on your machine, so read it first")),
+            ArgumentKind::Scenario
+            | ArgumentKind::Lock
+            | ArgumentKind::Fault
+            | ArgumentKind::History
+            | ArgumentKind::ReplayCode
+            | ArgumentKind::MonitorLog
+            | ArgumentKind::Shard
+            | ArgumentKind::Script
+            | ArgumentKind::SourceCode(_) => None,
         }
     }
 }

@@ -47,8 +47,9 @@ pub fn unreadable(path: &Path, error: &io::Error) -> CliError {
 }
 
 pub fn no_race_file(path: &Path) -> CliError {
-    unreadable(path, &io::ErrorKind::NotFound.into())
-        .hint(tr!("race takes a file that describes your application; to write one: locklab init race"))
+    unreadable(path, &io::ErrorKind::NotFound.into()).hint(tr!(
+        "race runs the shell commands in a file that describes your application; to write one: locklab init race"
+    ))
 }
 
 pub fn too_large(path: &Path, limit: u64) -> CliError {

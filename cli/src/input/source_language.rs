@@ -38,7 +38,8 @@ impl SourceLanguage {
             SourceLanguage::Php => "php",
             SourceLanguage::Shell => "sh",
         };
-        format!("{launcher} {file}")
+        // Without quotes, the shell would also run a command in the name of the file.
+        format!("{launcher} {}", shlex::try_quote(file).unwrap_or_default())
     }
 
     /// Returns the adapter of `locklab init` that is nearest to this language.

@@ -30,8 +30,12 @@ impl CliError {
                 rendered.extend(hint.iter().map(|hint| labeled(&tr!("hint: "), TextTone::Hint, hint, language)));
                 rendered
             }
-            CliError::WrongCommand { message, command } => {
-                let hint = tr!("use: {command}", command = masked_line(command));
+            CliError::WrongCommand { message, command, warning } => {
+                let command = masked_line(command);
+                let hint = match warning {
+                    Some(warning) => tr!("{warning}; if you trust it, use: {command}", warning, command),
+                    None => tr!("use: {command}", command),
+                };
                 CliError::input(message.clone()).hint(hint).render(language)
             }
             CliError::UnknownName { message, name, candidates } => {

@@ -25,7 +25,7 @@ pub fn review(args: &ReviewArgs, language: Language) -> Result<Exit, CliError> {
     if selection.locks.len() > 1 {
         let locks = selection.locks.iter().map(ToString::to_string);
         let command = ["compare".to_owned()].into_iter().chain(locks).collect();
-        return Err(CliError::WrongCommand { message: tr!("a review is of one lock"), command });
+        return Err(CliError::WrongCommand { message: tr!("a review is of one lock"), command, warning: None });
     }
     lock::review(selection.locks.first(), fix_file, args, language)
 }

@@ -206,3 +206,17 @@ fn a_report_says_which_lock_it_means() {
     let (code, _, stderr) = folder.run("run gc-pause --lock v1,v4 --timeout 1us");
     assert!(code == Some(3) && stderr.contains("in a run of expiry/gc-pause (setnx-del)"), "{stderr}");
 }
+
+#[test]
+fn a_hint_that_leads_to_running_a_file_says_so() {
+    let folder = Folder::new();
+    folder.copy("examples/race/race.toml", "sent/scenario.toml");
+    folder.copy("examples/redis-py/adapter.py", "a;b.py");
+    for command in ["", "run ", "run --live ", "review ", "explore ", "audit ", "merge ", "replay ", "run v4 --lock "] {
+        folder.assert_hints(&format!("{command}sent/scenario.toml"), "runs the shell commands");
+        folder.assert_hints(&format!("{command}a;b.py"), "runs this program");
+    }
+    folder.assert_hints("run sent", "runs the shell commands");
+    folder.assert_hints("trace sent/scenario.toml", "shell commands");
+    folder.assert_hints("review a;b.py", "python3 'a;b.py'");
+}
