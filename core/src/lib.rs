@@ -97,8 +97,8 @@ pub use {
     locklab_history::{choices, wire},
     locklab_i18n as i18n,
     locklab_i18n::{msg, tr, translations},
-    locklab_locks as locks, locklab_race as race, locklab_resource as resource, locklab_search as search,
-    locklab_servers as servers, locklab_simulator as simulator, locklab_teach as teach, locklab_view as view,
+    locklab_locks as locks, locklab_resource as resource, locklab_search as search, locklab_servers as servers,
+    locklab_simulator as simulator, locklab_teach as teach, locklab_view as view,
 };
 
 locklab_i18n::translations!();

@@ -19,7 +19,7 @@
 //! | --- | --- |
 //! | `driver` | Validates a request, launches the run and repeats it if it fell behind schedule |
 //! | `monitor` | Captures the traffic of servers, for an audit |
-//! | `race` | Runs an unmodified application behind proxies, for `locklab race` |
+//! | [`toolkit`] | Exports the parts with which another crate can run processes behind proxies |
 //! | `backend` | Presents the clients and servers to the event loop |
 //! | `client`, `adapter` | Client processes that run one of Locklab's locks, or the user's program |
 //! | `proxy`, `supervisor` | The clients' network, and the cleanup after a run |
@@ -48,13 +48,13 @@ mod postgres;
 mod probe;
 mod process;
 mod proxy;
-mod race;
 mod redis;
 mod resp;
 mod service;
 mod supervisor;
 #[doc(hidden)]
 pub mod testing;
+pub mod toolkit;
 mod transform;
 mod zookeeper;
 
@@ -68,7 +68,6 @@ pub use monitor::{CaptureEnd, LogSink, capture, capture_program};
 pub use net::tls::TlsOptions;
 pub use probe::{Capabilities, probe};
 use process::tree;
-pub use race::{Console, race};
 pub use redis::external::diagnosis::{Diagnosis, Risk};
 pub use redis::external::{ExternalRedis, RedisOptions};
 pub use supervisor::{Leftover, take_leftovers};

@@ -92,6 +92,7 @@ pub struct Supervisor {
 }
 
 impl Supervisor {
+    /// Starts the process that cleans up.
     pub fn start() -> Result<Supervisor, LiveError> {
         let mut command = helper_command(SUBCOMMAND)?;
         command.process_group(0).stdin(Stdio::piped()).stdout(Stdio::piped());
@@ -120,7 +121,7 @@ impl Supervisor {
     }
 
     /// Registers an item for cleanup. Call this before or immediately after creating it.
-    pub fn register(&mut self, item: &CleanupItem) -> Result<(), LiveError> {
+    pub(crate) fn register(&mut self, item: &CleanupItem) -> Result<(), LiveError> {
         let mut line = serde_json::to_string(item).expect("cleanup items are serializable");
         line.push('\n');
         let pipe = self.pipe.as_mut().expect("the pipe is open until the drop");

@@ -5,11 +5,11 @@
 #[cfg(unix)]
 mod unix;
 #[cfg(unix)]
-pub use unix::{LiveRunner, capture, capture_program, cleanup_error, doctor, race, review_program, run_helper_process};
+pub use unix::{LiveRunner, capture, capture_program, cleanup_error, doctor, review_program, run_helper_process};
 
 #[cfg(not(unix))]
 mod unsupported;
 #[cfg(not(unix))]
 pub use unsupported::{
-    LiveRunner, capture, capture_program, cleanup_error, doctor, race, review_program, run_helper_process,
+    LiveRunner, capture, capture_program, cleanup_error, doctor, review_program, run_helper_process,
 };

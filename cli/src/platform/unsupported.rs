@@ -9,7 +9,6 @@ use locklab_core::api::{LoadedScenario, RunResult};
 use locklab_core::i18n::Language;
 use locklab_core::lock_review::Program;
 use locklab_core::locks::LockSpec;
-use locklab_core::race::{RaceOptions, RaceReport, Spec};
 use locklab_core::replay::ChoiceSpec;
 use locklab_core::time::Span;
 use locklab_core::tr;
@@ -65,10 +64,6 @@ pub fn capture_program(
     _sink: &mut dyn FnMut(usize, &[u8]),
     _language: Language,
 ) -> Result<bool, CliError> {
-    Err(unsupported())
-}
-
-pub fn race(_spec: &Spec, _options: &RaceOptions, _language: Language) -> Result<RaceReport, CliError> {
     Err(unsupported())
 }
 

@@ -32,7 +32,7 @@ const LIVE: &[(&str, &[&str])] = &[
     ("backend", &["client", "adapter", "postgres"]),
     ("driver", &["backend", "etcd", "zookeeper"]),
     ("monitor", &["supervisor"]),
-    ("race", &["supervisor"]),
+    ("toolkit", &["supervisor"]),
     ("probe", &["redis", "postgres", "etcd", "zookeeper"]),
     (TEST_SUPPORT, &["redis"]),
 ];

@@ -64,7 +64,8 @@ pub enum LiveErrorKind {
 }
 
 impl LiveError {
-    pub(crate) fn new(kind: LiveErrorKind, message: Text) -> LiveError {
+    /// Creates an error without a hint.
+    pub fn new(kind: LiveErrorKind, message: Text) -> LiveError {
         LiveError { kind, message, hint: None }
     }
 
@@ -72,7 +73,8 @@ impl LiveError {
         LiveError { kind, ..self }
     }
 
-    pub(crate) fn with_hint(self, hint: impl Into<Option<Text>>) -> LiveError {
+    /// Replaces the hint.
+    pub fn with_hint(self, hint: impl Into<Option<Text>>) -> LiveError {
         LiveError { hint: hint.into(), ..self }
     }
 
@@ -90,7 +92,8 @@ impl LiveError {
         LiveError::new(LiveErrorKind::NeedsLocalServers, reason)
     }
 
-    pub(crate) fn invalid_input(message: Text) -> LiveError {
+    /// Reports a mistake in what the user gave.
+    pub fn invalid_input(message: Text) -> LiveError {
         LiveError::new(LiveErrorKind::InvalidInput, message)
     }
 
@@ -111,14 +114,15 @@ impl LiveError {
         LiveError::new(LiveErrorKind::NotStarted, message)
     }
 
-    pub(crate) fn refused(server: impl Display, reply: &str) -> LiveError {
+    /// Reports an error reply of a server.
+    pub fn refused(server: impl Display, reply: &str) -> LiveError {
         let (server, reply) = (server.to_string(), truncate(reply));
         let message = tr!("{server} returned an error: {reply}", server, reply);
         LiveError::new(LiveErrorKind::Refused, message)
     }
 
     /// Reports that a server or a file does not meet a requirement.
-    pub(crate) fn unusable(subject: impl Display, cause: Text, hint: Text) -> LiveError {
+    pub fn unusable(subject: impl Display, cause: Text, hint: Text) -> LiveError {
         let subject = subject.to_string();
         let message = tr!("cannot use {subject}: {cause}", subject, cause);
         LiveError::new(LiveErrorKind::Other, message).with_hint(hint)
@@ -132,11 +136,13 @@ impl LiveError {
         LiveError::failed_to(tr!("communicate with a helper process"), &error)
     }
 
-    pub(crate) fn listen(error: std::io::Error) -> LiveError {
+    /// Reports that a local port could not be opened.
+    pub fn listen(error: std::io::Error) -> LiveError {
         LiveError::failed_to(tr!("listen on a loopback port"), &error)
     }
 
-    pub(crate) fn temp_file(path: impl AsRef<Path>) -> impl FnOnce(std::io::Error) -> LiveError {
+    /// Converts the error of an operation on a temporary file.
+    pub fn temp_file(path: impl AsRef<Path>) -> impl FnOnce(std::io::Error) -> LiveError {
         move |error| {
             let path = path.as_ref().display().to_string();
             LiveError::failed_to(tr!("write temporary data to {path}", path), &error)

@@ -1,4 +1,4 @@
-//! A byte-level TCP proxy, used to inject replication lag and partitions, and by `locklab race`.
+//! A byte-level TCP proxy, used to inject replication lag and partitions.
 //!
 //! Each direction of a connection passes through a [`Gate`]. One thread reads and another delivers, so a gate that
 //! holds a message back still sees what follows it, and sees the sender close the connection.
@@ -65,6 +65,7 @@ impl Listener {
         Ok(Listener { address, is_closed, acceptor: Some(acceptor) })
     }
 
+    /// Returns the address on which it listens.
     pub fn address(&self) -> SocketAddr {
         self.address
     }

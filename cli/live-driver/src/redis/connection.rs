@@ -44,6 +44,7 @@ impl RedisConnection {
         Ok(RedisConnection { endpoint: endpoint.clone(), inner: Some(inner), is_listening: false })
     }
 
+    /// Returns the server at the other end.
     pub fn endpoint(&self) -> &RedisEndpoint {
         &self.endpoint
     }

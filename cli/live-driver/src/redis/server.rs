@@ -51,7 +51,7 @@ impl RedisProgram {
         Some(RedisProgram { version: format!("{name} {number}"), ..program })
     }
 
-    pub fn path(&self) -> &Path {
+    pub(crate) fn path(&self) -> &Path {
         &self.path
     }
 
@@ -112,7 +112,7 @@ impl RedisServer {
     }
 
     /// Like [`start`](Self::start), with [`ServerAccess::Restricted`].
-    pub fn start_restricted(
+    pub(crate) fn start_restricted(
         program: &RedisProgram,
         dir: PathBuf,
         persistence: LivePersistence,
@@ -144,25 +144,27 @@ impl RedisServer {
         Ok(server)
     }
 
+    /// Returns the address on which the server listens.
     pub fn address(&self) -> SocketAddr {
         SocketAddr::from((Ipv4Addr::LOCALHOST, self.port))
     }
 
     /// Returns the server's clock if it runs with the clock shim, the preloaded library that controls its time.
-    pub fn clock(&self) -> Option<&ServerClock> {
+    pub(crate) fn clock(&self) -> Option<&ServerClock> {
         self.clock.as_ref()
     }
 
+    /// Returns the id of the server's process while it runs.
     pub fn process_id(&self) -> Option<u32> {
         self.process.id()
     }
 
-    pub fn access(&self) -> ServerAccess {
+    pub(crate) fn access(&self) -> ServerAccess {
         self.access
     }
 
     /// Returns the endpoint for clients, which has no login.
-    pub fn endpoint(&self) -> RedisEndpoint {
+    pub(crate) fn endpoint(&self) -> RedisEndpoint {
         RedisEndpoint::local(self.address())
     }
 

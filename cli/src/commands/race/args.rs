@@ -3,8 +3,8 @@
 use std::path::PathBuf;
 
 use clap::{Args, ValueEnum};
-use locklab_core::race::{PartialSpec, TrialId};
 use locklab_core::time::Span;
+use locklab_race::{PartialSpec, TrialId};
 
 use crate::input::options::InvalidOptionValue;
 use crate::output::destination::OutputArgs;

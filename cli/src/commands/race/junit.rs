@@ -1,9 +1,9 @@
 //! The JUnit report of a search for races, with a test case for each trial and one for the whole search.
 
 use locklab_core::i18n::{Language, Text};
-use locklab_core::race::{RaceFinding, RaceReport, RaceVerdict, TrialSummary};
 use locklab_core::tr;
 use locklab_core::view::document::Remark;
+use locklab_race::{RaceFinding, RaceReport, RaceVerdict, TrialSummary};
 
 use crate::output::junit::{self, JunitCase, JunitStatus};
 

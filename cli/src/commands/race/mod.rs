@@ -3,20 +3,21 @@
 mod args;
 pub use args::RaceArgs;
 mod junit;
+mod terminal;
 
 use std::path::Path;
 
 use locklab_core::i18n::Language;
-use locklab_core::race::{PartialSpec, RaceOptions, RaceVerdict};
 use locklab_core::time::Span;
 use locklab_core::view::document::Extent;
+use locklab_race::{PartialSpec, RaceOptions, RaceVerdict};
 
 use self::args::DeniedFailure;
 use crate::error::{CliError, Exit};
+use crate::input;
 use crate::input::kind::ArgumentKind;
 use crate::output::data;
 use crate::output::format::Format;
-use crate::{input, platform};
 
 const DEFAULT_TIMEOUT: Span = Span::from_secs(120);
 
@@ -42,7 +43,7 @@ pub fn race(args: &RaceArgs, language: Language) -> Result<Exit, CliError> {
         server_binary: args.server_binary.clone(),
         command: args.command(),
     };
-    let report = platform::race(&spec, &options, language)?;
+    let report = terminal::search(&spec, &options, language)?;
 
     for destination in &destinations {
         destination.write(&match destination.format {

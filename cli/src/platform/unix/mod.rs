@@ -4,8 +4,6 @@ mod capture;
 pub use capture::{capture, capture_program};
 mod doctor;
 pub use doctor::doctor;
-mod race;
-pub use race::race;
 mod review;
 pub use review::review_program;
 

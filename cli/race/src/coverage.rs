@@ -1,0 +1,171 @@
+//! What a search for races tested, and whether that is enough for a pass.
+//!
+//! A pass needs a conclusive [trial](crate::Trial) for each [`Requirement`], such as a pause at each write that
+//! conflicts with a [step](crate::Step) of the other request. The *baseline* is what the requests do in serial runs.
+
+use std::collections::BTreeSet;
+
+use locklab_core::i18n::{Text, tr};
+use locklab_core::time::Span;
+use serde::Serialize;
+
+use crate::actor::Actor;
+use crate::baseline::Baseline;
+use crate::comparison::{ANSWERS, ComparedScope, Reason};
+use crate::conditions::Conditions;
+use crate::plan::Kind;
+use crate::repetition::{crash, doubtful_retry};
+use crate::requirement::Requirement;
+use crate::search::RaceSearch;
+use crate::trial::{Trial, TrialOutcome};
+
+/// An estimate of the budget is rounded up to a multiple of this.
+const BUDGET_STEP: Span = Span::from_secs(10);
+
+/// Which of the requirements for a pass have had a conclusive trial.
+#[derive(Clone, Debug, Serialize)]
+pub struct ScheduleCoverage {
+    /// The number of conflicting writes and commits. Those that a loop repeats count once.
+    pub writes: u64,
+    /// How many of them were tested.
+    pub tested_writes: u64,
+    /// The names of the Redis keys that proved to be locks, by keeping a request out.
+    pub locks: Vec<String>,
+    /// The writes, commits, long waits and errors that were not tested.
+    pub untested: Vec<Text>,
+    /// A time budget that would probably be enough to test them. `None` unless the search ran out of time.
+    #[serde(skip)]
+    pub(crate) budget_needed: Option<Span>,
+}
+
+/// The trials of one kind.
+#[derive(Clone, Debug, Serialize)]
+pub struct Tally {
+    /// The kind.
+    pub kind: Kind,
+    /// The number that ran, not counting repetitions.
+    pub run: u64,
+    /// How many of those failed.
+    pub failed: u64,
+    /// How many of those never reached their step.
+    pub missed: u64,
+    /// How many of those reached their step, but gave no result, as when a client timed out.
+    pub inconclusive: u64,
+    /// The number that were planned, but left out because of the budget or an interrupt.
+    pub left_out: u64,
+}
+
+impl ScheduleCoverage {
+    pub(crate) fn new(search: &RaceSearch, conditions: &Conditions) -> ScheduleCoverage {
+        let requirements = search.agenda.requirements.iter();
+        // A replay of one trial has no requirements. Expiries must be tested only if they count as races.
+        let is_required = |kind: Kind| !search.is_replay && (kind != Kind::Expiry || conditions.denies_expiry);
+        let required: Vec<(&Requirement, &bool)> =
+            requirements.filter(|(requirement, _)| is_required(requirement.kind())).collect();
+        let writes = || required.iter().filter(|(requirement, _)| requirement.kind() == Kind::Pause);
+        let untested = required.iter().filter(|(_, is_met)| !**is_met);
+        let time_needed = search.time_needed(conditions.long_pause);
+        // The time is doubled, because the trials that are still to run can reveal further locks and branches.
+        let estimate = conditions.budget + time_needed + time_needed;
+        ScheduleCoverage {
+            writes: writes().count() as u64,
+            tested_writes: writes().filter(|(_, is_met)| **is_met).count() as u64,
+            locks: search.locks.iter().map(|lock| search.baseline.mask_tokens(lock, [])).collect(),
+            untested: untested.map(|(requirement, _)| requirement.describe()).collect(),
+            budget_needed: (time_needed > Span::ZERO && !conditions.is_interrupted)
+                .then(|| Span(estimate.micros().next_multiple_of(BUDGET_STEP.micros()))),
+        }
+    }
+
+    /// Returns why the search cannot pass although it found no race, if there is a reason.
+    pub(crate) fn why_no_result(&self, search: &RaceSearch, conditions: &Conditions) -> Option<Text> {
+        if conditions.is_interrupted {
+            return Some(tr!("interrupted before any race was found"));
+        }
+        let retry = doubtful_retry(search, conditions).map(|_| tr!("a trial fails unless a request is sent again"));
+        if let Some(crash) = crash(search) {
+            return Some(crash);
+        }
+        if search.is_replay && !conditions.scope.is_all_ignored() {
+            let inconclusive = search.trials.iter().find(|trial| !trial.outcome.is_conclusive());
+            return inconclusive.map(|trial| search.describe(trial)).or(retry);
+        }
+        let affects_verdict = |trial: &&Trial| trial.plan.kind != Kind::Expiry || conditions.denies_expiry;
+        let has_open_failure = |trial: &&Trial| trial.outcome.is_unexplained() || search.is_unreported_failure(trial);
+        if let Some(trial) = search.trials.iter().filter(affects_verdict).find(has_open_failure) {
+            let id = trial.plan.id().to_string();
+            return Some(tr!("trial {id}: {outcome}", id, outcome = search.describe(trial)));
+        }
+        if retry.is_some() {
+            return retry;
+        }
+        if let Some(obstacle) = serial_obstacle(search.baseline, &conditions.scope, &search.locks) {
+            return Some(obstacle);
+        }
+        let count = self.untested.len() as u64;
+        match self.untested.as_slice() {
+            [] => None,
+            _ if self.tested_writes < self.writes => Some(tr!(
+                "only {tested} of {count} conflicting writes and commits were tested",
+                tested = self.tested_writes,
+                count = self.writes
+            )),
+            _ => Some(tr!(
+                "{count} long wait or error at a lock was not tested"
+                    | "{count} long waits or errors at locks were not tested",
+                count
+            )),
+        }
+    }
+
+    /// Says what a search that passes has covered.
+    pub(crate) fn describe(&self) -> Text {
+        let writes =
+            tr!("{count} of {count} conflicting write" | "{count} of {count} conflicting writes", count = self.writes);
+        let locks = self.locks.len() as u64;
+        Text::join_clauses(
+            [writes].into_iter().chain((locks > 0).then(|| tr!("{locks} lock" | "{locks} locks", locks))),
+        )
+    }
+}
+
+pub(crate) fn tallies(search: &RaceSearch) -> Vec<Tally> {
+    let remaining = search.remaining();
+    let mut tallies = Vec::new();
+    for kind in Kind::ALL {
+        let outcomes = || search.trials.iter().filter(|trial| trial.plan.kind == kind).map(|trial| &trial.outcome);
+        let missed = outcomes().filter(|outcome| **outcome == TrialOutcome::Missed).count() as u64;
+        tallies.push(Tally {
+            kind,
+            run: outcomes().count() as u64,
+            failed: outcomes().filter_map(TrialOutcome::problem).count() as u64,
+            missed,
+            inconclusive: outcomes().filter(|outcome| !outcome.is_conclusive()).count() as u64 - missed,
+            left_out: remaining.iter().filter(|candidate| candidate.plan.kind == kind).count() as u64,
+        });
+    }
+    tallies
+}
+
+/// Returns a reason against a pass that needs no trial. `locks` are the names of the keys that are known to be locks.
+pub(crate) fn serial_obstacle(baseline: &Baseline, scope: &ComparedScope, locks: &BTreeSet<String>) -> Option<Text> {
+    // Answers that are the same in either order say nothing about the data.
+    let mut profiles = Actor::BOTH.into_iter().map(|actor| &baseline.profiles[actor]);
+    let are_answers_fixed =
+        profiles.all(|profile| profile.second_answers.iter().all(|answer| profile.is_first_answer(answer)));
+    let ignores_data = scope.compared == [ANSWERS] && scope.left_out.contains_key(&Reason::Ignored);
+    if scope.is_all_ignored() || (ignores_data && are_answers_fixed) {
+        return Some(tr!("no data was compared, because `ignore` lists all that the requests change"));
+    }
+    // The application seems to keep state that the proxies or `reset` do not reach.
+    if let Some(unreached) = baseline.unreached.first() {
+        return Some(unreached.summary());
+    }
+    if let Some(name) = scope.blurred.first() {
+        return Some(tr!("`{name}` differs between identical serial runs, which would hide a race", name));
+    }
+    if !baseline.has_writes(locks) {
+        return Some(tr!("neither request wrote any data through a proxy"));
+    }
+    (!baseline.has_conflicts()).then(|| tr!("neither request uses a table or key that the other writes"))
+}
