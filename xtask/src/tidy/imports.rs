@@ -1,8 +1,8 @@
 //! Enforces the layers inside the live driver, the CLI and the page. Cargo enforces those of the core.
 //!
 //! A top-level module of the live driver may import only its direct and transitive dependencies in [`LIVE`]. CLI
-//! commands must not import each other, only one part of the CLI may use the live driver, and the web worker must not
-//! import the page state.
+//! commands must not import each other, only the places in [`RESTRICTED`] may use the live driver or `race`, and the
+//! web worker must not import the page state.
 
 use std::collections::BTreeSet;
 
@@ -40,18 +40,22 @@ const LIVE: &[(&str, &[&str])] = &[
 /// The module with servers for tests, which the tests of every layer may import.
 const TEST_SUPPORT: &str = "testing";
 
-/// The only part of the CLI that is compiled with the live driver.
-const LIVE_SEAM: &str = "cli/src/platform/unix/";
+/// Imports that only certain files may have, each with the path prefixes of those files.
+const RESTRICTED: &[(&str, &[&str])] = &[
+    // These are compiled only on Unix.
+    ("locklab_live_driver", &["cli/src/platform/unix/", "cli/race/src/lab/", "cli/tests/"]),
+    ("locklab_race", &["cli/src/commands/race/"]),
+    // The decisions of `race` do not depend on its processes.
+    ("crate::lab", &["cli/race/src/lab/"]),
+];
 
 /// Pairs of a path prefix and an import that is forbidden in the files under it.
 const FORBIDDEN: &[(&str, &str)] = &[
     ("cli/src/", "locklab_web"),
-    ("cli/src/", "locklab_live_driver"),
     ("cli/src/commands/", "crate::commands"),
     ("cli/src/input/", "crate::commands"),
     ("cli/src/execution/", "crate::commands"),
     ("cli/src/output/", "crate::commands"),
-    ("web/src/", "locklab_live_driver"),
     ("web/src/worker/", "crate::state"),
 ];
 
@@ -77,6 +81,7 @@ pub fn check(tree: &Tree) -> Vec<Violation> {
 
 fn check_file(file: &str, paths: &[CodePath]) -> Vec<Problem> {
     let mut problems = check_forbidden(file, paths);
+    problems.extend(check_restricted(file, paths));
     if let Some(relative_path) = file.strip_prefix("cli/live-driver/src/").filter(|path| *path != "lib.rs") {
         problems.extend(check_layering(top_level_module(relative_path), paths));
         problems.extend(check_super(relative_path, paths));
@@ -90,12 +95,25 @@ fn check_file(file: &str, paths: &[CodePath]) -> Vec<Problem> {
 fn check_forbidden(file: &str, paths: &[CodePath]) -> Vec<Problem> {
     let mut problems = Vec::new();
     for (folder, import) in FORBIDDEN {
-        let is_seam = file.starts_with(LIVE_SEAM) && *import == "locklab_live_driver";
-        if !file.starts_with(folder) || is_seam {
+        if !file.starts_with(folder) {
             continue;
         }
         for path in paths.iter().filter(|path| path.starts_with(import)) {
             let message = format!("`{}` may not depend on `{import}`", folder.trim_end_matches('/'));
+            problems.push((line_number(&path.segments[0]), message));
+        }
+    }
+    problems
+}
+
+fn check_restricted(file: &str, paths: &[CodePath]) -> Vec<Problem> {
+    let mut problems = Vec::new();
+    for (import, folders) in RESTRICTED {
+        if folders.iter().any(|folder| file.starts_with(folder)) {
+            continue;
+        }
+        for path in paths.iter().filter(|path| path.starts_with(import)) {
+            let message = format!("`{import}` may be used only in: {}", folders.join(", "));
             problems.push((line_number(&path.segments[0]), message));
         }
     }
@@ -183,6 +201,14 @@ mod tests {
     fn only_one_part_of_the_cli_may_use_the_live_driver() {
         assert_eq!(messages([("cli/src/runner.rs", "use locklab_live_driver::run;\n")]).len(), 1);
         assert_eq!(messages([("cli/src/platform/unix/mod.rs", "use locklab_live_driver::run;\n")]).len(), 0);
+    }
+
+    #[test]
+    fn only_its_command_may_use_race_and_only_its_lab_may_use_the_live_driver() {
+        assert_eq!(messages([("cli/src/input/kind.rs", "use locklab_race::Spec;\n")]).len(), 1);
+        assert_eq!(messages([("cli/src/commands/race/mod.rs", "use locklab_race::Spec;\n")]).len(), 0);
+        assert_eq!(messages([("cli/race/src/search.rs", "use locklab_live_driver::toolkit;\n")]).len(), 1);
+        assert_eq!(messages([("cli/race/src/lab/link.rs", "use locklab_live_driver::toolkit;\n")]).len(), 0);
     }
 
     #[test]
