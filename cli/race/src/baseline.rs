@@ -8,8 +8,7 @@ use std::collections::BTreeSet;
 use locklab_core::i18n::Text;
 
 use crate::actor::{Actor, PerActor};
-use crate::exclusion::private_keys;
-use crate::locks::{LockAction, LockUse, Locks};
+use crate::locks::{LockAction, LockUse, Locks, private_keys};
 use crate::names::Names;
 use crate::profile::Profile;
 use crate::secrets::without_tokens;
@@ -30,7 +29,7 @@ pub struct Baseline {
     /// The names of the keys that are used like locks, but that the requests never share.
     pub(crate) private_keys: BTreeSet<String>,
     /// The writes of each serial run.
-    pub(crate) write_counts: Vec<WriteCounts>,
+    write_counts: Vec<WriteCounts>,
     /// The writes whose number varies between identical runs.
     pub(crate) uneven_writes: Vec<Step>,
     /// Whether B is the same command as A, and sends the same steps.
@@ -149,6 +148,15 @@ impl Baseline {
     pub fn has_unfinished_job(&self, trace: &RunTrace) -> bool {
         let mut profiles = Actor::BOTH.into_iter().map(|actor| &self.profiles[actor]);
         profiles.any(|profile| profile.has_late_steps && profile.has_missing_write(trace))
+    }
+
+    /// Returns the indexes of a write that two workers made for one request, more often than in any serial run.
+    pub fn duplicate_work(&self, trace: &RunTrace) -> Option<[usize; 2]> {
+        let counts = WriteCounts::new(trace);
+        trace.writes_by_two_servers().find(|writes| {
+            let is_excess = self.write_counts.iter().all(|usual| counts.exceeds(usual, &trace.steps[writes[0]]));
+            is_excess && trace.redundant_worker(*writes).is_some()
+        })
     }
 
     /// Returns the requests of `trace` that were refused, and that a user would send again.

@@ -3,9 +3,6 @@
 //! The candidates are the keys that a request creates and later deletes. A [`RequestHold`] is the time in between. A
 //! request's [`Profile`] has the [steps](crate::Step) that it sends in a serial run.
 
-use std::collections::BTreeSet;
-
-use crate::actor::Actor;
 use crate::baseline::Baseline;
 use crate::locks::{LockAction, RequestHold};
 use crate::profile::Profile;
@@ -36,17 +33,6 @@ pub(crate) fn locks_shown_by(baseline: &Baseline, trace: &RunTrace) -> Vec<Strin
     shared.filter(keeps_out).map(|hold| hold.name.clone()).collect()
 }
 
-/// Returns the names, such as `job:*`, under which each request of a serial run holds only random keys of its own.
-pub(crate) fn private_keys(holds: &[RequestHold]) -> BTreeSet<String> {
-    let is_private = |name: &String| {
-        let named = || holds.iter().filter(|hold| hold.name == *name);
-        let keys = |actor| named().filter(|hold| hold.actor == actor).map(|hold| &hold.key).collect::<BTreeSet<_>>();
-        let [of_a, of_b] = Actor::BOTH.map(keys);
-        !of_a.is_empty() && !of_b.is_empty() && of_a.is_disjoint(&of_b)
-    };
-    holds.iter().map(|hold| hold.name.clone()).filter(is_private).collect()
-}
-
 /// Returns whether `step` used the key during `hold` and found that it exists, without taking or releasing it.
 pub(crate) fn finds_taken(step: &Step, event: Option<&LockAction>, hold: &RequestHold) -> bool {
     matches!(event, Some(LockAction::Refused(_) | LockAction::Touched(_)))
@@ -66,6 +52,7 @@ fn first_work_under<'a>(profile: &'a Profile, hold: &RequestHold) -> Option<&'a 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::actor::Actor;
     use crate::test_support::{baseline, trace};
 
     #[test]

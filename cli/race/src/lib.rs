@@ -48,12 +48,13 @@
 //! | `schedule::situation`, `schedule::finishing` | That the work of a run is over, or that it is stuck |
 //! | `schedule::sender` | Which request a server was working for when it sent a step |
 //! | [`Baseline::turned_away`] | Which requests were refused, and are sent again before a failure counts |
-//! | `repetition`, `crash` | That an unusual answer is a refusal or a crash, and that a write only counts requests |
-//! | `workers` | That two workers have done the same job |
+//! | `doubts`, `crash` | That an unusual answer is a refusal or a crash |
+//! | `repetition` | That a write only counts requests |
+//! | `workers`, [`Baseline::duplicate_work`] | That two workers have done the same job |
 //! | `expiry` | That a failure is due to an expired lease and is no race, because a key vanished after its TTL |
 //! | `comparison::masks` | How much of a value that varies between runs is hidden |
 //! | `comparison::expiring` | That a key with a TTL may be missing |
-//! | `unreached`, `ScheduleCoverage::why_no_result` | That a search has seen too little to pass |
+//! | `unreached`, `obstacle`, `ScheduleCoverage::why_no_result` | That a search has seen too little to pass |
 //!
 //! # Tests
 //!
@@ -75,6 +76,7 @@ mod console;
 mod coverage;
 mod crash;
 mod document;
+mod doubts;
 mod edges;
 mod exclusion;
 mod expiry;
@@ -87,6 +89,7 @@ mod login;
 mod model;
 mod names;
 mod noise;
+mod obstacle;
 mod options;
 mod plan;
 mod preemptions;
@@ -137,7 +140,6 @@ pub use options::RaceOptions;
 pub use plan::{Kind, Preemption, TrialId, TrialPlan};
 pub use problem::Problem;
 pub use profile::Profile;
-pub use repetition::Repetition;
 pub use report::{RaceReport, RaceVerdict, RequestSummary, TrialSummary};
 pub use search::{Control, Lab, RaceProgress, RaceSearch};
 pub use secrets::Secrets;
@@ -145,7 +147,7 @@ pub use spec::{Judge, PartialSpec, Spec};
 pub use step::{Access, Key, Label, MULTI, ObservedKeyChange, Origin, ReplyKind, Step, StepName};
 pub use touch::Touch;
 pub use trace::{Answer, Pause, RequestEvent, RequestEventKind, RunTrace, SerialRun};
-pub use trial::{Blocked, Trial, TrialOutcome};
+pub use trial::{Blocked, Repetition, Trial, TrialOutcome};
 pub use unreached::Unreached;
 #[cfg(not(unix))]
 pub use unsupported::race;

@@ -286,3 +286,14 @@ impl LockUse {
         }
     }
 }
+
+/// Returns the names, such as `job:*`, under which each request of a serial run holds only random keys of its own.
+pub(crate) fn private_keys(holds: &[RequestHold]) -> BTreeSet<String> {
+    let is_private = |name: &String| {
+        let named = || holds.iter().filter(|hold| hold.name == *name);
+        let keys = |actor| named().filter(|hold| hold.actor == actor).map(|hold| &hold.key).collect::<BTreeSet<_>>();
+        let [of_a, of_b] = Actor::BOTH.map(keys);
+        !of_a.is_empty() && !of_b.is_empty() && of_a.is_disjoint(&of_b)
+    };
+    holds.iter().map(|hold| hold.name.clone()).filter(is_private).collect()
+}

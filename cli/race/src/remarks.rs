@@ -8,9 +8,10 @@ use locklab_core::view::document::Remark;
 
 use crate::conditions::{Conditions, Protocol, ProxiedService};
 use crate::coverage::ScheduleCoverage;
+use crate::doubts::{doubtful_retry, side_effects};
 use crate::finding::RaceFinding;
 use crate::plan::Kind;
-use crate::repetition::{doubtful_retry, first_answers, side_effects};
+use crate::repetition::first_answers;
 use crate::search::RaceSearch;
 use crate::spec::Judge;
 use crate::step::list_labels;

@@ -7,25 +7,9 @@ use locklab_core::i18n::{Text, tr};
 
 use crate::actor::Actor;
 use crate::baseline::Baseline;
-use crate::conditions::Conditions;
-use crate::exclusion::finds_taken;
-use crate::plan::Kind;
 use crate::problem::Problem;
-use crate::search::RaceSearch;
-use crate::step::{Access, ReplyKind, Step, list_labels};
-use crate::trace::{Answer, RunTrace};
-use crate::trial::{Trial, TrialOutcome};
-
-/// What was sent again after a trial.
-#[derive(Clone, Debug, Default)]
-pub struct Repetition {
-    /// The requests. The trial's trace has only their first attempts.
-    pub actors: Vec<Actor>,
-    /// The answer to a second attempt, if that was turned away too.
-    pub second_refusal: Option<Answer>,
-    /// The names of the data that may differ only because they were sent again, such as a count of all requests.
-    pub side_effects: Vec<String>,
-}
+use crate::trace::RunTrace;
+use crate::trial::{Repetition, Trial, TrialOutcome};
 
 impl Repetition {
     /// Returns the outcome of the trial with this `trace`, from what was wrong `before` and `after` the repetition.
@@ -66,147 +50,8 @@ pub(crate) fn first_answers(baseline: &Baseline, trial: &Trial) -> Option<Text> 
     (!actors.is_empty()).then(|| Text::join_clauses(actors.iter().map(|actor| quote(baseline, trial, *actor))))
 }
 
-/// Says why a repetition leaves a trial in doubt, or what it has added to a trial that passed.
-pub(crate) fn side_effects(search: &RaceSearch) -> Option<Text> {
-    search.trials.iter().filter(|trial| trial.plan.kind != Kind::Expiry).find_map(|trial| {
-        let (id, repetition) = (trial.plan.id().to_string(), &trial.repetition);
-        if let Some(answer) = repetition.second_refusal.as_ref().filter(|_| trial.outcome.is_unexplained()) {
-            return Some(tr!(
-                "In trial {id}, a request had already written when it was turned away, and its second attempt ended with \
-                 {answer}. If that is intended, write a `check` that allows a refused request.",
-                id,
-                answer = search.baseline.masked(answer).describe()
-            ));
-        }
-        (!repetition.side_effects.is_empty()).then(|| tr!(
-            "In trial {id}, a request had already written when it was turned away, so {names} may differ only because it \
-             was sent again. That is a bug unless a refused request may leave such writes. If it may, list them under \
-             `ignore`.",
-            id,
-            names = list_labels(&repetition.side_effects, usize::MAX)
-        ))
-    })
-}
-
-/// Describes a request that crashed as in no serial order, in a trial with nothing but short pauses.
-pub(crate) fn crash(search: &RaceSearch) -> Option<Text> {
-    let baseline = search.baseline;
-    let has_crashed = |trial: &Trial, actor: Actor| {
-        let profile = &baseline.profiles[actor];
-        let Some(answer) = trial.trace.answer(actor) else { return false };
-        let mut serial = profile.answers();
-        answer.is_crash() && (!profile.is_usual(answer) || (answer.is_failure() && !serial.any(Answer::is_crash)))
-    };
-    let has_right_data = |trial: &&Trial| trial.outcome.has_passed() || trial.outcome == TrialOutcome::Missed;
-    search.trials.iter().filter(|trial| trial.plan.kind == Kind::Pause).filter(has_right_data).find_map(|trial| {
-        let actor = Actor::BOTH.into_iter().find(|actor| has_crashed(trial, *actor))?;
-        let (id, answer) = (trial.plan.id().to_string(), quote(baseline, trial, actor));
-        Some(tr!("a request crashed, as in no serial order: in trial {id}, {answer}", id, answer))
-    })
-}
-
-/// Describes a trial that passed only after a request was sent again, if it is unclear whether that was right.
-///
-/// Say that B fails on a duplicate key. That is a deliberate refusal in one application, and an unhandled error in the
-/// next. The same goes for an unusual exit code or output that no lock explains. Sending B again hides both, and only
-/// the user can tell whether they are bugs, so the search has no result.
-pub(crate) fn doubtful_retry(search: &RaceSearch, conditions: &Conditions) -> Option<Text> {
-    let baseline = search.baseline;
-    let compares_answers = conditions.judges_answers && !conditions.judge.is_check();
-    let mut passed = search.trials.iter().filter(|trial| trial.outcome.has_passed() && trial.plan.kind != Kind::Expiry);
-    passed.find_map(|trial| {
-        let actor = trial.repetition.actors.iter().copied().find(|actor| {
-            let has_duplicate = trial.trace.steps_of(*actor).any(|step| is_unexpected_duplicate(baseline, step));
-            // If the user gave a `state` command, only its output is judged, so a duplicate key alone does not count.
-            (has_duplicate && !conditions.judge.is_state())
-                || (compares_answers && !was_refused(baseline, trial, *actor))
-        })?;
-        Some(tr!(
-            "In trial {id}, {actor} ended with {answer}, and the result was right only after {actor} had been sent \
-             again. If that answer is a bug, write a `check` that fails on it. If callers are meant to retry, let the \
-             action do so.",
-            id = trial.plan.id().to_string(),
-            actor,
-            answer = baseline.masked(trial.trace.answer(actor)?).describe()
-        ))
-    })
-}
-
-fn quote(baseline: &Baseline, trial: &Trial, actor: Actor) -> Text {
+/// Quotes the first answer of `actor`.
+pub(crate) fn quote(baseline: &Baseline, trial: &Trial, actor: Actor) -> Text {
     let answer = trial.trace.answer(actor).map(|answer| baseline.masked(answer).describe()).unwrap_or_default();
     tr!("{actor} ended with {answer}", actor, answer)
-}
-
-/// Returns whether `step` hit a duplicate key. A table from which the request also deletes does not count, because its
-/// rows may be locks.
-fn is_unexpected_duplicate(baseline: &Baseline, step: &Step) -> bool {
-    let mut usual_steps = baseline.profiles[step.actor].steps().iter();
-    step.reply == Some(ReplyKind::Duplicate)
-        && !usual_steps.any(|usual| usual.label.verb == "DELETE" && usual.writes_object_of(step))
-}
-
-/// Returns whether `actor` may have gone without a lock, or a service declined one of its writes, as with an `UPDATE`
-/// that matches no row. A request that waited for a lock and then got it was not refused.
-fn was_refused(baseline: &Baseline, trial: &Trial, actor: Actor) -> bool {
-    let trace = &trial.trace;
-    let locks = baseline.lock_use(trace);
-    let precedes_other = |step: &Step| trace.steps_of(actor.other()).any(|other| other.delivered > step.answered);
-    let is_waiter = trial.blocked.is_some() && actor != trial.plan.last().actor;
-    let has_stopped_waiting = is_waiter && trace.steps_of(actor).all(precedes_other);
-    has_stopped_waiting
-        || locks.steps_of(trace, actor).any(|(step, event)| match (event, step.access) {
-            (Some(action), _) => {
-                let holds =
-                    |actor| locks.holds.iter().filter(move |hold| hold.actor == actor && hold.key == *action.key());
-                holds(actor.other()).any(|hold| finds_taken(step, event, hold))
-                    && holds(actor).all(|own| own.from < step.sent)
-            }
-            // The reply does not show whether a database granted its lock.
-            (None, Access::Lock) => precedes_other(step) || step.reply == Some(ReplyKind::Error),
-            (None, Access::Unknown | Access::Unlock) => false,
-            // Only Redis steps have `keys`. Redis declines with a null or a 0, so an error from it is not a refusal.
-            (None, _) if step.reply == Some(ReplyKind::Error) && !step.keys.is_empty() => false,
-            (None, _) => step.may_write() && !step.took_effect(),
-        })
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::test_support::{baseline, trace};
-    use crate::{Preemption, RequestEventKind, TrialPlan};
-
-    #[test]
-    fn only_a_refusal_excuses_a_first_answer_and_nothing_excuses_a_status_500() {
-        let baseline = baseline("A SETNX l, A SET n, A DEL l");
-        let refused = "A SETNX l, B SETNX l, A SET n, A DEL l";
-        let admitted = &format!("{refused}, B SETNX l, B DEL l")[..];
-        for (steps, output, is_crash, is_doubtful) in [
-            (refused, "503", false, false),
-            (refused, "HTTPError: HTTP Error 409: Conflict", false, false),
-            (refused, r#"{"retry_after_ms":500}"#, false, false),
-            (refused, r#"{"statusCode":500}"#, true, false),
-            (refused, "AttributeError: None", true, false),
-            (refused, "curl: (52) Empty reply from server", true, false),
-            (refused, "curl: (22) The requested URL returned error: 500", true, false),
-            (admitted, "no", false, true),
-            (admitted, "TypeError: null\n  at accept", true, true),
-        ] {
-            let mut trace = trace(steps);
-            trace.events[1].kind = RequestEventKind::Ended(Answer { status: 1, output: output.into() });
-            let mut search = RaceSearch::new(&baseline);
-            search.trials.push(Trial {
-                plan: TrialPlan::new(Kind::Pause, Preemption::before(&trace.steps[2], 1)),
-                outcome: TrialOutcome::TurnedAway,
-                trace,
-                blocked: Some(crate::Blocked::After(None)),
-                reading: None,
-                repetition: Repetition { actors: vec![Actor::B], ..Repetition::default() },
-                duration: Default::default(),
-            });
-            let doubt = doubtful_retry(&search, &Conditions { judges_answers: true, ..Conditions::default() });
-            assert_eq!((crash(&search).is_some(), doubt.is_some()), (is_crash, is_doubtful), "{output}");
-            assert!(search.describe(search.last()).english().contains(output.lines().next().unwrap()));
-        }
-    }
 }

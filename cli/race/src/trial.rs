@@ -3,12 +3,12 @@
 use locklab_core::i18n::{Text, tr};
 use locklab_core::time::{Rounded, Span};
 
+use crate::actor::Actor;
 use crate::comparison::Difference;
 use crate::plan::{Preemption, TrialPlan};
 use crate::problem::Problem;
-use crate::repetition::Repetition;
 use crate::step::Label;
-use crate::trace::RunTrace;
+use crate::trace::{Answer, RunTrace};
 
 /// A *trial* that has run: one run of both requests, in an order that its [preemptions](crate::Preemption) force.
 #[derive(Clone, Debug)]
@@ -49,6 +49,17 @@ impl Trial {
     pub(crate) fn calls_for_held_reply(&self) -> bool {
         self.has_held_both() || (self.outcome.has_timed_out() && !self.plan.last().holds_reply)
     }
+}
+
+/// What was sent again after a trial.
+#[derive(Clone, Debug, Default)]
+pub struct Repetition {
+    /// The requests. The trial's trace has only their first attempts.
+    pub actors: Vec<Actor>,
+    /// The answer to a second attempt, if that was turned away too.
+    pub second_refusal: Option<Answer>,
+    /// The names of the data that may differ only because they were sent again, such as a count of all requests.
+    pub side_effects: Vec<String>,
 }
 
 /// What a request was waiting for while the other was paused.

@@ -3,7 +3,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::baseline::Baseline;
 use crate::names::without_numbers;
 use crate::step::{Access, Label, MULTI, Origin, Step};
 use crate::trace::{RunTrace, SerialRun};
@@ -50,17 +49,6 @@ impl RunTrace {
             work(*own) == work(*other) || (entry != *own && entry != *other && work(*own).is_subset(&work(*other)))
         };
         [(second, first), (first, second)].into_iter().find(is_redundant).map(|(own, _)| own)
-    }
-}
-
-impl Baseline {
-    /// Returns the indexes of a write that two workers made for one request, more often than in any serial run.
-    pub fn duplicate_work(&self, trace: &RunTrace) -> Option<[usize; 2]> {
-        let counts = WriteCounts::new(trace);
-        trace.writes_by_two_servers().find(|writes| {
-            let is_excess = self.write_counts.iter().all(|usual| counts.exceeds(usual, &trace.steps[writes[0]]));
-            is_excess && trace.redundant_worker(*writes).is_some()
-        })
     }
 }
 

@@ -24,7 +24,6 @@ use crate::baseline::Baseline;
 use crate::locks::RequestHold;
 use crate::plan::{Kind, Preemption, TrialPlan};
 use crate::problem::Problem;
-use crate::repetition::Repetition;
 use crate::schedule::{
     DEADLOCK, Ending, Participants, RequestStatus, ScheduledRun, TrapEffect, blocked_after_last_step, patience,
     patience_with_both, silence_limit,
@@ -32,7 +31,7 @@ use crate::schedule::{
 use crate::search::{Control, Lab, RaceProgress};
 use crate::step::Key;
 use crate::trace::{Pause, RequestEventKind, RunTrace};
-use crate::trial::{Blocked, Trial, TrialOutcome};
+use crate::trial::{Blocked, Repetition, Trial, TrialOutcome};
 
 /// How long to wait for the steps that a request sends in parallel with its paused one.
 const PARALLEL_WAIT: Span = Span::from_millis(5);
