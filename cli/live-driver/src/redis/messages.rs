@@ -5,7 +5,6 @@ use std::fmt::Display;
 use locklab_core::i18n::Text;
 use locklab_core::tr;
 
-use super::endpoint::RedisEndpoint;
 use crate::error::{LiveError, LiveErrorKind, tls};
 use crate::net::url::UrlError;
 
@@ -43,18 +42,6 @@ pub fn denied(command: &str) -> LiveError {
          SECURITY.md lists the allowed commands",
         command
     ))
-}
-
-pub fn blocked_by_script(server: &RedisEndpoint) -> LiveError {
-    let message = tr!("a script of this run has not ended and blocks the server {server}", server = server.to_string());
-    LiveError::new(LiveErrorKind::Other, message).with_hint(if server.server.is_external {
-        tr!(
-            "stop it with `{cli} SCRIPT KILL`; if it has written, only SHUTDOWN NOSAVE stops it, which loses unsaved data",
-            cli = server.redis_cli()
-        )
-    } else {
-        tr!("check the script's loops")
-    })
 }
 
 pub fn closed_at_login(server: impl Display, uses_tls: bool) -> LiveError {
