@@ -9,8 +9,8 @@
 use std::cmp::Reverse;
 
 use locklab_core::i18n::{Text, tr};
+use locklab_core::view::unified_diff;
 use serde::Serialize;
-use similar::TextDiff;
 
 use super::item::{Changes, Field, NULL, Segment, Subject, SubjectSource};
 use super::masks::{MASK, REPEATED, is_masked};
@@ -170,7 +170,7 @@ impl Writer<'_> {
     /// Describes a difference in the output of `state`, and returns it with a diff.
     pub fn describe_state(&self, found: &Changes, expected: &Changes) -> (Text, String) {
         let [found, expected] = [found, expected].map(|changes| self.secrets.hide(&state_text(changes)));
-        let diff = TextDiff::from_lines(&expected, &found).unified_diff().context_radius(1).to_string();
+        let diff = unified_diff(&expected, &found);
         let is_short = |text: &str| text.lines().count() == 1 && text.chars().count() <= EXCERPT_CHARS;
         let description = match self.orders[self.first].as_slice() {
             [only] if is_short(&found) && is_short(&expected) => self.describe(only),
