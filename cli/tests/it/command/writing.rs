@@ -101,3 +101,14 @@ fn a_starter_takes_a_file_name_and_translates_only_its_comments() {
         }
     }
 }
+
+#[test]
+fn a_fault_on_the_database_does_not_hit_redis() {
+    for options in [&[][..], &["--lock", "v4,advisory-lock", "--ttl", "9s"]] {
+        let output = on_input("run", "slow-database", options);
+        assert_eq!(output.code, Some(2), "{}", output.stdout);
+        for part in ["unknown server \"database\"", ":5:", "allowed: redis\n"] {
+            assert!(output.stderr.contains(part), "{}", output.stderr);
+        }
+    }
+}

@@ -19,6 +19,7 @@ mod replication;
 mod resources;
 mod rewrite;
 mod rules;
+mod server_names;
 mod set;
 mod settings;
 mod shorthand;

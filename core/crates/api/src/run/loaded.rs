@@ -40,10 +40,14 @@ impl LoadedScenario {
         overrides: Vec<Override>,
         lock_names: &[impl AsRef<str>],
     ) -> Result<LoadedScenario, Error> {
+        let lock_names: Vec<&str> = lock_names.iter().map(AsRef::as_ref).collect();
         let (scenario, edited) = if overrides.is_empty() {
-            (source.parse()?, None)
+            // A scenario that was saved from a run with another lock names the servers of that lock.
+            let parsed = source
+                .parse()
+                .or_else(|errors| Scenario::parse_for(&source.name, &source.text(), &lock_names).map_err(|_| errors));
+            (parsed?, None)
         } else {
-            let lock_names: Vec<&str> = lock_names.iter().map(AsRef::as_ref).collect();
             // If the file is invalid even without the overrides, report that error instead.
             let (scenario, text) = parse_with_overrides(source, &overrides, &lock_names)
                 .map_err(|error| source.parse().err().map_or(error, Error::File))?;

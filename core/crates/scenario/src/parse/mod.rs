@@ -32,7 +32,6 @@ use toml::de::DeTable;
 
 use self::client::Context;
 use locklab_history::time::Time;
-use locklab_history::wire::NodeId;
 use locklab_i18n::tr;
 use locklab_locks::LockSpec;
 
@@ -43,6 +42,7 @@ use super::{ClientSettings, Fault, FileErrors, ResourceSettings, Scenario, Topol
 use crate::config::{Diagnostics, Fields, report_syntax_errors, table, tables};
 use crate::rules::limits::{MAX_CLIENTS, MAX_FAULTS};
 use crate::rules::{self, limits};
+use crate::server_names;
 
 const MAX_FILE_BYTES: usize = 1 << 20;
 
@@ -199,7 +199,7 @@ fn scenario(name: &str, document: &DeTable, selected: &[&str], diagnostics: &mut
     let resources = resource::resources(&root, servers.topology.as_ref(), diagnostics);
     let third_party = resource::third_party(&root, diagnostics);
     let lock = lock(&root, &resources, diagnostics);
-    let (clients, names) = clients(&root, lock.as_ref(), &resources, servers.topology.as_ref(), diagnostics);
+    let (clients, names) = clients(&root, lock.as_ref(), &resources, servers.topology.as_ref(), selected, diagnostics);
     let network = network::network(network_table, &names, diagnostics);
     if let Some(value) = root.value("clocks")
         && let Some(table) = table(value, diagnostics)
@@ -261,14 +261,15 @@ fn clients(
     lock: Option<&ParsedLock>,
     resources: &[ResourceSettings],
     topology: Option<&Topology>,
+    selected: &[&str],
     diagnostics: &mut Diagnostics,
 ) -> (Vec<ClientSettings>, Names) {
+    let nodes = server_names::available(topology, lock.map(|lock| &lock.spec), selected);
     let Some(value) = root.value("client") else {
         report_missing_table("[[client]]", diagnostics);
-        return (Vec::new(), Names::new(Vec::new(), nodes(topology)));
+        return (Vec::new(), Names::new(Vec::new(), nodes));
     };
-    let nodes = nodes(topology);
-    let servers: Vec<_> = nodes.iter().map(|(name, _)| name.clone()).collect();
+    let servers: Vec<_> = server_names::reserved(topology).into_iter().map(|(name, _)| name).collect();
     let mut names: Vec<Arc<str>> = Vec::new();
     let mut settings = Vec::new();
     for (table, at) in tables(value, "client", diagnostics) {
@@ -288,24 +289,6 @@ fn clients(
         settings.clear();
     }
     (settings, Names::new(names, nodes))
-}
-
-/// Returns the server names and ids. Without an explicit topology, the servers depend on the lock, so the names
-/// of every default topology are valid, including Redlock's five nodes.
-pub(super) fn nodes(topology: Option<&Topology>) -> Vec<(Arc<str>, NodeId)> {
-    let numbered =
-        |names: Vec<Arc<str>>| names.into_iter().zip(0..).map(|(name, id)| (name, NodeId(id))).collect::<Vec<_>>();
-    match topology {
-        Some(topology) => numbered(topology.names()),
-        None => {
-            let mut nodes = numbered(Topology::Single.names());
-            nodes.extend(numbered(Topology::Independent { nodes: 5 }.names()));
-            for service in [Topology::ZooKeeper, Topology::Etcd, Topology::Kubernetes, Topology::Database] {
-                nodes.extend(numbered(service.names()));
-            }
-            nodes
-        }
-    }
 }
 
 fn faults(

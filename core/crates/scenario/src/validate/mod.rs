@@ -122,7 +122,7 @@ impl Scenario {
         Section::TopLevel.check(rules::client::count(self.clients.len()))?;
         let names: Vec<_> = self.clients.iter().map(|client| client.name.clone()).collect();
         let servers: Vec<_> =
-            crate::parse::nodes(self.servers.topology.as_ref()).into_iter().map(|(name, _)| name).collect();
+            crate::server_names::reserved(self.servers.topology.as_ref()).into_iter().map(|(name, _)| name).collect();
         let default = ClientSettings::default();
         for (index, client) in self.clients.iter().enumerate() {
             let section = Section::Client(index);

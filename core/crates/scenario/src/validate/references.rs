@@ -36,7 +36,9 @@ pub(super) fn machine(scenario: &Scenario, machine: Machine) -> Option<Problem> 
             (index >= scenario.clients.len()).then(|| unknown(msg!("client"), &format!("#{}", index + 1)))
         }
         Machine::Node(node) => {
-            let exists = crate::parse::nodes(scenario.servers.topology.as_ref()).iter().any(|(_, id)| *id == node);
+            let servers =
+                crate::server_names::available(scenario.servers.topology.as_ref(), scenario.lock.spec().as_ref(), &[]);
+            let exists = servers.iter().any(|(_, id)| *id == node);
             (!exists).then(|| unknown(msg!("server"), &format!("#{}", usize::from(node.0) + 1)))
         }
         Machine::Resource | Machine::ThirdParty => None,
