@@ -11,11 +11,11 @@ mod external;
 mod refusal;
 
 use locklab_core::api::{LoadedScenario, PreparedRun, Reproducibility, RunResult};
-use locklab_core::history::History;
+use locklab_core::history::{History, Machine};
 use locklab_core::i18n::Text;
 use locklab_core::locks::LockSpec;
 use locklab_core::replay::ChoiceSpec;
-use locklab_core::scenario::Topology;
+use locklab_core::scenario::{Scenario, Topology};
 use locklab_core::time::Span;
 use locklab_core::tr;
 pub use locklab_live_driver::run_helper_process;
@@ -77,6 +77,9 @@ impl LiveRunner {
                 if let Some(nodes) = *nodes {
                     scenario.servers.topology = Some(Topology::Independent { nodes });
                 }
+                if let Some(reason) = missing_server(&scenario, &loaded.scenario) {
+                    return Ok(loaded.program_result(Err(reason)));
+                }
                 let run = adapter.run_scenario(&scenario, *scale, &choices.choices());
                 into_result(run, |history| loaded.program_result(history))
             }
@@ -105,6 +108,23 @@ impl From<LiveError> for CliError {
     fn from(error: LiveError) -> CliError {
         locklab_core::api::Error::from(error).into()
     }
+}
+
+/// Says why a program cannot run `scenario`, if a fault names a server that only the `written` scenario has.
+/// With `--nodes 3`, a crash of `replica-1` would otherwise hit `node-2`, which has its position.
+fn missing_server(scenario: &Scenario, written: &Scenario) -> Option<Text> {
+    let used = scenario.servers.topology.clone().filter(Topology::is_redis).unwrap_or(Topology::Single).names();
+    let written = written.topology_for(&written.lock.spec()?).names();
+    for machine in scenario.faults.iter().flat_map(|fault| fault.kind.machines()) {
+        if let Machine::Node(node) = machine
+            && let Some(name) = written.get(usize::from(node.0))
+            && !used.contains(name)
+        {
+            let servers = Text::list(used.iter().map(|server| &**server));
+            return Some(tr!("a fault names {name}, but the program runs on {servers}", name, servers));
+        }
+    }
+    None
 }
 
 fn run_lock(

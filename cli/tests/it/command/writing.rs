@@ -112,3 +112,13 @@ fn a_fault_on_the_database_does_not_hit_redis() {
         }
     }
 }
+
+#[cfg(unix)]
+#[test]
+fn a_fault_does_not_move_to_the_servers_of_a_program() {
+    for args in [&["database/lease-clock-jump"][..], &["pitfalls/single-instance-down", "--nodes", "3"]] {
+        let output = locklab(&[&["run", "--exec", "false"], args].concat());
+        let text = output.stdout + &output.stderr;
+        assert!(output.code != Some(0) && text.contains("a fault names"), "{text}");
+    }
+}
