@@ -66,7 +66,8 @@ impl ScenarioArgs {
     pub fn workload(&self) -> Result<WorkloadValues, CliError> {
         let mut values = WorkloadValues::default();
         for setting in self.overrides()? {
-            let invalid = |_| CliError::input(tr!("{key} needs a duration, such as 10s", key = setting.key));
+            let invalid =
+                |_| CliError::input(tr!("{key} needs a number with a unit: us, ms, s, m, h or d", key = setting.key));
             match setting.key.trim_start_matches("lock.") {
                 "ttl" => values.ttl = Some(setting.value.parse().map_err(invalid)?),
                 "work" => values.work = Some(setting.value.parse().map_err(invalid)?),

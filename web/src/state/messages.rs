@@ -46,7 +46,7 @@ fn text_edits(original: &Scenario, edited: &Scenario) -> Vec<Text> {
 }
 
 pub fn missing_unit(value: &str) -> Error {
-    Error::new(tr!("{value} has no unit", value)).hint(tr!("add a unit: {value}s", value))
+    Error::new(tr!("{value} has no unit", value)).hint(tr!("add a unit: us, ms, s, m, h or d"))
 }
 
 pub fn invalid_duration(value: &str) -> Error {

@@ -209,7 +209,10 @@ fn a_missing_unit_gets_a_hint() {
     let state = with_run("expiry/gc-pause", "token-lua");
     let rejected = state.apply(Action::Override(state.loaded.parameters()[0].override_with("7.2")));
     let Some(Error::Invalid { hint: Some(hint), .. }) = &rejected.error else { panic!("{:?}", rejected.error) };
-    assert_eq!((hint.english(), hint.chinese()), ("add a unit: 7.2s", "请加上单位：7.2s"));
+    assert_eq!(
+        (hint.english(), hint.chinese()),
+        ("add a unit: us, ms, s, m, h or d", "请加上单位：us、ms、s、m、h 或 d")
+    );
     let nodes = Action::Override(Override { key: "servers.nodes".into(), value: "3".into() });
     assert_eq!(with_default_lock("redlock/uncontended").apply(nodes).error, None);
 }

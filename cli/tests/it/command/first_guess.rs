@@ -143,6 +143,17 @@ fn an_unknown_flag_gets_the_usage_and_no_guess() {
 }
 
 #[test]
+fn a_number_without_a_unit_gets_all_the_units() {
+    let flags = ["run v4 --ttl ", "compare --work ", "race --timeout ", "compare --set ttl=", "review v4 --set retry="];
+    let keys = ["ttl", "pause", "wait", "latency", "clocks.A", "fault.1.at", "A.steps", "renew_every"];
+    let settings = keys.map(|key| format!("run gc-pause --lock watchdog --set {key}="));
+    for start in flags.into_iter().chain(settings.iter().map(String::as_str)) {
+        let (code, _, stderr) = Folder::new().run(&format!("{start}3600"));
+        assert!(code == Some(2) && stderr.contains("us, ms, s, m, h"), "{start}\n{stderr}");
+    }
+}
+
+#[test]
 fn a_usage_error_shows_no_password() {
     for line in [
         "doctor redis://:sesame@127.0.0.1:1",

@@ -269,7 +269,7 @@ fn a_rejected_value_is_reverted() -> anyhow::Result<()> {
         let field = page.element("input[data-value=ttl]").await?;
         field.send_keys("\u{e009}a").await?;
         field.send_keys("7.2\u{e007}").await?;
-        assert!(page.text_of(".notice[role=alert]").await?.contains("add a unit: 7.2s"));
+        assert!(page.text_of(".notice[role=alert]").await?.contains("add a unit: us, ms, s"));
         page.click(".notice button").await?;
         let value: String =
             page.execute("return document.querySelector('[data-value=ttl]').value", vec![]).await?.convert()?;

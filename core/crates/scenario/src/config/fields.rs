@@ -162,6 +162,20 @@ impl<'t> Fields<'t> {
         }
     }
 
+    /// Reads a [`time_string`].
+    pub(crate) fn time_string(&self, key: &str, diagnostics: &mut Diagnostics) -> Option<SpannedStr<'t>> {
+        time_string(self.value(key)?, diagnostics)
+    }
+
+    /// Reads one [`time_string`], or an array of them.
+    pub(crate) fn time_strings(&self, key: &str, diagnostics: &mut Diagnostics) -> Option<Vec<SpannedStr<'t>>> {
+        let value = self.value(key)?;
+        match value.get_ref() {
+            DeValue::Array(list) => Some(list.iter().filter_map(|value| time_string(value, diagnostics)).collect()),
+            _ => Some(vec![time_string(value, diagnostics)?]),
+        }
+    }
+
     /// Reads `{ en = "...", zh = "..." }`, or a single string for both languages.
     pub(crate) fn text(&self, key: &str, diagnostics: &mut Diagnostics) -> Option<Text> {
         let value = self.value(key)?;
@@ -243,12 +257,30 @@ pub(crate) fn span_value(
     bounds: RangeInclusive<Span>,
     diagnostics: &mut Diagnostics,
 ) -> Option<Span> {
+    reject_bare_number(value, diagnostics)?;
     let DeValue::String(text) = value.get_ref() else {
         let expected = msg!("a duration string such as \"10s\"");
         wrong_type(value.span(), expected, value.get_ref(), diagnostics);
         return None;
     };
     span(&SpannedStr { text, at: value.span() }, bounds, diagnostics)
+}
+
+/// Reports a TOML number in the place of a duration, as in `ttl = 3600`, and then returns `None`.
+fn reject_bare_number(value: &TomlValue, diagnostics: &mut Diagnostics) -> Option<()> {
+    let text = match value.get_ref() {
+        DeValue::Integer(number) => number.as_str(),
+        DeValue::Float(number) => number.as_str(),
+        _ => return Some(()),
+    };
+    invalid_duration(&SpannedStr { text, at: value.span() }, SpanError::NoUnit, diagnostics);
+    None
+}
+
+/// Reads a string that can be a duration or something else, such as `"forever"` or `"A.acquired + 2s"`.
+pub(crate) fn time_string<'t>(value: &'t TomlValue<'t>, diagnostics: &mut Diagnostics) -> Option<SpannedStr<'t>> {
+    reject_bare_number(value, diagnostics)?;
+    string(value, diagnostics)
 }
 
 /// Parses a string as a duration within `bounds`.

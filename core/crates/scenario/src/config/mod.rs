@@ -13,6 +13,6 @@ pub use fields::{Fields, SpannedStr, TomlValue, YEAR, integer, table, wrong_type
 pub use problem::Place;
 pub use syntax::report_syntax_errors;
 
-pub(crate) use fields::{excerpt, span, span_value, string, tables, unknown_key, unknown_name, words};
+pub(crate) use fields::{excerpt, span, span_value, string, tables, time_string, unknown_key, unknown_name, words};
 pub(crate) use limit::Limit;
 pub(crate) use problem::Problem;

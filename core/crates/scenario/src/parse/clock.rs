@@ -6,7 +6,7 @@ use toml::de::DeTable;
 
 use super::amount::{signed_ratio, signed_span};
 use super::names::Names;
-use crate::config::{Diagnostics, SpannedStr, excerpt, string, words};
+use crate::config::{Diagnostics, SpannedStr, excerpt, time_string, words};
 use crate::rules::limits;
 
 /// Parses `[clocks]`: `A = "+3s"`, `redis = "200ppm"`, or both in one string. Returns `(machine, offset in
@@ -15,7 +15,7 @@ pub(super) fn clocks(table: &DeTable, names: &Names, diagnostics: &mut Diagnosti
     let mut clocks = Vec::new();
     for (key, value) in table {
         let machine = names.machine(&SpannedStr { text: key.get_ref(), at: key.span() }, diagnostics);
-        let Some(input) = string(value, diagnostics) else { continue };
+        let Some(input) = time_string(value, diagnostics) else { continue };
         let (mut offset, mut ppm) = (0, 0);
         for part in words(input.text) {
             let part = SpannedStr { text: part, at: input.at.clone() };
@@ -37,7 +37,7 @@ pub(super) fn step(input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<
         let given = excerpt(input.text);
         diagnostics
             .add(input.at.clone(), tr!("invalid clock offset \"{given}\"", given))
-            .allowed(tr!("\"+30s\" or \"-30s\", at most 365d"));
+            .allowed(tr!("\"+30s\" or \"-30s\", at most 365d; the units are us, ms, s, m, h and d"));
     }
     offset
 }

@@ -163,7 +163,9 @@ pub(super) fn fault(
     keys[0] = own_key;
     let fields = Fields::new(table, at, &format!("[[fault]] {}", syntax.fault.key()), &keys, diagnostics);
     let time = match fields.value("at") {
-        Some(_) => fields.string("at", diagnostics).and_then(|input| trigger::fault_time(&input, names, diagnostics)),
+        Some(_) => {
+            fields.time_string("at", diagnostics).and_then(|input| trigger::fault_time(&input, names, diagnostics))
+        }
         None => {
             fields.report_missing("at", &format!("at = \"{}.acquired + 2s\"", names.example_client()), diagnostics);
             None
@@ -361,7 +363,7 @@ fn duplicate(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnostics)
 fn clock_fault(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<Vec<FaultKind>> {
     let machine = parser.names.machine(input, diagnostics);
     let duration = parser.duration(diagnostics);
-    let step = parser.fields.string("step", diagnostics);
+    let step = parser.fields.time_string("step", diagnostics);
     let drift = parser.fields.string("drift", diagnostics);
     match (step, drift) {
         (Some(step), None) => {

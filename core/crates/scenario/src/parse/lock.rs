@@ -133,7 +133,7 @@ pub(super) fn lock(
 }
 
 fn connection(fields: &Fields, diagnostics: &mut Diagnostics) -> ConnectionSettings {
-    let read_timeout = fields.string("read_timeout", diagnostics).map(|input| match input.text {
+    let read_timeout = fields.time_string("read_timeout", diagnostics).map(|input| match input.text {
         FOREVER => None,
         _ => span(&input, limits::READ_TIMEOUT.range, diagnostics),
     });
@@ -149,7 +149,7 @@ fn connection(fields: &Fields, diagnostics: &mut Diagnostics) -> ConnectionSetti
 
 /// Parses `wait`, the acquisition timeout. `"forever"` yields `None`.
 pub(super) fn wait(fields: &Fields, diagnostics: &mut Diagnostics) -> Option<Span> {
-    let input = fields.string("wait", diagnostics).filter(|input| input.text != FOREVER)?;
+    let input = fields.time_string("wait", diagnostics).filter(|input| input.text != FOREVER)?;
     span(&input, limits::WAIT.range, diagnostics)
 }
 

@@ -58,7 +58,7 @@ pub(super) fn network(fields: Option<Fields>, names: &Names, diagnostics: &mut D
 }
 
 fn link(fields: &Fields, default: LinkSettings, diagnostics: &mut Diagnostics) -> LinkSettings {
-    let (latency, latency_max) = match fields.string("latency", diagnostics) {
+    let (latency, latency_max) = match fields.time_string("latency", diagnostics) {
         Some(input) => latency(&input, diagnostics).unwrap_or_default(),
         None => (default.latency, default.latency_max),
     };

@@ -184,7 +184,7 @@ fn lags(fields: &Fields, counts: &Limit<i64>, diagnostics: &mut Diagnostics) -> 
         Some(_) => Some(counts.read(fields, diagnostics)? as usize),
         None => None,
     };
-    let Some(items) = fields.strings("lag", diagnostics) else {
+    let Some(items) = fields.time_strings("lag", diagnostics) else {
         return Some(vec![Replication::DEFAULT_LAG; replicas.unwrap_or(1)]);
     };
     let lags: Vec<Span> = items.iter().filter_map(|input| span(input, limits::LAG.range, diagnostics)).collect();

@@ -74,7 +74,7 @@ fn explicit_steps(
     cells: Cells,
     diagnostics: &mut Diagnostics,
 ) -> Option<Steps> {
-    let items = fields.strings("steps", diagnostics)?;
+    let items = fields.time_strings("steps", diagnostics)?;
     if fields.report(rules::steps::count(items.len()), diagnostics) {
         return None;
     }

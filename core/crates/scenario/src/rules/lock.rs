@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use locklab_history::wire::hash_tag;
 use locklab_i18n::tr;
-use locklab_locks::{LockSpec, ParamError, Params};
+use locklab_locks::{LockSpec, ParamError, ParamErrorKind, Params, Range};
 
 use super::limits::MAX_KEYS;
 use super::name;
@@ -120,7 +120,9 @@ pub(crate) fn common_params(settings: &LockSettings, lock: &LockSpec) -> Params 
 fn invalid_parameter(checked: &str, lock: &LockSpec, error: &ParamError) -> Problem {
     let (name, message, key) = (&lock.name, error.message(), &error.name);
     let unset = lock.parameter(key).is_ok().then(|| tr!("for the default, remove the key, or use --set {key}=", key));
+    let needs_duration = matches!(error.kind, ParamErrorKind::OutOfRange(Range::Span { .. }));
     Problem {
+        allowed: needs_duration.then(|| tr!("a number with a unit: us, ms, s, m, h or d, such as \"250ms\"")),
         hint: error.hint().or(unset),
         ..Problem::at_key(checked, tr!("{message} (lock `{name}`)", message, name))
     }
