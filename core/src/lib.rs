@@ -94,6 +94,7 @@ pub mod catalog;
 pub use {
     locklab_api::replay,
     locklab_application as application, locklab_compare as compare, locklab_explain as explain,
+    locklab_guards as guards,
     locklab_history::{choices, wire},
     locklab_i18n as i18n,
     locklab_i18n::{msg, tr, translations},

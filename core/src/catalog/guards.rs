@@ -1,5 +1,7 @@
-//! Descriptions of guards, the checks that a resource makes on each write. The long texts are in the folder `content`.
+//! The entries of `locklab list guards`: the guards, which describe themselves, and the steps and settings that also
+//! affect the safety of the data. The long texts of those are in the folder `content`.
 
+use locklab_guards::Page;
 use locklab_history::{ClientStep, Guard};
 use locklab_i18n::{Message, Text, msg};
 use locklab_scenario::Scenario;
@@ -10,13 +12,31 @@ pub struct GuardInfo {
     pub name: &'static str,
     /// Other names that `locklab explain` accepts. Scenarios accept only the canonical one.
     pub aliases: &'static [&'static str],
-    /// Returns whether a scenario uses it.
-    pub is_used_by: fn(&Scenario) -> bool,
+    subject: Subject,
     summary: Message,
     explanation: [&'static str; 2],
 }
 
+enum Subject {
+    Guard(Guard),
+    /// A step or a setting, with the test of whether a scenario has it.
+    Other(fn(&Scenario) -> bool),
+}
+
 impl GuardInfo {
+    fn of(guard: Guard) -> Option<GuardInfo> {
+        let Page { aliases, summary, explanation } = guard.wording().page?;
+        Some(GuardInfo { name: guard.name(), aliases, subject: Subject::Guard(guard), summary, explanation })
+    }
+
+    /// Returns whether a scenario uses it.
+    pub fn is_used_by(&self, scenario: &Scenario) -> bool {
+        match self.subject {
+            Subject::Guard(guard) => scenario.resources.iter().any(|resource| resource.guard == Some(guard)),
+            Subject::Other(is_used_by) => is_used_by(scenario),
+        }
+    }
+
     /// Returns a one-sentence description.
     pub fn summary(&self) -> Text {
         self.summary.into()
@@ -34,49 +54,11 @@ macro_rules! explanation {
     };
 }
 
-/// All documented guards and steps.
-pub const ALL: [GuardInfo; 9] = [
-    GuardInfo {
-        name: "version",
-        aliases: &["optimistic", "version-column", "optimistic-lock"],
-        is_used_by: |scenario| has_guard(scenario, Guard::Version),
-        summary: msg!("Optimistic locking: a write succeeds only if the version has not changed since the read."),
-        explanation: explanation!("version"),
-    },
-    GuardInfo {
-        name: "timestamp",
-        aliases: &["if-unmodified-since", "updated-at"],
-        is_used_by: |scenario| has_guard(scenario, Guard::Timestamp),
-        summary: msg!(
-            "Uses the modification time as a version, which misses conflicts within one tick or under clock skew."
-        ),
-        explanation: explanation!("timestamp"),
-    },
-    GuardInfo {
-        name: "unique-key",
-        aliases: &["unique-index"],
-        is_used_by: |scenario| has_guard(scenario, Guard::UniqueKey),
-        summary: msg!("Stores a unique key with each operation, and rejects a second write with that key."),
-        explanation: explanation!("unique-key"),
-    },
-    GuardInfo {
-        name: "state-machine",
-        aliases: &["status-check"],
-        is_used_by: |scenario| has_guard(scenario, Guard::StateMachine),
-        summary: msg!("Allows only valid state transitions, so that an order cannot be paid twice, for example."),
-        explanation: explanation!("state-machine"),
-    },
-    GuardInfo {
-        name: "fencing",
-        aliases: &["fencing-token", "fencing-guard"],
-        is_used_by: |scenario| has_guard(scenario, Guard::Fencing),
-        summary: msg!("Stores the highest fencing token seen and rejects requests with a lower one."),
-        explanation: explanation!("fencing-token"),
-    },
+const STEPS_AND_SETTINGS: [GuardInfo; 4] = [
     GuardInfo {
         name: "atomic",
         aliases: &["conditional-update", "conditional-write", "script"],
-        is_used_by: |scenario| has_step(scenario, |step| matches!(step, ClientStep::Atomic { .. })),
+        subject: Subject::Other(|scenario| has_step(scenario, |step| matches!(step, ClientStep::Atomic { .. }))),
         summary: msg!(
             "A client step that needs no guard: it checks and updates the data in one conditional UPDATE or script."
         ),
@@ -85,7 +67,7 @@ pub const ALL: [GuardInfo; 9] = [
     GuardInfo {
         name: "call",
         aliases: &["third-party"],
-        is_used_by: |scenario| has_step(scenario, |step| step == ClientStep::Call),
+        subject: Subject::Other(|scenario| has_step(scenario, |step| step == ClientStep::Call)),
         summary: msg!(
             "A client step that calls an external service, which accepts stale calls, and duplicates without an idempotency key."
         ),
@@ -94,16 +76,16 @@ pub const ALL: [GuardInfo; 9] = [
     GuardInfo {
         name: "idempotency-key",
         aliases: &["idempotency", "deduplication"],
-        is_used_by: |scenario| {
+        subject: Subject::Other(|scenario| {
             scenario.third_party.idempotency_key || scenario.resources.iter().any(|resource| resource.idempotency_key)
-        },
+        }),
         summary: msg!("A setting that works beside a guard: a repeated write or call changes nothing and succeeds."),
         explanation: explanation!("idempotency-key"),
     },
     GuardInfo {
         name: "transaction",
         aliases: &["begin", "commit"],
-        is_used_by: |scenario| has_step(scenario, |step| step == ClientStep::Begin),
+        subject: Subject::Other(|scenario| has_step(scenario, |step| step == ClientStep::Begin)),
         summary: msg!(
             "The client steps `begin` and `commit`: the updates between them take effect together or not at all."
         ),
@@ -111,13 +93,14 @@ pub const ALL: [GuardInfo; 9] = [
     },
 ];
 
-/// Looks up a guard or step by name or alias.
-pub fn guard(name: &str) -> Option<&'static GuardInfo> {
-    ALL.iter().find(|guard| guard.name == name || guard.aliases.contains(&name))
+/// Iterates over all documented guards, steps and settings.
+pub fn all() -> impl Iterator<Item = GuardInfo> {
+    Guard::ALL.into_iter().filter_map(GuardInfo::of).chain(STEPS_AND_SETTINGS)
 }
 
-fn has_guard(scenario: &Scenario, guard: Guard) -> bool {
-    scenario.resources.iter().any(|resource| resource.guard == Some(guard))
+/// Looks up a guard or step by name or alias.
+pub fn guard(name: &str) -> Option<GuardInfo> {
+    all().find(|guard| guard.name == name || guard.aliases.contains(&name))
 }
 
 fn has_step(scenario: &Scenario, is_wanted: fn(ClientStep) -> bool) -> bool {

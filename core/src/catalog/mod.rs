@@ -89,7 +89,7 @@ impl Topic {
     pub fn entries(self) -> Vec<CatalogEntry> {
         match self {
             Topic::Locks => lock_entries(),
-            Topic::Guards => guards::ALL.iter().map(|guard| CatalogEntry::new(guard.name, guard.summary())).collect(),
+            Topic::Guards => guards::all().map(|guard| CatalogEntry::new(guard.name, guard.summary())).collect(),
             Topic::Scenarios => library::all().iter().map(scenario_entry).collect(),
             Topic::Faults => fault_entries(),
             Topic::Properties => Property::ALL.into_iter().map(property_entry).collect(),

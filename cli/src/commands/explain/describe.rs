@@ -41,7 +41,7 @@ pub fn lock(doc: &mut Document, lock: &LockSpec, language: Language) {
 pub fn guard(doc: &mut Document, info: &GuardInfo, language: Language) {
     title(doc, info.name, &info.summary());
     markdown::append(doc, info.explanation().in_language(language));
-    related_scenarios(doc, info.is_used_by);
+    related_scenarios(doc, |scenario| info.is_used_by(scenario));
 }
 
 pub fn property(doc: &mut Document, property: Property) {

@@ -17,7 +17,7 @@ const TRIAL_PLACES: [&str; 15] = [
 /// Something that has a page.
 pub enum Subject {
     Lock(&'static LockSpec),
-    Guard(&'static GuardInfo),
+    Guard(GuardInfo),
     /// A suffix of a lock's name that is not a guard, such as `+none`.
     Protection(Protection),
     Property(Property),

@@ -83,7 +83,7 @@ fn describe_term(doc: &mut Document, id: &str, language: Language) -> bool {
 fn describe_subject(doc: &mut Document, subject: Subject, language: Language) {
     match subject {
         Subject::Lock(lock) => describe::lock(doc, lock, language),
-        Subject::Guard(guard) => describe::guard(doc, guard, language),
+        Subject::Guard(guard) => describe::guard(doc, &guard, language),
         Subject::Protection(protection) => describe::protection(doc, protection),
         Subject::Property(property) => describe::property(doc, property),
         Subject::Rule(rule) => describe::rule(doc, rule),

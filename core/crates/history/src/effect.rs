@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use locklab_guards::Value;
 use serde::{Deserialize, Serialize};
 
 use crate::EffectId;
@@ -19,6 +20,16 @@ pub enum Token {
     Fencing(u64),
     /// An unordered value, such as a UUID.
     Opaque(Arc<str>),
+}
+
+impl Token {
+    /// Returns the token as a store holds it. A number beyond SQL's `bigint` becomes the largest one.
+    pub fn value(&self) -> Value {
+        match self {
+            Token::Fencing(number) => Value::Integer(i64::try_from(*number).unwrap_or(i64::MAX)),
+            Token::Opaque(text) => Value::Text(text.clone()),
+        }
+    }
 }
 
 /// A request that the resource processed. Effects are recorded in processing order.

@@ -1,5 +1,6 @@
 //! The header of a history: the participants of the run and the lock's guarantees.
 
+use locklab_guards::Guard;
 use locklab_i18n::Text;
 use serde::{Deserialize, Deserializer, Serialize};
 
@@ -317,23 +318,4 @@ impl ResourceKind {
             ResourceKind::Job => "job",
         }
     }
-}
-
-/// The check that the resource applies before accepting a request.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum Guard {
-    /// Accepts every request.
-    #[default]
-    None,
-    /// Rejects a request whose fencing token is missing, or lower than the highest seen on any read or write.
-    Fencing,
-    /// Rejects a write if the version has changed since the writer's read.
-    Version,
-    /// Rejects a write if the modification time has advanced since the writer's read. Uses the clients' clocks.
-    Timestamp,
-    /// Rejects a write whose idempotency key has been used.
-    UniqueKey,
-    /// Rejects an invalid state transition, such as paying for an order twice.
-    StateMachine,
 }

@@ -38,13 +38,13 @@ pub use event::{
 pub use fault::{ActiveFault, FaultChange, FaultEvent, Machine, MessageFault, WriteError};
 pub use grant::{GrantEnd, GrantEvent, GrantId};
 pub use header::{
-    ClientInfo, Guarantees, Guard, Header, LockInfo, NodeInfo, NodeRole, ResourceInfo, ResourceKind, Script,
-    ServiceKind,
+    ClientInfo, Guarantees, Header, LockInfo, NodeInfo, NodeRole, ResourceInfo, ResourceKind, Script, ServiceKind,
 };
 pub use jsonl::{HistoryError, HistoryErrorKind};
 pub use lease::{ActiveLease, ActiveLeases};
 pub use lease_index::{Lease, LeaseIndex, NEVER, Term};
 pub use lock::{InvalidValue, LockEvent, LockFailure, Mode, ValueUse};
+pub use locklab_guards::{Guard, Rejects};
 pub use margins::{Margins, RenewalMargin};
 pub use operation::{EffectId, EffectStep, OperationId, OperationOutcome, PlannedEffect};
 pub use step::{ClientStep, InvalidStep};

@@ -399,6 +399,11 @@ impl LockSpec {
         }
     }
 
+    /// Returns whether a definition uses the [table](crate::tables()) `locks`, which needs a row for each key.
+    pub fn uses_lock_table(&self) -> bool {
+        matches!(&self.implementation, Implementation::Interpreted(definition) if definition.has_argument("locks"))
+    }
+
     /// Returns whether a definition sends `MULTI` or `WATCH`.
     pub fn uses_redis_transactions(&self) -> bool {
         matches!(&self.implementation, Implementation::Interpreted(definition) if definition.uses_transactions())

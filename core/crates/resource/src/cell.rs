@@ -2,11 +2,12 @@
 
 use std::sync::Arc;
 
+use locklab_guards::{Request, Stamp, Stored, TokenType, Value};
 use locklab_history::time::Span;
 use locklab_history::wire::{Record, RecordValue};
-use locklab_history::{Access, Guard, ResourceKind};
+use locklab_history::{Access, Guard, ResourceKind, Token};
 
-use crate::{ResourceRequest, initial_value};
+use crate::{Reading, ResourceRequest, initial_value};
 
 /// The configuration of one [cell](locklab_history::CellId).
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -23,9 +24,11 @@ pub struct CellSpec {
     pub store: ResourceStore,
     /// The check on each update.
     pub guard: Guard,
-    /// Whether the fencing guard also checks and stores the token of a read.
+    /// The type of the tokens that requests carry.
+    pub tokens: TokenType,
+    /// Whether a guard that checks tokens also checks and stores that of a read.
     pub fence_reads: bool,
-    /// The precision of the timestamp guard.
+    /// The precision of a guard that uses the clock.
     pub resolution: Span,
     /// What the store does with the keys of updates.
     pub keys: KeyUse,
@@ -79,31 +82,78 @@ impl CellSpec {
         value.map_or_else(|| initial_value(self.kind, 0), |value| value.as_ref().into())
     }
 
-    /// Returns the name of the column or key that holds the guard's [stamp](crate::Reading::stamp), if it has one.
-    pub(crate) fn stamp_name(&self) -> Option<&'static str> {
-        match self.guard {
-            Guard::Version => Some("version"),
-            Guard::Timestamp => Some("changed_ms"),
-            Guard::Fencing => Some("fence"),
-            Guard::StateMachine => Some("state"),
-            Guard::None | Guard::UniqueKey => None,
+    pub(crate) fn stamp(&self) -> Option<Stamp> {
+        self.guard.stamp(self.tokens)
+    }
+
+    /// Returns the value and the stamp before the first update.
+    pub(crate) fn initial_state(&self) -> Stored {
+        Stored { value: self.typed(&initial_value(self.kind, self.initial)), stamp: self.stamp_from(None) }
+    }
+
+    /// Gives a value the type of the cell.
+    pub(crate) fn typed(&self, value: &Arc<str>) -> Value {
+        match value.parse() {
+            Ok(number) if self.kind != ResourceKind::Register => Value::Integer(number),
+            Ok(_) | Err(_) => Value::Text(value.clone()),
         }
     }
 
-    /// Returns the fencing token that a read stores in Redis or SQL. A read without a token is a plain read there.
-    pub(crate) fn read_token(&self, request: &ResourceRequest) -> Option<u64> {
-        let is_fenced = request.access == Access::Read && self.guard == Guard::Fencing && self.fence_reads;
-        request.fencing_token().filter(|_| is_fenced)
+    /// Reads the stamp in a server's reply. A missing one has its initial value.
+    pub(crate) fn stamp_from(&self, text: Option<&str>) -> Value {
+        let initial = self.stamp().map_or(Value::Integer(0), |stamp| stamp.initial);
+        match (text, &initial) {
+            (Some(text), Value::Integer(_)) => text.parse().map_or(initial, Value::Integer),
+            (Some(text), Value::Text(_)) => Value::text(text),
+            (None, _) => initial,
+        }
+    }
+
+    /// Returns what the guard sees of a request.
+    pub(crate) fn guard_request(&self, request: &ResourceRequest) -> Request {
+        let base = request.base.as_ref();
+        Request {
+            base: base.map(|base| Stored { value: self.typed(&base.value), stamp: Value::Integer(base.stamp) }),
+            token: self.token(request),
+            now_ms: request.now_ms,
+            resolution_ms: self.resolution.as_millis().max(1) as i64,
+        }
+    }
+
+    /// Returns whether a request is a read that the guard checks. One without a token is an ordinary read.
+    pub(crate) fn is_guarded_read(&self, request: &ResourceRequest) -> bool {
+        request.access == Access::Read
+            && self.guard.checks_tokens()
+            && self.fence_reads
+            && self.token(request).is_some()
     }
 
     /// Returns whether a read locks its row in SQL, and so sees the latest commit instead of a snapshot.
     pub(crate) fn is_locking_read(&self, request: &ResourceRequest) -> bool {
-        request.for_update || self.read_token(request).is_some()
+        request.for_update || self.is_guarded_read(request)
     }
 
-    /// Returns the latest modification time that a write may overwrite under the timestamp guard, in milliseconds.
-    pub(crate) fn unchanged_since_ms(&self, request: &ResourceRequest) -> Option<i64> {
-        let resolution = self.resolution.as_millis().max(1) as i64;
-        request.base.as_ref().map(|base| base.stamp / resolution * resolution)
+    /// Returns what a client learns from a request that leaves the cell with this value and stamp.
+    ///
+    /// A write without a read does not learn the stamp, because its UPDATE returns only a row count.
+    pub(crate) fn reading(&self, request: &ResourceRequest, value: Arc<str>, stamp: &Value) -> Reading {
+        let learns_stamp = self.guard.detects_conflicts() && request.access != Access::Replace;
+        Reading { value, stamp: stamp.integer().filter(|_| learns_stamp).unwrap_or(0), is_recorded: false }
+    }
+
+    /// Returns what a rejection by the guard quotes: the stamp, or the value if the guard keeps none.
+    pub(crate) fn conflict(&self, stored: &Stored) -> Arc<str> {
+        let quoted = if self.stamp().is_some() { &stored.stamp } else { &stored.value };
+        quoted.to_string().into()
+    }
+
+    /// Returns the request's token, unless it has a type that the store cannot compare with the others.
+    fn token(&self, request: &ResourceRequest) -> Option<Value> {
+        match (request.token.as_ref()?, self.tokens) {
+            (token @ Token::Fencing(_), TokenType::Integer) | (token @ Token::Opaque(_), TokenType::Text) => {
+                Some(token.value())
+            }
+            (Token::Fencing(_), TokenType::Text) | (Token::Opaque(_), TokenType::Integer) => None,
+        }
     }
 }

@@ -4,22 +4,26 @@
 //! into a command, and a [`Procedure`] into SQL statements. Each gives an [`Answer`]. [`Versions`] then adds what no
 //! real store reports: from which earlier value each value was computed. The checker does its accounting from that.
 //!
-//! Nothing here knows about locks.
+//! Nothing here knows about locks or about a particular guard. Each store asks the cell's guard for its part.
 
 mod cell;
 mod procedure;
 pub mod redis;
+mod redis_command;
 mod request;
 pub mod sql;
 mod standalone;
+mod statement;
 mod template;
 mod value;
 mod versions;
 
 pub use cell::{CellSpec, KeyUse, ResourceStore};
 pub use procedure::Procedure;
+pub use redis_command::RedisCommand;
 pub use request::{Answer, KnownCell, Reading, ResourceRequest, ResourceResponse};
 pub use standalone::Standalone;
-pub use template::Template;
+pub use statement::{Column, Row, Statement};
+pub use template::{Code, Template};
 pub use value::{initial_value, is_sold_out, next_value};
 pub use versions::{CellValues, Versions};

@@ -1,9 +1,12 @@
 //! Executes one request as a sequence of SQL statements.
 
-use locklab_history::wire::{Command, Reply};
-use locklab_history::{Access, Guard};
+use std::sync::Arc;
 
-use crate::{Answer, CellSpec, KeyUse, Reading, ResourceRequest, is_sold_out, sql};
+use locklab_guards::{Decision, Request, Stored, Value};
+use locklab_history::Access;
+use locklab_history::wire::Reply;
+
+use crate::{Answer, CellSpec, KeyUse, Reading, ResourceRequest, Statement, is_sold_out, sql};
 
 /// The progress of a request in a database. Like those of a stored procedure, its statements take one round trip.
 ///
@@ -28,7 +31,7 @@ pub struct Procedure {
 enum Stage {
     Begin,
     InsertKey,
-    /// [`sql::command`].
+    /// [`sql::statement`].
     Main,
     /// Finds out whether the key of a read is recorded.
     LookUpKey(Reading),
@@ -54,30 +57,28 @@ impl Procedure {
     }
 
     /// Returns the statement that stands for the whole request in a history.
-    pub fn main_statement(spec: &CellSpec, request: &ResourceRequest) -> Command {
+    pub fn main_statement(spec: &CellSpec, request: &ResourceRequest) -> Statement {
         let stage = if spec.keys == KeyUse::Unique { first_stage(spec, request) } else { Stage::Main };
         Procedure { stage, has_own_transaction: false, has_inserted_key: false }.statement(spec, request)
     }
 
     /// Returns the statement to execute now.
-    pub fn statement(&self, spec: &CellSpec, request: &ResourceRequest) -> Command {
-        let table = &spec.table;
-        let key = || format!("'{}:{}'", spec.name, request.key);
-        Command::sql(&match &self.stage {
-            Stage::Begin => "BEGIN".to_owned(),
-            Stage::InsertKey => format!("INSERT INTO {table}_keys (id) VALUES ({}) ON CONFLICT DO NOTHING", key()),
-            Stage::Main => return sql::command(spec, request),
+    pub fn statement(&self, spec: &CellSpec, request: &ResourceRequest) -> Statement {
+        match &self.stage {
+            Stage::Begin => Statement::Begin,
+            Stage::InsertKey => Statement::InsertIfAbsent(sql::key_row(spec, request)),
+            Stage::Main => sql::statement(spec, request),
             Stage::LookUpKey(_) => {
                 // A read that bypasses the snapshot must see the latest keys too.
-                let locking = if spec.is_locking_read(request) { " FOR UPDATE" } else { "" };
-                format!("SELECT id FROM {table}_keys WHERE id = {}{locking}", key())
+                let for_update = spec.is_locking_read(request);
+                Statement::Select { row: sql::key_row(spec, request), columns: vec!["id"], for_update }
             }
             // A plain read could see an old snapshot.
             Stage::ReadRepeated | Stage::ReadUnmatched => sql::select(spec, request.in_transaction),
-            Stage::DeleteKey(_) => format!("DELETE FROM {table}_keys WHERE id = {}", key()),
-            Stage::End(Answer::Accepted(_)) => "COMMIT".to_owned(),
-            Stage::End(_) => "ROLLBACK".to_owned(),
-        })
+            Stage::DeleteKey(_) => Statement::Delete(sql::key_row(spec, request)),
+            Stage::End(Answer::Accepted(_)) => Statement::Commit,
+            Stage::End(_) => Statement::Rollback,
+        }
     }
 
     /// Returns whether the current statement comes after the main one, or in its place.
@@ -111,7 +112,7 @@ impl Procedure {
             (Stage::LookUpKey(reading), row) => {
                 Stage::End(Answer::Accepted(Reading { is_recorded: *row != Reply::Nil, ..reading }))
             }
-            (Stage::ReadRepeated, row) => Stage::End(Answer::Repeated(reading(spec, row))),
+            (Stage::ReadRepeated, row) => Stage::End(Answer::Repeated(reading(spec, request, row))),
             (Stage::ReadUnmatched, row) if self.has_inserted_key && !self.has_own_transaction => {
                 Stage::DeleteKey(why_unmatched(spec, request, row))
             }
@@ -135,40 +136,54 @@ fn after_main(spec: &CellSpec, request: &ResourceRequest, reply: &Reply) -> Stag
         // If the transaction was aborted, PostgreSQL replies to COMMIT with the tag ROLLBACK.
         (Access::Commit, Reply::Status(tag)) if tag != "COMMIT" => Stage::End(Answer::Failed(tag.to_string().into())),
         (Access::Begin | Access::Commit | Access::Rollback | Access::Call, _) => accepted(Reading::default()),
-        (Access::Read, Reply::Nil) if spec.read_token(request).is_some() => Stage::ReadUnmatched,
+        (Access::Read, Reply::Nil) if spec.is_guarded_read(request) => Stage::ReadUnmatched,
         (Access::Atomic, Reply::Nil) | (Access::Write | Access::Replace, Reply::Integer(0)) => Stage::ReadUnmatched,
-        (Access::Read, row) if spec.keys != KeyUse::Ignored => Stage::LookUpKey(reading(spec, row)),
-        (Access::Read | Access::Atomic, row) => accepted(reading(spec, row)),
+        (Access::Read, row) if spec.keys != KeyUse::Ignored => Stage::LookUpKey(reading(spec, request, row)),
+        (Access::Read | Access::Atomic, row) => accepted(reading(spec, request, row)),
         (Access::Write | Access::Replace, _) => {
-            let next_version = request.base.as_ref().map_or(0, |base| base.stamp + 1);
-            let stamp = if spec.guard == Guard::Version { next_version } else { request.now_ms };
-            accepted(Reading { value: request.value.clone(), stamp, is_recorded: false })
+            accepted(spec.reading(request, request.value.clone(), &stamp_after_write(spec, request)))
         }
     }
 }
 
+/// Works out the stamp that an accepted write has stored, as its client must: the UPDATE does not return it. A client
+/// that wrote on version 3 knows that the row is now at version 4.
+fn stamp_after_write(spec: &CellSpec, request: &ResourceRequest) -> Value {
+    // The client takes its base for what was stored, so none of the base's precision is lost in between.
+    let request = Request { resolution_ms: 1, ..spec.guard_request(request) };
+    let known_base = request.base.clone().filter(|_| spec.guard.detects_conflicts());
+    let Some(base) = known_base else { return spec.stamp_from(None) };
+    match spec.guard.check(&base, &request) {
+        Decision::AcceptAndStamp(stamp) => stamp,
+        Decision::Accept | Decision::Reject => base.stamp,
+    }
+}
+
+/// Tells from the row whether the guard or an empty stock kept an UPDATE from matching it.
 fn why_unmatched(spec: &CellSpec, request: &ResourceRequest, row: &Reply) -> Answer {
     if *row == Reply::Nil {
         return Answer::Failed("no such row".into());
     }
-    let Reading { value, stamp, .. } = reading(spec, row);
-    let stamp_text = columns(row).get(1).and_then(Reply::text).unwrap_or_default();
-    let guard_admits_atomic_update = match spec.guard {
-        Guard::Fencing => request.fencing_token().is_some_and(|token| token as i64 >= stamp),
-        Guard::StateMachine => stamp_text == "new",
-        Guard::None | Guard::Version | Guard::Timestamp | Guard::UniqueKey => true,
-    };
-    if request.access == Access::Atomic && guard_admits_atomic_update && is_sold_out(spec.kind, &value) {
+    let value = value_in(spec, row);
+    let stored = Stored { value: spec.typed(&value), stamp: stamp_in(spec, row) };
+    let passes_guard = spec.guard.check(&stored, &spec.guard_request(request)) != Decision::Reject;
+    if request.access == Access::Atomic && passes_guard && is_sold_out(spec.kind, &value) {
         Answer::SoldOut
     } else {
-        Answer::Rejected(stamp_text.into())
+        Answer::Rejected(spec.conflict(&stored))
     }
 }
 
-fn reading(spec: &CellSpec, row: &Reply) -> Reading {
-    let columns = columns(row);
-    let value = spec.value_or_empty(columns.first().and_then(Reply::text));
-    Reading { value, stamp: columns.get(1).and_then(Reply::integer).unwrap_or(0), is_recorded: false }
+fn reading(spec: &CellSpec, request: &ResourceRequest, row: &Reply) -> Reading {
+    spec.reading(request, value_in(spec, row), &stamp_in(spec, row))
+}
+
+fn value_in(spec: &CellSpec, row: &Reply) -> Arc<str> {
+    spec.value_or_empty(columns(row).first().and_then(Reply::text))
+}
+
+fn stamp_in(spec: &CellSpec, row: &Reply) -> Value {
+    spec.stamp_from(columns(row).get(1).and_then(Reply::text).as_deref())
 }
 
 fn columns(row: &Reply) -> &[Reply] {

@@ -4,14 +4,16 @@
 //! one such as `{stock}:A-1`. The hash tag puts them all into one slot of a cluster.
 //!
 //! A request that needs a check is a Lua script. Its `KEYS` are those that the cell uses, in the order above. `ARGV[1]`
-//! is the new value or the change, and `ARGV[2]` is the client's version or fencing token. The reply is an array that
+//! is the new value or the change, and the further arguments belong to the guard. The reply is an array that
 //! starts with `ok`, `repeated`, `rejected` or `sold-out`.
 
 use std::sync::Arc;
 
+use locklab_guards::{Lua, Parameter, Value};
 use locklab_history::wire::{Command, Reply};
 use locklab_history::{Access, Guard, ResourceKind};
 
+use crate::redis_command::{Argument, RedisCommand, Verb};
 use crate::{Answer, CellSpec, KeyUse, Reading, ResourceRequest, initial_value};
 
 /// Returns the command that stores the cell's initial value.
@@ -20,21 +22,30 @@ pub fn setup_command(spec: &CellSpec) -> Command {
 }
 
 /// Returns the command for a read or an update.
-pub fn command(spec: &CellSpec, request: &ResourceRequest) -> Command {
-    let keys = keys(spec, request);
-    if needs_script(spec, request) {
-        let head = ["EVAL".to_owned(), script(spec, request, keys.len()), keys.len().to_string()];
-        return Command::new(head.iter().chain(&keys).chain(&arguments(spec, request)).map(String::as_str));
-    }
-    match (request.access, &keys[..]) {
-        (Access::Read, [cell]) => Command::new(["GET", cell]),
-        (Access::Read, _) => Command::new(["MGET"].into_iter().chain(keys.iter().map(String::as_str))),
-        (_, [cell, key]) => Command::new(["MSET", cell, &request.value, key, "done"]),
-        _ => Command::new(["SET", &spec.name, &request.value]),
-    }
+pub fn command_for(spec: &CellSpec, request: &ResourceRequest) -> RedisCommand {
+    let mut arguments = Vec::from_iter(keys(spec, request).into_iter().map(Argument::Word));
+    let key_count = arguments.len();
+    let verb = if needs_script(spec, request) {
+        let guard = spec.guard.lua(&spec.guard_request(request));
+        let script = script(spec, request, &guard, key_count);
+        arguments.push(value_argument(spec, request));
+        arguments.extend(guard.arguments.into_iter().map(Argument::Parameter));
+        Verb::Eval { script, key_count }
+    } else if request.access == Access::Read {
+        Verb::Plain(if key_count == 1 { "GET" } else { "MGET" })
+    } else if spec.keys == KeyUse::Ignored {
+        arguments.push(value_argument(spec, request));
+        Verb::Plain("SET")
+    } else {
+        // MSET stock 4 {stock}:A-1 done
+        arguments.insert(1, value_argument(spec, request));
+        arguments.push(Argument::Word("done".to_owned()));
+        Verb::Plain("MSET")
+    };
+    RedisCommand { verb, arguments }
 }
 
-/// Interprets the reply to [`command`].
+/// Interprets the reply to [`command_for`].
 pub fn answer(spec: &CellSpec, request: &ResourceRequest, reply: &Reply) -> Answer {
     let values = match reply {
         Reply::Error(error) => return Answer::Failed(error.as_str().into()),
@@ -43,12 +54,12 @@ pub fn answer(spec: &CellSpec, request: &ResourceRequest, reply: &Reply) -> Answ
     };
     if !needs_script(spec, request) {
         let written = Reading { value: request.value.clone(), ..Reading::default() };
-        return Answer::Accepted(if request.access == Access::Read { reading(spec, values) } else { written });
+        return Answer::Accepted(if request.access == Access::Read { reading(spec, request, values) } else { written });
     }
     let rest = values.get(1..).unwrap_or_default();
     match values.first().and_then(Reply::text).as_deref() {
-        Some("ok") => Answer::Accepted(reading(spec, rest)),
-        Some("repeated") => Answer::Repeated(reading(spec, rest)),
+        Some("ok") => Answer::Accepted(reading(spec, request, rest)),
+        Some("repeated") => Answer::Repeated(reading(spec, request, rest)),
         Some("rejected") => Answer::Rejected(rest.first().and_then(Reply::text).map_or(request.key.clone(), Arc::from)),
         Some("sold-out") => Answer::SoldOut,
         _ => Answer::Failed(reply.to_string().into()),
@@ -56,58 +67,66 @@ pub fn answer(spec: &CellSpec, request: &ResourceRequest, reply: &Reply) -> Answ
 }
 
 fn keys(spec: &CellSpec, request: &ResourceRequest) -> Vec<String> {
-    let suffixes = spec.stamp_name().into_iter().chain((spec.keys != KeyUse::Ignored).then_some(&*request.key));
+    let stamp = spec.stamp().map(|stamp| stamp.name);
+    let suffixes = stamp.into_iter().chain((spec.keys != KeyUse::Ignored).then_some(&*request.key));
     [spec.name.to_string()].into_iter().chain(suffixes.map(|suffix| format!("{{{}}}:{suffix}", spec.name))).collect()
 }
 
 /// Interprets the values of the first [`keys`].
-fn reading(spec: &CellSpec, values: &[Reply]) -> Reading {
+fn reading(spec: &CellSpec, request: &ResourceRequest, values: &[Reply]) -> Reading {
     let mut values = values.iter().map(Reply::text);
     let value = spec.value_or_empty(values.next().flatten());
-    let stamp = spec.stamp_name().and_then(|_| values.next()??.parse().ok()).unwrap_or(0);
-    Reading { value, stamp, is_recorded: values.next().flatten().is_some() }
+    let stamp = if spec.stamp().is_some() { values.next().flatten() } else { None };
+    let is_recorded = values.next().flatten().is_some();
+    Reading { is_recorded, ..spec.reading(request, value, &spec.stamp_from(stamp.as_deref())) }
 }
 
 fn needs_script(spec: &CellSpec, request: &ResourceRequest) -> bool {
     match request.access {
-        Access::Read => spec.read_token(request).is_some(),
+        Access::Read => spec.is_guarded_read(request),
         access => access == Access::Atomic || spec.guard != Guard::None || spec.keys == KeyUse::Idempotent,
     }
 }
 
-fn arguments(spec: &CellSpec, request: &ResourceRequest) -> Vec<String> {
-    let is_addition = request.access == Access::Atomic && spec.kind != ResourceKind::Register;
-    let value = if is_addition { request.amount.to_string() } else { request.value.to_string() };
-    let stamp = match spec.guard {
-        // Without a token, the request is older than any other.
-        Guard::Fencing => Some(request.fencing_token().map_or("-1".to_owned(), |token| token.to_string())),
-        Guard::Version => request.base.as_ref().map(|base| base.stamp.to_string()),
-        Guard::None | Guard::Timestamp | Guard::UniqueKey | Guard::StateMachine => None,
-    };
-    [value].into_iter().chain(stamp).collect()
+/// Returns the new value or, for an atomic update of a number, the change.
+fn value_argument(spec: &CellSpec, request: &ResourceRequest) -> Argument {
+    match (request.access, spec.kind) {
+        (Access::Atomic, ResourceKind::Stock) => Argument::Word("-1".to_owned()),
+        (Access::Atomic, ResourceKind::Job) => Argument::Word("1".to_owned()),
+        (Access::Atomic, ResourceKind::Ledger) => {
+            Argument::Parameter(Parameter::new("amount", Value::Integer(request.amount)))
+        }
+        _ => Argument::Parameter(Parameter::new("value", Value::Text(request.value.clone()))),
+    }
 }
 
-fn script(spec: &CellSpec, request: &ResourceRequest, key_count: usize) -> String {
-    let has_stamp = spec.stamp_name().is_some();
-    let read_stamp = if has_stamp { "local stamp = redis.call('GET', KEYS[2]) or '0'\n" } else { "" };
-    let store_stamp = if has_stamp { "redis.call('SET', KEYS[2], stamp)\n" } else { "" };
-    let guard = guard_lines(spec, request);
+/// Returns a script that reads the cell, makes every check, and only then stores anything.
+fn script(spec: &CellSpec, request: &ResourceRequest, guard: &Lua, key_count: usize) -> String {
+    let (read_stamp, store_stamp, result) = match spec.stamp() {
+        Some(stamp) => (
+            format!("local stamp = redis.call('GET', KEYS[2]) or '{}'\n", stamp.initial),
+            "redis.call('SET', KEYS[2], stamp)\n",
+            "value, stamp",
+        ),
+        None => (String::new(), "", "value"),
+    };
+    let check_guard: String = guard.lines.iter().flat_map(|line| [*line, "\n"]).collect();
     if request.access == Access::Read {
-        return format!("{read_stamp}{guard}{store_stamp}return {{'ok', unpack(redis.call('MGET', unpack(KEYS)))}}\n");
+        let reply = "return {'ok', unpack(redis.call('MGET', unpack(KEYS)))}\n";
+        return [&*read_stamp, &check_guard, store_stamp, reply].concat();
     }
-    let result = if has_stamp { "value, stamp" } else { "value" };
-    let if_recorded = |reply: &str| format!("if redis.call('GET', KEYS[{key_count}]) then return {{{reply}}} end\n");
+    let key = format!("KEYS[{key_count}]");
     let check_key = match spec.keys {
-        KeyUse::Idempotent => if_recorded(&format!("'repeated', {result}")),
-        KeyUse::Unique => if_recorded("'rejected'"),
+        KeyUse::Idempotent => format!("if redis.call('GET', {key}) then return {{'repeated', {result}}} end\n"),
+        KeyUse::Unique => format!("if redis.call('GET', {key}) then return {{'rejected'}} end\n"),
         KeyUse::Ignored | KeyUse::Recorded => String::new(),
     };
-    let store_key = format!("redis.call('SET', KEYS[{key_count}], 'done')\n");
+    let store_key = format!("redis.call('SET', {key}, 'done')\n");
     let lines: [&str; _] = [
         &format!("local value = redis.call('GET', KEYS[1]) or '{}'\n", initial_value(spec.kind, 0)),
-        read_stamp,
+        &read_stamp,
         &check_key,
-        guard,
+        &check_guard,
         value_lines(spec, request),
         "redis.call('SET', KEYS[1], value)\n",
         store_stamp,
@@ -115,22 +134,6 @@ fn script(spec: &CellSpec, request: &ResourceRequest, key_count: usize) -> Strin
         &format!("return {{'ok', {result}}}\n"),
     ];
     lines.concat()
-}
-
-/// Returns the Lua that checks the guard and computes the new `stamp`.
-fn guard_lines(spec: &CellSpec, request: &ResourceRequest) -> &'static str {
-    match spec.guard {
-        Guard::Fencing => {
-            "if tonumber(ARGV[2]) < tonumber(stamp) then return {'rejected', stamp} end\nstamp = ARGV[2]\n"
-        }
-        Guard::Version if request.base.is_some() => {
-            "if ARGV[2] ~= stamp then return {'rejected', stamp} end\nstamp = string.format('%d', stamp + 1)\n"
-        }
-        Guard::Version => "stamp = string.format('%d', stamp + 1)\n",
-        Guard::StateMachine => "if stamp == 'done' then return {'rejected', stamp} end\nstamp = 'done'\n",
-        Guard::None | Guard::UniqueKey => "",
-        Guard::Timestamp => unreachable!("a valid scenario has the timestamp guard only in a database"),
-    }
 }
 
 /// Returns the Lua that computes the new `value`.

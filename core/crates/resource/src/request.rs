@@ -25,9 +25,9 @@ pub struct ResourceRequest {
     pub base: Option<KnownCell>,
     /// The new value of a write. For an atomic update of a register, the name to append.
     pub value: Arc<str>,
-    /// The change that an atomic update makes to a number.
+    /// The change that an atomic update makes to a ledger. A stock always falls by one, and a job's count rises by one.
     pub amount: i64,
-    /// The client's wall clock in milliseconds under the timestamp guard, and otherwise 0.
+    /// The client's wall clock in milliseconds if the guard uses it, and otherwise 0.
     pub now_ms: i64,
     /// Whether a read locks its row.
     pub for_update: bool,
@@ -40,14 +40,6 @@ impl ResourceRequest {
     pub fn effect(&self, client: ClientId, request: RequestId, outcome: Outcome) -> Effect {
         let ResourceRequest { hold, cell, access, id, ref token, .. } = *self;
         Effect { client, hold, request, cell, access, id, token: token.clone(), outcome }
-    }
-
-    /// Returns the token if it is a number. Redis and SQL can compare no other kind.
-    pub(crate) fn fencing_token(&self) -> Option<u64> {
-        match self.token {
-            Some(Token::Fencing(token)) => Some(token),
-            Some(Token::Opaque(_)) | None => None,
-        }
     }
 }
 
@@ -71,7 +63,7 @@ pub enum Answer {
 pub struct Reading {
     /// The value.
     pub value: Arc<str>,
-    /// The *stamp*: what the guard stores beside the value, such as a version column or a modification time.
+    /// The guard's [stamp](locklab_guards::Stamp) if the client's next write needs it, and otherwise 0.
     pub stamp: i64,
     /// Whether a read found the request's key recorded.
     pub is_recorded: bool,

@@ -3,104 +3,108 @@
 //! Each resource is a table with one row per cell. The guard is part of the WHERE clause, so the check and the update
 //! are atomic. Recorded keys are the rows of a second table, such as `ledger_keys`.
 
-use locklab_history::wire::Command;
-use locklab_history::{Access, Guard, ResourceKind};
+use std::sync::Arc;
 
-use crate::{CellSpec, KeyUse, ResourceRequest, initial_value};
+use locklab_guards::sql::{Assignment, Clauses, Comparison, Condition, Expression};
+use locklab_guards::{Parameter, Value};
+use locklab_history::wire::Command;
+use locklab_history::{Access, ResourceKind};
+
+use crate::statement::{Column, Row, Statement};
+use crate::{CellSpec, KeyUse, ResourceRequest};
+
+/// The column with the data.
+const VALUE: &str = "value";
 
 /// Returns the statements that create the tables and rows of these cells, which must be grouped by table.
 pub fn setup_commands<'a>(specs: impl Iterator<Item = &'a CellSpec>) -> Vec<Command> {
     let mut statements = Vec::new();
     let mut previous_table = None;
     for spec in specs {
-        let CellSpec { table, name, .. } = spec;
-        if previous_table.replace(table) != Some(table) {
+        if previous_table.replace(&spec.table) != Some(&spec.table) {
             statements.extend(create_tables(spec));
         }
-        let value = literal(spec, &initial_value(spec.kind, spec.initial));
-        statements.push(format!("INSERT INTO {table} (id, value) VALUES ('{name}', {value})"));
+        statements.push(Statement::Insert { row: row(spec), value: spec.initial_state().value });
     }
-    statements.iter().map(|statement| Command::sql(statement)).collect()
+    statements.iter().map(Statement::command).collect()
 }
 
 /// Returns the statement that reads only the cell's value.
 pub fn select_value(spec: &CellSpec) -> Command {
-    Command::sql(&format!("SELECT value FROM {} WHERE id = '{}'", spec.table, spec.name))
+    Statement::Select { row: row(spec), columns: vec![VALUE], for_update: false }.command()
 }
 
 /// Returns the statement that does the work of a request. A [`Procedure`](crate::Procedure) may add others around it.
-pub fn command(spec: &CellSpec, request: &ResourceRequest) -> Command {
-    let CellSpec { table, name, .. } = spec;
-    Command::sql(&match request.access {
-        Access::Begin => "BEGIN".to_owned(),
-        Access::Commit => "COMMIT".to_owned(),
-        Access::Rollback => "ROLLBACK".to_owned(),
-        Access::Read => match spec.read_token(request) {
-            Some(token) => {
-                format!("UPDATE {table} SET fence = {token} WHERE id = '{name}' AND fence <= {token} RETURNING value")
-            }
-            None => select(spec, request.for_update),
-        },
+pub(crate) fn statement(spec: &CellSpec, request: &ResourceRequest) -> Statement {
+    match request.access {
+        Access::Begin => Statement::Begin,
+        Access::Commit => Statement::Commit,
+        Access::Rollback => Statement::Rollback,
+        Access::Read if spec.is_guarded_read(request) => {
+            let Clauses { assignments, conditions } = spec.guard.sql(&spec.guard_request(request));
+            Statement::Update { row: row(spec), assignments, conditions, returning: vec![VALUE] }
+        }
+        Access::Read => select(spec, request.for_update),
         Access::Write | Access::Atomic | Access::Replace => update(spec, request),
         Access::Call => unreachable!("a call goes to the third party"),
-    })
-}
-
-/// Returns the statement that reads the value and the stamp.
-pub(crate) fn select(spec: &CellSpec, for_update: bool) -> String {
-    let locking = if for_update { " FOR UPDATE" } else { "" };
-    format!("SELECT {} FROM {} WHERE id = '{}'{locking}", columns(spec), spec.table, spec.name)
-}
-
-pub(crate) fn create_tables(spec: &CellSpec) -> Vec<String> {
-    let value_type = if spec.kind == ResourceKind::Register { "text" } else { "bigint" };
-    let stamp_type = if spec.guard == Guard::StateMachine { "text DEFAULT 'new'" } else { "bigint DEFAULT 0" };
-    let stamp = spec.stamp_name().map(|name| format!(", {name} {stamp_type}")).unwrap_or_default();
-    let table = &spec.table;
-    let keys = (spec.keys != KeyUse::Ignored).then(|| format!("CREATE TABLE {table}_keys (id text PRIMARY KEY)"));
-    [format!("CREATE TABLE {table} (id text PRIMARY KEY, value {value_type}{stamp})")].into_iter().chain(keys).collect()
-}
-
-fn update(spec: &CellSpec, request: &ResourceRequest) -> String {
-    let CellSpec { table, name, .. } = spec;
-    let is_atomic = request.access == Access::Atomic;
-    let value = match spec.kind {
-        _ if !is_atomic => literal(spec, &request.value),
-        ResourceKind::Register => format!("trim(value || ' {}')", request.value),
-        _ if request.amount < 0 => format!("value - {}", request.amount.unsigned_abs()),
-        _ => format!("value + {}", request.amount),
-    };
-    let in_stock = if is_atomic && spec.kind == ResourceKind::Stock { " AND value >= 1" } else { "" };
-    let (assignment, condition) = guard_clauses(spec, request);
-    let returning = if is_atomic { format!(" RETURNING {}", columns(spec)) } else { String::new() };
-    format!("UPDATE {table} SET value = {value}{assignment} WHERE id = '{name}'{in_stock}{condition}{returning}")
-}
-
-/// Returns the assignment and the condition that the guard adds to an UPDATE.
-fn guard_clauses(spec: &CellSpec, request: &ResourceRequest) -> (String, String) {
-    match spec.guard {
-        Guard::Version => {
-            let condition = request.base.as_ref().map(|base| format!(" AND version = {}", base.stamp));
-            (", version = version + 1".into(), condition.unwrap_or_default())
-        }
-        Guard::Timestamp => {
-            let condition = spec.unchanged_since_ms(request).map(|limit| format!(" AND changed_ms <= {limit}"));
-            (format!(", changed_ms = {}", request.now_ms), condition.unwrap_or_default())
-        }
-        Guard::Fencing => match request.fencing_token() {
-            Some(token) => (format!(", fence = {token}"), format!(" AND fence <= {token}")),
-            // A write without a token must be rejected, so use a condition that never matches.
-            None => (String::new(), " AND fence < 0".into()),
-        },
-        Guard::StateMachine => (", state = 'done'".into(), " AND state = 'new'".into()),
-        Guard::None | Guard::UniqueKey => (String::new(), String::new()),
     }
 }
 
-fn columns(spec: &CellSpec) -> String {
-    spec.stamp_name().map_or("value".to_owned(), |stamp| format!("value, {stamp}"))
+/// Returns the statement that reads the value and the stamp.
+pub(crate) fn select(spec: &CellSpec, for_update: bool) -> Statement {
+    Statement::Select { row: row(spec), columns: columns(spec), for_update }
 }
 
-fn literal(spec: &CellSpec, value: &str) -> String {
-    if spec.kind == ResourceKind::Register { format!("'{value}'") } else { value.to_owned() }
+/// Returns the row that records the key of a request.
+pub(crate) fn key_row(spec: &CellSpec, request: &ResourceRequest) -> Row {
+    let key = Value::Text(format!("{}:{}", spec.name, request.key).into());
+    Row { table: key_table(spec), id: Parameter::new("key", key).into() }
+}
+
+pub(crate) fn create_tables(spec: &CellSpec) -> Vec<Statement> {
+    let mut columns = vec![Column { name: VALUE, initial: spec.initial_state().value, has_default: false }];
+    columns.extend(spec.stamp().map(|stamp| Column { name: stamp.name, initial: stamp.initial, has_default: true }));
+    let mut statements = vec![Statement::CreateTable { table: spec.table.clone(), columns }];
+    if spec.keys != KeyUse::Ignored {
+        statements.push(Statement::CreateTable { table: key_table(spec), columns: Vec::new() });
+    }
+    statements
+}
+
+fn update(spec: &CellSpec, request: &ResourceRequest) -> Statement {
+    let is_atomic = request.access == Access::Atomic;
+    let Clauses { mut assignments, mut conditions } = spec.guard.sql(&spec.guard_request(request));
+    assignments.insert(0, Assignment::new(VALUE, new_value(spec, request)));
+    if is_atomic && spec.kind == ResourceKind::Stock {
+        conditions.insert(0, Condition::new(VALUE, Comparison::AtLeast, Value::Integer(1)));
+    }
+    let returning = if is_atomic { columns(spec) } else { Vec::new() };
+    Statement::Update { row: row(spec), assignments, conditions, returning }
+}
+
+fn new_value(spec: &CellSpec, request: &ResourceRequest) -> Expression {
+    let value = Parameter::new("value", spec.typed(&request.value));
+    if request.access != Access::Atomic {
+        return value.into();
+    }
+    let amount = Parameter::new("amount", Value::Integer(request.amount.saturating_abs()));
+    match spec.kind {
+        ResourceKind::Register => Expression::AppendWord(VALUE, Box::new(value.into())),
+        ResourceKind::Stock => Expression::Minus(VALUE, Box::new(Value::Integer(1).into())),
+        ResourceKind::Job => Expression::increment(VALUE),
+        ResourceKind::Ledger if request.amount < 0 => Expression::Minus(VALUE, Box::new(amount.into())),
+        ResourceKind::Ledger => Expression::Plus(VALUE, Box::new(amount.into())),
+    }
+}
+
+fn row(spec: &CellSpec) -> Row {
+    Row { table: spec.table.clone(), id: Parameter::new("id", Value::Text(spec.name.clone())).into() }
+}
+
+fn key_table(spec: &CellSpec) -> Arc<str> {
+    format!("{}_keys", spec.table).into()
+}
+
+fn columns(spec: &CellSpec) -> Vec<&'static str> {
+    [VALUE].into_iter().chain(spec.stamp().map(|stamp| stamp.name)).collect()
 }

@@ -3,7 +3,8 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use locklab_history::{Access, CellId, EffectId, Guard, Token};
+use locklab_guards::{Decision, Stored, Value};
+use locklab_history::{Access, CellId, EffectId};
 
 use crate::{Answer, CellSpec, KeyUse, Reading, ResourceRequest, initial_value, is_sold_out, next_value};
 
@@ -16,20 +17,17 @@ pub struct Standalone {
     calls: Option<BTreeSet<EffectId>>,
 }
 
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Cell {
     value: Arc<str>,
-    /// The modification time under the timestamp guard, and otherwise the number of updates.
-    stamp: i64,
-    max_token: Option<Token>,
+    stamp: Value,
     keys: BTreeSet<Arc<str>>,
 }
 
 impl Standalone {
     /// Creates the initial state.
     pub fn new(specs: &[CellSpec], calls_are_idempotent: bool) -> Standalone {
-        let cell = |spec: &CellSpec| Cell { value: initial_value(spec.kind, spec.initial), ..Cell::default() };
-        Standalone { cells: specs.iter().map(cell).collect(), calls: calls_are_idempotent.then(BTreeSet::new) }
+        Standalone { cells: specs.iter().map(Cell::new).collect(), calls: calls_are_idempotent.then(BTreeSet::new) }
     }
 
     /// Returns the current value of a cell.
@@ -53,67 +51,56 @@ impl Standalone {
 }
 
 impl Cell {
-    fn read(&mut self, spec: &CellSpec, request: &ResourceRequest) -> Answer {
-        if spec.guard == Guard::Fencing
-            && spec.fence_reads
-            && let Some(conflict) = self.fence(request.token.as_ref())
-        {
-            return Answer::Rejected(conflict);
-        }
-        Answer::Accepted(Reading { is_recorded: self.keys.contains(&request.key), ..self.reading() })
+    fn new(spec: &CellSpec) -> Cell {
+        Cell { value: initial_value(spec.kind, spec.initial), stamp: spec.initial_state().stamp, keys: BTreeSet::new() }
     }
 
+    fn read(&mut self, spec: &CellSpec, request: &ResourceRequest) -> Answer {
+        if spec.is_guarded_read(request) {
+            match self.check_guard(spec, request) {
+                Ok(stamp) => self.stamp = stamp,
+                Err(rejection) => return rejection,
+            }
+        }
+        Answer::Accepted(Reading { is_recorded: self.keys.contains(&request.key), ..self.reading(spec, request) })
+    }
+
+    /// Checks the key, the guard and the stock, in that order. An update that fails one of them changes nothing.
     fn update(&mut self, spec: &CellSpec, request: &ResourceRequest) -> Answer {
         if self.keys.contains(&request.key) {
             match spec.keys {
-                KeyUse::Idempotent => return Answer::Repeated(self.reading()),
+                KeyUse::Idempotent => return Answer::Repeated(self.reading(spec, request)),
                 KeyUse::Unique => return Answer::Rejected(request.key.clone()),
                 KeyUse::Ignored | KeyUse::Recorded => {}
             }
         }
-        if let Some(conflict) = self.check_guard(spec, request) {
-            return Answer::Rejected(conflict);
-        }
+        let stamp = match self.check_guard(spec, request) {
+            Ok(stamp) => stamp,
+            Err(rejection) => return rejection,
+        };
         self.value = match request.access {
             Access::Atomic if is_sold_out(spec.kind, &self.value) => return Answer::SoldOut,
             Access::Atomic => next_value(spec.kind, &self.value, &request.value, request.amount),
             _ => request.value.clone(),
         };
-        self.stamp = if spec.guard == Guard::Timestamp { request.now_ms } else { self.stamp + 1 };
+        self.stamp = stamp;
         if spec.keys != KeyUse::Ignored {
             self.keys.insert(request.key.clone());
         }
-        Answer::Accepted(self.reading())
+        Answer::Accepted(self.reading(spec, request))
     }
 
-    /// Returns the conflicting value if the guard rejects the update.
-    fn check_guard(&mut self, spec: &CellSpec, request: &ResourceRequest) -> Option<Arc<str>> {
-        match spec.guard {
-            Guard::None | Guard::UniqueKey => None,
-            Guard::Fencing => self.fence(request.token.as_ref()),
-            Guard::Timestamp => (self.stamp > spec.unchanged_since_ms(request)?).then(|| self.stamp.to_string().into()),
-            Guard::Version => (self.stamp != request.base.as_ref()?.stamp).then(|| self.stamp.to_string().into()),
-            // The only transition is from new to done, so only the first update is valid.
-            Guard::StateMachine => (self.stamp > 0).then(|| Arc::from("done")),
+    /// Returns the stamp that the request stores if it succeeds, or else its rejection.
+    fn check_guard(&self, spec: &CellSpec, request: &ResourceRequest) -> Result<Value, Answer> {
+        let stored = Stored { value: spec.typed(&self.value), stamp: self.stamp.clone() };
+        match spec.guard.check(&stored, &spec.guard_request(request)) {
+            Decision::Accept => Ok(stored.stamp),
+            Decision::AcceptAndStamp(stamp) => Ok(stamp),
+            Decision::Reject => Err(Answer::Rejected(spec.conflict(&stored))),
         }
     }
 
-    /// Stores a fencing token as the highest seen. If the token is missing or too low, returns the conflict instead.
-    fn fence(&mut self, token: Option<&Token>) -> Option<Arc<str>> {
-        match (&self.max_token, token) {
-            (_, None) => Some(Arc::from("no token")),
-            (Some(max_token), Some(token)) if token < max_token => Some(match max_token {
-                Token::Fencing(number) => Arc::from(number.to_string()),
-                Token::Opaque(text) => text.clone(),
-            }),
-            (_, Some(token)) => {
-                self.max_token = Some(token.clone());
-                None
-            }
-        }
-    }
-
-    fn reading(&self) -> Reading {
-        Reading { value: self.value.clone(), stamp: self.stamp, is_recorded: false }
+    fn reading(&self, spec: &CellSpec, request: &ResourceRequest) -> Reading {
+        spec.reading(request, self.value.clone(), &self.stamp)
     }
 }

@@ -1,18 +1,12 @@
 //! The SQL and Lua of a request, with placeholders in place of its values.
 //!
-//! They come from the functions that runs use, so a report cannot show other code than was tested.
+//! They are the statements and commands that a run builds for such a request, rendered for a reader.
 
-use locklab_history::time::Span;
-use locklab_history::wire::{Command, Reply};
-use locklab_history::{Access, CellId, ResourceKind, Token};
+use locklab_guards::{Parameter, Rendering, TokenType};
+use locklab_history::wire::Reply;
+use locklab_history::{Access, CellId, Token};
 
-use crate::{CellSpec, KnownCell, Procedure, ResourceRequest, ResourceStore, redis, sql};
-
-/// Numbers that occur in no statement by themselves, and so can stand for a placeholder.
-const STAMP: i64 = 700_001;
-const TOKEN: i64 = 700_002;
-const AMOUNT: i64 = 700_003;
-const NOW: i64 = 700_004;
+use crate::{CellSpec, KnownCell, Procedure, RedisCommand, ResourceRequest, ResourceStore, Statement, redis, sql};
 
 /// The kind of a request, without its values.
 #[derive(Clone, Copy, Debug)]
@@ -29,61 +23,86 @@ pub struct Template<'a> {
 
 impl Template<'_> {
     /// Returns the statements that a successful request executes, or its Redis command.
-    pub fn code(&self) -> String {
-        let code = if self.spec.store == ResourceStore::Redis { self.redis_command() } else { self.statements() };
-        let stamp = format!(":{}", self.spec.stamp_name().unwrap_or_default());
-        let numbers = [(STAMP, &*stamp), (TOKEN, ":token"), (AMOUNT, ":amount"), (NOW, ":now_ms")];
-        numbers.iter().fold(code, |code, (number, name)| code.replace(&number.to_string(), name))
+    pub fn code(&self) -> Code {
+        match self.spec.store {
+            ResourceStore::Redis => Code::Redis(redis::command_for(self.spec, &self.example())),
+            ResourceStore::Database | ResourceStore::Separate => Code::Sql(self.statements()),
+        }
     }
 
-    /// Returns the statements that create the tables of a cell in SQL.
+    /// Returns the statements that create the tables of a cell in SQL, one on each line.
     pub fn schema(spec: &CellSpec) -> String {
-        sql::create_tables(spec).join(";\n") + ";"
+        Code::Sql(sql::create_tables(spec)).listing().trim_end().to_owned()
     }
 
-    fn statements(&self) -> String {
-        let spec = CellSpec { name: ":id".into(), resolution: Span::from_millis(1), ..self.spec.clone() };
-        let request = self.request(":key");
-        let mut procedure = Procedure::new(&spec, &request, self.in_transaction, /* may_block */ false);
-        let mut code = String::new();
+    fn statements(&self) -> Vec<Statement> {
+        let (request, one_row) = (self.example(), Reply::Integer(1));
+        let mut procedure = Procedure::new(self.spec, &request, self.in_transaction, /* may_block */ false);
+        let mut statements = Vec::new();
         loop {
-            code += &format!("{};\n", words(&procedure.statement(&spec, &request)).join(" "));
-            if procedure.on_reply(&spec, &request, &Reply::Integer(1)).is_some() {
-                return code.replace("':id::key'", ":key").replace("':id'", ":id").replace("':value'", ":value");
+            statements.push(procedure.statement(self.spec, &request));
+            if procedure.on_reply(self.spec, &request, &one_row).is_some() {
+                return statements;
             }
         }
     }
 
-    fn redis_command(&self) -> String {
-        match &words(&redis::command(self.spec, &self.request("KEY")))[..] {
-            ["EVAL", script, rest @ ..] => format!("-- EVAL script {}\n{script}", rest.join(" ")),
-            words => words.join(" "),
-        }
-    }
-
-    fn request(&self, key: &str) -> ResourceRequest {
-        let base = KnownCell { value: "".into(), version: 0, stamp: STAMP, is_recorded: false };
+    /// Returns one request of this kind. Of its values, a listing shows only the key, as part of a Redis key.
+    fn example(&self) -> ResourceRequest {
+        let base = KnownCell { value: "0".into(), version: 0, stamp: 0, is_recorded: false };
         ResourceRequest {
             hold: 1,
             cell: CellId(0),
             access: self.access,
             id: None,
-            key: key.into(),
-            token: Some(Token::Fencing(TOKEN as u64)),
+            key: "KEY".into(),
+            token: Some(match self.spec.tokens {
+                TokenType::Integer => Token::Fencing(1),
+                TokenType::Text => Token::Opaque("A-1".into()),
+            }),
             base: (self.access == Access::Write).then_some(base),
-            value: ":value".into(),
-            amount: match self.spec.kind {
-                ResourceKind::Stock => -1,
-                ResourceKind::Job => 1,
-                ResourceKind::Ledger | ResourceKind::Register => AMOUNT,
-            },
-            now_ms: NOW,
+            value: "1".into(),
+            amount: 1,
+            now_ms: 0,
             for_update: self.for_update,
             in_transaction: self.in_transaction,
         }
     }
 }
 
-fn words(command: &Command) -> Vec<&str> {
-    (0..).map_while(|index| command.arg(index)).collect()
+/// What a client sends for one request.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Code {
+    /// Statements, in order.
+    Sql(Vec<Statement>),
+    /// One command.
+    Redis(RedisCommand),
+}
+
+impl Code {
+    /// Returns the code for a reader, with placeholders.
+    pub fn listing(&self) -> String {
+        match self {
+            Code::Sql(statements) => {
+                statements.iter().map(|statement| statement.render(Rendering::Placeholders) + ";\n").collect()
+            }
+            Code::Redis(command) => command.listing(),
+        }
+    }
+
+    /// Returns the SQL statements, of which a Redis command has none.
+    pub fn statements(&self) -> &[Statement] {
+        match self {
+            Code::Sql(statements) => statements,
+            Code::Redis(_) => &[],
+        }
+    }
+
+    /// Returns the parameters, once for each use.
+    pub fn parameters(&self) -> Vec<&Parameter> {
+        match self {
+            Code::Sql(statements) => statements.iter().flat_map(Statement::parameters).collect(),
+            Code::Redis(command) => command.parameters(),
+        }
+    }
 }

@@ -5,7 +5,7 @@
 use std::sync::Arc;
 
 use litemap::LiteMap;
-use locklab_history::wire::{ClientId, Command, Reply, RequestId};
+use locklab_history::wire::{ClientId, Reply, RequestId};
 use locklab_history::{Access, CellId, Effect, Machine, Outcome, StoredValue, VersionedValue};
 
 use crate::{Answer, CellSpec, ResourceRequest, ResourceResponse, ResourceStore, initial_value};
@@ -136,7 +136,8 @@ impl Versions {
     }
 
     /// Follows a client's transaction. This needs every statement that the data's database completes, even the lock's.
-    pub fn on_statement(&mut self, server: Machine, client: ClientId, command: &Command, reply: &Reply) {
+    /// The first [plain read](crate::Statement::is_plain_read) takes the transaction's snapshot.
+    pub fn on_statement(&mut self, server: Machine, client: ClientId, is_plain_read: bool, reply: &Reply) {
         let is_error = matches!(reply, Reply::Error(_));
         // A failed transaction accepts no further statement, so after a success it is over, or its session is.
         if !is_error && self.transactions.get(&client).is_some_and(|transaction| transaction.has_failed) {
@@ -155,7 +156,7 @@ impl Versions {
                 self.roll_back(client);
                 self.transactions.insert(client, Transaction { has_failed: true, ..Transaction::default() });
             }
-            _ if self.has_repeatable_reads && is_plain_select(command) => {
+            _ if self.has_repeatable_reads && is_plain_read => {
                 if let Some(transaction) = self.transactions.get_mut(&client) {
                     transaction.snapshot.get_or_insert_with(|| self.servers[&server].clone());
                 }
@@ -202,9 +203,4 @@ impl Versions {
     fn store(&mut self, server: Machine, cell: CellId, value: StoredValue) {
         Arc::make_mut(&mut self.servers[&server])[usize::from(cell.0)] = value;
     }
-}
-
-fn is_plain_select(command: &Command) -> bool {
-    let has = |word: &str| command.args().iter().any(|arg| arg.eq_ignore_ascii_case(word.as_bytes()));
-    has("SELECT") && has("FROM") && !has("FOR")
 }

@@ -1,10 +1,10 @@
 //! What a colleague has to write: the steps of a design, their SQL or Lua, and what to do on each answer.
 
 use locklab_application::{Reaction, Redelivery, WorkerPlan};
-use locklab_history::{Access, ClientStep, Guard, ResourceKind};
+use locklab_history::{Access, ClientStep, Guard, Rejects, ResourceKind};
 use locklab_i18n::{Text, tr};
 use locklab_locks::LockSpec;
-use locklab_resource::{CellSpec, KeyUse, ResourceStore, Template};
+use locklab_resource::{CellSpec, Code, KeyUse, ResourceStore, Statement, Template};
 use locklab_scenario::step_names;
 use locklab_servers::database::Engine;
 use locklab_simulator::Plan;
@@ -55,6 +55,7 @@ impl DesignCode {
         let old_plan = Plan::new(&current.scenario, &current.lock).ok()?;
         let plan = Plan::new(&design.scenario, &design.lock).ok()?;
         let mut programs: Vec<Program> = Vec::new();
+        let mut shown = Vec::new();
         for (name, members) in design.scenario.client_groups() {
             let index = members.start;
             let (client, worker) = (&design.scenario.clients[index], &plan.clients[index].worker);
@@ -67,16 +68,17 @@ impl DesignCode {
             match programs.iter_mut().find(|known| known.is_like(&program)) {
                 Some(known) => known.clients.extend(program.clients),
                 None if program.is_changed() || design.writers().any(|writer| writer.name == client.name) => {
-                    programs.push(program)
+                    programs.push(program);
+                    shown.extend((0..worker.steps.len()).filter_map(|step| template(worker, step)));
                 }
                 None => {}
             }
         }
-        let is_used = |word: &str| programs.iter().flat_map(|it| &it.requests).any(|it| it.code.contains(word));
-        let tables = plan.data.cells.iter().filter(|spec| spec.store != ResourceStore::Redis && is_used(&spec.table));
+        let in_sql = plan.data.cells.iter().filter(|spec| spec.store != ResourceStore::Redis);
+        let tables = in_sql.filter(|spec| cells_used(&shown).any(|used| used.table == spec.table));
         let mut schema: Vec<String> = tables.map(Template::schema).collect();
         schema.dedup();
-        Some(DesignCode { schema: schema.join("\n"), notes: notes(&plan, &is_used), programs })
+        Some(DesignCode { schema: schema.join("\n"), notes: notes(&plan, &shown), programs })
     }
 }
 
@@ -114,8 +116,7 @@ fn listing(system: &System, plan: &Plan, index: usize) -> String {
             }
             (_, Some((Access::Read, spec))) if skips(worker, spec) => settings.push("skip_if_done".into()),
             (_, Some((access, spec))) if access.is_update() => {
-                let guard = locklab_compare::Protection::from(spec.guard).name();
-                settings.extend((spec.guard != Guard::None).then(|| format!("guard = {guard}")));
+                settings.extend((spec.guard != Guard::None).then(|| format!("guard = {}", spec.guard.name())));
                 settings.extend((spec.keys == KeyUse::Idempotent).then(|| "idempotency_key".into()));
             }
             _ => {}
@@ -128,31 +129,45 @@ fn listing(system: &System, plan: &Plan, index: usize) -> String {
 
 fn requests(design: &System, worker: &WorkerPlan, names: Vec<String>) -> Vec<RequestCode> {
     let mut requests = Vec::new();
-    let mut in_transaction = worker.transaction_holds_lock;
     for (index, step) in names.into_iter().enumerate() {
         if matches!(worker.steps[index], ClientStep::Lock { .. }) && design.takes_lock() {
             requests.extend(lock_code(design, worker, &step));
         }
-        let Some((access, spec)) = worker.requests.of_step(index) else { continue };
-        let for_update = matches!(worker.steps[index], ClientStep::Read { for_update: true, .. });
-        let template = Template {
-            spec,
-            access,
-            for_update,
-            in_transaction: in_transaction && spec.store == ResourceStore::Database,
-        };
-        let (code, answers) = match access {
-            Access::Call => (String::new(), paragraph([call_answers(design), on_refusal(&worker.steps[..index])])),
-            Access::Read => (template.code(), read_answers(worker, spec)),
-            Access::Write | Access::Replace | Access::Atomic => (template.code(), update_answers(worker, template)),
-            Access::Begin | Access::Commit | Access::Rollback => {
-                in_transaction = access == Access::Begin;
-                (template.code(), if in_transaction { begin_answers(worker) } else { Text::default() })
+        let Some(template) = template(worker, index) else {
+            if worker.steps[index] == ClientStep::Call {
+                let answers = paragraph([call_answers(design), on_refusal(&worker.steps[..index])]);
+                requests.push(RequestCode { step, code: String::new(), answers });
             }
+            continue;
         };
-        requests.push(RequestCode { step, code, answers });
+        let answers = match template.access {
+            Access::Read => read_answers(worker, template.spec),
+            Access::Write | Access::Replace | Access::Atomic => update_answers(worker, template),
+            Access::Begin => begin_answers(worker),
+            Access::Commit | Access::Rollback | Access::Call => Text::default(),
+        };
+        requests.push(RequestCode { step, code: template.code().listing(), answers });
     }
     requests
+}
+
+/// Returns the request that the step with this index sends to a store, if it sends one.
+fn template(worker: &WorkerPlan, index: usize) -> Option<Template<'_>> {
+    let (access, spec) = worker.requests.of_step(index).filter(|(access, _)| *access != Access::Call)?;
+    let last_control =
+        worker.steps[..index].iter().rfind(|step| matches!(step, ClientStep::Begin | ClientStep::Commit));
+    let has_transaction = last_control.map_or(worker.transaction_holds_lock, |step| *step == ClientStep::Begin);
+    Some(Template {
+        spec,
+        access,
+        for_update: matches!(worker.steps[index], ClientStep::Read { for_update: true, .. }),
+        in_transaction: has_transaction && spec.store == ResourceStore::Database,
+    })
+}
+
+/// Iterates over the cells that these requests read or update.
+fn cells_used<'a>(requests: &[Template<'a>]) -> impl Iterator<Item = &'a CellSpec> {
+    requests.iter().filter(|request| !request.access.is_transaction_control()).map(|request| request.spec)
 }
 
 /// Returns the commands of a lock that is new, or that is the transaction of the other steps.
@@ -204,7 +219,7 @@ fn on_refusal(earlier: &[ClientStep]) -> Text {
 
 fn read_answers(worker: &WorkerPlan, spec: &CellSpec) -> Text {
     let mut answers = Vec::new();
-    if spec.guard == Guard::Fencing && spec.fence_reads {
+    if spec.guard.checks_tokens() && spec.fence_reads {
         answers.push(on_rejection(worker, spec, unmatched(spec, "rejected")));
     }
     if skips(worker, spec) {
@@ -235,10 +250,10 @@ fn update_answers(worker: &WorkerPlan, Template { spec, access, in_transaction, 
             "A check for sufficient funds is not modelled. Make it part of this update: `value + :amount >= 0`."
         ));
     }
-    let can_be_rejected = match spec.guard {
-        Guard::Version | Guard::Timestamp => access == Access::Write,
-        Guard::Fencing | Guard::StateMachine => true,
-        Guard::None | Guard::UniqueKey => false,
+    let can_be_rejected = match spec.guard.rejects() {
+        Rejects::Conflicts => access == Access::Write,
+        Rejects::StaleHolders | Rejects::LaterUpdates => true,
+        Rejects::Nothing | Rejects::RepeatedKeys => false,
     };
     if can_sell_out {
         answers.push(tr!("If {answer}: stop, and report \"sold out\".", answer = unmatched(spec, "sold-out")));
@@ -264,12 +279,10 @@ fn unmatched(spec: &CellSpec, reply: &str) -> Text {
 
 fn on_rejection(worker: &WorkerPlan, spec: &CellSpec, answer: Text) -> Text {
     match worker.on_write_rejected {
-        Reaction::Retry
-            if worker.steps.contains(&ClientStep::Begin) && matches!(spec.guard, Guard::Version | Guard::Timestamp) =>
-        {
+        Reaction::Retry if worker.steps.contains(&ClientStep::Begin) && spec.guard.detects_conflicts() => {
             tr!("If {answer}, another client came first: roll back, begin again, and redo the work.", answer)
         }
-        Reaction::Retry if matches!(spec.guard, Guard::Version | Guard::Timestamp) => {
+        Reaction::Retry if spec.guard.detects_conflicts() => {
             tr!("If {answer}, another client came first: read again, and redo the work.", answer)
         }
         Reaction::Retry | Reaction::Stop | Reaction::Unlock => {
@@ -300,33 +313,53 @@ fn on_timeout(worker: &WorkerPlan) -> Text {
     paragraph([reaction].into_iter().chain(redelivery))
 }
 
-/// `is_used` tells whether the code has a word.
-fn notes(plan: &Plan, is_used: &dyn Fn(&str) -> bool) -> Text {
-    let is_mysql = plan.data.engine == Engine::Mysql;
-    let is_separate = plan.data.cells.iter().any(|spec| spec.store == ResourceStore::Separate && is_used(&spec.table));
-    let notes = [
-        (
-            true,
-            tr!("To stop is to skip the remaining steps, roll back any open transaction, and unlock if the steps do."),
-        ),
-        (is_used("BEGIN"), tr!("Give transactions an idle timeout, because a paused client keeps its row locks.")),
-        (
-            is_used("FROM locks"),
-            tr!("Create `locks (name varchar(255) PRIMARY KEY)` with a row for each key first. No row means no lock."),
-        ),
-        (is_used(":version"), tr!("`:version` is the one that was read.")),
-        (is_used(":token"), tr!("`:token` is the lock's fencing token.")),
-        (
-            is_used(":key") || is_used(":KEY"),
-            tr!("The key names one update: the operation's id, such as an order number or a job's date, and the step."),
-        ),
-        (
-            is_mysql,
-            tr!("In MySQL, an id is a `varchar(255)`, and a transaction must begin again to read a newer value."),
-        ),
-        (is_mysql && is_used("ON CONFLICT"), tr!("Write `INSERT IGNORE` for `ON CONFLICT DO NOTHING`.")),
-        (is_mysql && is_used("RETURNING"), tr!("Use the row count and a SELECT for `RETURNING`.")),
-        (is_separate, tr!("The file has no `stored_in`, so the runs used a store that behaves like this SQL.")),
-    ];
-    paragraph(notes.into_iter().filter_map(|(applies, note)| applies.then_some(note)))
+/// Returns what a reader needs to know about the requests that are `shown`.
+fn notes(plan: &Plan, shown: &[Template]) -> Text {
+    let code: Vec<Code> = shown.iter().map(Template::code).collect();
+    let statements: Vec<&Statement> = code.iter().flat_map(Code::statements).collect();
+    let shows_lock = plan.clients.iter().any(|client| client.worker.transaction_holds_lock);
+    let mut notes = vec![tr!(
+        "To stop is to skip the remaining steps, roll back any open transaction, and unlock if the steps do."
+    )];
+    if shows_lock || statements.contains(&&Statement::Begin) {
+        notes.push(tr!("Give transactions an idle timeout, because a paused client keeps its row locks."));
+    }
+    if shows_lock && plan.lock.uses_lock_table() {
+        notes.push(tr!(
+            "Create `locks (name varchar(255) PRIMARY KEY)` with a row for each key first. No row means no lock."
+        ));
+    }
+    for note in code.iter().flat_map(Code::parameters).filter_map(|parameter| parameter.note).map(Text::from) {
+        if !notes.contains(&note) {
+            notes.push(note);
+        }
+    }
+    if cells_used(shown).any(|spec| spec.keys != KeyUse::Ignored) {
+        notes.push(tr!(
+            "The key names one update: the operation's id, such as an order number or a job's date, and the step."
+        ));
+    }
+    if plan.data.engine == Engine::Mysql {
+        notes.extend(mysql_notes(&statements));
+    }
+    if cells_used(shown).any(|spec| spec.store == ResourceStore::Separate) {
+        notes.push(tr!("The file has no `stored_in`, so the runs used a store that behaves like this SQL."));
+    }
+    paragraph(notes)
+}
+
+/// Says how to write these statements for MySQL.
+fn mysql_notes(statements: &[&Statement]) -> Vec<Text> {
+    let mut notes =
+        vec![tr!("In MySQL, an id is a `varchar(255)`, and a transaction must begin again to read a newer value.")];
+    if statements.iter().any(|statement| matches!(statement, Statement::InsertIfAbsent(_))) {
+        notes.push(tr!("Write `INSERT IGNORE` for `ON CONFLICT DO NOTHING`."));
+    }
+    if statements
+        .iter()
+        .any(|statement| matches!(statement, Statement::Update { returning, .. } if !returning.is_empty()))
+    {
+        notes.push(tr!("Use the row count and a SELECT for `RETURNING`."));
+    }
+    notes
 }

@@ -22,6 +22,11 @@ impl Definition {
         self.lines.iter().filter_map(DefinitionLine::verb).any(|verb| verb.eq_ignore_ascii_case(name))
     }
 
+    /// Returns whether a line has this word as an argument of its own, such as the name of a table.
+    pub(crate) fn has_argument(&self, word: &str) -> bool {
+        self.lines.iter().flat_map(|line| &line.args).any(|argument| argument.literal() == Some(word))
+    }
+
     /// Returns whether a writer or a reader may wait for an element of a list or sorted set.
     pub fn uses_blocking_pop(&self) -> bool {
         self.lines.iter().any(DefinitionLine::is_blocking_pop)

@@ -5,6 +5,8 @@ use std::sync::Arc;
 use locklab_history::Machine;
 use locklab_history::wire::{ClientId, Command, Reply};
 use locklab_resource::{Answer, Procedure};
+use locklab_servers::database::Engine;
+use locklab_servers::database::sql::SqlStatement;
 
 use super::{DataRequest, DataResult};
 use crate::queue::Rank;
@@ -64,10 +66,13 @@ impl<B: Backend, S: Sink> World<B, S> {
         Ok(Some((request, result)))
     }
 
-    /// Follows a completed statement, which may begin or end the transaction of the client's updates.
+    /// Follows a completed statement of the lock, which may begin or end the transaction of the client's updates.
     pub(crate) fn follow_statement(&mut self, server: Machine, client: ClientId, command: &Command, reply: &Reply) {
         if self.plan.data.database == Some(server) {
-            self.data.versions_mut().on_statement(server, client, command, reply);
+            // Only MySQL takes snapshots, so no other statement is worth parsing.
+            let is_plain_read = self.plan.data.engine == Engine::Mysql
+                && matches!(SqlStatement::parse(&command.to_string()), Ok(SqlStatement::Select { locking: None, .. }));
+            self.data.versions_mut().on_statement(server, client, is_plain_read, reply);
         }
     }
 
@@ -140,16 +145,16 @@ impl<B: Backend, S: Sink> World<B, S> {
         let spec = &cells[usize::from(request.body.cell.0)];
         let mut executed = Executed::default();
         loop {
-            let statement = Arc::new(procedure.statement(spec, &request.body));
+            let statement = procedure.statement(spec, &request.body);
             let response = match delivered.take() {
                 Some(reply) => ServerResponse::Reply(reply),
-                None => self.execute_statement(host, request.client, &statement, &mut executed)?,
+                None => self.execute_statement(host, request.client, &Arc::new(statement.command()), &mut executed)?,
             };
             let ServerResponse::Reply(reply) = response else {
                 self.data.blocked.push((request.clone(), procedure));
                 return Ok(DataResult { executed: Executed { response, ..executed }, response: None });
             };
-            self.follow_statement(host, request.client, &statement, &reply);
+            self.data.versions_mut().on_statement(host, request.client, statement.is_plain_read(), &reply);
             if !procedure.is_following_up(spec) {
                 executed.response = ServerResponse::Reply(reply.clone());
             }

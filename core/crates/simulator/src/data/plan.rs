@@ -2,8 +2,9 @@
 
 use std::sync::Arc;
 
+use locklab_guards::{Rejects, TokenType};
 use locklab_history::wire::{Command, NodeId, hash_slot};
-use locklab_history::{Access, CellId, ClientStep, Guard, Machine, ResourceKind};
+use locklab_history::{Access, CellId, ClientStep, Machine, ResourceKind};
 use locklab_i18n::tr;
 use locklab_locks::LockSpec;
 use locklab_resource::{CellSpec, KeyUse, ResourceRequest, ResourceStore, redis, sql};
@@ -127,9 +128,9 @@ fn cell_specs(scenario: &Scenario, lock: &LockSpec, index: usize) -> impl Iterat
     let resource = &scenario.resources[index];
     let ResourceSettings { kind, initial, stored_in: store, fence_reads, resolution, .. } = *resource;
     let guard = resource.guard_for(lock);
-    let keys = match guard {
+    let keys = match guard.rejects() {
         _ if resource.idempotency_key => KeyUse::Idempotent,
-        Guard::UniqueKey => KeyUse::Unique,
+        Rejects::RepeatedKeys => KeyUse::Unique,
         _ if kind == ResourceKind::Job && scenario.clients.iter().any(|client| client.skip_if_done) => KeyUse::Recorded,
         _ => KeyUse::Ignored,
     };
@@ -138,6 +139,7 @@ fn cell_specs(scenario: &Scenario, lock: &LockSpec, index: usize) -> impl Iterat
         0 => kind.name().into(),
         earlier => format!("{}_{}", kind.name(), earlier + 1).into(),
     };
+    let tokens = if lock.guarantees.fencing { TokenType::Integer } else { TokenType::Text };
     let names = resource.cells.iter().cloned();
     names.map(move |name| CellSpec {
         name,
@@ -146,7 +148,8 @@ fn cell_specs(scenario: &Scenario, lock: &LockSpec, index: usize) -> impl Iterat
         initial,
         store,
         guard,
-        fence_reads: fence_reads || guard != Guard::Fencing,
+        tokens,
+        fence_reads: fence_reads || !guard.checks_tokens(),
         resolution,
         keys,
     })

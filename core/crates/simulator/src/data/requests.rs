@@ -22,7 +22,11 @@ impl<B: Backend, S: Sink> World<B, S> {
         if let Machine::Node(node) = peer {
             let spec = self.plan.data.spec(body.cell);
             let is_sql = spec.store == ResourceStore::Database;
-            let command = if is_sql { Procedure::main_statement(spec, &body) } else { redis::command(spec, &body) };
+            let command = if is_sql {
+                Procedure::main_statement(spec, &body).command()
+            } else {
+                redis::command_for(spec, &body).command()
+            };
             let message = Message { request: id, phase: Phase::Resource, command: Arc::new(command), data: Some(body) };
             return self.send_command(client, node, None, message);
         }

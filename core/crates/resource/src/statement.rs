@@ -1,0 +1,153 @@
+//! SQL statements as values. One becomes text only when it is sent or printed.
+
+use std::sync::Arc;
+
+use locklab_guards::sql::{Assignment, Condition, Expression, literal};
+use locklab_guards::{Parameter, Rendering, Value};
+use locklab_history::wire::Command;
+
+/// A statement that an application sends.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Statement {
+    /// `BEGIN`
+    Begin,
+    /// `COMMIT`
+    Commit,
+    /// `ROLLBACK`
+    Rollback,
+    /// `CREATE TABLE`, with the primary key `id`.
+    CreateTable {
+        /// The table.
+        table: Arc<str>,
+        /// Its other columns.
+        columns: Vec<Column>,
+    },
+    /// `SELECT`
+    Select {
+        /// The row.
+        row: Row,
+        /// What it returns.
+        columns: Vec<&'static str>,
+        /// Whether it locks the row.
+        for_update: bool,
+    },
+    /// `INSERT`, which fails if the row exists.
+    Insert {
+        /// The row.
+        row: Row,
+        /// Its column `value`.
+        value: Value,
+    },
+    /// `INSERT` of a row that has only its id. It adds no row if that exists.
+    InsertIfAbsent(Row),
+    /// `UPDATE`
+    Update {
+        /// The row.
+        row: Row,
+        /// What it changes.
+        assignments: Vec<Assignment>,
+        /// What else must be true of the row.
+        conditions: Vec<Condition>,
+        /// The columns that it returns. Without any, it returns the number of rows.
+        returning: Vec<&'static str>,
+    },
+    /// `DELETE`
+    Delete(Row),
+}
+
+/// A row, by its primary key.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Row {
+    /// The table.
+    pub table: Arc<str>,
+    /// The value of its column `id`.
+    pub id: Expression,
+}
+
+/// The definition of a column.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Column {
+    /// The name.
+    pub name: &'static str,
+    /// Its first value, which gives its type.
+    pub initial: Value,
+    /// Whether that value is the column's default. Otherwise an INSERT gives it.
+    pub has_default: bool,
+}
+
+impl Statement {
+    /// Returns the command that executes the statement.
+    pub fn command(&self) -> Command {
+        Command::sql(&self.render(Rendering::Values))
+    }
+
+    /// Returns the SQL, in PostgreSQL's dialect and without a semicolon.
+    pub fn render(&self, rendering: Rendering) -> String {
+        match self {
+            Statement::Begin => "BEGIN".to_owned(),
+            Statement::Commit => "COMMIT".to_owned(),
+            Statement::Rollback => "ROLLBACK".to_owned(),
+            Statement::CreateTable { table, columns } => {
+                let columns: String = columns.iter().map(|column| format!(", {}", column.render())).collect();
+                format!("CREATE TABLE {table} (id text PRIMARY KEY{columns})")
+            }
+            Statement::Select { row: Row { table, id }, columns, for_update } => {
+                let locking = if *for_update { " FOR UPDATE" } else { "" };
+                format!("SELECT {} FROM {table} WHERE id = {}{locking}", columns.join(", "), id.render(rendering))
+            }
+            Statement::Insert { row: Row { table, id }, value } => {
+                format!("INSERT INTO {table} (id, value) VALUES ({}, {})", id.render(rendering), literal(value))
+            }
+            Statement::InsertIfAbsent(Row { table, id }) => {
+                format!("INSERT INTO {table} (id) VALUES ({}) ON CONFLICT DO NOTHING", id.render(rendering))
+            }
+            Statement::Update { row: Row { table, id }, assignments, conditions, returning } => {
+                let assignments = Vec::from_iter(assignments.iter().map(|assignment| assignment.render(rendering)));
+                let mut sql =
+                    format!("UPDATE {table} SET {} WHERE id = {}", assignments.join(", "), id.render(rendering));
+                for condition in conditions {
+                    sql += &format!(" AND {}", condition.render(rendering));
+                }
+                if !returning.is_empty() {
+                    sql += &format!(" RETURNING {}", returning.join(", "));
+                }
+                sql
+            }
+            Statement::Delete(Row { table, id }) => format!("DELETE FROM {table} WHERE id = {}", id.render(rendering)),
+        }
+    }
+
+    /// Returns the parameters, once for each use.
+    pub fn parameters(&self) -> Vec<&Parameter> {
+        let mut expressions = Vec::new();
+        match self {
+            Statement::Begin | Statement::Commit | Statement::Rollback | Statement::CreateTable { .. } => {}
+            Statement::Select { row, .. }
+            | Statement::Insert { row, .. }
+            | Statement::InsertIfAbsent(row)
+            | Statement::Delete(row) => expressions.push(&row.id),
+            Statement::Update { row, assignments, conditions, .. } => {
+                expressions.extend(assignments.iter().map(|assignment| &assignment.expression));
+                expressions.push(&row.id);
+                expressions.extend(conditions.iter().map(|condition| &condition.expression));
+            }
+        }
+        expressions.into_iter().filter_map(Expression::parameter).collect()
+    }
+
+    /// Returns whether this is a *plain read*: a SELECT that locks nothing, and so can see a transaction's snapshot.
+    pub fn is_plain_read(&self) -> bool {
+        matches!(self, Statement::Select { for_update: false, .. })
+    }
+}
+
+impl Column {
+    fn render(&self) -> String {
+        let sql_type = match self.initial {
+            Value::Integer(_) => "bigint",
+            Value::Text(_) => "text",
+        };
+        let default = if self.has_default { format!(" DEFAULT {}", literal(&self.initial)) } else { String::new() };
+        format!("{} {sql_type}{default}", self.name)
+    }
+}
