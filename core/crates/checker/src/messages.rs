@@ -163,7 +163,7 @@ impl Report {
     /// Call this only if the data is intact, because it assumes that no accepted write did harm.
     pub fn protection(&self, history: &History) -> Vec<Text> {
         let mut guards = history.header.resources.iter().map(|resource| resource.guard);
-        let only_fences = guards.all(|guard| matches!(guard, Guard::Fencing | Guard::None));
+        let only_fences = guards.all(|guard| guard == Guard::None || guard.checks_tokens());
         let rejected = match (self.metrics.rejected_writes, only_fences) {
             (0, _) => None,
             (n, true) => Some(tr!("{n} stale write rejected" | "{n} stale writes rejected", n)),

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use locklab_history::time::Time;
 use locklab_history::wire::{ClientId, LockId, NodeId, RecordValue};
 use locklab_history::{
-    Access, ActiveLease, CellId, ClientEvent, Effect, EndReason, Event, EventKind, FaultEvent, GrantEvent, Guard,
-    Header, LockEvent, Outcome, Phase,
+    Access, ActiveLease, CellId, ClientEvent, Effect, EndReason, Event, EventKind, FaultEvent, GrantEvent, Header,
+    LockEvent, Outcome, Phase,
 };
 
 use super::dispatch::Monitor;
@@ -67,7 +67,7 @@ impl MetricsCollector {
             keys: header.locks.iter().map(|lock| lock.key.clone()).collect(),
             messages: 0,
             versions: BTreeMap::new(),
-            detects_conflicts: header.cells().map(|(_, resource)| detects_conflicts(resource.guard)).collect(),
+            detects_conflicts: header.cells().map(|(_, resource)| resource.guard.detects_conflicts()).collect(),
             has_grants: header.untracked().is_none(),
             completed: vec![None; header.clients.len()],
             hold_counts: vec![0; header.locks.len()],
@@ -307,12 +307,4 @@ impl MetricsCollector {
 /// Returns whether a hash field, such as `A` or `A:1`, stores the reentrancy count of client `name`.
 fn is_owner_field(field: &str, name: &str) -> bool {
     field.strip_prefix(name).is_some_and(|rest| rest.is_empty() || rest.starts_with([':', '-']))
-}
-
-/// Returns whether `guard` rejects concurrent modifications, as opposed to stale or duplicate requests.
-fn detects_conflicts(guard: Guard) -> bool {
-    match guard {
-        Guard::Version | Guard::Timestamp => true,
-        Guard::None | Guard::Fencing | Guard::UniqueKey | Guard::StateMachine => false,
-    }
 }

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::str::FromStr;
 
-use locklab_history::{Guard, Header, ResourceKind};
+use locklab_history::{Header, ResourceKind};
 use locklab_i18n::Language;
 use serde::{Deserialize, Serialize};
 
@@ -122,7 +122,7 @@ impl Property {
         match self {
             Property::NoLostUpdate | Property::ExactlyOnce => true,
             Property::AllOrNothing => header.clients.iter().any(|client| client.required_effects().count() > 1),
-            Property::FencingMonotonic => header.guarantees.fencing || header.has_guard(Guard::Fencing),
+            Property::FencingMonotonic => header.guarantees.fencing || header.checks_tokens(),
             Property::NoOversell => header.has_kind(ResourceKind::Stock),
             Property::NoMissedRun => header.has_kind(ResourceKind::Job),
             Property::Fairness => header.guarantees.max_overtakes.is_some(),

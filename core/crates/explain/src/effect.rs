@@ -2,9 +2,7 @@
 
 use locklab_checker::{Property, Violation, effect_name};
 use locklab_history::time::Time;
-use locklab_history::{
-    Access, CellId, Effect, Guard, OperationId, Outcome, ResourceKind, StoredValue, Token, VersionedValue,
-};
+use locklab_history::{Access, CellId, Effect, Guard, OperationId, Outcome, StoredValue, Token, VersionedValue};
 use locklab_i18n::{Text, tr};
 
 use super::explainer::{Explainer, HolderBelief};
@@ -21,7 +19,7 @@ pub fn describe(explainer: &mut Explainer, position: usize, at: Time, effect: &E
     Some(match &effect.outcome {
         Outcome::Accepted(result) => describe_accepted(explainer, position, effect, result, opening),
         Outcome::Rejected { conflict } => {
-            let reason = rejection_reason(explainer, effect, conflict);
+            let reason = names::rejection(explainer.header.resource_of(effect.cell), effect, conflict).reason;
             tr!("{opening}. The resource rejected the request: {reason}.", opening, reason)
         }
         Outcome::SoldOut => tr!("{opening}, but the stock was sold out.", opening),
@@ -188,30 +186,5 @@ fn duplicate_text(explainer: &Explainer, violation: &Violation) -> Text {
             tr!("{effect} took effect a second time.", effect = effect_name(explainer.header, id))
         }
         _ => tr!("The job took effect a second time."),
-    }
-}
-
-fn rejection_reason(explainer: &Explainer, effect: &Effect, conflict: &str) -> Text {
-    let conflict = &*names::shorten(conflict);
-    let resource = explainer.header.resource_of(effect.cell);
-    match (resource.guard, &effect.token) {
-        (Guard::Fencing, Some(Token::Fencing(token))) => {
-            tr!("fencing token {token} is older than {conflict}, the highest it had seen", token, conflict)
-        }
-        (Guard::Fencing, Some(Token::Opaque(token))) => {
-            tr!("the non-numeric token \"{token}\" failed the comparison with {conflict}", token = &**token, conflict)
-        }
-        (Guard::Fencing, None) => tr!("it carried no fencing token"),
-        (Guard::Version, _) => tr!("the value had changed since the read and is now at version {conflict}", conflict),
-        (Guard::Timestamp, _) => {
-            tr!("the last-modified time, {conflict}, is later than the write's timestamp", conflict)
-        }
-        (Guard::UniqueKey, _) => {
-            tr!("the unique key {conflict} already exists", conflict)
-        }
-        (Guard::StateMachine, _) if resource.kind == ResourceKind::Job => {
-            tr!("the job was already complete ({conflict})", conflict)
-        }
-        (Guard::StateMachine | Guard::None, _) => Text::same(conflict),
     }
 }

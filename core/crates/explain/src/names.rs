@@ -1,9 +1,12 @@
 //! Display names of machines, commands and replies, shared with the timelines.
 
 use locklab_checker::Violation;
+use locklab_guards::{Rejection, RejectionWording, Value};
 use locklab_history::time::{Short, Span, Time};
 use locklab_history::wire::{ClientId, Command, LockId, NodeId, Reply};
-use locklab_history::{CodeLocation, Header, Lease, LockFailure, Machine, Phase};
+use locklab_history::{
+    CodeLocation, Effect, Header, Lease, LockFailure, Machine, Phase, ResourceInfo, ResourceKind, Token,
+};
 use locklab_i18n::{Text, tr};
 use unicode_width::UnicodeWidthStr;
 
@@ -174,6 +177,19 @@ pub fn shorten(arg: &str) -> String {
         short.push(char);
     }
     short + "…"
+}
+
+/// Has the guard of `resource` describe its rejection of a request.
+pub fn rejection(resource: &ResourceInfo, effect: &Effect, conflict: &str) -> RejectionWording {
+    let token = effect.token.as_ref().map(|token| match token {
+        Token::Fencing(_) => token.value(),
+        Token::Opaque(text) => Value::text(&shorten(text)),
+    });
+    resource.guard.describe(&Rejection {
+        conflict: shorten(conflict),
+        token,
+        is_job: resource.kind == ResourceKind::Job,
+    })
 }
 
 /// Formats a reply compactly, without type annotations.

@@ -100,9 +100,9 @@ impl Header {
         self.cells().nth(cell.0.into()).map_or(&self.resources[0], |(_, resource)| resource)
     }
 
-    /// Returns whether any resource has this guard.
-    pub fn has_guard(&self, guard: Guard) -> bool {
-        self.resources.iter().any(|resource| resource.guard == guard)
+    /// Returns whether the guard of any resource checks tokens.
+    pub fn checks_tokens(&self) -> bool {
+        self.resources.iter().any(|resource| resource.guard.checks_tokens())
     }
 
     /// Returns whether any resource is of this kind.

@@ -7,7 +7,7 @@ use locklab_application::{Requests, Worker};
 use locklab_history::time::{EPOCH, LocalClock, Span, Time, add_span};
 use locklab_history::wire::{ClientId, Command, NodeId};
 use locklab_history::{
-    CellId, ClientInfo, ClientStep, Environment, Guard, Header, Machine, NodeInfo, NodeRole, ResourceInfo, VERSION,
+    CellId, ClientInfo, ClientStep, Environment, Header, Machine, NodeInfo, NodeRole, ResourceInfo, VERSION,
 };
 use locklab_i18n::{Text, tr};
 use locklab_locks::{
@@ -216,7 +216,7 @@ impl Plan {
         };
         let replication = topology.replication();
         let header = header(scenario, spec, &topology, &names, &params, &clients);
-        let uses_absolute_time = header.has_guard(Guard::Timestamp)
+        let uses_absolute_time = header.resources.iter().any(|resource| resource.guard.uses_clock())
             || clients.iter().flat_map(|client| client.initial_worker.locks()).any(AnyLockClient::uses_absolute_time);
         let plan = Plan {
             header,

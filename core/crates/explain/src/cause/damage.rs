@@ -4,7 +4,7 @@
 //! An [`Effect`] is a request to the resource with its outcome.
 
 use locklab_checker::{Property, Report, Violation, effect_name};
-use locklab_history::{Access, Effect, EffectId, EventKind, Guard, Mode, NEVER, OperationId, ResourceKind};
+use locklab_history::{Access, Effect, EffectId, EventKind, Mode, NEVER, OperationId, ResourceKind};
 use locklab_i18n::{Text, tr};
 
 use super::analysis::Analysis;
@@ -180,8 +180,8 @@ fn explain_lost_record<'a>(trace: &Trace<'a>, write: Request, rival: Request) ->
 
 /// Says why nothing kept two requests apart.
 fn why_unserialized(trace: &Trace, write: &Effect, rival: &Effect) -> Option<Text> {
-    if trace.header.resource_of(write.cell).guard == Guard::Timestamp {
-        return Some(tr!("the timestamps did not reveal the conflict"));
+    if let Some(reason) = trace.header.resource_of(write.cell).guard.wording().missed_conflict {
+        return Some(reason.text());
     }
     if !trace.header.guarantees.exclusion {
         return Some(tr!("no lock kept them apart"));

@@ -1,6 +1,6 @@
 //! Explains a read under the lock that missed an earlier holder's update, because of a transaction or a partial fence.
 
-use locklab_history::{Access, Guard, Mode, Token};
+use locklab_history::{Access, Mode, Token};
 use locklab_i18n::tr;
 
 use crate::CauseKind;
@@ -72,7 +72,7 @@ fn unfenced_read<'a>(trace: &Trace<'a>, read: Request, write: Request, lost: Req
     else {
         return None;
     };
-    let is_unfenced = trace.header.resource_of(write.effect.cell).guard == Guard::Fencing && old < new;
+    let is_unfenced = trace.header.resource_of(write.effect.cell).guard.checks_tokens() && old < new;
     is_unfenced.then(|| {
         let claim = tr!(
             "{name}'s read at {at} did not store its fencing token, {new}, so {other}'s write with the older token {old} still took effect after it.",

@@ -4,7 +4,7 @@
 use locklab_explain::names::{self, clock_offset};
 use locklab_history::time::{Short, Span};
 use locklab_history::wire::{ClientId, NodeId, Record, RecordValue};
-use locklab_history::{ClientStep, Guard, Machine, NodeRole};
+use locklab_history::{ClientStep, Machine, NodeRole, Rejects};
 use locklab_i18n::{Text, tr};
 
 use super::Diagram;
@@ -204,10 +204,12 @@ impl Diagram<'_> {
             let value = stored.map_or_else(|| tr!("unreadable"), |stored| value(&stored.value));
             let value = if cells.len() > 1 { tr!("{name} = {value}", name, value) } else { value };
             // What the resource's guard compares a request with.
-            let checked = match resource.guard {
-                Guard::Fencing => highest_token(cell),
-                Guard::Version => stored.map(|stored| tr!("version {version}", version = stored.version)),
-                Guard::None | Guard::Timestamp | Guard::UniqueKey | Guard::StateMachine => None,
+            let checked = match resource.guard.rejects() {
+                Rejects::StaleHolders => highest_token(cell),
+                Rejects::Conflicts if !resource.guard.uses_clock() => {
+                    stored.map(|stored| tr!("version {version}", version = stored.version))
+                }
+                Rejects::Conflicts | Rejects::Nothing | Rejects::RepeatedKeys | Rejects::LaterUpdates => None,
             };
             let detail = uncommitted_value(self.header, cell).or(checked);
             let detailed = detail.map(|detail| tr!("{value} · {detail}", value, detail));

@@ -149,8 +149,8 @@ impl Builder<'_> {
             existing.unwrap_or_else(|| self.begin_resource_request(point, effect.client, effect.access, effect.cell));
         self.exchanges.record_execution(point.time, effect.client, None, index);
         let accepted = effect.outcome.result().is_some();
-        let guard = self.header.resource_of(effect.cell).guard;
-        let reply_text = messages::outcome(guard, effect);
+        let resource = self.header.resource_of(effect.cell);
+        let reply_text = messages::outcome(resource, effect);
         let token = self.display_token(effect.token.as_ref());
         let exchange = &mut self.scene.exchanges[index as usize];
         if exchange.outcome.is_some() {
@@ -175,7 +175,7 @@ impl Builder<'_> {
             exchange.tone = Tone::Rejected;
         }
         exchange.reply = Some(reply_text);
-        exchange.label = messages::effect_label(guard, effect, token);
+        exchange.label = messages::effect_label(resource, effect, token);
         self.update_description(index);
         Element::Exchange(index)
     }

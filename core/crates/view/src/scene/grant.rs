@@ -5,7 +5,7 @@
 
 use locklab_explain::names;
 use locklab_history::wire::{ClientId, LockId, NodeId};
-use locklab_history::{EventKind, GrantEnd, GrantEvent, Guard, KeyChange, Phase, Token};
+use locklab_history::{EventKind, GrantEnd, GrantEvent, KeyChange, Phase, Token};
 use locklab_i18n::{Text, tr};
 
 use super::builder::{BarKey, Builder};
@@ -233,7 +233,7 @@ impl Builder<'_> {
 
     /// Formats `token` if it is numeric or the resource checks fencing tokens.
     pub(super) fn display_token(&self, token: Option<&Token>) -> Option<String> {
-        let guarded = self.header.has_guard(Guard::Fencing);
+        let guarded = self.header.checks_tokens();
         token.filter(|token| guarded || matches!(token, Token::Fencing(_))).map(messages::token)
     }
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use locklab_history::wire::{ClientId, LockId, NodeId};
 use locklab_history::{
-    Access, CellId, ClientEvent, EventKind, FaultEvent, Guard, Header, History, Machine, NodeRole, ResourceKind,
+    Access, CellId, ClientEvent, EventKind, FaultEvent, Header, History, Machine, NodeRole, ResourceKind,
 };
 use locklab_i18n::{Text, tr};
 
@@ -59,7 +59,7 @@ pub(super) fn lanes(history: &History) -> Vec<Lane> {
         } else {
             Text::same(resource.cells.join(", "))
         };
-        lanes.push(lane(LaneOwner::Resource(index), name, describe_guard(resource.guard)));
+        lanes.push(lane(LaneOwner::Resource(index), name, resource.guard.wording().lane.text()));
     }
     if calls_third_party(history) {
         let description = tr!("An outside service, such as a payment provider. It knows nothing of the lock.");
@@ -122,20 +122,5 @@ fn resource_name(kind: ResourceKind) -> Text {
         ResourceKind::Stock => tr!("stock"),
         ResourceKind::Ledger => tr!("ledger"),
         ResourceKind::Job => tr!("job"),
-    }
-}
-
-fn describe_guard(guard: Guard) -> Text {
-    match guard {
-        Guard::None => tr!("The protected resource. It has no guard and accepts requests from any client."),
-        Guard::Fencing => tr!("The protected resource. It rejects fencing tokens lower than the highest it has seen."),
-        Guard::Version => tr!("The protected resource. It rejects writes based on an old version."),
-        Guard::Timestamp => tr!(
-            "The protected resource. It rejects a write if the last-modified time is later than the one the writer read."
-        ),
-        Guard::UniqueKey => {
-            tr!("The protected resource. It rejects duplicate keys.")
-        }
-        Guard::StateMachine => tr!("The protected resource. It rejects invalid state transitions."),
     }
 }

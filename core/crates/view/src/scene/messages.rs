@@ -1,10 +1,10 @@
 //! Labels and descriptions for the elements of a timeline.
 
-use locklab_explain::names::shorten;
+use locklab_explain::names::{rejection, shorten};
 use locklab_history::time::Time;
 use locklab_history::{
-    Access, CellId, ClientStep, Effect, EndReason, GrantEnd, Guard, Header, KeyChange, LeaveReason, LossReason,
-    Outcome, Token,
+    Access, CellId, ClientStep, Effect, EndReason, GrantEnd, Header, KeyChange, LeaveReason, LossReason, Outcome,
+    ResourceInfo, Token,
 };
 use locklab_i18n::{Text, tr};
 
@@ -54,7 +54,7 @@ pub(crate) fn value(text: &str) -> Text {
 }
 
 /// Describes the resource's reply.
-pub(super) fn outcome(guard: Guard, effect: &Effect) -> Text {
+pub(super) fn outcome(resource: &ResourceInfo, effect: &Effect) -> Text {
     let access = effect.access;
     match &effect.outcome {
         Outcome::Accepted(result) => {
@@ -69,25 +69,7 @@ pub(super) fn outcome(guard: Guard, effect: &Effect) -> Text {
                 }
             }
         }
-        Outcome::Rejected { conflict } => {
-            let conflict = shorten(conflict);
-            match guard {
-                Guard::Fencing if effect.token.is_none() => {
-                    tr!("rejected: no fencing token")
-                }
-                Guard::Fencing => {
-                    tr!("rejected: already saw token {conflict}", conflict)
-                }
-                Guard::Version => {
-                    tr!("rejected: current version is {conflict}", conflict)
-                }
-                Guard::Timestamp => tr!("rejected: last modified at {conflict} (writer's clock)", conflict),
-                Guard::UniqueKey => {
-                    tr!("rejected: {conflict} already exists", conflict)
-                }
-                Guard::StateMachine | Guard::None => tr!("rejected: {conflict}", conflict),
-            }
-        }
+        Outcome::Rejected { conflict } => rejection(resource, effect, conflict).reply,
         Outcome::SoldOut => tr!("sold out"),
         Outcome::Repeated(_) => tr!("deduplicated by its idempotency key"),
         Outcome::Uncommitted(result) => tr!("uncommitted: {value}", value = value(&result.value)),
@@ -97,31 +79,29 @@ pub(super) fn outcome(guard: Guard, effect: &Effect) -> Text {
 }
 
 /// Returns a short label for the resource's reply. `token` is the request's token, if that is worth showing.
-pub(super) fn effect_label(guard: Guard, effect: &Effect, token: Option<String>) -> Text {
-    let label = match (&effect.outcome, &token) {
-        (Outcome::Accepted(result), _) if effect.access == Access::Read => {
+pub(super) fn effect_label(resource: &ResourceInfo, effect: &Effect, token: Option<String>) -> Text {
+    let label = match &effect.outcome {
+        Outcome::Accepted(result) if effect.access == Access::Read => {
             return if result.value.is_empty() {
                 tr!("reads")
             } else {
                 tr!("reads {value}", value = value(&result.value))
             };
         }
-        (Outcome::Accepted(_), _) if effect.access == Access::Call => return tr!("calls the third party"),
-        (Outcome::Accepted(_), _) if effect.access == Access::Begin => return tr!("begin"),
-        (Outcome::Accepted(_), _) if effect.access == Access::Commit => return tr!("commit"),
-        (Outcome::Accepted(_), _) if effect.access == Access::Rollback => return tr!("rollback"),
-        // `conflict` is the highest token that the resource has seen. If the two look equal, `<` would be false.
-        (Outcome::Rejected { conflict }, Some(token)) if guard == Guard::Fencing && *token != shorten(conflict) => {
-            return tr!("{token} < {highest}: rejected", token, highest = shorten(conflict));
-        }
-        (Outcome::Accepted(result), _) => tr!("writes {value}", value = value(&result.value)),
-        (Outcome::Rejected { .. }, _) if guard == Guard::Version => tr!("old version: rejected"),
-        (Outcome::Rejected { .. }, _) => tr!("rejected"),
-        (Outcome::SoldOut, _) => tr!("sold out"),
-        (Outcome::Repeated(_), _) => return tr!("deduplicated"),
-        (Outcome::Uncommitted(result), _) => tr!("writes {value}, uncommitted", value = value(&result.value)),
-        (Outcome::RolledBack, _) => return tr!("rolled back"),
-        (Outcome::Failed { .. }, _) => return tr!("request fails"),
+        Outcome::Accepted(_) if effect.access == Access::Call => return tr!("calls the third party"),
+        Outcome::Accepted(_) if effect.access == Access::Begin => return tr!("begin"),
+        Outcome::Accepted(_) if effect.access == Access::Commit => return tr!("commit"),
+        Outcome::Accepted(_) if effect.access == Access::Rollback => return tr!("rollback"),
+        Outcome::Accepted(result) => tr!("writes {value}", value = value(&result.value)),
+        Outcome::Rejected { conflict } => match rejection(resource, effect, conflict) {
+            wording if wording.label_has_token => return wording.label,
+            wording => wording.label,
+        },
+        Outcome::SoldOut => tr!("sold out"),
+        Outcome::Repeated(_) => return tr!("deduplicated"),
+        Outcome::Uncommitted(result) => tr!("writes {value}, uncommitted", value = value(&result.value)),
+        Outcome::RolledBack => return tr!("rolled back"),
+        Outcome::Failed { .. } => return tr!("request fails"),
     };
     match token {
         Some(token) => tr!("{label} (token {token})", label, token),

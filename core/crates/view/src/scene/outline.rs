@@ -7,9 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use locklab_checker::Property;
 use locklab_explain::names;
-use locklab_history::{
-    ClientEvent, EventKind, FaultEvent, Guard, LockEvent, Machine, Mode, Outcome, Phase, ResourceKind,
-};
+use locklab_history::{ClientEvent, EventKind, FaultEvent, LockEvent, Machine, Mode, Outcome, Phase, ResourceKind};
 use locklab_i18n::{Text, tr};
 
 use super::builder::Builder;
@@ -73,7 +71,7 @@ impl Builder<'_> {
         if resource.kind != ResourceKind::Register || !is_write || exchange.target == ExchangeTarget::Transaction {
             return None;
         }
-        Some(match self.display_token(effect.token.as_ref()).filter(|_| resource.guard == Guard::Fencing) {
+        Some(match self.display_token(effect.token.as_ref()).filter(|_| resource.guard.checks_tokens()) {
             Some(token) => tr!("write with {token}: accepted", token),
             None => tr!("{name} writes", name = self.scene.lanes[usize::from(exchange.client.0)].name),
         })
