@@ -10,6 +10,7 @@ use locklab_core::compare::{CellVerdict, FailureMode, Protection};
 use locklab_core::design_review::{
     Condition, DesignCell, DesignChange, DesignReport, DesignRequest, MeasuredSystem, System, review_design,
 };
+use locklab_core::guards::Guard;
 use locklab_core::scenario::{Scenario, format_faults};
 use locklab_core::simulator::Plan;
 use locklab_core::{ReplayCode, find_lock};
@@ -172,7 +173,7 @@ fn a_guard_is_added_only_to_the_updated_resources_that_lack_one() {
         client = [{ name = 'A', steps = ['lock', 'read prices', 'atomic total', 'read log', 'write log', 'unlock'] }]";
     let system = System::new(Scenario::parse("design", text).unwrap(), find_lock("token-lua").unwrap().clone());
     assert_eq!(system.name(), "token-lua+script/none");
-    let guarded = system.with([&DesignChange::Guard(Protection::Version)]);
+    let guarded = system.with([&DesignChange::Guard(Protection::Guard(Guard::Version))]);
     assert_eq!(guarded.name(), "token-lua+script/version");
     assert_eq!(guarded.scenario.resources[..2], system.scenario.resources[..2]);
 }

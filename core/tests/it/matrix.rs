@@ -121,10 +121,8 @@ fn no_scenario_contradicts_the_matrix() {
             let history = run(&scenario);
             let protection = match resource.guard_for(lock) {
                 Guard::None if lock.is_no_op() && resource.stored_in == ResourceStore::Redis => Protection::Script,
-                Guard::Fencing => Protection::Fencing,
-                Guard::Version => Protection::Version,
-                Guard::UniqueKey => Protection::UniqueKey,
-                _ => Protection::Nothing,
+                guard @ (Guard::Fencing | Guard::Version | Guard::UniqueKey) => Protection::Guard(guard),
+                _ => Protection::NOTHING,
             };
             let (mechanism, anyway) = (Mechanism { lock, protection }, violations(&run(&fault_free)));
             for property in violations(&history).into_iter().filter(|property| !anyway.contains(property)) {
@@ -140,7 +138,7 @@ fn no_scenario_contradicts_the_matrix() {
 
 /// The search's own workload, with other times than those of the matrix.
 fn workload(mechanism: Mechanism, work: &str) -> Scenario {
-    let guard = if mechanism.protection == Protection::Fencing { "fencing" } else { "none" };
+    let guard = if mechanism.protection == Protection::Guard(Guard::Fencing) { "fencing" } else { "none" };
     let text = format!(
         r#"
         title = "Two writers"

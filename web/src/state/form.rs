@@ -136,7 +136,7 @@ impl FormEdit {
             FormEdit::SwapSteps(index) => edit_steps(&mut scenario, &|steps| steps.swap(index, index + 1)),
             FormEdit::ToggleTransaction => edit_steps(&mut scenario, &toggle_transaction),
             FormEdit::ToggleRuledOut(name) => {
-                let kind = EditKind::ALL.iter().find(|(known, _)| *known == name).map(|(_, kind)| *kind);
+                let kind = EditKind::all().iter().find(|(known, _)| *known == name).map(|(_, kind)| *kind);
                 let was_allowed = scenario.ruled_out.extract_if(.., |other| Some(*other) == kind).count() == 0;
                 scenario.ruled_out.extend(kind.filter(|_| was_allowed));
             }

@@ -1,7 +1,8 @@
 //! The questions of the design review's form, with the answers that a scenario gives.
 
-use locklab_core::compare::Protection;
-use locklab_core::history::{ClientStep, ResourceKind};
+use std::sync::LazyLock;
+
+use locklab_core::history::{ClientStep, Guard, ResourceKind};
 use locklab_core::i18n::Message;
 use locklab_core::locks::{LockParameter, LockSpec};
 use locklab_core::msg;
@@ -26,12 +27,9 @@ const STORES: Choices = &[
     ("redis", msg!("The same Redis")),
     ("separate", msg!("Somewhere else")),
 ];
-const GUARDS: Choices = &[
-    ("none", msg!("Nothing")),
-    ("version", msg!("A version column")),
-    ("unique-key", msg!("A unique key")),
-    ("fencing", msg!("A fencing token")),
-];
+static GUARDS: LazyLock<Vec<(&str, Message)>> = LazyLock::new(|| {
+    Guard::ALL.iter().filter_map(|guard| Some((guard.name(), guard.wording().form_answer?))).collect()
+});
 const WAITS: Choices = &[("", msg!("Wait for it")), ("0s", msg!("Give up"))];
 const COSTS: Choices = &[("corrupts-data", msg!("Corrupts data")), ("wastes-work", msg!("Only wastes time"))];
 const PERSISTENCE: Choices = &[("none", msg!("No")), ("always", msg!("Yes"))];
@@ -81,9 +79,9 @@ impl Question {
                 ResourceStore::Redis => "redis",
                 ResourceStore::Separate => "separate",
             };
-            let guard = Protection::from(resource.guard_for(lock)).name();
+            let guard = resource.guard_for(lock).name();
             questions.push(choice("resource.stored_in", msg!("Where is the data?"), store, STORES));
-            questions.push(choice("resource.guard", msg!("What does a write check?"), guard, GUARDS));
+            questions.push(choice("resource.guard", msg!("What does a write check?"), guard, &GUARDS));
         }
         questions
     }

@@ -81,7 +81,7 @@ pub fn implied(name: &str) -> Vec<Subject> {
 /// Parses a combination as `locklab compare` writes it, such as `fenced+fencing` or `etcd+none`.
 fn lock_and_suffix(name: &str) -> Option<Vec<Subject>> {
     let (lock, suffix) = name.split_once('+')?;
-    let protection = Protection::ALL.into_iter().find(|(known, _)| *known == suffix).map(|(_, protection)| protection);
+    let protection = Protection::all().find(|known| known.name() == suffix);
     let suffix = catalog::guard(suffix).map(Subject::Guard).or(protection.map(Subject::Protection))?;
     Some(vec![Subject::Lock(locks::lookup(lock)?), suffix])
 }

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use locklab_history::Guard;
+use locklab_history::{Guard, Rejects};
 use locklab_i18n::{Language, Text};
 use locklab_locks::{LockCategory, LockSpec, ServerRequirement};
 use locklab_scenario::{ResourceSettings, ResourceStore};
@@ -23,43 +23,38 @@ pub struct Mechanism<'a> {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Protection {
-    /// Accepts every request.
-    Nothing,
-    /// Rejects a fencing token that is lower than one already seen.
-    Fencing,
-    /// Rejects a write that is based on an old version.
-    Version,
-    /// Rejects a duplicate by its unique key.
-    UniqueKey,
-    /// Rejects a write if the row was modified after the writer's read, by the clients' clocks.
-    Timestamp,
-    /// Rejects a state transition that has already happened.
-    StateMachine,
     /// Applies the write inside the database transaction that holds the lock.
     Transaction,
     /// Checks and updates atomically, as with a conditional UPDATE.
     Atomic,
     /// Checks and updates atomically in a Redis script.
     Script,
+    /// Checks each request with a guard.
+    #[serde(untagged)]
+    Guard(Guard),
 }
 
 impl Protection {
-    /// All protections with their names.
-    pub const ALL: [(&'static str, Protection); 9] = [
-        ("none", Protection::Nothing),
-        ("fencing", Protection::Fencing),
-        ("version", Protection::Version),
-        ("unique-key", Protection::UniqueKey),
-        ("timestamp", Protection::Timestamp),
-        ("state-machine", Protection::StateMachine),
-        ("transaction", Protection::Transaction),
-        ("atomic", Protection::Atomic),
-        ("script", Protection::Script),
-    ];
+    /// No protection: the resource accepts every request.
+    pub const NOTHING: Protection = Protection::Guard(Guard::None);
+
+    /// Iterates over all protections.
+    pub fn all() -> impl Iterator<Item = Protection> {
+        Guard::ALL.into_iter().map(Protection::Guard).chain([
+            Protection::Transaction,
+            Protection::Atomic,
+            Protection::Script,
+        ])
+    }
 
     /// Returns the canonical name, such as `unique-key`.
     pub fn name(self) -> &'static str {
-        Protection::ALL.iter().find(|(_, protection)| *protection == self).map_or("", |(name, _)| name)
+        match self {
+            Protection::Guard(guard) => guard.name(),
+            Protection::Transaction => "transaction",
+            Protection::Atomic => "atomic",
+            Protection::Script => "script",
+        }
     }
 
     /// Looks up a protection to combine with `lock`.
@@ -67,15 +62,17 @@ impl Protection {
     /// # Errors
     /// Fails if the name is unknown, or if the lock does not support the protection.
     pub fn find(name: &str, lock: &LockSpec) -> Result<Protection, UnknownMechanism> {
-        let known = Protection::ALL.into_iter().find(|(known, _)| *known == name);
-        let (_, protection) = known.ok_or_else(|| messages::unknown_protection(name))?;
+        let known = Protection::all().find(|known| known.name() == name);
+        let protection = known.ok_or_else(|| messages::unknown_protection(name))?;
         protection.check(lock).map(|()| protection)
     }
 
     /// Fails if the protection needs something that `lock` does not provide.
     pub fn check(self, lock: &LockSpec) -> Result<(), UnknownMechanism> {
         match self {
-            Protection::Fencing if !lock.guarantees.fencing => Err(messages::no_fencing_tokens(&lock.name)),
+            Protection::Guard(guard) if guard.checks_tokens() && !lock.guarantees.fencing => {
+                Err(messages::no_fencing_tokens(&lock.name))
+            }
             Protection::Transaction if !lock.is_transaction_scoped() => Err(messages::not_a_transaction(&lock.name)),
             _ => Ok(()),
         }
@@ -84,12 +81,8 @@ impl Protection {
     /// Returns the check that the resource makes.
     pub fn guard(self) -> Guard {
         match self {
-            Protection::Nothing | Protection::Transaction | Protection::Atomic | Protection::Script => Guard::None,
-            Protection::Fencing => Guard::Fencing,
-            Protection::Version => Guard::Version,
-            Protection::UniqueKey => Guard::UniqueKey,
-            Protection::Timestamp => Guard::Timestamp,
-            Protection::StateMachine => Guard::StateMachine,
+            Protection::Guard(guard) => guard,
+            Protection::Transaction | Protection::Atomic | Protection::Script => Guard::None,
         }
     }
 
@@ -97,14 +90,15 @@ impl Protection {
     pub fn configure(self, resource: &mut ResourceSettings) {
         resource.guard = Some(self.guard());
         match self {
-            Protection::Transaction | Protection::Timestamp => resource.stored_in = ResourceStore::Database,
+            Protection::Guard(guard) if guard.needs_database() => resource.stored_in = ResourceStore::Database,
+            Protection::Transaction => resource.stored_in = ResourceStore::Database,
             Protection::Script => resource.stored_in = ResourceStore::Redis,
-            _ => {}
+            Protection::Guard(_) | Protection::Atomic => {}
         }
         // Fencing that is added is the complete kind, and no other protection has this setting.
         resource.fence_reads = true;
-        // `resolution` is the precision of the timestamp guard, so no other protection may keep a custom value.
-        if self != Protection::Timestamp {
+        // `resolution` is the precision of a guard's clock, so no other protection may keep a custom value.
+        if !self.guard().uses_clock() {
             resource.resolution = ResourceSettings::default().resolution;
         }
     }
@@ -112,26 +106,12 @@ impl Protection {
     /// Returns the default workload for this protection.
     pub(super) fn workload(self) -> Workload {
         match self {
-            Protection::Nothing
-            | Protection::Fencing
-            | Protection::Version
-            | Protection::Timestamp
-            | Protection::Transaction => Workload::Update,
-            Protection::UniqueKey | Protection::StateMachine => Workload::Once,
+            Protection::Guard(guard) => match guard.rejects() {
+                Rejects::Nothing | Rejects::StaleHolders | Rejects::Conflicts => Workload::Update,
+                Rejects::RepeatedKeys | Rejects::LaterUpdates => Workload::Once,
+            },
+            Protection::Transaction => Workload::Update,
             Protection::Atomic | Protection::Script => Workload::Stock,
-        }
-    }
-}
-
-impl From<Guard> for Protection {
-    fn from(guard: Guard) -> Protection {
-        match guard {
-            Guard::None => Protection::Nothing,
-            Guard::Fencing => Protection::Fencing,
-            Guard::Version => Protection::Version,
-            Guard::Timestamp => Protection::Timestamp,
-            Guard::UniqueKey => Protection::UniqueKey,
-            Guard::StateMachine => Protection::StateMachine,
         }
     }
 }
@@ -141,14 +121,14 @@ impl Mechanism<'_> {
     /// also compared with a protection.
     pub fn name(&self) -> String {
         match self.protection {
-            Protection::Nothing if !self.has_variants() => self.lock.name.to_string(),
+            Protection::NOTHING if !self.has_variants() => self.lock.name.to_string(),
             protection => format!("{}+{}", self.lock.name, protection.name()),
         }
     }
 
     /// Returns the service that keeps the fencing counter, if the resource checks fencing tokens.
     pub fn fencing_counter(&self) -> Option<&'static str> {
-        (self.protection == Protection::Fencing).then_some(match self.lock.requires {
+        self.protection.guard().checks_tokens().then_some(match self.lock.requires {
             ServerRequirement::Redis | ServerRequirement::IndependentRedis { .. } => "Redis",
             ServerRequirement::ZooKeeper => "ZooKeeper",
             ServerRequirement::Etcd => "etcd",
@@ -208,13 +188,19 @@ pub fn find_mechanisms(name: &str) -> Result<Vec<Mechanism<'static>>, UnknownMec
 /// Returns the lock by itself and with each protection that it is designed for.
 pub fn lock_variants(lock: &LockSpec) -> impl Iterator<Item = Mechanism<'_>> {
     let protections: &[Protection] = if !lock.guarantees.exclusion {
-        &[Protection::Nothing, Protection::Version, Protection::UniqueKey, Protection::Atomic, Protection::Script]
+        &[
+            Protection::NOTHING,
+            Protection::Guard(Guard::Version),
+            Protection::Guard(Guard::UniqueKey),
+            Protection::Atomic,
+            Protection::Script,
+        ]
     } else if lock.guarantees.fencing {
-        &[Protection::Nothing, Protection::Fencing]
+        &[Protection::NOTHING, Protection::Guard(Guard::Fencing)]
     } else if lock.is_transaction_scoped() {
-        &[Protection::Nothing, Protection::Transaction]
+        &[Protection::NOTHING, Protection::Transaction]
     } else {
-        &[Protection::Nothing]
+        &[Protection::NOTHING]
     };
     protections.iter().map(move |protection| Mechanism { lock, protection: *protection })
 }

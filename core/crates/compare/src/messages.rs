@@ -137,12 +137,7 @@ impl Protection {
     /// Returns a noun phrase for the protection, such as "a version check".
     pub fn title(self) -> Text {
         match self {
-            Protection::Nothing => tr!("no check at the resource"),
-            Protection::Fencing => tr!("a fencing token check"),
-            Protection::Version => tr!("a version check"),
-            Protection::UniqueKey => tr!("a unique key"),
-            Protection::Timestamp => tr!("a timestamp check"),
-            Protection::StateMachine => tr!("a state check"),
+            Protection::Guard(guard) => guard.wording().title.text(),
             Protection::Transaction => tr!("writes in the lock's transaction"),
             Protection::Atomic => tr!("an atomic conditional update"),
             Protection::Script => tr!("an atomic Redis script"),
@@ -155,9 +150,9 @@ impl Mechanism<'_> {
     pub fn title(&self) -> Text {
         let (lock, protection) = (&*self.lock.name, self.protection.title());
         match (self.lock.guarantees.exclusion, self.protection) {
-            (false, Protection::Nothing) => tr!("no lock"),
+            (false, Protection::NOTHING) => tr!("no lock"),
             (false, _) => tr!("no lock, with {protection}", protection),
-            (true, Protection::Nothing) if !self.has_variants() => Text::same(lock),
+            (true, Protection::NOTHING) if !self.has_variants() => Text::same(lock),
             (true, _) => tr!("{lock} with {protection}", lock, protection),
         }
     }
@@ -330,7 +325,7 @@ pub(super) fn never_acquired() -> Text {
 pub(super) fn unknown_protection(name: &str) -> UnknownMechanism {
     UnknownMechanism {
         message: tr!("unknown resource protection \"{name}\"", name),
-        hint: Some(suggest_or_list(name, &Protection::ALL.map(|(name, _)| name))),
+        hint: Some(suggest_or_list(name, &Vec::from_iter(Protection::all().map(Protection::name)))),
     }
 }
 

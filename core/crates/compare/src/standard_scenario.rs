@@ -70,7 +70,7 @@ impl Setup<'_> {
             FailureMode::PauseAfterCheck => steps(Ownership::Checked),
             // Storing the same value twice is harmless and would test nothing, so the request is an increment. Only
             // the guards that compare with an earlier read need a plain write.
-            FailureMode::Duplicate if !matches!(protection, Protection::Version | Protection::Timestamp) => {
+            FailureMode::Duplicate if !protection.guard().detects_conflicts() => {
                 let increment = |step| if step == ClientStep::WRITE { ClientStep::ATOMIC } else { step };
                 steps(Ownership::Assumed).into_iter().map(increment).collect()
             }
@@ -106,7 +106,7 @@ fn protect(scenario: &mut Scenario, protection: Protection) {
     scenario.resources.iter_mut().for_each(|resource| protection.configure(resource));
     match protection {
         Protection::Transaction => scenario.servers.topology = Some(Topology::Database),
-        Protection::Version | Protection::Timestamp => {
+        Protection::Guard(guard) if guard.detects_conflicts() => {
             // A rejected writer rereads and retries.
             for client in [FAULTY_CLIENT, HEALTHY_CLIENT] {
                 scenario.clients[usize::from(client.0)].on_write_rejected = Reaction::Retry;

@@ -148,7 +148,7 @@ fn repairs(system: &System) -> Edits {
         repairs.insert(0, DesignChange::LookAgain);
     }
     let is_unprotected =
-        (system.protection(), system.duplicate_cost()) == (Protection::Nothing, DuplicateCost::CorruptsData);
+        (system.protection(), system.duplicate_cost()) == (Protection::NOTHING, DuplicateCost::CorruptsData);
     if is_unprotected && system.takes_lock() && system.writers().any(|it| it.on_acquire_failure == Reaction::Continue) {
         repairs.push(DesignChange::Reset("on_acquire_failure".to_owned()));
     }

@@ -26,7 +26,7 @@ pub enum DesignChange {
     Renewal(String),
     /// The lease is longer.
     Ttl(Span),
-    /// The resource has this protection. A version check comes with the retry of a rejected write.
+    /// The resource has this protection. A check for conflicts comes with the retry of a rejected write.
     Guard(Protection),
     /// The updates of an operation are one transaction.
     Transaction,
@@ -59,7 +59,7 @@ impl DesignChange {
             DesignChange::Renewal(_) | DesignChange::Ttl(_) => EditKind::Lease,
             DesignChange::Guard(Protection::Atomic | Protection::Script) => EditKind::Atomic,
             DesignChange::Guard(Protection::Transaction) | DesignChange::Transaction => EditKind::Transaction,
-            DesignChange::Guard(protection) => EditKind::Guard(protection.guard()),
+            DesignChange::Guard(Protection::Guard(guard)) => EditKind::Guard(*guard),
             DesignChange::WriteKey => EditKind::WriteKey,
             DesignChange::CallKey => EditKind::CallKey,
             DesignChange::Redelivery => EditKind::Redelivery,
@@ -93,7 +93,7 @@ impl System {
         // The servers depend on where the data is, and the other edits depend on the lock.
         let first = changes.iter().filter(|change| matches!(change, DesignChange::DurableStore));
         let second = changes.iter().filter(|change| matches!(change, DesignChange::Lock(_)));
-        let rest = EditKind::ALL.iter().flat_map(|(_, kind)| changes.iter().filter(|change| change.kind() == *kind));
+        let rest = EditKind::all().iter().flat_map(|(_, kind)| changes.iter().filter(|change| change.kind() == *kind));
         let mut system = self.clone();
         for change in first.chain(second).chain(rest) {
             let before = system.scenario.clone();
@@ -111,7 +111,8 @@ impl System {
         let is_futile = |client: &ClientSettings| {
             client.on_write_rejected == Reaction::Retry && program::retries_from_snapshot(client, &self.scenario)
         };
-        self.protections().contains(&Protection::Version) && self.writers().any(is_futile)
+        self.protections().iter().any(|protection| protection.guard().detects_conflicts())
+            && self.writers().any(is_futile)
     }
 
     fn apply(&mut self, change: &DesignChange, old: &Scenario) {
@@ -185,7 +186,8 @@ impl System {
         self.edit_writers(&|client| {
             // A retry would do a job again, unless the read tells the client to skip it.
             let can_retry = client.skip_if_done || program::job_of(client, &scenario).is_none();
-            if protection == Protection::Version && can_retry && !program::retries_from_snapshot(client, &scenario) {
+            if protection.guard().detects_conflicts() && can_retry && !program::retries_from_snapshot(client, &scenario)
+            {
                 client.on_write_rejected = Reaction::Retry;
             }
         });
@@ -229,7 +231,7 @@ impl System {
         }
         for resource in &mut scenario.resources {
             if resource.guard == Some(Guard::Fencing) && !lock.guarantees.fencing {
-                Protection::Nothing.configure(resource);
+                Protection::NOTHING.configure(resource);
             }
         }
         // Remove the TTLs from `lock` steps, because not every lock accepts them. `old.ttl()` above was the shortest.

@@ -16,7 +16,7 @@ use locklab_compare::sweep::{
 };
 use locklab_compare::{Cell, FailureMode, Timing};
 use locklab_history::time::{Span, Time};
-use locklab_history::{Access, ClientEvent, ClientStep, EventKind, Guard, History, ResourceKind};
+use locklab_history::{Access, ClientEvent, ClientStep, EventKind, History, Rejects, ResourceKind};
 use locklab_locks::LockSpec;
 use locklab_scenario::{ClientSettings, ResourceStore, Scenario, Topology};
 use locklab_simulator::planner::Fraction;
@@ -121,18 +121,17 @@ impl Pairing {
         let cells = self.scenario.clients[usize::from(HEALTHY_CLIENT.0)].cells();
         let resources: Vec<_> =
             cells.filter_map(|cell| self.scenario.cell(cell)).map(|(_, resource)| resource).collect();
-        let has_guard = |guard| resources.iter().any(|resource| resource.guard == Some(guard));
+        let rejected = Vec::from_iter(resources.iter().filter_map(|resource| Some(resource.guard?.rejects())));
         let expects_one_update = resources.is_empty()
             || resources.iter().any(|resource| matches!(resource.kind, ResourceKind::Job | ResourceKind::Stock))
-            || has_guard(Guard::StateMachine);
+            || rejected.contains(&Rejects::LaterUpdates);
         let rival = &mut pairing.scenario.clients[usize::from(HEALTHY_CLIENT.0)];
         if rival.on_acquire_failure != Reaction::Stop {
             return pairing;
         }
         rival.on_acquire_failure = Reaction::Retry;
         // The rival's update must succeed too, unless the resource accepts only one or the rival gives up.
-        let may_give_up =
-            rival.on_write_rejected != Reaction::Retry && (has_guard(Guard::Version) || has_guard(Guard::Timestamp));
+        let may_give_up = rival.on_write_rejected != Reaction::Retry && rejected.contains(&Rejects::Conflicts);
         if self.goal != Goal::Nothing && !expects_one_update && !may_give_up {
             pairing.goal = Goal::RivalUpdate;
         }

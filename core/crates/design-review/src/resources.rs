@@ -3,7 +3,7 @@
 //! A resource is identified by its settings, which include the unique names of its cells.
 
 use locklab_compare::Protection;
-use locklab_history::{ClientStep, Guard, ResourceKind};
+use locklab_history::{ClientStep, Guard, Rejects, ResourceKind};
 use locklab_scenario::{ClientSettings, DuplicateCost, EditKind, ResourceSettings, ResourceStore};
 
 use super::{DesignChange, System};
@@ -25,7 +25,7 @@ impl System {
             (Guard::None, ResourceStore::Redis) if is_atomic => Protection::Script,
             (Guard::None, _) if is_atomic => Protection::Atomic,
             (Guard::None, ResourceStore::Database) if self.lock.is_transaction_scoped() => Protection::Transaction,
-            (guard, _) => guard.into(),
+            (guard, _) => Protection::Guard(guard),
         }
     }
 
@@ -34,15 +34,20 @@ impl System {
         distinct(self.updated_resources().into_iter().map(|resource| self.protection_of(resource)))
     }
 
+    /// Returns whether the guard of any updated resource checks tokens.
+    pub fn checks_tokens(&self) -> bool {
+        self.protections().iter().any(|protection| protection.guard().checks_tokens())
+    }
+
     /// Returns the name of the protection or, if the resources differ, a list such as `script/version`.
     pub fn protection_name(&self) -> String {
         self.protections().into_iter().map(Protection::name).collect::<Vec<&str>>().join("/")
     }
 
-    /// Returns the protection of the first updated resource, or [`Protection::Nothing`] if any of them has none.
+    /// Returns the protection of the first updated resource, or [`Protection::NOTHING`] if any of them has none.
     pub fn protection(&self) -> Protection {
         let protections = self.protections();
-        if protections.contains(&Protection::Nothing) { Protection::Nothing } else { protections[0] }
+        if protections.contains(&Protection::NOTHING) { Protection::NOTHING } else { protections[0] }
     }
 
     /// Returns what it costs to do the work twice, which is the highest cost among the updated resources.
@@ -60,15 +65,15 @@ impl System {
         let is_computed = !self.is_replaced(resource);
         let is_number = matches!(resource.kind, ResourceKind::Stock | ResourceKind::Ledger);
         let is_listed = resource.possible_guards.is_some();
-        let suitable = [
-            (Protection::Atomic, is_computed && is_number && self.protection_of(resource) == Protection::Nothing),
-            (Protection::UniqueKey, resource.kind == ResourceKind::Job || is_listed),
-            (Protection::Version, is_computed),
-            (Protection::Fencing, true),
-            (Protection::StateMachine, is_listed),
-            (Protection::Timestamp, is_listed),
-        ];
-        let suitable = suitable.into_iter().filter_map(|(guard, suits)| suits.then_some(guard));
+        let can_be_atomic = is_computed && is_number && self.protection_of(resource) == Protection::NOTHING;
+        let guards = Guard::ALL.into_iter().filter(|guard| match guard.rejects() {
+            Rejects::Nothing => false,
+            _ if !guard.is_tried_by_default() => is_listed,
+            Rejects::StaleHolders => true,
+            Rejects::Conflicts => is_computed,
+            Rejects::RepeatedKeys | Rejects::LaterUpdates => resource.kind == ResourceKind::Job || is_listed,
+        });
+        let suitable = can_be_atomic.then_some(Protection::Atomic).into_iter().chain(guards.map(Protection::Guard));
         suitable.filter(|guard| resource.can_have(DesignChange::Guard(*guard).kind())).collect()
     }
 
@@ -92,8 +97,8 @@ impl System {
         let mut targets = old.updated_resources();
         if targets.len() > 1 && old.possible_guards().contains(&protection) {
             targets.retain(|resource| old.possible_guards_of(resource).contains(&protection));
-            if old.protection() == Protection::Nothing {
-                targets.retain(|resource| old.protection_of(resource) == Protection::Nothing);
+            if old.protection() == Protection::NOTHING {
+                targets.retain(|resource| old.protection_of(resource) == Protection::NOTHING);
             }
         }
         targets.retain(|resource| old.protection_of(resource) != protection || !resource.fence_reads);

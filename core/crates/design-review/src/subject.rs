@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use locklab_application::Reaction;
 use locklab_compare::sweep::{LONG_WORK, Setup, Severity};
-use locklab_compare::{Cell, FailureMode, Protection, Timing};
+use locklab_compare::{Cell, FailureMode, Timing};
 use locklab_history::choices::Choices;
 use locklab_history::time::Span;
 use locklab_history::{EventKind, History, Margins, Outcome};
@@ -152,7 +152,7 @@ fn check_as_file(scenario: &Scenario) -> Result<(), Text> {
 }
 
 fn rejects_without_conflict(system: &System, role: &Role) -> bool {
-    if !system.protections().iter().all(|guard| matches!(guard, Protection::Version | Protection::Timestamp)) {
+    if !system.protections().iter().all(|protection| protection.guard().detects_conflicts()) {
         return false;
     }
     let mut scenario = Scenario { resources: system.scenario.resources.clone(), ..role.scenario_alone(system) };

@@ -1,5 +1,7 @@
 //! The edits that a design review can make, by the names with which a scenario rules them out.
 
+use std::sync::LazyLock;
+
 use locklab_history::Guard;
 
 /// A kind of edit, or a group of kinds. See `docs/design-review.md`.
@@ -40,39 +42,44 @@ pub enum EditKind {
 }
 
 impl EditKind {
-    /// The names in a file, in the order in which a review prefers the edits.
-    pub const ALL: [(&'static str, EditKind); 21] = [
-        ("move-inside", EditKind::MoveInside),
-        ("lock-order", EditKind::LockOrder),
-        ("look-again", EditKind::LookAgain),
-        ("minimum-hold", EditKind::MinimumHold),
-        ("lease", EditKind::Lease),
-        ("atomic", EditKind::Atomic),
-        ("unique-key", EditKind::Guard(Guard::UniqueKey)),
-        ("version", EditKind::Guard(Guard::Version)),
-        ("fencing", EditKind::Guard(Guard::Fencing)),
-        ("state-machine", EditKind::Guard(Guard::StateMachine)),
-        ("timestamp", EditKind::Guard(Guard::Timestamp)),
-        ("none", EditKind::Guard(Guard::None)),
-        ("guard", EditKind::AnyGuard),
-        ("transaction", EditKind::Transaction),
-        ("write-key", EditKind::WriteKey),
-        ("call-key", EditKind::CallKey),
-        ("idempotency-key", EditKind::AnyKey),
-        ("redelivery", EditKind::Redelivery),
-        ("exchange", EditKind::Exchange),
-        ("durable-store", EditKind::DurableStore),
-        ("lock", EditKind::Lock),
-    ];
+    /// Returns the names in a file, in the order in which a review prefers the edits.
+    pub fn all() -> &'static [(&'static str, EditKind)] {
+        static ALL: LazyLock<Vec<(&str, EditKind)>> = LazyLock::new(|| {
+            let mut all = vec![
+                ("move-inside", EditKind::MoveInside),
+                ("lock-order", EditKind::LockOrder),
+                ("look-again", EditKind::LookAgain),
+                ("minimum-hold", EditKind::MinimumHold),
+                ("lease", EditKind::Lease),
+                ("atomic", EditKind::Atomic),
+            ];
+            let guards = Guard::ALL.into_iter().filter(|guard| *guard != Guard::None);
+            all.extend(guards.map(|guard| (guard.name(), EditKind::Guard(guard))));
+            all.extend([
+                (Guard::None.name(), EditKind::Guard(Guard::None)),
+                ("guard", EditKind::AnyGuard),
+                ("transaction", EditKind::Transaction),
+                ("write-key", EditKind::WriteKey),
+                ("call-key", EditKind::CallKey),
+                ("idempotency-key", EditKind::AnyKey),
+                ("redelivery", EditKind::Redelivery),
+                ("exchange", EditKind::Exchange),
+                ("durable-store", EditKind::DurableStore),
+                ("lock", EditKind::Lock),
+            ]);
+            all
+        });
+        &ALL
+    }
 
-    /// Returns the index in [`EditKind::ALL`].
+    /// Returns the index in [`EditKind::all`].
     pub fn position(self) -> usize {
-        EditKind::ALL.iter().position(|(_, kind)| *kind == self).expect("every kind is listed")
+        EditKind::all().iter().position(|(_, kind)| *kind == self).expect("every kind is listed")
     }
 
     /// Returns the name in a file.
     pub fn name(self) -> &'static str {
-        EditKind::ALL[self.position()].0
+        EditKind::all()[self.position()].0
     }
 
     /// Returns whether `list` has this kind or its group.

@@ -9,7 +9,6 @@ use locklab_i18n::{Text, tr};
 use locklab_locks::{LockParameter, LockSpec};
 use serde::{Deserialize, Serialize};
 
-use super::parse::resource::GUARDS;
 use super::{ClientSettings, Scenario, Setting, Topology};
 
 /// A setting that has no effect on a job.
@@ -101,10 +100,7 @@ impl Scenario {
     pub fn implied_guard(&self, lock: &LockSpec) -> Option<&'static str> {
         let implied = self.resources.iter().filter(|resource| resource.guard.is_none());
         let guard = implied.map(|resource| resource.guard_for(lock)).find(|guard| *guard != Guard::None)?;
-        if !self.clients.iter().any(uses_resource) {
-            return None;
-        }
-        GUARDS.iter().find(|(_, known)| *known == guard).map(|(name, _)| *name)
+        self.clients.iter().any(uses_resource).then(|| guard.name())
     }
 }
 
@@ -206,7 +202,7 @@ impl IgnoreRules<'_> {
             // These matter even if no step accesses the resource: to the lock keys, or to a design review.
             "name" | "cells" | "duplicate" | "possible_guards" => None,
             _ if !self.scenario.clients.iter().any(uses_resource) => Some(IgnoreReason::NotUsedBySteps),
-            "fence_reads" => guards.all(|guard| guard != Guard::Fencing).then_some(IgnoreReason::FeatureOff),
+            "fence_reads" => guards.all(|guard| !guard.checks_tokens()).then_some(IgnoreReason::FeatureOff),
             _ => None,
         }
     }

@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use locklab_history::Guard;
 use locklab_history::time::Span;
 
 use super::{
@@ -162,7 +161,7 @@ impl<'s> Variants<'s> {
         for index in 0..self.base.resources.len() {
             let resource = &self.base.resources[index];
             let mut steps = self.base.clients.iter().flat_map(|client| &client.steps);
-            let needs_database = resource.guard == Some(Guard::Timestamp)
+            let needs_database = resource.guard.is_some_and(|guard| guard.needs_database())
                 || steps.any(|step| matches!(step, ClientStep::Begin | ClientStep::Read { for_update: true, .. }));
             let can_move = resource.stored_in != ResourceStore::Database || !needs_database;
             let mut add =

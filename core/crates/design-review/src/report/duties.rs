@@ -44,11 +44,11 @@ pub(super) fn duties(entry: &ReviewedSystem) -> Vec<Text> {
     {
         duties.push(tr!("Skip a job that is done (`skip_if_done`), or its work is repeated even without a fault."));
     }
-    if system.protections().contains(&Protection::Fencing) {
+    if system.checks_tokens() {
         duties
             .push(tr!("Have the resource record the token on reads too: a check on writes alone can lose an update."));
     }
-    if system.protection() != Protection::Nothing {
+    if system.protection() != Protection::NOTHING {
         duties.push(tr!("Use {guard} in every writer of this data.", guard = guard_title(system)));
     }
     // If a holder whose work hangs blocks the others for longer than the TTL, the lease does not free the lock.

@@ -18,7 +18,7 @@ pub(super) fn design_name(system: &System) -> Text {
     let count = system.changes.iter().filter(|change| !is_named(change)).count() as u64;
     let protections = system.protections();
     let guard = if protections == [Protection::Atomic] { tr!("an atomic update") } else { guard_title(system) };
-    match (matches!(protections[..], [Protection::Nothing | Protection::Transaction]), count) {
+    match (matches!(protections[..], [Protection::NOTHING | Protection::Transaction]), count) {
         (true, 0) => lock,
         (true, _) => tr!("{lock} with {count} edit" | "{lock} with {count} edits", count, lock),
         (false, 0) => tr!("{lock} with {guard}", lock, guard),
@@ -76,7 +76,7 @@ pub fn assumption(kind: EditKind) -> Text {
         EditKind::CallKey => tr!("the third party accepts an idempotency key"),
         EditKind::DurableStore => tr!("the data can move to a database"),
         EditKind::Atomic => tr!("the store can compute the new value"),
-        EditKind::Guard(guard) => tr!("the data can have {guard}", guard = Protection::from(guard).title()),
+        EditKind::Guard(guard) => tr!("the data can have {guard}", guard = guard.wording().title),
         EditKind::Transaction => tr!("the updates can share a transaction"),
         EditKind::Exchange => tr!("the call and the write can change places"),
         EditKind::WriteKey => tr!("each operation has an id that the store can record"),
@@ -101,13 +101,13 @@ fn guard_edit(current: &System, design: &System, guard: Protection) -> Text {
     let names: Vec<&str> = guarded.iter().flat_map(|resource| &resource.cells).map(|name| &**name).collect();
     if guarded.is_empty() {
         return match guard {
-            Protection::Fencing => tr!("check the fencing token on reads too"),
+            Protection::Guard(guard) if guard.checks_tokens() => tr!("check the fencing token on reads too"),
             _ => tr!("retry a rejected write"),
         };
     }
     match current.protection() {
         _ if design.scenario.resources.len() > 1 => tr!("use {guard} for {names}", guard = title, names),
-        Protection::Nothing if !is_atomic(guard) => tr!("add {guard}", guard = title),
+        Protection::NOTHING if !is_atomic(guard) => tr!("add {guard}", guard = title),
         _ => tr!("use {guard}", guard = title),
     }
 }

@@ -2,7 +2,7 @@
 //!
 //! `current` is the system in the user's file. A `finding` is a design's result under one [`Condition`].
 
-use locklab_compare::{CellResult, Protection};
+use locklab_compare::CellResult;
 use locklab_history::ClientStep;
 use locklab_history::time::{Rounded, Span};
 use locklab_i18n::{Text, tr};
@@ -76,7 +76,7 @@ impl Recommendation {
             reasons.extend(other_locks(review, best));
         }
         reasons.extend(not_tried(review));
-        if current.system.protections().contains(&Protection::Fencing) && !stated.contains("resource", "guard") {
+        if current.system.checks_tokens() && !stated.contains("resource", "guard") {
             reasons.push(tr!(
                 "This assumes that the resource checks the lock's fencing tokens; if not, set `guard = \"none\"`."
             ));

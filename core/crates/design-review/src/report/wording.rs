@@ -51,7 +51,7 @@ pub(super) fn count_modes(entry: &ReviewedSystem, runs: fn(&CellResult) -> u32) 
 /// Returns a noun phrase for a system's guard, such as "a version check".
 pub(super) fn guard_title(system: &System) -> Text {
     let mut guards = system.protections();
-    guards.retain(|guard| *guard != Protection::Nothing);
+    guards.retain(|guard| *guard != Protection::NOTHING);
     match guards[..] {
         [only] => only.title(),
         [first, second] => join_with_and(vec![first.title(), second.title()]),

@@ -15,7 +15,7 @@ use crate::{DuplicateCost, EditKind, ResourceSettings, ResourceStore, ThirdParty
 pub(super) const KEYS: &[Key] = &[
     Key::optional("name", ValueType::String, || tr!("The name by which steps refer to the resource.")),
     Key::optional("kind", ValueType::Keyword(|| keywords(&KINDS)), || tr!("The type of data.")),
-    Key::optional("guard", ValueType::Keyword(|| keywords(&GUARDS)), || {
+    Key::optional("guard", ValueType::Keyword(|| keywords(&guards())), || {
         tr!("The check that the resource makes on each write.")
     }),
     Key::optional("fence_reads", ValueType::Boolean, || {
@@ -38,7 +38,7 @@ pub(super) const KEYS: &[Key] = &[
     }),
 ];
 
-pub(super) const EDIT_KINDS: ValueType = ValueType::OneOrMore(&ValueType::Keyword(|| keywords(&EditKind::ALL)));
+pub(super) const EDIT_KINDS: ValueType = ValueType::OneOrMore(&ValueType::Keyword(|| keywords(EditKind::all())));
 
 pub(super) const THIRD_PARTY_KEYS: &[Key] = &[IDEMPOTENCY_KEY];
 
@@ -51,15 +51,6 @@ pub(crate) const KINDS: [(&str, ResourceKind); 4] = [
     (ResourceKind::Stock.name(), ResourceKind::Stock),
     (ResourceKind::Ledger.name(), ResourceKind::Ledger),
     (ResourceKind::Job.name(), ResourceKind::Job),
-];
-
-pub(crate) const GUARDS: [(&str, Guard); 6] = [
-    ("none", Guard::None),
-    ("fencing", Guard::Fencing),
-    ("version", Guard::Version),
-    ("timestamp", Guard::Timestamp),
-    ("unique-key", Guard::UniqueKey),
-    ("state-machine", Guard::StateMachine),
 ];
 
 pub(crate) const STORES: [(&str, (ResourceStore, Engine)); 5] = [
@@ -111,7 +102,7 @@ pub(super) fn third_party(root: &Fields, diagnostics: &mut Diagnostics) -> Third
 fn resource(fields: &Fields, diagnostics: &mut Diagnostics) -> ResourceSettings {
     let kind = fields.one_of("kind", &KINDS, diagnostics);
     let mut settings = ResourceSettings::new(kind.unwrap_or_default());
-    settings.guard = fields.one_of("guard", &GUARDS, diagnostics);
+    settings.guard = fields.one_of("guard", &guards(), diagnostics);
     (settings.stored_in, settings.engine) = fields.one_of("stored_in", &STORES, diagnostics).unwrap_or_default();
     // Skip `initial` if `kind` is invalid, to avoid a follow-up error.
     if kind.is_some() || fields.value("kind").is_none() {
@@ -136,13 +127,17 @@ fn resource(fields: &Fields, diagnostics: &mut Diagnostics) -> ResourceSettings 
 pub(super) fn edit_kinds(key: &'static str, fields: &Fields, diagnostics: &mut Diagnostics) -> Option<Vec<EditKind>> {
     let mut kinds = Vec::new();
     for name in fields.strings(key, diagnostics)? {
-        match EditKind::ALL.iter().find(|(known, _)| *known == name.text) {
+        match EditKind::all().iter().find(|(known, _)| *known == name.text) {
             Some((_, EditKind::Guard(Guard::None))) => {}
             Some((_, kind)) => kinds.push(*kind),
-            None => _ = unknown_name(&name, tr!("edit"), keywords(&EditKind::ALL), diagnostics),
+            None => _ = unknown_name(&name, tr!("edit"), keywords(EditKind::all()), diagnostics),
         }
     }
     Some(kinds)
+}
+
+fn guards() -> [(&'static str, Guard); Guard::ALL.len()] {
+    Guard::ALL.map(|guard| (guard.name(), guard))
 }
 
 fn initial(kind: ResourceKind, fields: &Fields, diagnostics: &mut Diagnostics) -> i64 {

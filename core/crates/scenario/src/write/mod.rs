@@ -24,8 +24,8 @@ use locklab_i18n::Text;
 use locklab_locks::LockSpec;
 
 use self::names::Names;
-use self::table::{Entry, Table, ToToml, keyword};
-use super::parse::resource::{DUPLICATE_COSTS, GUARDS, KINDS, STORES};
+use self::table::{Entry, Table, ToToml};
+use super::parse::resource::{DUPLICATE_COSTS, KINDS, STORES};
 use super::{EditKind, ResourceSettings, ResourceStore, Scenario};
 
 /// A line of a scenario file, for display: `lock.backoff = "2s"`.
@@ -214,7 +214,7 @@ fn resource(resource: &ResourceSettings, is_only_one: bool) -> (String, Table) {
         [name] if !is_only_one => table.add("name", name),
         _ => table.add_with_default("cells", &resource.cells, &default.cells),
     }
-    table.add_some("guard", resource.guard.map(|guard| keyword(&GUARDS, &guard)));
+    table.add_some("guard", resource.guard.map(|guard| guard.name()));
     table.add_with_default("fence_reads", resource.fence_reads, default.fence_reads);
     table.add_with_default("idempotency_key", resource.idempotency_key, default.idempotency_key);
     let engine = if resource.stored_in == ResourceStore::Database { resource.engine } else { default.engine };
