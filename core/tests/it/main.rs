@@ -40,6 +40,7 @@ mod scenario_schema;
 mod scenario_validation;
 mod scenario_values;
 mod short_reports;
+mod stores;
 mod support;
 mod topology;
 mod unsupported;
