@@ -4,6 +4,7 @@
 //! sample. A failure prints the `BOLERO_RANDOM_SEED` that reproduces it. `cargo xtask fuzz` runs more iterations.
 
 mod history;
+mod lesson;
 mod lock_definition;
 mod redis_commands;
 mod replay_code;
