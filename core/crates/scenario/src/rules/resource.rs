@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use locklab_history::{Guard, ResourceKind};
+use locklab_history::ResourceKind;
 use locklab_i18n::tr;
 
 use super::limits::{self, MAX_CELLS};
@@ -36,7 +36,7 @@ pub(crate) fn stated_initial(kind: ResourceKind) -> Option<Problem> {
 
 /// Checks a resource that states `resolution`.
 pub(crate) fn stated_resolution(resource: &ResourceSettings) -> Option<Problem> {
-    (resource.guard != Some(Guard::Timestamp)).then(|| {
+    resource.guard.is_none_or(|guard| !guard.uses_clock()).then(|| {
         Problem::at_key("resolution", tr!("`resolution` requires the `timestamp` guard"))
             .hint(tr!("set `guard = \"timestamp\"` and `stored_in = \"database\"`"))
     })
@@ -66,8 +66,9 @@ pub(crate) fn settings(
 
 /// Checks that the store can apply the guard.
 pub(crate) fn guard_suits_store(resource: &ResourceSettings) -> Option<Problem> {
-    (resource.guard == Some(Guard::Timestamp) && !is_in_database(resource)).then(|| {
-        Problem::at_key("guard", tr!("the `timestamp` guard requires a resource in a database"))
+    let guard = resource.guard?;
+    (guard.needs_database() && !is_in_database(resource)).then(|| {
+        Problem::at_key("guard", tr!("the `{guard}` guard requires a resource in a database", guard = guard.name()))
             .hint(tr!("set `stored_in = \"database\"`"))
     })
 }
