@@ -222,7 +222,7 @@ fn a_fault_on_a_server_follows_its_role() {
     let moved = |lock: &str| {
         let system = replicated.with([&DesignChange::Lock(Box::new(find_lock(lock).unwrap().clone()))]);
         let header = Plan::new(&system.scenario, &system.lock).unwrap().header;
-        (format_faults(&system.scenario.faults, &header), system.dropped_faults)
+        (format_faults(&system.scenario.faults, &header), system.dropped_faults())
     };
     assert!(moved("watchdog").1.is_empty());
     let (faults, dropped) = moved("redlock");

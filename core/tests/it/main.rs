@@ -24,6 +24,7 @@ mod ignored_settings;
 mod ineffective_faults;
 mod lessons;
 mod library_models;
+mod lock_change;
 mod lock_code;
 mod long_timeline;
 mod matrix;

@@ -8,8 +8,8 @@ use locklab_core::history::choices::{ChoiceKind, Choices};
 use locklab_core::history::{CellId, ClientStep, Machine, Mode};
 use locklab_core::locks::{self, LockParameter};
 use locklab_core::scenario::{
-    ClientSettings, Expectation, Fault, FaultKind, LinkSettings, LockSettings, Place, ResourceSettings, Scenario,
-    Section, ServerSettings, Topology, Trigger, YEAR, library,
+    ClientSettings, Expectation, Fault, FaultKind, LinkSettings, LockSettings, LockSetup, Place, ResourceSettings,
+    Scenario, Section, ServerSettings, Topology, Trigger, YEAR, library,
 };
 use locklab_core::servers::redis::Version;
 use locklab_core::time::{Span, Time};
@@ -131,7 +131,7 @@ fn change(scenario: &mut Scenario, donor: &Scenario, random: &mut Random) {
             let link = (random.machine(), random.machine(), random.link());
             scenario.network.links.extend(vec![link; random.pick(&[1, 1, 2])]);
         }
-        4 => scenario.set_lock(&random.pick(locks::all_specs())),
+        4 => _ = scenario.change_lock(&random.pick(locks::all_specs()), LockSetup::AsStated),
         5 => *scenario = scenario.clone().with_client_count(random.pick(&[3, 3, 3, 64, 65])),
         6..=8 => change_servers(&mut scenario.servers, &donor.servers, random),
         9..=11 => change_lock(&mut scenario.lock, &donor.lock, random),

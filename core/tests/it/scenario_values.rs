@@ -5,7 +5,7 @@ use locklab_core::api::{self, LoadedScenario, RunSpec, ScenarioSource};
 use locklab_core::history::{CellId, ClientStep};
 use locklab_core::locks::{self, LockSpec};
 use locklab_core::replay::{ChoiceSpec, ScenarioRef};
-use locklab_core::scenario::{ClientSettings, FaultKind, FaultTime, Milestone, Scenario, Topology, library};
+use locklab_core::scenario::{ClientSettings, FaultKind, FaultTime, LockSetup, Milestone, Scenario, Topology, library};
 use locklab_core::simulator::Plan;
 use locklab_core::time::Span;
 use locklab_core::wire::{ClientId, LockId, NodeId};
@@ -142,7 +142,7 @@ fn another_lock_runs_as_if_the_file_had_named_it() {
             let params = |scenario: &Scenario| Plan::new(scenario, lock).expect("the lock applies").params;
             let rewritten = Scenario::parse("t", &file(own).to_toml()).expect("a valid scenario");
             let mut replaced = file(own);
-            replaced.set_lock(lock);
+            replaced.change_lock(lock, LockSetup::AsStated);
             for scenario in [file(own), rewritten, replaced] {
                 assert_eq!(params(&scenario), params(&file(other)), "{other} instead of {own}: {stated}");
             }

@@ -18,6 +18,9 @@ pub fn outcome(loaded: &LoadedRun, is_primary: bool, language: Language, dispatc
             <strong class="mono">{ lock_version(&lock) }{ &lock }</strong>
             <span class="verdict-text">{ headline(loaded, language) }</span>
             <span class="data-summary">{ summary(loaded, language) }</span>
+            if let Some(note) = loaded.adaptation_note().filter(|_| !is_primary) {
+                <span class="data-summary adapted" title={note.localize(language)}>{ note.localize(language) }</span>
+            }
             if !is_primary {
                 <button type="button" class="remove" aria-label={format!("{}: {lock}", messages(language).close)}
                     onclick={dispatch.reform(move |_| Action::ToggleComparison(lock.clone()))}>

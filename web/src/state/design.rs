@@ -1,8 +1,10 @@
 //! State of the design review, which reviews the user's work whenever its view is open.
 
-use locklab_core::api::{Error, RunSpec, ScenarioSource};
+use locklab_core::api::{RunSpec, ScenarioSource};
 use locklab_core::design_review::DesignRequest;
+use locklab_core::scenario::Adaptation;
 
+use super::form::EditedWork;
 use super::source::PASTED_SCENARIO_NAME;
 use super::view::{MAX_LINKED_BYTES, escape, unescape};
 use super::work::{drop_changed_numbers, drop_stale_prose};
@@ -14,6 +16,8 @@ use crate::worker::{DesignPage, JobProgress, JobRequest, WorkerMessage};
 pub struct DesignState {
     work: Work,
     status: JobStatus<DesignPage>,
+    /// What had to change with the lock, if that was the last edit.
+    adaptations: Vec<Adaptation>,
 }
 
 /// An action in the design review.
@@ -43,6 +47,12 @@ impl State {
         current.map_or(JobStatus::Running(JobProgress::default()), |design| design.status.clone())
     }
 
+    /// Returns what had to change with the lock, if the user has just chosen another.
+    pub fn design_adaptations(&self) -> &[Adaptation] {
+        let current = self.design.as_ref().filter(|design| design.work == self.design_work());
+        current.map_or(&[], |design| &design.adaptations)
+    }
+
     /// Returns the review that should be running, if any. Leaving the view cancels it.
     pub fn design_job(&self) -> Option<JobRequest> {
         (self.view == View::Design && self.design_status().is_running()).then(|| {
@@ -62,9 +72,9 @@ impl State {
         let state = State { view: View::Design, ..self };
         match (unescape(path), state.work.clone()) {
             (text, _) if !text.is_empty() && text != state.design_work().text => {
-                State { is_work_linked: true, ..state }.with_work(Ok(own_work(text)))
+                State { is_work_linked: true, ..state }.with_work(own_work(text))
             }
-            (_, Some(work)) => state.with_work(Ok(work)),
+            (_, Some(work)) => state.with_work(work),
             (_, None) => state,
         }
     }
@@ -74,9 +84,9 @@ impl State {
         let (work, mut status) = (self.design_work(), self.design_status());
         match (action, &status) {
             (DesignAction::ReviewRun, _) => return self.keep_work().navigate_to_design(""),
-            (DesignAction::Edit(edit), _) => return self.with_work(edit.apply(&work)),
+            (DesignAction::Edit(edit), _) => return self.edit_design(edit),
             (DesignAction::Apply, JobStatus::Done(page)) => {
-                return self.with_work(Ok(Work { text: page.fixed.clone().unwrap_or(work.text), ..work }));
+                return self.with_work(Work { text: page.fixed.clone().unwrap_or(work.text), ..work });
             }
             (DesignAction::Apply, _) => {}
             (DesignAction::Toggle, JobStatus::Running(_)) => status = JobStatus::Idle,
@@ -86,14 +96,21 @@ impl State {
                 _ => None,
             }),
         }
-        State { design: Some(DesignState { work, status }), ..self }
+        let adaptations = self.design_adaptations().to_vec();
+        State { design: Some(DesignState { work, status, adaptations }), ..self }
     }
 
-    fn with_work(self, work: Result<Work, Error>) -> State {
-        let mut work = match work {
-            Ok(work) => work,
+    fn edit_design(self, edit: FormEdit) -> State {
+        let EditedWork { work, adaptations } = match edit.apply(&self.design_work()) {
+            Ok(edited) => edited,
             Err(error) => return State { error: Some(error), ..self },
         };
+        let state = self.with_work(work);
+        let design = DesignState { work: state.design_work(), status: state.design_status(), adaptations };
+        State { design: Some(design), ..state }
+    }
+
+    fn with_work(self, mut work: Work) -> State {
         if let (false, Ok(mut scenario)) = (self.is_work_linked, work.scenario()) {
             let unchanged = scenario.clone();
             drop_changed_numbers(&mut scenario, &self.design_work().text);

@@ -4,13 +4,13 @@ use locklab_core::api::Error;
 use locklab_core::history::{ClientStep, ResourceKind};
 use locklab_core::i18n::Message;
 use locklab_core::scenario::{
-    ClientSettings, DuplicateCost, EditKind, Fault, FaultKind, FaultTime, Milestone, Scenario, Trigger, set,
+    Adaptation, ClientSettings, DuplicateCost, EditKind, Fault, FaultKind, FaultTime, LockSetup, Milestone, Scenario,
+    Trigger, set,
 };
 use locklab_core::time::Span;
 use locklab_core::wire::ClientId;
 use locklab_core::{locks, msg, tr};
 
-use super::work::with_lock;
 use super::{Work, messages};
 
 /// What the application does under its lock.
@@ -116,14 +116,23 @@ pub enum FormEdit {
     ToggleRuledOut(String),
 }
 
+/// The user's work after a [`FormEdit`].
+pub(super) struct EditedWork {
+    pub work: Work,
+    /// What else had to change, if the edit chose another lock.
+    pub adaptations: Vec<Adaptation>,
+}
+
 impl FormEdit {
     /// Fails if the scenario is invalid before or after the edit.
-    pub(super) fn apply(self, work: &Work) -> Result<Work, Error> {
+    pub(super) fn apply(self, work: &Work) -> Result<EditedWork, Error> {
+        let mut adaptations = Vec::new();
         let mut scenario = work.scenario()?;
         match self {
             FormEdit::Task(task) => task.impose(&mut scenario),
             FormEdit::Answer("lock.kind", name) => {
-                scenario = with_lock(&scenario, locks::find(&name).map_err(|error| Error::new(error.message()))?);
+                let lock = locks::find(&name).map_err(|error| Error::new(error.message()))?;
+                adaptations = scenario.change_lock(lock, LockSetup::AsStated);
             }
             FormEdit::Answer("pause", time) if time.is_empty() => set_pause(&mut scenario, Span::ZERO),
             FormEdit::Answer("pause", time) => {
@@ -132,7 +141,7 @@ impl FormEdit {
             FormEdit::Answer("lock.wait", time) => {
                 scenario.clients.iter_mut().for_each(|client| client.wait = time.parse().ok())
             }
-            FormEdit::Answer(key, value) => return answer(work, key, &value),
+            FormEdit::Answer(key, value) => return Ok(EditedWork { work: answer(work, key, &value)?, adaptations }),
             FormEdit::SwapSteps(index) => edit_steps(&mut scenario, &|steps| steps.swap(index, index + 1)),
             FormEdit::ToggleTransaction => edit_steps(&mut scenario, &toggle_transaction),
             FormEdit::ToggleRuledOut(name) => {
@@ -141,7 +150,7 @@ impl FormEdit {
                 scenario.ruled_out.extend(kind.filter(|_| was_allowed));
             }
         }
-        validated(work, scenario.rewrite(&work.text))
+        Ok(EditedWork { work: validated(work, scenario.rewrite(&work.text))?, adaptations })
     }
 }
 

@@ -483,7 +483,7 @@ impl State {
             return Vec::new();
         }
         let locks = self.compared.iter().map(|other| &other.lock).filter(|lock| **lock != loaded.lock);
-        let sources = locks.filter_map(|lock| loaded.with_lock(lock).ok());
+        let sources = locks.map(|lock| loaded.source.with_lock(lock));
         sources.filter_map(|source| self.runner.load(&source).ok()).map(Rc::new).collect()
     }
 
@@ -505,7 +505,7 @@ impl State {
         self.compared.retain(|other| other.lock != lock);
         let was_removed = self.compared.len() < count;
         if !was_removed && count < MAX_COMPARED && self.loaded.lock != lock {
-            match self.loaded.with_lock(lock).and_then(|source| self.runner.load(&source)) {
+            match self.runner.load(&self.loaded.source.with_lock(lock)) {
                 Ok(other) => self.compared.push(Rc::new(other)),
                 Err(error) => self.error = Some(error),
             }

@@ -241,7 +241,17 @@ impl LoadedRun {
         let Override { key, value } = &change;
         let is_number = value.parse::<f64>().is_ok();
         let lacks_unit = is_number && !self.accepts(key, value) && self.accepts(key, format!("{value}s"));
-        if lacks_unit { Err(messages::missing_unit(value)) } else { Ok(self.source.with_override(change)) }
+        if lacks_unit {
+            return Err(messages::missing_unit(value));
+        }
+        // The sliders show the adapted faults and servers, which the source does not have.
+        let is_adapted = match key.split('.').next() {
+            Some("fault") => self.adaptation_note().is_some(),
+            Some("servers" | "clocks") => self.has_other_servers,
+            _ => false,
+        };
+        let source = if is_adapted { &self.source.with_text(&self.text, &self.scenario)? } else { &self.source };
+        Ok(source.with_override(change))
     }
 
     /// Returns whether the scenario is valid with this override.

@@ -12,10 +12,10 @@ use locklab_core::history::{EndReason, EventKind, History};
 use locklab_core::i18n::{Language, Text};
 use locklab_core::locks;
 use locklab_core::replay::Checksum;
-use locklab_core::scenario::Scenario;
+use locklab_core::scenario::{Adaptation, LockSetup, Scenario};
 use locklab_core::view::{self, Axis, AxisMode, BarKind, Element, Lane, PlaybackStep, Scene, Snapshots};
 
-use super::work::{adopt_lock, drop_changed_numbers, drop_stale_prose};
+use super::work::{drop_changed_numbers, drop_stale_prose};
 use super::{RunSource, TRACK_LENGTH, messages};
 use crate::worker::{Simulation, simulate};
 
@@ -28,8 +28,10 @@ pub struct LoadedRun {
     pub lock: String,
     /// The file that gives this run, with its lock and overrides. Empty for an imported history.
     pub text: String,
-    /// The scenario with the overrides applied.
+    /// The scenario with the overrides applied, on the servers of this run. It still names the file's own lock.
     pub scenario: Scenario,
+    /// Whether the lock runs on other servers than those of the source.
+    pub(super) has_other_servers: bool,
     /// A summary of the differences from the original scenario, if there are any.
     pub changes: Option<Text>,
     /// A one-sentence description of the lock.
@@ -97,11 +99,13 @@ impl LoadedRun {
             drop_changed_numbers(&mut scenario, &spec.scenario.text());
             drop_stale_prose(&mut scenario);
         }
-        if changes.is_some() || lock.name != scenario.lock.kind {
-            let mut as_run = scenario.clone();
-            adopt_lock(&mut as_run, &lock);
+        let mut as_run = scenario.clone();
+        let adaptations = as_run.change_lock(&lock, LockSetup::AsStated);
+        let has_other_servers = adaptations.iter().any(|it| matches!(it, Adaptation::ServersReplaced { .. }));
+        if changes.is_some() || lock.name != scenario.lock.kind || has_other_servers {
             text = as_run.rewrite(&text);
         }
+        let scenario = Scenario { lock: scenario.lock, expectations: scenario.expectations, ..as_run };
         Ok(LoadedRun {
             // Resolve aliases and the default lock, so that equal runs have equal sources.
             source: source.with_lock(&lock.name),
@@ -109,6 +113,7 @@ impl LoadedRun {
             text,
             changes,
             scenario,
+            has_other_servers,
             summary: lock.summary,
             is_lesson: false,
             run,
@@ -134,6 +139,7 @@ impl LoadedRun {
             text: String::new(),
             scenario: placeholder_scenario(history),
             changes: None,
+            has_other_servers: false,
             summary: Text::default(),
             is_lesson: false,
             run: Ok(Rc::new(ShownRun::new(CheckedRun::new(history.clone())))),
@@ -183,6 +189,11 @@ impl LoadedRun {
         self.run.as_ref()
     }
 
+    /// Says what had to change in the scenario for this lock, if anything.
+    pub fn adaptation_note(&self) -> Option<Text> {
+        Adaptation::note(&self.run().ok()?.coverage.adaptations)
+    }
+
     /// Returns whether the scenario has been modified.
     pub fn is_changed(&self) -> bool {
         self.changes.is_some()
@@ -229,6 +240,8 @@ impl ShownRun {
             // The history alone does not show which faults and settings were necessary, so copy that from this run.
             run.explanation = self.explanation.clone();
             run.ignored_settings = self.coverage.ignored_settings.clone();
+            run.adaptations = self.coverage.adaptations.clone();
+            run.report = self.report.clone();
         }
         result.html("", language)
     }

@@ -3,12 +3,11 @@
 use locklab_core::checker::{Property, Report, RunVerdict, check};
 use locklab_core::choices::Choices;
 use locklab_core::i18n::{Message, Text};
-use locklab_core::scenario::{Scenario, set};
+use locklab_core::scenario::{LockSetup, Scenario, set};
 use locklab_core::time::Span;
 use locklab_core::view::{Ladder, LadderRow, ResultMark};
 use locklab_core::{locks, msg, simulator, tr};
 
-use super::work::with_lock;
 use super::{RunSource, State, View};
 
 const NAME: &str = "shop";
@@ -153,8 +152,10 @@ impl Showcase {
         };
         let shop = [SHOP, if self.mishap == Mishap::LateRelease { THIRD_CLIENT } else { "" }].concat();
         let text = settings.split(';').fold(shop, |text, setting| set(&text, setting).expect("a known key"));
-        let scenario = Scenario::parse(NAME, &text).expect("a valid scenario");
-        Scenario { title: tr!("The last item"), ..with_lock(&scenario, locks::lookup(lock).expect("a built-in lock")) }
+        let mut scenario = Scenario::parse(NAME, &text).expect("a valid scenario");
+        // No fault is dropped. For Redlock, the Redis that dies in the story is one of its nodes.
+        scenario.change_lock(locks::lookup(lock).expect("a built-in lock"), LockSetup::AsStated);
+        Scenario { title: tr!("The last item"), ..scenario }
     }
 }
 

@@ -3,14 +3,12 @@
 //! Lessons, levels and links show runs of their own, and leave the work alone.
 
 use locklab_core::api::Error;
-use locklab_core::design_review::{DesignChange, System};
 use locklab_core::i18n::Text;
-use locklab_core::locks::{self, LockSpec};
-use locklab_core::scenario::{Scenario, Topology, library};
+use locklab_core::scenario::{Scenario, library};
 use locklab_core::tr;
 use serde::{Deserialize, Serialize};
 
-use super::{Action, DEFAULT_SCENARIO, Draft, ImportAction, LoadedRun, Panel, RunSource, State, View};
+use super::{Action, DEFAULT_SCENARIO, Draft, ImportAction, Panel, RunSource, State, View};
 
 /// A scenario file, which may have errors.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -74,49 +72,9 @@ impl State {
     }
 
     pub(super) fn select_lock(self, name: &str) -> State {
-        let source = self.ensure_valid_draft().and_then(|()| self.loaded.with_lock(name));
+        let source = self.ensure_valid_draft().map(|()| self.loaded.source.with_lock(name));
         self.load(source)
     }
-}
-
-impl LoadedRun {
-    /// Returns the run's source with another lock and, if that needs others, with its servers.
-    pub(super) fn with_lock(&self, name: &str) -> Result<RunSource, Error> {
-        match locks::lookup(name).filter(|lock| needs_other_servers(&self.scenario, lock)) {
-            Some(lock) => {
-                let scenario = with_lock(&Scenario::parse(self.source.name(), &self.text)?, lock);
-                self.source.with_text(&scenario.rewrite(&self.text), &self.scenario)
-            }
-            None => Ok(self.source.with_lock(name)),
-        }
-    }
-}
-
-/// Returns the scenario with another lock. Faults on servers that the lock does not use move to those that it does.
-pub(super) fn with_lock(scenario: &Scenario, lock: &LockSpec) -> Scenario {
-    let mut changed = scenario.clone();
-    match scenario.lock.spec() {
-        Some(old) if needs_other_servers(scenario, lock) => {
-            changed = System::new(changed, old).with([&DesignChange::Lock(Box::new(lock.clone()))]).scenario;
-        }
-        _ => adopt_lock(&mut changed, lock),
-    }
-    changed
-}
-
-/// Makes a scenario say what a run of it with `lock` does.
-pub(super) fn adopt_lock(scenario: &mut Scenario, lock: &LockSpec) {
-    scenario.servers.topology = scenario.servers.topology.is_some().then(|| scenario.topology_for(lock));
-    scenario.set_lock(lock);
-}
-
-fn needs_other_servers(scenario: &Scenario, lock: &LockSpec) -> bool {
-    let is_replicated = matches!(scenario.servers.topology, Some(Topology::Replicated { .. }));
-    let mut adopted = scenario.clone();
-    adopt_lock(&mut adopted, lock);
-    let names_missing_server = Scenario::parse(&adopted.name, &adopted.to_toml()).is_err();
-    lock.name != scenario.lock.kind
-        && (names_missing_server || (is_replicated && Topology::default_for(lock) != Topology::Single))
 }
 
 /// Removes what a changed scenario still says about the built-in one that it was made from.

@@ -5,7 +5,7 @@ use locklab_core::api::{CheckedRun, Error, PreparedRun, Reproducibility, RunSpec
 use locklab_core::explain::Explanation;
 use locklab_core::history::History;
 use locklab_core::i18n::Text;
-use locklab_core::scenario::IgnoredSetting;
+use locklab_core::scenario::{Adaptation, IgnoredSetting};
 use serde::{Deserialize, Serialize};
 
 /// The simulator's step limit in the browser. The page could not draw a longer run without a noticeable delay.
@@ -20,14 +20,21 @@ pub struct FinishedRun {
     history: History,
     explanation: Explanation,
     ignored_settings: Vec<IgnoredSetting>,
+    adaptations: Vec<Adaptation>,
     implied_guard: Option<String>,
     replay_code: Option<ReplayCode>,
 }
 
 impl From<FinishedRun> for CheckedRun {
     fn from(run: FinishedRun) -> CheckedRun {
-        let FinishedRun { history, explanation, ignored_settings, implied_guard, replay_code } = run;
-        CheckedRun { explanation, ignored_settings, implied_guard, replay_code, ..CheckedRun::new(history) }
+        let FinishedRun { history, explanation, adaptations, ignored_settings, implied_guard, replay_code } = run;
+        CheckedRun {
+            explanation,
+            ignored_settings,
+            implied_guard,
+            replay_code,
+            ..CheckedRun::adapted(history, adaptations)
+        }
     }
 }
 
@@ -38,8 +45,9 @@ pub(crate) fn simulate(spec: &RunSpec) -> Result<Simulation, Error> {
         .unwrap_or_else(|error| loaded.not_applicable(&lock, error.reason));
     Ok(match result.outcome {
         RunStatus::Checked(run) => {
-            let CheckedRun { history, explanation, ignored_settings, implied_guard, replay_code, .. } = *run;
-            Ok(FinishedRun { history, explanation, ignored_settings, implied_guard, replay_code })
+            let CheckedRun { history, explanation, adaptations, ignored_settings, implied_guard, replay_code, .. } =
+                *run;
+            Ok(FinishedRun { history, explanation, adaptations, ignored_settings, implied_guard, replay_code })
         }
         RunStatus::NotApplicable { reason, .. } => Err(reason),
     })

@@ -29,6 +29,13 @@ fn redlock_brings_its_servers() {
 }
 
 #[test]
+fn a_change_of_lock_is_explained_and_can_be_taken_back() {
+    let state = with_run("failover/before-replication", "etcd");
+    assert!(state.apply(Action::SelectLock("token-lua".into())).editor_text().contains("replica-1"));
+    assert!(render(state).contains("fault 1 becomes a leader election in etcd"));
+}
+
+#[test]
 fn a_text_with_errors_is_not_replaced_by_an_older_one_in_the_review() {
     let state = go(State::new(Language::English).apply(Action::EditText("redis = sentinel".into())), "design");
     assert!(format!("{:?}", run_job(&state.design_job().unwrap())).starts_with("[Failed"));

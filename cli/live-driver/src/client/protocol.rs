@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use locklab_core::application::{Worker, WorkerInput, WorkerOutput};
 use locklab_core::locks::{self, AnyLockClient, LockSpec};
-use locklab_core::scenario::Scenario;
+use locklab_core::scenario::{LockSetup, Scenario};
 use locklab_core::simulator::Plan;
 use locklab_core::time::LocalTime;
 use locklab_core::wire::{ClientId, NodeId, RequestId};
@@ -94,7 +94,8 @@ impl Setup {
             }
             None => locks::find(lock_name).map_err(LiveError::internal)?.clone(),
         };
-        scenario.lock.use_defaults_of(&lock);
+        // The parent process has made the same change, and reports the adaptations.
+        scenario.change_lock(&lock, LockSetup::AsStated);
         transform.apply(&mut scenario);
         let plan = Plan::new(&scenario, &lock)?;
         Ok(Arc::unwrap_or_clone(plan.worker(self.client, self.incarnation, self.holds)))

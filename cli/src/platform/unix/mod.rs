@@ -145,7 +145,7 @@ fn run_lock(
     };
     let source = loaded.text();
     let request =
-        LiveRequest { source: &source, scenario: &loaded.scenario, lock, reorders_events: plan.reorders_events };
+        LiveRequest { source: &source, scenario: prepared.scenario(), lock, reorders_events: plan.reorders_events };
     let run = locklab_live_driver::run(request, options, choices.choices(), on_wall_clock)
         .map_err(|error| refusal::suggest_live(error, loaded, lock, &choices));
     into_result(run, |history| match history {

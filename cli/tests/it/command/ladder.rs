@@ -87,9 +87,9 @@ fn a_guard_is_named_in_its_own_row() {
 #[test]
 fn a_quorum_lock_is_not_judged_on_the_servers_of_another_lock() {
     let report = locklab(&["run", "tour/failover", "--lock", "v4,redlock"]).stdout;
-    assert!(report.contains("? Cannot run: redlock needs"), "{report}");
+    assert!(report.contains("redlock: Adapted:") && !report.contains("Cannot run"), "{report}");
     let report = locklab(&["run", "fail-closed", "--lock", "v4,redlock"]).stdout;
-    assert!(report.contains("It runs on 5 nodes"), "{report}");
+    assert!(report.contains("the lock runs on node-1"), "{report}");
 }
 
 #[test]

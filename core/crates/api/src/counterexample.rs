@@ -62,7 +62,8 @@ pub(super) struct StoredCounterexample {
 impl StoredCounterexample {
     /// Describes the run as changes to the scenario that was searched.
     pub fn new(counterexample: &Counterexample, searched: &LoadedScenario, plan: &Plan) -> Self {
-        let changed = searched.with_changes(counterexample.apply_to(searched.scenario.clone(), plan), &plan.lock);
+        let scenario = searched.adapted_to(&plan.lock).scenario;
+        let changed = searched.with_changes(counterexample.apply_to(scenario, plan), &plan.lock);
         let mut spec = changed.spec(&plan.lock, recorded_choices(counterexample.choices.clone()));
         spec.strip_path();
         StoredCounterexample { cost: counterexample.cost, moves_starts: !counterexample.starts.is_empty(), spec }

@@ -8,7 +8,7 @@ use locklab_checker::{Coverage, Situation};
 use locklab_history::{Event, EventKind, Header, History};
 use locklab_i18n::{Text, tr};
 use locklab_locks::dsl::{Definition, DefinitionLine};
-use locklab_scenario::{FaultType, IgnoredSetting};
+use locklab_scenario::{Adaptation, FaultType, IgnoredSetting, Scenario};
 use locklab_search::SearchCoverage;
 use locklab_simulator::{FaultBudget, FaultClass, Plan};
 use locklab_view::document::{Document, TextTone};
@@ -29,6 +29,9 @@ pub struct CoverageReport {
     pub lines_not_run: Vec<u16>,
     /// The settings of the scenario that had no effect, ordered by reason.
     pub ignored_settings: Vec<IgnoredSetting>,
+    /// What had to change in the scenario for the lock.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub adaptations: Vec<Adaptation>,
 }
 
 impl CoverageReport {
@@ -71,13 +74,27 @@ impl CoverageReport {
         }
     }
 
-    pub(super) fn with_ignored(self, ignored_settings: Vec<IgnoredSetting>) -> CoverageReport {
-        CoverageReport { ignored_settings, ..self }
+    pub(super) fn with_changes(
+        self,
+        ignored_settings: Vec<IgnoredSetting>,
+        adaptations: Vec<Adaptation>,
+    ) -> CoverageReport {
+        CoverageReport { ignored_settings, adaptations, ..self }
     }
 
-    /// Returns what was reached, what was not, and the ignored settings, as labelled lists. Omits empty lists.
+    /// Lists as not fired the faults of the `written` scenario that the adaptations left untested.
+    pub(super) fn add_lost_faults(&mut self, written: &Scenario) {
+        for lost in self.adaptations.iter().flat_map(Adaptation::untested_faults) {
+            let name = written.faults[lost.fault as usize - 1].kind.fault_type().name();
+            if !self.faults_not_fired.contains(&name) {
+                self.faults_not_fired.push(name);
+            }
+        }
+    }
+
+    /// Returns what was reached, what was not, and what was ignored or adapted, as labelled lists. Omits empty lists.
     pub fn labelled(&self) -> Vec<(Text, Text)> {
-        let lists = self.coverage_lists().into_iter().chain([IgnoredSetting::labelled(&self.ignored_settings)]);
+        let lists = self.coverage_lists().into_iter().chain(self.change_lists());
         lists.filter(|(_, list)| !list.english().is_empty()).collect()
     }
 
@@ -88,10 +105,15 @@ impl CoverageReport {
         }
     }
 
-    /// Adds the settings that had no effect to a report.
+    /// Adds the settings that had no effect, and the adaptations, to a report.
     pub fn write_ignored(&self, doc: &mut Document) {
-        let (label, list) = IgnoredSetting::labelled(&self.ignored_settings);
-        doc.field(TextTone::Muted.text(label), list);
+        for (label, list) in self.change_lists() {
+            doc.field(TextTone::Muted.text(label), list);
+        }
+    }
+
+    fn change_lists(&self) -> [(Text, Text); 2] {
+        [IgnoredSetting::labelled(&self.ignored_settings), Adaptation::labelled(&self.adaptations)]
     }
 
     fn coverage_lists(&self) -> [(Text, Text); 2] {

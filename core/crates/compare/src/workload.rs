@@ -5,7 +5,7 @@
 use locklab_history::ClientStep;
 use locklab_history::time::Span;
 use locklab_locks::LockSpec;
-use locklab_scenario::{Scenario, library};
+use locklab_scenario::{LockSetup, Scenario, library};
 
 /// Client A's start time in every workload. By then, the replicas have the initial data.
 pub const FIRST_START: Span = Span::from_secs(3);
@@ -45,7 +45,8 @@ impl Workload {
     pub(super) fn scenario(self, lock: &LockSpec) -> Scenario {
         let mut scenario = library::find(self.name()).expect("workloads are built-in scenarios").scenario();
         if !lock.is_built_in() {
-            scenario.set_lock(lock);
+            // A workload has no servers or faults that would have to be adapted.
+            scenario.change_lock(lock, LockSetup::AsStated);
         }
         scenario.lock.use_defaults_of(lock);
         scenario

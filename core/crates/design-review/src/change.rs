@@ -3,11 +3,12 @@
 use locklab_application::{Reaction, Redelivery};
 use locklab_compare::Protection;
 use locklab_history::time::Span;
-use locklab_history::{ClientStep, Guard};
+use locklab_history::wire::LockId;
+use locklab_history::{ClientStep, Guard, Mode};
 use locklab_locks::{LockParameter, LockSpec};
-use locklab_scenario::{ClientSettings, EditKind, LockSettings, ResourceStore, Scenario};
+use locklab_scenario::{ClientSettings, EditKind, LockSetup, ResourceStore, Scenario};
 
-use super::{MisplacedStep, System, carry_over, program, triggers};
+use super::{MisplacedStep, System, program, triggers};
 
 /// An *edit*: one difference from the system in the file.
 #[derive(Clone, Debug)]
@@ -147,7 +148,7 @@ impl System {
             DesignChange::CallLast => self.edit_writers(&|client| _ = program::call_last(&mut client.steps)),
             DesignChange::DurableStore => self.move_to_database(),
             DesignChange::Lock(lock) if (&lock.name, &lock.source) != (&self.lock.name, &self.lock.source) => {
-                self.set_lock(lock)
+                self.adopt(lock)
             }
             DesignChange::MoveInside(_)
             | DesignChange::SameLock
@@ -216,18 +217,14 @@ impl System {
         }
     }
 
-    /// Replaces the lock. The keys, the TTL and an explicit timeout are kept, and the other lock settings take the new
-    /// lock's defaults. The guard is kept too, unless it needs fencing tokens that the new lock does not issue.
-    fn set_lock(&mut self, lock: &LockSpec) {
+    /// Changes the lock, and edits the application to use it. The lease keeps its length.
+    /// The guard is kept too, unless it needs fencing tokens that the new lock does not issue.
+    fn adopt(&mut self, lock: &LockSpec) {
         let old = self.clone();
         let scenario = &mut self.scenario;
-        scenario.lock = LockSettings { keys: old.scenario.lock.keys.clone(), ..LockSettings::new(lock) };
+        self.adaptations.extend(scenario.change_lock(lock, LockSetup::Usual));
         if lock.has_lease {
             scenario.lock.ttl = lock.nearest_ttl(old.ttl());
-        }
-        if old.scenario.lock.connection.has_explicit_timeout {
-            scenario.lock.timeout = old.scenario.lock.timeout;
-            scenario.lock.connection.has_explicit_timeout = true;
         }
         for resource in &mut scenario.resources {
             if resource.guard == Some(Guard::Fencing) && !lock.guarantees.fencing {
@@ -245,17 +242,16 @@ impl System {
             let uses_lock = |step: &ClientStep| step.slot().is_some();
             for client in scenario.clients.iter_mut().filter(|client| !client.steps.iter().any(uses_lock)) {
                 program::enclose_in_lock(client);
-                client.locks = carry_over::lock_of(client, &old.scenario);
+                client.locks = lock_of(client, &old.scenario);
             }
         }
         self.lock = lock.clone();
-        carry_over::servers(&old, self);
-        // If the lock leaves the Redis that also holds the data, that Redis becomes a separate data server.
-        let has_redis = self.topology().is_one_redis();
-        for resource in &mut self.scenario.resources {
-            if resource.stored_in == ResourceStore::Redis && !has_redis {
-                resource.stored_in = ResourceStore::Separate;
-            }
-        }
     }
+}
+
+/// Returns the lock for a client that had none. If the scenario has one key for each value (cell) of the resource, it
+/// is the key of the client's value. Otherwise it is the first key.
+fn lock_of(client: &ClientSettings, scenario: &Scenario) -> Vec<(LockId, Mode)> {
+    let has_lock_per_cell = scenario.lock.keys.len() == scenario.cells().count();
+    vec![(LockId(if has_lock_per_cell { client.cell.0 } else { 0 }), Mode::Exclusive)]
 }

@@ -1,11 +1,11 @@
 //! Runs a [`Review`] as a [`Job`].
 
 use locklab_api::compare::LockSelector;
-use locklab_api::{Checkpoint, Error, Job, LoadedScenario, RunSpec, StopReason, TaskProgress};
+use locklab_api::{AdaptedScenario, Checkpoint, Error, Job, LoadedScenario, RunSpec, StopReason, TaskProgress};
 use locklab_compare::{FailureMode, Protection};
 use locklab_history::ClientStep;
 use locklab_i18n::{Text, tr};
-use locklab_scenario::{ExecutionMode, IgnoredSetting};
+use locklab_scenario::{Adaptation, ExecutionMode, IgnoredSetting};
 use serde::{Deserialize, Serialize};
 
 use crate::{Alternative, Condition, DesignReport, MeasuredSystem, Review, System, Task, TaskResult};
@@ -29,6 +29,8 @@ pub struct DesignJob {
     source: String,
     /// The settings in the file that have no effect.
     ignored: Vec<IgnoredSetting>,
+    /// What had to change for the lock under review.
+    adaptations: Vec<Adaptation>,
     stopped: Option<StopReason>,
 }
 
@@ -50,7 +52,11 @@ impl DesignJob {
         let listed = listed.collect::<Result<Vec<Alternative>, Error>>()?;
         let execution = if loaded.scenario.seed.is_some() { ExecutionMode::Seeded } else { ExecutionMode::Unseeded };
         let ignored = loaded.ignored_settings(&lock, execution);
-        let system = System::new(loaded.scenario.clone(), lock);
+        let AdaptedScenario { scenario, adaptations } = loaded.adapted_to(&lock);
+        if let Some(untested) = adaptations.iter().flat_map(Adaptation::untested_faults).next() {
+            return Err(Error::new(tr!("cannot review this system: {reason}", reason = untested.reason)));
+        }
+        let system = System::new(scenario, lock);
         if system.writers().next().is_none() {
             let problem = tr!("no client updates the data, so a design review has nothing to judge");
             return Err(Error::new(problem).hint(missing_update_hint(&system)));
@@ -68,6 +74,7 @@ impl DesignJob {
             review: Review::new(measured, &listed, &request.only),
             source: loaded.text().to_string(),
             ignored,
+            adaptations,
             stopped: None,
         })
     }
@@ -103,6 +110,9 @@ impl Job for DesignJob {
         let mut report = DesignReport::new(&self.review, &self.source, self.stopped)?;
         if !self.ignored.is_empty() {
             report.understood.push(IgnoredSetting::labelled(&self.ignored));
+        }
+        if !self.adaptations.is_empty() {
+            report.understood.push(Adaptation::labelled(&self.adaptations));
         }
         Ok(report)
     }

@@ -17,8 +17,6 @@
 mod candidates;
 pub use candidates::Alternative;
 
-mod carry_over;
-
 mod change;
 pub use change::DesignChange;
 

@@ -5,7 +5,7 @@ use locklab_compare::Mechanism;
 use locklab_history::time::Span;
 use locklab_history::{ClientStep, ResourceKind};
 use locklab_locks::{LockSpec, Params};
-use locklab_scenario::{ClientSettings, ResourceStore, Scenario, Topology};
+use locklab_scenario::{Adaptation, ClientSettings, ResourceStore, Scenario, Topology};
 
 use super::DesignChange;
 
@@ -18,23 +18,21 @@ pub struct System {
     pub lock: LockSpec,
     /// What differs from the file.
     pub changes: Vec<DesignChange>,
-    /// The indexes of the file's faults that have no counterpart on this system's servers.
-    pub dropped_faults: Vec<usize>,
+    /// What had to change with the lock.
+    pub adaptations: Vec<Adaptation>,
 }
 
 impl System {
-    /// Returns the system that `scenario` describes if it runs with `lock`.
+    /// Returns the system that `scenario` describes. To run it with another `lock` than its own, call
+    /// [`Scenario::change_lock`] first.
     pub fn new(mut scenario: Scenario, lock: LockSpec) -> System {
         for resource in &mut scenario.resources {
             resource.guard = Some(resource.guard_for(&lock));
         }
-        if scenario.servers.topology.is_some() {
-            scenario.servers.topology = Some(scenario.topology_for(&lock));
-        }
-        scenario.set_lock(&lock);
+        scenario.expectations.clear();
         // `takeaway` is the author's conclusion about the file's own run, and may be false of the review's runs.
         scenario.takeaway = Default::default();
-        System { scenario, lock, changes: Vec::new(), dropped_faults: Vec::new() }
+        System { scenario, lock, changes: Vec::new(), adaptations: Vec::new() }
     }
 
     /// Returns the lock and the guard, such as `token-lua+none`.
@@ -50,6 +48,15 @@ impl System {
     /// Returns whether the lock is another than the file's.
     pub fn changes_lock(&self) -> bool {
         self.changes.iter().any(|change| matches!(change, DesignChange::Lock(_)))
+    }
+
+    /// Returns the indexes of the file's faults that have no counterpart on this system's servers.
+    pub fn dropped_faults(&self) -> Vec<usize> {
+        let dropped = self.adaptations.iter().filter_map(|adaptation| match adaptation {
+            Adaptation::FaultDropped { fault } => Some(*fault as usize - 1),
+            _ => None,
+        });
+        dropped.collect()
     }
 
     /// Returns whether any client takes a lock.

@@ -82,27 +82,6 @@ impl Scenario {
     pub fn add_fault(&mut self, kind: FaultKind, at: FaultTime) {
         self.faults.push(Fault { kind, at });
     }
-
-    /// Makes `lock` the scenario's lock, and removes the expectations.
-    ///
-    /// What the scenario states stays, except for parameters that `lock` does not have. The rest become its defaults.
-    pub fn set_lock(&mut self, lock: &LockSpec) {
-        let (settings, defaults) = (&mut self.lock, LockSettings::new(lock));
-        (settings.kind, settings.definition) = (defaults.kind, defaults.definition);
-        settings.extra.retain(|name, _| lock.parameter(name).is_ok());
-        settings.use_defaults_of(lock);
-        let ignored = lock.ignored_params();
-        if ignored.contains(&"token") {
-            (settings.token, settings.has_explicit_token) = (defaults.token, false);
-        }
-        if ignored.contains(&"backoff") {
-            settings.backoff = defaults.backoff;
-        }
-        if ignored.contains(&"jitter") {
-            (settings.jitter, settings.has_explicit_jitter) = (defaults.jitter, false);
-        }
-        self.expectations.clear();
-    }
 }
 
 impl LockSettings {

@@ -12,6 +12,7 @@ mod fault;
 mod fault_type;
 mod ignored;
 pub mod library;
+mod lock_change;
 mod lock_defaults;
 mod milestone;
 mod parse;
@@ -38,6 +39,7 @@ pub use expectation::Expectation;
 pub use fault::{Fault, FaultKind, FaultTime, MessageDirection, Trigger};
 pub use fault_type::FaultType;
 pub use ignored::{ExecutionMode, IgnoreReason, IgnoredSetting};
+pub use lock_change::{Adaptation, FaultChange, LockSetup};
 pub use locklab_resource::ResourceStore;
 pub use milestone::Milestone;
 pub use parse::{decode, fault_keys, file_keys, json_schema};
@@ -117,11 +119,18 @@ impl Scenario {
             _ if lock.is_no_op() => configured.clone(),
             // A quorum lock needs several nodes, so one Redis does not suit it.
             (Topology::Single, Topology::Independent { .. }) => default,
+            // Replicas refuse writes. Only a scenario about that very mistake runs a quorum lock on them.
+            (Topology::Replicated { .. }, Topology::Independent { .. }) if self.is_for_one_master() => default,
             // Drop the unused nodes, or a fault on one of them would count as a fault that the lock survived.
             (Topology::Independent { .. }, Topology::Single) => Topology::Independent { nodes: 1 },
             _ if configured.can_host(lock) => configured.clone(),
             _ => default,
         }
+    }
+
+    fn is_for_one_master(&self) -> bool {
+        let own_lock = locklab_locks::lookup(&self.lock.kind);
+        own_lock.is_some_and(|lock| !matches!(Topology::default_for(lock), Topology::Independent { .. }))
     }
 
     /// Returns the name and the client indices of each `[[client]]` table.

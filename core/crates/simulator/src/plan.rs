@@ -313,12 +313,10 @@ fn database_settings(scenario: &Scenario) -> database::DatabaseConfig {
     database::DatabaseConfig { connection_mode, keep_alive: settings.keep_alive, ..database::DatabaseConfig::default() }
 }
 
-/// Rejects a quorum lock on the replicas of a scenario that was written for a single master. They would refuse every
-/// write, which says nothing about the lock.
+/// Rejects a quorum lock in a scenario that was written for a master and its replicas, and has not been through
+/// [`Scenario::change_lock`]. A fault on a replica would hit an independent node.
 fn check_quorum_nodes(scenario: &Scenario, spec: &LockSpec, topology: &Topology) -> Result<(), NotApplicable> {
-    let needs_quorum = |lock: &LockSpec| matches!(lock.requires, ServerRequirement::IndependentRedis { .. });
-    let is_for_one_master = locklab_locks::lookup(&scenario.lock.kind).is_some_and(|own| !needs_quorum(own));
-    if needs_quorum(spec) && is_for_one_master && matches!(topology, Topology::Replicated { .. }) {
+    if let (Some(Topology::Replicated { .. }), Topology::Independent { .. }) = (&scenario.servers.topology, topology) {
         let reason = tr!(
             "{lock} needs independent masters, which have no failover; for the loss of a node, use: locklab run \
              redlock/restart-without-persistence",

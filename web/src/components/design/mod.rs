@@ -5,6 +5,7 @@ mod form;
 use std::rc::Rc;
 
 use locklab_core::i18n::{Language, Text};
+use locklab_core::scenario::Adaptation;
 use yew::{Callback, Html, html};
 
 use self::form::Form;
@@ -52,6 +53,9 @@ pub fn view(state: &State, dispatch: &Callback<Action>) -> Html {
                     { action }
                     <CopyLink {language} route={state.design_link()} />
                 </p>
+                if let Some(note) = Adaptation::note(state.design_adaptations()) {
+                    <p class="small adapted">{ note.in_language(language).to_owned() }</p>
+                }
                 { body }
             </section>
         </main>

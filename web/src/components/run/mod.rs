@@ -77,6 +77,9 @@ fn run_card(state: &State, dispatch: &Callback<Action>) -> Html {
                             <p class="question">{ typeset(loaded.scenario.question.in_language(language)) }</p>
                         }
                         { changes_banner(loaded, language, dispatch) }
+                        if let Some(note) = loaded.adaptation_note() {
+                            <p class="small adapted">{ note.in_language(language).to_owned() }</p>
+                        }
                     </div>
                 }
             </div>

@@ -37,7 +37,7 @@ pub struct LongerRetry {
 impl ScriptedRun {
     /// Runs the job's scenario, or returns `None` if its faults do not apply to the lock.
     pub(super) fn new(job: &ExploreJob) -> Option<ScriptedRun> {
-        let scenario = &job.written.scenario;
+        let scenario = &job.written.adapted_to(&job.lock).scenario;
         let plan = Arc::new(Plan::new(scenario, &job.lock).ok()?);
         let report = check(&simulate(plan, job.written.choices(None).choices(), MAX_LONG_RUN_STEPS).ok()?.history);
         let violated = report.violated().collect();

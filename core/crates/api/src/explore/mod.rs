@@ -38,13 +38,15 @@ pub fn explore(request: &ExploreRequest) -> Result<ExploreReport, Error> {
 /// An exhaustive search. Its unit of work is a state.
 #[derive(Debug)]
 pub struct ExploreJob {
-    /// The scenario as `locklab run` executes it.
+    /// The scenario as it is written.
     written: LoadedScenario,
     /// The scenario that is searched, which may have more clients and a longer retry delay.
     loaded: LoadedScenario,
     lock: LockSpec,
     /// The properties that the user named.
     requested: Vec<Property>,
+    /// Whether the fault budget is that of the scenario's own faults.
+    has_default_budget: bool,
     split_after: u64,
     shard: Shard,
     search: Search,
@@ -83,10 +85,11 @@ impl ExploreJob {
     pub fn new(request: &ExploreRequest) -> Result<ExploreJob, Error> {
         let (written, lock) = request.spec.load()?;
         let loaded = request.adapt(&written, &lock)?;
-        let (budget, properties) = request.resolve(&loaded)?;
+        let scenario = loaded.adapted_to(&lock).scenario;
+        let (budget, properties) = request.resolve(&scenario)?;
         Ok(ExploreJob {
             search: Search::with_options(
-                &loaded.scenario,
+                &scenario,
                 &lock,
                 SearchOptions::with_budget(budget, request.arrivals),
                 &properties,
@@ -95,6 +98,7 @@ impl ExploreJob {
             loaded,
             lock,
             requested: request.properties.clone(),
+            has_default_budget: request.faults.is_none(),
             split_after: request.split_after,
             shard: Shard::WHOLE,
             common: None,

@@ -115,8 +115,13 @@ impl ExploreReport {
             (rank.is_none(), rank)
         });
         let bounds = Bound::union(job.bounds(), summary.caps);
-        let coverage = CoverageReport::of_search(&summary.coverage, plan, job.search.budget())
-            .with_ignored(job.loaded.ignored_settings(&job.lock, ExecutionMode::Search));
+        let mut coverage = CoverageReport::of_search(&summary.coverage, plan, job.search.budget()).with_changes(
+            job.written.ignored_settings(&job.lock, ExecutionMode::Search),
+            job.written.adapted_to(&job.lock).adaptations,
+        );
+        if job.has_default_budget {
+            coverage.add_lost_faults(&job.written.scenario);
+        }
         let holding = properties.iter().filter(|result| result.verdict == SearchVerdict::Holds);
         let holding: Vec<Property> = holding.map(|result| result.property).collect();
         // One violated or unknown property decides. Otherwise the search passes only if it tested all that was asked.
@@ -126,7 +131,8 @@ impl ExploreReport {
             _ => SearchVerdict::NotTested,
         };
         let needs_unknown_holder = properties.iter().any(|result| result.property.is_untracked(header));
-        let retry = LongerRetry { stated: job.written.scenario.lock.retry, used: job.loaded.scenario.lock.retry };
+        let used = job.loaded.adapted_to(&job.lock).scenario.lock.retry;
+        let retry = LongerRetry { stated: job.written.scenario.lock.retry, used };
         Ok(ExploreReport {
             scenario: job.loaded.scenario.name.to_string(),
             title: job.loaded.scenario.title.clone(),

@@ -2,7 +2,7 @@
 
 use locklab_checker::Property;
 use locklab_locks::LockSpec;
-use locklab_scenario::{FaultType, MAX_CLIENTS};
+use locklab_scenario::{FaultType, MAX_CLIENTS, Scenario};
 use locklab_search::{Arrivals, Search, scenario_budget};
 use locklab_simulator::{FaultBudget, NotApplicable};
 use serde::{Deserialize, Serialize};
@@ -54,10 +54,13 @@ impl ExploreRequest {
     /// Fails if the request is invalid or a lock is unknown.
     pub fn for_locks(&self, lock_names: &[String]) -> Result<Vec<Result<ExploreRequest, NotApplicable>>, Error> {
         let loaded = LoadedScenario::new(&self.spec.scenario, self.spec.overrides.clone(), lock_names)?;
-        let (budget, _) = self.resolve(&loaded)?;
+        // An invalid request is an error, and not a reason to skip each lock.
+        self.resolve(&loaded.scenario)?;
         let requests = loaded.locks(lock_names)?.into_iter().map(|lock| {
             // Setting up a search is the compatibility check: it also finds commands that are not modelled.
-            Search::new(&loaded.scenario, &lock, budget, &[])?;
+            let scenario = loaded.adapted_to(&lock).scenario;
+            let budget = self.faults.or_else(|| scenario_budget(&scenario).ok()).unwrap_or_default();
+            Search::new(&scenario, &lock, budget, &[])?;
             let spec = RunSpec { lock: Some(lock.name.to_string()), ..self.spec.clone() };
             Ok(ExploreRequest { spec, ..self.clone() })
         });
@@ -85,17 +88,18 @@ impl ExploreRequest {
         if !(present..=MAX_CLIENTS).contains(&count) {
             return Err(messages::invalid_client_count(count, present));
         }
-        let mut scenario = written.scenario.clone().with_client_count(count);
+        let adapted = written.adapted_to(lock).scenario;
+        let mut scenario = adapted.clone().with_client_count(count);
         let sets_retry = self.spec.overrides.iter().any(|setting| matches!(&*setting.key, "retry" | "lock.retry"));
         if !sets_retry {
             scenario = with_longer_retry(&scenario, lock).unwrap_or(scenario);
         }
-        Ok(if scenario == written.scenario { written.clone() } else { written.with_changes(scenario, lock) })
+        Ok(if scenario == adapted { written.clone() } else { written.with_changes(scenario, lock) })
     }
 
     /// Returns the fault budget and the properties, with defaults applied.
-    pub(crate) fn resolve(&self, loaded: &LoadedScenario) -> Result<(FaultBudget, Vec<Property>), Error> {
-        let budget = self.faults.map_or_else(|| scenario_budget(&loaded.scenario), Ok)?;
+    pub(crate) fn resolve(&self, scenario: &Scenario) -> Result<(FaultBudget, Vec<Property>), Error> {
+        let budget = self.faults.map_or_else(|| scenario_budget(scenario), Ok)?;
         Ok((budget, properties::select(&self.properties, &Property::ALL)))
     }
 }

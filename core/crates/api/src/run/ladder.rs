@@ -1,7 +1,8 @@
 //! The report of one scenario with several locks.
 
-use locklab_history::{Guard, NodeRole};
+use locklab_history::Guard;
 use locklab_i18n::{Text, tr};
+use locklab_scenario::Adaptation;
 use locklab_view::document::{Document, Inline, TextTone};
 use locklab_view::{Ladder, LadderRow, ResultMark};
 
@@ -43,10 +44,7 @@ impl RunResult {
         caveats.extend(run.lateness.clone());
         caveats.extend(run.other_deployment.clone());
         caveats.extend(self.ignored_note());
-        let n = run.history.header.nodes.iter().filter(|node| node.role == NodeRole::Independent).count() as u64;
-        if n > 1 && self.ignored_note().is_some() {
-            caveats.push(tr!("It runs on {n} nodes, and a fault on a server hits only one of them.", n));
-        }
+        caveats.extend(Adaptation::note(&run.adaptations));
         caveats
     }
 }

@@ -7,7 +7,7 @@ use std::borrow::Cow;
 use locklab_history::History;
 use locklab_i18n::Text;
 use locklab_locks::LockSpec;
-use locklab_scenario::{ExecutionMode, Expectation, FileErrors, IgnoredSetting, Scenario};
+use locklab_scenario::{Adaptation, ExecutionMode, Expectation, FileErrors, IgnoredSetting, LockSetup, Scenario};
 
 use super::{
     CheckedRun, ExpectationResult, PreparedRun, Reproducibility, RunResult, RunSpec, RunStatus, ScenarioSource,
@@ -26,6 +26,15 @@ pub struct LoadedScenario {
     pub overrides: Vec<Override>,
     /// The source's text with the overrides applied, if there are any.
     edited: Option<String>,
+}
+
+/// A scenario as one lock runs it.
+#[derive(Clone, Debug)]
+pub struct AdaptedScenario {
+    /// The scenario, with that lock as its own.
+    pub scenario: Scenario,
+    /// What had to change. Empty if the [ignored settings](LoadedScenario::ignored_settings) already say it all.
+    pub adaptations: Vec<Adaptation>,
 }
 
 impl LoadedScenario {
@@ -56,24 +65,34 @@ impl LoadedScenario {
         Ok(LoadedScenario { scenario, source: source.clone(), overrides, edited })
     }
 
-    /// Returns `changed`, a modified copy of this scenario, ready to run with `lock`. Expectations no longer apply.
+    /// Returns `changed`, a modified copy of this scenario [as `lock` runs it](LoadedScenario::adapted_to), ready to
+    /// run. Expectations no longer apply.
     ///
     /// If overrides can express the changes exactly, the result is the original source with those overrides. This keeps
     /// its replay codes short, because otherwise they must embed the whole scenario.
     pub fn with_changes(&self, changed: Scenario, lock: &LockSpec) -> LoadedScenario {
-        let without_expectations = |scenario| Scenario { expectations: Vec::new(), ..scenario };
-        let changed = without_expectations(changed);
-        let overrides =
-            changed.overrides_from(&self.scenario, lock).into_iter().map(|(key, value)| Override { key, value });
+        let changed = Scenario { expectations: Vec::new(), ..changed };
+        let base = self.adapted_to(lock).scenario;
+        let overrides = changed.overrides_from(&base, lock).into_iter().map(|(key, value)| Override { key, value });
         let overrides = self.overrides.iter().cloned().chain(overrides).collect();
         // Apply the overrides to the source text, and check that they really produce `changed`.
         if self.source.is_file()
             && let Ok(derived) = LoadedScenario::new(&self.source, overrides, &[&lock.name])
-            && without_expectations(derived.scenario.clone()) == changed
+            && derived.adapted_to(lock).scenario == changed
         {
             return derived;
         }
         changed.into()
+    }
+
+    /// Returns the scenario as `lock` runs it.
+    pub fn adapted_to(&self, lock: &LockSpec) -> AdaptedScenario {
+        let mut scenario = self.scenario.clone();
+        let mut adaptations = scenario.change_lock(lock, LockSetup::AsStated);
+        if adaptations.iter().all(Adaptation::is_ignored_setting) {
+            adaptations.clear();
+        }
+        AdaptedScenario { scenario, adaptations }
     }
 
     /// Returns the TOML text with the overrides applied.

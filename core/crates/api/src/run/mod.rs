@@ -16,7 +16,7 @@ mod ladder;
 pub use ladder::{ladder, write_ladder};
 
 mod loaded;
-pub use loaded::LoadedScenario;
+pub use loaded::{AdaptedScenario, LoadedScenario};
 
 mod messages;
 

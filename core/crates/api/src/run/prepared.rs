@@ -5,12 +5,12 @@ use std::sync::Arc;
 use locklab_history::History;
 use locklab_i18n::Text;
 use locklab_locks::LockSpec;
-use locklab_scenario::ExecutionMode;
+use locklab_scenario::{ExecutionMode, Scenario};
 use locklab_servers::redis::Scripting;
 use locklab_simulator::{NotApplicable, Plan};
 
 use super::loaded::check_expectation;
-use super::{CheckedRun, LoadedScenario, Reproducibility, RunResult, RunStatus, counterfactual};
+use super::{AdaptedScenario, CheckedRun, LoadedScenario, Reproducibility, RunResult, RunStatus, counterfactual};
 use crate::replay::{Checksum, ChoiceSpec, ReplayCode};
 
 /// A run that is ready to execute in the simulator or against real servers.
@@ -18,11 +18,12 @@ pub struct PreparedRun<'a> {
     loaded: &'a LoadedScenario,
     lock: &'a LockSpec,
     choices: ChoiceSpec,
+    adapted: AdaptedScenario,
     plan: Arc<Plan>,
 }
 
 impl<'a> PreparedRun<'a> {
-    /// Builds the execution plan.
+    /// Adapts the scenario to the lock, and builds the execution plan.
     ///
     /// # Errors
     /// Fails if the lock is incompatible with the scenario.
@@ -37,11 +38,17 @@ impl<'a> PreparedRun<'a> {
         choices: ChoiceSpec,
         scripting: Scripting,
     ) -> Result<Self, NotApplicable> {
-        let mut plan = Plan::with_scripting(&loaded.scenario, lock, scripting)?;
+        let adapted = loaded.adapted_to(lock);
+        let mut plan = Plan::with_scripting(&adapted.scenario, lock, scripting)?;
         // Recorded choices come from a search, where the order of simultaneous events is a choice point. A replay must
         // see the same choice points. All other runs order such events as in the scenario file.
         plan.reorders_events = matches!(choices, ChoiceSpec::Recorded(_));
-        Ok(PreparedRun { loaded, lock, choices, plan: Arc::new(plan) })
+        Ok(PreparedRun { loaded, lock, choices, adapted, plan: Arc::new(plan) })
+    }
+
+    /// Returns the scenario as the lock runs it.
+    pub fn scenario(&self) -> &Scenario {
+        &self.adapted.scenario
     }
 
     /// Returns the execution plan.
@@ -59,9 +66,9 @@ impl<'a> PreparedRun<'a> {
 
     /// Checks the run's history, compares it with the expectation and creates the replay code.
     pub fn finish(&self, history: History, timing: Reproducibility) -> RunResult {
-        let mut run = CheckedRun { timing, ..CheckedRun::new(history) };
+        let mut run = CheckedRun { timing, ..CheckedRun::adapted(history, self.adapted.adaptations.clone()) };
         // Rerun without each fault and setting, to tell which of them each root cause needs.
-        counterfactual::add_triggers(&mut run, &self.loaded.scenario, &self.plan, &self.choices);
+        counterfactual::add_triggers(&mut run, self.scenario(), &self.plan, &self.choices);
         let execution = match self.choices {
             ChoiceSpec::Defaults => ExecutionMode::Unseeded,
             ChoiceSpec::Seed(_) => ExecutionMode::Seeded,

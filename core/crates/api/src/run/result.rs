@@ -1,10 +1,10 @@
 //! The result of a run.
 
-use locklab_checker::{Report, RunVerdict};
+use locklab_checker::{IneffectiveFault, Report, RunVerdict};
 use locklab_explain::{Explanation, explain};
 use locklab_history::{EndReason, EventKind, History};
 use locklab_i18n::{Text, tr};
-use locklab_scenario::IgnoredSetting;
+use locklab_scenario::{Adaptation, IgnoredSetting};
 use locklab_simulator::Repetition;
 use locklab_view::{Highlight, Scene};
 use serde::{Deserialize, Serialize};
@@ -150,12 +150,21 @@ pub struct CheckedRun {
     pub implied_guard: Option<String>,
     /// The settings of the scenario that had no effect.
     pub ignored_settings: Vec<IgnoredSetting>,
+    /// What had to change in the scenario for this lock.
+    pub adaptations: Vec<Adaptation>,
 }
 
 impl CheckedRun {
     /// Checks and explains a history without reference to a scenario.
     pub fn new(history: History) -> CheckedRun {
-        let report = locklab_checker::check(&history);
+        CheckedRun::adapted(history, Vec::new())
+    }
+
+    /// Like [`CheckedRun::new`], for a scenario that was adapted to its lock. A fault that was lost on the way counts
+    /// as one without effect, so the run cannot pass.
+    pub fn adapted(history: History, adaptations: Vec<Adaptation>) -> CheckedRun {
+        let mut report = locklab_checker::check(&history);
+        report.ineffective_faults = untested_faults(&history, &adaptations);
         CheckedRun {
             explanation: explain(&history, &report),
             history,
@@ -167,6 +176,7 @@ impl CheckedRun {
             other_deployment: None,
             implied_guard: None,
             ignored_settings: Vec::new(),
+            adaptations,
         }
     }
 
@@ -184,7 +194,8 @@ impl CheckedRun {
 
     /// Returns the situations, faults and definition lines that the run exercised.
     pub fn coverage(&self) -> CoverageReport {
-        CoverageReport::of_run(&self.report.coverage, &self.history).with_ignored(self.ignored_settings.clone())
+        CoverageReport::of_run(&self.report.coverage, &self.history)
+            .with_changes(self.ignored_settings.clone(), self.adaptations.clone())
     }
 
     /// Lays out the timeline, with the violations highlighted and the evidence for their causes cited.
@@ -198,6 +209,17 @@ impl CheckedRun {
     pub fn replay_command(&self, flags: &str) -> Option<String> {
         self.replay_code.as_ref().map(|code| format!("locklab replay {code}{flags}"))
     }
+}
+
+/// Returns the faults that were lost or had no effect, by their numbers in the user's file.
+fn untested_faults(history: &History, adaptations: &[Adaptation]) -> Vec<IneffectiveFault> {
+    let mut faults =
+        IneffectiveFault::find_renumbered(history, &|fault| Adaptation::original_fault(adaptations, fault));
+    // Only the first reason is kept. That a fault was dropped says more than that it misses the data.
+    faults.extend(adaptations.iter().rev().flat_map(Adaptation::untested_faults));
+    faults.sort_by_key(|ineffective| ineffective.fault);
+    faults.dedup_by_key(|ineffective| ineffective.fault);
+    faults
 }
 
 /// The result of comparing a run with the scenario's `[expect]` table.

@@ -192,7 +192,7 @@ impl ScenarioSource {
     }
 
     /// Returns the source with the definition of a custom lock embedded, so that `--set` and replay codes cover the
-    /// lock too. Does nothing for a built-in lock. For a scenario that is a value, use [`Scenario::set_lock`].
+    /// lock too. Does nothing for a built-in lock. For a scenario that is a value, use [`Scenario::change_lock`].
     ///
     /// # Errors
     /// Fails if the scenario is not valid TOML.

@@ -7,7 +7,7 @@ use locklab_api::{Error, LoadedScenario, PreparedRun, StopReason, history_checks
 use locklab_compare::CellResult;
 use locklab_history::{History, Margins};
 use locklab_i18n::{Text, tr};
-use locklab_scenario::{DuplicateCost, Scenario, StatedKeys};
+use locklab_scenario::{Adaptation, DuplicateCost, Scenario, StatedKeys};
 use locklab_simulator::MAX_LONG_RUN_STEPS;
 use serde::Serialize;
 
@@ -85,6 +85,9 @@ pub struct SystemReport {
     pub unsupported: Option<Text>,
     /// The file's faults that do not apply to its servers.
     pub inapplicable_faults: Vec<Text>,
+    /// What had to change with the lock.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub adaptations: Vec<Adaptation>,
     /// Whether the file keeps the data in the lock's Redis, but this system keeps it on a separate server.
     pub moves_data: bool,
     /// The margins of its lease, if it has one.
@@ -184,7 +187,8 @@ impl SystemReport {
             passes: review.passes(entry),
             is_flawed: entry.is_flawed(),
             unsupported: entry.unsupported().cloned(),
-            inapplicable_faults: system.dropped_faults.iter().map(|index| faults[*index].clone()).collect(),
+            adaptations: system.adaptations.clone(),
+            inapplicable_faults: system.dropped_faults().iter().map(|index| faults[*index].clone()).collect(),
             moves_data: system.has_left_redis(&review.entries[0].system),
             margins: entry.runnable().and_then(|measured| measured.margins),
             throughput: entry.throughput.flatten(),

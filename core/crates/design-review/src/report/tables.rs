@@ -3,7 +3,7 @@
 use locklab_compare::CellVerdict;
 use locklab_history::time::Rounded;
 use locklab_i18n::{Text, tr};
-use locklab_scenario::DuplicateCost;
+use locklab_scenario::{Adaptation, DuplicateCost};
 use locklab_view::document::{Document, Inline, Table, TextTone};
 
 use super::wording::{is_damaged, list, paragraph};
@@ -59,6 +59,7 @@ impl DesignReport {
         let stopped = self.stopped.map(|_| tr!("The review was stopped, so the table is incomplete."));
         let notes = self.systems.iter().filter_map(SystemReport::note);
         doc.paragraph(TextTone::Muted.text(paragraph(load.into_iter().chain(stopped).chain(notes))));
+        doc.in_full(|doc| doc.bullets(self.runnable().filter_map(SystemReport::adaptation_note)));
     }
 
     pub(super) fn runnable(&self) -> impl Iterator<Item = &SystemReport> {
@@ -97,6 +98,13 @@ impl SystemReport {
             Some(_) if count == 0 => TextTone::Error.text(tr!("your faults")),
             Some(_) => TextTone::Error.text(counted),
         }
+    }
+
+    /// Says what became of the file's servers and faults, unless the lock changed nothing but settings.
+    fn adaptation_note(&self) -> Option<Text> {
+        let is_notable = !self.adaptations.iter().all(Adaptation::is_ignored_setting);
+        is_notable
+            .then(|| tr!("{label}: {text}", label = self.name, text = Adaptation::describe_all(&self.adaptations)))
     }
 
     /// Says why the system has no row, which faults of the file do not apply to it, or that it moves the data.

@@ -1,0 +1,167 @@
+//! Translates machines and faults to the servers of another lock, for example from Sentinel to etcd.
+//!
+//! | In the file | On other servers |
+//! | --- | --- |
+//! | the master, or the first independent node that a fault names | the master, or the first node |
+//! | a client's link to the only lock server | its links to all lock servers |
+//! | a failover | a crash of that server |
+//! | a crash of that server | for etcd, ZooKeeper and Kubernetes, a leader election |
+//! | a replica, the Sentinels or a further node | does not apply |
+
+use locklab_history::Machine;
+use locklab_history::time::Span;
+use locklab_history::wire::{NodeId, hash_slot};
+
+use super::adaptation::FaultChange;
+use crate::{Fault, FaultKind, Scenario, Topology, Trigger};
+
+/// The time in which a consensus store elects a new leader: etcd's default election timeout.
+const ELECTION: Span = Span::from_secs(1);
+
+/// Translates machines and faults from the old servers to the new. Its methods return `None` if there is no equivalent.
+pub(super) struct ServerMap {
+    pub source: Topology,
+    /// The new servers, or `None` if there is no lock.
+    pub target: Option<Topology>,
+    pub matching: Matching,
+}
+
+/// How old servers are matched with new ones.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Matching {
+    /// By the table in the module documentation. `primary` becomes the first of the new servers.
+    ByRole { primary: NodeId },
+    /// The first stays the first, and so on. A scenario that states no servers may already mean those of the new lock,
+    /// as the runs of `locklab compare` do, so its faults must stay what they are.
+    ByPosition,
+}
+
+impl Matching {
+    /// Takes as primary the master of the lock's key or, among independent nodes, the first one that a fault names.
+    pub fn by_role(scenario: &Scenario, source: &Topology) -> Matching {
+        let primary = match source {
+            Topology::Independent { .. } => {
+                scenario.faults.iter().flat_map(|fault| nodes(fault.kind.machines())).next()
+            }
+            _ => scenario.lock.keys.first().map(|key| source.slot_master(hash_slot(key.as_bytes()))),
+        };
+        Matching::ByRole { primary: primary.unwrap_or(NodeId(0)) }
+    }
+}
+
+impl ServerMap {
+    pub fn node(&self, node: NodeId) -> Option<NodeId> {
+        let target = self.target.as_ref()?;
+        match self.matching {
+            Matching::ByRole { primary } => (node == primary).then_some(NodeId(0)),
+            Matching::ByPosition => (usize::from(node.0) < target.names().len()).then_some(node),
+        }
+    }
+
+    pub fn machine(&self, machine: Machine) -> Option<Machine> {
+        match machine {
+            Machine::Node(node) => self.node(node).map(Machine::Node),
+            Machine::Client(_) | Machine::Resource | Machine::ThirdParty => Some(machine),
+        }
+    }
+
+    /// Translates one end of a partition. A single lock server becomes all the nodes of a quorum.
+    fn partition_ends(&self, machine: Machine) -> Option<Vec<Machine>> {
+        let peer = self.machine(machine)?;
+        let was_only_server = !matches!(self.source, Topology::Independent { .. });
+        Some(match (&self.target, peer) {
+            (Some(Topology::Independent { nodes }), Machine::Node(_)) if was_only_server => {
+                (0..*nodes).map(|node| Machine::Node(NodeId(node))).collect()
+            }
+            _ => vec![peer],
+        })
+    }
+
+    pub fn fault(&self, fault: &Fault) -> Option<Vec<Fault>> {
+        let mut at = fault.at.clone();
+        if let Trigger::Executed { node, .. } = &mut at.trigger {
+            *node = self.node(*node)?;
+        }
+        let kinds = match self.matching {
+            Matching::ByRole { primary } => self.kinds(&fault.kind, primary)?,
+            Matching::ByPosition => self.is_possible(&fault.kind).then(|| vec![fault.kind.clone()])?,
+        };
+        Some(kinds.into_iter().map(|kind| Fault { kind, at: at.clone() }).collect())
+    }
+
+    /// Says what [`ServerMap::fault`] makes of a fault that has an equivalent.
+    pub fn change(&self, kind: &FaultKind) -> FaultChange {
+        let elects = self.matching != Matching::ByPosition && self.target.as_ref().is_some_and(Topology::is_consensus);
+        match kind {
+            FaultKind::Failover { .. } | FaultKind::Down { .. } if elects => FaultChange::Election,
+            FaultKind::Failover { .. } => FaultChange::Crash,
+            _ => FaultChange::Same,
+        }
+    }
+
+    pub fn is_target_redis(&self) -> bool {
+        self.target.as_ref().is_some_and(Topology::is_redis)
+    }
+
+    /// Returns whether the new servers can suffer the fault as it is.
+    fn is_possible(&self, kind: &FaultKind) -> bool {
+        let is_supported = self.is_target_redis() || !kind.fault_type().requires_redis();
+        is_supported && nodes(kind.machines()).all(|node| self.node(node).is_some())
+    }
+
+    /// Translates a fault by the table in the module documentation. Only a partition can become several faults.
+    fn kinds(&self, kind: &FaultKind, primary: NodeId) -> Option<Vec<FaultKind>> {
+        let mut kind = kind.clone();
+        let is_redis = self.is_target_redis();
+        match &mut kind {
+            FaultKind::Pause { .. }
+            | FaultKind::Crash { .. }
+            | FaultKind::StarveRenewal { .. }
+            | FaultKind::Message { .. }
+            | FaultKind::Reset { node: None, .. } => {}
+            FaultKind::Promote { .. } => return None,
+            FaultKind::Failover { .. } => {
+                return self.kinds(&FaultKind::Down { node: primary, restart: None, data_kept: None }, primary);
+            }
+            FaultKind::Down { node, restart, data_kept } => {
+                *node = self.node(*node)?;
+                if self.target.as_ref().is_some_and(Topology::is_consensus) {
+                    *restart = Some(ELECTION);
+                }
+                if !is_redis {
+                    *data_kept = None;
+                }
+            }
+            FaultKind::Partition { from, to, duration } => {
+                let partition = |(from, to)| FaultKind::Partition { from, to, duration: *duration };
+                return Some(self.links(*from, *to)?.into_iter().map(partition).collect());
+            }
+            FaultKind::SilentPartition { from, to, duration } => {
+                let partition = |(from, to)| FaultKind::SilentPartition { from, to, duration: *duration };
+                return Some(self.links(*from, *to)?.into_iter().map(partition).collect());
+            }
+            FaultKind::ClockJump { machine, .. } | FaultKind::ClockDrift { machine, .. } => {
+                *machine = self.machine(*machine)?;
+            }
+            FaultKind::Reset { node: Some(node), .. } | FaultKind::Slow { node, .. } => *node = self.node(*node)?,
+            // Redis would not understand the command of another service.
+            FaultKind::Operator { .. } if !self.source.is_redis() => return None,
+            // These faults exist only on Redis.
+            FaultKind::RefuseWrites { node, .. }
+            | FaultKind::Evict { node, .. }
+            | FaultKind::FlushScripts { node }
+            | FaultKind::Operator { node, .. } => *node = if is_redis { self.node(*node)? } else { return None },
+        }
+        Some(vec![kind])
+    }
+
+    fn links(&self, from: Machine, to: Machine) -> Option<Vec<(Machine, Machine)>> {
+        let (sources, targets) = (self.partition_ends(from)?, self.partition_ends(to)?);
+        Some(sources.iter().flat_map(|source| targets.iter().map(|target| (*source, *target))).collect())
+    }
+}
+
+/// Iterates over the lock servers among `machines`.
+pub(super) fn nodes(machines: impl IntoIterator<Item = Machine>) -> impl Iterator<Item = NodeId> {
+    machines.into_iter().filter_map(|machine| if let Machine::Node(node) = machine { Some(node) } else { None })
+}

@@ -1,0 +1,83 @@
+//! A scenario runs with a lock that needs other servers.
+
+use locklab_core::api::explore::{ExploreRequest, SearchVerdict};
+use locklab_core::api::{self, RunSpec, ScenarioSource};
+use locklab_core::checker::{Property, RunVerdict};
+use locklab_core::history::Machine;
+use locklab_core::scenario::{Adaptation, FaultChange, FaultKind, FaultTime, LockSetup, Scenario, Trigger, library};
+use locklab_core::view::ResultMark;
+use locklab_core::{ClientId, NodeId, find_lock};
+
+const REPLICATED: &str = "servers.redis = 'replicated'";
+
+fn spec(lock: &str, lines: &[&str]) -> RunSpec {
+    let base =
+        "title = 't'\nlock.kind = 'token-lua'\nclient = [{ name = 'A', work = '1s' }, { name = 'B', work = '1s' }]";
+    let text = format!("{base}\n{}", lines.join("\n"));
+    RunSpec { lock: Some(lock.to_owned()), ..RunSpec::new(ScenarioSource::new("t", &text)) }
+}
+
+fn untested_faults(spec: &RunSpec) -> Vec<u32> {
+    let result = api::run(spec).unwrap();
+    assert_eq!(result.verdict(), Some(RunVerdict::NoViolations));
+    assert_eq!((result.passed(), result.mark()), (Some(false), ResultMark::Unknown));
+    result.checked().unwrap().report.ineffective_faults.iter().map(|untested| untested.fault).collect()
+}
+
+#[test]
+fn a_run_and_a_review_make_the_same_of_a_failover() {
+    let source = ScenarioSource::built_in("failover/before-replication").unwrap();
+    for (lock, server, change) in [("etcd", "etcd", FaultChange::Election), ("redlock", "node-1", FaultChange::Crash)] {
+        let moved = Adaptation::FaultMoved { fault: 1, servers: vec![server.to_owned()], change, count: 1 };
+        let result = api::run(&RunSpec { lock: Some(lock.to_owned()), ..RunSpec::new(source.clone()) }).unwrap();
+        assert!(result.checked().expect(lock).adaptations.contains(&moved), "{lock}");
+        assert!(source.parse().unwrap().change_lock(find_lock(lock).unwrap(), LockSetup::Usual).contains(&moved));
+    }
+}
+
+#[test]
+fn a_dropped_fault_prevents_a_pass_and_the_others_keep_their_numbers() {
+    let faults = "fault = [{ crash = 'replica-1', at = '0s' }, { partition = 'A', from = 'redis', at = '500ms', for = '1ms' }, \
+        { pause = 'A', at = 'A.acquired #9', for = '1s' }]";
+    assert_eq!(untested_faults(&spec("redlock", &[REPLICATED, faults])), [1, 3]);
+}
+
+#[test]
+fn a_fault_that_no_longer_hits_the_data_prevents_a_pass() {
+    let lines = [REPLICATED, "resource.stored_in = 'redis'", "fault = [{ failover = 'replica-1', at = '500ms' }]"];
+    assert_eq!(untested_faults(&spec("redlock", &lines)), [1]);
+}
+
+#[test]
+fn a_search_does_not_pass_without_the_scenarios_fault() {
+    let request = ExploreRequest::new(spec("etcd", &[REPLICATED, "fault = [{ crash = 'replica-1', at = '0s' }]"]));
+    let report = api::explore(&ExploreRequest { properties: vec![Property::MutualExclusion], ..request }).unwrap();
+    assert_eq!(report.verdict, SearchVerdict::NotTested);
+}
+
+#[test]
+fn a_counterexample_is_not_adapted_a_second_time() {
+    let (loaded, lock) = spec("redlock", &[REPLICATED]).load().unwrap();
+    let (from, to) = (Machine::Client(ClientId(0)), Machine::Node(NodeId(0)));
+    let mut found = loaded.adapted_to(&lock).scenario;
+    found.add_fault(FaultKind::Crash { client: ClientId(1), restart: None }, FaultTime::on(Trigger::Start));
+    assert_eq!(loaded.with_changes(found.clone(), &lock).source, loaded.source, "overrides can say this");
+    found.add_fault(FaultKind::Partition { from, to, duration: None }, FaultTime::on(Trigger::Start));
+    assert_eq!(loaded.with_changes(found.clone(), &lock).adapted_to(&lock).scenario, found);
+}
+
+#[test]
+fn every_built_in_scenario_stays_a_valid_file_and_needs_adapting_only_once() {
+    let mut problems = Vec::new();
+    for (built_in, name) in library::all().iter().zip(["redlock", "etcd", "token-lua", "advisory-lock"].iter().cycle())
+    {
+        let (mut scenario, lock) = (built_in.scenario(), find_lock(name).unwrap());
+        scenario.lock.ttl = lock.nearest_ttl(scenario.lock.ttl);
+        scenario.change_lock(lock, LockSetup::AsStated);
+        assert_eq!(scenario.change_lock(lock, LockSetup::AsStated), [], "{} with {name}", built_in.name);
+        if locklab_core::simulator::Plan::new(&scenario, lock).is_ok() {
+            problems.extend(Scenario::parse(built_in.name, &scenario.to_toml()).err().map(|error| error.to_string()));
+        }
+    }
+    assert!(problems.is_empty(), "{}", problems.join("\n"));
+}
