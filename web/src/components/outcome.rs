@@ -2,7 +2,7 @@
 //!
 //! The primary run is the one that the user opened. Compared runs repeat its scenario with other locks.
 
-use locklab_core::checker::{Property, RunVerdict};
+use locklab_core::checker::{Ending, Property};
 use locklab_core::i18n::{Language, Localize};
 use yew::{Callback, Html, classes, html};
 
@@ -39,9 +39,7 @@ pub fn summary(loaded: &LoadedRun, language: Language) -> String {
         Err(reason) => return reason.localize(language),
     };
     let sum = run.report.sum(&run.history.header).unwrap_or_default().localize(language);
-    if run.report.run_verdict == RunVerdict::DataCorrupted
-        && !sum.is_empty()
-        && run.report.violated().any(Property::is_accounted)
+    if run.report.ending() == Ending::Corrupted && !sum.is_empty() && run.report.violated().any(Property::is_accounted)
     {
         return sum;
     }
@@ -61,27 +59,32 @@ pub fn sum(run: &ShownRun, language: Language) -> Html {
     }
 }
 
-/// Returns the symbol and the CSS color class of a verdict.
-pub fn verdict_style(verdict: RunVerdict) -> (&'static str, Option<&'static str>) {
-    match verdict {
-        RunVerdict::DataCorrupted | RunVerdict::HalfDone => ("✕", Some("verdict-error")),
-        RunVerdict::RunsMissed | RunVerdict::DataSafe | RunVerdict::LockViolated => ("!", Some("verdict-warning")),
-        RunVerdict::NoViolations => ("✓", Some("verdict-ok")),
-        RunVerdict::Unknown => ("?", None),
-        RunVerdict::NotTested => ("–", None),
+/// Returns the symbol and the CSS color class of a headline. The page keeps red for wrong data.
+pub fn verdict_style(ending: Ending) -> (&'static str, Option<&'static str>) {
+    match ending {
+        Ending::Corrupted | Ending::HalfDone => ("✕", Some("verdict-error")),
+        Ending::RunsMissed
+        | Ending::Blocked
+        | Ending::LockFailed
+        | Ending::IntactByLuck
+        | Ending::GuardedInDoubt
+        | Ending::Guarded => ("!", Some("verdict-warning")),
+        Ending::Uncontended | Ending::Clean => ("✓", Some("verdict-ok")),
+        Ending::Undecided | Ending::InDoubt(_) => ("?", None),
+        Ending::NotTested => ("–", None),
     }
 }
 
 /// Returns the CSS color class of a run's verdict.
 pub fn verdict_class(loaded: &LoadedRun) -> Option<&'static str> {
-    verdict_style(loaded.run().ok()?.report.run_verdict).1
+    verdict_style(loaded.run().ok()?.report.ending()).1
 }
 
 /// Returns a run's headline, prefixed with its symbol.
 pub fn headline(loaded: &LoadedRun, language: Language) -> String {
     match loaded.run() {
         Ok(run) => {
-            let (symbol, _) = verdict_style(run.report.run_verdict);
+            let (symbol, _) = verdict_style(run.report.ending());
             format!("{symbol} {}", run.report.headline().in_language(language))
         }
         Err(_) => format!("– {}", messages(language).not_applicable),

@@ -1,11 +1,11 @@
 //! The front page's ladder: one sale under each version of the lock, with something going wrong.
 
-use locklab_core::checker::{Property, Report, RunVerdict, check};
+use locklab_core::checker::{Ending, Property, Report, check};
 use locklab_core::choices::Choices;
 use locklab_core::i18n::{Message, Text};
 use locklab_core::scenario::{LockSetup, Scenario, set};
 use locklab_core::time::Span;
-use locklab_core::view::{Ladder, LadderRow, ResultMark};
+use locklab_core::view::{Ladder, LadderRow};
 use locklab_core::{locks, msg, simulator, tr};
 
 use super::{RunSource, State, View};
@@ -161,12 +161,12 @@ impl Showcase {
 
 /// Says what happened to the last item.
 fn outcome(report: &Report, row: &LadderRow) -> Text {
-    match report.run_verdict {
-        _ if report.verdict(Property::NoOversell).is_violated() => tr!("Sold twice"),
-        _ if report.verdict(Property::NoDeadlock).is_violated() => tr!("Locked for ever"),
-        RunVerdict::DataSafe if row.mark == ResultMark::Passed => tr!("Late write refused"),
-        RunVerdict::DataSafe => tr!("Sold once, by luck"),
-        RunVerdict::NoViolations => match &row.wait {
+    match report.ending() {
+        Ending::Corrupted if report.verdict(Property::NoOversell).is_violated() => tr!("Sold twice"),
+        Ending::Blocked => tr!("Locked for ever"),
+        Ending::Guarded => tr!("Late write refused"),
+        Ending::IntactByLuck | Ending::GuardedInDoubt => tr!("Sold once, by luck"),
+        Ending::Clean | Ending::Uncontended | Ending::InDoubt(_) => match &row.wait {
             Some(wait) => tr!("Sold once; {wait}", wait),
             None => tr!("Sold once"),
         },

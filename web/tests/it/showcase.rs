@@ -74,7 +74,7 @@ fn every_row_opens_a_timeline_with_its_result() {
             for row in showcase.ladder().rows {
                 let opened = start.apply(Action::Navigate(format!("{}/{}", showcase.route(), row.name)));
                 assert_eq!((&opened.error, &opened.work), (&None, &None));
-                assert_eq!(ResultMark::new(&opened.loaded.run().unwrap().report), row.mark, "{showcase:?}");
+                assert_eq!(ResultMark::from(opened.loaded.run().unwrap().report.ending()), row.mark, "{showcase:?}");
             }
         }
     }

@@ -5,6 +5,7 @@
 
 use locklab_core::api::explore::{ExploreReport, ExploreRequest, SearchVerdict};
 use locklab_core::api::{CheckedRun, RunResult, ScenarioSource, Verdicts, subject};
+use locklab_core::checker::Ending;
 use locklab_core::checker::Property;
 use locklab_core::i18n::Text;
 use locklab_core::search::Bound;
@@ -50,7 +51,8 @@ pub fn write(
 
 fn headline(report: &ExploreReport) -> Inline {
     // Warn if a plain `locklab run` of the scenario finds something worse than the search did, or contradicts it.
-    let tone = if report.contradiction().is_some() { TextTone::Warning } else { report.run_verdict.into() };
+    let tone =
+        if report.contradiction().is_some() { TextTone::Warning } else { Ending::from(report.run_verdict).into() };
     tone.text(report.headline())
 }
 

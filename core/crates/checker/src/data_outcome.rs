@@ -3,7 +3,7 @@
 use locklab_history::time::Time;
 use locklab_history::{EndReason, EventKind, History};
 
-use super::{Property, Report, Verdict};
+use super::{Checker, Property, Report, Verdict};
 
 /// What happened to the data in a run, as far as the run can tell.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -12,8 +12,8 @@ pub enum DataOutcome {
     Corrupted,
     /// An operation has some of its effects and not the others.
     HalfDone,
-    /// A property of the data could not be decided.
-    Unknown,
+    /// This property of the data could not be decided. Those of [`Property::INTEGRITY`] are named first.
+    Unknown(Property),
     /// No request reached a resource or the third party.
     Unused,
     /// The run did not reach the precondition of any property of the data.
@@ -31,6 +31,15 @@ impl Report {
     }
 }
 
+impl Checker {
+    /// Like [`Report::data_outcome`], without the cost of a report. The checker must have seen all of `history`, and
+    /// must check [`Property::DATA`].
+    pub fn data_outcome(&self, history: &History) -> DataOutcome {
+        let verdicts = Property::DATA.map(|property| (property, self.verdict(property)));
+        DataOutcome::new(history, &verdicts, &self.corrupting_properties())
+    }
+}
+
 impl DataOutcome {
     pub(super) fn new(history: &History, verdicts: &[(Property, Verdict)], corrupting: &[Property]) -> DataOutcome {
         if !corrupting.is_empty() {
@@ -39,8 +48,9 @@ impl DataOutcome {
         if verdicts.iter().any(|(property, verdict)| *property == Property::AllOrNothing && verdict.is_violated()) {
             return DataOutcome::HalfDone;
         }
-        if verdicts.iter().any(|(property, verdict)| property.is_accounted() && *verdict == Verdict::Unknown) {
-            return DataOutcome::Unknown;
+        let mut accounted = Property::INTEGRITY.into_iter().chain([Property::AllOrNothing, Property::NoMissedRun]);
+        if let Some(property) = accounted.find(|property| verdicts.contains(&(*property, Verdict::Unknown))) {
+            return DataOutcome::Unknown(property);
         }
         if !history.events.iter().any(|event| matches!(event.kind, EventKind::Effect(_))) {
             return DataOutcome::Unused;

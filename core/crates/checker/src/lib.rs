@@ -21,6 +21,7 @@ mod coverage_tracker;
 mod data_outcome;
 mod data_session;
 mod dispatch;
+mod ending;
 mod event_query;
 mod evidence;
 mod ineffective_fault;
@@ -42,6 +43,7 @@ pub use accounting::{Accounting, CellAccount, Completion, EffectAccount, Operati
 pub use checker::Checker;
 pub use coverage::{Coverage, Situation};
 pub use data_outcome::DataOutcome;
+pub use ending::{Doubt, Ending};
 pub use event_query::{event_names, happened, matching_events};
 pub use ineffective_fault::IneffectiveFault;
 pub use metric::{Amount, Interval, METRICS, MetricInfo, Metrics, Ratio};

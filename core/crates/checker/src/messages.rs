@@ -3,26 +3,34 @@
 use locklab_history::{Access, EventKind, Guard, History, OperationId, Outcome};
 use locklab_i18n::{Language, Text, tr};
 
-use super::{Completion, DataOutcome, IneffectiveFault, Property, Report, RunVerdict, Situation, Verdict, Violation};
+use super::{
+    Completion, DataOutcome, Doubt, Ending, IneffectiveFault, Property, Report, RunVerdict, Situation, Verdict,
+    Violation,
+};
 
 impl Report {
     /// Returns the one-line conclusion that every output format starts with.
     pub fn headline(&self) -> Text {
         let title = self.run_verdict.title();
         let is_exclusion_untested = *self.verdict(Property::MutualExclusion) == Verdict::NotTested;
-        match self.run_verdict {
-            RunVerdict::DataCorrupted
-            | RunVerdict::HalfDone
-            | RunVerdict::RunsMissed
-            | RunVerdict::DataSafe
-            | RunVerdict::LockViolated => title,
-            RunVerdict::Unknown if self.untracked.is_some() => {
+        match self.ending() {
+            Ending::Corrupted
+            | Ending::HalfDone
+            | Ending::RunsMissed
+            | Ending::Blocked
+            | Ending::LockFailed
+            | Ending::IntactByLuck
+            | Ending::GuardedInDoubt
+            | Ending::Guarded
+            | Ending::InDoubt(Doubt::Late)
+            | Ending::Clean => title,
+            Ending::Undecided if self.untracked.is_some() => {
                 tr!("{title} (cannot tell who holds the lock)", title)
             }
-            RunVerdict::Unknown if self.accounting.cells.iter().any(|cell| cell.stored.is_none()) => {
+            Ending::Undecided if self.accounting.cells.iter().any(|cell| cell.stored.is_none()) => {
                 tr!("{title} (the data could not be read at the end)", title)
             }
-            RunVerdict::Unknown
+            Ending::Undecided
                 if self
                     .accounting
                     .operations
@@ -31,27 +39,20 @@ impl Report {
             {
                 tr!("{title} (an operation was still unfinished at the end)", title)
             }
-            RunVerdict::Unknown => tr!("{title} (the run ended too early)", title),
-            RunVerdict::NotTested if is_exclusion_untested && !self.coverage.has_reached(Situation::Acquisition) => {
+            Ending::Undecided => tr!("{title} (the run ended too early)", title),
+            Ending::NotTested if is_exclusion_untested && !self.coverage.has_reached(Situation::Acquisition) => {
                 tr!("{title} (no client acquired the lock)", title)
             }
-            RunVerdict::NotTested => tr!("{title} (nothing in the run could have violated a property)", title),
-            RunVerdict::NoViolations => {
+            Ending::NotTested => tr!("{title} (nothing in the run could have violated a property)", title),
+            Ending::InDoubt(Doubt::IneffectiveFault) => {
                 let faults = Text::list(self.ineffective_faults.iter().map(|fault| fault.fault.to_string()));
                 match self.ineffective_faults.len() {
-                    0 if self.still_waiting => {
-                        tr!("{title} (a client is still waiting)", title)
-                    }
-                    0 if is_exclusion_untested => tr!("{title} (clients never contended)", title),
-                    0 => title,
-                    1 => {
-                        tr!("{title} (fault {faults} had no effect)", title, faults)
-                    }
-                    _ => {
-                        tr!("{title} (faults {faults} had no effect)", title, faults)
-                    }
+                    1 => tr!("{title} (fault {faults} had no effect)", title, faults),
+                    _ => tr!("{title} (faults {faults} had no effect)", title, faults),
                 }
             }
+            Ending::InDoubt(Doubt::StillWaiting) => tr!("{title} (a client is still waiting)", title),
+            Ending::Uncontended => tr!("{title} (clients never contended)", title),
         }
     }
 
@@ -75,7 +76,7 @@ impl Report {
             }
             DataOutcome::Intact => tr!("The data is intact"),
             DataOutcome::IntactUntil(at) => tr!("The data was intact when the run was cut off at {at}", at),
-            DataOutcome::Unknown => tr!("Whether the data survived is unknown"),
+            DataOutcome::Unknown(_) => tr!("Whether the data survived is unknown"),
             DataOutcome::Unused => tr!("No data was read or written"),
             DataOutcome::NotTested => tr!("The data was not tested"),
         };

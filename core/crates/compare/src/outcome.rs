@@ -1,6 +1,6 @@
 //! Classifies a single run by its effect on the data and on the healthy client, which suffers no fault.
 
-use locklab_checker::{Checker, Property, Situation, Verdict, Violation};
+use locklab_checker::{Checker, DataOutcome, Property, Situation, Violation};
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::ClientId;
 use locklab_history::{
@@ -99,7 +99,7 @@ pub struct RunOutcome {
     pub undecided: Option<Text>,
 }
 
-/// The severity of a run, from best to worst.
+/// The severity of a run, from best to worst: its [`DataOutcome`], refined by what happened to the healthy client.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Severity {
     /// The data is safe and the healthy client finished.
@@ -124,7 +124,7 @@ impl RunOutcome {
     pub fn new(history: &History, goal: Goal) -> RunOutcome {
         let mut classifier = Classifier::new(&history.header, goal);
         history.events.iter().for_each(|event| classifier.observe(event));
-        classifier.finish(&history.header)
+        classifier.finish(history)
     }
 
     /// Classifies a user's own scenario, whose result counts even if its clients never compete.
@@ -157,35 +157,22 @@ impl Classifier {
         }
     }
 
-    fn finish(&self, header: &Header) -> RunOutcome {
+    fn finish(&self, history: &History) -> RunOutcome {
         let violated: Vec<Property> = self.checker.violated().filter(|property| self.is_relevant(*property)).collect();
-        let violates_any = |properties: &[Property]| violated.iter().any(|property| properties.contains(property));
         let completed = match self.goal {
             Goal::RivalUpdate => self.accepted.by_healthy,
             Goal::AnyUpdate => self.accepted.by_faulty || self.accepted.by_healthy,
             Goal::Nothing => true,
             Goal::AsWritten => !violated.contains(&Property::NoMissedRun),
         };
-        let mut accounted = Property::INTEGRITY.into_iter().chain([Property::AllOrNothing]);
-        let unknown = accounted.find(|property| self.checker.verdict(*property) == Verdict::Unknown);
-        let undecided = unknown.map(|property| self.undecided_reason(property, header));
-        let severity = if !self.checker.corrupting_properties().is_empty() {
-            Severity::Corrupted
-        } else if violated.contains(&Property::AllOrNothing) {
-            Severity::HalfDone
-        } else if unknown == Some(Property::AllOrNothing) && self.goal != Goal::AsWritten && self.has_lasting_fault() {
-            Severity::Unfinished
-        } else if undecided.is_some() {
-            Severity::Unknown
-        } else if self.is_stuck() {
-            Severity::Stuck
-        } else if violates_any(&LIVENESS_PROPERTIES) || !completed {
-            Severity::Unavailable
-        } else {
-            Severity::Safe
+        let data = self.checker.data_outcome(history);
+        let undecided = match data {
+            DataOutcome::Unknown(property) => Some(self.undecided_reason(property, &history.header)),
+            _ => None,
         };
+        let was_held_up = !completed || violated.iter().any(|property| LIVENESS_PROPERTIES.contains(property));
         RunOutcome {
-            severity,
+            severity: self.severity(data, was_held_up),
             contended: self.checker.coverage().has_reached(Situation::Contention),
             overlapped: violated.contains(&Property::MutualExclusion),
             completed,
@@ -200,6 +187,24 @@ impl Classifier {
             violated,
             undecided,
             ineffective_faults: self.ineffective_faults,
+        }
+    }
+
+    fn severity(&self, data: DataOutcome, was_held_up: bool) -> Severity {
+        match data {
+            DataOutcome::Corrupted => Severity::Corrupted,
+            DataOutcome::HalfDone => Severity::HalfDone,
+            DataOutcome::Unknown(Property::AllOrNothing)
+                if self.goal != Goal::AsWritten && self.has_lasting_fault() =>
+            {
+                Severity::Unfinished
+            }
+            DataOutcome::Unknown(_) => Severity::Unknown,
+            _ if self.is_stuck() => Severity::Stuck,
+            _ if was_held_up => Severity::Unavailable,
+            DataOutcome::Intact | DataOutcome::IntactUntil(_) | DataOutcome::NotTested | DataOutcome::Unused => {
+                Severity::Safe
+            }
         }
     }
 

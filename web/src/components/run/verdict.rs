@@ -16,7 +16,7 @@ use crate::state::{Action, DesignAction, LoadedRun, Panel, SearchAction, ShownRu
 pub fn verdict_line(loaded: &LoadedRun, language: Language, dispatch: &Callback<Action>) -> Html {
     let Ok(run) = loaded.run() else { return Html::default() };
     let messages = messages(language);
-    let (symbol, color) = verdict_style(run.report.run_verdict);
+    let (symbol, color) = verdict_style(run.report.ending());
     let in_panel = |action: Action| {
         dispatch.reform(move |_| {
             browser::dom::scroll_to(".side-panel");
@@ -61,7 +61,7 @@ pub fn PropertyList(properties: &PropertyListProperties) -> Html {
     let messages = messages(*language);
     let row = |label, class, verdict| property_row(label, class, &run.report.properties_with(&verdict), *language);
     html! {
-        <section class={classes!("card", "properties", verdict_style(run.report.run_verdict).1)}>
+        <section class={classes!("card", "properties", verdict_style(run.report.ending()).1)}>
             { sum(run, *language) }
             { violations(run, *language) }
             { row(messages.unknown, "is-unknown", Verdict::Unknown) }

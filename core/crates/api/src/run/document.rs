@@ -20,10 +20,9 @@ impl RunResult {
     /// Returns the conclusion in a few words, and its tone.
     pub fn headline(&self) -> (Text, TextTone) {
         let Some(run) = self.checked() else { return (tr!("Not applicable"), TextTone::Muted) };
-        let (text, verdict) = (run.report.headline(), run.report.run_verdict);
+        let text = run.report.headline();
         let text = if run.lateness.is_some() { tr!("{text} (the run was late)", text) } else { text };
-        let is_doubtful = !run.report.ineffective_faults.is_empty() || run.lateness.is_some();
-        (text, if verdict == RunVerdict::NoViolations && is_doubtful { TextTone::Warning } else { verdict.into() })
+        (text, run.ending().into())
     }
 
     /// Returns the report's last line: what happened to the data, and to the lock.

@@ -11,11 +11,7 @@ use super::{RunResult, RunStatus};
 impl RunResult {
     /// Returns the symbol for the result.
     pub fn mark(&self) -> ResultMark {
-        let Some(run) = self.checked() else { return ResultMark::Unknown };
-        match ResultMark::new(&run.report) {
-            ResultMark::Passed if run.lateness.is_some() => ResultMark::Unknown,
-            mark => mark,
-        }
+        self.checked().map_or(ResultMark::Unknown, |run| run.ending().into())
     }
 
     /// Returns the lock's label, after its version in the articles if it has one: `v4 token-lua`.

@@ -1,6 +1,6 @@
 //! The result of a run.
 
-use locklab_checker::{IneffectiveFault, Report, RunVerdict};
+use locklab_checker::{Doubt, Ending, IneffectiveFault, Report, RunVerdict};
 use locklab_explain::{Explanation, explain};
 use locklab_history::{EndReason, EventKind, History};
 use locklab_i18n::{Text, tr};
@@ -88,8 +88,7 @@ impl RunResult {
     /// violated none, every fault took effect, and it was not a live run that fell behind schedule.
     pub fn passed(&self) -> Option<bool> {
         let Some(run) = self.checked() else { return self.as_expected() };
-        let is_clean = run.report.run_verdict == RunVerdict::NoViolations && run.report.ineffective_faults.is_empty();
-        Some(self.as_expected().unwrap_or(is_clean && run.lateness.is_none()))
+        Some(self.as_expected().unwrap_or(run.ending().passes()))
     }
 
     /// Returns the note about the settings that had no effect, for a report that does not show the run's coverage.
@@ -178,6 +177,12 @@ impl CheckedRun {
             ignored_settings: Vec::new(),
             adaptations,
         }
+    }
+
+    /// Returns how the run ended.
+    pub fn ending(&self) -> Ending {
+        let ending = self.report.ending();
+        if self.lateness.is_some() { ending.with_doubt(Doubt::Late) } else { ending }
     }
 
     /// Explains the guard that the lock implied, if there is one.

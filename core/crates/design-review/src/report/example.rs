@@ -1,11 +1,11 @@
 //! The runs that a design review shows as evidence.
 
 use locklab_api::{CheckedRun, LoadedScenario};
-use locklab_checker::RunVerdict;
+use locklab_checker::Ending;
 use locklab_history::time::Time;
 use locklab_i18n::{Text, tr};
 use locklab_scenario::Scenario;
-use locklab_view::{LadderRow, ResultMark};
+use locklab_view::LadderRow;
 
 use super::wording::{list, paragraph};
 use crate::{ConditionResult, Review, ReviewedSystem, System};
@@ -54,13 +54,12 @@ pub(super) fn worst_case(system: &System, finding: &ConditionResult) -> Option<T
 
 /// Returns the result of a run, with its sums.
 pub(super) fn outcome(run: &CheckedRun) -> Text {
-    let row = LadderRow::new(String::new(), &run.history, &run.report);
-    let is_intact = run.report.run_verdict == RunVerdict::DataSafe && row.mark == ResultMark::Risky;
-    // The sum says what is wrong, and whether that is corruption or only waste is for the file to say.
-    if let (RunVerdict::DataCorrupted | RunVerdict::HalfDone, Some(sum)) = (run.report.run_verdict, run.sum()) {
-        return sum;
-    }
-    let result = if is_intact { tr!("Data intact") } else { row.outcome };
+    let result = match (run.ending(), run.sum()) {
+        // The sum says what is wrong, and whether that is corruption or only waste is for the file to say.
+        (Ending::Corrupted | Ending::HalfDone, Some(sum)) => return sum,
+        (Ending::IntactByLuck, _) => tr!("Data intact"),
+        _ => LadderRow::new(String::new(), &run.history, &run.report).outcome,
+    };
     paragraph([tr!("{result}.", result), run.sum().unwrap_or_default()])
 }
 

@@ -1,7 +1,7 @@
 //! Runs a winning attack against a changed design.
 
 use locklab_checker::{Report, Verdict, check};
-use locklab_history::{EventKind, History};
+use locklab_history::History;
 use locklab_i18n::Message;
 use locklab_scenario::Scenario;
 
@@ -55,10 +55,9 @@ impl Repair {
             Scenario { title: self.label.into(), ..with_settings(&attack.name, &attack.to_toml(), self.settings) };
         let history = simulate(&scenario);
         let report = check(&history);
-        let has_missed = history.events.iter().any(|event| matches!(event.kind, EventKind::IneffectiveFault { .. }));
         let result = match report.verdict(play.level.goal) {
             Verdict::Violated { .. } => RepairResult::StillBroken,
-            Verdict::Holds | Verdict::NotTested if !has_missed => RepairResult::Stopped,
+            Verdict::Holds | Verdict::NotTested if report.ineffective_faults.is_empty() => RepairResult::Stopped,
             _ => RepairResult::Inconclusive,
         };
         RepairedRun { scenario, history, report, result }

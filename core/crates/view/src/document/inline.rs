@@ -2,7 +2,7 @@
 
 use std::ops::Add;
 
-use locklab_checker::RunVerdict;
+use locklab_checker::Ending;
 use locklab_i18n::{Language, Localize, Text};
 
 /// Text whose parts can differ in tone. Anything that implements [`Localize`] converts to it, and `+` joins parts.
@@ -53,14 +53,20 @@ impl TextTone {
     }
 }
 
-impl From<RunVerdict> for TextTone {
-    fn from(verdict: RunVerdict) -> TextTone {
-        match verdict {
-            RunVerdict::DataCorrupted | RunVerdict::HalfDone | RunVerdict::RunsMissed | RunVerdict::LockViolated => {
+/// The color of a headline. It speaks of the lock too, so a guarded run is a warning.
+impl From<Ending> for TextTone {
+    fn from(ending: Ending) -> TextTone {
+        match ending {
+            Ending::Corrupted | Ending::HalfDone | Ending::RunsMissed | Ending::Blocked | Ending::LockFailed => {
                 TextTone::Error
             }
-            RunVerdict::DataSafe | RunVerdict::Unknown | RunVerdict::NotTested => TextTone::Warning,
-            RunVerdict::NoViolations => TextTone::Success,
+            Ending::IntactByLuck
+            | Ending::Undecided
+            | Ending::NotTested
+            | Ending::GuardedInDoubt
+            | Ending::InDoubt(_)
+            | Ending::Guarded => TextTone::Warning,
+            Ending::Uncontended | Ending::Clean => TextTone::Success,
         }
     }
 }

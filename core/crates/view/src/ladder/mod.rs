@@ -56,7 +56,7 @@ impl LadderRow {
         let scene = crate::scene(history, Vec::new());
         LadderRow {
             name,
-            mark: ResultMark::new(report),
+            mark: report.ending().into(),
             outcome: outcome::describe(history, report, &scene),
             wait: outcome::worst_wait(&scene),
             clients: history.header.clients.iter().map(|client| client.name.clone()).collect(),

@@ -1,6 +1,6 @@
 //! Sums up a run in a mark and a few words.
 
-use locklab_checker::{DataOutcome, Property, Report, RunVerdict};
+use locklab_checker::{DataOutcome, Doubt, Ending, Report};
 use locklab_history::time::{Rounded, Span};
 use locklab_history::{History, Phase};
 use locklab_i18n::{Text, tr};
@@ -24,25 +24,20 @@ pub enum ResultMark {
     Failed,
 }
 
-impl ResultMark {
-    /// Returns the mark of a checked run.
-    pub fn new(report: &Report) -> ResultMark {
-        // With tokens that are out of order, it is luck that the guard rejected the right write.
-        let is_guarded = report.metrics.rejected_writes > 0
-            && report.metrics.stale_writes == 0
-            && !report.verdict(Property::FencingMonotonic).is_violated();
-        match report.run_verdict {
-            RunVerdict::DataCorrupted | RunVerdict::HalfDone | RunVerdict::RunsMissed | RunVerdict::LockViolated => {
+impl From<Ending> for ResultMark {
+    fn from(ending: Ending) -> ResultMark {
+        match ending {
+            Ending::Corrupted | Ending::HalfDone | Ending::RunsMissed | Ending::Blocked | Ending::LockFailed => {
                 ResultMark::Failed
             }
-            RunVerdict::DataSafe if report.verdict(Property::NoDeadlock).is_violated() => ResultMark::Failed,
-            RunVerdict::DataSafe if !is_guarded => ResultMark::Risky,
-            RunVerdict::Unknown | RunVerdict::NotTested => ResultMark::Unknown,
-            _ if report.still_waiting || !report.ineffective_faults.is_empty() => ResultMark::Unknown,
-            RunVerdict::DataSafe | RunVerdict::NoViolations => ResultMark::Passed,
+            Ending::IntactByLuck => ResultMark::Risky,
+            Ending::Undecided | Ending::NotTested | Ending::GuardedInDoubt | Ending::InDoubt(_) => ResultMark::Unknown,
+            Ending::Guarded | Ending::Uncontended | Ending::Clean => ResultMark::Passed,
         }
     }
+}
 
+impl ResultMark {
     /// Returns the symbol.
     pub fn symbol(self) -> &'static str {
         match self {
@@ -65,22 +60,21 @@ impl ResultMark {
 
 /// Says what happened to the data and, unless it is wrong, what the lock did.
 pub(super) fn describe(history: &History, report: &Report, scene: &Scene) -> Text {
-    let data = report.data_outcome(history);
-    let mut parts = match report.run_verdict {
-        RunVerdict::DataCorrupted | RunVerdict::HalfDone | RunVerdict::RunsMissed => {
+    let mut parts = match report.ending() {
+        Ending::Corrupted | Ending::HalfDone | Ending::RunsMissed => {
             return tr!("{title}: {damage}", title = report.headline(), damage = report.brief_damage());
         }
-        RunVerdict::DataSafe if ResultMark::new(report) == ResultMark::Passed => {
+        Ending::Guarded => {
             return tr!("Data intact: {reason}", reason = Text::join_clauses(report.protection(history)));
         }
-        _ if report.verdict(Property::NoDeadlock).is_violated() => vec![tr!("Lock blocked")],
-        RunVerdict::DataSafe => vec![tr!("Data intact in this run"), report.violation_names()],
-        RunVerdict::LockViolated => vec![tr!("Lock failed: {names}", names = report.violation_names())],
-        RunVerdict::NoViolations if report.still_waiting => vec![tr!("No verdict")],
-        RunVerdict::NoViolations if data == DataOutcome::Intact && report.headline() == report.run_verdict.title() => {
-            vec![tr!("Data intact")]
+        Ending::Blocked => vec![tr!("Lock blocked")],
+        Ending::IntactByLuck | Ending::GuardedInDoubt => vec![tr!("Data intact in this run"), report.violation_names()],
+        Ending::LockFailed => vec![tr!("Lock failed: {names}", names = report.violation_names())],
+        Ending::InDoubt(Doubt::StillWaiting) => vec![tr!("No verdict")],
+        Ending::Clean if report.data_outcome(history) == DataOutcome::Intact => vec![tr!("Data intact")],
+        Ending::Clean | Ending::Uncontended | Ending::InDoubt(_) | Ending::Undecided | Ending::NotTested => {
+            vec![report.headline()]
         }
-        RunVerdict::NoViolations | RunVerdict::Unknown | RunVerdict::NotTested => vec![report.headline()],
     };
     parts.extend(worst_wait(scene));
     parts.into_iter().reduce(|left, right| tr!("{left}; {right}", left, right)).unwrap_or_default()

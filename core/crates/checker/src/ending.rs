@@ -1,0 +1,116 @@
+//! How a run ended. Headlines, marks, colors and exit codes are plain matches on an [`Ending`].
+//!
+//! A run is classified once, in three steps. Each refines the one before:
+//!
+//! | Step | Adds | For a paused holder with a fencing token |
+//! | --- | --- | --- |
+//! | [`DataOutcome`](super::DataOutcome) | what happened to the data | `Intact` |
+//! | [`RunVerdict`] | what the lock did | `DataSafe` |
+//! | [`Ending`] | why, and how far to trust it | `Guarded` |
+//!
+//! The cells of a comparison take the first step, and JSON and searches the second.
+
+use super::{Property, Report, RunVerdict, Verdict};
+
+/// How a run ended, from worst to best. It never depends on what a scenario expects.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Ending {
+    /// Data was lost, the stock was oversold, or an effect happened twice.
+    Corrupted,
+    /// An operation has some of its effects and not the others.
+    HalfDone,
+    /// Scheduled runs of a job never took effect.
+    RunsMissed,
+    /// No damage was found, but the lock is deadlocked.
+    Blocked,
+    /// The lock failed, and the run is no evidence about the data.
+    LockFailed,
+    /// The lock failed and the data is intact, but the run does not show that a guard would always keep it so.
+    IntactByLuck,
+    /// The run ended before every property could be decided.
+    Undecided,
+    /// No property was tested.
+    NotTested,
+    /// The run would be [`Ending::Guarded`], but there is a [`Doubt`].
+    GuardedInDoubt,
+    /// Nothing was violated, but that may mean little.
+    InDoubt(Doubt),
+    /// The lock failed, and the resource rejected every stale write.
+    Guarded,
+    /// Nothing was violated, but no two clients competed for the lock.
+    Uncontended,
+    /// Nothing was violated.
+    Clean,
+}
+
+/// A reason not to trust a good result, from the strongest to the weakest.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Doubt {
+    /// A fault of the scenario had no effect.
+    IneffectiveFault,
+    /// A live run fell behind its schedule. Only its driver knows that.
+    Late,
+    /// A client was still waiting at the end.
+    StillWaiting,
+}
+
+impl Ending {
+    /// Adds a doubt. A bad result stays as it is.
+    pub fn with_doubt(self, doubt: Doubt) -> Ending {
+        match self {
+            Ending::Clean | Ending::Uncontended => Ending::InDoubt(doubt),
+            Ending::InDoubt(other) => Ending::InDoubt(doubt.min(other)),
+            Ending::Guarded => Ending::GuardedInDoubt,
+            _ => self,
+        }
+    }
+
+    /// Returns whether a run without an expectation passes as a test. A time limit may leave a client waiting.
+    pub fn passes(self) -> bool {
+        matches!(self, Ending::Clean | Ending::Uncontended | Ending::InDoubt(Doubt::StillWaiting))
+    }
+}
+
+/// The ending about which nothing is known but the verdict, as for a search.
+impl From<RunVerdict> for Ending {
+    fn from(verdict: RunVerdict) -> Ending {
+        match verdict {
+            RunVerdict::DataCorrupted => Ending::Corrupted,
+            RunVerdict::HalfDone => Ending::HalfDone,
+            RunVerdict::RunsMissed => Ending::RunsMissed,
+            RunVerdict::DataSafe => Ending::IntactByLuck,
+            RunVerdict::LockViolated => Ending::LockFailed,
+            RunVerdict::Unknown => Ending::Undecided,
+            RunVerdict::NotTested => Ending::NotTested,
+            RunVerdict::NoViolations => Ending::Clean,
+        }
+    }
+}
+
+impl Report {
+    /// Returns how the run ended.
+    pub fn ending(&self) -> Ending {
+        let is_blocked = self.verdict(Property::NoDeadlock).is_violated();
+        let is_uncontended = *self.verdict(Property::MutualExclusion) == Verdict::NotTested;
+        let ending = match self.run_verdict {
+            RunVerdict::DataSafe | RunVerdict::LockViolated if is_blocked => Ending::Blocked,
+            RunVerdict::DataSafe if self.is_guarded() => Ending::Guarded,
+            RunVerdict::NoViolations if is_uncontended => Ending::Uncontended,
+            verdict => verdict.into(),
+        };
+        if !self.ineffective_faults.is_empty() {
+            ending.with_doubt(Doubt::IneffectiveFault)
+        } else if self.still_waiting {
+            ending.with_doubt(Doubt::StillWaiting)
+        } else {
+            ending
+        }
+    }
+
+    fn is_guarded(&self) -> bool {
+        // With tokens that are out of order, it is luck that the guard rejected the right write.
+        self.metrics.rejected_writes > 0
+            && self.metrics.stale_writes == 0
+            && !self.verdict(Property::FencingMonotonic).is_violated()
+    }
+}
