@@ -8,7 +8,7 @@ use std::sync::Arc;
 use locklab_history::choices::Choices;
 use locklab_history::time::Span;
 use locklab_history::{ClientEvent, EventKind, History, LeaseIndex};
-use locklab_locks::ServerRequirement;
+use locklab_locks::{LockSpec, ServerRequirement};
 use locklab_scenario::{Fault, Scenario, format_faults};
 use locklab_simulator::Plan;
 
@@ -52,11 +52,9 @@ impl<'a> Setup<'a> {
             Load::Standard { .. } => self.standard_scenario(variant),
             Load::Custom(workload) => workload.scenario(self.cell, variant),
         };
-        let plan = Plan::new(&scenario, self.cell.mechanism.lock)
-            .map_err(|error| Rejection::Untested(Untested::Incompatible(error.reason)))?;
-        let (run, _) = locklab_simulator::simulate_once(Arc::new(plan.clone()), Choices::defaults(), MAX_STEPS)
-            .map_err(Rejection::Unsupported)?;
-        Ok(Baseline { setup: *self, variant, scenario, plan, history: run.history })
+        let plan = plan(&scenario, self.cell.mechanism.lock)?;
+        let history = simulate(plan.clone())?;
+        Ok(Baseline { setup: *self, variant, scenario, plan, history })
     }
 }
 
@@ -92,9 +90,7 @@ impl Baseline<'_> {
     }
 
     fn simulate(&self, plan: Plan) -> Result<RunOutcome, Rejection> {
-        let (run, _) = locklab_simulator::simulate_once(Arc::new(plan), Choices::defaults(), MAX_STEPS)
-            .map_err(Rejection::Unsupported)?;
-        Ok(self.classify(&run.history))
+        Ok(self.classify(&simulate(plan)?))
     }
 
     fn classify(&self, history: &History) -> RunOutcome {
@@ -120,4 +116,19 @@ impl Baseline<'_> {
             violated: Vec::new(),
         }
     }
+}
+
+/// Runs a scenario that belongs to no failure mode, within the same limits as a [`Baseline`].
+pub fn run_once(scenario: &Scenario, lock: &LockSpec) -> Result<History, Rejection> {
+    simulate(plan(scenario, lock)?)
+}
+
+fn plan(scenario: &Scenario, lock: &LockSpec) -> Result<Plan, Rejection> {
+    Plan::new(scenario, lock).map_err(|error| Rejection::Untested(Untested::Incompatible(error.reason)))
+}
+
+fn simulate(plan: Plan) -> Result<History, Rejection> {
+    let (run, _) = locklab_simulator::simulate_once(Arc::new(plan), Choices::defaults(), MAX_STEPS)
+        .map_err(Rejection::Unsupported)?;
+    Ok(run.history)
 }

@@ -153,10 +153,11 @@ impl MeasuredSystem {
         match condition {
             Condition::NoFault => {
                 self.run_as_written(Scenario { faults: Vec::new(), ..scenario.clone() }, runs)?;
-                // Also try the worst start times. `LongWork` provides them: it injects no fault, and in a review it
-                // does not change the work time.
-                for PairedRun { baseline, .. } in self.baselines(&self.pairings, FailureMode::LongWork)? {
-                    runs.add(baseline.outcome(), 0, || baseline.scenario.clone());
+                // Also try the worst start times.
+                for pairing in &self.pairings {
+                    for scenario in pairing.fault_free_scenarios(&self.system.lock) {
+                        runs.add(pairing.run(&scenario, &self.system.lock)?, 0, || scenario);
+                    }
                 }
                 Ok(())
             }

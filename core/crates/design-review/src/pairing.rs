@@ -12,7 +12,7 @@
 use locklab_application::{Reaction, Redelivery};
 use locklab_compare::sweep::{
     Baseline, CustomWorkload, FAULTY_CLIENT, FIRST_START, Goal, HEALTHY_CLIENT, LIVENESS_TIMEOUT, MAX_TIMEOUT,
-    RETRY_DELAY, RunOutcome, Severity, Variant, split_vote,
+    RETRY_DELAY, Rejection, RunOutcome, Severity, Variant, run_once, split_vote,
 };
 use locklab_compare::{Cell, FailureMode, Timing};
 use locklab_history::time::{Span, Time};
@@ -175,6 +175,85 @@ impl Pairing {
         let work = one_round + one_round + redeliveries.max().unwrap_or_default();
         FIRST_START + work + timeout + self.extra_time + TIME_FOR_FAULTS.of(self.timing.ttl())
     }
+
+    /// Returns a stagger after the holder's last update, if it runs a job with several effects. An early rival
+    /// completes what the holder leaves of such a job, but one that comes afterwards may take it for done.
+    fn stagger_after_job(&self) -> Option<Span> {
+        let holder = &self.scenario.clients[usize::from(FAULTY_CLIENT.0)];
+        let has_several_effects = job_of(holder, &self.scenario).is_some() && effect_steps(holder).len() > 1;
+        has_several_effects.then(|| self.holder_update + HEAD_START)
+    }
+
+    /// Returns a scenario for each start time of the rival that could do harm without any fault.
+    pub(super) fn fault_free_scenarios(&self, lock: &LockSpec) -> Vec<Scenario> {
+        let mut staggers = vec![self.soon().stagger, self.late_stagger(), Span::ZERO];
+        staggers.extend(&self.arrivals);
+        staggers.extend(self.stagger_after_job());
+        let mut scenarios = Vec::new();
+        for stagger in staggers {
+            let mut scenario = self.scenario_for(lock, None, Variant { stagger, ..self.soon() });
+            // Without latency or a fault, no rival could come between two steps that have no work between them.
+            if scenario.network.default.latency == Span::ZERO {
+                scenario.network.set_latency(ASSUMED_LATENCY);
+            }
+            scenarios.push(scenario);
+        }
+        scenarios
+    }
+
+    /// Returns the scenario in which the rival starts just after the holder, and nothing goes wrong.
+    pub(super) fn simplest_scenario(&self, lock: &LockSpec) -> Scenario {
+        self.scenario_for(lock, None, self.soon())
+    }
+
+    /// Runs and judges one of the pairing's scenarios.
+    pub(super) fn run(&self, scenario: &Scenario, lock: &LockSpec) -> Result<RunOutcome, Rejection> {
+        let history = run_once(scenario, lock)?;
+        Ok(judge(RunOutcome::new(&history, self.goal), &history))
+    }
+
+    /// Returns the fault-free scenario of a variant, prepared for the faults of `mode` if any are to be injected.
+    fn scenario_for(
+        &self,
+        lock: &LockSpec,
+        mode: Option<FailureMode>,
+        Variant { stagger, timeout, .. }: Variant,
+    ) -> Scenario {
+        let mut scenario = self.scenario.clone();
+        let ttl = self.timing.ttl();
+        let first_start = mode.map_or(FIRST_START, |mode| self.first_start(mode));
+        let start = Time::START + first_start;
+        // In a failover run, the holder connects at the usual time and then idles, so its master may be replaced first.
+        if first_start > FIRST_START {
+            let holder = &mut scenario.clients[usize::from(FAULTY_CLIENT.0)];
+            holder.steps.insert(0, ClientStep::Work(first_start - FIRST_START));
+        }
+        scenario.clients[usize::from(HEALTHY_CLIENT.0)].starts = start + stagger;
+        // Two cases need a third client to do damage. It takes the lock after the holder's late release has deleted the
+        // rival's key, or it wins a quorum after the holder and the rival have split the nodes between them.
+        if stagger == Span::ZERO || mode == Some(FailureMode::DelayRelease) {
+            let (name, starts) = (free_name(&scenario, [], "third"), start + self.late_stagger());
+            scenario.add_client(ClientSettings {
+                name,
+                starts,
+                ..scenario.clients[usize::from(HEALTHY_CLIENT.0)].clone()
+            });
+        }
+        if let (Topology::Independent { nodes }, Span::ZERO) = (scenario.topology_for(lock), stagger) {
+            split_vote(&mut scenario, nodes);
+        }
+        if let Some(timeout) = timeout {
+            add_timeout(&mut scenario, lock, timeout);
+        }
+        // Limit how often the rival polls, so that a long run stays within the step limit.
+        let least_retry = RETRY_DELAY.of(ttl).max(Span::from_millis(self.time_limit().as_millis() / MAX_ATTEMPTS));
+        scenario.lock.retry = scenario.lock.retry.max(least_retry).min(MAX_TIMEOUT);
+        scenario.lock.backoff = Span::ZERO;
+        scenario.time_limit = Some(Time::START + self.time_limit());
+        let longest_stall = self.failover_time() + scenario.lock.timeout.unwrap_or_default();
+        scenario.liveness_timeout = Some(LIVENESS_TIMEOUT.of(ttl) + longest_stall + scenario.lock.retry);
+        scenario
+    }
 }
 
 impl CustomWorkload for Pairing {
@@ -197,7 +276,7 @@ impl CustomWorkload for Pairing {
     }
 
     fn variants(&self, cell: Cell) -> Vec<Variant> {
-        use FailureMode::{DelayRelease, DelayRequest, DropReply, Duplicate, LongWork, PartitionSilent};
+        use FailureMode::{DelayRelease, DelayRequest, DropReply, Duplicate, PartitionSilent};
         let (failure_mode, soon) = (cell.failure_mode, self.soon());
         // Assume a timeout if the scenario has none. Otherwise a holder would wait forever for a lost reply while its
         // watchdog renews the lease, and every lock with a watchdog would be reported as stuck.
@@ -210,14 +289,11 @@ impl CustomWorkload for Pairing {
             // The rival never starts, so only the duplicate can cause a second update.
             Duplicate => vec![self.time_limit()],
             DelayRelease => vec![soon.stagger],
-            LongWork => [&[soon.stagger, self.late_stagger(), Span::ZERO], &self.arrivals[..]].concat(),
             _ if is_quorum && failure_mode.changes_server() => vec![soon.stagger, self.late_stagger(), Span::ZERO],
             _ => vec![soon.stagger, self.late_stagger()],
         };
-        // An early rival completes what the holder leaves of a job. One that comes afterwards may take it for done.
-        let holder = &self.scenario.clients[usize::from(FAULTY_CLIENT.0)];
-        if job_of(holder, &self.scenario).is_some() && effect_steps(holder).len() > 1 && failure_mode != Duplicate {
-            staggers.push(self.holder_update + HEAD_START);
+        if failure_mode != Duplicate {
+            staggers.extend(self.stagger_after_job());
         }
         // If the servers can lose the holder's update, add a rival that starts after they recover.
         if self.scenario.stores_in(ResourceStore::Redis)
@@ -228,45 +304,8 @@ impl CustomWorkload for Pairing {
         staggers.into_iter().map(|stagger| Variant { stagger, timeout, ..soon }).collect()
     }
 
-    fn scenario(&self, cell: Cell, Variant { stagger, timeout, .. }: Variant) -> Scenario {
-        let mut scenario = self.scenario.clone();
-        let ttl = self.timing.ttl();
-        let first_start = self.first_start(cell.failure_mode);
-        let start = Time::START + first_start;
-        // In a failover run, the holder connects at the usual time and then idles, so its master may be replaced first.
-        if first_start > FIRST_START {
-            let holder = &mut scenario.clients[usize::from(FAULTY_CLIENT.0)];
-            holder.steps.insert(0, ClientStep::Work(first_start - FIRST_START));
-        }
-        scenario.clients[usize::from(HEALTHY_CLIENT.0)].starts = start + stagger;
-        // Two cases need a third client to do damage. It takes the lock after the holder's late release has deleted the
-        // rival's key, or it wins a quorum after the holder and the rival have split the nodes between them.
-        if stagger == Span::ZERO || cell.failure_mode == FailureMode::DelayRelease {
-            let (name, starts) = (free_name(&scenario, [], "third"), start + self.late_stagger());
-            scenario.add_client(ClientSettings {
-                name,
-                starts,
-                ..scenario.clients[usize::from(HEALTHY_CLIENT.0)].clone()
-            });
-        }
-        if let (Topology::Independent { nodes }, Span::ZERO) = (scenario.topology_for(cell.mechanism.lock), stagger) {
-            split_vote(&mut scenario, nodes);
-        }
-        // Without latency or a fault, no rival could come between two steps that have no work between them.
-        if cell.failure_mode == FailureMode::LongWork && scenario.network.default.latency == Span::ZERO {
-            scenario.network.set_latency(ASSUMED_LATENCY);
-        }
-        if let Some(timeout) = timeout {
-            add_timeout(&mut scenario, cell.mechanism.lock, timeout);
-        }
-        // Limit how often the rival polls, so that a long run stays within the step limit.
-        let least_retry = RETRY_DELAY.of(ttl).max(Span::from_millis(self.time_limit().as_millis() / MAX_ATTEMPTS));
-        scenario.lock.retry = scenario.lock.retry.max(least_retry).min(MAX_TIMEOUT);
-        scenario.lock.backoff = Span::ZERO;
-        scenario.time_limit = Some(Time::START + self.time_limit());
-        let longest_stall = self.failover_time() + scenario.lock.timeout.unwrap_or_default();
-        scenario.liveness_timeout = Some(LIVENESS_TIMEOUT.of(ttl) + longest_stall + scenario.lock.retry);
-        scenario
+    fn scenario(&self, cell: Cell, variant: Variant) -> Scenario {
+        self.scenario_for(cell.mechanism.lock, Some(cell.failure_mode), variant)
     }
 }
 

@@ -119,12 +119,9 @@ impl MeasuredSystem {
         if !self.system.is_job() || roles[1].client.wait.is_none() {
             return Ok(vec![persistent]);
         }
-        // `Setup` requires a failure mode, but only its fault-free baseline runs here.
-        let setup = self.setup(&persistent, FailureMode::Pause);
-        let simplest_variant = setup.variants()[0];
-        let repeats_job = setup.baseline(simplest_variant).is_ok_and(|baseline| {
+        let simplest = persistent.simplest_scenario(&self.system.lock);
+        let repeats_job = persistent.run(&simplest, &self.system.lock).is_ok_and(|outcome| {
             // A second run of the job either corrupts the data, or is rejected by the resource's guard.
-            let outcome = baseline.outcome();
             outcome.severity == Severity::Corrupted || outcome.rejected
         });
         Ok(if repeats_job { vec![as_written] } else { vec![persistent, as_written] })
