@@ -10,7 +10,7 @@ use locklab_core::api::Error;
 use locklab_core::teach::game::{LEVELS, Level};
 use serde::{Deserialize, Serialize};
 
-use super::{COURSE, Chapter, Deck, Runner, SlideCode, State, TABLE, TOUR, TOUR_ROUTE, TourStop, View};
+use super::{COURSE, Chapter, Deck, NotLoaded, Runner, SlideCode, State, TABLE, TOUR, TOUR_ROUTE, TourStop, View};
 
 /// The open lesson, and how it is shown.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -167,13 +167,15 @@ impl State {
 
     /// Runs a lesson and shows the slide with the number `place`, or its `notes`. On failure, only shows the error.
     pub(super) fn open_lesson(mut self, chapter: Result<Arc<Chapter>, Error>, place: &str) -> State {
-        let opened = chapter.and_then(|chapter| {
-            let runner = if chapter.is_own() { &mut self.runner } else { &mut Runner::default() };
-            Ok((Deck::of_lesson(&chapter, runner).map_err(|error| chapter.locate(error))?, chapter))
-        });
-        let (deck, chapter) = match opened {
-            Ok(opened) => opened,
+        let chapter = match chapter {
+            Ok(chapter) => chapter,
             Err(error) => return State { error: Some(error), ..self },
+        };
+        let runner = if chapter.is_own() { &mut self.runner } else { &mut Runner::default() };
+        let deck = match Deck::of_lesson(&chapter, runner) {
+            Ok(deck) => deck,
+            Err(NotLoaded::Pending) => return self,
+            Err(NotLoaded::Failed(error)) => return State { error: Some(chapter.locate(error)), ..self },
         };
         let stop = TourStop::find(&chapter.stem).filter(|_| self.lessons.is_tour);
         let shown = stop.map_or_else(|| deck.clone(), |stop| deck.excerpt(stop.slides));

@@ -63,7 +63,7 @@ pub use projector::SavedSession;
 pub use question::Question;
 pub use review::{ReviewAction, ReviewState};
 pub use run::{LoadedRun, ShownRun};
-pub use runner::{Runner, RunnerAction};
+pub use runner::{NotLoaded, Runner, RunnerAction};
 pub use search::{SearchAction, SearchState};
 pub use showcase::{Mishap, Showcase};
 pub use slides::{Deck, Position, Slide, SlideKind};
@@ -458,13 +458,14 @@ impl State {
     }
 
     fn load_without_undo(mut self, source: Result<RunSource, Error>) -> State {
-        match source.and_then(|source| self.runner.load(&source)) {
+        match source.map_err(NotLoaded::Failed).and_then(|source| self.runner.load(&source)) {
             Ok(loaded) => {
                 let is_same_scenario = self.loaded.source.name() == loaded.source.name();
                 let viewport = if is_same_scenario { self.viewport } else { Viewport::default() };
                 State { viewport, draft: None, ..self }.set_run(loaded)
             }
-            Err(error) => State { error: Some(error), playing: false, ..self },
+            Err(NotLoaded::Pending) => self,
+            Err(NotLoaded::Failed(error)) => State { error: Some(error), playing: false, ..self },
         }
     }
 
@@ -490,13 +491,16 @@ impl State {
     /// Runs the edited text. If it is invalid, keeps the current run and attaches the error to the draft.
     fn edit_text(mut self, text: String) -> State {
         let source = self.loaded.source.with_text(&text, &self.loaded.scenario);
-        match source.and_then(|source| self.runner.load(&source)) {
+        match source.map_err(NotLoaded::Failed).and_then(|source| self.runner.load(&source)) {
             Ok(loaded) => {
                 let mut state = State { draft: Some(Draft { text, error: None }), ..self }.set_run(loaded);
                 state.undo_history.push(state.loaded.source.clone(), Some("text"));
                 state
             }
-            Err(error) => State { draft: Some(Draft { text, error: Some(error) }), playing: false, ..self },
+            Err(NotLoaded::Pending) => self,
+            Err(NotLoaded::Failed(error)) => {
+                State { draft: Some(Draft { text, error: Some(error) }), playing: false, ..self }
+            }
         }
     }
 
@@ -507,7 +511,8 @@ impl State {
         if !was_removed && count < MAX_COMPARED && self.loaded.lock != lock {
             match self.runner.load(&self.loaded.source.with_lock(lock)) {
                 Ok(other) => self.compared.push(Rc::new(other)),
-                Err(error) => self.error = Some(error),
+                Err(NotLoaded::Pending) => {}
+                Err(NotLoaded::Failed(error)) => self.error = Some(error),
             }
         }
         // Starting or ending a comparison changes the axis scale, which invalidates the viewport.

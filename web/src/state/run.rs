@@ -79,10 +79,10 @@ impl LoadedRun {
         LoadedRun::with(source, &mut simulate)
     }
 
-    pub(super) fn with(
+    pub(super) fn with<E: From<Error>>(
         source: &RunSource,
-        simulate: &mut dyn FnMut(&RunSpec) -> Result<Simulation, Error>,
-    ) -> Result<LoadedRun, Error> {
+        simulate: &mut dyn FnMut(&RunSpec) -> Result<Simulation, E>,
+    ) -> Result<LoadedRun, E> {
         let spec = match source {
             RunSource::Simulated(spec) => spec,
             RunSource::Imported { history, .. } => return Ok(LoadedRun::imported(source, history)),

@@ -6,7 +6,6 @@
 use std::rc::Rc;
 
 use locklab_core::api::{Error, RunSpec};
-use locklab_core::i18n::Text;
 
 use super::{Action, Draft, LoadedRun, Panel, RunSource, State, View, WORK_ROUTE, messages};
 use crate::worker::{JobRequest, Simulation, WorkerMessage};
@@ -34,6 +33,21 @@ pub enum RunnerAction {
     Stop,
 }
 
+/// The reason that something which needs a run is not there.
+#[derive(Clone, Debug, PartialEq)]
+pub enum NotLoaded<E = Error> {
+    /// A worker must simulate the run first. The action will then be applied again.
+    Pending,
+    /// The input is invalid.
+    Failed(E),
+}
+
+impl<E> From<E> for NotLoaded<E> {
+    fn from(error: E) -> NotLoaded<E> {
+        NotLoaded::Failed(error)
+    }
+}
+
 impl Runner {
     /// Creates a runner that leaves all but the unchanged built-in scenarios to a worker.
     pub fn in_worker() -> Runner {
@@ -50,16 +64,16 @@ impl Runner {
         self.waiting.first()
     }
 
-    pub(super) fn load(&mut self, source: &RunSource) -> Result<LoadedRun, Error> {
+    pub(super) fn load(&mut self, source: &RunSource) -> Result<LoadedRun, NotLoaded> {
         let is_built_in = |spec: &RunSpec| spec.scenario.is_built_in() && *spec == RunSpec::new(spec.scenario.clone());
         if !self.has_worker || source.spec().is_some_and(is_built_in) {
-            return LoadedRun::new(source);
+            return Ok(LoadedRun::new(source)?);
         }
         LoadedRun::with(source, &mut |spec| match self.finished.iter().find(|(known, _)| known == spec) {
-            Some((_, simulation)) => simulation.clone().map(Rc::unwrap_or_clone),
+            Some((_, simulation)) => Ok(Rc::unwrap_or_clone(simulation.clone()?)),
             None => {
                 self.missing.get_or_insert_with(|| spec.clone());
-                Err(Error::new(Text::default()))
+                Err(NotLoaded::Pending)
             }
         })
     }

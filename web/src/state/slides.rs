@@ -11,7 +11,7 @@ use locklab_core::teach::lesson::{Cue, Demo, Lesson, LessonError, Narration, Pic
 use locklab_core::tr;
 use locklab_core::view::{Element, Focus, LaneId, Point, decisive_events, key_moments};
 
-use super::{Chapter, LoadedRun, RunSource, Runner, ShownRun, Stage};
+use super::{Chapter, LoadedRun, NotLoaded, RunSource, Runner, ShownRun, Stage};
 
 /// The slides of one run or one lesson, with the answers to its question.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -139,7 +139,7 @@ impl Deck {
     /// # Errors
     /// Fails if the lesson names an unknown lock, setting or event, goes back in time, or has not exactly one right
     /// answer.
-    pub fn of_lesson(chapter: &Chapter, runner: &mut Runner) -> Result<Deck, LessonError> {
+    pub fn of_lesson(chapter: &Chapter, runner: &mut Runner) -> Result<Deck, NotLoaded<LessonError>> {
         let lesson = chapter.lesson(Language::English);
         let properties: Vec<Property> = lesson.answers.iter().flat_map(|answer| answer.claim.properties()).collect();
         let first = run_demo(&lesson.reveal, &properties, runner)?;
@@ -308,9 +308,16 @@ fn verdict_answers(run: &ShownRun) -> Vec<(Text, bool)> {
 }
 
 /// Runs a demo for a lesson about these properties.
-fn run_demo(demo: &Demo, properties: &[Property], runner: &mut Runner) -> Result<Rc<LoadedRun>, LessonError> {
-    let loaded =
-        runner.load(&RunSource::Simulated(demo.run.clone())).map_err(|error| LessonError::of_run(demo.line, error))?;
+fn run_demo(
+    demo: &Demo,
+    properties: &[Property],
+    runner: &mut Runner,
+) -> Result<Rc<LoadedRun>, NotLoaded<LessonError>> {
+    let loaded = match runner.load(&RunSource::Simulated(demo.run.clone())) {
+        Ok(loaded) => loaded,
+        Err(NotLoaded::Pending) => return Err(NotLoaded::Pending),
+        Err(NotLoaded::Failed(error)) => return Err(LessonError::of_run(demo.line, error).into()),
+    };
     let problem = match loaded.run() {
         Ok(run) if run.is_truncated => {
             tr!("this run is too long for the page; give its scenario a shorter `time_limit`")
@@ -318,7 +325,7 @@ fn run_demo(demo: &Demo, properties: &[Property], runner: &mut Runner) -> Result
         Ok(_) => return Ok(Rc::new(loaded.for_lesson(properties))),
         Err(reason) => reason.clone(),
     };
-    Err(LessonError::new(demo.line, problem))
+    Err(LessonError::new(demo.line, problem).into())
 }
 
 fn shown(loaded: &LoadedRun) -> &ShownRun {
