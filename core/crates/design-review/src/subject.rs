@@ -44,7 +44,9 @@ impl MeasuredSystem {
     /// Returns the reason if the system cannot run, or if the resource accepts no write, so nothing would be tested.
     pub fn new(system: System) -> Result<MeasuredSystem, Text> {
         if !system.changes.is_empty() {
-            check_as_file(&system.scenario)?;
+            // An edit may leave a fault that can no longer fire. That is no reason to reject the design.
+            let without_faults = Scenario { faults: Vec::new(), ..system.scenario.clone() };
+            without_faults.validate().map_err(|error| error.reason)?;
         }
         let roles = roles(&system);
         let alone = roles.iter().map(|role| system.simulate(&role.scenario_alone(&system)));
@@ -136,15 +138,6 @@ impl System {
         let run =
             locklab_simulator::simulate(Arc::new(plan), choices, MAX_LONG_RUN_STEPS).map_err(|error| error.reason)?;
         Ok(run.history)
-    }
-}
-
-/// Validates a changed scenario by the rules for a scenario file, such as which guards a server supports.
-fn check_as_file(scenario: &Scenario) -> Result<(), Text> {
-    let without_faults = Scenario { faults: Vec::new(), ..scenario.clone() };
-    match Scenario::parse(&scenario.name, &without_faults.to_toml()) {
-        Ok(_) => Ok(()),
-        Err(errors) => Err(errors.diagnostics[0].message.clone()),
     }
 }
 
