@@ -68,6 +68,8 @@ impl RedisProgram {
     /// Builds the command that starts a server. `redis-check-rdb` acts as one if its `argv[0]` is `redis-server`.
     pub(super) fn command(&self) -> ProcessCommand {
         let mut command = ProcessCommand::new(&self.path);
+        // Lua compares strings by the locale. The model compares their bytes.
+        command.env("LC_ALL", "C");
         if self.path.ends_with("redis-check-rdb") {
             command.arg0("redis-server");
         }

@@ -27,6 +27,14 @@ fn guards_and_keys_in_redis_work_as_in_the_simulation() {
 }
 
 #[test]
+fn owner_tokens_are_compared_as_in_the_simulation() {
+    for store in ["stored_in=redis", "stored_in=postgresql"] {
+        let run = ["run", "fencing/unordered-token", "--lock", "token-lua", "--set", store];
+        assert_eq!(events(&[&run[..], &["--live"]].concat()), events(&run), "{store}");
+    }
+}
+
+#[test]
 fn the_victim_of_a_deadlock_is_the_first_to_check_after_the_cycle_closes() {
     let late_cycle = "B.steps=['begin', 'atomic right', '1600ms', 'atomic left', 'commit']";
     assert_same_events(DEADLOCK, &[], "100");
