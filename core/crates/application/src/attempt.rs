@@ -13,12 +13,27 @@ pub(super) struct Attempt {
     pub completed: Vec<usize>,
     /// The number of rejected writes, if they are limited.
     pub rejections: u32,
-    /// The cell and the version on which the last rejected write was based, if a retry from them cannot succeed.
-    pub rejected: Option<(CellId, u32)>,
+    /// What the last rejected write was based on, if a retry from that cannot succeed.
+    pub rejected: Option<WriteBase>,
     /// The index of the step that started the open transaction: a `begin`, or the `lock` of a lock that is one.
     pub transaction: Option<usize>,
-    /// Why the worker is skipping its remaining steps and only releasing its locks, if it is.
-    pub abort: Option<Abort>,
+    pub course: Course,
+}
+
+impl Attempt {
+    pub fn is_aborting(&self) -> bool {
+        matches!(self.course, Course::Aborting(_))
+    }
+}
+
+/// Where the worker is heading.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+pub(super) enum Course {
+    /// Through its steps.
+    #[default]
+    Forward,
+    /// To the end of the run. It only rolls back and releases its locks.
+    Aborting(Abort),
 }
 
 /// A reason to skip the remaining steps.
@@ -32,4 +47,29 @@ pub(super) enum Abort {
     Interrupted,
     /// The transaction was lost, and the worker tries again from its first step.
     Restart,
+}
+
+/// Why a store did not carry out a request.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(super) enum Rejection {
+    /// The guard said no, as for an outdated version.
+    ByGuard,
+    /// The store answered with an error, such as `OOM`.
+    StoreError,
+}
+
+impl From<Rejection> for Abort {
+    fn from(rejection: Rejection) -> Abort {
+        match rejection {
+            Rejection::ByGuard => Abort::Failed,
+            Rejection::StoreError => Abort::Interrupted,
+        }
+    }
+}
+
+/// The value from which a write was computed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(super) struct WriteBase {
+    pub cell: CellId,
+    pub version: u32,
 }

@@ -82,8 +82,8 @@ impl Requests {
 
     /// Resolves the step that follows those in `by_step`.
     fn resolve(&self, step: ClientStep, cell: CellId, amount: i64) -> Option<StepRequest> {
-        let earlier = || self.by_step.iter().flatten();
-        let was_read = earlier().any(|request| request.access == Access::Read && request.cell == cell);
+        let earlier = self.by_step.iter().flatten();
+        let was_read = earlier.clone().any(|request| request.access == Access::Read && request.cell == cell);
         let spec = self.spec(cell);
         // Under a unique constraint, recording a job inserts a row, which does not depend on what was read.
         let inserts_row =
@@ -104,7 +104,7 @@ impl Requests {
             | ClientStep::Work(_) => return None,
         };
         let target = (access != Access::Call).then_some(cell);
-        let ordinal = earlier().filter(|request| request.access.is_effect() && request.effect.cell == target).count();
+        let ordinal = earlier.filter(|request| request.access.is_effect() && request.effect.cell == target).count();
         let amount = match spec.kind {
             _ if !access.is_update() => 0,
             ResourceKind::Register => 0,

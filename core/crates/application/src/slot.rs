@@ -17,10 +17,7 @@ pub(super) struct Slot<L> {
     pub connection: Option<Box<Connection>>,
     /// Set from the cancellation of an operation until the lock client next returns `Wait`.
     pub cancellation: Option<Cancellation>,
-    /// The number of the current critical section, or `None` outside of one.
-    pub hold: Option<u32>,
-    /// Whether the worker will unlock although its acquire failed, or its transaction has released the lock.
-    pub without_lock: bool,
+    pub standing: Standing,
     /// The reentrancy depth.
     pub depth: u32,
     /// The fencing token of the last acquire.
@@ -28,6 +25,23 @@ pub(super) struct Slot<L> {
     /// Whether the lock client has returned `Wait` since its last input. `until` is the deadline of that wait.
     pub drained: bool,
     pub until: Option<i64>,
+}
+
+/// Whether the worker is in a lock's critical section, and whether it is going to unlock.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Standing {
+    Outside,
+    /// In the critical section with this number, after a successful acquire.
+    Inside {
+        hold: u32,
+    },
+    /// In the critical section although the acquire failed. The worker unlocks as usual.
+    InsideWithoutLock {
+        hold: u32,
+    },
+    /// Outside, but an unlock will follow: in a `finally` block after a failed acquire, or after the end of the
+    /// transaction that held the lock.
+    OwesUnlock,
 }
 
 /// The point at which the application cancelled an operation.
@@ -39,12 +53,30 @@ pub(super) enum Cancellation {
 
 impl<L: LockClient> Slot<L> {
     pub fn new(lock: LockId, mode: Mode, client: L, connection: Option<Box<Connection>>) -> Slot<L> {
-        let (hold, without_lock, depth, token, until, cancellation) = (None, false, 0, None, None, None);
-        Slot { lock, mode, client, connection, cancellation, hold, without_lock, depth, token, drained: true, until }
+        Slot {
+            lock,
+            mode,
+            client,
+            connection,
+            cancellation: None,
+            standing: Standing::Outside,
+            depth: 0,
+            token: None,
+            drained: true,
+            until: None,
+        }
+    }
+
+    /// Returns the number of the current critical section.
+    pub fn hold(&self) -> Option<u32> {
+        match self.standing {
+            Standing::Inside { hold } | Standing::InsideWithoutLock { hold } => Some(hold),
+            Standing::Outside | Standing::OwesUnlock => None,
+        }
     }
 
     pub fn needs_release(&self) -> bool {
-        self.hold.is_some() || self.without_lock
+        self.standing != Standing::Outside
     }
 
     pub fn handle(&mut self, now: LocalTime, input: Input) {

@@ -8,8 +8,8 @@ use locklab_history::wire::{HashMark, RequestId};
 use locklab_locks::AnyLockClient;
 
 use super::Worker;
-use super::machine::State;
 use super::slot::{RESOURCE_SLOT, Slot, split_request};
+use super::worker::State;
 
 /// A request id that does not depend on earlier traffic: the sender's request counter minus the request's number.
 #[derive(Clone, Copy, Debug, Hash)]
@@ -51,22 +51,12 @@ impl Worker<AnyLockClient> {
             outputs,
             choosing,
         } = self;
-        // The lock id and mode of a slot are constant.
-        for Slot {
-            lock: _,
-            mode: _,
-            client,
-            connection,
-            cancellation,
-            hold,
-            without_lock,
-            depth,
-            token,
-            drained,
-            until,
-        } in slots
-        {
-            (hold.map(|number| holds - number), without_lock, depth, token, drained, cancellation).hash(hasher);
+        for slot in slots {
+            // The lock id and mode of a slot are constant.
+            let Slot { lock: _, mode: _, client, connection, cancellation, standing, depth, token, drained, until } =
+                slot;
+            let hold_age = slot.hold().map(|number| holds - number);
+            (std::mem::discriminant(standing), hold_age, depth, token, drained, cancellation).hash(hasher);
             until.map(|until| until - now.monotonic).hash(hasher);
             client.hash_state(now, hasher);
             if let Some(connection) = connection {

@@ -1,0 +1,87 @@
+//! Follows a worker's database transaction.
+//!
+//! Usually `begin` and `commit` delimit it. But a lock such as `SELECT … FOR UPDATE` is itself a transaction on the same
+//! connection, the *lock transaction*. In `lock, write, unlock` it is then the `unlock` that commits the write, and in
+//! `lock, begin, write, commit, unlock` it is the `commit` that releases the lock.
+
+use locklab_history::time::LocalTime;
+use locklab_history::{Access, ClientStep, LeaveReason};
+use locklab_locks::LockClient;
+
+use super::Reaction;
+use super::attempt::Abort;
+use super::requests::StepRequest;
+use super::slot::Standing;
+use super::worker::Worker;
+
+impl<L: LockClient> Worker<L> {
+    pub(super) fn is_in_transaction(&self, request: StepRequest) -> bool {
+        self.attempt.transaction.is_some() && self.plan.requests.goes_to_database(request)
+    }
+
+    pub(super) fn roll_back(&mut self, now: LocalTime) {
+        self.send_request(self.plan.requests.transaction_control(Access::Rollback), now);
+    }
+
+    /// Handles an error inside the transaction, such as a deadlock.
+    pub(super) fn on_transaction_error(&mut self, sent: StepRequest) {
+        let retries = self.plan.on_write_rejected == Reaction::Retry && self.take_write_attempt();
+        self.abandon_transaction(if retries { Abort::Restart } else { Abort::Interrupted });
+        // A failed commit or rollback has ended the transaction. After any other statement, the abort rolls back.
+        if sent.access.is_transaction_control() {
+            self.attempt.transaction = None;
+        }
+    }
+
+    /// Handles a transaction that has ended without an answer, so that there is nothing to roll back.
+    pub(super) fn lose_transaction(&mut self) {
+        let retries = self.plan.on_resource_timeout == Reaction::Retry;
+        self.abandon_transaction(if retries { Abort::Restart } else { Abort::Interrupted });
+        self.attempt.transaction = None;
+    }
+
+    /// Gives up a transaction that has failed. A restart repeats every effect since `begin`, and none before it.
+    fn abandon_transaction(&mut self, reason: Abort) {
+        if let Some(begin) = self.attempt.transaction {
+            self.attempt.completed.retain(|step| *step < begin);
+        }
+        self.abort(reason);
+    }
+
+    /// Notes that a request belongs to the transaction that holds the lock, if it does. The unlock then commits it.
+    pub(super) fn join_lock_transaction(&mut self, sent: StepRequest) {
+        let holds_lock = self.slots.iter().any(|slot| matches!(slot.standing, Standing::Inside { .. }));
+        if self.plan.transaction_holds_lock && holds_lock && self.plan.requests.goes_to_database(sent) {
+            let mut earlier = self.plan.steps[..self.step_index].iter();
+            let lock_step = earlier.rposition(|step| matches!(step, ClientStep::Lock { .. }));
+            self.attempt.transaction = self.attempt.transaction.or(lock_step);
+        }
+    }
+
+    /// Notes that an unlock has committed the lock transaction, if there is one.
+    pub(super) fn commit_lock_transaction(&mut self) {
+        if self.plan.transaction_holds_lock {
+            self.attempt.transaction = None;
+        }
+    }
+
+    /// Notes that an unlock has failed to commit the lock transaction, if there is one.
+    pub(super) fn lose_lock_transaction(&mut self) {
+        if self.plan.transaction_holds_lock && self.attempt.transaction.is_some() {
+            self.lose_transaction();
+        }
+    }
+
+    /// Ends the holds that a commit or a rollback releases. Their lock clients still expect an unlock.
+    pub(super) fn leave_transaction_locks(&mut self) {
+        if !self.plan.transaction_holds_lock {
+            return;
+        }
+        for slot in 0..self.slots.len() {
+            if self.slots[slot].needs_release() {
+                self.leave(slot, LeaveReason::Releasing);
+                self.slots[slot].standing = Standing::OwesUnlock;
+            }
+        }
+    }
+}
