@@ -6,7 +6,7 @@ use educe::Educe;
 use locklab_history::time::Time;
 use locklab_history::{ActiveFaults, EndReason, Event, EventKind, Header};
 
-use super::accounting::Journal;
+use super::accounting::Accountant;
 use super::coverage_tracker::CoverageTracker;
 use super::dispatch::Monitor;
 use super::monitor::{MonitorStatus, PropertyMonitor};
@@ -22,7 +22,7 @@ pub struct Checker {
     state: RunState,
     monitors: Vec<(Property, Monitor)>,
     /// `None` unless a property that is being checked needs it.
-    journal: Option<Journal>,
+    accountant: Option<Accountant>,
     /// Whether each of [`Property::ALL`] applies to the run.
     applies: [bool; Property::ALL.len()],
     tracker: CoverageTracker,
@@ -35,7 +35,7 @@ impl Checker {
         let monitors: Vec<_> = monitors.collect();
         Checker {
             state: RunState::new(header),
-            journal: needs_journal(&monitors).then(|| Journal::new(header)),
+            accountant: needs_accountant(&monitors).then(|| Accountant::new(header)),
             monitors,
             applies: Property::ALL.map(|property| property.applies_to(header)),
             tracker: CoverageTracker::new(header),
@@ -48,8 +48,8 @@ impl Checker {
         for (_, monitor) in &mut self.monitors {
             monitor.step(&self.state, event);
         }
-        if let Some(journal) = &mut self.journal {
-            journal.step(&self.state, event);
+        if let Some(accountant) = &mut self.accountant {
+            accountant.step(&self.state, event);
         }
         self.tracker.step(&self.state, &event.kind);
         self.state.step(event);
@@ -115,8 +115,8 @@ impl Checker {
     /// The start can be long before now, because a stalled waiter, for example, is detected only at a time limit.
     pub fn first_violation_time(&self, property: Property, end: EndReason) -> Option<Time> {
         let monitor = self.monitor(property)?;
-        if let Some(journal) = self.journal_for(property) {
-            return journal.settlement().violations_of(property).next().map(|violation| violation.from);
+        if let Some(accountant) = self.accountant_for(property) {
+            return accountant.settlement().violations_of(property).next().map(|violation| violation.from);
         }
         let first = |monitor: &Monitor| monitor.violations().first().map(|violation| violation.from);
         if self.monitor_status(property, monitor) == MonitorStatus::Violated {
@@ -155,13 +155,13 @@ impl Checker {
     /// Stops checking `property`, so that its monitor no longer distinguishes search states.
     pub fn remove_property(&mut self, property: Property) {
         self.monitors.retain(|(entry, _)| *entry != property);
-        self.journal.take_if(|_| !needs_journal(&self.monitors));
+        self.accountant.take_if(|_| !needs_accountant(&self.monitors));
     }
 
     /// Returns the violations of `property` so far.
     pub fn violations(&self, property: Property) -> Vec<Violation> {
-        match self.journal_for(property) {
-            Some(journal) => journal.violations(property).cloned().collect(),
+        match self.accountant_for(property) {
+            Some(accountant) => accountant.violations(property).cloned().collect(),
             None => self.monitor(property).map_or(Vec::new(), Monitor::violations),
         }
     }
@@ -170,8 +170,8 @@ impl Checker {
     /// excluded.
     pub fn hash_state<H: Hasher>(&self, hasher: &mut H) {
         self.state.hash_state(self.state.now, hasher);
-        if let Some(journal) = &self.journal {
-            journal.hash_state(&self.state, hasher);
+        if let Some(accountant) = &self.accountant {
+            accountant.hash_state(&self.state, hasher);
         }
         for (_, monitor) in &self.monitors {
             monitor.hash_state(&self.state, hasher);
@@ -202,31 +202,31 @@ impl Checker {
 
     /// Returns the monitor's status, or `NotApplicable` if the property does not apply. It then only feeds metrics.
     fn monitor_status(&self, property: Property, monitor: &Monitor) -> MonitorStatus {
-        match self.journal_for(property) {
+        match self.accountant_for(property) {
             _ if !self.applies[property as usize] => MonitorStatus::NotApplicable,
-            Some(journal) => journal.status(property),
+            Some(accountant) => accountant.status(property),
             None => monitor.status(),
         }
     }
 
     fn is_exercised(&self, property: Property, monitor: &Monitor) -> bool {
-        match self.journal_for(property) {
+        match self.accountant_for(property) {
             _ if !self.applies[property as usize] => false,
             // Unlike the status, this needs no settlement, and a search asks at every step.
-            Some(journal) => journal.is_exercised(property),
+            Some(accountant) => accountant.is_exercised(property),
             None => !matches!(monitor.status(), MonitorStatus::NotApplicable | MonitorStatus::NotExercised),
         }
     }
 
-    pub(super) fn journal(&self) -> Option<&Journal> {
-        self.journal.as_ref()
+    pub(super) fn accountant(&self) -> Option<&Accountant> {
+        self.accountant.as_ref()
     }
 
-    fn journal_for(&self, property: Property) -> Option<&Journal> {
-        self.journal().filter(|_| property.is_accounted())
+    fn accountant_for(&self, property: Property) -> Option<&Accountant> {
+        self.accountant().filter(|_| property.is_accounted())
     }
 }
 
-fn needs_journal(monitors: &[(Property, Monitor)]) -> bool {
+fn needs_accountant(monitors: &[(Property, Monitor)]) -> bool {
     monitors.iter().any(|(property, _)| property.is_accounted())
 }

@@ -28,7 +28,7 @@ macro_rules! monitors {
         pub enum Monitor {
             /// Replaces a monitor that needs to know who holds the lock, if the history does not say.
             Untracked,
-            /// Stands for a property that the checker's journal decides.
+            /// Stands for a property that the checker's accountant decides.
             Accounted,
             $($property($monitor)),*
         }

@@ -174,9 +174,9 @@ impl MetricsCollector {
         if state.is_cut_off() && state.iter_locks().any(|(lock, _)| state.is_idle(lock)) {
             push_interval(&mut metrics.idle_intervals, state.now, Time::NEVER);
         }
-        if let Some(journal) = checker.journal() {
+        if let Some(accountant) = checker.accountant() {
             let has_ended = matches!(state.end_reason, Some(EndReason::Idle | EndReason::TimeLimit));
-            journal.settlement().add_metrics(&mut metrics, has_ended);
+            accountant.settlement().add_metrics(&mut metrics, has_ended);
         }
         for monitor in checker.monitors() {
             match monitor {

@@ -79,7 +79,10 @@ pub fn check(history: &History) -> Report {
         run_verdict,
         verdicts,
         corrupting_properties,
-        accounting: checker.journal().map(|journal| journal.settlement().accounting.clone()).unwrap_or_default(),
+        accounting: checker
+            .accountant()
+            .map(|accountant| accountant.settlement().accounting.clone())
+            .unwrap_or_default(),
         coverage,
         metrics,
         violations,

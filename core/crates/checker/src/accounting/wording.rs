@@ -1,6 +1,6 @@
 //! The accounting in the user's terms.
 
-use locklab_history::{CellId, EffectId, EffectStep, Header, OperationId, ResourceKind};
+use locklab_history::{CellId, EffectId, Header, OperationId, ResourceKind};
 use locklab_i18n::{Text, tr};
 
 use super::{CellAccount, Completion, EffectAccount, OperationAccount};
@@ -13,14 +13,10 @@ impl Report {
     /// Returns the sums and what is wrong with them, such as "Balance: 201, but the deposits add up to 101. A's deposit
     /// was applied twice." Returns `None` if there is nothing to count.
     pub fn sum(&self, header: &Header) -> Option<Text> {
-        let is_affected = |account: &CellAccount| {
-            let mut damage = self.violations.iter().filter(|violation| violation.property.is_accounted());
-            account.stored.is_none() || damage.any(|violation| violation.cell == Some(account.cell))
-        };
         let mut cells: Vec<&CellAccount> = self.accounting.cells.iter().collect();
-        cells.retain(|account| account.updates > 0 || is_affected(account));
+        cells.retain(|account| account.updates > 0 || self.is_affected(account));
         if cells.len() > MAX_LISTED {
-            cells.sort_by_cached_key(|account| !is_affected(account));
+            cells.sort_by_cached_key(|account| !self.is_affected(account));
         }
         let sums = cells.into_iter().filter_map(|account| cell_sum(header, account)).take(MAX_LISTED);
         let losses = self.verdict(Property::NoLostUpdate).violations().iter();
@@ -33,6 +29,12 @@ impl Report {
             sentences.push(tr!("There is {n} more problem." | "There are {n} more problems.", n));
         }
         sentences.into_iter().reduce(|text, next| tr!("{text} {next}", text, next))
+    }
+
+    /// Returns whether a cell is damaged or unreadable.
+    fn is_affected(&self, account: &CellAccount) -> bool {
+        let mut damage = self.violations.iter().filter(|violation| violation.property.is_accounted());
+        account.stored.is_none() || damage.any(|violation| violation.cell == Some(account.cell))
     }
 }
 
@@ -133,13 +135,13 @@ fn problems(header: &Header, operation: &OperationAccount) -> Vec<Text> {
 
 /// Describes an effect that is lost, or is there more than once.
 fn miscount(header: &Header, operation: &OperationAccount, account: &EffectAccount) -> Option<Text> {
-    let effect = || effect_name(header, EffectId { operation: operation.id, step: account.step });
+    let id = EffectId { operation: operation.id, step: account.step };
     let times = match account.count {
-        0 if account.is_acknowledged => return Some(tr!("{effect} was lost.", effect = effect())),
+        0 if account.is_acknowledged => return Some(tr!("{effect} was lost.", effect = effect_name(header, id))),
         0 if account.was_applied => {
             return Some(tr!(
                 "{effect} was applied and is gone, but it had never been acknowledged.",
-                effect = effect()
+                effect = effect_name(header, id)
             ));
         }
         0 | 1 => return None,
@@ -148,20 +150,20 @@ fn miscount(header: &Header, operation: &OperationAccount, account: &EffectAccou
     };
     Some(match (operation.id, account.step.cell, buyer(header, operation)) {
         (_, None, Some(name)) => tr!("{name} was charged {times}.", name, times),
-        (_, None, None) => tr!("The third party accepted {effect} {times}.", effect = effect(), times),
+        (_, None, None) => tr!("The third party accepted {effect} {times}.", effect = effect_name(header, id), times),
         (OperationId::Job { cell, run }, Some(target), _) if cell == target => {
             tr!("Run {run} of {job} was done {times}.", run, job = job_name(header, cell), times)
         }
-        _ => tr!("{effect} was applied {times}.", effect = effect(), times),
+        _ => tr!("{effect} was applied {times}.", effect = effect_name(header, id), times),
     })
 }
 
 /// Describes an operation that has only some of its effects.
 fn incompleteness(header: &Header, operation: &OperationAccount) -> Option<Text> {
-    let first = |has_happened| operation.effects.iter().find(|effect| effect.has_happened() == has_happened);
-    let id = |step: EffectStep| EffectId { operation: operation.id, step };
-    let (done_step, missing_step) = (first(true)?.step, first(false)?.step);
-    let (done, missing) = (effect_name(header, id(done_step)), noun(header, id(missing_step)));
+    let done_step = operation.effects.iter().find(|effect| effect.has_happened())?.step;
+    let missing_step = operation.effects.iter().find(|effect| !effect.has_happened())?.step;
+    let done = effect_name(header, EffectId { operation: operation.id, step: done_step });
+    let missing = noun(header, EffectId { operation: operation.id, step: missing_step });
     Some(match (operation.completion, buyer(header, operation), operation.id) {
         (Completion::Nothing | Completion::Complete, ..) => return None,
         (Completion::Unfinished, ..) => {

@@ -1,0 +1,80 @@
+//! The result of the accounting, as reports show it.
+
+use std::sync::Arc;
+
+use locklab_history::wire::ClientId;
+use locklab_history::{CellId, EffectStep, OperationId, OperationOutcome};
+use serde::{Deserialize, Serialize};
+
+/// What the operations did, and what is there in the end.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Accounting {
+    /// One entry for each cell, by id.
+    pub cells: Vec<CellAccount>,
+    /// The operations that were started, ordered by id.
+    pub operations: Vec<OperationAccount>,
+}
+
+/// The sum for one cell.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CellAccount {
+    /// The cell.
+    pub cell: CellId,
+    /// The final value, or `None` if the store could not be read.
+    pub stored: Option<Arc<str>>,
+    /// The value that something other than a client stored, if the final value builds on it.
+    pub outside_value: Option<Arc<str>>,
+    /// The number of updates that are acknowledged or present.
+    pub updates: u32,
+    /// The initial value plus each of those updates, once. `None` if the value is not a sum, as after a replacement.
+    pub expected: Option<i64>,
+}
+
+/// The result of one operation, over all its clients and deliveries.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct OperationAccount {
+    /// The operation.
+    pub id: OperationId,
+    /// The clients that started it.
+    pub clients: Vec<ClientId>,
+    /// What those clients know.
+    pub outcome: OperationOutcome,
+    /// How much of it has happened.
+    pub completion: Completion,
+    /// The effects that it asked for or was meant to have, in the order of its steps.
+    pub effects: Vec<EffectAccount>,
+}
+
+/// How many of an operation's effects are acknowledged or present.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Completion {
+    /// None.
+    Nothing,
+    /// Some, and the others may still come.
+    Unfinished,
+    /// Some, and nobody is left to make the others.
+    HalfDone,
+    /// All.
+    Complete,
+}
+
+/// The result of one effect.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct EffectAccount {
+    /// The step.
+    pub step: EffectStep,
+    /// Whether a client learned that it had succeeded.
+    pub is_acknowledged: bool,
+    /// Whether it took effect at any time.
+    pub was_applied: bool,
+    /// How many times it is there. An update that was rightly replaced counts once.
+    pub count: u32,
+}
+
+impl EffectAccount {
+    /// Returns whether the effect is acknowledged or present.
+    pub fn has_happened(&self) -> bool {
+        self.is_acknowledged || self.count > 0
+    }
+}

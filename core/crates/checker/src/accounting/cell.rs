@@ -1,0 +1,177 @@
+//! The rules for one cell: `no-lost-update` and `no-oversell`.
+//!
+//! An update *counts* if it is acknowledged or present: someone was promised it, or the store has it. Take a stock of
+//! 1, where A and B both read 1 and both write 0. Only B's sale is present, and the store never goes below zero. But
+//! A's was acknowledged, so it is a lost update, and since two sales count, the second is an oversell.
+
+use std::sync::Arc;
+
+use locklab_history::{Access, CellId, EffectId, PlannedEffect, ResourceKind};
+
+use super::accounts::CellAccount;
+use super::findings::{Findings, Presence};
+use super::journal::{EffectEntry, Journal};
+use super::lineage::{Absence, Lineage, Root};
+use super::versions::Moment;
+use crate::{Property, Violation};
+
+/// What has become of an update that was applied.
+#[derive(Clone, Copy, Debug)]
+enum Fate {
+    /// The final value builds on it.
+    Kept,
+    /// It adds 0 to a ledger, so it can be neither lost nor duplicated.
+    NoChange,
+    /// A later writer has rightly replaced it.
+    Replaced,
+    /// Something other than a client has since set a value, which may well include it.
+    ChangedOutside,
+    /// It was acknowledged, and this event dropped it.
+    Lost(Moment),
+    /// It was dropped, but nobody had been told that it succeeded.
+    DroppedUnacknowledged,
+}
+
+/// An update that counts. Ordered by when it was first applied.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct Counted {
+    applied: Moment,
+    id: EffectId,
+}
+
+/// Applies the rules to a cell, and adds its updates to `present`.
+pub(super) fn settle(journal: &Journal, id: CellId, present: &mut Presence, findings: &mut Findings) -> CellAccount {
+    let history = &journal.cells[usize::from(id.0)].history;
+    let resource = journal.header.resource_of(id);
+    let cell = Cell { journal, id, kind: resource.kind, initial: resource.initial, lineage: Lineage::new(history) };
+    let mut counted = cell.settle_updates(present, findings);
+    cell.check_initial_value(findings);
+    cell.check_stock(&mut counted, findings);
+    if !history.is_readable || cell.has_changed_unobserved() {
+        findings.undecided.push(Property::NoLostUpdate);
+    }
+    CellAccount {
+        cell: id,
+        stored: history.is_readable.then(|| cell.lineage.value.clone()),
+        outside_value: cell.outside_value().cloned(),
+        updates: counted.len() as u32,
+        expected: cell.expected_sum(&counted),
+    }
+}
+
+struct Cell<'a> {
+    journal: &'a Journal,
+    id: CellId,
+    kind: ResourceKind,
+    initial: i64,
+    lineage: Lineage,
+}
+
+impl Cell<'_> {
+    /// Reports the lost updates, and returns the updates that count.
+    fn settle_updates(&self, present: &mut Presence, findings: &mut Findings) -> Vec<Counted> {
+        for (id, moment) in &self.lineage.updates {
+            present.entry(*id).or_default().push(*moment);
+        }
+        let mut counted = Vec::new();
+        for (&id, effect) in self.journal.effects.iter().filter(|(id, _)| id.step.cell == Some(self.id)) {
+            let Some(&applied) = effect.applications.first() else { continue };
+            match self.fate(id, effect, present) {
+                Fate::Kept => {}
+                // Nothing shows these to be missing or repeated, so each is taken to be present once.
+                Fate::NoChange | Fate::Replaced | Fate::ChangedOutside => {
+                    present.insert(id, vec![applied]);
+                }
+                Fate::Lost(moment) => findings.report(Property::NoLostUpdate, id, moment, applied.client),
+                Fate::DroppedUnacknowledged => continue,
+            }
+            counted.push(Counted { applied, id });
+        }
+        counted
+    }
+
+    fn fate(&self, id: EffectId, effect: &EffectEntry, present: &Presence) -> Fate {
+        if self.kind == ResourceKind::Ledger && self.journal.planned(id).is_some_and(adds_zero) {
+            return Fate::NoChange;
+        }
+        let Some(absence) = self.lineage.absent.get(&id) else { return Fate::Kept };
+        // If an update was applied twice, it is enough that one of the two has survived.
+        if present.contains_key(&id) {
+            return Fate::Kept;
+        }
+        match *absence {
+            Absence::Replaced => Fate::Replaced,
+            Absence::Dropped(moment) if self.was_set_outside_at(moment) => Fate::ChangedOutside,
+            Absence::Dropped(moment) if effect.is_acknowledged => Fate::Lost(moment),
+            Absence::Dropped(_) => Fate::DroppedUnacknowledged,
+        }
+    }
+
+    /// Reports a final value that does not build on the initial one, as when Redis restarts without a balance of 100.
+    fn check_initial_value(&self, findings: &mut Findings) {
+        match self.lineage.root {
+            Root::Initial(_) | Root::Replacement => {}
+            Root::Erased { moment, .. } | Root::SetOutside { moment, .. } => {
+                let violation = Violation::at(Property::NoLostUpdate, moment.at, moment.event, Vec::new());
+                findings.violations.push(violation.with_cell(self.id));
+            }
+        }
+    }
+
+    /// Gives the items to the earliest sales, and reports the others.
+    fn check_stock(&self, sales: &mut [Counted], findings: &mut Findings) {
+        if self.outside_value().is_some() {
+            // That may have been a delivery of new items.
+            findings.undecided.push(Property::NoOversell);
+        } else if self.kind == ResourceKind::Stock {
+            sales.sort();
+            // An imported history may claim any initial value, but a stock cannot have less than nothing to sell.
+            let items = usize::try_from(self.initial.max(0)).unwrap_or(usize::MAX);
+            for sale in sales.iter().skip(items) {
+                findings.report(Property::NoOversell, sale.id, sale.applied, None);
+            }
+        }
+    }
+
+    /// Returns whether the lineage does not add up to the final value, so that the history must lack a change.
+    fn has_changed_unobserved(&self) -> bool {
+        let Some(root) = self.root_number() else { return false };
+        let sum = self.add_up(root, self.lineage.updates.iter().map(|(id, _)| *id));
+        sum.is_some_and(|sum| self.lineage.value.parse() != Ok(sum))
+    }
+
+    /// See [`CellAccount::expected`].
+    fn expected_sum(&self, counted: &[Counted]) -> Option<i64> {
+        let is_sum = self.root_number().is_some();
+        if is_sum { self.add_up(self.initial, counted.iter().map(|update| update.id)) } else { None }
+    }
+
+    /// Returns the number to which the lineage adds, or `None` if the value is not a sum.
+    fn root_number(&self) -> Option<i64> {
+        if self.kind == ResourceKind::Register {
+            return None;
+        }
+        match &self.lineage.root {
+            Root::Initial(value) | Root::Erased { value, .. } | Root::SetOutside { value, .. } => value.parse().ok(),
+            Root::Replacement => None,
+        }
+    }
+
+    /// Adds the amounts of some updates to `start`. Returns `None` if the header does not list them.
+    fn add_up(&self, start: i64, mut updates: impl Iterator<Item = EffectId>) -> Option<i64> {
+        updates.try_fold(start, |sum, id| sum.checked_add(self.journal.planned(id)?.amount))
+    }
+
+    fn outside_value(&self) -> Option<&Arc<str>> {
+        let Root::SetOutside { value, .. } = &self.lineage.root else { return None };
+        Some(value)
+    }
+
+    fn was_set_outside_at(&self, at: Moment) -> bool {
+        matches!(self.lineage.root, Root::SetOutside { moment, .. } if moment == at)
+    }
+}
+
+fn adds_zero(update: &PlannedEffect) -> bool {
+    update.amount == 0 && update.access != Access::Replace
+}

@@ -1,0 +1,67 @@
+//! Notes which properties of the data a run puts to the test. One that it does not is unknown, and does not hold.
+//!
+//! | Property | Tested once |
+//! | --- | --- |
+//! | `no-lost-update` | A cell gets a second update, even a rejected one. |
+//! | `no-oversell` | Someone asks for an item after all have been sold. |
+//! | `exactly-once` | An operation is delivered again, an applied effect is requested again, or a job has an effect. |
+//! | `all-or-nothing` | One of an operation's several effects is applied or rolled back. |
+//! | `no-missed-run` | A run of a job starts. |
+//!
+//! Each function looks at the journal as it was before the event.
+
+use locklab_history::wire::ClientId;
+use locklab_history::{Access, Effect, EffectId, OperationId, Outcome, ResourceKind};
+
+use super::journal::{EffectEntry, Journal};
+use crate::Property;
+
+impl Journal {
+    pub(super) fn note_start(&mut self, client: ClientId, operation: OperationId) {
+        if self.clients[usize::from(client.0)].is_requeued {
+            self.exercise(Property::ExactlyOnce);
+        }
+        if let OperationId::Job { .. } = operation {
+            self.exercise(Property::NoMissedRun);
+        }
+    }
+
+    pub(super) fn note_demand(&mut self, request: &Effect) {
+        if self.exceeds_stock(request) {
+            self.exercise(Property::NoOversell);
+        }
+    }
+
+    /// Returns whether the request is for a stock that has been sold out. A buyer who reads 0 sends nothing else.
+    pub(super) fn exceeds_stock(&self, request: &Effect) -> bool {
+        let resource = self.header.resource_of(request.cell);
+        let is_demand = request.access == Access::Read || request.access.is_update();
+        let sold = self.cells[usize::from(request.cell.0)].applied;
+        is_demand && resource.kind == ResourceKind::Stock && sold >= resource.initial
+    }
+
+    pub(super) fn note_effect(&mut self, id: EffectId, effect: &Effect) {
+        if matches!(effect.outcome, Outcome::Uncommitted(_) | Outcome::Failed { .. }) {
+            return;
+        }
+        let has_update = &mut self.cells[usize::from(effect.cell.0)].has_update;
+        if effect.access.is_update() && std::mem::replace(has_update, true) {
+            self.exercise(Property::NoLostUpdate);
+        }
+        let is_applied = matches!(effect.outcome, Outcome::Accepted(_));
+        let is_repeat = self.effects.get(&id).is_some_and(EffectEntry::was_applied);
+        if is_repeat || (is_applied && matches!(id.operation, OperationId::Job { .. })) {
+            self.exercise(Property::ExactlyOnce);
+        }
+        let has_several_effects = self.client_info(effect.client).required_effects().count() > 1;
+        if has_several_effects && (is_applied || effect.outcome == Outcome::RolledBack) {
+            self.exercise(Property::AllOrNothing);
+        }
+    }
+
+    fn exercise(&mut self, property: Property) {
+        if !self.exercised.contains(&property) {
+            self.exercised.push(property);
+        }
+    }
+}

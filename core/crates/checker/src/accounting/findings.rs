@@ -1,0 +1,32 @@
+//! What the rules of the settlement find.
+
+use std::collections::BTreeMap;
+
+use locklab_history::EffectId;
+use locklab_history::wire::ClientId;
+
+use super::versions::Moment;
+use crate::{Property, Violation};
+
+/// The violations and counts of one settlement.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) struct Findings {
+    pub violations: Vec<Violation>,
+    /// The properties that are unknown unless they are violated.
+    pub undecided: Vec<Property>,
+    pub job_executions: u64,
+    /// The start of each scheduled run that had no effect.
+    pub missed_runs: Vec<Moment>,
+}
+
+impl Findings {
+    /// Adds a violation that concerns the effect `id`. Its clients are that of `moment`, and `other`.
+    pub fn report(&mut self, property: Property, id: EffectId, moment: Moment, other: Option<ClientId>) {
+        let clients = moment.client.into_iter().chain(other).collect();
+        let violation = Violation::at(property, moment.at, moment.event, clients);
+        self.violations.push(Violation { cell: id.step.cell, effect: Some(id), ..violation });
+    }
+}
+
+/// For each effect, one moment for each time that it is present.
+pub(super) type Presence = BTreeMap<EffectId, Vec<Moment>>;

@@ -1,0 +1,184 @@
+//! The rules for one operation: `exactly-once`, `all-or-nothing` and `no-missed-run`.
+//!
+//! Take an order with the steps `call, write`, whose client crashes between the two:
+//!
+//! | Afterwards | Calls | Updates | Result |
+//! | --- | --- | --- | --- |
+//! | Nothing happens | 1 | 0 | Half done: `all-or-nothing` is violated |
+//! | The run ends while a redelivery is pending | 1 | 0 | Unfinished: `all-or-nothing` is unknown |
+//! | It is delivered again | 2 | 1 | Complete, but `exactly-once` is violated |
+//! | It is delivered again, and the call has an idempotency key | 1 | 1 | Complete |
+
+use locklab_history::{Access, ClientInfo, EffectId, EffectStep, EndReason, OperationId, OperationOutcome};
+
+use super::accounts::{Completion, EffectAccount, OperationAccount};
+use super::findings::{Findings, Presence};
+use super::journal::{ClientEntry, EffectEntry, Journal, OperationEntry};
+use super::versions::Moment;
+use crate::{Property, Violation};
+
+/// Applies the rules to an operation, and takes its effects out of `present`.
+pub(super) fn settle(
+    journal: &Journal,
+    id: OperationId,
+    entry: &OperationEntry,
+    present: &mut Presence,
+    findings: &mut Findings,
+) -> OperationAccount {
+    let operation = Operation { journal, id, entry };
+    let steps = operation.steps().into_iter();
+    let effects: Vec<EffectAccount> = steps.map(|step| operation.settle_effect(step, present, findings)).collect();
+    if let OperationId::Job { .. } = id {
+        operation.count_job_run(&effects, findings);
+    }
+    let completion = operation.settle_completion(&effects, findings);
+    OperationAccount { id, clients: entry.clients.to_vec(), outcome: operation.outcome(), completion, effects }
+}
+
+/// Reports all missed runs as one violation, from the start of the first to the start of the last.
+pub(super) fn report_missed_runs(journal: &Journal, findings: &mut Findings) {
+    let starts = &findings.missed_runs;
+    let (Some(first), Some(last)) = (starts.iter().min(), starts.iter().max()) else { return };
+    let event = journal.end.map_or(last.event, |end| end.event);
+    let violation = Violation::at(Property::NoMissedRun, first.at, event, Vec::new());
+    findings.violations.push(Violation { until: last.at, ..violation });
+}
+
+struct Operation<'a> {
+    journal: &'a Journal,
+    id: OperationId,
+    entry: &'a OperationEntry,
+}
+
+impl Operation<'_> {
+    /// Returns the effects that its clients' steps have, followed by any others that it asked for.
+    fn steps(&self) -> Vec<EffectStep> {
+        let planned = self.entry.clients.iter().flat_map(|client| &self.journal.client_info(*client).effects);
+        let requested = self.journal.effects_of(self.id).map(|(id, _)| id.step);
+        let mut steps = Vec::new();
+        for step in planned.map(|effect| effect.step).chain(requested) {
+            if !steps.contains(&step) {
+                steps.push(step);
+            }
+        }
+        steps
+    }
+
+    /// Counts an effect, and reports each occurrence after the first.
+    fn settle_effect(&self, step: EffectStep, present: &mut Presence, findings: &mut Findings) -> EffectAccount {
+        let id = EffectId { operation: self.id, step };
+        let untouched = EffectEntry::default();
+        let effect = self.journal.effects.get(&id).unwrap_or(&untouched);
+        let mut occurrences = present.remove(&id).unwrap_or_default();
+        add_overwritten_work(&mut occurrences, &effect.applications);
+        for pair in occurrences.windows(2) {
+            findings.report(Property::ExactlyOnce, id, pair[1], pair[0].client);
+        }
+        let count = occurrences.len() as u32;
+        EffectAccount { step, is_acknowledged: effect.is_acknowledged, was_applied: effect.was_applied(), count }
+    }
+
+    /// A run was executed as often as its most frequent effect, and at least once if the store has lost them since.
+    fn count_job_run(&self, effects: &[EffectAccount], findings: &mut Findings) {
+        let was_applied = effects.iter().any(|effect| effect.was_applied);
+        let executions = effects.iter().map(|effect| effect.count).fold(u32::from(was_applied), u32::max);
+        findings.job_executions += u64::from(executions);
+        if !was_applied {
+            findings.missed_runs.push(self.entry.started);
+        }
+    }
+
+    fn settle_completion(&self, effects: &[EffectAccount], findings: &mut Findings) -> Completion {
+        let happened = self.journal.effects_of(self.id).filter(|(id, _)| has_happened(effects, id.step));
+        let Some(&last) = happened.flat_map(|(_, effect)| &effect.applications).max() else {
+            return Completion::Nothing;
+        };
+        let Some(step) = self.missing_step(effects) else { return Completion::Complete };
+        if self.may_continue() {
+            findings.undecided.push(Property::AllOrNothing);
+            return Completion::Unfinished;
+        }
+        findings.report(Property::AllOrNothing, EffectId { operation: self.id, step }, last, None);
+        Completion::HalfDone
+    }
+
+    /// Returns an effect that is still owed. A job's clients may have different steps, and only a client that has had
+    /// one of its effects owes the others.
+    fn missing_step(&self, effects: &[EffectAccount]) -> Option<EffectStep> {
+        let applications = self.effects().flat_map(|effect| &effect.applications);
+        let mut contributors = applications.filter_map(|moment| moment.client);
+        contributors.find_map(|client| first_missing(self.journal.client_info(client), effects))
+    }
+
+    /// Returns whether the operation could still have further effects.
+    fn may_continue(&self) -> bool {
+        if self.journal.is_running(self.id) {
+            return true;
+        }
+        if self.journal.end_reason() == Some(EndReason::Idle) {
+            return false;
+        }
+        // The run was cut off, so a request may still be on its way, or another client of the job may yet come.
+        self.effects().any(|effect| effect.is_unanswered && !effect.was_applied())
+            || self.journal.clients.iter().any(|client| self.may_be_joined_by(client))
+    }
+
+    fn may_be_joined_by(&self, client: &ClientEntry) -> bool {
+        let OperationId::Job { cell, run } = self.id else { return false };
+        match client.operation {
+            Some(OperationId::Job { cell: own, run: reached }) => own == cell && reached < run,
+            Some(OperationId::Pass { .. }) => false,
+            // It has not started, so nothing says what it will work on.
+            None => true,
+        }
+    }
+
+    /// Returns what the clients know. One that went on after a timeout does not know, even if it reports success.
+    fn outcome(&self) -> OperationOutcome {
+        if self.effects().any(|effect| effect.is_unanswered && !effect.is_acknowledged) {
+            OperationOutcome::Unknown
+        } else if self.entry.is_reported_done {
+            OperationOutcome::Success
+        } else if self.entry.has_crashed || self.journal.is_running(self.id) {
+            OperationOutcome::Unknown
+        } else {
+            OperationOutcome::Failure
+        }
+    }
+
+    fn effects(&self) -> impl Iterator<Item = &EffectEntry> {
+        self.journal.effects_of(self.id).map(|(_, effect)| effect)
+    }
+}
+
+/// Gives each client that applied an effect an occurrence, if there were several clients.
+///
+/// If A and B both record a run of a job, it was done twice, even if B's record has overwritten A's. If A sends the
+/// same record twice, and the second overwrites the first, it was done once.
+fn add_overwritten_work(occurrences: &mut Vec<Moment>, applications: &[Moment]) {
+    if applications.windows(2).all(|pair| pair[0].client == pair[1].client) {
+        return;
+    }
+    for application in applications {
+        if occurrences.iter().all(|known| known.client != application.client) {
+            occurrences.push(*application);
+        }
+    }
+    occurrences.sort();
+}
+
+/// Returns the first effect of a client's steps that has not happened, and that no later write has made up for.
+fn first_missing(client: &ClientInfo, effects: &[EffectAccount]) -> Option<EffectStep> {
+    let mut required = client.required_effects().map(|effect| effect.step);
+    required.find(|step| !has_happened(effects, *step) && !is_replaced_later(client, effects, *step))
+}
+
+/// A client that saves a file twice has done its work once the second write has happened.
+fn is_replaced_later(client: &ClientInfo, effects: &[EffectAccount], step: EffectStep) -> bool {
+    let mut replacements = client.effects.iter().filter(|effect| effect.access == Access::Replace);
+    replacements.any(|later| later.step.cell == step.cell && later.step > step && has_happened(effects, later.step))
+}
+
+fn has_happened(effects: &[EffectAccount], step: EffectStep) -> bool {
+    effects.iter().any(|effect| effect.step == step && effect.has_happened())
+}

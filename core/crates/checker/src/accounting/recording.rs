@@ -1,0 +1,210 @@
+//! Turns the events of a run into entries of the journal.
+
+use locklab_history::wire::ClientId;
+use locklab_history::{
+    Access, CellId, ClientEvent, Effect, EffectId, EffectStep, Event, EventKind, FaultEvent, LockEvent, OperationId,
+    Outcome, ResourceKind, VersionedValue,
+};
+use smallvec::SmallVec;
+
+use super::journal::{Awaited, End, Journal, OperationEntry};
+use super::turn::{EntryCounter, Turn};
+use super::versions::{Moment, Update};
+use crate::RunState;
+
+impl Journal {
+    /// Tells apart the few events that matter, so that the others do not copy a journal that a search shares.
+    ///
+    /// An imported history may name clients and cells that do not exist. Such events do not matter either.
+    pub(super) fn is_changed_by(&self, event: &EventKind) -> bool {
+        match event {
+            EventKind::Client { client, event } => self.is_changed_by_client(*client, event),
+            EventKind::Fault(FaultEvent::Crashed { client }) => self.has_client(*client),
+            EventKind::Effect(request) if self.has_client(request.client) && self.has_cell(request.cell) => {
+                request.access.is_effect() || self.exceeds_stock(request)
+            }
+            EventKind::Stored { cell, .. } => self.has_cell(*cell),
+            EventKind::End(_) => true,
+            _ => false,
+        }
+    }
+
+    fn is_changed_by_client(&self, client: ClientId, event: &ClientEvent) -> bool {
+        let Some(client) = self.clients.get(usize::from(client.0)) else { return false };
+        match event {
+            ClientEvent::Started { .. } | ClientEvent::Requeued { .. } | ClientEvent::Finished { .. } => true,
+            ClientEvent::Entered { .. } => self.entry_counter != EntryCounter::Off,
+            ClientEvent::ResourceRequest { access, id, .. } => id.is_some() || *access == Access::Commit,
+            ClientEvent::ResourceReply { .. } | ClientEvent::ResourceTimeout { .. } => {
+                client.awaited != Awaited::Nothing
+            }
+            ClientEvent::Lock { event, .. } => *event == LockEvent::Released && client.transaction.is_committed,
+            ClientEvent::Step { .. } | ClientEvent::Left { .. } | ClientEvent::AlreadyDone { .. } => false,
+        }
+    }
+
+    fn has_client(&self, client: ClientId) -> bool {
+        usize::from(client.0) < self.clients.len()
+    }
+
+    fn has_cell(&self, cell: CellId) -> bool {
+        usize::from(cell.0) < self.cells.len()
+    }
+
+    /// Records an event for which [`Journal::is_changed_by`] is true.
+    pub(super) fn record(&mut self, before: &RunState, event: &Event) {
+        let moment = Moment { event: before.event_count, at: event.at, client: None };
+        match &event.kind {
+            EventKind::Client { client, event } => self.on_client_event(*client, event, moment.by(*client)),
+            EventKind::Fault(FaultEvent::Crashed { client }) => self.on_crash(*client),
+            EventKind::Effect(request) => {
+                self.note_demand(request);
+                if request.access.is_effect() {
+                    self.on_effect(before, request, moment.by(request.client));
+                }
+            }
+            EventKind::Stored { cell, value } => {
+                let history = &mut self.cells[usize::from(cell.0)].history;
+                match value {
+                    Some(value) => history.store_found(value, moment),
+                    None => history.is_readable = false,
+                }
+            }
+            EventKind::End(reason) => self.end = Some(End { reason: *reason, event: moment.event }),
+            _ => {}
+        }
+    }
+
+    fn on_client_event(&mut self, client: ClientId, event: &ClientEvent, moment: Moment) {
+        match *event {
+            ClientEvent::Started { run, operation } => {
+                let own_cell = self.client_info(client).cell.unwrap_or_default();
+                let operation = operation.unwrap_or_else(|| self.implied_operation(client, own_cell, run));
+                self.on_start(client, operation, moment);
+            }
+            ClientEvent::Entered { hold, .. } => {
+                let entry = self.entry_counter.advance();
+                self.client_mut(client).entry = entry;
+                self.client_mut(client).entries_by_hold.insert(hold, entry);
+            }
+            ClientEvent::Requeued { .. } => self.client_mut(client).is_requeued = true,
+            ClientEvent::Finished { done } => self.on_finish(client, done),
+            ClientEvent::ResourceRequest { id: Some(id), .. } => self.client_mut(client).awaited = Awaited::Effect(id),
+            // Of the requests that are not effects, only a commit is recorded.
+            ClientEvent::ResourceRequest { id: None, .. } => self.client_mut(client).awaited = Awaited::Commit,
+            ClientEvent::ResourceReply { accepted: true, .. } => self.acknowledge_request(client),
+            ClientEvent::ResourceReply { accepted: false, .. } => self.client_mut(client).awaited = Awaited::Nothing,
+            ClientEvent::ResourceTimeout { .. } => self.give_up_request(client),
+            // Of the lock events, only the release that has committed a transaction is recorded.
+            ClientEvent::Lock { .. } => self.acknowledge_commit(client),
+            ClientEvent::Step { .. } | ClientEvent::Left { .. } | ClientEvent::AlreadyDone { .. } => {}
+        }
+    }
+
+    fn on_start(&mut self, id: ClientId, operation: OperationId, started: Moment) {
+        self.note_start(id, operation);
+        let entry = self.entry_counter.advance();
+        let client = self.client_mut(id);
+        client.operation = Some(operation);
+        client.is_running = true;
+        client.is_requeued = false;
+        client.entry = entry;
+        self.join(id, operation, started);
+    }
+
+    /// Notes that a client takes part in an operation. Only a run of a job can have several clients.
+    fn join(&mut self, client: ClientId, operation: OperationId, started: Moment) {
+        let new = OperationEntry { started, clients: SmallVec::new(), is_reported_done: false, has_crashed: false };
+        let clients = &mut self.operations.entry(operation).or_insert(new).clients;
+        if let Err(position) = clients.binary_search(&client) {
+            clients.insert(position, client);
+        }
+    }
+
+    fn on_finish(&mut self, client: ClientId, done: bool) {
+        self.client_mut(client).is_running = false;
+        if let Some(operation) = self.last_operation(client) {
+            operation.is_reported_done |= done;
+        }
+        self.give_up_commit(client);
+    }
+
+    fn on_crash(&mut self, client: ClientId) {
+        let was_running = std::mem::take(&mut self.client_mut(client).is_running);
+        if let Some(operation) = self.last_operation(client) {
+            operation.has_crashed |= was_running;
+        }
+        self.give_up_request(client);
+        self.give_up_commit(client);
+    }
+
+    fn last_operation(&mut self, client: ClientId) -> Option<&mut OperationEntry> {
+        let operation = self.client_mut(client).operation?;
+        self.operations.get_mut(&operation)
+    }
+
+    /// Records what a store or the third party did with an update or a call.
+    ///
+    /// An update in a transaction comes twice: first as `Uncommitted`, and then as `Accepted` or `RolledBack`.
+    fn on_effect(&mut self, before: &RunState, effect: &Effect, moment: Moment) {
+        let id = effect.id.unwrap_or_else(|| self.implied_id(effect));
+        self.join(effect.client, id.operation, moment);
+        self.note_effect(id, effect);
+        let update = Update { id, replaces: effect.access == Access::Replace, turn: self.turn_of(before, effect) };
+        match &effect.outcome {
+            Outcome::Accepted(result) => self.on_applied(effect, update, result, moment),
+            Outcome::Uncommitted(result) => {
+                // The store does not hold this version yet, but the transaction's next update builds on it.
+                self.cells[usize::from(effect.cell.0)].history.add(update, result);
+                let client = self.client_mut(effect.client);
+                if client.awaited == Awaited::Effect(id) {
+                    client.transaction.updates.push(id);
+                }
+            }
+            Outcome::RolledBack => self.client_mut(effect.client).transaction.updates.retain(|other| *other != id),
+            Outcome::Repeated(_) | Outcome::Rejected { .. } | Outcome::SoldOut | Outcome::Failed { .. } => {}
+        }
+    }
+
+    fn on_applied(&mut self, effect: &Effect, update: Update, result: &VersionedValue, moment: Moment) {
+        let entry = self.effects.entry(update.id).or_default();
+        if effect.access.is_update() {
+            let cell = &mut self.cells[usize::from(effect.cell.0)];
+            let version = cell.history.add(update, result);
+            cell.history.store(version, moment);
+            if !entry.was_applied() {
+                cell.applied += 1;
+            }
+        }
+        entry.applications.push(moment);
+        // A history without ids cannot show which replies arrived.
+        entry.is_acknowledged |= effect.id.is_none();
+        let transaction = &mut self.client_mut(effect.client).transaction;
+        transaction.is_committed |= transaction.updates.contains(&update.id);
+    }
+
+    fn turn_of(&self, before: &RunState, effect: &Effect) -> Turn {
+        let client = &self.clients[usize::from(effect.client.0)];
+        let grant = before.hold(effect.client, effect.hold).and_then(|(lock, grant)| Some((lock, grant?)));
+        Turn { grant, entry: *client.entries_by_hold.get(&effect.hold).unwrap_or(&client.entry) }
+    }
+
+    /// Returns the operation of a client's run in a history without ids.
+    fn implied_operation(&self, client: ClientId, cell: CellId, run: u32) -> OperationId {
+        if self.header.resource_of(cell).kind == ResourceKind::Job {
+            return OperationId::Job { cell, run };
+        }
+        match self.clients[usize::from(client.0)].operation {
+            Some(OperationId::Pass { number, .. }) => OperationId::Pass { client, number: number.saturating_add(1) },
+            Some(OperationId::Job { .. }) | None => OperationId::Pass { client, number: 1 },
+        }
+    }
+
+    /// Returns the effect of a request in a history without ids. There, a job has one update and one call.
+    fn implied_id(&self, effect: &Effect) -> EffectId {
+        let current = self.clients[usize::from(effect.client.0)].operation;
+        let operation = current.unwrap_or_else(|| self.implied_operation(effect.client, effect.cell, 1));
+        let ordinal = if matches!(operation, OperationId::Job { .. }) { 0 } else { effect.request.0 as u16 };
+        EffectId { operation, step: EffectStep { cell: effect.access.is_update().then_some(effect.cell), ordinal } }
+    }
+}
