@@ -11,7 +11,7 @@ use locklab_simulator::{StepStatus, idle_limit};
 
 use super::answer::PropertyState;
 use super::frontier::{BranchKind, BranchPoints, PathSuffix};
-use super::lane::SearchLane;
+use super::lane::{Outlook, SearchLane};
 use super::races::RaceFreeSteps;
 use super::replayer::{CheckedWorld, Position, RunId, RunTree};
 use super::state::StateHash;
@@ -173,7 +173,7 @@ impl Expander<'_> {
         // A second snapshot, taken in a long stretch without cheap (non-fault) branches. Saved only if one follows.
         let mut late_snapshot = None;
         // `None` until the run has done nothing but retry or renew for long enough to justify looking ahead.
-        let mut is_endless = None;
+        let mut outlook = None;
         let mut race_free = RaceFreeSteps::default();
         loop {
             if self.search.options.reductions == Reductions::On {
@@ -222,16 +222,16 @@ impl Expander<'_> {
             }
             let position = suffix.end();
             // An endless run can take very long to revisit a state, so look ahead as soon as the run appears idle.
-            if is_endless.is_none()
+            if outlook.is_none()
                 && world.now().since(world.sink().last_activity) > idle_limit(self.lane.plan.header.liveness_timeout)
             {
                 let state = StateHash::new(world, false).fingerprint(world);
-                is_endless = Some(self.lane.is_endless(world, state) == Some(true));
-                if is_endless == Some(true) {
+                outlook = Some(self.lane.outlook(world, state));
+                if outlook == Some(Outlook::Endless) {
                     self.check_end(&mut world.clone(), EndReason::TimeLimit);
                 }
             }
-            if is_endless == Some(true) && position.step >= MAX_ENDLESS_STEPS {
+            if outlook == Some(Outlook::Endless) && position.step >= MAX_ENDLESS_STEPS {
                 self.lane.truncated_a_run = true;
                 return self.add_branches(suffix, world, &race_free);
             }
@@ -302,10 +302,10 @@ impl Expander<'_> {
     fn check_if_endless(&mut self, world: &mut CheckedWorld, fingerprint: u64) {
         let layer = self.lane.frontier.layer();
         if self.lane.properties.iter().any(|result| result.would_improve_at_end(world, layer)) {
-            match self.lane.is_endless(world, fingerprint) {
-                Some(true) => self.check_end(world, EndReason::TimeLimit),
-                Some(false) => {}
-                None => self.lane.mark_undecided(world),
+            match self.lane.outlook(world, fingerprint) {
+                Outlook::Endless => self.check_end(world, EndReason::TimeLimit),
+                Outlook::Active => {}
+                Outlook::Unknown => self.lane.mark_undecided(world),
             }
         }
     }

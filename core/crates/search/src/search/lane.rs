@@ -20,8 +20,8 @@ pub struct SearchLane {
     pub(super) plan: Arc<Plan>,
     pub(super) frontier: Frontier,
     pub(super) replayer: Replayer,
-    /// Caches, by fingerprint, whether a state is *endless*: with default choices, its run only repeats itself.
-    pub(super) endless_cache: BTreeMap<u64, bool>,
+    /// The states whose outlook is known, by fingerprint. See [`super::termination`].
+    pub(super) outlooks: BTreeMap<u64, Outlook>,
     /// The number of states expanded in all rounds.
     pub(super) expanded: u64,
     /// What the lane's runs reached in all rounds.
@@ -36,6 +36,17 @@ pub struct SearchLane {
     pub(super) properties: Vec<PropertyState>,
 }
 
+/// What lies ahead of a state, under default choices.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Outlook {
+    /// The run only repeats itself from here on.
+    Endless,
+    /// More activity, or the end of the run, is still to come.
+    Active,
+    /// The lookahead reached its limit first.
+    Unknown,
+}
+
 impl SearchLane {
     pub(super) fn new(index: usize, plan: Arc<Plan>, initial: CheckedWorld) -> SearchLane {
         SearchLane {
@@ -43,7 +54,7 @@ impl SearchLane {
             plan,
             frontier: Frontier::new(),
             replayer: Replayer::new(initial),
-            endless_cache: BTreeMap::new(),
+            outlooks: BTreeMap::new(),
             expanded: 0,
             coverage: SearchCoverage::default(),
             truncated_a_run: false,
@@ -60,7 +71,7 @@ impl SearchLane {
         /// Includes the B-tree overhead.
         const CACHE_ENTRY_BYTES: usize = 16;
         self.visited.bytes()
-            + self.endless_cache.len() * CACHE_ENTRY_BYTES
+            + self.outlooks.len() * CACHE_ENTRY_BYTES
             + self.frontier.bytes()
             + self.replayer.world_count() * WORLD_BYTES
     }

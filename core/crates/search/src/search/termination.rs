@@ -1,11 +1,22 @@
 //! Decides whether a run terminates, which end-of-run properties such as deadlock freedom depend on.
 //!
 //! A run is *endless* if it only repeats itself, as a client that retries forever does. Retries and renewals are
-//! *routine* steps, and any other step is *activity*.
+//! *routine* steps, and any other step is *activity*. Only an endless run can be judged as if it had ended.
+//!
+//! To find out, the search follows a copy of the run with default choices. Suppose that A never unlocks a lock without
+//! a TTL, and that B waits for it:
+//!
+//! ```text
+//! s0 ── B retries ──▶ s1 ── A writes ──▶ s2 ── B retries ──▶ s3 ── B retries ──▶ …
+//! └─────── active ─────┘                 └──────────────── endless ────────────────
+//! ```
+//!
+//! This run never terminates, but `s0` and `s1` are not endless: a verdict there would miss A's write. One lookahead
+//! decides every state on its path, so all of them are cached.
 
 use locklab_simulator::StepStatus;
 
-use super::lane::SearchLane;
+use super::lane::{Outlook, SearchLane};
 use super::replayer::CheckedWorld;
 use super::state::StateHash;
 use crate::sink::IdleDetector;
@@ -13,7 +24,44 @@ use crate::sink::IdleDetector;
 /// The most steps to look ahead when deciding whether a run is endless.
 const MAX_LOOKAHEAD_STEPS: usize = 20_000;
 
+/// The states that a lookahead has passed.
+struct Path {
+    /// Their fingerprints, beginning with that of the state in question.
+    states: Vec<u64>,
+    /// How many of them come before the last activity.
+    before_activity: usize,
+}
+
+/// Why a lookahead stopped.
+enum Stop {
+    /// It came back to its first state. Any activity on the way is part of what repeats.
+    Cycle,
+    /// Only routine steps remain: the [`IdleDetector`] fired, or the state is known to be endless.
+    Idle,
+    /// The run ended, or reached a state that is known to be active.
+    Active,
+    StepLimit,
+}
+
 impl SearchLane {
+    /// Returns what lies ahead of `world`, whose fingerprint is `start`.
+    pub(super) fn outlook(&mut self, world: &CheckedWorld, start: u64) -> Outlook {
+        if let Some(known) = self.outlooks.get(&start) {
+            return *known;
+        }
+        let mut path = Path { states: vec![start], before_activity: 0 };
+        let active_count = match self.look_ahead(world.clone(), &mut path) {
+            Stop::Cycle => 0,
+            Stop::Idle => path.before_activity,
+            Stop::Active => path.states.len(),
+            Stop::StepLimit => return Outlook::Unknown,
+        };
+        let (active, endless) = path.states.split_at(active_count);
+        self.outlooks.extend(active.iter().map(|state| (*state, Outlook::Active)));
+        self.outlooks.extend(endless.iter().map(|state| (*state, Outlook::Endless)));
+        if active.is_empty() { Outlook::Endless } else { Outlook::Active }
+    }
+
     /// Marks properties as unknown if their verdict depends on a run whose termination could not be decided.
     pub(super) fn mark_undecided(&mut self, world: &CheckedWorld) {
         let layer = self.frontier.layer();
@@ -22,41 +70,31 @@ impl SearchLane {
         }
     }
 
-    /// Returns whether the run only repeats itself from here on, under default choices, or `None` if the lookahead
-    /// limit is reached. Only such a run can be judged as if it had ended.
-    ///
-    /// `start` is the fingerprint of `world`. The run is endless if it returns to `start`, or if it takes only routine
-    /// steps until the [`IdleDetector`] fires or the run reaches a state known to be endless.
-    pub(super) fn is_endless(&mut self, world: &CheckedWorld, start: u64) -> Option<bool> {
-        let mut ahead = world.clone();
-        let mut idle = IdleDetector::new(&ahead, self.plan.header.liveness_timeout);
-        let mut path = vec![start];
-        // The number of states at the start of `path` that come before the last activity. Those are not endless yet.
-        let mut active_prefix = 0;
-        let mut endless = self.endless_cache.get(&start).copied();
-        while endless.is_none() && path.len() < MAX_LOOKAHEAD_STEPS {
-            let activity_count = ahead.sink().activity_count;
-            let status = self.replayer.step(&mut ahead, &[]);
-            if ahead.sink().activity_count > activity_count {
-                active_prefix = path.len();
+    /// Runs `world` with default choices, and adds its states to `path`.
+    fn look_ahead(&mut self, mut world: CheckedWorld, path: &mut Path) -> Stop {
+        let mut idle = IdleDetector::new(&world, self.plan.header.liveness_timeout);
+        while path.states.len() < MAX_LOOKAHEAD_STEPS {
+            let activity_count = world.sink().activity_count;
+            if self.replayer.step(&mut world, &[]) != StepStatus::Running {
+                return Stop::Active;
             }
-            if status != StepStatus::Running {
-                endless = Some(false);
-            } else if idle.is_idle(&ahead) {
-                endless = Some(true);
-            } else {
-                let current = StateHash::new(&mut ahead, false).fingerprint(&ahead);
-                endless = self.endless_cache.get(&current).copied();
-                if current == start {
-                    // The whole path is a cycle, so all of its states are endless.
-                    endless = Some(true);
-                    active_prefix = 0;
-                }
-                path.push(current);
+            if world.sink().activity_count > activity_count {
+                path.before_activity = path.states.len();
+            }
+            if idle.is_idle(&world) {
+                return Stop::Idle;
+            }
+            let state = StateHash::new(&mut world, false).fingerprint(&world);
+            path.states.push(state);
+            if state == path.states[0] {
+                return Stop::Cycle;
+            }
+            match self.outlooks.get(&state) {
+                Some(Outlook::Endless) => return Stop::Idle,
+                Some(Outlook::Active) => return Stop::Active,
+                Some(Outlook::Unknown) | None => {}
             }
         }
-        let endless = endless?;
-        self.endless_cache.extend((0..).zip(path).map(|(index, state)| (state, endless && index >= active_prefix)));
-        Some(endless && active_prefix == 0)
+        Stop::StepLimit
     }
 }
