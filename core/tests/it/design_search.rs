@@ -250,3 +250,17 @@ fn mistakes_that_no_edit_repairs_are_named() {
         assert!(said.contains(expected), "{said}");
     }
 }
+
+#[test]
+#[ignore = "slow; run by cargo xtask test --all"]
+fn the_printed_retry_is_the_simulated_one() {
+    let text = file("retry-in-transaction");
+    let restarts = text.replace("steps ", "on_write_rejected = 'restart'\nsteps ");
+    for (text, expected) in [
+        (text, "came first: read again, and redo the work. Stay in the same transaction."),
+        (restarts, "came first: roll back, go back to `begin`, and redo the work."),
+    ] {
+        let said = format!("{:?}", review(&text));
+        assert!(said.contains(expected), "{said}");
+    }
+}

@@ -195,7 +195,8 @@ fn change_resource(resource: &mut ResourceSettings, donor: &ResourceSettings, ra
 }
 
 fn change_client(client: &mut ClientSettings, random: &mut Random) {
-    let reaction = random.pick(&[Reaction::Stop, Reaction::Continue, Reaction::Retry, Reaction::Unlock]);
+    let reaction =
+        random.pick(&[Reaction::Stop, Reaction::Continue, Reaction::Retry, Reaction::Unlock, Reaction::Restart]);
     match random.below(26) {
         0 => client.name = random.name(),
         1 => client.process = Some(random.name()),
@@ -213,6 +214,7 @@ fn change_client(client: &mut ClientSettings, random: &mut Random) {
         13 => client.redelivery = Some(Redelivery { after: random.span(), deliveries: random.number() }),
         14 => client.locks.push((LockId(random.pick(&[0, 1])), Mode::Shared)),
         15 => client.steps.clear(),
+        16 => client.on_acquire_failure = reaction,
         _ => {
             let new = random_step(random);
             random.edit(&mut client.steps, &[new], |step, _| *step = new);

@@ -11,6 +11,8 @@ pub(super) struct Attempt {
     pub known: LiteMap<CellId, KnownCell>,
     /// The indices of the updates and calls that have succeeded, and that a retry therefore skips.
     pub completed: Vec<usize>,
+    /// The index of the furthest step that has committed a transaction. No rollback undoes the steps before it.
+    pub committed_until: usize,
     /// The number of rejected writes, if they are limited.
     pub rejections: u32,
     /// What the last rejected write was based on, if a retry from that cannot succeed.
@@ -32,6 +34,8 @@ pub(super) enum Course {
     /// Through its steps.
     #[default]
     Forward,
+    /// Back to an earlier step, after a `rejection`. It has started the first `undone` actions of its retry.
+    Undoing { undone: u8, rejection: Rejection },
     /// To the end of the run. It only rolls back and releases its locks.
     Aborting(Abort),
 }

@@ -10,7 +10,7 @@
 //! | `steps` | The choice of the next action |
 //! | `locking` | Lock steps and critical sections |
 //! | `resource`, `replies` | Requests for data, and their results |
-//! | `transaction`, `rejection` | Transactions, and retries of rejected requests |
+//! | `transaction`, `rejection` | Transactions, and the [`Retry`] of a rejected request |
 
 mod attempt;
 mod connection;
@@ -24,6 +24,7 @@ mod rejection;
 mod replies;
 mod requests;
 mod resource;
+mod retry;
 mod slot;
 mod state_hash;
 mod steps;
@@ -35,5 +36,6 @@ pub use io::{WorkerInput, WorkerOutput};
 pub use plan::{Reaction, Redelivery, WorkerPlan};
 pub use progress::Progress;
 pub use requests::Requests;
+pub use retry::{Retry, RetryLimit, Undo};
 pub use state_hash::RequestAge;
 pub use worker::Worker;

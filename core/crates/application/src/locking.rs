@@ -74,7 +74,7 @@ impl<L: LockClient> Worker<L> {
             self.slots[slot].standing = match reaction {
                 Reaction::Continue => Standing::InsideWithoutLock { hold: self.enter(slot) },
                 Reaction::Unlock => Standing::OwesUnlock,
-                Reaction::Stop | Reaction::Retry => Standing::Outside,
+                Reaction::Stop | Reaction::Retry | Reaction::Restart => Standing::Outside,
             };
         }
         // A busy try-lock is an answer, unless an earlier delivery may have left work undone.

@@ -49,10 +49,12 @@ impl<L: LockClient> Worker<L> {
             Course::Aborting(Abort::Restart) => {
                 // This is still the same delivery, so the worker knows what it has done and how often it has tried.
                 self.attempt.completed = attempt.completed;
+                self.attempt.committed_until = attempt.committed_until;
                 self.attempt.rejections = attempt.rejections;
                 self.step_index = 0;
                 self.sleep(now, self.plan.retry, AfterSleep::SameStep);
             }
+            Course::Undoing { .. } => unreachable!("a retry goes back or is aborted before the run ends"),
         }
     }
 

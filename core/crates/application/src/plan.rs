@@ -85,6 +85,15 @@ pub enum Reaction {
     Unlock,
     /// Ignore the failure and continue with the next step.
     Continue,
-    /// Retry the failed step. A rejected write is retried from the preceding read.
+    /// Retry the failed step. A rejected request goes back further, as its [`Retry`](crate::Retry) says.
     Retry,
+    /// Like `Retry`, but a rejected request also rolls back the open transaction, and begins it again.
+    Restart,
+}
+
+impl Reaction {
+    /// Returns whether the client tries again, in either way.
+    pub fn is_retry(self) -> bool {
+        matches!(self, Reaction::Retry | Reaction::Restart)
+    }
 }

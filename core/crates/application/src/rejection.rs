@@ -1,45 +1,40 @@
-//! Carries out `on_write_rejected`.
+//! Carries out `on_write_rejected`. [`Retry`] says what a retry does.
 
 use locklab_history::time::LocalTime;
-use locklab_history::{Access, CellId, ClientStep, Guard};
+use locklab_history::{CellId, ClientStep};
 use locklab_locks::LockClient;
 
-use super::Reaction;
-use super::attempt::{Rejection, WriteBase};
+use super::attempt::{Course, Rejection, WriteBase};
 use super::requests::StepRequest;
 use super::worker::{AfterSleep, Worker};
+use super::{Reaction, Retry, RetryLimit, Undo};
 
 impl<L: LockClient> Worker<L> {
     pub(super) fn on_rejection(&mut self, sent: StepRequest, rejection: Rejection, now: LocalTime) {
+        // The worker may have lost its lock while it waited for this answer. It does not take it again.
+        if self.attempt.is_aborting() {
+            return;
+        }
         match self.plan.on_write_rejected {
             Reaction::Continue => self.next_step(),
             Reaction::Stop | Reaction::Unlock => self.abort(rejection.into()),
-            Reaction::Retry => self.start_retry(sent, rejection, now),
+            Reaction::Retry | Reaction::Restart => self.start_retry(sent, rejection, now),
         }
     }
 
-    fn start_retry(&mut self, sent: StepRequest, rejection: Rejection, now: LocalTime) {
-        let is_futile = rejection == Rejection::ByGuard && self.is_retry_futile(sent);
-        if is_futile || !self.take_write_attempt() {
-            return self.abort(rejection.into());
+    /// Takes the next action of a retry that has taken `undone` of them, or goes back if none is left.
+    pub(super) fn continue_retry(&mut self, undone: u8, rejection: Rejection, now: LocalTime) {
+        let retry = self.current_retry();
+        let Some(&action) = retry.undo.get(usize::from(undone)) else { return self.go_back(&retry, rejection, now) };
+        self.attempt.course = Course::Undoing { undone: undone + 1, rejection };
+        match action {
+            Undo::RollBack { .. } if self.attempt.transaction.is_some() => self.roll_back(now),
+            Undo::Unlock { slot, .. } if self.slots[usize::from(slot)].needs_release() => {
+                self.release(slot.into(), now, None)
+            }
+            // The scope has ended by itself, or has never begun because its step failed.
+            Undo::RollBack { .. } | Undo::Unlock { .. } => {}
         }
-        self.rewind_to_read(sent.cell);
-        // A conflict is retried at once, but a store needs time to recover.
-        if rejection == Rejection::StoreError {
-            self.sleep(now, self.plan.retry, AfterSleep::SameStep);
-        }
-    }
-
-    /// Returns whether an unlimited retry was rejected on the same version again, and always would be: it reads from
-    /// the snapshot of a transaction, or the guard does not depend on what was read.
-    fn is_retry_futile(&mut self, sent: StepRequest) -> bool {
-        let is_optimistic = matches!(self.plan.requests.spec(sent.cell).guard, Guard::Version | Guard::Timestamp);
-        if self.plan.write_attempts.is_some() || (is_optimistic && self.attempt.transaction.is_none()) {
-            return false;
-        }
-        let base =
-            WriteBase { cell: sent.cell, version: self.attempt.known.get(&sent.cell).map_or(0, |known| known.version) };
-        self.attempt.rejected.replace(base) == Some(base)
     }
 
     /// Counts a failed write, and returns whether another one is allowed.
@@ -49,11 +44,55 @@ impl<L: LockClient> Worker<L> {
         self.attempt.rejections < max
     }
 
-    /// Goes back to the last read of `cell`, or else repeats the current step. The calls in between are made again.
-    fn rewind_to_read(&mut self, cell: CellId) {
-        let is_read = |request: &StepRequest| request.access == Access::Read && request.cell == cell;
-        let mut earlier = self.plan.requests.by_step[..=self.step_index].iter();
-        self.step_index = earlier.rposition(|request| request.as_ref().is_some_and(is_read)).unwrap_or(self.step_index);
-        self.attempt.completed.retain(|step| *step < self.step_index || self.plan.steps[*step] != ClientStep::Call);
+    fn start_retry(&mut self, sent: StepRequest, rejection: Rejection, now: LocalTime) {
+        let retry = self.current_retry();
+        if let Some(&Undo::RollBack { begin }) = retry.undo.first() {
+            self.join_lock_transaction(sent);
+            self.forget_transaction(begin);
+        }
+        let gives_up = match retry.limit {
+            RetryLimit::Unlimited => false,
+            RetryLimit::Attempts(_) => !self.take_write_attempt(),
+            RetryLimit::SameVersionTwice => rejection == Rejection::ByGuard && self.repeats_rejection(sent.cell),
+        };
+        if gives_up {
+            self.abort(rejection.into());
+        } else if retry.undo.is_empty() {
+            self.go_back(&retry, rejection, now);
+        } else {
+            self.attempt.course = Course::Undoing { undone: 0, rejection };
+        }
+    }
+
+    /// Notes the version that was rejected, and returns whether it was the same the last time.
+    fn repeats_rejection(&mut self, cell: CellId) -> bool {
+        let base = WriteBase { cell, version: self.attempt.known.get(&cell).map_or(0, |known| known.version) };
+        self.attempt.rejected.replace(base) == Some(base)
+    }
+
+    fn go_back(&mut self, retry: &Retry, rejection: Rejection, now: LocalTime) {
+        for index in retry.resume_at..self.step_index {
+            match self.plan.steps[index] {
+                ClientStep::Call if !retry.skipped.contains(&index) => {
+                    self.attempt.completed.retain(|step| *step != index)
+                }
+                // The steps before this one did not have its fencing token the first time either.
+                ClientStep::Lock { slot, .. } if self.slots[usize::from(slot)].hold().is_none() => {
+                    self.slots[usize::from(slot)].token = None;
+                }
+                _ => {}
+            }
+        }
+        self.step_index = retry.resume_at;
+        self.attempt.course = Course::Forward;
+        // A conflict is retried at once, but a store needs time to recover.
+        if rejection == Rejection::StoreError {
+            self.sleep(now, self.plan.retry, AfterSleep::SameStep);
+        }
+    }
+
+    /// Returns the retry of the current step. It follows from the plan, and so is not part of the state.
+    fn current_retry(&self) -> Retry {
+        Retry::new(&self.plan, self.step_index).expect("the client retries, and its step has a request")
     }
 }

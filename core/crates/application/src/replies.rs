@@ -66,7 +66,8 @@ impl<L: LockClient> Worker<L> {
             }
             Access::Call => {}
             Access::Begin => self.attempt.transaction = Some(self.step_index),
-            Access::Commit | Access::Rollback => self.attempt.transaction = None,
+            Access::Commit => self.on_committed(),
+            Access::Rollback => self.attempt.transaction = None,
         }
         if sent.access.is_effect() {
             self.attempt.completed.push(self.step_index);

@@ -12,6 +12,7 @@ impl<L: LockClient> Worker<L> {
     pub(super) fn advance(&mut self, now: LocalTime) {
         match self.attempt.course {
             Course::Forward => self.go_forward(now),
+            Course::Undoing { undone, rejection } => self.continue_retry(undone, rejection, now),
             Course::Aborting(_) => self.clean_up(now),
         }
     }

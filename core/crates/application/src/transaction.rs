@@ -8,7 +8,6 @@ use locklab_history::time::LocalTime;
 use locklab_history::{Access, ClientStep, LeaveReason};
 use locklab_locks::LockClient;
 
-use super::Reaction;
 use super::attempt::Abort;
 use super::requests::StepRequest;
 use super::slot::Standing;
@@ -23,9 +22,29 @@ impl<L: LockClient> Worker<L> {
         self.send_request(self.plan.requests.transaction_control(Access::Rollback), now);
     }
 
+    pub(super) fn on_committed(&mut self) {
+        if self.attempt.transaction.take().is_some() {
+            self.attempt.committed_until = self.attempt.committed_until.max(self.step_index);
+        }
+    }
+
+    /// Forgets the effects since the step `begin`, and the values that they returned, so that they are made again.
+    ///
+    /// A retry can pass through a transaction that it has committed before. Its effects stay, even if this pass fails.
+    pub(super) fn forget_transaction(&mut self, begin: usize) {
+        if self.step_index <= self.attempt.committed_until {
+            return;
+        }
+        for step in self.attempt.completed.extract_if(.., |step| *step >= begin) {
+            if let Some(update) = self.plan.requests.by_step[step].filter(|request| request.access.is_update()) {
+                self.attempt.known.remove(&update.cell);
+            }
+        }
+    }
+
     /// Handles an error inside the transaction, such as a deadlock.
     pub(super) fn on_transaction_error(&mut self, sent: StepRequest) {
-        let retries = self.plan.on_write_rejected == Reaction::Retry && self.take_write_attempt();
+        let retries = self.plan.on_write_rejected.is_retry() && self.take_write_attempt();
         self.abandon_transaction(if retries { Abort::Restart } else { Abort::Interrupted });
         // A failed commit or rollback has ended the transaction. After any other statement, the abort rolls back.
         if sent.access.is_transaction_control() {
@@ -35,7 +54,7 @@ impl<L: LockClient> Worker<L> {
 
     /// Handles a transaction that has ended without an answer, so that there is nothing to roll back.
     pub(super) fn lose_transaction(&mut self) {
-        let retries = self.plan.on_resource_timeout == Reaction::Retry;
+        let retries = self.plan.on_resource_timeout.is_retry();
         self.abandon_transaction(if retries { Abort::Restart } else { Abort::Interrupted });
         self.attempt.transaction = None;
     }
@@ -43,7 +62,7 @@ impl<L: LockClient> Worker<L> {
     /// Gives up a transaction that has failed. A restart repeats every effect since `begin`, and none before it.
     fn abandon_transaction(&mut self, reason: Abort) {
         if let Some(begin) = self.attempt.transaction {
-            self.attempt.completed.retain(|step| *step < begin);
+            self.forget_transaction(begin);
         }
         self.abort(reason);
     }
@@ -61,7 +80,7 @@ impl<L: LockClient> Worker<L> {
     /// Notes that an unlock has committed the lock transaction, if there is one.
     pub(super) fn commit_lock_transaction(&mut self) {
         if self.plan.transaction_holds_lock {
-            self.attempt.transaction = None;
+            self.on_committed();
         }
     }
 

@@ -157,7 +157,7 @@ impl<L: LockClient> Worker<L> {
         match reaction {
             Reaction::Stop | Reaction::Unlock => self.abort(reason),
             Reaction::Continue => self.next_step(),
-            Reaction::Retry => self.sleep(now, self.plan.retry, AfterSleep::SameStep),
+            Reaction::Retry | Reaction::Restart => self.sleep(now, self.plan.retry, AfterSleep::SameStep),
         }
     }
 }

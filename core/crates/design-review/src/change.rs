@@ -1,12 +1,14 @@
 //! The changes that turn the [`System`] in a scenario file into an alternative design, such as a longer TTL.
 
-use locklab_application::{Reaction, Redelivery};
+use locklab_application::{Redelivery, Retry, WorkerPlan};
 use locklab_compare::Protection;
 use locklab_history::time::Span;
 use locklab_history::wire::LockId;
 use locklab_history::{ClientStep, Guard, Mode};
 use locklab_locks::{LockParameter, LockSpec};
 use locklab_scenario::{ClientSettings, EditKind, LockSetup, ResourceStore, Scenario};
+use locklab_servers::database::Engine;
+use locklab_simulator::Plan;
 
 use super::{MisplacedStep, System, program, triggers};
 
@@ -109,11 +111,10 @@ impl System {
 
     /// Returns whether some client retries a rejected write in a transaction that shows it the old value again.
     pub fn retries_in_vain(&self) -> bool {
-        let is_futile = |client: &ClientSettings| {
-            client.on_write_rejected == Reaction::Retry && program::retries_from_snapshot(client, &self.scenario)
-        };
-        self.protections().iter().any(|protection| protection.guard().detects_conflicts())
-            && self.writers().any(is_futile)
+        let Ok(plan) = Plan::new(&self.scenario, &self.lock) else { return false };
+        let keeps_snapshot = plan.data.engine == Engine::Mysql
+            && plan.clients.iter().any(|client| rereads_in_transaction(&client.worker));
+        self.protections().iter().any(|protection| protection.guard().detects_conflicts()) && keeps_snapshot
     }
 
     fn apply(&mut self, change: &DesignChange, old: &Scenario) {
@@ -189,7 +190,7 @@ impl System {
             let can_retry = client.skip_if_done || program::job_of(client, &scenario).is_none();
             if protection.guard().detects_conflicts() && can_retry && !program::retries_from_snapshot(client, &scenario)
             {
-                client.on_write_rejected = Reaction::Retry;
+                program::retry_rejected_writes(client);
             }
         });
     }
@@ -254,4 +255,13 @@ impl System {
 fn lock_of(client: &ClientSettings, scenario: &Scenario) -> Vec<(LockId, Mode)> {
     let has_lock_per_cell = scenario.lock.keys.len() == scenario.cells().count();
     vec![(LockId(if has_lock_per_cell { client.cell.0 } else { 0 }), Mode::Exclusive)]
+}
+
+/// Returns whether the retry of one of the client's writes reads again without leaving its transaction.
+fn rereads_in_transaction(worker: &WorkerPlan) -> bool {
+    let writes = (0..worker.steps.len()).filter(|index| matches!(worker.steps[*index], ClientStep::Write { .. }));
+    writes.filter_map(|write| Retry::new(worker, write)).any(|retry| {
+        // A read for update sees the latest value.
+        retry.stays_in_transaction && matches!(worker.steps[retry.read_at], ClientStep::Read { for_update: false, .. })
+    })
 }

@@ -131,7 +131,7 @@ impl Pairing {
         }
         rival.on_acquire_failure = Reaction::Retry;
         // The rival's update must succeed too, unless the resource accepts only one or the rival gives up.
-        let may_give_up = rival.on_write_rejected != Reaction::Retry && rejected.contains(&Rejects::Conflicts);
+        let may_give_up = !rival.on_write_rejected.is_retry() && rejected.contains(&Rejects::Conflicts);
         if self.goal != Goal::Nothing && !expects_one_update && !may_give_up {
             pairing.goal = Goal::RivalUpdate;
         }

@@ -99,7 +99,14 @@ pub(super) fn enclose_in_lock(client: &mut ClientSettings) {
     }
 }
 
-/// Returns whether a read that is repeated after a rejected write sees the old value again.
+/// Makes the client retry a rejected write, unless it already does in some way.
+pub(super) fn retry_rejected_writes(client: &mut ClientSettings) {
+    if !client.on_write_rejected.is_retry() {
+        client.on_write_rejected = Reaction::Retry;
+    }
+}
+
+/// Returns whether a read that is repeated after a rejected write may see the old value again.
 pub(super) fn retries_from_snapshot(client: &ClientSettings, scenario: &Scenario) -> bool {
     client.steps.contains(&ClientStep::Begin) && scenario.resources.iter().any(|it| it.engine == Engine::Mysql)
 }
@@ -152,7 +159,7 @@ pub(super) fn add_transaction(client: &mut ClientSettings, scenario: &Scenario) 
         client.steps.insert(first, ClientStep::Begin);
         // The database may now pick the client as the victim of a deadlock.
         if client.skip_if_done || job_of(client, scenario).is_none() {
-            client.on_write_rejected = Reaction::Retry;
+            retry_rejected_writes(client);
         }
     }
 }

@@ -7,4 +7,5 @@ mod explanations;
 mod model;
 mod random;
 mod reports;
+mod retries;
 mod transactions;

@@ -11,6 +11,7 @@ use locklab_simulator::Plan;
 use locklab_view::whole_diff;
 use serde::Serialize;
 
+use super::rejection::Rejectable;
 use super::wording::paragraph;
 use crate::System;
 
@@ -129,7 +130,7 @@ fn listing(system: &System, plan: &Plan, index: usize) -> String {
 
 fn requests(design: &System, worker: &WorkerPlan, names: Vec<String>) -> Vec<RequestCode> {
     let mut requests = Vec::new();
-    for (index, step) in names.into_iter().enumerate() {
+    for (index, step) in names.iter().cloned().enumerate() {
         if matches!(worker.steps[index], ClientStep::Lock { .. }) && design.takes_lock() {
             requests.extend(lock_code(design, worker, &step));
         }
@@ -140,9 +141,10 @@ fn requests(design: &System, worker: &WorkerPlan, names: Vec<String>) -> Vec<Req
             }
             continue;
         };
+        let rejectable = Rejectable { worker, names: &names, index, has_lock: !design.lock.is_no_op() };
         let answers = match template.access {
-            Access::Read => read_answers(worker, template.spec),
-            Access::Write | Access::Replace | Access::Atomic => update_answers(worker, template),
+            Access::Read => read_answers(rejectable, template.spec),
+            Access::Write | Access::Replace | Access::Atomic => update_answers(rejectable, template),
             Access::Begin => begin_answers(worker),
             Access::Commit | Access::Rollback | Access::Call => Text::default(),
         };
@@ -190,7 +192,7 @@ fn lock_code(design: &System, worker: &WorkerPlan, step: &str) -> Option<Request
 
 fn begin_answers(worker: &WorkerPlan) -> Text {
     match worker.on_write_rejected {
-        Reaction::Retry => {
+        Reaction::Retry | Reaction::Restart => {
             tr!("If the database reports a deadlock: stop, and start again. One order of rows avoids that.")
         }
         _ => tr!("If the database reports a deadlock: stop, and report that. One order of rows avoids that."),
@@ -217,12 +219,12 @@ fn on_refusal(earlier: &[ClientStep]) -> Text {
     }
 }
 
-fn read_answers(worker: &WorkerPlan, spec: &CellSpec) -> Text {
+fn read_answers(step: Rejectable, spec: &CellSpec) -> Text {
     let mut answers = Vec::new();
     if spec.guard.checks_tokens() && spec.fence_reads {
-        answers.push(on_rejection(worker, spec, unmatched(spec, "rejected")));
+        answers.push(step.instructions(unmatched(spec, "rejected")));
     }
-    if skips(worker, spec) {
+    if skips(step.worker, spec) {
         answers.push(tr!("If the key is there, the job is done: stop, and report success."));
     }
     answers.extend((spec.kind == ResourceKind::Stock).then(|| match spec.keys {
@@ -232,7 +234,7 @@ fn read_answers(worker: &WorkerPlan, spec: &CellSpec) -> Text {
     paragraph(answers)
 }
 
-fn update_answers(worker: &WorkerPlan, Template { spec, access, in_transaction, .. }: Template) -> Text {
+fn update_answers(step: Rejectable, Template { spec, access, in_transaction, .. }: Template) -> Text {
     let is_sql = spec.store != ResourceStore::Redis;
     let mut answers = Vec::new();
     match spec.keys {
@@ -240,8 +242,8 @@ fn update_answers(worker: &WorkerPlan, Template { spec, access, in_transaction, 
             answers.push(tr!("If the INSERT adds no row, this was done before: skip only the UPDATE, and go on."))
         }
         KeyUse::Idempotent => answers.push(tr!("If the reply is `repeated`, this was done before: go on.")),
-        KeyUse::Unique if is_sql => answers.push(on_rejection(worker, spec, tr!("the INSERT adds no row"))),
-        KeyUse::Unique => answers.push(on_rejection(worker, spec, unmatched(spec, "rejected"))),
+        KeyUse::Unique if is_sql => answers.push(step.instructions(tr!("the INSERT adds no row"))),
+        KeyUse::Unique => answers.push(step.instructions(unmatched(spec, "rejected"))),
         KeyUse::Ignored | KeyUse::Recorded => {}
     }
     let can_sell_out = access == Access::Atomic && spec.kind == ResourceKind::Stock;
@@ -258,7 +260,7 @@ fn update_answers(worker: &WorkerPlan, Template { spec, access, in_transaction, 
     if can_sell_out {
         answers.push(tr!("If {answer}: stop, and report \"sold out\".", answer = unmatched(spec, "sold-out")));
     }
-    answers.extend(can_be_rejected.then(|| on_rejection(worker, spec, unmatched(spec, "rejected"))));
+    answers.extend(can_be_rejected.then(|| step.instructions(unmatched(spec, "rejected"))));
     if is_sql && spec.keys != KeyUse::Ignored && (can_sell_out || can_be_rejected) {
         answers.push(match in_transaction {
             true => tr!("In that case first delete the key that you inserted."),
@@ -277,24 +279,11 @@ fn unmatched(spec: &CellSpec, reply: &str) -> Text {
     }
 }
 
-fn on_rejection(worker: &WorkerPlan, spec: &CellSpec, answer: Text) -> Text {
-    match worker.on_write_rejected {
-        Reaction::Retry if worker.steps.contains(&ClientStep::Begin) && spec.guard.detects_conflicts() => {
-            tr!("If {answer}, another client came first: roll back, begin again, and redo the work.", answer)
-        }
-        Reaction::Retry if spec.guard.detects_conflicts() => {
-            tr!("If {answer}, another client came first: read again, and redo the work.", answer)
-        }
-        Reaction::Retry | Reaction::Stop | Reaction::Unlock => {
-            tr!("If {answer}, another client came first: stop, and report that.", answer)
-        }
-        Reaction::Continue => tr!("If {answer}, another client came first: go on.", answer),
-    }
-}
-
 fn on_timeout(worker: &WorkerPlan) -> Text {
     let reaction = match (worker.on_resource_timeout, worker.redelivery) {
-        (Reaction::Retry, _) => tr!("Send the same request again or, in a transaction, start again."),
+        (Reaction::Retry | Reaction::Restart, _) => {
+            tr!("Send the same request again or, in a transaction, start again.")
+        }
         (Reaction::Continue, _) => tr!("Go on."),
         (Reaction::Stop | Reaction::Unlock, Some(_)) => tr!("Stop."),
         (Reaction::Stop | Reaction::Unlock, None) => {

@@ -15,6 +15,7 @@ pub use recommendation::{Recommendation, RecommendationKind, RecommendedEdit};
 mod summary;
 pub use summary::{DesignCell, DesignReport, ListSentence, SystemReport};
 
+mod rejection;
 mod risks;
 mod tables;
 mod wording;

@@ -51,7 +51,7 @@ pub(super) const KEYS: &[Key] = &[
     Key::optional("on_lock_lost", ValueType::Keyword(|| keywords(&REACTIONS)), || {
         tr!("The action if the client learns that it has lost the lock.")
     }),
-    Key::optional("on_write_rejected", ValueType::Keyword(|| keywords(&REACTIONS)), || {
+    Key::optional("on_write_rejected", ValueType::Keyword(|| keywords(&WRITE_REACTIONS)), || {
         tr!("The action if the guard rejects a write.")
     }),
     Key::optional("write_attempts", ValueType::Integer(limits::WRITE_ATTEMPTS.range), || {
@@ -74,6 +74,10 @@ pub(crate) const REACTIONS: [(&str, Reaction); 3] =
 /// The reactions to a failed acquisition.
 pub(crate) const ACQUIRE_REACTIONS: [(&str, Reaction); 4] =
     [REACTIONS[0], REACTIONS[1], REACTIONS[2], ("unlock", Reaction::Unlock)];
+
+/// The reactions to a rejected write.
+pub(crate) const WRITE_REACTIONS: [(&str, Reaction); 4] =
+    [REACTIONS[0], REACTIONS[1], REACTIONS[2], ("restart", Reaction::Restart)];
 
 /// The previously parsed settings that clients depend on.
 pub(super) struct Context<'a> {
@@ -136,11 +140,11 @@ fn client(fields: &Fields, context: &Context, diagnostics: &mut Diagnostics) -> 
     // An unreadable `process` has been reported, and must not be reported as missing too.
     let is_unreadable = process.is_none() && fields.value("process").is_some();
     let shares_token = fields.boolean("shares_token", diagnostics).unwrap_or(default.shares_token) && !is_unreadable;
-    let mut reaction = |key, default| fields.one_of(key, &REACTIONS, diagnostics).unwrap_or(default);
-
-    let on_lock_lost = reaction("on_lock_lost", default.on_lock_lost);
-    let on_write_rejected = reaction("on_write_rejected", default.on_write_rejected);
-    let on_resource_timeout = reaction("on_resource_timeout", default.on_resource_timeout);
+    let on_lock_lost = fields.one_of("on_lock_lost", &REACTIONS, diagnostics).unwrap_or(default.on_lock_lost);
+    let on_write_rejected =
+        fields.one_of("on_write_rejected", &WRITE_REACTIONS, diagnostics).unwrap_or(default.on_write_rejected);
+    let on_resource_timeout =
+        fields.one_of("on_resource_timeout", &REACTIONS, diagnostics).unwrap_or(default.on_resource_timeout);
     let write_attempts = limits::WRITE_ATTEMPTS.read(fields, diagnostics).map(|write_attempts| write_attempts as u32);
     let starts = Time::START + limits::STARTS.read(fields, diagnostics).unwrap_or_default();
     let wait = if fields.value("wait").is_some() {

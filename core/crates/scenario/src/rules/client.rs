@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 
-use locklab_application::Reaction;
 use locklab_history::ResourceKind;
 use locklab_i18n::tr;
 
@@ -64,7 +63,7 @@ pub(crate) fn settings(client: &ClientSettings, states_amount: bool, resources: 
     if states_amount && resources.iter().all(|resource| resource.kind != ResourceKind::Ledger) {
         problems.push(steps::amount_without_ledger());
     }
-    if client.write_attempts.is_some() && client.on_write_rejected != Reaction::Retry {
+    if client.write_attempts.is_some() && !client.on_write_rejected.is_retry() {
         let problem = Problem::at_key("write_attempts", tr!("`write_attempts` has no effect without retries"));
         problems.push(problem.hint(tr!("set `on_write_rejected = \"retry\"`")));
     }

@@ -9,7 +9,7 @@ use locklab_locks::LockSpec;
 
 use super::error::{InvalidScenario, Section};
 use crate::config::{Place, Problem, excerpt};
-use crate::parse::client::REACTIONS;
+use crate::parse::client::{ACQUIRE_REACTIONS, REACTIONS, WRITE_REACTIONS};
 use crate::rules::expect::ANY_CLIENT;
 use crate::{ClientSettings, LockSettings, Scenario, rules};
 
@@ -45,14 +45,16 @@ pub(super) fn machine(scenario: &Scenario, machine: Machine) -> Option<Problem> 
     }
 }
 
-/// Checks the reactions to everything but a failed acquire, which may have any.
+/// Checks that each reaction is one that its key allows.
 pub(super) fn reactions(client: &ClientSettings) -> Option<Problem> {
     let reactions = [
-        ("on_lock_lost", client.on_lock_lost),
-        ("on_write_rejected", client.on_write_rejected),
-        ("on_resource_timeout", client.on_resource_timeout),
+        ("on_acquire_failure", client.on_acquire_failure, &ACQUIRE_REACTIONS[..]),
+        ("on_lock_lost", client.on_lock_lost, &REACTIONS[..]),
+        ("on_write_rejected", client.on_write_rejected, &WRITE_REACTIONS[..]),
+        ("on_resource_timeout", client.on_resource_timeout, &REACTIONS[..]),
     ];
-    let (key, _) = reactions.into_iter().find(|(_, given)| REACTIONS.iter().all(|(_, known)| known != given))?;
+    let (key, ..) =
+        reactions.into_iter().find(|(_, given, allowed)| allowed.iter().all(|(_, known)| known != given))?;
     Some(Problem::at_value(key, tr!("`{key}` cannot have this value", key)))
 }
 

@@ -6,7 +6,7 @@ use locklab_history::{CellId, ClientStep};
 
 use super::lock::{KeySyntax, time_limit};
 use super::table::{Table, ToToml, keyword};
-use crate::parse::client::ACQUIRE_REACTIONS;
+use crate::parse::client::{ACQUIRE_REACTIONS, WRITE_REACTIONS};
 use crate::parse::steps::MODES;
 use crate::{ClientSettings, Scenario};
 
@@ -40,17 +40,13 @@ fn add_settings(table: &mut Table, client: &ClientSettings, scenario: &Scenario,
     add_steps(table, client, scenario, keys);
     table.add_with_default("skip_if_done", client.skip_if_done, default.skip_if_done);
     table.add_with_default("wait", time_limit(client.wait), time_limit(default.wait));
-    // `ACQUIRE_REACTIONS` has the keyword of every reaction, so it also serves the other keys.
-    table.add_keyword("on_acquire_failure", &ACQUIRE_REACTIONS, client.on_acquire_failure, default.on_acquire_failure);
-    table.add_keyword("on_lock_lost", &ACQUIRE_REACTIONS, client.on_lock_lost, default.on_lock_lost);
-    table.add_keyword("on_write_rejected", &ACQUIRE_REACTIONS, client.on_write_rejected, default.on_write_rejected);
+    // Write even a reaction that its key does not allow, so that the parser can reject it.
+    let reactions = [ACQUIRE_REACTIONS, WRITE_REACTIONS].concat();
+    table.add_keyword("on_acquire_failure", &reactions, client.on_acquire_failure, default.on_acquire_failure);
+    table.add_keyword("on_lock_lost", &reactions, client.on_lock_lost, default.on_lock_lost);
+    table.add_keyword("on_write_rejected", &reactions, client.on_write_rejected, default.on_write_rejected);
     table.add_some("write_attempts", client.write_attempts);
-    table.add_keyword(
-        "on_resource_timeout",
-        &ACQUIRE_REACTIONS,
-        client.on_resource_timeout,
-        default.on_resource_timeout,
-    );
+    table.add_keyword("on_resource_timeout", &reactions, client.on_resource_timeout, default.on_resource_timeout);
     if let Some(Redelivery { after, deliveries }) = client.redelivery {
         table.add("redeliver_after", after);
         table.add_with_default("deliveries", deliveries, Redelivery::DEFAULT_DELIVERIES);
