@@ -57,6 +57,6 @@ pub fn without_fault(text: &str, number: usize) -> Result<String, TomlError> {
 pub fn fault_table_number(text: &str, fault: usize) -> Option<usize> {
     let document: DocumentMut = text.parse().ok()?;
     let fault_count = |table: &Item| table.get("from").and_then(Item::as_array).map_or(1, Array::len);
-    let tables = super::set::elements(&document, "fault").zip(1..);
+    let tables = super::stated::elements(&document, "fault").zip(1..);
     tables.flat_map(|(table, number)| std::iter::repeat_n(number, fault_count(table))).nth(fault.checked_sub(1)?)
 }

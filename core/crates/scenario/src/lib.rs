@@ -22,6 +22,7 @@ mod rewrite;
 mod rules;
 mod server_names;
 mod set;
+mod set_error;
 mod settings;
 mod shorthand;
 mod stated;
@@ -45,7 +46,8 @@ pub use milestone::Milestone;
 pub use parse::{decode, fault_keys, file_keys, json_schema};
 pub use replication::{FailoverMode, MAX_SHARDS, Replication};
 pub use rules::limits::MAX_CLIENTS;
-pub use set::{SetError, set};
+pub use set::set;
+pub use set_error::SetError;
 pub use settings::{
     ClientSettings, ConnectionSettings, DatabaseSettings, DuplicateCost, LinkSettings, LockSettings, Memory,
     NetworkSettings, Persistence, ResourceSettings, ServerSettings, ThirdPartySettings, Topology,

@@ -1,17 +1,10 @@
 //! Applies `--set KEY=VALUE` overrides to a scenario's source.
 
-use locklab_i18n::{Language, Text, did_you_mean, nearest, tr};
+use locklab_i18n::{Text, did_you_mean, nearest, tr};
 use toml_edit::{DocumentMut, Item, Table, TableLike, Value};
 
-/// An error from applying an override.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{}", message.in_language(Language::English))]
-pub struct SetError {
-    /// The error message.
-    pub message: Text,
-    /// A suggested fix.
-    pub hint: Option<Text>,
-}
+use crate::set_error::SetError;
+use crate::stated::{client_names, elements};
 
 /// The tables that a key can begin with.
 const TABLES: [&str; 7] = ["lock", "servers", "resource", "third_party", "network", "clocks", "expect"];
@@ -176,12 +169,6 @@ fn table_entry<'d>(document: &'d mut Table, name: &str, key: &str) -> Result<&'d
     document.entry(name).or_insert(Item::Table(Table::new())).as_table_like_mut().ok_or_else(|| unknown_key(key, []))
 }
 
-pub(super) fn client_names(document: &DocumentMut) -> Vec<String> {
-    elements(document, "client")
-        .map(|client| client.get("name").and_then(Item::as_str).unwrap_or("").to_owned())
-        .collect()
-}
-
 fn fault<'d>(document: &'d mut DocumentMut, key: &str, number: &str) -> Result<&'d mut dyn TableLike, SetError> {
     let count = elements(document, "fault").count();
     let index = number.parse::<usize>().ok().and_then(|number| number.checked_sub(1));
@@ -199,11 +186,6 @@ fn fault<'d>(document: &'d mut DocumentMut, key: &str, number: &str) -> Result<&
             }),
         }),
     }
-}
-
-/// Iterates over an array that is written either as `[[name]]` tables or inline.
-pub(super) fn elements<'d>(document: &'d DocumentMut, name: &str) -> impl Iterator<Item = &'d Item> {
-    (0_usize..).map_while(move |index| document.get(name)?.get(index))
 }
 
 fn table_at<'d>(document: &'d mut DocumentMut, name: &str, index: usize) -> Option<&'d mut dyn TableLike> {

@@ -5,7 +5,7 @@ use locklab_i18n::tr;
 use toml_edit::{Array, DocumentMut, Item};
 
 use crate::parse::table_of_key;
-use crate::set::{client_names, elements};
+use crate::stated::{client_names, elements};
 use crate::{FaultType, SetError};
 
 /// Returns the full keys with their values. The key of a lock parameter, and any other key, stands for itself.
