@@ -165,7 +165,7 @@ impl System {
         self.scenario
             .clients
             .iter_mut()
-            .filter(|client| client.steps.iter().any(|step| step.is_write()))
+            .filter(|client| client.steps.iter().any(|step| step.is_effect()))
             .for_each(edit);
     }
 

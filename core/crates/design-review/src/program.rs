@@ -81,7 +81,7 @@ fn lock_before_read(client: &mut ClientSettings) -> Option<()> {
 /// Gives the client the lock of the first client that takes one and updates the same data.
 pub(super) fn share_lock(client: &mut ClientSettings, scenario: &Scenario) -> Option<()> {
     let updates = |client: &ClientSettings, cell| {
-        client.steps.iter().any(|step| step.is_write() && step.cell(client.cell) == Some(cell))
+        client.steps.iter().any(|step| step.is_effect() && step.cell(client.cell) == Some(cell))
     };
     let mut lockers = scenario.clients.iter().filter(|other| other.steps.iter().any(is_lock));
     let first = lockers.find(|other| client.cells().any(|cell| updates(client, cell) && updates(other, cell)))?;
@@ -135,9 +135,9 @@ pub(super) fn look_again(client: &mut ClientSettings, scenario: &Scenario) -> Op
     let (job, own) = (job_of(client, scenario)?, client.cell);
     let cell = (job != own || scenario.resources.len() > 1).then_some(job);
     let steps = &mut client.steps;
-    let first_effect = steps.iter().position(|step| step.is_write())?;
-    if !steps.iter().any(|step| step.is_write() && step.cell(own) == Some(job)) {
-        let last_effect = steps.iter().rposition(|step| step.is_write())?;
+    let first_effect = steps.iter().position(|step| step.is_effect())?;
+    if !steps.iter().any(|step| step.is_effect() && step.cell(own) == Some(job)) {
+        let last_effect = steps.iter().rposition(|step| step.is_effect())?;
         steps.insert(last_effect + 1, ClientStep::Write { cell, amount: None });
     }
     let entry = steps[..first_effect].iter().rposition(is_lock).map_or(0, |lock| lock + 1);
@@ -151,7 +151,7 @@ pub(super) fn look_again(client: &mut ClientSettings, scenario: &Scenario) -> Op
 /// Puts the client's updates of the database into a transaction, if there are several and it has none.
 pub(super) fn add_transaction(client: &mut ClientSettings, scenario: &Scenario) {
     let steps = client.steps.iter().enumerate();
-    let updates = steps.filter(|(_, step)| step.is_write() && is_in_database(client, **step, scenario));
+    let updates = steps.filter(|(_, step)| step.is_effect() && is_in_database(client, **step, scenario));
     if let [first, .., last] = updates.map(|(index, _)| index).collect::<Vec<_>>()[..]
         && !client.steps.contains(&ClientStep::Begin)
     {
@@ -197,7 +197,7 @@ pub(super) fn is_lock(step: &ClientStep) -> bool {
 }
 
 fn is_update(step: &ClientStep) -> bool {
-    step.is_write() && *step != ClientStep::Call
+    step.is_effect() && *step != ClientStep::Call
 }
 
 fn is_in_database(client: &ClientSettings, step: ClientStep, scenario: &Scenario) -> bool {

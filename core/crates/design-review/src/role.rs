@@ -103,7 +103,7 @@ impl Role {
     }
 
     pub fn has_effects(&self) -> bool {
-        self.client.steps.iter().any(|step| step.is_write())
+        self.client.steps.iter().any(|step| step.is_effect())
     }
 
     fn shares_cell_with(&self, other: &Role) -> bool {

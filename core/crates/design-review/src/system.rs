@@ -119,7 +119,7 @@ impl System {
 
 /// Returns a client's `write`, `atomic` and `call` steps.
 pub(super) fn effect_steps(client: &ClientSettings) -> Vec<ClientStep> {
-    client.steps.iter().copied().filter(|step| step.is_write()).collect()
+    client.steps.iter().copied().filter(|step| step.is_effect()).collect()
 }
 
 /// Returns whether a client sends a request again although it may have been applied.

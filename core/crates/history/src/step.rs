@@ -102,8 +102,8 @@ impl ClientStep {
         (*steps == ClientStep::read_modify_write(work)).then_some(work)
     }
 
-    /// Returns whether the step has an effect on the resource.
-    pub fn is_write(self) -> bool {
+    /// Returns whether the step updates a cell or calls the third party.
+    pub fn is_effect(self) -> bool {
         matches!(self, ClientStep::Write { .. } | ClientStep::Atomic { .. } | ClientStep::Call)
     }
 

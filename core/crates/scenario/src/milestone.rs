@@ -182,7 +182,7 @@ impl Milestone {
             | Milestone::Lost => any(|step| matches!(step, ClientStep::Lock { .. })),
             Milestone::OwnershipChecked => any(|step| matches!(step, ClientStep::Check { .. })),
             Milestone::BeforeRead | Milestone::Read => any(|step| matches!(step, ClientStep::Read { .. })),
-            Milestone::BeforeWrite | Milestone::WriteSent | Milestone::Wrote => any(|step| step.is_write()),
+            Milestone::BeforeWrite | Milestone::WriteSent | Milestone::Wrote => any(|step| step.is_effect()),
             Milestone::BeforeCall | Milestone::CallSent | Milestone::Called => steps.contains(&ClientStep::Call),
             Milestone::BeforeBegin
             | Milestone::Began

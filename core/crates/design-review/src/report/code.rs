@@ -212,7 +212,7 @@ fn call_answers(design: &System) -> Text {
 }
 
 fn on_refusal(earlier: &[ClientStep]) -> Text {
-    if earlier.iter().any(|step| step.is_write()) {
+    if earlier.iter().any(|step| step.is_effect()) {
         tr!("A refusal, such as a declined card, is not modelled. After one, undo the earlier steps, only once.")
     } else {
         Text::default()
