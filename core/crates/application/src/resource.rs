@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use locklab_history::time::{LocalTime, add_span};
-use locklab_history::{Access, CellId, ClientStep, EffectId, Guard, OperationId};
+use locklab_history::{Access, CellId, ClientStep, EffectId, OperationId};
 use locklab_locks::{LockClient, LockRequestId};
 use locklab_resource::{KeyUse, ResourceRequest, is_sold_out, next_value};
 
@@ -77,7 +77,7 @@ impl<L: LockClient> Worker<L> {
             base: base.cloned(),
             value,
             amount,
-            now_ms: if spec.guard == Guard::Timestamp { now.wall_millis() } else { 0 },
+            now_ms: if spec.guard.uses_clock() { now.wall_millis() } else { 0 },
             for_update: access == Access::Read
                 && matches!(self.current_step(), ClientStep::Read { for_update: true, .. }),
             in_transaction: self.is_in_transaction(request),
