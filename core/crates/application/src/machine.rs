@@ -1,6 +1,6 @@
 //! The worker's inputs and outputs.
 //!
-//! [`Worker::handle`] passes each input to the lock client or the step that waits for it. [`Worker::poll`] takes outputs
+//! [`Worker::handle`] passes an input to the lock client or the step that waits for it. [`Worker::poll`] takes outputs
 //! from three sources, each only when those before it have none: the queue, the lock clients, and the next step. So a
 //! history has `Acquired` and `Entered` before the step that follows `lock`.
 

@@ -1,6 +1,6 @@
 //! What the retry of a rejected request does. The worker carries out a [`Retry`], and reports describe the same value.
 //!
-//! A retry goes back to the last read of the cell, and must arrive there as it did the first time. A *scope* is a `lock`
+//! A retry goes back to the last read of the cell, and arrives there as it did the first time. A *scope* is a `lock`
 //! with its `unlock`, or a `begin` with its `commit`.
 //!
 //! 1. A scope that has opened since, and is still open, is undone: by a rollback, or by an unlock.

@@ -1,6 +1,6 @@
 //! Follows a worker's database transaction.
 //!
-//! Usually `begin` and `commit` delimit it. But a lock such as `SELECT … FOR UPDATE` is itself a transaction on the same
+//! Usually `begin` and `commit` delimit it. A lock such as `SELECT … FOR UPDATE` is itself a transaction on the same
 //! connection, the *lock transaction*. In `lock, write, unlock` it is then the `unlock` that commits the write, and in
 //! `lock, begin, write, commit, unlock` it is the `commit` that releases the lock.
 

@@ -29,7 +29,7 @@ impl Turn {
 /// Hands out the numbers for [`Turn::entry`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum EntryCounter {
-    /// No client replaces a value, so the order is irrelevant. All entries are 0, which lets a search merge more states.
+    /// No client replaces a value, so the order is irrelevant. All entries are 0, and a search merges more states.
     Off,
     On {
         last: u32,

@@ -77,7 +77,7 @@ pub(crate) fn settings(client: &ClientSettings, states_amount: bool, resources: 
     problems
 }
 
-/// Checks that there is a job if the client needs one, and that it uses no second one: an operation is a run of one job.
+/// Checks that there is a job if the client needs one, and no second one: an operation is a run of one job.
 pub(crate) fn job(client: &ClientSettings, resources: &[ResourceSettings]) -> Option<Problem> {
     if client.skip_if_done && resources.iter().all(|resource| resource.kind != ResourceKind::Job) {
         let problem = Problem::at_key("skip_if_done", tr!("`skip_if_done` requires a job resource"));

@@ -1,6 +1,6 @@
 //! Rule 3: after every command, a lease has an end, close to the one requested.
 //!
-//! A [`Term`](locklab_history::Term) is one expiry that a lease was given, by its grant or by a later change. With a TTL
+//! A [`Term`](locklab_history::Term) is one expiry that a lease was given, by its grant or a later change. With a TTL
 //! of 10 s, these are the ways to get it wrong:
 //!
 //! | Commands | The expiry is | Module |
