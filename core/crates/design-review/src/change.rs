@@ -228,7 +228,7 @@ impl System {
             scenario.lock.ttl = lock.nearest_ttl(old.ttl());
         }
         for resource in &mut scenario.resources {
-            if resource.guard == Some(Guard::Fencing) && !lock.guarantees.fencing {
+            if resource.guard.is_some_and(Guard::checks_tokens) && !lock.guarantees.fencing {
                 Protection::NOTHING.configure(resource);
             }
         }
