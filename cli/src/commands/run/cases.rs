@@ -75,11 +75,15 @@ fn review_command(source: &ScenarioSource, selection: &Selection, args: &RunArgs
     let locks: Vec<String> = selection.locks.iter().map(ToString::to_string).collect();
     match &locks[..] {
         // In a review, `--lock` only names alternatives.
-        [only] if locklab_core::locks::lookup(only).is_some() => {
-            words.extend(["--set".to_owned(), format!("lock.kind={only}")])
-        }
+        [only] if can_be_own_lock(only, source) => words.extend(["--set".to_owned(), format!("lock.kind={only}")]),
         _ => words.extend(locks.into_iter().flat_map(|lock| ["--lock".to_owned(), lock])),
     }
     words.extend(args.scenario.settings().into_iter().flat_map(|setting| ["--set".to_owned(), setting]));
     command_line(&words)
+}
+
+/// Returns whether `lock` is built in, and has every server that the file names.
+fn can_be_own_lock(lock: &str, source: &ScenarioSource) -> bool {
+    let kind = Override { key: "lock.kind".to_owned(), value: lock.to_owned() };
+    locklab_core::locks::lookup(lock).is_some() && LoadedScenario::new(source, vec![kind], &[lock]).is_ok()
 }

@@ -231,3 +231,14 @@ fn a_hint_that_leads_to_running_a_file_says_so() {
     folder.assert_hints("trace sent/scenario.toml", "shell commands");
     folder.assert_hints("review a;b.py", "python3 'a;b.py'");
 }
+
+#[test]
+fn the_suggested_review_keeps_a_lock_whose_server_the_file_names() {
+    let scenario = "title = 'Slow Redis'\nlock.kind = 'token-lua'\nfault = [{ slow = 'redis', by = '1s', at = '0s' }]\n\
+        client = [{ name = 'A', work = '1s' }, { name = 'B', work = '1s' }]";
+    let folder = tempfile::tempdir().unwrap();
+    std::fs::write(folder.path().join("slow.toml"), scenario).unwrap();
+    let output = super::command(&["run", "slow.toml", "--lock", "etcd"]).current_dir(&folder).output().unwrap();
+    let report = String::from_utf8(output.stdout).unwrap();
+    assert!(report.contains("review slow.toml --lock etcd"), "{report}");
+}
