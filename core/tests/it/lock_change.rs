@@ -36,6 +36,26 @@ fn a_run_and_a_review_make_the_same_of_a_failover() {
 }
 
 #[test]
+fn stating_the_default_server_changes_no_adaptation() {
+    let faults = "fault = [{ partition = 'A', from = 'redis', at = '500ms' }, { crash = 'redis', at = '1s' }]";
+    for lock in ["redlock", "etcd"] {
+        let [implied, stated] = ["", "servers.redis = 'single'"].map(|servers| {
+            let (loaded, lock) = spec(lock, &[servers, faults]).load().unwrap();
+            loaded.adapted_to(&lock).scenario
+        });
+        assert_eq!(implied, stated, "{lock}");
+    }
+}
+
+#[test]
+fn a_fault_that_names_a_server_of_the_selected_lock_stays_there() {
+    let faults = "fault = [{ partition = 'A', from = 'node-1', at = '500ms' }, { crash = 'node-3', at = '1s' }]";
+    let (loaded, lock) = spec("redlock", &[faults]).load().unwrap();
+    let adapted = loaded.adapted_to(&lock);
+    assert_eq!((adapted.scenario.faults, adapted.adaptations), (loaded.scenario.faults, Vec::new()));
+}
+
+#[test]
 fn a_dropped_fault_prevents_a_pass_and_the_others_keep_their_numbers() {
     let faults = "fault = [{ crash = 'replica-1', at = '0s' }, { partition = 'A', from = 'redis', at = '500ms', for = '1ms' }, \
         { pause = 'A', at = 'A.acquired #9', for = '1s' }]";

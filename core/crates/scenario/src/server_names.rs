@@ -14,17 +14,21 @@ use crate::Topology;
 pub(crate) type ServerNames = Vec<(Arc<str>, NodeId)>;
 
 /// Returns the servers that can be named: the `stated` ones of `[servers]`, or else those that the scenario's `own`
-/// lock requires. If other locks are `selected` to run, the servers that all of them require can be named too.
-pub(crate) fn available(stated: Option<&Topology>, own: Option<&LockSpec>, selected: &[&str]) -> ServerNames {
+/// lock requires.
+pub(crate) fn available(stated: Option<&Topology>, own: Option<&LockSpec>) -> ServerNames {
     if let Some(topology) = stated {
         return numbered(topology);
     }
     // An invalid lock has been reported, and errors about its servers would only distract.
     let Some(own) = own else { return reserved(None) };
-    let selected = selected.iter().map(|name| locklab_locks::lookup(name).unwrap_or(own));
-    let mut names = numbered(&Topology::default_for(own));
-    names.extend(intersection(selected.map(|lock| numbered(&Topology::default_for(lock)))));
-    names
+    numbered(&Topology::default_for(own))
+}
+
+/// Returns the servers of the built-in locks that are `selected` to run, if they all require the same.
+pub(crate) fn required_by(selected: &[&str]) -> Option<Topology> {
+    let mut required = selected.iter().map(|name| locklab_locks::lookup(name).map(Topology::default_for));
+    let first = required.next()??;
+    required.all(|other| other.as_ref() == Some(&first)).then_some(first)
 }
 
 /// Returns the names that no client can have. Without `stated` servers, these are the servers of any lock.
@@ -41,14 +45,6 @@ pub(crate) fn reserved(stated: Option<&Topology>) -> ServerNames {
         Some(topology) => numbered(topology),
         None => DEFAULTS.iter().flat_map(numbered).collect(),
     }
-}
-
-fn intersection(mut servers_by_lock: impl Iterator<Item = ServerNames>) -> ServerNames {
-    let mut common = servers_by_lock.next().unwrap_or_default();
-    for servers in servers_by_lock {
-        common.retain(|server| servers.contains(server));
-    }
-    common
 }
 
 fn numbered(topology: &Topology) -> ServerNames {

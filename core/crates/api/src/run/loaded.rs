@@ -78,7 +78,8 @@ impl LoadedScenario {
         // Apply the overrides to the source text, and check that they really produce `changed`.
         if self.source.is_file()
             && let Ok(derived) = LoadedScenario::new(&self.source, overrides, &[&lock.name])
-            && derived.adapted_to(lock).scenario == changed
+            && with_stated_servers(derived.adapted_to(lock).scenario, lock)
+                == with_stated_servers(changed.clone(), lock)
         {
             return derived;
         }
@@ -247,6 +248,12 @@ impl From<Scenario> for LoadedScenario {
         let source = ScenarioSource::from(&scenario);
         LoadedScenario { scenario, edited: None, source, overrides: Vec::new() }
     }
+}
+
+/// Makes two scenarios equal that differ only in whether they state the servers that `lock` uses anyway.
+fn with_stated_servers(mut scenario: Scenario, lock: &LockSpec) -> Scenario {
+    scenario.servers.topology = Some(scenario.topology_for(lock));
+    scenario
 }
 
 /// Compares a run with its expectation, if it has one.

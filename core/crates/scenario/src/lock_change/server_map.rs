@@ -23,39 +23,24 @@ pub(super) struct ServerMap {
     pub source: Topology,
     /// The new servers, or `None` if there is no lock.
     pub target: Option<Topology>,
-    pub matching: Matching,
+    /// The old server that becomes the first of the new ones.
+    primary: NodeId,
 }
 
-/// How old servers are matched with new ones.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Matching {
-    /// By the table in the module documentation. `primary` becomes the first of the new servers.
-    ByRole { primary: NodeId },
-    /// The first stays the first, and so on. A scenario that states no servers may already mean those of the new lock,
-    /// as the runs of `locklab compare` do, so its faults must stay what they are.
-    ByPosition,
-}
-
-impl Matching {
+impl ServerMap {
     /// Takes as primary the master of the lock's key or, among independent nodes, the first one that a fault names.
-    pub fn by_role(scenario: &Scenario, source: &Topology) -> Matching {
+    pub fn new(scenario: &Scenario, source: Topology, target: Option<Topology>) -> ServerMap {
         let primary = match source {
             Topology::Independent { .. } => {
                 scenario.faults.iter().flat_map(|fault| nodes(fault.kind.machines())).next()
             }
             _ => scenario.lock.keys.first().map(|key| source.slot_master(hash_slot(key.as_bytes()))),
         };
-        Matching::ByRole { primary: primary.unwrap_or(NodeId(0)) }
+        ServerMap { source, target, primary: primary.unwrap_or(NodeId(0)) }
     }
-}
 
-impl ServerMap {
     pub fn node(&self, node: NodeId) -> Option<NodeId> {
-        let target = self.target.as_ref()?;
-        match self.matching {
-            Matching::ByRole { primary } => (node == primary).then_some(NodeId(0)),
-            Matching::ByPosition => (usize::from(node.0) < target.names().len()).then_some(node),
-        }
+        (self.target.is_some() && node == self.primary).then_some(NodeId(0))
     }
 
     pub fn machine(&self, machine: Machine) -> Option<Machine> {
@@ -82,16 +67,13 @@ impl ServerMap {
         if let Trigger::Executed { node, .. } = &mut at.trigger {
             *node = self.node(*node)?;
         }
-        let kinds = match self.matching {
-            Matching::ByRole { primary } => self.kinds(&fault.kind, primary)?,
-            Matching::ByPosition => self.is_possible(&fault.kind).then(|| vec![fault.kind.clone()])?,
-        };
+        let kinds = self.kinds(&fault.kind)?;
         Some(kinds.into_iter().map(|kind| Fault { kind, at: at.clone() }).collect())
     }
 
     /// Says what [`ServerMap::fault`] makes of a fault that has an equivalent.
     pub fn change(&self, kind: &FaultKind) -> FaultChange {
-        let elects = self.matching != Matching::ByPosition && self.target.as_ref().is_some_and(Topology::is_consensus);
+        let elects = self.target.as_ref().is_some_and(Topology::is_consensus);
         match kind {
             FaultKind::Failover { .. } | FaultKind::Down { .. } if elects => FaultChange::Election,
             FaultKind::Failover { .. } => FaultChange::Crash,
@@ -103,14 +85,8 @@ impl ServerMap {
         self.target.as_ref().is_some_and(Topology::is_redis)
     }
 
-    /// Returns whether the new servers can suffer the fault as it is.
-    fn is_possible(&self, kind: &FaultKind) -> bool {
-        let is_supported = self.is_target_redis() || !kind.fault_type().requires_redis();
-        is_supported && nodes(kind.machines()).all(|node| self.node(node).is_some())
-    }
-
     /// Translates a fault by the table in the module documentation. Only a partition can become several faults.
-    fn kinds(&self, kind: &FaultKind, primary: NodeId) -> Option<Vec<FaultKind>> {
+    fn kinds(&self, kind: &FaultKind) -> Option<Vec<FaultKind>> {
         let mut kind = kind.clone();
         let is_redis = self.is_target_redis();
         match &mut kind {
@@ -121,7 +97,7 @@ impl ServerMap {
             | FaultKind::Reset { node: None, .. } => {}
             FaultKind::Promote { .. } => return None,
             FaultKind::Failover { .. } => {
-                return self.kinds(&FaultKind::Down { node: primary, restart: None, data_kept: None }, primary);
+                return self.kinds(&FaultKind::Down { node: self.primary, restart: None, data_kept: None });
             }
             FaultKind::Down { node, restart, data_kept } => {
                 *node = self.node(*node)?;

@@ -8,18 +8,18 @@ use locklab_history::wire::NodeId;
 use locklab_locks::{LockSpec, ServerRequirement};
 
 use super::adaptation::Adaptation;
-use super::server_map::{Matching, ServerMap, nodes};
+use super::server_map::{ServerMap, nodes};
 use crate::{Fault, ResourceStore, Scenario, ServerSettings, Topology, Trigger};
 
 /// Replaces the servers only if `lock` cannot run on them, and keeps every setting that the new ones have too.
 pub(super) fn keep_stated(scenario: &mut Scenario, lock: &LockSpec) -> Vec<Adaptation> {
     let is_own_lock = scenario.lock.kind == lock.name;
-    let (source, matching) = match &scenario.servers.topology {
+    let source = match &scenario.servers.topology {
         // A fault on a node that the file's own lock does not use is a mistake, which planning the run reports.
         Some(stated @ Topology::Independent { .. }) if is_own_lock && stated.can_host(lock) => return Vec::new(),
-        Some(stated) => (stated.clone(), Matching::by_role(scenario, stated)),
+        Some(stated) => stated.clone(),
         None if is_own_lock => return Vec::new(),
-        None => (Topology::default_for(scenario.lock.spec().as_ref().unwrap_or(lock)), Matching::ByPosition),
+        None => Topology::default_for(scenario.lock.spec().as_ref().unwrap_or(lock)),
     };
     let target = scenario.topology_for(lock);
     if target == source {
@@ -34,7 +34,10 @@ pub(super) fn keep_stated(scenario: &mut Scenario, lock: &LockSpec) -> Vec<Adapt
     if target.is_redis() {
         (servers.persistence, servers.version, servers.memory) = (old.persistence, old.version, old.memory);
     }
-    replace(scenario, servers, &ServerMap { source, target: Some(target), matching })
+    // One node of a quorum can stand in for a single Redis with data, but not for one with replicas.
+    let has_redis_for_data = target.is_one_redis() || (target.is_redis() && source == Topology::Single);
+    let map = ServerMap::new(scenario, source, Some(target));
+    replace(scenario, servers, &map, has_redis_for_data)
 }
 
 /// Gives `lock` its default servers, unless those in use are a usual deployment for it.
@@ -55,19 +58,25 @@ pub(super) fn use_usual(scenario: &mut Scenario, lock: &LockSpec) -> Vec<Adaptat
         return Vec::from_iter(must_move_data.then(|| separate_data(scenario)));
     }
     let target = (!lock.is_no_op()).then(|| Topology::default_for(lock));
-    let map = ServerMap { matching: Matching::by_role(scenario, &source), source, target };
+    let has_redis_for_data = target.as_ref().is_some_and(Topology::is_one_redis);
+    let map = ServerMap::new(scenario, source, target);
     let mut servers = ServerSettings::default();
     if map.source.is_redis() && map.is_target_redis() {
         servers.persistence = scenario.servers.persistence;
     }
-    replace(scenario, servers, &map)
+    replace(scenario, servers, &map, has_redis_for_data)
 }
 
-fn replace(scenario: &mut Scenario, servers: ServerSettings, map: &ServerMap) -> Vec<Adaptation> {
+fn replace(
+    scenario: &mut Scenario,
+    servers: ServerSettings,
+    map: &ServerMap,
+    has_redis_for_data: bool,
+) -> Vec<Adaptation> {
     let (from, to) = (names(Some(&map.source)), names(map.target.as_ref()));
     let mut adaptations = vec![Adaptation::ServersReplaced { from, to }];
     scenario.servers = ServerSettings { clocks: std::mem::take(&mut scenario.servers.clocks), ..servers };
-    if leaves_data_behind(scenario, map) {
+    if leaves_data_behind(scenario, map, has_redis_for_data) {
         adaptations.push(separate_data(scenario));
     }
     adaptations.extend(move_faults(scenario, map));
@@ -76,11 +85,7 @@ fn replace(scenario: &mut Scenario, servers: ServerSettings, map: &ServerMap) ->
 }
 
 /// Returns whether the old servers store data that the new ones cannot.
-fn leaves_data_behind(scenario: &Scenario, map: &ServerMap) -> bool {
-    let has_redis_for_data = match map.matching {
-        Matching::ByRole { .. } => map.target.as_ref().is_some_and(Topology::is_one_redis),
-        Matching::ByPosition => map.is_target_redis(),
-    };
+fn leaves_data_behind(scenario: &Scenario, map: &ServerMap, has_redis_for_data: bool) -> bool {
     let leaves_database = map.source == Topology::Database && map.target != Some(Topology::Database);
     (scenario.stores_in(ResourceStore::Redis) && !has_redis_for_data)
         || (scenario.stores_in(ResourceStore::Database) && leaves_database)

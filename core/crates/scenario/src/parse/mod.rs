@@ -125,6 +125,9 @@ impl Scenario {
     /// Like [`Scenario::parse`], but validates the lock parameters for the `selected` locks. If that list is empty,
     /// it validates them for the locks that the file names.
     ///
+    /// A file without `[servers]` may name those of the selected locks instead of its own lock's, as a replay code of
+    /// `locklab compare` does. The scenario then states them, so that its faults are not adapted a second time.
+    ///
     /// # Errors
     /// See [`Scenario::parse`].
     pub fn parse_for(name: &str, text: &str, selected: &[&str]) -> Result<Scenario, FileErrors> {
@@ -157,11 +160,14 @@ impl Scenario {
         if !diagnostics.is_empty() {
             return Err(diagnostics.into_errors(name));
         }
-        let scenario = scenario(name, document.get_ref(), selected, &mut diagnostics);
-        match scenario {
-            Some(scenario) if diagnostics.is_empty() => Ok(scenario),
-            _ => Err(diagnostics.into_errors(name)),
+        if let Some(scenario) = scenario(name, document.get_ref(), selected, None, &mut diagnostics) {
+            return Ok(scenario);
         }
+        server_names::required_by(selected)
+            .and_then(|servers| {
+                scenario(name, document.get_ref(), selected, Some(servers), &mut Diagnostics::new(text))
+            })
+            .ok_or_else(|| diagnostics.into_errors(name))
     }
 }
 
@@ -180,7 +186,14 @@ pub fn decode<'b>(name: &str, bytes: &'b [u8]) -> Result<&'b str, FileErrors> {
     })
 }
 
-fn scenario(name: &str, document: &DeTable, selected: &[&str], diagnostics: &mut Diagnostics) -> Option<Scenario> {
+/// Returns `None` if there are errors. Without `[servers]`, names refer to the `assumed` servers, or else the lock's.
+fn scenario(
+    name: &str,
+    document: &DeTable,
+    selected: &[&str],
+    assumed: Option<Topology>,
+    diagnostics: &mut Diagnostics,
+) -> Option<Scenario> {
     let root = Fields::new(document, 0..0, "", &key_names(KEYS), diagnostics);
     root.required("title", "title = \"A pause outlives the lease\"", diagnostics);
     let title = root.text("title", diagnostics);
@@ -199,7 +212,8 @@ fn scenario(name: &str, document: &DeTable, selected: &[&str], diagnostics: &mut
     let resources = resource::resources(&root, servers.topology.as_ref(), diagnostics);
     let third_party = resource::third_party(&root, diagnostics);
     let lock = lock(&root, &resources, diagnostics);
-    let (clients, names) = clients(&root, lock.as_ref(), &resources, servers.topology.as_ref(), selected, diagnostics);
+    let topology = servers.topology.clone().or(assumed);
+    let (clients, names) = clients(&root, lock.as_ref(), &resources, topology.as_ref(), diagnostics);
     let network = network::network(network_table, &names, diagnostics);
     if let Some(value) = root.value("clocks")
         && let Some(table) = table(value, diagnostics)
@@ -217,7 +231,8 @@ fn scenario(name: &str, document: &DeTable, selected: &[&str], diagnostics: &mut
         ignored::keys(&root, servers.topology.as_ref(), &specs, diagnostics);
         ignored::mistyped_commands(&root, servers.topology.as_ref(), &lock.spec, diagnostics);
     }
-    Some(Scenario {
+    servers.topology = topology;
+    let scenario = Scenario {
         name: Arc::from(name),
         title: title?,
         question,
@@ -236,7 +251,8 @@ fn scenario(name: &str, document: &DeTable, selected: &[&str], diagnostics: &mut
         network,
         faults,
         expectations,
-    })
+    };
+    diagnostics.is_empty().then_some(scenario)
 }
 
 fn lock(root: &Fields, resources: &[ResourceSettings], diagnostics: &mut Diagnostics) -> Option<ParsedLock> {
@@ -261,10 +277,9 @@ fn clients(
     lock: Option<&ParsedLock>,
     resources: &[ResourceSettings],
     topology: Option<&Topology>,
-    selected: &[&str],
     diagnostics: &mut Diagnostics,
 ) -> (Vec<ClientSettings>, Names) {
-    let nodes = server_names::available(topology, lock.map(|lock| &lock.spec), selected);
+    let nodes = server_names::available(topology, lock.map(|lock| &lock.spec));
     let Some(value) = root.value("client") else {
         report_missing_table("[[client]]", diagnostics);
         return (Vec::new(), Names::new(Vec::new(), nodes));

@@ -37,7 +37,7 @@ pub(super) fn machine(scenario: &Scenario, machine: Machine) -> Option<Problem> 
         }
         Machine::Node(node) => {
             let servers =
-                crate::server_names::available(scenario.servers.topology.as_ref(), scenario.lock.spec().as_ref(), &[]);
+                crate::server_names::available(scenario.servers.topology.as_ref(), scenario.lock.spec().as_ref());
             let exists = servers.iter().any(|(_, id)| *id == node);
             (!exists).then(|| unknown(msg!("server"), &format!("#{}", usize::from(node.0) + 1)))
         }
