@@ -51,7 +51,10 @@ impl RunResult {
                 write_findings(doc, run);
                 run.write_cause_and_timeline(doc);
                 doc.in_full(|doc| write_metrics(doc, run));
-                write_key_point(doc, self);
+                // The text is about the servers and faults in the file.
+                if run.adaptations.is_empty() {
+                    write_key_point(doc, self);
+                }
                 write_replay(doc, run, replay_flags);
             }
         }

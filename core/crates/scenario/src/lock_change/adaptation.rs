@@ -55,7 +55,7 @@ impl Adaptation {
                     }
                 }
             }
-            Adaptation::FaultDropped { fault } => tr!("fault {fault} is left out", fault),
+            Adaptation::FaultDropped { fault } => tr!("fault {fault} has no equivalent there, and is left out", fault),
             Adaptation::ClockAndLinksMoved { from, to } => tr!("{to} gets the clock and links of {from}", to, from),
             Adaptation::ClockAndLinksDropped { server } => tr!("the clock and links of {server} are left out", server),
             Adaptation::DataMoved { .. } => tr!("the data is on a server of its own, which does not fail"),
