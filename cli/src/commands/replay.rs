@@ -3,7 +3,8 @@
 use std::path::Path;
 
 use clap::Args;
-use locklab_core::i18n::Language;
+use locklab_core::i18n::{Language, Text};
+use locklab_core::replay::ChoiceSpec;
 use locklab_core::tr;
 
 use crate::error::{CliError, Exit};
@@ -13,7 +14,7 @@ use crate::input::options::LiveArgs;
 use crate::output::destination::OutputArgs;
 use crate::output::note::note;
 use crate::output::report::{self, Batch, Reporter};
-use crate::output::{format, write_new};
+use crate::output::{command_line, format, write_new};
 use crate::runner::RunMode;
 
 /// Arguments of `locklab replay`.
@@ -38,6 +39,7 @@ pub fn replay(args: &ReplayArgs, language: Language) -> Result<Exit, CliError> {
     if let Some(file) = scenario_file(&args.output) {
         write_new(file, &loaded.text())?;
         note(&tr!("wrote the scenario to {path}", path = file.display().to_string()), language);
+        note(&how_to_repeat(file, &lock.name, &spec.resolve_choices(&loaded)), language);
         return Ok(Exit::Success);
     }
     if args.live.external.is_given() {
@@ -58,4 +60,19 @@ pub fn replay(args: &ReplayArgs, language: Language) -> Result<Exit, CliError> {
 fn scenario_file(args: &OutputArgs) -> Option<&Path> {
     let [file] = &args.output[..] else { return None };
     (args.format.is_none() && file.extension()?.eq_ignore_ascii_case("toml")).then_some(file)
+}
+
+/// Says what a replay code has beyond its scenario: the lock and the choices.
+fn how_to_repeat(file: &Path, lock: &str, choices: &ChoiceSpec) -> Text {
+    let mut words = vec!["run".to_owned(), file.display().to_string(), "--lock".to_owned(), lock.to_owned()];
+    if let ChoiceSpec::Seed(seed) = choices {
+        words.extend(["--seed".to_owned(), seed.to_string()]);
+    }
+    let command = command_line(&words);
+    match choices {
+        ChoiceSpec::Defaults | ChoiceSpec::Seed(_) => tr!("to repeat this run: {command}", command),
+        ChoiceSpec::Recorded(_) => {
+            tr!("the file lacks the order of events that the search chose, so this run may differ: {command}", command)
+        }
+    }
 }

@@ -40,3 +40,12 @@ fn diverging_replay_is_reported_with_a_note() {
     assert!(replayed.stderr.starts_with("note: the replay differs from the original run"), "{}", replayed.stderr);
     assert_eq!(report_body(&replayed), report_body(&run));
 }
+
+#[test]
+fn a_saved_scenario_comes_with_the_lock_and_the_seed_of_its_run() {
+    let code = super::replay_code(&locklab(&["run", "gc-pause", "--lock", "etcd", "--seed", "7", "-v"]));
+    let folder = tempfile::tempdir().unwrap();
+    let output = super::command(&["replay", &code, "-o", "saved.toml"]).current_dir(&folder).output().unwrap();
+    let notes = String::from_utf8(output.stderr).unwrap();
+    assert!(notes.contains("run saved.toml --lock etcd --seed 7"), "{notes}");
+}
