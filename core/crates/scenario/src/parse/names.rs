@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use locklab_history::Machine;
 use locklab_history::wire::{ClientId, NodeId};
-use locklab_i18n::msg;
+use locklab_i18n::{msg, tr};
 
 use crate::config::{Diagnostics, SpannedStr, unknown_name};
 use crate::rules::name::RESOURCE;
@@ -79,6 +79,18 @@ impl Names {
         let found = self.find_node(input.text);
         if found.is_none() {
             unknown_name(input, msg!("server"), self.node_names(), diagnostics);
+        }
+        found
+    }
+
+    /// Resolves the server of a `slow` fault. A name that is not a typo most likely means the data store.
+    pub(super) fn slow_node(&self, input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<NodeId> {
+        let found = self.find_node(input.text);
+        if found.is_none() {
+            let hint = tr!(
+                "to slow down the data store, give a [[network.link]] between a client and \"resource\" a `latency`"
+            );
+            unknown_name(input, msg!("server"), self.node_names(), diagnostics).hint.get_or_insert(hint);
         }
         found
     }
