@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use locklab_history::time::{LocalClock, Span, Time};
 use locklab_history::wire::{Command, NodeId};
-use locklab_history::{EventKind, FaultEvent, Machine, WriteError};
+use locklab_history::{ClientStep, EventKind, FaultEvent, Machine, WriteError};
 use locklab_locks::ChangeCause;
 use locklab_scenario::{FaultKind, MessageDirection};
 use locklab_servers::redis::MemoryUsage;
@@ -24,7 +24,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         }
         let plan = self.plan.clone();
         let kind = &plan.faults[fault].kind;
-        if self.targets_finished_client(kind) || !self.apply_fault(kind)? {
+        if self.targets_finished_client(kind) || self.targets_unused_machine(kind) || !self.apply_fault(kind)? {
             self.report_ineffective(fault, true);
         }
         Ok(())
@@ -41,6 +41,17 @@ impl<B: Backend, S: Sink> World<B, S> {
             }
             _ => false,
         }
+    }
+
+    /// Returns whether the fault is on a machine to which no client sends anything. That is the case for `resource` if
+    /// all data is on the lock's own servers.
+    fn targets_unused_machine(&self, kind: &FaultKind) -> bool {
+        let plan = &self.plan;
+        kind.machines().into_iter().any(|machine| match machine {
+            Machine::Resource => plan.data.colocated.len() == plan.data.cells.len(),
+            Machine::ThirdParty => !plan.clients.iter().any(|client| client.worker.steps.contains(&ClientStep::Call)),
+            Machine::Client(_) | Machine::Node(_) => false,
+        })
     }
 
     /// Applies a fault. Returns `false` if it had no effect, for example because its target was already down.
