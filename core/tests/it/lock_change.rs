@@ -109,3 +109,22 @@ fn a_partition_from_a_machine_that_the_run_does_not_use_prevents_a_pass() {
         assert_eq!(untested_faults(&spec("lease-row", &["resource.stored_in = 'postgresql'", &fault])), [1]);
     }
 }
+
+#[test]
+fn a_slow_link_to_the_only_server_becomes_one_to_every_node() {
+    let (loaded, lock) =
+        spec("redlock", &["network.link = [{ between = ['A', 'redis'], latency = '8s' }]"]).load().unwrap();
+    assert_eq!(loaded.adapted_to(&lock).scenario.network.links.len(), 5);
+}
+
+#[test]
+fn a_loss_of_data_is_kept_or_its_removal_is_reported() {
+    let crash = "fault = [{ crash = 'redis', at = '500ms', restart_after = '1s', data = 'lost' }]";
+    for lock in ["redlock", "zookeeper", "lease-row"] {
+        let (loaded, lock) = spec(lock, &[crash]).load().unwrap();
+        let adapted = loaded.adapted_to(&lock);
+        let is_kept = matches!(adapted.scenario.faults[0].kind, FaultKind::Down { data_kept: Some(false), .. });
+        let note = Adaptation::describe_all(&adapted.adaptations);
+        assert_ne!(is_kept, note.english().contains("loses no data"), "{}", note.english());
+    }
+}

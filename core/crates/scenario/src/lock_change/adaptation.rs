@@ -15,8 +15,8 @@ pub enum Adaptation {
     FaultMoved { fault: u32, servers: Vec<String>, change: FaultChange, count: u32 },
     /// A fault has no equivalent on the new servers.
     FaultDropped { fault: u32 },
-    /// The clock and the network links that were set for the server `from` now belong to `to`.
-    ClockAndLinksMoved { from: String, to: String },
+    /// The clock and the network links that were set for the server `from` now belong to these servers.
+    ClockAndLinksMoved { from: String, clock_to: String, links_to: Vec<String> },
     /// A clock or a network link was set for a `server` that has no equivalent.
     ClockAndLinksDropped { server: String },
     /// The data was on the old lock's server, and now has its own. The `escaped_faults` went with the lock.
@@ -33,6 +33,8 @@ pub enum FaultChange {
     Same,
     /// A crash, because there is no replica to fail over to.
     Crash,
+    /// A crash without the loss of data that it had, because a database keeps what it has committed.
+    DurableCrash,
     /// A leader election, which is how a consensus store gets over the loss of a server.
     Election,
 }
@@ -50,13 +52,19 @@ impl Adaptation {
                 match change {
                     FaultChange::Same => tr!("fault {fault} moves to {servers}", fault, servers),
                     FaultChange::Crash => tr!("fault {fault} becomes a crash of {servers}", fault, servers),
+                    FaultChange::DurableCrash => {
+                        tr!("fault {fault} becomes a crash of {servers}, which loses no data", fault, servers)
+                    }
                     FaultChange::Election => {
-                        tr!("fault {fault} becomes a leader election in {servers}", fault, servers)
+                        tr!("fault {fault} becomes a leader election in {servers}, which loses no data", fault, servers)
                     }
                 }
             }
             Adaptation::FaultDropped { fault } => tr!("fault {fault} has no equivalent there, and is left out", fault),
-            Adaptation::ClockAndLinksMoved { from, to } => tr!("{to} gets the clock and links of {from}", to, from),
+            Adaptation::ClockAndLinksMoved { from, clock_to, links_to } => {
+                let links_to = Text::list(links_to);
+                tr!("the clock of {from} goes to {clock_to}, and its links to {links_to}", from, clock_to, links_to)
+            }
             Adaptation::ClockAndLinksDropped { server } => tr!("the clock and links of {server} are left out", server),
             Adaptation::DataMoved { .. } => tr!("the data is on a server of its own, which does not fail"),
             Adaptation::SettingDropped { key } => tr!("`{key}` is left out", key),

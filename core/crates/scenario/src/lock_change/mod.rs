@@ -34,7 +34,8 @@ impl Scenario {
     /// let adaptations = scenario.change_lock(etcd, LockSetup::AsStated);
     /// assert_eq!(
     ///     Adaptation::describe_all(&adaptations).english(),
-    ///     "the lock runs on etcd instead of redis, replica-1; fault 1 becomes a leader election in etcd"
+    ///     "the lock runs on etcd instead of redis, replica-1; \
+    ///      fault 1 becomes a leader election in etcd, which loses no data"
     /// );
     /// ```
     pub fn change_lock(&mut self, lock: &LockSpec, setup: LockSetup) -> Vec<Adaptation> {

@@ -50,8 +50,8 @@ impl ServerMap {
         }
     }
 
-    /// Translates one end of a partition. A single lock server becomes all the nodes of a quorum.
-    fn partition_ends(&self, machine: Machine) -> Option<Vec<Machine>> {
+    /// Translates one end of a link. A single lock server becomes all the nodes of a quorum.
+    pub fn link_ends(&self, machine: Machine) -> Option<Vec<Machine>> {
         let peer = self.machine(machine)?;
         let was_only_server = !matches!(self.source, Topology::Independent { .. });
         Some(match (&self.target, peer) {
@@ -73,12 +73,19 @@ impl ServerMap {
 
     /// Says what [`ServerMap::fault`] makes of a fault that has an equivalent.
     pub fn change(&self, kind: &FaultKind) -> FaultChange {
-        let elects = self.target.as_ref().is_some_and(Topology::is_consensus);
         match kind {
-            FaultKind::Failover { .. } | FaultKind::Down { .. } if elects => FaultChange::Election,
+            FaultKind::Failover { .. } | FaultKind::Down { .. } if self.moves_to_consensus() => FaultChange::Election,
             FaultKind::Failover { .. } => FaultChange::Crash,
+            FaultKind::Down { data_kept: Some(false), .. } if self.target == Some(Topology::Database) => {
+                FaultChange::DurableCrash
+            }
             _ => FaultChange::Same,
         }
+    }
+
+    /// Returns whether one server becomes a consensus store, of which a crash would take down only one member.
+    fn moves_to_consensus(&self) -> bool {
+        !self.source.is_consensus() && self.target.as_ref().is_some_and(Topology::is_consensus)
     }
 
     pub fn is_target_redis(&self) -> bool {
@@ -101,10 +108,10 @@ impl ServerMap {
             }
             FaultKind::Down { node, restart, data_kept } => {
                 *node = self.node(*node)?;
-                if self.target.as_ref().is_some_and(Topology::is_consensus) {
+                if self.moves_to_consensus() {
                     *restart = Some(ELECTION);
                 }
-                if !is_redis {
+                if self.moves_to_consensus() || self.target == Some(Topology::Database) {
                     *data_kept = None;
                 }
             }
@@ -131,8 +138,9 @@ impl ServerMap {
         Some(vec![kind])
     }
 
-    fn links(&self, from: Machine, to: Machine) -> Option<Vec<(Machine, Machine)>> {
-        let (sources, targets) = (self.partition_ends(from)?, self.partition_ends(to)?);
+    /// Returns the links that replace one between two machines.
+    pub fn links(&self, from: Machine, to: Machine) -> Option<Vec<(Machine, Machine)>> {
+        let (sources, targets) = (self.link_ends(from)?, self.link_ends(to)?);
         Some(sources.iter().flat_map(|source| targets.iter().map(|target| (*source, *target))).collect())
     }
 }

@@ -4,6 +4,7 @@
 
 use std::collections::BTreeSet;
 
+use locklab_history::Machine;
 use locklab_history::wire::NodeId;
 use locklab_locks::{LockSpec, ServerRequirement};
 
@@ -133,13 +134,19 @@ fn move_clocks_and_links(scenario: &mut Scenario, map: &ServerMap) -> Vec<Adapta
     let mut configured: BTreeSet<NodeId> = nodes(clocks.iter().map(|(machine, ..)| *machine)).collect();
     configured.extend(nodes(links.iter().flat_map(|(from, to, _)| [*from, *to])));
     *clocks = clocks.iter().filter_map(|&(owner, offset, drift)| Some((map.machine(owner)?, offset, drift))).collect();
-    *links = links.iter().filter_map(|&(from, to, link)| Some((map.machine(from)?, map.machine(to)?, link))).collect();
+    for (from, to, settings) in std::mem::take(links) {
+        links.extend(map.links(from, to).into_iter().flatten().map(|(from, to)| (from, to, settings)));
+    }
 
     let new_names = names(map.target.as_ref());
     let mut adaptations = Vec::new();
     for (node, name) in (0..).map(NodeId).zip(names(Some(&map.source))).filter(|(node, _)| configured.contains(node)) {
+        let link_ends = nodes(map.link_ends(Machine::Node(node)).unwrap_or_default());
+        let links_to = link_ends.map(|new| new_names[usize::from(new.0)].clone()).collect();
         adaptations.push(match map.node(node) {
-            Some(new) => Adaptation::ClockAndLinksMoved { from: name, to: new_names[usize::from(new.0)].clone() },
+            Some(new) => {
+                Adaptation::ClockAndLinksMoved { from: name, clock_to: new_names[usize::from(new.0)].clone(), links_to }
+            }
             None => Adaptation::ClockAndLinksDropped { server: name },
         });
     }
