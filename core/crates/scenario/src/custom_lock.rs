@@ -6,6 +6,7 @@ use toml_edit::{DocumentMut, Item, Table, TomlError, Value};
 use crate::config::{Diagnostics, FileErrors};
 use crate::rules::name::is_valid_name;
 use crate::rules::sql::{invalid_sql, token_range};
+use crate::{Adaptation, LockSetup, Scenario};
 
 /// Parses a lock definition. The lock is named after the file's `stem`; `file` is the path shown in errors.
 ///
@@ -37,13 +38,24 @@ pub fn parse_custom_lock(file: &str, stem: &str, definition: &str) -> Result<Loc
 /// # Errors
 /// Fails if `text` is not valid TOML.
 pub fn with_custom_lock(text: &str, lock: &LockSpec) -> Result<String, TomlError> {
-    let mut document: DocumentMut = text.parse()?;
+    let mut document: DocumentMut = with_servers_stated(text, lock).as_deref().unwrap_or(text).parse()?;
     let table = document.entry("lock").or_insert(Item::Table(Table::new()));
     if let Some(table) = table.as_table_like_mut() {
         table.insert("kind", Item::Value(Value::from(&*lock.name)));
         table.insert("definition", Item::Value(Value::from(&*lock.source)));
     }
     Ok(document.to_string())
+}
+
+/// Adds `[servers]` if the scenario has faults, clocks or links on servers that only its old lock implies. Their names
+/// then stay valid, and a run adapts them to `lock` as it would to a built-in one.
+fn with_servers_stated(text: &str, lock: &LockSpec) -> Option<String> {
+    let mut scenario = Scenario::parse("", text).ok().filter(|scenario| scenario.servers.topology.is_none())?;
+    if scenario.clone().change_lock(lock, LockSetup::AsStated).iter().all(Adaptation::is_ignored_setting) {
+        return None;
+    }
+    scenario.servers.topology = Some(scenario.topology_for(&scenario.lock.spec()?));
+    Some(scenario.rewrite(text))
 }
 
 /// Derives a valid lock name from a file stem. Adds `my-` if the name does not start with a letter.
@@ -56,7 +68,7 @@ fn lock_name(stem: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{Scenario, library};
+    use crate::library;
 
     const DEFINITION: &str = "acquire:\n    SET {key} \"x\" NX -> OK: next, nil: retry\nrelease:\n    DEL {key}\n";
 
