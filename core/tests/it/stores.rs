@@ -123,6 +123,7 @@ fn stock(guard: Guard) -> CellSpec {
         kind: ResourceKind::Stock,
         initial: 1,
         store: ResourceStore::Separate,
+        has_repeatable_reads: true,
         guard,
         tokens: TokenType::Integer,
         fence_reads: true,

@@ -22,6 +22,8 @@ pub struct CellSpec {
     pub initial: i64,
     /// The kind of server.
     pub store: ResourceStore,
+    /// Whether the plain reads of a transaction all see the snapshot of the first one, as in MySQL.
+    pub has_repeatable_reads: bool,
     /// The check on each update.
     pub guard: Guard,
     /// The type of the tokens that requests carry.

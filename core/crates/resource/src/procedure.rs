@@ -23,6 +23,8 @@ pub struct Procedure {
     stage: Stage,
     /// Whether the procedure begins and ends a transaction of its own.
     has_own_transaction: bool,
+    /// Whether it runs in a transaction that began earlier.
+    is_in_transaction: bool,
     has_inserted_key: bool,
 }
 
@@ -53,13 +55,14 @@ impl Procedure {
         let needs_transaction = request.access.is_update() && (may_block || spec.keys != KeyUse::Ignored);
         let has_own_transaction = needs_transaction && !is_in_transaction;
         let stage = if has_own_transaction { Stage::Begin } else { first_stage(spec, request) };
-        Procedure { stage, has_own_transaction, has_inserted_key: false }
+        Procedure { stage, has_own_transaction, is_in_transaction, has_inserted_key: false }
     }
 
     /// Returns the statement that stands for the whole request in a history.
     pub fn main_statement(spec: &CellSpec, request: &ResourceRequest) -> Statement {
         let stage = if spec.keys == KeyUse::Unique { first_stage(spec, request) } else { Stage::Main };
-        Procedure { stage, has_own_transaction: false, has_inserted_key: false }.statement(spec, request)
+        Procedure { stage, has_own_transaction: false, is_in_transaction: false, has_inserted_key: false }
+            .statement(spec, request)
     }
 
     /// Returns the statement to execute now.
@@ -73,8 +76,10 @@ impl Procedure {
                 let for_update = spec.is_locking_read(request);
                 Statement::Select { row: sql::key_row(spec, request), columns: vec!["id"], for_update }
             }
-            // A plain read could see an old snapshot.
-            Stage::ReadRepeated | Stage::ReadUnmatched => sql::select(spec, request.in_transaction),
+            // Lock the row only to bypass a snapshot. In PostgreSQL, an UPDATE that matches no row locks none.
+            Stage::ReadRepeated | Stage::ReadUnmatched => {
+                sql::select(spec, self.is_in_transaction && spec.has_repeatable_reads)
+            }
             Stage::DeleteKey(_) => Statement::Delete(sql::key_row(spec, request)),
             Stage::End(Answer::Accepted(_)) => Statement::Commit,
             Stage::End(_) => Statement::Rollback,

@@ -183,6 +183,22 @@ fn a_row_lock_can_be_part_of_a_deadlock() {
     assert_eq!(["atomic", "read for-update", "read"].map(is_deadlock), [true, true, false]);
 }
 
+/// Three clients whose retries unlock and lock again inside their transactions.
+fn relocking_in(store: &str) -> locklab_core::checker::Report {
+    let text = format!(
+        "title = 't'\ntime_limit = '60s'\nlock.kind = 'redisson'\n\
+         resource = {{ kind = 'ledger', guard = 'version', stored_in = '{store}' }}\n\
+         [[client]]\nname = 'C'\ncount = 3\non_write_rejected = 'retry'\n\
+         steps = ['begin', 'read', '1s', 'lock', 'write', 'commit', 'unlock']"
+    );
+    locklab_core::checker::check(&crate::support::run(&crate::support::scenario("t", &text), "redisson").history)
+}
+
+#[test]
+fn a_rejected_update_locks_no_row_in_postgresql() {
+    assert_eq!(relocking_in("postgresql").accounting.cells[0].stored.as_deref(), Some("3"));
+}
+
 #[test]
 fn a_retry_waits_for_the_store_and_ends_if_it_cannot_succeed() {
     let retries = ["A.on_write_rejected=retry", "B.on_write_rejected=retry", "ttl=9s"];

@@ -126,7 +126,7 @@ impl DataPlan {
 /// Returns the cells of the scenario's resource with this index.
 fn cell_specs(scenario: &Scenario, lock: &LockSpec, index: usize) -> impl Iterator<Item = CellSpec> {
     let resource = &scenario.resources[index];
-    let ResourceSettings { kind, initial, stored_in: store, fence_reads, resolution, .. } = *resource;
+    let ResourceSettings { kind, initial, stored_in: store, engine, fence_reads, resolution, .. } = *resource;
     let guard = resource.guard_for(lock);
     let keys = match guard.rejects() {
         _ if resource.idempotency_key => KeyUse::Idempotent,
@@ -147,6 +147,7 @@ fn cell_specs(scenario: &Scenario, lock: &LockSpec, index: usize) -> impl Iterat
         kind,
         initial,
         store,
+        has_repeatable_reads: engine == Engine::Mysql,
         guard,
         tokens,
         fence_reads: fence_reads || !guard.checks_tokens(),
