@@ -53,6 +53,7 @@ impl HistoryBuilder {
             resources: vec![ResourceInfo {
                 kind: ResourceKind::Register,
                 guard: Guard::None,
+                locks_unchanged_rows: false,
                 initial: 0,
                 cells: vec!["register".into()],
             }],

@@ -40,12 +40,15 @@ impl DataSession {
         }
     }
 
-    pub(crate) fn on_effect(&mut self, effect: &Effect) {
+    pub(crate) fn on_effect(&mut self, effect: &Effect, locks_unchanged_row: bool) {
         let wanted = self.wanted.take_if(|cell| *cell == effect.cell);
         let Some(locked) = &mut self.locked else { return };
         match effect.outcome {
             Outcome::Uncommitted(_) => locked.extend(wanted),
             Outcome::Accepted(_) if effect.access == Access::Read => locked.extend(wanted),
+            Outcome::Rejected { .. } | Outcome::SoldOut | Outcome::Repeated(_) if locks_unchanged_row => {
+                locked.extend(wanted.filter(|cell| !locked.contains(cell)))
+            }
             Outcome::RolledBack => locked.clear(),
             _ => {}
         }

@@ -85,6 +85,8 @@ pub struct RunState {
     pub faults: ActiveFaults,
     /// The reason that the run ended, once it has.
     pub end_reason: Option<EndReason>,
+    /// For each cell, [`ResourceInfo::locks_unchanged_rows`](locklab_history::ResourceInfo::locks_unchanged_rows).
+    locks_unchanged_rows: SmallVec<[bool; 8]>,
 }
 
 impl RunState {
@@ -101,6 +103,7 @@ impl RunState {
             leases: ActiveLeases::default(),
             faults: ActiveFaults::new(header),
             end_reason: None,
+            locks_unchanged_rows: header.cells().map(|(_, resource)| resource.locks_unchanged_rows).collect(),
         }
     }
 
@@ -124,7 +127,8 @@ impl RunState {
             }
             EventKind::Effect(effect) => {
                 if let Some(client) = self.clients.get_mut(usize::from(effect.client.0)) {
-                    client.data.on_effect(effect);
+                    let locks_unchanged_row = self.locks_unchanged_rows.get(usize::from(effect.cell.0)) == Some(&true);
+                    client.data.on_effect(effect, locks_unchanged_row);
                 }
             }
             EventKind::Client { client, event } => self.on_client_event(*client, event),

@@ -291,6 +291,9 @@ pub struct ResourceInfo {
     pub initial: i64,
     /// The cell names. Most resources have one cell.
     pub cells: Vec<String>,
+    /// Whether a transaction keeps a row locked after an update that changed nothing, as it does in MySQL.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub locks_unchanged_rows: bool,
 }
 
 /// The type of the protected resource.

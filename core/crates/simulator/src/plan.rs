@@ -18,6 +18,7 @@ use locklab_scenario::{
     ClientSettings, Fault, FaultKind, FaultTime, LinkSettings, Memory, NetworkSettings, Replication, ResourceSettings,
     Scenario, Topology, Trigger,
 };
+use locklab_servers::database::Engine;
 use locklab_servers::{database, redis};
 
 use super::DataPlan;
@@ -472,7 +473,7 @@ fn header(
             .map(|(index, name)| NodeInfo { name: name.to_string(), role: role(index) })
             .collect(),
         locks: params.iter().map(|params| spec.lock_info(params)).collect(),
-        resources: scenario.resources.iter().map(|resource| resource_info(resource, spec)).collect(),
+        resources: scenario.resources.iter().map(|resource| resource_info(scenario, resource, spec)).collect(),
         environment: Environment::Simulator,
         scripts: Vec::new(),
         timing_margin: Span::ZERO,
@@ -480,9 +481,16 @@ fn header(
     }
 }
 
-fn resource_info(resource: &ResourceSettings, spec: &LockSpec) -> ResourceInfo {
+fn resource_info(scenario: &Scenario, resource: &ResourceSettings, spec: &LockSpec) -> ResourceInfo {
     let cells = resource.cells.iter().map(ToString::to_string).collect();
-    ResourceInfo { kind: resource.kind, guard: resource.guard_for(spec), initial: resource.initial, cells }
+    let locks_unchanged_rows = resource.engine == Engine::Mysql && scenario.has_step(ClientStep::Begin);
+    ResourceInfo {
+        kind: resource.kind,
+        guard: resource.guard_for(spec),
+        initial: resource.initial,
+        cells,
+        locks_unchanged_rows,
+    }
 }
 
 fn client_info(client: &ClientPlan) -> ClientInfo {

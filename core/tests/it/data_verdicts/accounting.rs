@@ -200,6 +200,11 @@ fn a_rejected_update_locks_no_row_in_postgresql() {
 }
 
 #[test]
+fn the_row_lock_of_a_rejected_update_in_mysql_can_be_part_of_a_deadlock() {
+    assert!(relocking_in("mysql").verdict(Property::NoDeadlock).is_violated());
+}
+
+#[test]
 fn a_retry_waits_for_the_store_and_ends_if_it_cannot_succeed() {
     let retries = ["A.on_write_rejected=retry", "B.on_write_rejected=retry", "ttl=9s"];
     let full = [
