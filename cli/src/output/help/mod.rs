@@ -45,6 +45,8 @@ pub fn with_typed_flags(mut error: CliError) -> CliError {
         && command[0] != "init"
         && !command.iter().any(|word| word.starts_with('-'))
         && let Some(whole_line) = typed_line(Cli::command()).with_verb(&command[0])
+        // The file may have been found in a folder, which the other verb does not take.
+        && command.iter().all(|word| whole_line.contains(word))
     {
         *command = whole_line;
     }
