@@ -83,8 +83,9 @@ pub struct Worker<L> {
 }
 
 impl<L: LockClient> Worker<L> {
-    /// Creates a worker that waits for [`WorkerInput::Start`]. `holds` is the number of critical sections that earlier
-    /// incarnations of this client entered.
+    /// Creates a worker that waits for [`WorkerInput::Start`](crate::WorkerInput::Start).
+    ///
+    /// `holds` is the number of critical sections that earlier incarnations of this client entered.
     ///
     /// # Panics
     ///
