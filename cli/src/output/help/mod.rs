@@ -7,6 +7,7 @@ mod typed_line;
 
 use std::env;
 use std::ffi::OsString;
+use std::path::Path;
 use std::process::ExitCode;
 
 use clap::{Command, CommandFactory, FromArgMatches, Subcommand};
@@ -46,7 +47,7 @@ pub fn with_typed_flags(mut error: CliError) -> CliError {
         && !command.iter().any(|word| word.starts_with('-'))
         && let Some(whole_line) = typed_line(Cli::command()).with_verb(&command[0])
         // The file may have been found in a folder, which the other verb does not take.
-        && command.iter().all(|word| whole_line.contains(word))
+        && command.iter().all(|word| !Path::new(word).is_file() || whole_line.iter().any(|typed| typed.contains(word)))
     {
         *command = whole_line;
     }

@@ -242,3 +242,10 @@ fn the_suggested_review_keeps_a_lock_whose_server_the_file_names() {
     let report = String::from_utf8(output.stdout).unwrap();
     assert!(report.contains("review slow.toml --lock etcd"), "{report}");
 }
+
+#[test]
+fn a_hint_names_the_file_that_was_found_in_a_folder() {
+    let folder = Folder::new();
+    std::fs::write(folder.0.path().join("sent.toml"), "action = 'true'").unwrap();
+    folder.assert_hints("run .", "locklab race sent.toml");
+}
