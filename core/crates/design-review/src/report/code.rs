@@ -3,7 +3,7 @@
 use locklab_application::{Reaction, Redelivery, WorkerPlan};
 use locklab_history::{Access, ClientStep, Guard, Rejects, ResourceKind};
 use locklab_i18n::{Text, tr};
-use locklab_locks::LockSpec;
+use locklab_locks::{LockSpec, dsl};
 use locklab_resource::{CellSpec, Code, KeyUse, ResourceStore, Statement, Template};
 use locklab_scenario::step_names;
 use locklab_servers::database::Engine;
@@ -175,11 +175,8 @@ fn cells_used<'a>(requests: &[Template<'a>]) -> impl Iterator<Item = &'a CellSpe
 /// Returns the commands of a lock that is new, or that is the transaction of the other steps.
 fn lock_code(design: &System, worker: &WorkerPlan, step: &str) -> Option<RequestCode> {
     let (code, answers) = if worker.transaction_holds_lock {
-        let lines = design
-            .lock
-            .source
-            .lines()
-            .map(|line| line.split('#').flat_map(|code| code.split(" -> ")).next().unwrap_or(line).trim_end());
+        let statements = dsl::Statement::all(&design.lock.source);
+        let lines = statements.iter().map(dsl::Statement::command_text);
         let code = lines.filter(|line| !line.is_empty()).collect::<Vec<_>>().join("\n");
         (code, tr!("Run the other statements in this same transaction, on this connection. The release commits them."))
     } else if design.changes_lock() {

@@ -80,6 +80,12 @@ impl Statement {
         &self.text[..self.text.len() - self.text.trim_start().len()]
     }
 
+    /// Returns the line as it is written, without its cases and its comment.
+    pub fn command_text(&self) -> &str {
+        let code = strip_comment(&self.text);
+        code[..find_unquoted(code, "->").unwrap_or(code.len())].trim_end()
+    }
+
     /// Returns the comment after the code, with the space before it.
     pub fn comment(&self) -> &str {
         &self.text[strip_comment(&self.text).len()..]
