@@ -28,8 +28,7 @@ pub fn build(shell: &Shell) -> anyhow::Result<()> {
     let (program, site) = (format!("locklab-{version}-{ARCH}-{OS}"), format!("locklab-{version}-site"));
     copy_program(shell, &shell.create_dir(output.join(&program))?)?;
     let site_directory = shell.create_dir(output.join(&site))?;
-    let is_published =
-        |file: &&PathBuf| file.extension().is_some_and(|extension| extension != web::COMPRESSED_EXTENSION);
+    let is_published = |file: &&PathBuf| file.extension().is_some() && !web::is_compressed_copy(file);
     for file in shell.read_dir("web/dist")?.iter().filter(is_published) {
         shell.copy_file(file, &site_directory)?;
     }

@@ -11,11 +11,14 @@ use xshell::{Shell, cmd};
 
 use crate::{setup, workspace};
 
-/// A loose limit on the compressed WebAssembly module, to catch an accidental large dependency.
-const MAX_COMPRESSED_BYTES: usize = 3_000_000;
+/// A loose limit on the WebAssembly module as Brotli, to catch an accidental large dependency.
+const MAX_COMPRESSED_BYTES: usize = 2_500_000;
 
 /// Marks the zlib copy of a file, which `locklab serve` sends with `Content-Encoding: deflate`.
-pub const COMPRESSED_EXTENSION: &str = "zz";
+const ZLIB_EXTENSION: &str = "zz";
+
+/// Marks the Brotli copy of the module. Browsers ask for that encoding only over HTTPS or from localhost.
+const BROTLI_EXTENSION: &str = "br";
 
 /// The whole page as one file.
 pub const SINGLE_FILE: &str = "locklab.html";
@@ -43,11 +46,16 @@ pub fn build(shell: &Shell) -> anyhow::Result<()> {
     cmd!(shell, "cargo run --package locklab-web-build -- {module} {staging}").run()?;
     write_precache_list(staging)?;
     add_compressed_copies(staging)?;
-    let size = fs::read(staging.join(format!("locklab_bg.wasm.{COMPRESSED_EXTENSION}")))?.len();
+    let size = fs::read(staging.join(format!("locklab_bg.wasm.{BROTLI_EXTENSION}")))?.len();
     ensure!(size <= MAX_COMPRESSED_BYTES, "the module is {size} bytes compressed; the limit is {MAX_COMPRESSED_BYTES}");
     sync(shell, staging, &workspace::root().join("web/dist"))?;
     println!("Built web/dist (WebAssembly module: {size} bytes compressed)");
     Ok(())
+}
+
+/// Returns whether a file is only another encoding of one of the site's files.
+pub fn is_compressed_copy(file: &Path) -> bool {
+    file.extension().is_some_and(|extension| extension == ZLIB_EXTENSION || extension == BROTLI_EXTENSION)
 }
 
 fn copy_assets(shell: &Shell, staging: &Path) -> anyhow::Result<()> {
@@ -64,9 +72,12 @@ fn copy_assets(shell: &Shell, staging: &Path) -> anyhow::Result<()> {
 
 /// Writes the list of files to cache for offline use into the service worker. A guide is cached once it is read.
 fn write_precache_list(staging: &Path) -> anyhow::Result<()> {
-    let names = file_names(staging)?
-        .into_iter()
-        .filter(|name| name != SERVICE_WORKER && name != SINGLE_FILE && !name.starts_with("guide-"));
+    let names = file_names(staging)?.into_iter().filter(|name| {
+        name != SERVICE_WORKER
+            && name != SINGLE_FILE
+            && !is_compressed_copy(name.as_ref())
+            && !name.starts_with("guide-")
+    });
     let urls: Vec<String> = names.map(|name| format!("./{}", name.trim_end_matches("index.html"))).collect();
     let script = fs::read_to_string(staging.join(SERVICE_WORKER))?;
     ensure!(script.contains(PRECACHE_PLACEHOLDER), "{SERVICE_WORKER} does not contain {PRECACHE_PLACEHOLDER}");
@@ -75,9 +86,11 @@ fn write_precache_list(staging: &Path) -> anyhow::Result<()> {
 
 fn add_compressed_copies(staging: &Path) -> anyhow::Result<()> {
     // Most of the single file is compressed already.
-    for name in file_names(staging)?.into_iter().filter(|name| name != SINGLE_FILE) {
+    for name in
+        file_names(staging)?.into_iter().filter(|name| name != SINGLE_FILE && !is_compressed_copy(name.as_ref()))
+    {
         let compressed = miniz_oxide::deflate::compress_to_vec_zlib(&fs::read(staging.join(&name))?, 6);
-        fs::write(staging.join(format!("{name}.{COMPRESSED_EXTENSION}")), compressed)?;
+        fs::write(staging.join(format!("{name}.{ZLIB_EXTENSION}")), compressed)?;
     }
     Ok(())
 }

@@ -1,5 +1,6 @@
 //! Runs wasm-bindgen on the compiled page to generate the module and JavaScript glue that a browser loads,
-//! converts the guides, and packs the site into one file. The directory must already have the static files.
+//! compresses the module, converts the guides, and packs the site into one file. The directory must already have the
+//! static files.
 //!
 //! Using it as a library means that `Cargo.lock` keeps its version equal to that of the `wasm-bindgen` crate.
 
@@ -10,6 +11,7 @@ use std::fs;
 use std::path::Path;
 
 use anyhow::Context;
+use brotli::enc::BrotliEncoderParams;
 
 /// The glue, followed by `start.js`.
 const SCRIPT: &str = "locklab.js";
@@ -34,5 +36,15 @@ fn main() -> anyhow::Result<()> {
     let (glue, start) = (site.join(SCRIPT), site.join("start.js"));
     fs::write(&glue, [fs::read(&glue)?, fs::read(&start)?].concat())?;
     fs::remove_file(start)?;
+    compress_module(site).context("failed to compress the module")?;
     single_file::write(site).context("failed to build the single file")
+}
+
+/// Writes a Brotli copy of the module, which is most of the download.
+fn compress_module(site: &Path) -> anyhow::Result<()> {
+    let (module, mut compressed) = (fs::read(site.join("locklab_bg.wasm"))?, Vec::new());
+    // The window of 16 MiB holds the whole module. The highest quality, 11, would slow down every build of the page.
+    let parameters = BrotliEncoderParams { quality: 10, lgwin: 24, ..BrotliEncoderParams::default() };
+    brotli::BrotliCompress(&mut module.as_slice(), &mut compressed, &parameters)?;
+    Ok(fs::write(site.join("locklab_bg.wasm.br"), compressed)?)
 }

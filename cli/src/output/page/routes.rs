@@ -27,6 +27,9 @@ const HEADERS: [(&str, &str); 5] = [
     ("cache-control", "no-cache"),
 ];
 
+/// The content codings, best first, each with the extension of the copies that the page's build writes in it.
+const CODINGS: [(&str, &str); 2] = [("br", "br"), ("deflate", "zz")];
+
 /// Creates a router that serves `files` for GET and HEAD requests to `address`.
 pub fn router(address: SocketAddr, files: FileLookup) -> Router {
     Router::new()
@@ -53,11 +56,12 @@ async fn static_file(State(files): State<FileLookup>, uri: Uri, headers: HeaderM
         path => path,
     };
     let description = [(header::CONTENT_TYPE, content_type(path)), (header::VARY, "accept-encoding")];
-    // The page's build writes a compressed copy of each file as `NAME.zz`, in the format that HTTP calls `deflate`.
-    if accepts_deflate(&headers)
-        && let Some(body) = files(&format!("{path}.zz"))
-    {
-        return (description, [(header::CONTENT_ENCODING, "deflate")], body).into_response();
+    for (coding, extension) in CODINGS {
+        if accepts(&headers, coding)
+            && let Some(body) = files(&format!("{path}.{extension}"))
+        {
+            return (description, [(header::CONTENT_ENCODING, coding)], body).into_response();
+        }
     }
     match files(path) {
         Some(body) => (description, body).into_response(),
@@ -65,10 +69,10 @@ async fn static_file(State(files): State<FileLookup>, uri: Uri, headers: HeaderM
     }
 }
 
-/// Returns whether the client lists `deflate` without a weight, as browsers do. Any other client gets the plain file.
-fn accepts_deflate(headers: &HeaderMap) -> bool {
+/// Returns whether the client lists a coding without a weight, as browsers do. Any other client gets the plain file.
+fn accepts(headers: &HeaderMap, wanted: &str) -> bool {
     let codings = headers.get(header::ACCEPT_ENCODING).and_then(|codings| codings.to_str().ok());
-    codings.is_some_and(|codings| codings.split(',').any(|coding| coding.trim() == "deflate"))
+    codings.is_some_and(|codings| codings.split(',').any(|coding| coding.trim() == wanted))
 }
 
 fn content_type(path: &str) -> &'static str {

@@ -12,7 +12,8 @@ fn send(request: &str) -> String {
     let files: FileLookup = |path| match path {
         "index.html" => Some(b"<!doctype html>".into()),
         "locklab_bg.wasm" => Some(b"\0asm".into()),
-        "locklab_bg.wasm.zz" => Some(b"compressed".into()),
+        "locklab_bg.wasm.zz" => Some(b"as deflate".into()),
+        "locklab_bg.wasm.br" => Some(b"as br".into()),
         _ => None,
     };
     let server = PageServer::with_files(PageServer::FREE_LOCAL_PORT, files).unwrap();
@@ -51,12 +52,15 @@ fn root_serves_the_index_page() {
 }
 
 #[test]
-fn a_client_that_accepts_deflate_gets_the_compressed_copy() {
-    for (codings, is_compressed) in [("gzip, deflate, br", true), ("gzip", false), ("deflate;q=0", false)] {
+fn a_client_gets_the_smallest_copy_that_it_accepts() {
+    for (codings, expected) in
+        [("gzip, deflate, br", Some("br")), ("gzip, deflate", Some("deflate")), ("gzip", None), ("deflate;q=0", None)]
+    {
         let response =
             expect_status(200, "GET /locklab_bg.wasm", &format!("localhost:PORT\r\nAccept-Encoding: {codings}"));
-        let found = [response.contains("content-encoding: deflate"), response.ends_with("compressed")];
-        assert!(found == [is_compressed; 2] && response.contains("application/wasm"), "{codings}: {response}");
+        let declared = response.lines().find_map(|line| line.strip_prefix("content-encoding: "));
+        let sent = response.split_once("\r\n\r\nas ").map(|(_, coding)| coding);
+        assert!([declared, sent] == [expected; 2] && response.contains("application/wasm"), "{codings}: {response}");
     }
 }
 
