@@ -128,12 +128,3 @@ fn a_loss_of_data_is_kept_or_its_removal_is_reported() {
         assert_ne!(is_kept, note.english().contains("loses no data"), "{}", note.english());
     }
 }
-
-#[test]
-fn a_lock_from_a_file_is_adapted_like_a_built_in_one() {
-    let built_in = spec("advisory-lock", &["fault = [{ slow = 'redis', by = '1s', at = '0s' }]"]);
-    let (loaded, lock) = built_in.load().unwrap();
-    let copy = locklab_core::scenario::parse_custom_lock("ours.lock", "ours", &lock.source).unwrap();
-    let (with_copy, copy) = RunSpec::new(built_in.scenario.with_lock(&copy).unwrap()).load().unwrap();
-    assert_eq!(with_copy.adapted_to(&copy).adaptations, loaded.adapted_to(&lock).adaptations);
-}

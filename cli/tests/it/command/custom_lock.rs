@@ -179,3 +179,24 @@ fn every_command_rejects_a_nonterminating_script() {
         assert!(result.stderr.contains("on line 7 of the definition: it exceeds the limit"), "{}", result.stderr);
     }
 }
+
+#[test]
+fn a_lock_file_gets_the_faults_of_other_servers_as_a_built_in_lock_does() {
+    let folder = tempfile::tempdir().unwrap();
+    for (own, server, other) in
+        [("token-lua", "redis", "advisory-lock"), ("etcd", "etcd", "token-lua"), ("redlock", "node-1", "token-lua")]
+    {
+        let scenario = format!(
+            "title = 't'\nlock.kind = '{own}'\nfault = [{{ crash = '{server}', restart_after = '1s', at = 'A.read' }}]\n\
+             client = [{{ name = 'A', work = '3s' }}, {{ name = 'B', starts = '1s', work = '3s' }}]"
+        );
+        std::fs::write(folder.path().join("ours.toml"), scenario).unwrap();
+        std::fs::write(folder.path().join("copy.lock"), &*locklab_core::find_lock(other).unwrap().source).unwrap();
+        let [built_in, copy] = [other, "copy.lock"].map(|lock| {
+            let output = super::command(&["run", "ours.toml", "--lock", lock]).current_dir(&folder).output().unwrap();
+            assert_eq!(output.status.code(), Some(1), "{own} with {lock}: {output:?}");
+            String::from_utf8(output.stdout).unwrap()
+        });
+        assert_eq!(copy.lines().next(), built_in.lines().next(), "{own}");
+    }
+}

@@ -1,12 +1,12 @@
 //! Loads user-defined locks from `.lock` files and inserts them into scenarios.
 
-use locklab_locks::LockSpec;
+use locklab_locks::{LockSpec, ServerRequirement};
 use toml_edit::{DocumentMut, Item, Table, TomlError, Value};
 
 use crate::config::{Diagnostics, FileErrors};
 use crate::rules::name::is_valid_name;
 use crate::rules::sql::{invalid_sql, token_range};
-use crate::{Adaptation, LockSetup, Scenario};
+use crate::{Adaptation, LockSetup, Scenario, Topology};
 
 /// Parses a lock definition. The lock is named after the file's `stem`; `file` is the path shown in errors.
 ///
@@ -54,7 +54,11 @@ fn with_servers_stated(text: &str, lock: &LockSpec) -> Option<String> {
     if scenario.clone().change_lock(lock, LockSetup::AsStated).iter().all(Adaptation::is_ignored_setting) {
         return None;
     }
-    scenario.servers.topology = Some(scenario.topology_for(&scenario.lock.spec()?));
+    scenario.servers.topology = Some(match scenario.topology_for(&scenario.lock.spec()?) {
+        // A definition for one Redis is not run on several nodes, in case its author meant a quorum.
+        Topology::Independent { .. } if lock.requires == ServerRequirement::Redis => Topology::Independent { nodes: 1 },
+        servers => servers,
+    });
     Some(scenario.rewrite(text))
 }
 

@@ -6,13 +6,17 @@ use crate::config::{Diagnostics, Fields};
 use crate::rules;
 use crate::{FaultType, Topology};
 
-/// Reports the keys of `[servers]` and `[lock]` that none of `specs` supports.
-pub(super) fn keys(root: &Fields, topology: Option<&Topology>, specs: &[&LockSpec], diagnostics: &mut Diagnostics) {
-    for section in ["servers", "lock"] {
-        let table = root.value(section).and_then(|value| value.get_ref().as_table());
-        for key in table.iter().flat_map(|table| table.keys()) {
-            diagnostics.report(&key.span(), rules::lock::has_effect(section, key.get_ref(), topology, specs));
-        }
+/// Reports the keys of a section, `servers` or `lock`, that none of `specs` supports.
+pub(super) fn keys(
+    root: &Fields,
+    section: &str,
+    topology: Option<&Topology>,
+    specs: &[&LockSpec],
+    diagnostics: &mut Diagnostics,
+) {
+    let table = root.value(section).and_then(|value| value.get_ref().as_table());
+    for key in table.iter().flat_map(|table| table.keys()) {
+        diagnostics.report(&key.span(), rules::lock::has_effect(section, key.get_ref(), topology, specs));
     }
 }
 
