@@ -128,3 +128,10 @@ fn a_loss_of_data_is_kept_or_its_removal_is_reported() {
         assert_ne!(is_kept, note.english().contains("loses no data"), "{}", note.english());
     }
 }
+
+#[test]
+fn the_loss_of_data_that_redis_has_by_default_is_reported_as_removed_too() {
+    let (loaded, lock) =
+        spec("lease-row", &["fault = [{ crash = 'redis', at = '1s', restart_after = '1s' }]"]).load().unwrap();
+    assert!(Adaptation::describe_all(&loaded.adapted_to(&lock).adaptations).english().contains("loses no data"));
+}

@@ -25,6 +25,8 @@ pub(super) struct ServerMap {
     pub target: Option<Topology>,
     /// The old server that becomes the first of the new ones.
     primary: NodeId,
+    /// Whether the old servers keep their data through a crash that does not say.
+    was_durable: bool,
 }
 
 impl ServerMap {
@@ -36,7 +38,8 @@ impl ServerMap {
             }
             _ => scenario.lock.keys.first().map(|key| source.slot_master(hash_slot(key.as_bytes()))),
         };
-        ServerMap { source, target, primary: primary.unwrap_or(NodeId(0)) }
+        let was_durable = scenario.servers.is_durable(Some(&source));
+        ServerMap { source, target, primary: primary.unwrap_or(NodeId(0)), was_durable }
     }
 
     pub fn node(&self, node: NodeId) -> Option<NodeId> {
@@ -76,7 +79,9 @@ impl ServerMap {
         match kind {
             FaultKind::Failover { .. } | FaultKind::Down { .. } if self.moves_to_consensus() => FaultChange::Election,
             FaultKind::Failover { .. } => FaultChange::Crash,
-            FaultKind::Down { data_kept: Some(false), .. } if self.target == Some(Topology::Database) => {
+            FaultKind::Down { data_kept, .. }
+                if !data_kept.unwrap_or(self.was_durable) && self.target == Some(Topology::Database) =>
+            {
                 FaultChange::DurableCrash
             }
             _ => FaultChange::Same,
