@@ -88,7 +88,7 @@ impl Names {
         let found = self.find_node(input.text);
         if found.is_none() {
             let hint = tr!(
-                "to slow down the data store, give a [[network.link]] between a client and \"resource\" a `latency`"
+                "if the data is not on the lock's server, slow it down by giving a [[network.link]] to \"resource\" a `latency`"
             );
             unknown_name(input, msg!("server"), self.node_names(), diagnostics).hint.get_or_insert(hint);
         }
