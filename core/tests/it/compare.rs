@@ -311,3 +311,13 @@ fn verdicts_do_not_depend_on_the_scale_of_the_ttl() {
         assert_eq!([verdict("100ms"), verdict("1h")], [verdict("3s"), verdict("3s")], "{failure_mode}");
     }
 }
+
+#[test]
+fn protections_keep_their_names_in_json() {
+    use locklab_core::compare::Protection;
+
+    let json = r#"["nothing","unique-key","script"]"#;
+    let protections: [Protection; 3] = serde_json::from_str(json).unwrap();
+    assert_eq!(protections.map(Protection::name), ["none", "unique-key", "script"]);
+    assert_eq!(serde_json::to_string(&protections).unwrap(), json);
+}

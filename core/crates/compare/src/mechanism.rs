@@ -6,7 +6,8 @@ use locklab_history::{Guard, Rejects};
 use locklab_i18n::{Language, Text};
 use locklab_locks::{LockCategory, LockSpec, ServerRequirement};
 use locklab_scenario::{ResourceSettings, ResourceStore};
-use serde::{Deserialize, Serialize};
+use serde::de::Error;
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::{Workload, messages};
 
@@ -20,8 +21,7 @@ pub struct Mechanism<'a> {
 }
 
 /// The protection that the resource provides in addition to the lock.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Protection {
     /// Applies the write inside the database transaction that holds the lock.
     Transaction,
@@ -30,7 +30,6 @@ pub enum Protection {
     /// Checks and updates atomically in a Redis script.
     Script,
     /// Checks each request with a guard.
-    #[serde(untagged)]
     Guard(Guard),
 }
 
@@ -55,6 +54,10 @@ impl Protection {
             Protection::Atomic => "atomic",
             Protection::Script => "script",
         }
+    }
+
+    fn name_in_json(self) -> &'static str {
+        if self == Protection::NOTHING { "nothing" } else { self.name() }
     }
 
     /// Looks up a protection to combine with `lock`.
@@ -113,6 +116,20 @@ impl Protection {
             Protection::Transaction => Workload::Update,
             Protection::Atomic | Protection::Script => Workload::Stock,
         }
+    }
+}
+
+impl Serialize for Protection {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_str(self.name_in_json())
+    }
+}
+
+impl<'de> Deserialize<'de> for Protection {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Protection, D::Error> {
+        let name = String::deserialize(deserializer)?;
+        let known = Protection::all().find(|protection| protection.name_in_json() == name);
+        known.ok_or_else(|| D::Error::custom(format!("unknown protection `{name}`")))
     }
 }
 
