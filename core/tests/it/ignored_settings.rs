@@ -1,7 +1,7 @@
 //! Every setting acts, is rejected or is reported.
 
 use locklab_core::api::{self, CheckedRun, LoadedScenario, RunSpec, ScenarioSource};
-use locklab_core::scenario::{ExecutionMode, file_keys, library};
+use locklab_core::scenario::{Adaptation, ExecutionMode, file_keys, library};
 
 const SETTINGS: &str = include_str!("data/settings.txt");
 
@@ -79,7 +79,10 @@ fn a_setting_is_rejected_or_changes_the_run_or_else_is_reported() {
             };
             let acts = base.history.events != changed.history.events || base.report.verdicts != changed.report.verdicts;
             let name = key(&settings[0]);
-            let is_reported = changed.ignored_settings.iter().any(|ignored| key(&ignored.setting) == name);
+            let has_moved_data =
+                changed.adaptations.iter().any(|change| matches!(change, Adaptation::DataMoved { .. }));
+            let is_reported = (name == "stored_in" && has_moved_data)
+                || changed.ignored_settings.iter().any(|ignored| key(&ignored.setting) == name);
             if acts == is_reported {
                 wrong.push(format!("{lock}, acts and reported: {acts}, {}", settings.join(" ; ")));
             }
