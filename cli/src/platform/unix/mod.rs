@@ -144,8 +144,10 @@ fn run_lock(
         Clock::Wall { .. } => Reproducibility::WallClock,
     };
     let source = loaded.text();
-    let request =
-        LiveRequest { source: &source, scenario: prepared.scenario(), lock, reorders_events: plan.reorders_events };
+    // The driver needs the lock's expectation, which a change of lock removes, for its `skip_live` and its timing.
+    let mut scenario = prepared.scenario().clone();
+    scenario.expectations.clone_from(&loaded.scenario.expectations);
+    let request = LiveRequest { source: &source, scenario: &scenario, lock, reorders_events: plan.reorders_events };
     let run = locklab_live_driver::run(request, options, choices.choices(), on_wall_clock)
         .map_err(|error| refusal::suggest_live(error, loaded, lock, &choices));
     into_result(run, |history| match history {
