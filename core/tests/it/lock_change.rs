@@ -6,7 +6,7 @@ use locklab_core::checker::{Property, RunVerdict};
 use locklab_core::history::Machine;
 use locklab_core::scenario::{Adaptation, FaultChange, FaultKind, FaultTime, LockSetup, Scenario, Trigger, library};
 use locklab_core::view::ResultMark;
-use locklab_core::{ClientId, NodeId, find_lock};
+use locklab_core::{ClientId, FaultClass, NodeId, find_lock};
 
 const REPLICATED: &str = "servers.redis = 'replicated'";
 
@@ -134,4 +134,14 @@ fn the_loss_of_data_that_redis_has_by_default_is_reported_as_removed_too() {
     let (loaded, lock) =
         spec("lease-row", &["fault = [{ crash = 'redis', at = '1s', restart_after = '1s' }]"]).load().unwrap();
     assert!(Adaptation::describe_all(&loaded.adapted_to(&lock).adaptations).english().contains("loses no data"));
+}
+
+#[test]
+fn a_search_tries_the_crash_that_a_run_has() {
+    for (lock, class) in [("token-lua", FaultClass::CrashDataLoss), ("lease-row", FaultClass::CrashServer)] {
+        let (loaded, lock) =
+            spec(lock, &["fault = [{ crash = 'redis', at = '1s', restart_after = '1s' }]"]).load().unwrap();
+        let budget = locklab_core::search::scenario_budget(&loaded.adapted_to(&lock).scenario).unwrap();
+        assert_eq!(budget.count(class), 1, "{}", lock.name);
+    }
 }

@@ -1,7 +1,7 @@
 //! Derives the fault budget of a search from the faults of a scenario.
 
 use locklab_history::MessageFault;
-use locklab_scenario::{Fault, FaultKind, MessageDirection, Scenario};
+use locklab_scenario::{Fault, FaultKind, MessageDirection, Scenario, Topology};
 use locklab_simulator::{BudgetError, FaultBudget, FaultClass, MAX_FAULTS_PER_CLASS};
 
 use super::messages;
@@ -13,7 +13,8 @@ use super::messages;
 /// Fails if the scenario has a kind of fault that a search cannot inject.
 pub fn scenario_budget(scenario: &Scenario) -> Result<FaultBudget, BudgetError> {
     let mut budget = FaultBudget::default();
-    let keeps_data = scenario.servers.is_durable(scenario.servers.topology.as_ref());
+    let implied_servers = scenario.lock.spec().map(|lock| Topology::default_for(&lock));
+    let keeps_data = scenario.servers.is_durable(scenario.servers.topology.as_ref().or(implied_servers.as_ref()));
     for fault in &scenario.faults {
         let class = fault_class(fault, keeps_data).ok_or_else(messages::unsupported_fault)?;
         budget = budget.with(class, (budget.count(class) + 1).min(MAX_FAULTS_PER_CLASS));
