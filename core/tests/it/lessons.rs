@@ -39,3 +39,8 @@ fn lesson_errors_include_the_line_number() {
         line 1: a lesson may have at most 64 kB"###]]
     .assert_eq(&errors.join("\n"));
 }
+
+#[test]
+fn an_empty_scenario_at_the_end_is_reported_at_its_fence() {
+    assert_eq!(Lesson::parse("# A title\n\n```toml mine.toml").expect_err("invalid lesson").line, 3);
+}
