@@ -145,3 +145,15 @@ fn a_search_tries_the_crash_that_a_run_has() {
         assert_eq!(budget.count(class), 1, "{}", lock.name);
     }
 }
+
+#[test]
+fn a_fault_on_the_database_that_misses_its_transactions_prevents_a_pass() {
+    for fault in ["slow = 'database', by = '1s'", "partition = 'C-1', from = 'database'"] {
+        let text = format!(
+            "title = 't'\nlock.kind = 'lease-row'\nresource.stored_in = 'postgresql'\n\
+             fault = [{{ {fault}, at = '200ms', for = '100ms' }}]\n\
+             [[client]]\nname = 'C'\ncount = 2\nsteps = ['lock', 'begin', 'read', '1s', 'write', 'commit', 'unlock']"
+        );
+        assert_eq!(untested_faults(&RunSpec::new(ScenarioSource::new("t", &text))), [1], "{fault}");
+    }
+}

@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use locklab_history::{CellId, ClientStep};
+use locklab_history::{CellId, ClientStep, Machine};
 use locklab_locks::LockSpec;
 
-use super::{ResourceSettings, ResourceStore, Scenario, Topology};
+use super::{FaultKind, ResourceSettings, ResourceStore, Scenario, Topology};
 
 impl Scenario {
     /// Iterates over the name and the resource of each cell, in the order of their ids.
@@ -43,6 +43,17 @@ impl Scenario {
         }
     }
 
+    /// Returns the numbers, from 1, of the faults that should hold up the data in the lock's database, but cannot in a
+    /// run with `lock`, because that gives the data [a database of its own](Scenario::is_colocated).
+    pub fn faults_that_miss_the_data(&self, lock: &LockSpec) -> Vec<u32> {
+        let is_split = self.stores_in(ResourceStore::Database)
+            && self.topology_for(lock) == Topology::Database
+            && !self.is_colocated(ResourceStore::Database, lock)
+            && self.lock.spec().is_some_and(|own| self.topology_for(&own) == Topology::Database);
+        let missing = (1..).zip(&self.faults).filter(|(_, fault)| is_split && obstructs_server(&fault.kind));
+        missing.map(|(number, _)| number).collect()
+    }
+
     /// Returns whether any resource is [colocated](Scenario::is_colocated) in a run with `lock`.
     pub fn is_resource_colocated(&self, lock: &LockSpec) -> bool {
         self.resources.iter().any(|resource| self.is_colocated(resource.stored_in, lock))
@@ -52,4 +63,10 @@ impl Scenario {
 /// See [`Scenario::cells`].
 pub(crate) fn cells(resources: &[ResourceSettings]) -> impl Iterator<Item = (&Arc<str>, &ResourceSettings)> {
     resources.iter().flat_map(|resource| resource.cells.iter().map(move |name| (name, resource)))
+}
+
+/// Returns whether a fault affects any request to a lock server. A command or a clock concerns only the lock itself.
+fn obstructs_server(kind: &FaultKind) -> bool {
+    !matches!(kind, FaultKind::Operator { .. } | FaultKind::ClockJump { .. } | FaultKind::ClockDrift { .. })
+        && kind.machines().iter().any(|machine| matches!(machine, Machine::Node(_)))
 }

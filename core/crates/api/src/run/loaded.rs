@@ -90,6 +90,10 @@ impl LoadedScenario {
     pub fn adapted_to(&self, lock: &LockSpec) -> AdaptedScenario {
         let mut scenario = self.scenario.clone();
         let mut adaptations = scenario.change_lock(lock, LockSetup::AsStated);
+        let escaped_faults = self.scenario.faults_that_miss_the_data(lock);
+        if !escaped_faults.is_empty() {
+            adaptations.push(Adaptation::DataMoved { escaped_faults });
+        }
         if adaptations.iter().all(Adaptation::is_ignored_setting) {
             adaptations.clear();
         }
