@@ -54,6 +54,7 @@ impl HistoryBuilder {
                 kind: ResourceKind::Register,
                 guard: Guard::None,
                 locks_unchanged_rows: false,
+                duplicate: Default::default(),
                 initial: 0,
                 cells: vec!["register".into()],
             }],

@@ -66,6 +66,7 @@ pub fn verdict_style(ending: Ending) -> (&'static str, Option<&'static str>) {
         Ending::RunsMissed
         | Ending::Blocked
         | Ending::LockFailed
+        | Ending::WorkWasted
         | Ending::IntactByLuck
         | Ending::GuardedInDoubt
         | Ending::Guarded => ("!", Some("verdict-warning")),

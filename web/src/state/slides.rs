@@ -288,7 +288,7 @@ fn verdict_answers(run: &ShownRun) -> Vec<(Text, bool)> {
     // An index into `answers` below.
     let correct = match run.report.run_verdict {
         RunVerdict::NoViolations => 0,
-        RunVerdict::RunsMissed | RunVerdict::DataSafe | RunVerdict::LockViolated => 1,
+        RunVerdict::RunsMissed | RunVerdict::WorkWasted | RunVerdict::DataSafe | RunVerdict::LockViolated => 1,
         RunVerdict::DataCorrupted => 2,
         RunVerdict::HalfDone => 3,
         RunVerdict::Unknown | RunVerdict::NotTested => return Vec::new(),

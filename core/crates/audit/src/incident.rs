@@ -107,6 +107,7 @@ fn header(holds: &[&Hold], ending: Ending) -> Header {
             kind: ResourceKind::Register,
             guard: Guard::None,
             locks_unchanged_rows: false,
+            duplicate: Default::default(),
             initial: 0,
             cells,
         }],

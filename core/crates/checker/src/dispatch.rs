@@ -18,6 +18,7 @@ use super::properties::no_deadlock::NoDeadlockMonitor;
 use super::properties::overrun::OverrunMonitor;
 use super::properties::progress::ProgressMonitor;
 use super::properties::stale_write::StaleWriteMonitor;
+use super::properties::wasted_work::WastedWorkMonitor;
 use super::state::RunState;
 use super::{Property, Violation};
 
@@ -84,6 +85,7 @@ monitors! {
     Progress => ProgressMonitor,
     Available => AvailableMonitor,
     FencingMonotonic => FencingMonotonicMonitor,
+    NoWastedWork => WastedWorkMonitor,
     Fairness => FairnessMonitor,
 }
 
@@ -108,6 +110,7 @@ impl Monitor {
             Property::Progress => Monitor::Progress(ProgressMonitor::new(header)),
             Property::Available => Monitor::Available(AvailableMonitor::new(header)),
             Property::FencingMonotonic => Monitor::FencingMonotonic(FencingMonotonicMonitor::new(header)),
+            Property::NoWastedWork => Monitor::NoWastedWork(WastedWorkMonitor::new(header)),
             Property::Fairness => Monitor::Fairness(FairnessMonitor::new(header)),
         }
     }

@@ -25,6 +25,8 @@ pub enum Ending {
     Blocked,
     /// The lock failed, and the run is no evidence about the data.
     LockFailed,
+    /// Work was done more often than necessary, and no damage was found.
+    WorkWasted,
     /// The lock failed and the data is intact, but the run does not show that a guard would always keep it so.
     IntactByLuck,
     /// The run ended before every property could be decided.
@@ -78,6 +80,7 @@ impl From<RunVerdict> for Ending {
             RunVerdict::DataCorrupted => Ending::Corrupted,
             RunVerdict::HalfDone => Ending::HalfDone,
             RunVerdict::RunsMissed => Ending::RunsMissed,
+            RunVerdict::WorkWasted => Ending::WorkWasted,
             RunVerdict::DataSafe => Ending::IntactByLuck,
             RunVerdict::LockViolated => Ending::LockFailed,
             RunVerdict::Unknown => Ending::Undecided,

@@ -1,10 +1,12 @@
 //! User-visible text for properties, verdicts and reports.
 
+use std::collections::BTreeSet;
+
 use locklab_history::{Access, EventKind, Guard, History, OperationId, Outcome};
 use locklab_i18n::{Language, Text, tr};
 
 use super::{
-    Completion, DataOutcome, Doubt, Ending, IneffectiveFault, Property, Report, RunVerdict, Situation, Verdict,
+    Completion, DataOutcome, Doubt, Ending, IneffectiveFault, Manner, Property, Report, RunVerdict, Situation, Verdict,
     Violation,
 };
 
@@ -19,6 +21,7 @@ impl Report {
             | Ending::RunsMissed
             | Ending::Blocked
             | Ending::LockFailed
+            | Ending::WorkWasted
             | Ending::IntactByLuck
             | Ending::GuardedInDoubt
             | Ending::Guarded
@@ -67,6 +70,14 @@ impl Report {
             _ if self.run_verdict == RunVerdict::RunsMissed => {
                 tr!("{missed}, but no data was corrupted", missed = self.missed_runs())
             }
+            DataOutcome::Unknown(_) => tr!("Whether the data survived is unknown"),
+            _ if self.run_verdict == RunVerdict::WorkWasted => {
+                return tr!("{title}: {details}", title = self.run_verdict.title(), details = self.waste());
+            }
+            _ if history.header.is_all_repeatable() => match self.verdict(Property::NoWastedWork) {
+                Verdict::Holds => tr!("No work was wasted"),
+                _ => tr!("There is no data to damage"),
+            },
             DataOutcome::Intact if self.run_verdict == RunVerdict::DataSafe => match summary {
                 Some(summary) => return tr!("Data safe: {summary}, despite {names}", summary, names),
                 None => return tr!("Data safe in this run, despite {names}", names),
@@ -76,7 +87,6 @@ impl Report {
             }
             DataOutcome::Intact => tr!("The data is intact"),
             DataOutcome::IntactUntil(at) => tr!("The data was intact when the run was cut off at {at}", at),
-            DataOutcome::Unknown(_) => tr!("Whether the data survived is unknown"),
             DataOutcome::Unused => tr!("No data was read or written"),
             DataOutcome::NotTested => tr!("The data was not tested"),
         };
@@ -103,6 +113,7 @@ impl Report {
                 .chain(self.violated().any(|property| property == Property::NoMissedRun).then(|| self.missed_runs()))
                 .collect(),
             RunVerdict::RunsMissed => [self.missed_runs()].into_iter().chain(self.protection(history)).collect(),
+            RunVerdict::WorkWasted => vec![self.waste()],
             RunVerdict::DataSafe => self.protection(history),
             RunVerdict::LockViolated | RunVerdict::Unknown | RunVerdict::NotTested | RunVerdict::NoViolations => {
                 Vec::new()
@@ -140,9 +151,20 @@ impl Report {
             Property::ExactlyOnce => tr!("{n} duplicate effect" | "{n} duplicate effects", n = metrics.duplicates),
             Property::AllOrNothing => self.half_done(),
             Property::NoMissedRun => self.missed_runs(),
+            Property::NoWastedWork => self.waste(),
             Property::NoLeak => property.violation(),
             _ => return None,
         })
+    }
+
+    /// Says which work was wasted.
+    fn waste(&self) -> Text {
+        let violations = self.verdict(Property::NoWastedWork).violations();
+        let manners: BTreeSet<Manner> = violations.iter().filter_map(|violation| violation.manner).collect();
+        Text::join_clauses(manners.into_iter().map(|manner| match manner {
+            Manner::JobRepeated => tr!("a job ran more than once"),
+            _ => Property::NoWastedWork.violation(),
+        }))
     }
 
     fn half_done(&self) -> Text {
@@ -224,6 +246,7 @@ impl RunVerdict {
             RunVerdict::DataCorrupted => tr!("Data corrupted"),
             RunVerdict::HalfDone => tr!("Half done"),
             RunVerdict::RunsMissed => tr!("Job runs missed"),
+            RunVerdict::WorkWasted => tr!("Work wasted"),
             RunVerdict::DataSafe => tr!("Lock property violated, data safe"),
             RunVerdict::LockViolated => tr!("Lock property violated"),
             RunVerdict::Unknown => tr!("Unknown"),
@@ -280,6 +303,7 @@ impl Property {
             Property::ExactlyOnce => tr!("exactly once"),
             Property::AllOrNothing => tr!("all or nothing"),
             Property::NoMissedRun => tr!("no missed run"),
+            Property::NoWastedWork => tr!("no wasted work"),
             Property::Fairness => tr!("fairness"),
         }
     }
@@ -303,6 +327,7 @@ impl Property {
             Property::ExactlyOnce => tr!("duplicate effect"),
             Property::AllOrNothing => tr!("half-done operation"),
             Property::NoMissedRun => tr!("missed job run"),
+            Property::NoWastedWork => tr!("repeated work"),
             Property::Fairness => tr!("unfair ordering"),
         }
     }
@@ -347,6 +372,7 @@ impl Property {
             Property::ExactlyOnce => tr!("No update or call of an operation takes effect twice."),
             Property::AllOrNothing => tr!("An operation has all of its effects or none."),
             Property::NoMissedRun => tr!("Each scheduled run of a job takes effect."),
+            Property::NoWastedWork => tr!("Work that is safe to repeat is still done only once."),
             Property::Fairness => tr!("A waiting client is overtaken no more often than the lock allows."),
         }
     }

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::str::FromStr;
 
-use locklab_history::{Header, ResourceKind};
+use locklab_history::{Header, ResourceInfo, ResourceKind};
 use locklab_i18n::Language;
 use serde::{Deserialize, Serialize};
 
@@ -47,13 +47,15 @@ pub enum Property {
     AllOrNothing,
     /// Each scheduled run of a job takes effect.
     NoMissedRun,
+    /// Work that may be repeated is still done only once. A violation is waste, and damages nothing.
+    NoWastedWork,
     /// A waiter is overtaken no more often than the lock allows.
     Fairness,
 }
 
 impl Property {
     /// All properties, in display order.
-    pub const ALL: [Property; 17] = [
+    pub const ALL: [Property; 18] = [
         Property::MutualExclusion,
         Property::NoOverrun,
         Property::NoStaleWrite,
@@ -70,6 +72,7 @@ impl Property {
         Property::ExactlyOnce,
         Property::AllOrNothing,
         Property::NoMissedRun,
+        Property::NoWastedWork,
         Property::Fairness,
     ];
 
@@ -110,6 +113,7 @@ impl Property {
             | Property::ExactlyOnce
             | Property::AllOrNothing
             | Property::NoMissedRun
+            | Property::NoWastedWork
             | Property::Fairness => false,
             Property::FencingMonotonic => self.applies_to(header),
             _ => true,
@@ -120,11 +124,12 @@ impl Property {
     /// Returns whether the property is one that this lock or this resource must satisfy.
     pub fn applies_to(self, header: &Header) -> bool {
         match self {
-            Property::NoLostUpdate | Property::ExactlyOnce => true,
+            Property::NoLostUpdate | Property::ExactlyOnce => !header.is_all_repeatable(),
             Property::AllOrNothing => header.clients.iter().any(|client| client.required_effects().count() > 1),
             Property::FencingMonotonic => header.guarantees.fencing || header.checks_tokens(),
             Property::NoOversell => header.has_kind(ResourceKind::Stock),
             Property::NoMissedRun => header.has_kind(ResourceKind::Job),
+            Property::NoWastedWork => header.resources.iter().any(ResourceInfo::is_repeatable),
             Property::Fairness => header.guarantees.max_overtakes.is_some(),
             _ => header.guarantees.exclusion,
         }
@@ -149,6 +154,7 @@ impl Property {
             | Property::NoForeignRelease
             | Property::Progress
             | Property::NoOversell
+            | Property::NoWastedWork
             | Property::Fairness => true,
             Property::NoOverrun
             | Property::NoFalseSuccess
@@ -182,6 +188,7 @@ impl Property {
             Property::ExactlyOnce => "exactly-once",
             Property::AllOrNothing => "all-or-nothing",
             Property::NoMissedRun => "no-missed-run",
+            Property::NoWastedWork => "no-wasted-work",
             Property::Fairness => "fairness",
         }
     }

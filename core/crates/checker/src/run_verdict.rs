@@ -18,6 +18,8 @@ pub enum RunVerdict {
     HalfDone,
     /// Scheduled runs of a job never took effect. That corrupts nothing.
     RunsMissed,
+    /// Work was done more often than necessary. That damages nothing, so a deadlock takes precedence.
+    WorkWasted,
     /// A property was violated and a write arrived that the lock did not protect, but the data stayed intact.
     DataSafe,
     /// A property was violated, and the run is no evidence about the data: it was cut short, or the data was never
@@ -43,8 +45,10 @@ impl RunVerdict {
             RunVerdict::DataCorrupted
         } else if data == DataOutcome::HalfDone {
             RunVerdict::HalfDone
-        } else if all().flat_map(Verdict::violations).any(|violation| violation.property == Property::NoMissedRun) {
+        } else if is_violated(verdicts, Property::NoMissedRun) {
             RunVerdict::RunsMissed
+        } else if is_violated(verdicts, Property::NoWastedWork) && !is_violated(verdicts, Property::NoDeadlock) {
+            RunVerdict::WorkWasted
         } else if all().any(Verdict::is_violated) {
             let is_intact =
                 matches!(data, DataOutcome::Intact | DataOutcome::IntactUntil(_)) && !was_cut_off_at_work(history);
@@ -66,10 +70,15 @@ impl RunVerdict {
             RunVerdict::DataCorrupted
                 | RunVerdict::HalfDone
                 | RunVerdict::RunsMissed
+                | RunVerdict::WorkWasted
                 | RunVerdict::DataSafe
                 | RunVerdict::LockViolated
         )
     }
+}
+
+fn is_violated(verdicts: &[(Property, Verdict)], property: Property) -> bool {
+    verdicts.iter().any(|(other, verdict)| *other == property && verdict.is_violated())
 }
 
 /// Returns whether a limit ended the run while a client was in the critical section, and so could still have written.

@@ -76,11 +76,11 @@ pub struct Violation {
     pub effect: Option<EffectId>,
     /// The index of the history event that revealed the violation.
     pub event: usize,
-    /// How the property was violated, for `no-foreign-release` and `no-leak`.
+    /// How the property was violated, for `no-foreign-release`, `no-leak` and `no-wasted-work`.
     pub manner: Option<Manner>,
 }
 
-/// What happened to the lease that a violation is about.
+/// What happened to the lease, or to the work, that a violation is about.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Manner {
@@ -98,6 +98,8 @@ pub enum Manner {
     OwnKey,
     /// The holder renewed it after the work had ended.
     RenewedAfterWork,
+    /// A run of a job was done again.
+    JobRepeated,
 }
 
 impl Violation {

@@ -1,11 +1,13 @@
 //! Classifies a single run by its effect on the data and on the healthy client, which suffers no fault.
 
+use std::borrow::Cow;
+
 use locklab_checker::{Checker, DataOutcome, Property, Situation, Violation};
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::ClientId;
 use locklab_history::{
-    CellId, ClientEvent, Effect, EndReason, Event, EventKind, FaultEvent, Header, History, LockEvent, OperationId,
-    Outcome, Phase,
+    CellId, ClientEvent, DuplicateCost, Effect, EndReason, Event, EventKind, FaultEvent, Header, History, LockEvent,
+    OperationId, Outcome, Phase, ResourceKind,
 };
 use locklab_i18n::{Text, tr};
 
@@ -133,13 +135,24 @@ impl RunOutcome {
     }
 }
 
+/// Makes every repeated job count as a duplicate effect. A design review weighs those by their cost itself.
+fn with_strict_jobs(header: &Header) -> Cow<'_, Header> {
+    let mut strict = Cow::Borrowed(header);
+    for (index, resource) in header.resources.iter().enumerate() {
+        if resource.kind == ResourceKind::Job && resource.is_repeatable() {
+            strict.to_mut().resources[index].duplicate = DuplicateCost::CorruptsData;
+        }
+    }
+    strict
+}
+
 impl Classifier {
     fn new(header: &Header, goal: Goal) -> Classifier {
         let properties = Property::DATA.into_iter().chain(LIVENESS_PROPERTIES).chain([Property::MutualExclusion]);
         let properties = properties.chain((goal == Goal::AsWritten).then_some(Property::NoMissedRun));
         Classifier {
             goal,
-            checker: Checker::new(header, properties),
+            checker: Checker::new(&with_strict_jobs(header), properties),
             accepted: AcceptedUpdates::default(),
             waiting_since: None,
             longest_wait: Span::ZERO,

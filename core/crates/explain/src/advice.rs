@@ -190,6 +190,9 @@ fn for_any_service(kind: CauseKind) -> Text {
             tr!("Hold one exclusive lock from the read to the write, or use an atomic update or a version check.")
         }
         CauseKind::RepeatedRequest => tr!("Send an idempotency key with every update and call."),
+        CauseKind::RepeatedWork => tr!(
+            "Hold one exclusive lock until the result is stored, and `read` under it to see whether the work is done."
+        ),
         CauseKind::HalfDone => tr!("Use one transaction, or redeliver the operation with idempotency keys."),
         CauseKind::DataLoss => {
             tr!("Keep the data in a database that commits it durably (`stored_in = \"postgresql\"`).")

@@ -165,6 +165,9 @@ fn summarize_violations(header: &Header, all: &[Violation], metrics: &Metrics, s
                 runs = metrics.runs
             )
         }
+        Property::NoWastedWork => {
+            tr!("By {from}, {first} had repeated work that {second} had done.", from = violation.from, first, second)
+        }
         Property::Fairness => tr!(
             "At {from}, {first} acquired the lock ahead of {second}, which had waited longer. This exceeded the lock's fairness bound.",
             from = violation.from,

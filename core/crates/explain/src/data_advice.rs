@@ -56,7 +56,7 @@ pub fn protection(trace: &Trace, report: &Report, kind: CauseKind, properties: &
         kind,
         CauseKind::CutOff | CauseKind::Delay | CauseKind::LongWork | CauseKind::Pause | CauseKind::ServerClock
     );
-    if !is_unnoticed_end {
+    if !is_unnoticed_end || trace.header.is_all_repeatable() {
         return Vec::new();
     }
     let violations = || report.violations.iter().filter(|violation| properties.contains(&violation.property));

@@ -89,6 +89,7 @@ kinds! {
     NoUnlock: "missing-unlock", Usage, msg!("The application never unlocks");
     Unprotected: "unprotected-access", Usage, msg!("Nothing protects the update");
     RepeatedRequest: "repeated-request", Usage, msg!("A repeated request takes effect twice");
+    RepeatedWork: "repeated-work", Usage, msg!("Nothing stops the same work from being done again");
     HalfDone: "interrupted-operation", Usage, msg!("An operation stops between its effects");
     DataLoss: "data-loss", Usage, msg!("The store loses data");
     UnlockBeforeCommit: "unlock-before-commit", Usage, msg!("The lock is released before the commit");

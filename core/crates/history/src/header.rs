@@ -4,9 +4,9 @@ use locklab_guards::Guard;
 use locklab_i18n::Text;
 use serde::{Deserialize, Deserializer, Serialize};
 
-use super::{Access, CellId, Environment, Machine, PlannedEffect};
+use super::{Access, CellId, DuplicateCost, EffectStep, Environment, Machine, PlannedEffect};
 use crate::time::Span;
-use crate::wire::NodeId;
+use crate::wire::{ClientId, NodeId};
 
 /// Describes a run. Checkers and renderers rely on the header and never see the scenario.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -108,6 +108,29 @@ impl Header {
     /// Returns whether any resource is of this kind.
     pub fn has_kind(&self, kind: ResourceKind) -> bool {
         self.resources.iter().any(|resource| resource.kind == kind)
+    }
+
+    /// Returns whether the calls of a client are part of [repeatable](ResourceInfo::is_repeatable) work. They are if
+    /// it updates such a resource, and no other.
+    fn has_repeatable_calls(&self, client: ClientId) -> bool {
+        let Some(client) = self.clients.get(usize::from(client.0)) else { return false };
+        let mut updated = client.effects.iter().filter_map(|effect| effect.step.cell).peekable();
+        updated.peek().is_some() && updated.all(|cell| self.resource_of(cell).is_repeatable())
+    }
+
+    /// Returns whether it is only waste if `client` repeats the effect of `step`.
+    pub fn is_repeatable(&self, client: ClientId, step: EffectStep) -> bool {
+        match step.cell {
+            Some(cell) => self.resource_of(cell).is_repeatable(),
+            None => self.has_repeatable_calls(client),
+        }
+    }
+
+    /// Returns whether all resources and calls are repeatable, so that the run has no data to damage.
+    pub fn is_all_repeatable(&self) -> bool {
+        let mut clients = (0..=u16::MAX).map(ClientId).zip(&self.clients);
+        self.resources.iter().all(ResourceInfo::is_repeatable)
+            && clients.all(|(id, client)| client.effects.iter().all(|effect| self.is_repeatable(id, effect.step)))
     }
 
     /// Returns the name by which a scenario refers to a machine of this run.
@@ -294,6 +317,18 @@ pub struct ResourceInfo {
     /// Whether a transaction keeps a row locked after an update that changed nothing, as it does in MySQL.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub locks_unchanged_rows: bool,
+    /// What it costs if two clients do the same work.
+    #[serde(default, skip_serializing_if = "DuplicateCost::is_default")]
+    pub duplicate: DuplicateCost,
+}
+
+impl ResourceInfo {
+    /// Returns whether the resource stands for work that may be repeated, so that the only harm to it is waste.
+    ///
+    /// A resource with data never does: a lost deposit is damage, whatever a duplicate costs.
+    pub fn is_repeatable(&self) -> bool {
+        self.duplicate == DuplicateCost::WastesWork && self.kind == ResourceKind::Job
+    }
 }
 
 /// The type of the protected resource.

@@ -9,6 +9,7 @@ pub mod wire;
 
 mod active_faults;
 mod digest;
+mod duplicate_cost;
 mod effect;
 mod environment;
 mod event;
@@ -30,6 +31,7 @@ use serde::{Deserialize, Serialize};
 
 pub use active_faults::ActiveFaults;
 pub use digest::Digest;
+pub use duplicate_cost::DuplicateCost;
 pub use effect::{Access, CellId, Effect, Outcome, StoredValue, Token, VersionedValue};
 pub use environment::{Environment, EnvironmentClock};
 pub use event::{

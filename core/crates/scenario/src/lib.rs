@@ -41,6 +41,7 @@ pub use fault::{Fault, FaultKind, FaultTime, MessageDirection, Trigger};
 pub use fault_type::FaultType;
 pub use ignored::{ExecutionMode, IgnoreReason, IgnoredSetting};
 pub use lock_change::{Adaptation, FaultChange, LockSetup};
+pub use locklab_history::DuplicateCost;
 pub use locklab_resource::ResourceStore;
 pub use milestone::Milestone;
 pub use parse::{decode, fault_keys, file_keys, json_schema};
@@ -49,8 +50,8 @@ pub use rules::limits::MAX_CLIENTS;
 pub use set::set;
 pub use set_error::SetError;
 pub use settings::{
-    ClientSettings, ConnectionSettings, DatabaseSettings, DuplicateCost, LinkSettings, LockSettings, Memory,
-    NetworkSettings, Persistence, ResourceSettings, ServerSettings, ThirdPartySettings, Topology,
+    ClientSettings, ConnectionSettings, DatabaseSettings, LinkSettings, LockSettings, Memory, NetworkSettings,
+    Persistence, ResourceSettings, ServerSettings, ThirdPartySettings, Topology,
 };
 pub use stated::StatedKeys;
 pub use validate::{InvalidScenario, Section};

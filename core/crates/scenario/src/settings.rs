@@ -9,12 +9,11 @@ use std::sync::Arc;
 use locklab_application::{Reaction, Redelivery};
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::{LockId, NodeId, slot_shard};
-use locklab_history::{CellId, ClientStep, Guard, Machine, Mode, ResourceKind};
+use locklab_history::{CellId, ClientStep, DuplicateCost, Guard, Machine, Mode, ResourceKind};
 use locklab_locks::{ConnectionPolicy, Defaults, LockParameter, LockSpec, ServerRequirement, TokenFormat};
 use locklab_resource::ResourceStore;
 use locklab_servers::database::Engine;
 use locklab_servers::redis::Version;
-use serde::{Deserialize, Serialize};
 
 use super::{EditKind, FailoverMode, Replication};
 
@@ -294,7 +293,7 @@ pub struct ResourceSettings {
     pub idempotency_key: bool,
     /// The precision to which the timestamp guard truncates timestamps.
     pub resolution: Span,
-    /// What it costs if two clients do the same work. Only a design review uses this.
+    /// What it costs if two clients do the same work.
     pub duplicate: DuplicateCost,
     /// The guards, atomic updates and idempotency keys that the resource could be given, or `None` for all.
     pub possible_guards: Option<Vec<EditKind>>,
@@ -311,17 +310,6 @@ impl ResourceSettings {
         let can_fence = self.can_have(EditKind::Guard(Guard::Fencing));
         self.guard.unwrap_or(if lock.guarantees.fencing && can_fence { Guard::Fencing } else { Guard::None })
     }
-}
-
-/// What it costs if two clients do the same work: whether the lock is there for correctness or for efficiency.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum DuplicateCost {
-    /// The data is wrong afterwards, as with a payment.
-    #[default]
-    CorruptsData,
-    /// The result is the same, as with a cache that is rebuilt twice.
-    WastesWork,
 }
 
 /// The outside service that `call` steps reach.

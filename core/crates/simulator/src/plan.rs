@@ -490,6 +490,7 @@ fn resource_info(scenario: &Scenario, resource: &ResourceSettings, spec: &LockSp
         initial: resource.initial,
         cells,
         locks_unchanged_rows,
+        duplicate: resource.duplicate,
     }
 }
 

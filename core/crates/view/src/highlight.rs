@@ -208,6 +208,8 @@ fn describe(violation: &Violation, report: &Report, header: &Header, clients: &[
             _ => tr!("{effect} is applied again", effect = effect()),
         },
         Property::AllOrNothing => tr!("{effect} will be missing in the end", effect = effect()),
+        Property::NoWastedWork if first == second => tr!("{first} does its work again", first),
+        Property::NoWastedWork => tr!("{first} has done the same work as {second}", first, second),
         Property::Fairness => tr!("{first} overtakes {second}", first, second),
     }
 }

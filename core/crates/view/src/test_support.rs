@@ -41,7 +41,7 @@ impl HistoryBuilder {
             clients: clients.iter().map(|name| ClientInfo { name: (*name).into(), cell: None, effects: Vec::new() }).collect(),
             nodes: nodes.iter().map(|(name, role)| NodeInfo { name: (*name).into(), role: *role }).collect(),
             locks: vec![LockInfo::new("lock")],
-            resources: vec![ResourceInfo { kind: ResourceKind::Register, guard: Guard::None, locks_unchanged_rows: false, initial: 0, cells: vec!["register".into()] }],
+            resources: vec![ResourceInfo { kind: ResourceKind::Register, guard: Guard::None, locks_unchanged_rows: false, duplicate: Default::default(), initial: 0, cells: vec!["register".into()] }],
             environment: "sim".into(),
             scripts: Vec::new(),
             timing_margin: Span::ZERO,

@@ -9,3 +9,4 @@ mod random;
 mod reports;
 mod retries;
 mod transactions;
+mod waste;

@@ -106,12 +106,16 @@ impl ExploreReport {
             let counterexample = stored.map(|stored| stored.report(property)).transpose()?;
             properties.push(PropertyResult { property, verdict, counterexample });
         }
-        // `false` sorts first: corrupted data, half-done operations, other counterexamples, then the rest.
+        // `false` sorts first: corrupted data, half-done operations, waste, other counterexamples, then the rest.
         properties.sort_by_key(|result| {
-            let rank = result
-                .counterexample
-                .as_ref()
-                .map(|example| (!example.corrupts_data, result.property != Property::AllOrNothing, example.cost));
+            let rank = result.counterexample.as_ref().map(|example| {
+                (
+                    !example.corrupts_data,
+                    result.property != Property::AllOrNothing,
+                    result.property != Property::NoWastedWork,
+                    example.cost,
+                )
+            });
             (rank.is_none(), rank)
         });
         let bounds = Bound::union(job.bounds(), summary.caps);
@@ -186,6 +190,11 @@ fn effect_on_data(results: &[PropertyResult], coverage: &CoverageReport, header:
     }
     if verdict(Property::NoMissedRun) == SearchVerdict::Violated {
         return RunVerdict::RunsMissed;
+    }
+    if verdict(Property::NoWastedWork) == SearchVerdict::Violated
+        && verdict(Property::NoDeadlock) != SearchVerdict::Violated
+    {
+        return RunVerdict::WorkWasted;
     }
     let is_safe = Property::INTEGRITY.into_iter().map(verdict).max() == Some(SearchVerdict::Holds);
     let may_be_half_done =

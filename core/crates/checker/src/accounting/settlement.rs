@@ -1,6 +1,6 @@
 //! Decides the properties of the data from a journal: first for each cell, and then for each operation.
 
-use locklab_history::CellId;
+use locklab_history::{CellId, Header};
 
 use super::accounts::Accounting;
 use super::findings::{Findings, Presence};
@@ -29,6 +29,7 @@ impl Settlement {
             accounting.operations.push(operation::settle(journal, *id, entry, &mut present, &mut findings));
         }
         operation::report_missed_runs(journal, &mut findings);
+        findings.violations.retain(|violation| !is_only_waste(&journal.header, violation));
         findings.violations.sort_by_key(|violation| (violation.from, violation.event));
         Settlement { accounting, findings }
     }
@@ -58,4 +59,14 @@ impl Settlement {
     fn affected_effects(&self, property: Property) -> u64 {
         self.violations_of(property).filter(|violation| violation.effect.is_some()).count() as u64
     }
+}
+
+/// Returns whether something was lost or repeated that may be done again. `no-wasted-work` reports it if it was.
+fn is_only_waste(header: &Header, violation: &Violation) -> bool {
+    let is_repeatable = match (violation.cell, violation.effect) {
+        (Some(cell), _) => header.resource_of(cell).is_repeatable(),
+        (None, Some(call)) => violation.clients.iter().all(|client| header.is_repeatable(*client, call.step)),
+        (None, None) => false,
+    };
+    is_repeatable && matches!(violation.property, Property::NoLostUpdate | Property::ExactlyOnce)
 }

@@ -14,3 +14,4 @@ pub mod no_deadlock;
 pub mod overrun;
 pub mod progress;
 pub mod stale_write;
+pub mod wasted_work;

@@ -56,7 +56,7 @@ pub(super) fn worst_case(system: &System, finding: &ConditionResult) -> Option<T
 pub(super) fn outcome(run: &CheckedRun) -> Text {
     let result = match (run.ending(), run.sum()) {
         // The sum says what is wrong, and whether that is corruption or only waste is for the file to say.
-        (Ending::Corrupted | Ending::HalfDone, Some(sum)) => return sum,
+        (Ending::Corrupted | Ending::HalfDone | Ending::WorkWasted, Some(sum)) => return sum,
         (Ending::IntactByLuck, _) => tr!("Data intact"),
         _ => LadderRow::new(String::new(), &run.history, &run.report).outcome,
     };

@@ -41,6 +41,7 @@ impl<'a> Analysis<'_, 'a> {
                 None => self.explain_cycle(violation),
             },
             Property::Progress | Property::Available => self.explain_stall(violation),
+            Property::NoWastedWork => self.explain_waste(violation),
             Property::Fairness => liveness::overtaking(self.trace, violation),
         }
     }

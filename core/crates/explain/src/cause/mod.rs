@@ -6,6 +6,7 @@
 //! unexplained. `diagnosis` picks the starting point, and `selection` merges and orders the results.
 //!
 //! Data can also go wrong under a lock that works: see `repetition`, `stale_read`, `store_loss` and `half_done`.
+//! `waste` explains work that was repeated without damage.
 
 mod abandoned;
 mod analysis;
@@ -18,6 +19,7 @@ mod repetition;
 mod safety;
 mod stale_read;
 mod store_loss;
+mod waste;
 
 mod selection;
 pub(super) use selection::{all_causes, notable_causes};

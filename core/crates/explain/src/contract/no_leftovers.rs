@@ -43,7 +43,7 @@ fn diagnose_leak<'a>(trace: &Trace<'a>, violation: &Violation) -> Option<TracedC
         Manner::OwnKey => Some(leak.leftover_votes().unwrap_or_else(|| leak.own_key())),
         Manner::FailedAcquire => Some(leak.failed_acquire()),
         Manner::RenewedAfterWork => leak.renewed_after_release(),
-        Manner::Removed | Manner::Extended | Manner::Shortened => None,
+        _ => None,
     }
 }
 

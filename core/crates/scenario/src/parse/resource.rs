@@ -31,7 +31,7 @@ pub(super) const KEYS: &[Key] = &[
     }),
     Key::optional("resolution", ValueType::Duration, || tr!("The precision of the timestamp guard.")),
     Key::optional("duplicate", ValueType::Keyword(|| keywords(&DUPLICATE_COSTS)), || {
-        tr!("What it costs if two clients do the same work. A design review judges by this.")
+        tr!("What it costs if two clients do the same work.")
     }),
     Key::optional("possible_guards", EDIT_KINDS, || {
         tr!("The guards that a design review may recommend. An empty list means that there can be none.")

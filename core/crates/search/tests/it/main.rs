@@ -197,6 +197,7 @@ fn pause_gives_replayable_counterexamples() {
         exactly-once: not applicable
         all-or-nothing: not applicable
         no-missed-run: not applicable
+        no-wasted-work: not applicable
         fairness: not applicable
     "#]]
     .assert_eq(&summary(&search));
@@ -227,6 +228,7 @@ fn lease_tolerates_a_crash() {
         exactly-once: not applicable
         all-or-nothing: not applicable
         no-missed-run: not applicable
+        no-wasted-work: not applicable
         fairness: not applicable
     "#]]
     .assert_eq(&summary(&search("token-lua", "crash=1", &Property::ALL)));

@@ -60,7 +60,8 @@ impl From<Ending> for TextTone {
             Ending::Corrupted | Ending::HalfDone | Ending::RunsMissed | Ending::Blocked | Ending::LockFailed => {
                 TextTone::Error
             }
-            Ending::IntactByLuck
+            Ending::WorkWasted
+            | Ending::IntactByLuck
             | Ending::Undecided
             | Ending::NotTested
             | Ending::GuardedInDoubt

@@ -16,7 +16,7 @@ const NOTABLE_WAIT: Span = Span::from_millis(100);
 pub enum ResultMark {
     /// Nothing was violated, or the resource rejected every stale write.
     Passed,
-    /// The lock failed, and it was not a guard that kept the data intact.
+    /// Work was wasted, or the lock failed and it was not a guard that kept the data intact.
     Risky,
     /// The run has no verdict, or one of its faults had no effect.
     Unknown,
@@ -30,7 +30,7 @@ impl From<Ending> for ResultMark {
             Ending::Corrupted | Ending::HalfDone | Ending::RunsMissed | Ending::Blocked | Ending::LockFailed => {
                 ResultMark::Failed
             }
-            Ending::IntactByLuck => ResultMark::Risky,
+            Ending::WorkWasted | Ending::IntactByLuck => ResultMark::Risky,
             Ending::Undecided | Ending::NotTested | Ending::GuardedInDoubt | Ending::InDoubt(_) => ResultMark::Unknown,
             Ending::Guarded | Ending::Uncontended | Ending::Clean => ResultMark::Passed,
         }
@@ -61,7 +61,7 @@ impl ResultMark {
 /// Says what happened to the data and, unless it is wrong, what the lock did.
 pub(super) fn describe(history: &History, report: &Report, scene: &Scene) -> Text {
     let mut parts = match report.ending() {
-        Ending::Corrupted | Ending::HalfDone | Ending::RunsMissed => {
+        Ending::Corrupted | Ending::HalfDone | Ending::RunsMissed | Ending::WorkWasted => {
             return tr!("{title}: {damage}", title = report.headline(), damage = report.brief_damage());
         }
         Ending::Guarded => {

@@ -1,0 +1,59 @@
+//! `no-wasted-work`: work that may be repeated is still done only once.
+
+mod repeats;
+
+use std::hash::{Hash, Hasher};
+
+use locklab_history::{Event, Header};
+
+use self::repeats::Repeats;
+use crate::evidence::ViolationLog;
+use crate::monitor::{MonitorStatus, PropertyMonitor, status};
+use crate::state::RunState;
+use crate::{Property, Violation};
+
+/// Violated if the work of a [repeatable](locklab_history::ResourceInfo::is_repeatable) resource is done more often
+/// than necessary. Each violation names the client that wasted its work, and then the one that did it first. Its
+/// [`Manner`](crate::Manner) says what kind of work that was.
+///
+/// Tested once such work is done, and clients contend.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct WastedWorkMonitor {
+    /// `None` if the property does not apply, so that other runs and searches pay nothing for it.
+    repeats: Option<Box<Repeats>>,
+    is_violated: bool,
+    evidence: ViolationLog,
+}
+
+impl WastedWorkMonitor {
+    pub fn new(header: &Header) -> WastedWorkMonitor {
+        let repeats = Property::NoWastedWork.applies_to(header).then(|| Box::new(Repeats::new(header)));
+        WastedWorkMonitor { repeats, is_violated: false, evidence: ViolationLog::default() }
+    }
+}
+
+impl PropertyMonitor for WastedWorkMonitor {
+    fn step(&mut self, before: &RunState, event: &Event) {
+        if let Some(repeats) = &mut self.repeats
+            && let Some(violation) = repeats.step(before, event)
+        {
+            self.is_violated = true;
+            self.evidence.add(violation);
+        }
+    }
+
+    fn status(&self) -> MonitorStatus {
+        status(self.is_violated, self.repeats.as_ref().is_some_and(|repeats| repeats.has_seen_work()))
+    }
+
+    fn violations(&self) -> Vec<Violation> {
+        self.evidence.sorted()
+    }
+
+    fn hash_state<H: Hasher>(&self, _: &RunState, hasher: &mut H) {
+        if let Some(repeats) = &self.repeats {
+            self.is_violated.hash(hasher);
+            repeats.hash_state(hasher);
+        }
+    }
+}

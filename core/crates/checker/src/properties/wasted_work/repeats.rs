@@ -1,0 +1,89 @@
+//! Finds repeated work by its results: two that reach a store or the third party, where one was needed.
+//!
+//! | A and B, on one run of a job | Waste? |
+//! | --- | --- |
+//! | Both work, and both record it | Yes |
+//! | Both work, and a guard rejects B's record | Yes: the guard saves the data, but not the work |
+//! | A guard rejects B's record before B has worked | No |
+//! | A's record arrives twice | No: A worked once |
+//! | A crashes at work, and B does it | No: nobody else would have finished it |
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::hash::{Hash, Hasher};
+use std::sync::Arc;
+
+use locklab_history::wire::ClientId;
+use locklab_history::{Access, ClientEvent, ClientStep, Effect, EffectId, Event, EventKind, Header, Outcome};
+
+use crate::state::RunState;
+use crate::{Manner, Property, Violation};
+
+/// The repeatable work of a run so far.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Repeats {
+    header: Arc<Header>,
+    /// The first client to deliver each result.
+    done: BTreeMap<EffectId, ClientId>,
+    /// The results that each client has delivered since it last started their operation.
+    delivered: BTreeSet<(ClientId, EffectId)>,
+    /// The clients that have begun a work step in their current operation.
+    workers: BTreeSet<ClientId>,
+}
+
+impl Repeats {
+    pub fn new(header: &Header) -> Repeats {
+        let header = Arc::new(header.clone());
+        Repeats { header, done: BTreeMap::new(), delivered: BTreeSet::new(), workers: BTreeSet::new() }
+    }
+
+    /// Processes an event, and returns the waste that it reveals.
+    pub fn step(&mut self, before: &RunState, event: &Event) -> Option<Violation> {
+        match &event.kind {
+            EventKind::Client { client, event: ClientEvent::Started { operation, .. } } => {
+                self.workers.remove(client);
+                self.delivered.retain(|(other, id)| other != client || Some(id.operation) != *operation);
+            }
+            EventKind::Client { client, event: ClientEvent::Step { step: ClientStep::Work(..) } } => {
+                self.workers.insert(*client);
+            }
+            EventKind::Effect(effect) => return self.on_effect(before, effect),
+            _ => {}
+        }
+        None
+    }
+
+    pub fn has_seen_work(&self) -> bool {
+        !self.done.is_empty()
+    }
+
+    pub fn hash_state<H: Hasher>(&self, hasher: &mut H) {
+        (&self.done, &self.delivered, &self.workers).hash(hasher);
+    }
+
+    fn on_effect(&mut self, before: &RunState, effect: &Effect) -> Option<Violation> {
+        let id = effect.id.filter(|id| self.header.is_repeatable(effect.client, id.step))?;
+        if !self.is_result_of_work(effect) {
+            return None;
+        }
+        let is_resent = !self.delivered.insert((effect.client, id));
+        let makes_third_party_work = effect.access == Access::Call && matches!(effect.outcome, Outcome::Accepted(_));
+        if is_resent && !makes_third_party_work {
+            return None;
+        }
+        let Some(&first) = self.done.get(&id) else {
+            self.done.insert(id, effect.client);
+            return None;
+        };
+        let clients = vec![effect.client, first];
+        let violation = Violation::at(Property::NoWastedWork, before.now, before.event_count, clients);
+        Some(Violation { cell: id.step.cell, effect: Some(id), ..violation.with_manner(Manner::JobRepeated) })
+    }
+
+    fn is_result_of_work(&self, effect: &Effect) -> bool {
+        match effect.outcome {
+            Outcome::Accepted(_) => true,
+            Outcome::Rejected { .. } | Outcome::Repeated(_) => self.workers.contains(&effect.client),
+            _ => false,
+        }
+    }
+}

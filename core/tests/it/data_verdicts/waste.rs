@@ -1,0 +1,47 @@
+//! A job that the file calls mere waste is never damage.
+
+use locklab_core::checker::{Ending, RunVerdict, check};
+
+use super::reports::{edited, explore};
+use crate::support;
+
+const JOB: &str = "
+    title = 'Report'
+    lock = { kind = 'token-lua', ttl = '3s', timeout = '1s', retry = '1s' }
+    resource = { kind = 'job', duplicate = 'wastes-work' }
+    client = [{ name = 'A', work = '1s' }, { name = 'B', work = '1s', starts = '500ms' }]";
+
+fn ending(settings: &[&str]) -> Ending {
+    let scenario = support::scenario("test", &edited(JOB, settings));
+    check(&support::run(&scenario, &scenario.lock.kind).history).ending()
+}
+
+#[test]
+fn a_repeated_job_is_waste_only_if_the_file_says_so() {
+    let calls = ["A.steps=['1s', 'call', 'write']", "B.steps=['1s', 'call', 'write']"];
+    for settings in [&[][..], &["lock.kind=none"], &["ttl=100ms"], &calls] {
+        assert_eq!(ending(settings), Ending::WorkWasted, "{settings:?}");
+        assert_eq!(ending(&[settings, &["resource.duplicate=corrupts-data"]].concat()), Ending::Corrupted);
+    }
+    assert_eq!(ending(&["resource.kind=ledger", "lock.kind=none"]), Ending::Corrupted);
+}
+
+#[test]
+fn a_guard_prevents_waste_only_if_it_comes_before_the_work() {
+    assert_eq!(ending(&["guard=unique-key"]), Ending::WorkWasted);
+    assert_eq!(ending(&["guard=unique-key", "B.steps=['lock', 'atomic', '1s', 'unlock']"]), Ending::Clean);
+}
+
+#[test]
+fn a_resent_record_and_a_takeover_after_a_crash_are_no_waste() {
+    for fault in ["fault=[{ drop = 'reply', at = 'A.write-sent' }]", "fault=[{ crash = 'A', at = 'A.read' }]"] {
+        assert_eq!(ending(&["skip_if_done=true", "A.on_resource_timeout=retry", fault]), Ending::Clean, "{fault}");
+    }
+}
+
+#[test]
+#[ignore = "slow; run by cargo xtask test --all"]
+fn a_search_finds_the_waste_that_a_pause_causes() {
+    assert_eq!(explore(JOB, &["skip_if_done=true"], "none").run_verdict, RunVerdict::NoViolations);
+    assert_eq!(explore(JOB, &["skip_if_done=true"], "pause=1").run_verdict, RunVerdict::WorkWasted);
+}
