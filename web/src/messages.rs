@@ -319,6 +319,7 @@ pub fn topic(name: &str, language: Language) -> &str {
         "fencing" => msg!("Fencing tokens"),
         "resource" => msg!("Guarding the resource"),
         "operations" => msg!("Transactions and idempotency"),
+        "tasks" => msg!("Common tasks"),
         "pitfalls" => msg!("Common pitfalls"),
         "redlock" => msg!("Redlock"),
         "waiting" => msg!("Waiting for the lock"),

@@ -1,12 +1,17 @@
-//! `locklab init`: writes a working starter for `locklab run`, `race` or `review`. The files are in `examples/`.
+//! `locklab init`: writes a working starter for `locklab run`, `race` or `review`.
+//!
+//! The starters of the tasks are built-in scenarios. The other files are in `examples/`.
 
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::sync::LazyLock;
 
+use clap::builder::PossibleValue;
 use clap::{Args, ValueEnum};
 use locklab_core::api::ScenarioSource;
 use locklab_core::i18n::{Language, Text};
 use locklab_core::locks::{self, ServerRequirement};
+use locklab_core::scenario::Starter;
 use locklab_core::view::document::Document;
 use locklab_core::view::translate_lines;
 use locklab_core::{scenario, tr};
@@ -25,9 +30,9 @@ const CONTEXT: &str = "starter";
 #[command(mut_arg("locks", |flag| flag.help("The built-in lock of the new scenario")))]
 #[command(mut_arg("timeout", |flag| flag.hide(true)))]
 pub struct InitArgs {
-    /// What to write: a scenario of your system, a lock definition, a race test, or an adapter in your language.
+    /// What to write: the scenario of a task, a general scenario, a lock definition, a race test, or an adapter.
     #[arg(value_enum, default_value = "scenario")]
-    kind: Starter,
+    kind: Kind,
     /// The directory to write to, or the name of a .toml or .lock file. Existing files are never overwritten.
     #[arg(value_name = "DIR", default_value = ".")]
     dir: PathBuf,
@@ -35,19 +40,39 @@ pub struct InitArgs {
     scenario: ScenarioArgs,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-enum Starter {
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Kind {
+    Task(Starter),
     Scenario,
-    #[value(alias = "definition")]
     Lock,
     Race,
-    #[value(alias = "py")]
     Python,
-    #[value(alias = "js")]
     Node,
     Java,
-    #[value(alias = "golang")]
     Go,
+}
+
+impl ValueEnum for Kind {
+    fn value_variants<'a>() -> &'a [Kind] {
+        static ALL: LazyLock<Vec<Kind>> = LazyLock::new(|| {
+            let others = [Kind::Scenario, Kind::Lock, Kind::Race, Kind::Python, Kind::Node, Kind::Java, Kind::Go];
+            Starter::all().map(Kind::Task).chain(others).collect()
+        });
+        &ALL
+    }
+
+    fn to_possible_value(&self) -> Option<PossibleValue> {
+        Some(match self {
+            Kind::Task(starter) => PossibleValue::new(starter.name),
+            Kind::Scenario => PossibleValue::new("scenario"),
+            Kind::Lock => PossibleValue::new("lock").alias("definition"),
+            Kind::Race => PossibleValue::new("race"),
+            Kind::Python => PossibleValue::new("python").alias("py"),
+            Kind::Node => PossibleValue::new("node").alias("js"),
+            Kind::Java => PossibleValue::new("java"),
+            Kind::Go => PossibleValue::new("go").alias("golang"),
+        })
+    }
 }
 
 /// Embeds files of a folder in `examples/` as `(name, content)` pairs.
@@ -57,21 +82,26 @@ macro_rules! example {
     };
 }
 
-impl Starter {
+impl Kind {
     /// Returns the name and content of each file, starting with the one to edit.
-    fn files(self, language: Language) -> &'static [(&'static str, &'static str)] {
-        match self {
-            Starter::Scenario => match language {
+    fn files(self, language: Language) -> Vec<(String, String)> {
+        let examples: &[(&str, &str)] = match self {
+            Kind::Task(starter) => return vec![(format!("{}.toml", starter.name), starter.text(language))],
+            Kind::Scenario => match language {
                 Language::English => example!("scenario": "scenario.toml"),
                 Language::Chinese => example!("scenario/zh": "scenario.toml"),
             },
-            Starter::Race => example!("race": "race.toml"),
-            Starter::Python => example!("redis-py": "adapter.py", "requirements.txt", "review.sh"),
-            Starter::Node => example!("node-redlock": "adapter.mjs", "package.json", "review.sh"),
-            Starter::Java => example!("redisson": "Adapter.java", "pom.xml", "review.sh"),
-            Starter::Go => example!("redsync": "adapter.go", "go.mod", "go.sum", "review.sh"),
-            Starter::Lock => example!("definition": "my.lock"),
-        }
+            Kind::Race => example!("race": "race.toml"),
+            Kind::Python => example!("redis-py": "adapter.py", "requirements.txt", "review.sh"),
+            Kind::Node => example!("node-redlock": "adapter.mjs", "package.json", "review.sh"),
+            Kind::Java => example!("redisson": "Adapter.java", "pom.xml", "review.sh"),
+            Kind::Go => example!("redsync": "adapter.go", "go.mod", "go.sum", "review.sh"),
+            Kind::Lock => example!("definition": "my.lock"),
+        };
+        examples
+            .iter()
+            .map(|(name, text)| (name.to_string(), translate_lines(text, language, translate_comment)))
+            .collect()
     }
 }
 
@@ -79,7 +109,7 @@ impl Starter {
 pub fn init(args: &InitArgs, language: Language) -> Result<Exit, CliError> {
     let files = args.kind.files(language);
     let target = args.dir.strip_prefix(".").unwrap_or(&args.dir);
-    let names_file = matches!(files, [(name, _)] if Path::new(name).extension() == target.extension());
+    let names_file = matches!(&files[..], [(name, _)] if Path::new(name).extension() == target.extension());
     let dir = if names_file { target.parent().unwrap_or(target) } else { target };
     let path = |name: &str| if names_file { target.to_owned() } else { dir.join(name) };
     let paths: Vec<String> = files.iter().map(|(name, _)| path(name).display().to_string()).collect();
@@ -87,38 +117,46 @@ pub fn init(args: &InitArgs, language: Language) -> Result<Exit, CliError> {
         let kind = args.kind.to_possible_value().expect("every starter has a name");
         return Err(error.hint(tr!("name another directory, as in `locklab init {kind} new`", kind = kind.get_name())));
     }
-    for (path, (name, content)) in paths.iter().zip(files) {
+    for (path, (name, content)) in paths.iter().zip(&files) {
         // The comments of a starter quote commands with its file name.
-        let content = translate_lines(content, language, translate_comment)
-            .replace(name, &Path::new(path).file_name().unwrap_or_default().to_string_lossy());
+        let content = content.replace(name, &Path::new(path).file_name().unwrap_or_default().to_string_lossy());
         let content = with_settings(content, args)?;
         fs::create_dir_all(dir).map_err(|error| write_error(Text::same(path.as_str()), &error))?;
         write_new(Path::new(path), &content)?;
     }
     let mut doc = Document::default();
+    if args.kind == Kind::Scenario {
+        let tasks = Text::list(Starter::all().map(|starter| starter.name));
+        doc.paragraph(tr!("To start from a task instead, run locklab init TASK with one of: {tasks}.", tasks));
+        doc.gap();
+    }
     doc.paragraph(match args.kind {
-        Starter::Scenario => {
+        Kind::Task(_) => {
+            tr!("Wrote {paths}. It shows how this task usually goes wrong. Run it, then see the cure:", paths)
+        }
+        Kind::Scenario => {
             tr!("Wrote {paths}. Describe your own system in it, then see one run and review the design:", paths)
         }
-        Starter::Race => tr!(
+        Kind::Race => tr!(
             "Wrote {paths}. Put your own commands into it, or try the starter as it is. This runs them in a shell:",
             paths
         ),
-        Starter::Python | Starter::Node | Starter::Java | Starter::Go => tr!(
+        Kind::Python | Kind::Node | Kind::Java | Kind::Go => tr!(
             "Wrote {paths}. Put your own lock into {main}, or try the starter as it is. This installs its libraries \
              and runs it:",
             paths,
             main = paths[0]
         ),
-        Starter::Lock => {
+        Kind::Lock => {
             tr!("Wrote {paths}. Put your own lock into {main}, or try the starter as it is:", paths, main = paths[0])
         }
     });
     let file = shlex::try_quote(&paths[0]).unwrap_or_default();
     doc.code(&match args.kind {
-        Starter::Scenario => format!("locklab run {file}\nlocklab review {file}"),
-        Starter::Race => format!("locklab race {file}"),
-        Starter::Lock => format!("locklab review {file}"),
+        Kind::Task(starter) => format!("locklab run {file}\nlocklab explain {}", starter.cured.name),
+        Kind::Scenario => format!("locklab run {file}\nlocklab review {file}"),
+        Kind::Race => format!("locklab race {file}"),
+        Kind::Lock => format!("locklab review {file}"),
         _ if args.dir == Path::new(".") => "sh review.sh".to_owned(),
         // The commands in the report are relative to the adapter's directory.
         _ => format!("cd {} && sh review.sh", shlex::try_quote(&args.dir.to_string_lossy()).unwrap_or_default()),
@@ -133,7 +171,7 @@ fn with_settings(mut text: String, args: &InitArgs) -> Result<String, CliError> 
     if choices.is_empty() && settings.is_empty() {
         return Ok(text);
     }
-    if args.kind != Starter::Scenario || choices.len() > 1 {
+    if !matches!(args.kind, Kind::Task(_) | Kind::Scenario) || choices.len() > 1 {
         return Err(CliError::input(tr!("only a scenario takes a lock and values, and only one lock"))
             .hint(tr!("run `locklab init` without them, and edit the file that it writes")));
     }
@@ -141,7 +179,8 @@ fn with_settings(mut text: String, args: &InitArgs) -> Result<String, CliError> 
         let lock = locks::find(&choice.name).map_err(|error| CliError::input(error.message()))?;
         settings.insert(0, format!("lock.kind={}", lock.name));
         settings.extend(choice.guard.iter().map(|guard| format!("resource.guard={guard}")));
-        settings.extend((lock.requires != ServerRequirement::Redis).then(|| "servers.redis=".to_owned()));
+        let has_unused_redis = args.kind == Kind::Scenario && lock.requires != ServerRequirement::Redis;
+        settings.extend(has_unused_redis.then(|| "servers.redis=".to_owned()));
     }
     for setting in settings {
         text = scenario::set(&text, &setting)

@@ -41,6 +41,7 @@ mod scenario_schema;
 mod scenario_validation;
 mod scenario_values;
 mod short_reports;
+mod starters;
 mod stores;
 mod support;
 mod topology;

@@ -70,6 +70,18 @@ impl Source {
         source
     }
 
+    /// Lists the comments in the starter of a task, whether they fill a line or follow a setting.
+    pub fn of_task(text: &str) -> Source {
+        let mut source = Source::default();
+        for (line, text) in (1..).zip(text.lines()) {
+            if let Some((_, comment)) = text.split_once("# ") {
+                let key = Key { context: Some("task".to_owned()), english: comment.to_owned(), plural: None };
+                source.calls.push(Call { key, line, arguments: None });
+            }
+        }
+        source
+    }
+
     fn scan(&mut self, stream: TokenStream) {
         let tokens: Vec<TokenTree> = stream.into_iter().collect();
         for (index, token) in tokens.iter().enumerate() {

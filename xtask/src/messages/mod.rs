@@ -33,6 +33,10 @@ const STARTERS: [&str; 6] = [
     "examples/redsync/",
 ];
 
+/// The folder with the starters of the tasks, and the crate that translates their comments.
+const TASKS: &str = "scenarios/tasks/";
+const TASK_TRANSLATOR: &str = "core/crates/scenario";
+
 /// `cargo xtask messages`: rewrites the catalogs in source order, with an empty translation for each new message.
 /// A message that has moved to another crate keeps its translation.
 pub fn update() -> anyhow::Result<()> {
@@ -83,6 +87,9 @@ fn sources_by_catalog(tree: &Tree) -> anyhow::Result<BTreeMap<String, Vec<(&str,
             }
             Some((_, kind @ ("txt" | "lock"))) if file.starts_with(LOCKS) => {
                 (LOCK_CODE_TRANSLATOR, Source::of_lock_code(text, kind == "txt"))
+            }
+            Some((stem, "toml")) if file.starts_with(TASKS) && !stem.ends_with("-cured") => {
+                (TASK_TRANSLATOR, Source::of_task(text))
             }
             _ if STARTERS.iter().filter_map(|folder| file.strip_prefix(folder)).any(|name| !name.contains('/')) => {
                 ("cli", Source::of_starter(text))

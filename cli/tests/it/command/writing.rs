@@ -86,6 +86,17 @@ fn the_starter_runs_as_it_is_in_each_language() {
 }
 
 #[test]
+fn the_starter_of_a_task_fails_until_it_is_cured() {
+    let dir = tempfile::tempdir().unwrap();
+    let folder = dir.path().to_str().unwrap();
+    assert!(locklab(&["init", "scenario", folder]).stdout.contains("edit-value"));
+    assert!(locklab(&["init", "no-such-task", folder]).stderr.contains("edit-value"));
+    let written = locklab(&["init", "edit-value", folder, "--lock", "redlock"]);
+    assert!(written.stdout.contains("tasks/edit-value-cured"), "{}", written.stderr);
+    assert_eq!(locklab(&["run", dir.path().join("edit-value.toml").to_str().unwrap()]).code, Some(1));
+}
+
+#[test]
 fn a_starter_takes_a_file_name_and_translates_only_its_comments() {
     for (kind, name) in [("race", "shop.toml"), ("definition", "ours.lock")] {
         let [english, chinese] = ["en", "zh"].map(|language| {

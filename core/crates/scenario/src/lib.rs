@@ -25,6 +25,7 @@ mod set;
 mod set_error;
 mod settings;
 mod shorthand;
+mod starter;
 mod stated;
 mod validate;
 mod variants;
@@ -53,6 +54,7 @@ pub use settings::{
     ClientSettings, ConnectionSettings, DatabaseSettings, LinkSettings, LockSettings, Memory, NetworkSettings,
     Persistence, ResourceSettings, ServerSettings, ThirdPartySettings, Topology,
 };
+pub use starter::Starter;
 pub use stated::StatedKeys;
 pub use validate::{InvalidScenario, Section};
 pub use verify::ExpectationDiff;

@@ -242,6 +242,8 @@ const SCENARIOS: &[BuiltIn] = library! {
     "operations/flash-sale"
     "operations/flash-sale-redelivery"
     "operations/flash-sale-failover"
+    "tasks/edit-value"
+    "tasks/edit-value-cured"
     "pitfalls/one-global-lock"
     "pitfalls/lock-per-order"
     "pitfalls/self-deadlock"
