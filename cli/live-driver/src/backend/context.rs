@@ -9,11 +9,11 @@ use locklab_core::time::{EPOCH, LocalTime, Time};
 use locklab_core::wire::ClientId;
 use rustix::process::Signal;
 
+use super::database::SeparateDatabase;
 use crate::adapter::AdapterGroup;
 use crate::client::WorkerGroup;
 use crate::clock::source::ClockSource;
 use crate::error::LiveError;
-use crate::postgres::separate::SeparateDatabase;
 use crate::proxy::Proxy;
 use crate::supervisor::Supervisor;
 

@@ -16,14 +16,13 @@ use super::servers::Servers;
 use super::start_limiter::StartLimiter;
 use super::{simulate, unsupported};
 use crate::adapter::{AdapterGroup, AdapterSpec, Transcript};
-use crate::backend::{Clients, LiveContext, RedisBackend, ServiceBackend};
+use crate::backend::{Clients, LiveContext, RedisBackend, SeparateDatabase, ServiceBackend};
 use crate::client::{WorkerGroup, WorkerSpec};
 use crate::clock::source::{Clock, ClockSource};
 use crate::clock::{adjustable_clock, has_clock_faults};
 use crate::error::{FirstFailure, LiveError};
 use crate::etcd::LiveEtcd;
 use crate::postgres::LivePostgres;
-use crate::postgres::separate::SeparateDatabase;
 use crate::proxy::Proxy;
 use crate::redis::access::ServerAccess;
 use crate::redis::deployment::sentinel;
@@ -110,10 +109,13 @@ impl Launch<'_> {
     }
 
     fn finish(&self, Run { mut history, .. }: Run, mut servers: String, context: &LiveContext) -> LiveRun {
-        if let Some(database) = &context.database {
-            servers += &format!(" + {}", database.name());
+        let mut simulated = None;
+        match &context.database {
+            Some(SeparateDatabase::Postgres(server)) => servers += &format!(" + {}", server.name()),
+            Some(SeparateDatabase::SimulatedMysql(_)) => simulated = Some("MySQL".to_owned()),
+            None => {}
         }
-        history.header.environment = Environment::Servers { servers, clock: self.clock };
+        history.header.environment = Environment::Servers { servers, simulated, clock: self.clock };
         // The header omits the simulator's default epoch.
         history.header.epoch = Some(context.epoch()).filter(|epoch| *epoch != EPOCH);
         let transcript = match &context.clients {

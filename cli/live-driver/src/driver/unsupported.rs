@@ -4,6 +4,7 @@ use std::path::Path;
 
 use locklab_core::choices::Choices;
 use locklab_core::history::{ClientEvent, Environment, EventKind, History, LockEvent};
+use locklab_core::scenario::Topology;
 use locklab_core::servers::Unsupported;
 use locklab_core::servers::database::Engine;
 use locklab_core::servers::redis::Version;
@@ -18,14 +19,15 @@ use crate::redis::server::{LivePersistence, RedisProgram, RedisServer};
 const UNSUPPORTED_ERROR_PREFIXES: [&str; 5] =
     ["err db index", "err unknown ", "err syntax error", "err unsupported option", "err wrong number of arg"];
 
-/// Fails if the data is in MySQL, whose isolation level differs from PostgreSQL's.
+/// Fails if the only server in use is MySQL, which a live run simulates.
 pub fn check_engine(plan: &Plan) -> Result<(), LiveError> {
-    match plan.data.engine {
-        Engine::Postgres => Ok(()),
-        Engine::Mysql => Err(LiveError::not_applicable(tr!(
-            "live runs use PostgreSQL, and MySQL is simulated only; to run live, use `stored_in = \"postgresql\"`"
-        ))),
+    let uses_other_server = plan.topology != Topology::Database && (!plan.lock.is_no_op() || plan.data.is_colocated());
+    if plan.data.engine == Engine::Mysql && !uses_other_server {
+        return Err(LiveError::not_applicable(tr!(
+            "MySQL is simulated only, and this run uses no other server; to run live, use `stored_in = \"postgresql\"`"
+        )));
     }
+    Ok(())
 }
 
 /// Fails if a local Redis lacks a command of the lock.

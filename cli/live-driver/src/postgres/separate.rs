@@ -2,7 +2,7 @@
 
 use locklab_core::servers::database::DatabaseConfig;
 use locklab_core::simulator::{DatabaseAction, Executed, ServerResponse};
-use locklab_core::time::{Span, Time};
+use locklab_core::time::Time;
 
 use super::LivePostgres;
 use super::deadlock::{DeadlockTimers, SERVER_TIMEOUT};
@@ -12,34 +12,31 @@ use crate::error::LiveError;
 use crate::service::{LiveService, server_response};
 use crate::supervisor::Supervisor;
 
-/// The shortest `deadlock_timeout` that PostgreSQL accepts.
-const MIN_DEADLOCK_TIMEOUT: Span = Span::from_millis(1);
-
 /// A database beside the lock's servers. Its only timer is the check for a deadlock.
 #[derive(Debug)]
-pub struct SeparateDatabase {
+pub struct SeparatePostgres {
     postgres: LivePostgres,
     /// `None` on the wall clock, where the server's own timers run.
     virtual_timers: Option<DeadlockTimers>,
 }
 
-impl SeparateDatabase {
+impl SeparatePostgres {
     pub fn start(
         config: DatabaseConfig,
         clock: Clock,
         client_count: usize,
         supervisor: &mut Supervisor,
-    ) -> Result<SeparateDatabase, LiveError> {
+    ) -> Result<SeparatePostgres, LiveError> {
         let dir = supervisor.create_temp_dir()?;
         let timeout = config.deadlock_timeout;
         let (deadlock_timeout, server_clock, virtual_timers) = match clock {
             Clock::Virtual => (SERVER_TIMEOUT, Some(adjustable_clock(&dir)?), Some(DeadlockTimers::new(timeout))),
-            Clock::Wall { scale } => (Span(timeout.0 / u64::from(scale.max(1))).max(MIN_DEADLOCK_TIMEOUT), None, None),
+            Clock::Wall { .. } => (timeout, None, None),
         };
         let config = DatabaseConfig { deadlock_timeout, ..config };
         let postgres = LivePostgres::start(&dir, config, server_clock, client_count)?;
         supervisor.register_processes(postgres.process_ids())?;
-        Ok(SeparateDatabase { postgres, virtual_timers })
+        Ok(SeparatePostgres { postgres, virtual_timers })
     }
 
     /// Returns the server's name and version.
@@ -49,7 +46,7 @@ impl SeparateDatabase {
 
     /// Applies an action, and collects the replies to the statements that are no longer blocked.
     pub fn drive(&mut self, now: Time, action: DatabaseAction<'_>) -> Result<Executed, LiveError> {
-        let SeparateDatabase { postgres, virtual_timers } = self;
+        let SeparatePostgres { postgres, virtual_timers } = self;
         let mut response = ServerResponse::default();
         if let Some(timers) = virtual_timers {
             timers.fire(postgres, now)?;

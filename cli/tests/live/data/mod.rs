@@ -58,11 +58,19 @@ fn a_time_scale_divides_the_delay_of_a_redelivery() {
 }
 
 #[test]
-fn mysql_is_refused_for_a_lock_and_for_a_program() {
-    for options in [&["--live"][..], &["--exec", "true"]] {
-        let output = locklab(&[&["run", DEPOSITS, "--set", "resource.stored_in=mysql"], options].concat());
+fn a_report_says_that_mysql_was_simulated() {
+    for (format, phrase) in [("text", " beside a simulated MySQL, "), ("json", " + simulated MySQL, ")] {
+        let output = locklab(&["run", DEPOSITS, "--set", "stored_in=mysql", "--live", "--format", format]);
+        assert!(output.stdout.contains(phrase), "{}{}", output.stdout, output.stderr);
+    }
+}
+
+#[test]
+fn mysql_is_refused_if_no_real_server_would_be_left() {
+    for lock in ["for-update", "none"] {
+        let output = locklab(&["run", DEPOSITS, "--set", "stored_in=mysql", "--live", "--lock", lock]);
         assert_eq!(output.code, Some(2), "{}{}", output.stdout, output.stderr);
-        assert!(output.stdout.contains("live runs use PostgreSQL"), "{}{}", output.stdout, output.stderr);
+        assert!(output.stdout.contains("MySQL is simulated only"), "{}{}", output.stdout, output.stderr);
     }
 }
 

@@ -5,6 +5,9 @@ use std::fmt;
 use locklab_i18n::{Text, tr};
 use serde::{Deserialize, Serialize};
 
+/// Separates the real servers from the simulated one in the serialized form.
+const SIMULATED: &str = " + simulated ";
+
 /// The environment of a run. Serialized as its `Display` string.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(from = "String", into = "String")]
@@ -16,6 +19,8 @@ pub enum Environment {
     Servers {
         /// The server software and version.
         servers: String,
+        /// The server that a model stood in for: `redis 7.0.15 + simulated MySQL, virtual clock`.
+        simulated: Option<String>,
         /// The clock that the servers used.
         clock: EnvironmentClock,
     },
@@ -43,7 +48,7 @@ impl Environment {
     pub fn description(&self) -> Text {
         match self {
             Environment::Simulator => tr!("the simulator"),
-            Environment::Servers { servers, clock } => {
+            Environment::Servers { servers, simulated, clock } => {
                 let clock = match clock {
                     EnvironmentClock::Virtual => tr!("virtual clock"),
                     EnvironmentClock::Wall { scale: 1 } => tr!("wall clock"),
@@ -51,7 +56,13 @@ impl Environment {
                         tr!("wall clock at {scale}x speed", scale = *scale)
                     }
                 };
-                tr!("{servers}, {clock}", servers = servers.as_str(), clock)
+                let servers = match simulated.as_deref() {
+                    Some(simulated) => {
+                        tr!("{servers} beside a simulated {simulated}", servers = servers.as_str(), simulated)
+                    }
+                    None => Text::same(servers.as_str()),
+                };
+                tr!("{servers}, {clock}", servers, clock)
             }
             Environment::Log => tr!("a MONITOR log"),
             Environment::Other(description) => Text::same(description.as_str()),
@@ -63,12 +74,16 @@ impl fmt::Display for Environment {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Environment::Simulator => f.write_str("sim"),
-            Environment::Servers { servers, clock: EnvironmentClock::Virtual } => write!(f, "{servers}, virtual clock"),
-            Environment::Servers { servers, clock: EnvironmentClock::Wall { scale: 1 } } => {
-                write!(f, "{servers}, wall clock")
-            }
-            Environment::Servers { servers, clock: EnvironmentClock::Wall { scale } } => {
-                write!(f, "{servers}, wall clock x{scale}")
+            Environment::Servers { servers, simulated, clock } => {
+                f.write_str(servers)?;
+                if let Some(simulated) = simulated {
+                    write!(f, "{SIMULATED}{simulated}")?;
+                }
+                match clock {
+                    EnvironmentClock::Virtual => f.write_str(", virtual clock"),
+                    EnvironmentClock::Wall { scale: 1 } => f.write_str(", wall clock"),
+                    EnvironmentClock::Wall { scale } => write!(f, ", wall clock x{scale}"),
+                }
             }
             Environment::Log => f.write_str("log"),
             Environment::Other(description) => f.write_str(description),
@@ -92,7 +107,11 @@ impl From<&str> for Environment {
     fn from(text: &str) -> Environment {
         let parse_servers = || {
             let (servers, clock) = text.rsplit_once(", ")?;
-            Some(Environment::Servers { servers: servers.to_owned(), clock: parse_clock(clock)? })
+            let (servers, simulated) = match servers.split_once(SIMULATED) {
+                Some((real, simulated)) => (real, Some(simulated.to_owned())),
+                None => (servers, None),
+            };
+            Some(Environment::Servers { servers: servers.to_owned(), simulated, clock: parse_clock(clock)? })
         };
         match text {
             "sim" => Environment::Simulator,
@@ -124,6 +143,7 @@ mod tests {
             "sim",
             "redis 7.0.15, virtual clock",
             "etcd 3.4.23, wall clock",
+            "redis 7.0.15 + simulated MySQL, virtual clock",
             "redis 7.0.15, wall clock x10",
             "redis 7.0.15, wall clock x01",
             "a, b, wall clock",
@@ -133,10 +153,16 @@ mod tests {
             assert_eq!(Environment::from(text).to_string(), text);
         }
         let scaled = EnvironmentClock::Wall { scale: 10 };
-        assert_eq!(Environment::from("x, wall clock x10"), Environment::Servers { servers: "x".into(), clock: scaled });
+        assert_eq!(
+            Environment::from("x, wall clock x10"),
+            Environment::Servers { servers: "x".into(), simulated: None, clock: scaled }
+        );
         let live = Environment::from("redis 7.0.15, virtual clock");
         assert_eq!(live.description().in_language(locklab_i18n::Language::Chinese), "redis 7.0.15，虚拟时钟");
-        assert_eq!(live, Environment::Servers { servers: "redis 7.0.15".into(), clock: EnvironmentClock::Virtual });
+        assert_eq!(
+            live,
+            Environment::Servers { servers: "redis 7.0.15".into(), simulated: None, clock: EnvironmentClock::Virtual }
+        );
         assert_eq!(Environment::from("").description(), Text::default());
     }
 }

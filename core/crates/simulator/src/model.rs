@@ -434,16 +434,23 @@ impl Backend for Model {
 
     fn drive_database(&mut self, now: Time, action: DatabaseAction<'_>) -> Result<Executed, Infallible> {
         let database = Arc::make_mut(self.database.as_mut().expect("the plan has a separate database"));
-        let action = match action {
-            DatabaseAction::Execute(client, command) => Action::Execute(client, command),
-            DatabaseAction::Disconnect(client) => Action::Disconnect(client),
-            DatabaseAction::FireTimers => Action::Expire,
-        };
-        Ok(action.apply_to(database, database_time(now)).into())
+        Ok(action.simulate(database, now))
     }
 
     fn database_deadline(&mut self, now: Time) -> Option<Time> {
         self.database.as_ref()?.next_deadline(&LocalClock::default(), now)
+    }
+}
+
+impl DatabaseAction<'_> {
+    /// Applies the action to the model of a separate database.
+    pub fn simulate(self, database: &mut Database, now: Time) -> Executed {
+        let action = match self {
+            DatabaseAction::Execute(client, command) => Action::Execute(client, command),
+            DatabaseAction::Disconnect(client) => Action::Disconnect(client),
+            DatabaseAction::FireTimers => Action::Expire,
+        };
+        action.apply_to(database, database_time(now)).into()
     }
 }
 

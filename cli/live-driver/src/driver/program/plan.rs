@@ -10,7 +10,6 @@ use locklab_core::time::{Span, Time};
 use locklab_core::tr;
 
 use super::calibration::Calibration;
-use crate::driver::unsupported;
 use crate::error::LiveError;
 
 /// Returns the number of independent nodes that a program locks on.
@@ -26,7 +25,6 @@ pub fn node_count(scenario: &Scenario) -> u8 {
 pub fn plan(scenario: &Scenario, calibration: &Calibration) -> Result<Plan, LiveError> {
     let lock = LockSpec::program(node_count(scenario), calibration.issues_fencing_tokens);
     let mut plan = Plan::new(scenario, &lock)?;
-    unsupported::check_engine(&plan)?;
     if let Some(feature) = unsupported_feature(scenario, &plan, calibration.calls) {
         return Err(LiveError::not_applicable(tr!("a run of real code does not support {feature}", feature)));
     }
