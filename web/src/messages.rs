@@ -288,6 +288,9 @@ pub fn fault_class(class: FaultClass, language: Language) -> &'static str {
         FaultClass::Evict => msg!("evicted keys"),
         FaultClass::FlushScripts => msg!("script cache flushes"),
         FaultClass::RefuseWrites => msg!("refused writes"),
+        FaultClass::SlowDependency => msg!("slow dependencies"),
+        FaultClass::PartitionDependency => msg!("partitions from a dependency"),
+        FaultClass::PartitionDependencySilent => msg!("silent partitions from a dependency"),
     };
     message.in_language(language)
 }

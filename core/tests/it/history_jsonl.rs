@@ -133,7 +133,7 @@ fn all_events() -> History {
         FaultEvent::ClockJumped { machine: Machine::Node(node), by: -60_000_000 },
         FaultEvent::ClockJumped { machine: Machine::Client(B), by: 60_000_000 },
         FaultEvent::ClockDrifted { machine: to, ppm: -5 },
-        FaultEvent::Slowed { node, by: Span(20_000_000) },
+        FaultEvent::Slowed { machine: Machine::Node(node), by: Span(20_000_000) },
         FaultEvent::Evicted { node, key },
         FaultEvent::ScriptsFlushed { node },
         FaultEvent::Operator { node, command },

@@ -106,7 +106,7 @@ fn every_built_in_scenario_stays_a_valid_file_and_needs_adapting_only_once() {
 fn a_partition_from_a_machine_that_the_run_does_not_use_prevents_a_pass() {
     for machine in ["resource", "third-party"] {
         let fault = format!("fault = [{{ partition = 'A', from = '{machine}', at = 'A.read', for = '60s' }}]");
-        assert_eq!(untested_faults(&spec("lease-row", &["resource.stored_in = 'postgresql'", &fault])), [1]);
+        assert_eq!(untested_faults(&spec("watchdog", &["resource.stored_in = 'redis'", &fault])), [1]);
     }
 }
 

@@ -8,6 +8,7 @@ mod choosing;
 mod compare;
 mod contract;
 mod data_verdicts;
+mod dependency_faults;
 mod design;
 mod design_search;
 mod drawing;

@@ -250,7 +250,7 @@ fn change_fault(fault: &mut Fault, random: &mut Random) {
         4 => fault.kind = FaultKind::Partition { from: machine, to: random.machine(), duration },
         5 => fault.kind = FaultKind::ClockDrift { machine, ppm: random.signed(), duration },
         6 => fault.kind = FaultKind::ClockJump { machine, by: -(random.span().0 as i64) },
-        7 => fault.kind = FaultKind::Slow { node, by: random.span(), duration },
+        7 => fault.kind = FaultKind::Slow { machine, by: random.span(), duration },
         8 => {
             let line = random.pick(&["DEL lock", "EXPIER lock 1", "DELETE FROM locks", "DELETE FROM"]);
             fault.kind = FaultKind::Operator { node, command: Arc::new(Command::parse(line).expect("a command")) };

@@ -118,7 +118,7 @@ fn a_fault_on_the_database_does_not_hit_redis() {
     for options in [&[][..], &["--lock", "v4,advisory-lock", "--ttl", "9s"]] {
         let output = on_input("run", "slow-database", options);
         assert_eq!(output.code, Some(2), "{}", output.stdout);
-        for part in ["unknown server \"database\"", ":5:", "allowed: redis\n"] {
+        for part in ["unknown server \"database\"", ":5:", "allowed: redis, resource, third-party\n"] {
             assert!(output.stderr.contains(part), "{}", output.stderr);
         }
     }

@@ -32,7 +32,7 @@ pub fn fault_clause(kind: &FaultKind, header: &Header) -> Text {
         FaultKind::RefuseWrites { node, error, .. } => FaultEvent::WritesRefused { node, error: Some(error) },
         FaultKind::ClockJump { machine, by } => FaultEvent::ClockJumped { machine, by },
         FaultKind::ClockDrift { machine, ppm, .. } => FaultEvent::ClockDrifted { machine, ppm },
-        FaultKind::Slow { node, by, .. } => FaultEvent::Slowed { node, by },
+        FaultKind::Slow { machine, by, .. } => FaultEvent::Slowed { machine, by },
         FaultKind::Evict { node, key } => FaultEvent::Evicted { node, key },
         FaultKind::FlushScripts { node } => FaultEvent::ScriptsFlushed { node },
         FaultKind::Operator { node, command } => FaultEvent::Operator { node, command },

@@ -238,7 +238,8 @@ impl Classifier {
     }
 
     fn is_obstructed(&self) -> bool {
-        self.checker.active_faults().obstacles().next().is_some()
+        let faults = self.checker.active_faults();
+        faults.obstacles().next().is_some() || faults.iter().any(|fault| fault.dependency().is_some())
     }
 
     /// Returns whether a violation of `property` counts against the mechanism.

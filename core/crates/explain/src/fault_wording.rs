@@ -182,6 +182,11 @@ fn forms(header: &Header, fault: &FaultEvent) -> [Text; 3] {
             tr!("{name} returns to normal speed", name),
             tr!("{name} returned to normal speed", name),
         ],
+        FaultEvent::Slowed { machine, by } if machine.is_dependency() => [
+            tr!("{name} slow", name),
+            tr!("{name} slows to {by} per request", name, by = Short(*by)),
+            tr!("{name} slowed to {by} per request", name, by),
+        ],
         FaultEvent::Slowed { by, .. } => [
             tr!("{name} slow", name),
             tr!("{name} slows to {by} per command", name, by = Short(*by)),

@@ -82,7 +82,8 @@ impl ActiveFaults {
     /// Returns the *obstacles*: the active faults that excuse a lock from making progress.
     ///
     /// A crashed client or a stopped renewal timer is not an obstacle, because a lock must recover from those. Nor is
-    /// an outage or partition of a master that has been replaced, because clients use the new master.
+    /// an outage or partition of a master that has been replaced, because clients use the new master, or a fault
+    /// of a [dependency](Machine::is_dependency).
     pub fn obstacles(&self) -> impl Iterator<Item = ActiveFault> {
         self.entries.iter().filter(|entry| entry.is_obstacle).map(|entry| entry.fault)
     }
@@ -115,7 +116,8 @@ impl ActiveFaults {
             self.end(ActiveFault::Paused(client));
             self.end(ActiveFault::RenewalStarved(client));
         }
-        let is_obstacle = !matches!(fault, ActiveFault::Crashed(_) | ActiveFault::RenewalStarved(_));
+        let is_obstacle =
+            !matches!(fault, ActiveFault::Crashed(_) | ActiveFault::RenewalStarved(_)) && fault.dependency().is_none();
         let index = self.entries.partition_point(|entry| entry.fault < fault);
         self.entries.insert(index, Entry { fault, since, is_obstacle });
     }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use locklab_guards::Value;
 use serde::{Deserialize, Serialize};
 
-use crate::EffectId;
+use crate::{EffectId, Machine};
 use crate::wire::{ClientId, RequestId};
 
 /// The index of a cell: an independently updated part of the resource, such as one order.
@@ -78,6 +78,11 @@ pub enum Access {
 }
 
 impl Access {
+    /// Returns the machine that gets such a request, unless its data is on one of the lock's servers.
+    pub fn dependency(self) -> Machine {
+        if self == Access::Call { Machine::ThirdParty } else { Machine::Resource }
+    }
+
     /// Returns whether the request changes a cell.
     pub fn is_update(self) -> bool {
         matches!(self, Access::Write | Access::Atomic | Access::Replace)

@@ -26,6 +26,11 @@ impl Machine {
     pub fn client(self) -> Option<ClientId> {
         if let Machine::Client(client) = self { Some(client) } else { None }
     }
+
+    /// Returns whether this is a *dependency*: a machine that the application needs, but the lock does not.
+    pub fn is_dependency(self) -> bool {
+        matches!(self, Machine::Resource | Machine::ThirdParty)
+    }
 }
 
 /// The start or end of a fault.
@@ -75,8 +80,12 @@ pub enum FaultEvent {
     ClockJumped { machine: Machine, by: i64 },
     /// A clock began to drift by `ppm` parts per million (positive is fast).
     ClockDrifted { machine: Machine, ppm: i64 },
-    /// A server now takes `by` to execute each command. Zero ends the slowdown.
-    Slowed { node: NodeId, by: Span },
+    /// A server or a dependency now takes `by` to execute each request. Zero ends the slowdown.
+    Slowed {
+        #[serde(rename = "node", with = "node_or_machine")]
+        machine: Machine,
+        by: Span,
+    },
     /// A server evicted a key.
     Evicted { node: NodeId, key: Arc<str> },
     /// A server's script cache was flushed.
@@ -98,7 +107,6 @@ impl FaultEvent {
             | FaultEvent::Up { node, .. }
             | FaultEvent::FailureDetected { node }
             | FaultEvent::Promoted { node }
-            | FaultEvent::Slowed { node, .. }
             | FaultEvent::WritesRefused { node, .. }
             | FaultEvent::Evicted { node, .. }
             | FaultEvent::ScriptsFlushed { node }
@@ -109,7 +117,9 @@ impl FaultEvent {
             FaultEvent::Request { client, to, .. } | FaultEvent::Reply { client, to, .. } => {
                 (Machine::Client(client), Some(to))
             }
-            FaultEvent::ClockJumped { machine, .. } | FaultEvent::ClockDrifted { machine, .. } => (machine, None),
+            FaultEvent::Slowed { machine, .. }
+            | FaultEvent::ClockJumped { machine, .. }
+            | FaultEvent::ClockDrifted { machine, .. } => (machine, None),
         }
     }
 
@@ -129,8 +139,8 @@ impl FaultEvent {
             FaultEvent::RenewalStarved { client, active: false } => End(ActiveFault::RenewalStarved(client)),
             FaultEvent::WritesRefused { node, error: Some(_) } => Begin(ActiveFault::WritesRefused(node)),
             FaultEvent::WritesRefused { node, error: None } => End(ActiveFault::WritesRefused(node)),
-            FaultEvent::Slowed { node, by: Span::ZERO } => End(ActiveFault::Slow(node)),
-            FaultEvent::Slowed { node, .. } => Begin(ActiveFault::Slow(node)),
+            FaultEvent::Slowed { machine, by: Span::ZERO } => End(ActiveFault::Slow(machine)),
+            FaultEvent::Slowed { machine, .. } => Begin(ActiveFault::Slow(machine)),
             FaultEvent::FailureDetected { .. }
             | FaultEvent::Promoted { .. }
             | FaultEvent::Demoted { .. }
@@ -164,8 +174,8 @@ pub enum ActiveFault {
     Down(NodeId),
     /// Two machines, in ascending order, cannot reach each other.
     Partition(Machine, Machine),
-    /// A server is slow.
-    Slow(NodeId),
+    /// A server or a dependency is slow.
+    Slow(Machine),
     /// A server rejects writes.
     WritesRefused(NodeId),
     /// A client has crashed.
@@ -178,6 +188,16 @@ impl ActiveFault {
     /// Returns the partition between two machines, which may be given in either order.
     pub fn partition(one: Machine, other: Machine) -> ActiveFault {
         ActiveFault::Partition(one.min(other), one.max(other))
+    }
+
+    /// Returns the [dependency](Machine::is_dependency) that the fault slows down or cuts off, if any.
+    pub fn dependency(self) -> Option<Machine> {
+        match self {
+            ActiveFault::Slow(machine) | ActiveFault::Partition(_, machine) => {
+                machine.is_dependency().then_some(machine)
+            }
+            _ => None,
+        }
     }
 }
 
@@ -210,5 +230,32 @@ impl WriteError {
             WriteError::NoReplicas => "NOREPLICAS",
             WriteError::OutOfMemory => "OOM",
         }
+    }
+}
+
+/// Stores a lock server as its bare id, as the other events do, and any other machine as usual: `0` or `"resource"`.
+mod node_or_machine {
+    use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+    use super::{Machine, NodeId};
+
+    pub fn serialize<S: Serializer>(machine: &Machine, serializer: S) -> Result<S::Ok, S::Error> {
+        match machine {
+            Machine::Node(node) => node.serialize(serializer),
+            other => other.serialize(serializer),
+        }
+    }
+
+    pub fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Machine, D::Error> {
+        #[derive(Deserialize)]
+        #[serde(untagged, expecting = "expected the id of a server, or a machine")]
+        enum Stored {
+            Node(NodeId),
+            Other(Machine),
+        }
+        Ok(match Stored::deserialize(deserializer)? {
+            Stored::Node(node) => Machine::Node(node),
+            Stored::Other(machine) => machine,
+        })
     }
 }

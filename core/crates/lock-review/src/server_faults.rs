@@ -140,7 +140,7 @@ fn faulty_node(profile: &LockProfile, node: &str, first: &Point) -> [Trial; 6] {
     let waiter = Client { starts: profile.of_ttl(WAITER_START), ..client };
     let crash = FaultKind::Down { node: first.node, restart: None, data_kept: None };
     let reset = FaultKind::Reset { client: HOLDER, node: Some(first.node) };
-    let slow = FaultKind::Slow { node: first.node, by: profile.of_ttl(SLOW_COMMAND), duration: None };
+    let slow = FaultKind::Slow { machine: Machine::Node(first.node), by: profile.of_ttl(SLOW_COMMAND), duration: None };
     let silent_to_holder = faults::partition_silent(HOLDER, first.node, None);
     let silent_to_waiter = faults::partition_silent(WAITER, first.node, None);
     let while_holding = profile.while_holding();

@@ -2,8 +2,8 @@
 //!
 //! Client A is the holder of the lock, and client B waits for it.
 
-use locklab_history::WriteError;
 use locklab_history::wire::NodeId;
+use locklab_history::{Machine, WriteError};
 use locklab_i18n::{Text, tr};
 use locklab_scenario::{FaultKind, FaultTime, FaultType, MessageDirection, Milestone};
 use locklab_simulator::planner::faults;
@@ -100,7 +100,8 @@ fn skewed_clock(profile: &LockProfile, offset: ClockOffset, qualifier: &str, tit
 fn watchdog_faults(profile: &LockProfile) -> [Trial; 2] {
     let node = profile.server;
     let acquired = FaultTime::milestone(HOLDER, Milestone::Acquired);
-    let slow = FaultKind::Slow { node, by: profile.of_ttl(SLOW_RENEWAL_LATENCY), duration: None };
+    let slow =
+        FaultKind::Slow { machine: Machine::Node(node), by: profile.of_ttl(SLOW_RENEWAL_LATENCY), duration: None };
     let duration = Some(profile.of_ttl(REFUSED_RENEWAL));
     let refuse_writes = FaultKind::RefuseWrites { node, error: WriteError::NoReplicas, duration };
     [

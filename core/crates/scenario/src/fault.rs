@@ -80,8 +80,8 @@ pub enum FaultKind {
     ClockJump { machine: Machine, by: i64 },
     /// Makes a clock drift by `ppm` parts per million.
     ClockDrift { machine: Machine, ppm: i64, duration: Option<Span> },
-    /// Makes a server take `by` for each command.
-    Slow { node: NodeId, by: Span, duration: Option<Span> },
+    /// Makes a server or a [dependency](Machine::is_dependency) take `by` for each request.
+    Slow { machine: Machine, by: Span, duration: Option<Span> },
     /// Evicts a key.
     Evict { node: NodeId, key: Arc<str> },
     /// Flushes a server's script cache.
@@ -136,11 +136,11 @@ impl FaultKind {
             | FaultKind::Reset { client, .. }
             | FaultKind::StarveRenewal { client, .. } => Some(Machine::Client(*client)),
             FaultKind::Down { node, .. }
-            | FaultKind::Slow { node, .. }
             | FaultKind::RefuseWrites { node, .. }
             | FaultKind::Evict { node, .. }
             | FaultKind::FlushScripts { node }
             | FaultKind::Operator { node, .. } => Some(Machine::Node(*node)),
+            FaultKind::Slow { machine, .. } => Some(*machine),
             // A failover crashes the master, which is the first server.
             FaultKind::Failover { .. } => Some(Machine::Node(NodeId(0))),
             FaultKind::Promote { .. }
@@ -263,8 +263,8 @@ impl FaultKind {
                 let pair = |one: Machine, other: Machine| (one.min(other), one.max(other));
                 pair(*from, *to) == pair(*one, *other)
             }
-            (FaultKind::Slow { node, by, .. }, FaultEvent::Slowed { node: target, by: duration }) => {
-                node == target && by == duration
+            (FaultKind::Slow { machine, by, .. }, FaultEvent::Slowed { machine: target, by: duration }) => {
+                machine == target && by == duration
             }
             (FaultKind::Promote { to }, FaultEvent::Promoted { node }) => to == node,
             _ => false,

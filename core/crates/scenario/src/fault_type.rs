@@ -179,7 +179,7 @@ impl FaultType {
             FaultType::Duplicate => tr!("Delivers one message twice."),
             FaultType::Clock => tr!("Makes a machine's wall clock jump or drift."),
             FaultType::Slow => {
-                tr!("Increases the time that a server takes for each command.")
+                tr!("Increases the time that a server, the resource or the third party takes for each request.")
             }
             FaultType::Evict => {
                 tr!("Evicts a key, as a server does under memory pressure.")

@@ -86,6 +86,7 @@ const SCENARIOS: &[BuiltIn] = library! {
     "release/shared-token-overwritten"
     "release/duplicate-request"
     "expiry/work-exceeds-ttl"
+    "expiry/slow-api"
     "expiry/short-pause"
     "expiry/gc-pause"
     "expiry/check-then-pause"

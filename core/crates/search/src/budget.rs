@@ -1,6 +1,7 @@
 //! Derives the fault budget of a search from the faults of a scenario.
 
 use locklab_history::MessageFault;
+use locklab_history::time::Span;
 use locklab_scenario::{Fault, FaultKind, MessageDirection, Scenario, Topology};
 use locklab_simulator::{BudgetError, FaultBudget, FaultClass, MAX_FAULTS_PER_CLASS};
 
@@ -15,18 +16,32 @@ pub fn scenario_budget(scenario: &Scenario) -> Result<FaultBudget, BudgetError> 
     let mut budget = FaultBudget::default();
     let implied_servers = scenario.lock.spec().map(|lock| Topology::default_for(&lock));
     let keeps_data = scenario.servers.is_durable(scenario.servers.topology.as_ref().or(implied_servers.as_ref()));
+    let lock_server_has_data = scenario.lock.spec().is_some_and(|lock| scenario.is_resource_colocated(&lock));
     for fault in &scenario.faults {
-        let class = fault_class(fault, keeps_data).ok_or_else(messages::unsupported_fault)?;
+        let class = match fault.kind {
+            FaultKind::Slow { .. } if lock_server_has_data => FaultClass::SlowDependency,
+            _ => fault_class(fault, keeps_data).ok_or_else(messages::unsupported_fault)?,
+        };
         budget = budget.with(class, (budget.count(class) + 1).min(MAX_FAULTS_PER_CLASS));
     }
     Ok(budget)
+}
+
+/// Returns the `by` of each `slow` fault.
+pub(crate) fn stated_slowdowns(scenario: &Scenario) -> Vec<Span> {
+    let kinds = scenario.faults.iter().map(|fault| &fault.kind);
+    kinds.filter_map(|kind| if let FaultKind::Slow { by, .. } = kind { Some(*by) } else { None }).collect()
 }
 
 /// Returns the class of a fault, or `None` if a search cannot inject it.
 ///
 /// `keeps_data` is the server's persistence setting, which applies unless the fault overrides it.
 pub fn fault_class(fault: &Fault, keeps_data: bool) -> Option<FaultClass> {
+    let is_on_dependency = fault.kind.machines().iter().any(|machine| machine.is_dependency());
     Some(match &fault.kind {
+        FaultKind::Slow { .. } if is_on_dependency => FaultClass::SlowDependency,
+        FaultKind::Partition { .. } if is_on_dependency => FaultClass::PartitionDependency,
+        FaultKind::SilentPartition { .. } if is_on_dependency => FaultClass::PartitionDependencySilent,
         FaultKind::Pause { worker_only: false, .. } => FaultClass::Pause,
         FaultKind::Pause { worker_only: true, .. } => FaultClass::PauseWork,
         FaultKind::StarveRenewal { .. } => FaultClass::PauseRenewal,

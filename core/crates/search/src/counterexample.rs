@@ -173,6 +173,7 @@ fn with_duration(injected: &InjectedFault) -> FaultKind {
         FaultKind::RefuseWrites { node, error, .. } => FaultKind::RefuseWrites { node, error, duration },
         FaultKind::Partition { from, to, .. } => FaultKind::Partition { from, to, duration },
         FaultKind::SilentPartition { from, to, .. } => FaultKind::SilentPartition { from, to, duration },
+        FaultKind::Slow { machine, by, .. } => FaultKind::Slow { machine, by, duration },
         FaultKind::Failover { to, .. } => FaultKind::Failover { to, after: duration.unwrap_or(FOREVER) },
         // `data_kept` describes a restart, so such an outage gets one even if it never ended. Others stay permanent.
         FaultKind::Down { node, data_kept: data_kept @ Some(_), .. } => {

@@ -48,8 +48,8 @@ impl Bound {
             ),
             Bound::PermanentFaults => tr!("Long faults: a fault can also end 1 ms after all other activity, or never"),
             Bound::UnavailableFaults => tr!(
-                "Faults that only a scenario can inject: {types}, clock drift, duplicated replies, and partitions of \
-                 other links",
+                "Faults that only a scenario can inject: {types}, a slow server that has only the lock, clock drift, \
+                 duplicated replies, and partitions of other links",
                 types = Text::list(unavailable_faults().map(FaultType::name))
             ),
             Bound::ClientPartitions => {
@@ -64,6 +64,11 @@ impl Bound {
             ),
             Bound::ClockSteps(size) => tr!(
                 "Clock jumps: to each pending lease expiry, to 1 ms before or after it, or by {size} in either direction",
+                size
+            ),
+            Bound::Slowdowns(size) => tr!(
+                "Slowdowns: start at a request to the data or the third party, and add {size}, the time in the scenario, \
+                 or a time that just meets or just misses a deadline, such as a timeout or a lease expiry",
                 size
             ),
             Bound::MaxDelay(max) => tr!("Message delays: until one of the fault end times, and at most {max}", max),

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use locklab_history::time::{LocalClock, Span, Time};
-use locklab_history::wire::{Command, NodeId};
-use locklab_history::{ClientStep, EventKind, FaultEvent, Machine, WriteError};
+use locklab_history::wire::{ClientId, Command, NodeId};
+use locklab_history::{EventKind, FaultEvent, Machine, WriteError};
 use locklab_locks::ChangeCause;
 use locklab_scenario::{FaultKind, MessageDirection};
 use locklab_servers::redis::MemoryUsage;
@@ -26,6 +26,10 @@ impl<B: Backend, S: Sink> World<B, S> {
         let kind = &plan.faults[fault].kind;
         if self.targets_finished_client(kind) || self.targets_unused_machine(kind) || !self.apply_fault(kind)? {
             self.report_ineffective(fault, true);
+        } else if let FaultKind::Slow { machine, .. } = kind
+            && let Some(slowdown) = self.data.slowdown_mut(*machine)
+        {
+            slowdown.unnoticed_fault = Some(fault);
         }
         Ok(())
     }
@@ -43,15 +47,16 @@ impl<B: Backend, S: Sink> World<B, S> {
         }
     }
 
-    /// Returns whether the fault is on a machine to which no client sends anything. That is the case for `resource` if
-    /// all data is on the lock's own servers.
+    /// Returns whether the fault is on a dependency to which its client, or else any client, never sends anything. That
+    /// is the case for `resource` if all data is on the lock's own servers.
     fn targets_unused_machine(&self, kind: &FaultKind) -> bool {
-        let plan = &self.plan;
-        kind.machines().into_iter().any(|machine| match machine {
-            Machine::Resource => plan.data.colocated.len() == plan.data.cells.len(),
-            Machine::ThirdParty => !plan.clients.iter().any(|client| client.worker.steps.contains(&ClientStep::Call)),
-            Machine::Client(_) | Machine::Node(_) => false,
-        })
+        let machines = kind.machines();
+        let Some(dependency) = machines.iter().find(|machine| machine.is_dependency()) else { return false };
+        let clients = match machines.iter().find_map(|machine| machine.client()) {
+            Some(client) => self.threads(client),
+            None => (0..self.clients.len() as u16).map(ClientId).collect(),
+        };
+        !clients.into_iter().any(|client| self.plan.sends_to(client, *dependency))
     }
 
     /// Applies a fault. Returns `false` if it had no effect, for example because its target was already down.
@@ -109,9 +114,9 @@ impl<B: Backend, S: Sink> World<B, S> {
                 self.replace_recovery(*duration, Recovery::EndDrift(*machine));
                 self.set_drift(*machine, *ppm)?;
             }
-            FaultKind::Slow { node, by, duration } => {
-                self.replace_recovery(*duration, Recovery::EndSlowdown(*node));
-                self.set_slowdown(*node, *by);
+            FaultKind::Slow { machine, by, duration } => {
+                self.replace_recovery(*duration, Recovery::EndSlowdown(*machine));
+                self.set_slowdown(*machine, *by);
             }
             FaultKind::Evict { node, key } => {
                 self.emit(|| EventKind::Fault(FaultEvent::Evicted { node: *node, key: key.clone() }));
@@ -163,8 +168,8 @@ impl<B: Backend, S: Sink> World<B, S> {
                 self.break_connection(client, Machine::Node(node), DisconnectKind::Reset)
             }
             Recovery::EndDrift(machine) => self.set_drift(machine, 0),
-            Recovery::EndSlowdown(node) => {
-                self.set_slowdown(node, Span::ZERO);
+            Recovery::EndSlowdown(machine) => {
+                self.set_slowdown(machine, Span::ZERO);
                 Ok(())
             }
         }
@@ -233,9 +238,12 @@ impl<B: Backend, S: Sink> World<B, S> {
         Ok(true)
     }
 
-    fn set_slowdown(&mut self, node: NodeId, by: Span) {
-        self.emit(|| EventKind::Fault(FaultEvent::Slowed { node, by }));
-        self.node(node).slowdown = by;
+    fn set_slowdown(&mut self, machine: Machine, by: Span) {
+        self.emit(|| EventKind::Fault(FaultEvent::Slowed { machine, by }));
+        match machine {
+            Machine::Node(node) => self.node(node).slowdown = by,
+            dependency => self.slow_down_dependency(dependency, by),
+        }
     }
 
     /// Changes a machine's clock and updates the timers or expiries that depend on it.

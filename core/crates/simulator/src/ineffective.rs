@@ -1,6 +1,6 @@
 //! Reports scenario faults that had no effect, so that a run without the fault is not mistaken for tolerance of it.
 
-use locklab_history::EventKind;
+use locklab_history::{EventKind, Machine};
 use locklab_scenario::{FaultKind, MessageDirection, format_fault_time};
 
 use super::Backend;
@@ -20,7 +20,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         });
     }
 
-    /// At the end of a run, reports the faults that never fired and the message faults that saw no message.
+    /// At the end of a run, reports the faults that never fired and those that saw no message.
     pub(super) fn report_unfired_faults(&mut self) {
         let scheduled = self.queue.iter().filter_map(|(_, _, item)| match item {
             Pending::Inject(fault) => Some(*fault),
@@ -37,6 +37,8 @@ impl<B: Backend, S: Sink> World<B, S> {
             .collect();
         unfired.into_iter().for_each(|fault| self.report_ineffective(fault, false));
         without_message.into_iter().for_each(|fault| self.report_ineffective(fault, true));
+        self.report_unnoticed_slowdown(Machine::Resource);
+        self.report_unnoticed_slowdown(Machine::ThirdParty);
     }
 
     /// Returns whether a triggered message fault is still waiting for its client's next message.

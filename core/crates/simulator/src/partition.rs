@@ -26,7 +26,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         (self.is_down(peer) || self.is_partitioned(Machine::Client(client), peer)) && !self.is_silent(client, peer)
     }
 
-    fn is_down(&self, peer: Machine) -> bool {
+    pub(super) fn is_down(&self, peer: Machine) -> bool {
         matches!(peer, Machine::Node(node) if !self.nodes[usize::from(node.0)].is_available())
     }
 
@@ -116,7 +116,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         }
         match peer {
             Machine::Node(node) => self.handle_disconnect(client, node, kind),
-            Machine::Resource => self.end_database_session(client),
+            Machine::Resource => self.receive_database_close(client),
             Machine::Client(_) | Machine::ThirdParty => Ok(()),
         }
     }

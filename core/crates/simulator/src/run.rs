@@ -86,10 +86,13 @@ pub fn simulate_once(plan: Arc<Plan>, choices: Choices, max_steps: u64) -> Resul
     Ok((take_run(&mut world, end), has_more_to_come))
 }
 
-/// Returns whether a queued item starts or ends a fault, or starts a client. An item at `Time::NEVER` is never due.
+/// Returns whether a queued item starts or ends a fault, starts a client, or is a request that a fault has slowed.
+/// An item at `Time::NEVER` is never due.
 fn is_scripted(at: Time, item: &Pending) -> bool {
     let is_failover_timer = matches!(item, Pending::Recovery(Recovery::Failover(_) | Recovery::PollFailover));
-    at != Time::NEVER && matches!(item, Pending::Inject(_) | Pending::Recovery(_)) && !is_failover_timer
+    at != Time::NEVER
+        && matches!(item, Pending::Inject(_) | Pending::Recovery(_) | Pending::SlowRequest { .. })
+        && !is_failover_timer
 }
 
 fn take_run<B: Backend>(world: &mut World<B, Recorder>, end: EndReason) -> Run {

@@ -34,6 +34,10 @@ pub(super) enum Pending {
     CloseDatabase(ClientId),
     /// That database reaches its [deadline](super::Backend::database_deadline).
     DatabaseDeadline,
+    /// A slow resource or third party executes a request that arrived earlier.
+    SlowRequest { to: Machine, request: DataRequest },
+    /// The data's own database ends a session, after the slow requests in it.
+    SlowClose(ClientId),
     /// A replica applies its master's stream. `values` are those of the colocated cells at that point.
     Replicate { replica: NodeId, up_to: u64, values: Option<CellValues> },
     /// A server reaches its [next deadline](super::Backend::next_deadline).
@@ -164,7 +168,7 @@ pub(super) enum Recovery {
     PollFailover,
     Heal(Machine, Machine),
     EndDrift(Machine),
-    EndSlowdown(NodeId),
+    EndSlowdown(Machine),
     EndStarvation(ClientId),
     AcceptWrites(NodeId),
     /// A database gives up on the session of a silently partitioned client.

@@ -67,7 +67,7 @@ impl<S: Sink> World<Model, S> {
             partitions,
             grants,
             next_expiry: _, // Derived from grants and records.
-            data: DataState { standalone, versions, blocked },
+            data: DataState { standalone, versions, blocked, slowdowns },
             armed,
             matcher,
             triggered: _,     // Empty between steps.
@@ -104,7 +104,7 @@ impl<S: Sink> World<Model, S> {
             tracker.writers.hash(hasher);
             hasher.write_u8(END_OF_GRANTS);
         }
-        (is_replicated.then_some(shards), partitions, standalone, versions, blocked.len()).hash(hasher);
+        (is_replicated.then_some(shards), partitions, standalone, versions, blocked.len(), slowdowns).hash(hasher);
         for (request, procedure) in blocked {
             self.hash_data_request(request, hasher);
             procedure.hash(hasher);
@@ -304,8 +304,10 @@ impl<S: Sink> World<Model, S> {
                 (self.backend.request_age(*client, *request), phase, command).hash(hasher);
             }
             Pending::CloseConnection { client, node, has_arrived } => (*client, *node, has_arrived).hash(hasher),
-            Pending::ResourceRequest { to: _, request } => self.hash_data_request(request, hasher),
-            Pending::CloseDatabase(client) => client.hash(hasher),
+            Pending::ResourceRequest { to: _, request } | Pending::SlowRequest { to: _, request } => {
+                self.hash_data_request(request, hasher)
+            }
+            Pending::CloseDatabase(client) | Pending::SlowClose(client) => client.hash(hasher),
             Pending::DatabaseDeadline => {}
             Pending::Replicate { replica, up_to, values } => {
                 values.hash(hasher);

@@ -282,8 +282,10 @@ impl<B: Backend, S: Sink> World<B, S> {
             Pending::CloseConnection { client, node, has_arrived: true } => {
                 self.handle_disconnect(client, node, DisconnectKind::Closed)
             }
-            Pending::ResourceRequest { to, request } => self.handle_data_request(to, &request),
-            Pending::CloseDatabase(client) => self.end_database_session(client),
+            Pending::ResourceRequest { to, request } => self.receive_data_request(to, request),
+            Pending::SlowRequest { to, request } => self.handle_data_request(to, &request),
+            Pending::CloseDatabase(client) => self.receive_database_close(client),
+            Pending::SlowClose(client) => self.end_database_session(client),
             Pending::DatabaseDeadline => self.drive_database(DatabaseAction::FireTimers),
             Pending::Replicate { replica, up_to, values } => self.replicate(replica, up_to, values),
             Pending::ServerDeadline(node) => {

@@ -207,6 +207,8 @@ fn client_fault() -> impl Strategy<Value = String> {
     const FAULTS: &[&str] = &[
         "crash = 'WHO'",
         "pause = 'WHO', for = '3s'",
+        "slow = 'resource', by = '2500ms', for = '1s'",
+        "partition = 'resource', from = 'WHO', silent = true, for = '2s'",
         "drop = 'request'",
         "drop = 'reply'",
         "duplicate = 'request'",

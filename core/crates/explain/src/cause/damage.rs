@@ -8,7 +8,7 @@ use locklab_history::{Access, Effect, EffectId, EventKind, Mode, NEVER, Operatio
 use locklab_i18n::{Text, tr};
 
 use super::analysis::Analysis;
-use super::{repetition, stale_read, store_loss};
+use super::{repetition, slow_request, stale_read, store_loss};
 use crate::finding::TracedCause;
 use crate::trace::{Request, Trace};
 use crate::{CauseKind, data_advice};
@@ -86,6 +86,9 @@ impl<'a> Analysis<'_, 'a> {
         let is_commit_inside = trace.commit_sent(request).is_some_and(|sent| sent < hold.left);
         let arrived = if is_commit_inside { position } else { trace.executed(request) };
         if hold.left < arrived {
+            if let Some(cause) = slow_request::explain(trace, request, arrived) {
+                return Some(cause);
+            }
             let at = trace.time(arrived);
             let claim = tr!(
                 "A request from {name} reached the resource at {at}, after {name} had left the critical section.",

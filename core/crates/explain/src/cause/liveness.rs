@@ -162,7 +162,9 @@ fn outage<'a>(
 ) -> Option<TracedCause<'a>> {
     let was_cut_off = trace.was_ever(range.clone(), |faults| {
         trace.is_cut_off(faults, client)
-            || faults.iter().any(|fault| matches!(fault, ActiveFault::Down(_) | ActiveFault::Partition(..)))
+            || faults.iter().any(|fault| {
+                matches!(fault, ActiveFault::Down(_) | ActiveFault::Partition(..)) && fault.dependency().is_none()
+            })
     });
     if !was_cut_off && last.is_none_or(|call| call.is_answered()) {
         return None;

@@ -17,6 +17,7 @@ mod half_done;
 mod liveness;
 mod repetition;
 mod safety;
+mod slow_request;
 mod stale_read;
 mod store_loss;
 mod waste;

@@ -106,7 +106,8 @@ impl Trace<'_> {
 }
 
 fn is_unusable(faults: &ActiveFaults, client: ClientId, node: NodeId) -> bool {
-    faults.is_unreachable(client, node) || faults.obstacles().any(|fault| fault == ActiveFault::Slow(node))
+    faults.is_unreachable(client, node)
+        || faults.obstacles().any(|fault| fault == ActiveFault::Slow(Machine::Node(node)))
 }
 
 fn is_stopped(faults: &ActiveFaults, client: ClientId) -> bool {

@@ -138,7 +138,10 @@ impl Trace<'_> {
         let is_in_use = self.header.service() != ServiceKind::Redis
             || self.header.is_program()
             || self.operation_at(client, fault.position).is_some_and(|operation| operation.end > fault.position);
-        let is_broken = matches!(fault.event, FaultEvent::Reset { .. } | FaultEvent::Partitioned { .. });
+        let (first, second) = fault.event.machines();
+        let is_broken = matches!(fault.event, FaultEvent::Reset { .. } | FaultEvent::Partitioned { .. })
+            && !first.is_dependency()
+            && !second.is_some_and(Machine::is_dependency);
         // `is_cut_off` also counts a slow server, which only costs time.
         let is_unreachable = |faults: &ActiveFaults| self.is_cut_off(faults, client) && !has_slow_server(faults);
         (is_broken && is_in_use && range.contains(&fault.position))
@@ -174,5 +177,5 @@ impl Trace<'_> {
 }
 
 fn has_slow_server(faults: &ActiveFaults) -> bool {
-    faults.iter().any(|fault| matches!(fault, ActiveFault::Slow(_)))
+    faults.iter().any(|fault| matches!(fault, ActiveFault::Slow(Machine::Node(_))))
 }

@@ -128,10 +128,12 @@ impl ServerMap {
                 let partition = |(from, to)| FaultKind::SilentPartition { from, to, duration: *duration };
                 return Some(self.links(*from, *to)?.into_iter().map(partition).collect());
             }
-            FaultKind::ClockJump { machine, .. } | FaultKind::ClockDrift { machine, .. } => {
+            FaultKind::Slow { machine, .. }
+            | FaultKind::ClockJump { machine, .. }
+            | FaultKind::ClockDrift { machine, .. } => {
                 *machine = self.machine(*machine)?;
             }
-            FaultKind::Reset { node: Some(node), .. } | FaultKind::Slow { node, .. } => *node = self.node(*node)?,
+            FaultKind::Reset { node: Some(node), .. } => *node = self.node(*node)?,
             // Redis would not understand the command of another service.
             FaultKind::Operator { .. } if !self.source.is_redis() => return None,
             // These faults exist only on Redis.

@@ -397,7 +397,7 @@ fn clock_fault(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnostic
 fn slow(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<Vec<FaultKind>> {
     let by = parser.added_delay("by = \"200ms\"", diagnostics);
     let duration = parser.duration(diagnostics);
-    Some(vec![FaultKind::Slow { node: parser.names.slow_node(input, diagnostics)?, by: by?, duration }])
+    Some(vec![FaultKind::Slow { machine: parser.names.server_or_dependency(input, diagnostics)?, by: by?, duration }])
 }
 
 fn evict(parser: &Parser, input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<Vec<FaultKind>> {

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use locklab_history::Machine;
 use locklab_history::wire::{ClientId, NodeId};
-use locklab_i18n::{msg, tr};
+use locklab_i18n::msg;
 
 use crate::config::{Diagnostics, SpannedStr, unknown_name};
 use crate::rules::name::RESOURCE;
@@ -83,14 +83,11 @@ impl Names {
         found
     }
 
-    /// Resolves the server of a `slow` fault. A name that is not a typo most likely means the data store.
-    pub(super) fn slow_node(&self, input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<NodeId> {
-        let found = self.find_node(input.text);
+    /// Resolves a machine that answers requests.
+    pub(super) fn server_or_dependency(&self, input: &SpannedStr, diagnostics: &mut Diagnostics) -> Option<Machine> {
+        let found = self.find_machine(input.text).filter(|machine| machine.client().is_none());
         if found.is_none() {
-            let hint = tr!(
-                "if the data is not on the lock's server, slow it down by giving a [[network.link]] to \"resource\" a `latency`"
-            );
-            unknown_name(input, msg!("server"), self.node_names(), diagnostics).hint.get_or_insert(hint);
+            unknown_name(input, msg!("server"), self.node_names().chain([RESOURCE, THIRD_PARTY]), diagnostics);
         }
         found
     }

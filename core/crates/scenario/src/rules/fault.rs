@@ -36,6 +36,10 @@ pub(crate) fn promoted_node(node: NodeId, topology: Option<&Topology>) -> Option
     is_master.then(|| Problem::new(tr!("this node is already the master")).hint(did_you_mean("replica-1")))
 }
 
+pub(crate) fn slow_client() -> Problem {
+    Problem::at_value("slow", tr!("`slow` does not apply to a client"))
+}
+
 pub(crate) fn invalid_command() -> Problem {
     Problem::at_value("command", tr!("invalid command")).hint(tr!("for example: `command = \"DEL lock\"`"))
 }

@@ -163,6 +163,7 @@ impl Scenario {
             FaultKind::Partition { from, to, .. } | FaultKind::SilentPartition { from, to, .. } => {
                 rules::network::link_exists(*from, *to)
             }
+            FaultKind::Slow { machine: Machine::Client(_), .. } => Some(rules::fault::slow_client()),
             FaultKind::Operator { command, .. } => match command.arg(0) {
                 Some(name) if command.to_string().len() <= limits::MAX_COMMAND_BYTES => {
                     rules::fault::command_syntax(command, topology)

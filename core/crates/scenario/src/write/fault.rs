@@ -81,8 +81,8 @@ pub(super) fn fault(Fault { kind, at }: &Fault, names: &Names) -> Table {
             table.add("drift", format!("{ppm}ppm"));
             table.add_some("for", *duration);
         }
-        FaultKind::Slow { node, by, duration } => {
-            table.add(key, names.node(*node));
+        FaultKind::Slow { machine, by, duration } => {
+            table.add(key, names.machine(*machine));
             table.add("by", by);
             table.add_some("for", *duration);
         }

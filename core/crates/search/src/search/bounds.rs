@@ -45,6 +45,8 @@ pub enum Bound {
     ClockSteps(Span),
     /// Messages are delayed by at most this amount.
     MaxDelay(Span),
+    /// Slowdowns have a finite set of sizes: this one, the scenario's, and those around deadlines.
+    Slowdowns(Span),
     /// Faults of this class have a fixed duration or size.
     FixedDuration(FaultClass, Span),
     /// Only the ends of latency ranges are tried.
@@ -115,8 +117,8 @@ pub(super) fn bounds(
 
 fn fault_bounds(plan: &Plan, budget: FaultBudget, durations: FaultDurations) -> Vec<Bound> {
     use FaultClass::{
-        ClockStep, CrashDataLoss, CrashRestart, CrashServer, Delay, Failover, Partition, PartitionSilent, Pause,
-        PauseRenewal, PauseWork, RefuseWrites,
+        ClockStep, CrashDataLoss, CrashRestart, CrashServer, Delay, Failover, Partition, PartitionDependency,
+        PartitionDependencySilent, PartitionSilent, Pause, PauseRenewal, PauseWork, RefuseWrites, SlowDependency,
     };
     let allows = |class| budget.count(class) > 0;
     // The search chooses a fault's duration, or the size of a delay or clock jump, unless the user has limited it.
@@ -132,6 +134,9 @@ fn fault_bounds(plan: &Plan, budget: FaultBudget, durations: FaultDurations) -> 
         Partition,
         PartitionSilent,
         RefuseWrites,
+        SlowDependency,
+        PartitionDependency,
+        PartitionDependencySilent,
     ];
     let chooses_end =
         classes_with_duration.into_iter().any(chooses_size) || (chooses_size(Failover) && !has_auto_failover);
@@ -145,6 +150,7 @@ fn fault_bounds(plan: &Plan, budget: FaultBudget, durations: FaultDurations) -> 
         (allows(Partition) || allows(PartitionSilent)).then_some(partitions),
         has_auto_failover.then_some(Bound::AutomaticFailover(plan.replication.down_after)),
         chooses_size(ClockStep).then_some(Bound::ClockSteps(plan.max_delay_and_clock_step())),
+        allows(SlowDependency).then_some(Bound::Slowdowns(plan.max_delay_and_clock_step())),
         chooses_size(Delay).then_some(Bound::MaxDelay(plan.max_delay_and_clock_step())),
     ];
     let fixed = durations.iter().filter(|(class, _)| allows(*class));

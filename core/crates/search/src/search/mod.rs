@@ -120,8 +120,11 @@ impl Search {
         options: SearchOptions,
         properties: &[Property],
     ) -> Result<Search, NotApplicable> {
+        let stated_slowdowns = crate::budget::stated_slowdowns(scenario);
         let scenario = Scenario { time_limit: None, faults: Vec::new(), ..scenario.clone() };
-        let plan = Arc::new(search_plan(&scenario, lock)?);
+        let mut plan = search_plan(&scenario, lock)?;
+        plan.data.stated_slowdowns = stated_slowdowns;
+        let plan = Arc::new(plan);
         let adversary = AdversarySetup::new(&plan, options)?;
         Ok(Search::start(scenario, lock, plan, options, adversary, properties))
     }

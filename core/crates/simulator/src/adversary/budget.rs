@@ -48,11 +48,17 @@ pub enum FaultClass {
     FlushScripts,
     /// Redis rejects writes for a while.
     RefuseWrites,
+    /// The server that stores the data, or the third party, is slow for a while.
+    SlowDependency,
+    /// A client is partitioned from the resource or the third party.
+    PartitionDependency,
+    /// All packets between a client and the resource or the third party are dropped, without a reset.
+    PartitionDependencySilent,
 }
 
 impl FaultClass {
     /// Every class, in declaration order.
-    pub const ALL: [FaultClass; 19] = [
+    pub const ALL: [FaultClass; 22] = [
         FaultClass::Pause,
         FaultClass::Crash,
         FaultClass::ClockStep,
@@ -72,6 +78,9 @@ impl FaultClass {
         FaultClass::Evict,
         FaultClass::FlushScripts,
         FaultClass::RefuseWrites,
+        FaultClass::SlowDependency,
+        FaultClass::PartitionDependency,
+        FaultClass::PartitionDependencySilent,
     ];
 
     /// Returns the name used on the command line, such as `clock-step`.
@@ -102,6 +111,9 @@ impl FaultClass {
             FaultClass::Evict => (FaultType::Evict, ""),
             FaultClass::FlushScripts => (FaultType::FlushScripts, ""),
             FaultClass::RefuseWrites => (FaultType::RefuseWrites, ""),
+            FaultClass::SlowDependency => (FaultType::Slow, "dependency"),
+            FaultClass::PartitionDependency => (FaultType::Partition, "dependency"),
+            FaultClass::PartitionDependencySilent => (FaultType::Partition, "dependency-silent"),
         }
     }
 

@@ -18,6 +18,7 @@ use crate::state::{ClientItem, Paused, Pending, Recovery};
 use crate::world::World;
 
 const MICROS_PER_MILLI: i64 = 1_000;
+const MILLISECOND: Span = Span::from_millis(1);
 
 impl<B: Backend, S: Sink> World<B, S> {
     /// Offers the timed faults that could affect the next event. `expiry_first` is set if that event is an expiry.
@@ -77,6 +78,8 @@ impl<B: Backend, S: Sink> World<B, S> {
             Pending::Client { .. }
             | Pending::ResourceRequest { .. }
             | Pending::CloseDatabase(_)
+            | Pending::SlowRequest { .. }
+            | Pending::SlowClose(_)
             | Pending::DatabaseDeadline
             | Pending::Inject(_)
             | Pending::Recovery(_) => false,
@@ -105,8 +108,10 @@ impl<B: Backend, S: Sink> World<B, S> {
             InjectionPoint::Received(client) => self.offer_client_faults(client, offer),
             InjectionPoint::BeforeResourceRequest(client, step) => {
                 self.offer_client_faults(client, offer);
+                let receiver = self.plan.data.destination_of_step(step, self.plan.clients[usize::from(client.0)].cell);
+                self.offer_slowdowns(client, receiver, offer);
                 // A request to a resource on the lock's server is a command, which gets its message faults at `Sent`.
-                if !self.plan.data.sends_command(step, self.plan.clients[usize::from(client.0)].cell) {
+                if receiver.is_dependency() {
                     self.offer_message_faults(client, offer);
                 }
             }
@@ -158,6 +163,7 @@ impl<B: Backend, S: Sink> World<B, S> {
             offer(class, FaultKind::Crash { client, restart: None });
         }
         self.offer_link_faults(client, offer);
+        self.offer_dependency_partitions(client, offer);
         self.offer_clock_steps(Machine::Client(client), offer);
     }
 
@@ -174,6 +180,50 @@ impl<B: Backend, S: Sink> World<B, S> {
                 };
                 offer(class, kind);
             }
+        }
+    }
+
+    fn offer_dependency_partitions(&self, client: ClientId, offer: &mut Offer<'_>) {
+        let classes = [FaultClass::PartitionDependency, FaultClass::PartitionDependencySilent];
+        let from = Machine::Client(client);
+        for class in classes.into_iter().filter(|class| self.allows(*class)) {
+            for to in [Machine::Resource, Machine::ThirdParty] {
+                let kind = match class {
+                    _ if self.is_partitioned(from, to) || !self.plan.sends_to(client, to) => continue,
+                    FaultClass::PartitionDependency => FaultKind::Partition { from, to, duration: None },
+                    _ => FaultKind::SilentPartition { from, to, duration: None },
+                };
+                offer(class, kind);
+            }
+        }
+    }
+
+    /// Offers to slow down the `receiver` of the request that `client` is about to send.
+    ///
+    /// A slowdown applies to every request until it ends, so its size cannot be left open as that of a delay is. The
+    /// sizes are those of the scenario, one that outlasts any lease, and those that just meet or just miss a deadline.
+    fn offer_slowdowns(&self, client: ClientId, receiver: Machine, offer: &mut Offer<'_>) {
+        if !self.allows(FaultClass::SlowDependency) || !self.is_running(client) {
+            return;
+        }
+        let machine = match receiver {
+            Machine::Node(first_master) => Machine::Node(self.shard(first_master).master),
+            dependency => dependency,
+        };
+        if self.is_down(machine) || self.awaits_recovery(Recovery::EndSlowdown(machine)) {
+            return;
+        }
+        let worker = &self.plan.clients[usize::from(client.0)].worker;
+        let latency = self.plan.link(Machine::Client(client), machine).latency;
+        let mut sizes = self.plan.data.stated_slowdowns.clone();
+        sizes.push(self.plan.max_delay_and_clock_step());
+        for time_left in self.lease_expiries().map(|expiry| expiry.since(self.now)).chain(worker.timeout) {
+            sizes.extend([time_left - (latency + latency + MILLISECOND), time_left + MILLISECOND]);
+        }
+        sizes.sort_unstable();
+        sizes.dedup();
+        for by in sizes.into_iter().filter(|by| *by > Span::ZERO) {
+            offer(FaultClass::SlowDependency, FaultKind::Slow { machine, by, duration: None });
         }
     }
 

@@ -8,7 +8,7 @@
 //! # Faults
 //!
 //! The [`FaultBudget`] limits the number of faults of each [`FaultClass`] in one run. A partition separates one client
-//! from one server or, with Sentinel and Cluster, a master from one other machine.
+//! from one server or dependency or, with Sentinel and Cluster, a master from one other machine.
 //! Message delays and clock steps are limited by
 //! [`Plan::max_delay_and_clock_step`](super::Plan::max_delay_and_clock_step).
 //!
@@ -307,6 +307,7 @@ impl<B: Backend, S: Sink> World<B, S> {
             FaultKind::Crash { client, .. } if class == FaultClass::CrashRestart => Some(Recovery::Restart(*client)),
             FaultKind::StarveRenewal { client, .. } => Some(Recovery::EndStarvation(self.threads(*client)[0])),
             FaultKind::RefuseWrites { node, .. } => Some(Recovery::AcceptWrites(*node)),
+            FaultKind::Slow { machine, .. } => Some(Recovery::EndSlowdown(*machine)),
             // Without `data_kept`, this is a master that crashes to cause a failover, and it stays down.
             FaultKind::Down { node, data_kept, .. } => {
                 data_kept.map(|data_kept| Recovery::Up { node: *node, data_kept })

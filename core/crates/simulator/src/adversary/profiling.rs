@@ -94,6 +94,7 @@ impl<B: Backend, S: Sink> World<B, S> {
                 (self.is_running(*client) && !self.is_polling(*client)).then_some((*client, at))
             }
             Pending::Recovery(Recovery::Restart(client)) => Some((*client, at)),
+            Pending::SlowRequest { request, .. } => Some((request.client, at)),
             _ => None,
         })
     }

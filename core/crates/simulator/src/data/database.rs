@@ -91,7 +91,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         match self.last_session_arrival(client, peer) {
             _ if peer != Machine::Resource => {}
             Some(at) => self.queue.push(at, Rank::client(client), Pending::CloseDatabase(client)),
-            None => self.end_database_session(client)?,
+            None => self.receive_database_close(client)?,
         }
         Ok(())
     }

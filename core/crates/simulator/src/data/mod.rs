@@ -6,11 +6,13 @@
 mod database;
 mod plan;
 mod requests;
+mod slowdown;
 mod stored;
 
 use std::sync::Arc;
 
 use locklab_history::Machine;
+use locklab_history::time::Span;
 use locklab_history::wire::{ClientId, NodeId, RequestId};
 use locklab_resource::{Procedure, ResourceRequest, ResourceResponse, Standalone, Versions};
 use locklab_servers::database::Engine;
@@ -26,6 +28,16 @@ pub(crate) struct DataState {
     pub versions: Arc<Versions>,
     /// The requests that are waiting for a row lock.
     pub blocked: Vec<(DataRequest, Procedure)>,
+    pub slowdowns: Vec<Slowdown>,
+}
+
+/// The extra time that the resource or the third party currently takes for each request.
+#[derive(Clone, Copy, Debug, Hash)]
+pub(crate) struct Slowdown {
+    pub machine: Machine,
+    pub by: Span,
+    /// The index of the scenario's fault, until it has held up a request.
+    pub unnoticed_fault: Option<usize>,
 }
 
 /// A request with its sender.
@@ -44,6 +56,15 @@ pub(crate) struct DataResult {
     pub response: Option<Arc<ResourceResponse>>,
 }
 
+impl Plan {
+    /// Returns whether a step of `client` sends a request to `dependency`.
+    pub(crate) fn sends_to(&self, client: ClientId, dependency: Machine) -> bool {
+        let client = &self.clients[usize::from(client.0)];
+        let mut requests = client.worker.steps.iter().filter(|step| step.is_request());
+        requests.any(|step| self.data.destination_of_step(*step, client.cell) == dependency)
+    }
+}
+
 impl DataState {
     pub fn new(plan: &Plan) -> DataState {
         let data = &plan.data;
@@ -53,11 +74,16 @@ impl DataState {
             standalone: Arc::new(Standalone::new(&data.cells, data.calls_are_idempotent)),
             versions: Arc::new(Versions::new(&data.cells, hosts, data.engine == Engine::Mysql)),
             blocked: Vec::new(),
+            slowdowns: Vec::new(),
         }
     }
 
     pub fn versions_mut(&mut self) -> &mut Versions {
         Arc::make_mut(&mut self.versions)
+    }
+
+    pub fn slowdown_mut(&mut self, machine: Machine) -> Option<&mut Slowdown> {
+        self.slowdowns.iter_mut().find(|slowdown| slowdown.machine == machine)
     }
 
     pub fn is_blocked(&self, client: ClientId) -> bool {

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use locklab_guards::{Rejects, TokenType};
+use locklab_history::time::Span;
 use locklab_history::wire::{Command, NodeId, hash_slot};
 use locklab_history::{Access, CellId, ClientStep, Machine, ResourceKind};
 use locklab_i18n::tr;
@@ -26,6 +27,8 @@ pub struct DataPlan {
     /// Whether a statement may have to wait for a row lock.
     pub(crate) may_block: bool,
     pub(crate) calls_are_idempotent: bool,
+    /// In a search, the `by` of each of the scenario's `slow` faults, which it tries too.
+    pub stated_slowdowns: Vec<Span>,
 }
 
 /// A cell on one of the lock's servers.
@@ -64,6 +67,7 @@ impl DataPlan {
             may_block: scenario.has_step(ClientStep::Begin)
                 || (shares_database && (lock.may_send("BEGIN") || has_operator)),
             calls_are_idempotent: scenario.third_party.idempotency_key,
+            stated_slowdowns: Vec::new(),
         })
     }
 
@@ -100,11 +104,12 @@ impl DataPlan {
         }
     }
 
-    /// Returns whether a step's request goes to one of the lock's servers. `own` is the client's cell.
-    pub(crate) fn sends_command(&self, step: ClientStep, own: CellId) -> bool {
+    /// Like [`DataPlan::destination`], for a step that sends a request. `own` is the client's cell.
+    pub(crate) fn destination_of_step(&self, step: ClientStep, own: CellId) -> Machine {
         match step.cell(own) {
-            Some(cell) => self.colocated_cell(cell).is_some(),
-            None => step != ClientStep::Call && self.database != Some(Machine::Resource),
+            Some(cell) => self.colocated_cell(cell).map_or(Machine::Resource, |cell| Machine::Node(cell.first_master)),
+            None if step == ClientStep::Call => Machine::ThirdParty,
+            None => self.database.unwrap_or(Machine::Resource),
         }
     }
 

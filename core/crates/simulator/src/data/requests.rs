@@ -61,7 +61,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         );
     }
 
-    /// Handles a request that arrives at [`Machine::Resource`] or at the third party.
+    /// Executes a request at [`Machine::Resource`] or at the third party.
     pub(crate) fn handle_data_request(&mut self, at: Machine, request: &DataRequest) -> Result<(), B::Error> {
         let spec = self.plan.data.spec(request.body.cell);
         if at == Machine::Resource && spec.store == ResourceStore::Database {

@@ -119,7 +119,8 @@ mod tests {
     #[test]
     fn the_end_of_a_slowdown_is_labelled_as_a_recovery() {
         let header = HistoryBuilder::new(&["A"], &[("redis", NodeRole::Master)]).history.header;
-        let label = FaultWording::new(&header, &FaultEvent::Slowed { node: NodeId(0), by: Span::ZERO }).label;
+        let label =
+            FaultWording::new(&header, &FaultEvent::Slowed { machine: Machine::Node(NodeId(0)), by: Span::ZERO }).label;
         assert_eq!(label.english(), "redis recovers");
     }
 }

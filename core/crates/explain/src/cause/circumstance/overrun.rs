@@ -7,19 +7,21 @@ use std::ops::Range;
 
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::ClientId;
-use locklab_history::{ActiveFault, ClientEvent, EventKind, FaultEvent, Lease, Phase};
+use locklab_history::{Access, ActiveFault, ClientEvent, EventKind, FaultEvent, Lease, Machine, Phase};
 use locklab_i18n::{Text, tr};
 
-use crate::CauseKind;
 use crate::finding::TracedCause;
 use crate::tolerance::{SERVER_ROUNDING, is_most_of};
 use crate::trace::{Trace, TracedFault};
+use crate::{CauseKind, names};
 
 /// What took the time of a lease.
 enum Consumer {
     Pause,
     /// The total wait for replies.
     Delay(Span),
+    /// The wait for a data store or a third party that was slow or cut off.
+    Dependency(Machine, Span),
     Work,
 }
 
@@ -27,10 +29,15 @@ enum Consumer {
 pub fn explain_overrun<'a>(trace: &Trace<'a>, lease: &Lease, since: usize, section: Range<usize>) -> TracedCause<'a> {
     let holder = lease.holder;
     let name = trace.name(holder);
-    let (kind, reason) = match main_consumer(trace, lease, since, &section) {
+    let consumer = main_consumer(trace, lease, since, &section);
+    let (kind, reason) = match consumer {
         Consumer::Pause => (CauseKind::Pause, describe_pause(trace, holder, lease.end)),
         Consumer::Delay(delayed) => {
             (CauseKind::Delay, tr!("{name} spent {delayed} waiting for replies", name, delayed))
+        }
+        Consumer::Dependency(machine, waited) => {
+            let dependency = names::machine(trace.header, machine);
+            (CauseKind::Delay, tr!("{name} spent {waited} waiting for {dependency}", name, waited, dependency))
         }
         Consumer::Work if section.start > lease.end => {
             (CauseKind::LongWork, tr!("{name}'s lease did not outlast its acquire", name))
@@ -62,6 +69,10 @@ pub fn explain_overrun<'a>(trace: &Trace<'a>, lease: &Lease, since: usize, secti
         finding.with_fix(tr!(
             "Give the watchdog its own thread, and stop the work when the lease ends by the local clock."
         ))
+    } else if matches!(consumer, Consumer::Dependency(..)) {
+        finding.with_fix(tr!(
+            "Renew the lease for as long as the wait lasts. A timeout ends the wait, but the request can still take effect."
+        ))
     } else if kind == CauseKind::LongWork && was_renewed {
         finding.with_fix(tr!("Find out why the renewals stopped, and stop the work when the lease ends."))
     } else {
@@ -88,10 +99,21 @@ fn main_consumer(trace: &Trace, lease: &Lease, since: usize, section: &Range<usi
     if paused >= delayed && was_paused_during_lease {
         Consumer::Pause
     } else if delayed > SERVER_ROUNDING {
-        Consumer::Delay(delayed)
+        faulty_dependency(trace, holder, section.start.max(since)..section.end, delayed)
+            .unwrap_or(Consumer::Delay(delayed))
     } else {
         Consumer::Work
     }
+}
+
+/// Finds a dependency that had a fault within `range`, and accounts for most of the holder's `total` wait.
+fn faulty_dependency(trace: &Trace, holder: ClientId, range: Range<usize>, total: Span) -> Option<Consumer> {
+    [Machine::Resource, Machine::ThirdParty].into_iter().find_map(|machine| {
+        let had_fault =
+            trace.was_ever(range.clone(), |faults| faults.iter().any(|fault| fault.dependency() == Some(machine)));
+        let waited = resource_time(trace, holder, range.clone(), |access| access.dependency() == machine);
+        (had_fault && is_most_of(waited, total)).then_some(Consumer::Dependency(machine, waited))
+    })
 }
 
 fn last_length(trace: &Trace, lease: &Lease) -> Span {
@@ -109,17 +131,20 @@ fn waiting_time(trace: &Trace, lease: &Lease, since: usize, section: &Range<usiz
     let head_start = missing.min(trace.span(start..since));
     let acquiring = trace.span(since..section.start) - trace.stopped_time(holder, since..section.start);
     let working = section.start.max(since)..section.end;
-    head_start + acquiring + resource_time(trace, holder, working.clone()) + trace.delayed_time(holder, working)
+    head_start
+        + acquiring
+        + resource_time(trace, holder, working.clone(), |_| true)
+        + trace.delayed_time(holder, working)
 }
 
-/// Returns how long a running client waited for the resource within `range`.
-fn resource_time(trace: &Trace, holder: ClientId, range: Range<usize>) -> Span {
+/// Returns how long a running client waited within `range` for the requests whose kind `counts`.
+fn resource_time(trace: &Trace, holder: ClientId, range: Range<usize>, counts: impl Fn(Access) -> bool) -> Span {
     let mut total = Span::ZERO;
     let mut asked = None;
     for (position, kind) in trace.events(range.clone()) {
         match *kind {
-            EventKind::Client { client, event: ClientEvent::ResourceRequest { .. } } if client == holder => {
-                asked = Some(position)
+            EventKind::Client { client, event: ClientEvent::ResourceRequest { access, .. } } if client == holder => {
+                asked = counts(access).then_some(position)
             }
             EventKind::Client {
                 client,

@@ -1,0 +1,66 @@
+//! Slows down a [dependency](Machine::is_dependency).
+//!
+//! A request that arrives at a slow dependency is executed that much later. It has left the network by then, so it
+//! takes effect even if its client times out, crashes or is cut off in the meantime. A database session keeps its
+//! order: later requests and the end of the session wait behind the slow request.
+
+use locklab_history::Machine;
+use locklab_history::time::{Span, Time};
+use locklab_history::wire::ClientId;
+
+use super::{DataRequest, Slowdown};
+use crate::queue::Rank;
+use crate::state::Pending;
+use crate::{Backend, Sink, World};
+
+impl<B: Backend, S: Sink> World<B, S> {
+    /// Replaces the slowdown of a dependency. Zero ends it.
+    pub(crate) fn slow_down_dependency(&mut self, machine: Machine, by: Span) {
+        self.report_unnoticed_slowdown(machine);
+        self.data.slowdowns.retain(|slowdown| slowdown.machine != machine);
+        if by > Span::ZERO {
+            self.data.slowdowns.push(Slowdown { machine, by, unnoticed_fault: None });
+        }
+    }
+
+    /// Reports the current slowdown of `machine` as ineffective if it has held up no request.
+    pub(crate) fn report_unnoticed_slowdown(&mut self, machine: Machine) {
+        if let Some(fault) = self.data.slowdown_mut(machine).and_then(|slowdown| slowdown.unnoticed_fault.take()) {
+            self.report_ineffective(fault, true);
+        }
+    }
+
+    /// Handles a request that arrives at a dependency.
+    pub(crate) fn receive_data_request(&mut self, to: Machine, request: DataRequest) -> Result<(), B::Error> {
+        let mut due = self.session_busy_until(request.client, to);
+        if let Some(slowdown) = self.data.slowdown_mut(to) {
+            slowdown.unnoticed_fault = None;
+            due = due.max(Some(self.now + slowdown.by));
+        }
+        let Some(due) = due else { return self.handle_data_request(to, &request) };
+        self.queue.push(due, Rank::client(request.client), Pending::SlowRequest { to, request });
+        Ok(())
+    }
+
+    /// Handles the end of a client's connection to the separate database.
+    pub(crate) fn receive_database_close(&mut self, client: ClientId) -> Result<(), B::Error> {
+        let Some(due) = self.session_busy_until(client, Machine::Resource) else {
+            return self.end_database_session(client);
+        };
+        self.queue.push(due, Rank::client(client), Pending::SlowClose(client));
+        Ok(())
+    }
+
+    /// Returns when `peer` is done with all that it has received in the client's session, or `None` if it is done.
+    fn session_busy_until(&self, client: ClientId, peer: Machine) -> Option<Time> {
+        if !self.plan.has_session_with(peer) {
+            return None;
+        }
+        let unfinished = self.queue.iter().filter(|(_, _, item)| match item {
+            Pending::SlowRequest { to, request } => (request.client, *to) == (client, peer),
+            Pending::SlowClose(closing) => *closing == client,
+            _ => false,
+        });
+        unfinished.map(|(at, ..)| at).max()
+    }
+}
