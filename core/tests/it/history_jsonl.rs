@@ -109,9 +109,9 @@ fn all_events() -> History {
     run.client(A, ClientEvent::ResourceTimeout { request });
     run.client(A, ClientEvent::AlreadyDone { run: 1 });
     run.client(A, ClientEvent::Finished { done: false });
-    run.reads(A).writes(A).write_rejected(A, "34").effect(A, Access::Atomic, Outcome::SoldOut);
+    run.reads(A).writes(A).write_rejected(A, "34").effect(A, Access::Atomic, Outcome::Refused);
     let token = Some(Token::Fencing(33));
-    let (cell, outcome) = (CellId(0), Outcome::SoldOut);
+    let (cell, outcome) = (CellId(0), Outcome::Refused);
     let effect = Effect { id: None, client: A, hold: 0, request, cell, access: Access::Call, token, outcome };
     run.event(EventKind::Effect(effect.into()));
     let (to, key) = (Machine::Resource, Arc::from("lock"));

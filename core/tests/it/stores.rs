@@ -143,7 +143,7 @@ fn answers(mut store: Store, spec: &CellSpec, actions: &[Action]) -> Vec<Answer>
                 let (value, stamp) = (reading.value.clone(), reading.stamp);
                 known[action.client] = Some(KnownCell { value, version: 0, stamp, is_recorded: reading.is_recorded });
             }
-            Answer::Rejected(_) | Answer::SoldOut | Answer::Failed(_) => {}
+            Answer::Rejected(_) | Answer::Refused | Answer::Failed(_) => {}
         }
         answers.push(answer);
     }

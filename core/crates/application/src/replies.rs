@@ -32,7 +32,7 @@ impl<L: LockClient> Worker<L> {
             Outcome::Accepted(result) | Outcome::Repeated(result) | Outcome::Uncommitted(result) => {
                 self.on_success(sent, KnownCell { value: result.value, version: result.version, stamp, is_recorded });
             }
-            Outcome::SoldOut => self.abort(Abort::Failed),
+            Outcome::Refused => self.abort(Abort::Failed),
             Outcome::Rejected { .. } => self.on_rejection(sent, Rejection::ByGuard, now),
             Outcome::Failed { .. } | Outcome::RolledBack if self.is_in_transaction(sent) => {
                 self.on_transaction_error(sent)

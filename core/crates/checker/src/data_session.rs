@@ -46,7 +46,7 @@ impl DataSession {
         match effect.outcome {
             Outcome::Uncommitted(_) => locked.extend(wanted),
             Outcome::Accepted(_) if effect.access == Access::Read => locked.extend(wanted),
-            Outcome::Rejected { .. } | Outcome::SoldOut | Outcome::Repeated(_) if locks_unchanged_row => {
+            Outcome::Rejected { .. } | Outcome::Refused | Outcome::Repeated(_) if locks_unchanged_row => {
                 locked.extend(wanted.filter(|cell| !locked.contains(cell)))
             }
             Outcome::RolledBack => locked.clear(),

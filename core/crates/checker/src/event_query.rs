@@ -187,7 +187,7 @@ const NAMED_EVENTS: &[NamedEvent] = &[
     NamedEvent {
         name: "sold-out",
         description: msg!("The client found the stock sold out."),
-        matching_client: on!(EventKind::Effect(effect) if effect.outcome == Outcome::SoldOut => effect.client),
+        matching_client: on!(EventKind::Effect(effect) if effect.outcome == Outcome::Refused => effect.client),
     },
     NamedEvent {
         name: "resource-timed-out",

@@ -239,7 +239,7 @@ impl MetricsCollector {
                 self.metrics.false_conflicts += u64::from(detects_conflicts && unchanged);
             }
             Outcome::Rejected { .. }
-            | Outcome::SoldOut
+            | Outcome::Refused
             | Outcome::Repeated(_)
             | Outcome::Uncommitted(_)
             | Outcome::RolledBack

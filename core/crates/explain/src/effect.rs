@@ -22,7 +22,7 @@ pub fn describe(explainer: &mut Explainer, position: usize, at: Time, effect: &E
             let reason = names::rejection(explainer.header.resource_of(effect.cell), effect, conflict).reason;
             tr!("{opening}. The resource rejected the request: {reason}.", opening, reason)
         }
-        Outcome::SoldOut => tr!("{opening}, but the stock was sold out.", opening),
+        Outcome::Refused => tr!("{opening}, but the stock was sold out.", opening),
         Outcome::Repeated(_) => {
             tr!("{opening}. Its idempotency key was already recorded, so nothing changed.", opening)
         }

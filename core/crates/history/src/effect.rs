@@ -110,8 +110,9 @@ pub enum Outcome {
         /// The conflicting value: the highest token seen, the current version, or the duplicate key.
         conflict: Arc<str>,
     },
-    /// The stock is exhausted.
-    SoldOut,
+    /// The cell has no room for the update, as when a stock is sold out. Nothing changed.
+    #[serde(alias = "sold-out")]
+    Refused,
     /// The request's idempotency key was already recorded. Nothing changed, and the request counts as a success.
     Repeated(VersionedValue),
     /// An update succeeded inside a transaction. When that ends, a second [`Effect`] of the same request is
@@ -131,7 +132,7 @@ impl Outcome {
     pub fn result(&self) -> Option<&VersionedValue> {
         match self {
             Outcome::Accepted(result) | Outcome::Repeated(result) | Outcome::Uncommitted(result) => Some(result),
-            Outcome::Rejected { .. } | Outcome::SoldOut | Outcome::RolledBack | Outcome::Failed { .. } => None,
+            Outcome::Rejected { .. } | Outcome::Refused | Outcome::RolledBack | Outcome::Failed { .. } => None,
         }
     }
 }

@@ -173,7 +173,7 @@ fn why_unmatched(spec: &CellSpec, request: &ResourceRequest, row: &Reply) -> Ans
     let stored = Stored { value: spec.typed(&value), stamp: stamp_in(spec, row) };
     let passes_guard = spec.guard.check(&stored, &spec.guard_request(request)) != Decision::Reject;
     if request.access == Access::Atomic && passes_guard && is_sold_out(spec.kind, &value) {
-        Answer::SoldOut
+        Answer::Refused
     } else {
         Answer::Rejected(spec.conflict(&stored))
     }

@@ -61,7 +61,7 @@ pub fn answer(spec: &CellSpec, request: &ResourceRequest, reply: &Reply) -> Answ
         Some("ok") => Answer::Accepted(reading(spec, request, rest)),
         Some("repeated") => Answer::Repeated(reading(spec, request, rest)),
         Some("rejected") => Answer::Rejected(rest.first().and_then(Reply::text).map_or(request.key.clone(), Arc::from)),
-        Some("sold-out") => Answer::SoldOut,
+        Some("sold-out") => Answer::Refused,
         _ => Answer::Failed(reply.to_string().into()),
     }
 }

@@ -52,8 +52,8 @@ pub enum Answer {
     Repeated(Reading),
     /// The guard rejected it because of this value.
     Rejected(Arc<str>),
-    /// The stock is exhausted.
-    SoldOut,
+    /// The cell has no room for the update.
+    Refused,
     /// The server returned this error.
     Failed(Arc<str>),
 }

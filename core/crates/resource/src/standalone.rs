@@ -79,7 +79,7 @@ impl Cell {
             Err(rejection) => return rejection,
         };
         self.value = match request.access {
-            Access::Atomic if is_sold_out(spec.kind, &self.value) => return Answer::SoldOut,
+            Access::Atomic if is_sold_out(spec.kind, &self.value) => return Answer::Refused,
             Access::Atomic => next_value(spec.kind, &self.value, &request.value, request.amount),
             _ => request.value.clone(),
         };

@@ -106,7 +106,7 @@ impl Versions {
     ) -> ResourceResponse {
         let (stamp, is_recorded) = match &answer {
             Answer::Accepted(reading) | Answer::Repeated(reading) => (reading.stamp, reading.is_recorded),
-            Answer::Rejected(_) | Answer::SoldOut | Answer::Failed(_) => (0, false),
+            Answer::Rejected(_) | Answer::Refused | Answer::Failed(_) => (0, false),
         };
         let found = self.visible_version(server, client, spec, request);
         let unchanged = |value| VersionedValue { base: found, version: found, value };
@@ -128,7 +128,7 @@ impl Versions {
             Answer::Accepted(reading) => Outcome::Accepted(unchanged(reading.value)),
             Answer::Repeated(reading) => Outcome::Repeated(unchanged(reading.value)),
             Answer::Rejected(conflict) => Outcome::Rejected { conflict },
-            Answer::SoldOut => Outcome::SoldOut,
+            Answer::Refused => Outcome::Refused,
             Answer::Failed(error) => Outcome::Failed { error },
         };
         self.effects.push(request.effect(client, request_id, outcome.clone()));

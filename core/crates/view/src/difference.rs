@@ -95,7 +95,7 @@ enum Kind {
     /// A request that the resource accepted, and the resulting value.
     Accepted(ExchangeTarget, Arc<str>),
     Rejected(ExchangeTarget),
-    SoldOut(ExchangeTarget),
+    Refused(ExchangeTarget),
     Deduplicated,
     /// An update inside a transaction, and the resulting value.
     Uncommitted(Arc<str>),
@@ -152,7 +152,7 @@ fn exchange_key(scene: &Scene, exchange: &Exchange) -> Option<Key> {
         (target, None) => Kind::Unanswered(target),
         (target, Some(Outcome::Accepted(result))) => Kind::Accepted(target, result.value.clone()),
         (target, Some(Outcome::Rejected { .. })) => Kind::Rejected(target),
-        (target, Some(Outcome::SoldOut)) => Kind::SoldOut(target),
+        (target, Some(Outcome::Refused)) => Kind::Refused(target),
         (_, Some(Outcome::Repeated(_))) => Kind::Deduplicated,
         (_, Some(Outcome::Uncommitted(result))) => Kind::Uncommitted(result.value.clone()),
         (target, Some(Outcome::Failed { .. } | Outcome::RolledBack)) => Kind::Failed(target),

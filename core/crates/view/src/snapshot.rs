@@ -129,7 +129,7 @@ impl CellSnapshot {
             Outcome::RolledBack => {
                 self.uncommitted.take_if(|(client, _)| *client == effect.client);
             }
-            Outcome::Rejected { .. } | Outcome::SoldOut | Outcome::Repeated(_) | Outcome::Failed { .. } => {}
+            Outcome::Rejected { .. } | Outcome::Refused | Outcome::Repeated(_) | Outcome::Failed { .. } => {}
         }
     }
 }

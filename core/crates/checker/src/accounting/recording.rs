@@ -162,7 +162,7 @@ impl Journal {
                 }
             }
             Outcome::RolledBack => self.client_mut(effect.client).transaction.updates.retain(|other| *other != id),
-            Outcome::Repeated(_) | Outcome::Rejected { .. } | Outcome::SoldOut | Outcome::Failed { .. } => {}
+            Outcome::Repeated(_) | Outcome::Rejected { .. } | Outcome::Refused | Outcome::Failed { .. } => {}
         }
     }
 

@@ -125,7 +125,7 @@ fn describe_refusal(trace: &Trace, effect: &Effect, missing: EffectId) -> Option
     let is_needed_stock =
         missing.step.cell == Some(effect.cell) && trace.header.resource_of(effect.cell).kind == ResourceKind::Stock;
     let is_empty = effect.outcome.result().is_some_and(|result| result.value.parse().is_ok_and(|left: i64| left <= 0));
-    if effect.outcome == Outcome::SoldOut
+    if effect.outcome == Outcome::Refused
         || (is_needed_stock && is_empty && effect.access != Access::Call && effect.id != Some(missing))
     {
         return Some(tr!("{name} found the stock sold out", name));

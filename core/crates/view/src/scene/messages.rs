@@ -70,7 +70,7 @@ pub(super) fn outcome(resource: &ResourceInfo, effect: &Effect) -> Text {
             }
         }
         Outcome::Rejected { conflict } => rejection(resource, effect, conflict).reply,
-        Outcome::SoldOut => tr!("sold out"),
+        Outcome::Refused => tr!("sold out"),
         Outcome::Repeated(_) => tr!("deduplicated by its idempotency key"),
         Outcome::Uncommitted(result) => tr!("uncommitted: {value}", value = value(&result.value)),
         Outcome::RolledBack => tr!("rolled back"),
@@ -97,7 +97,7 @@ pub(super) fn effect_label(resource: &ResourceInfo, effect: &Effect, token: Opti
             wording if wording.label_has_token => return wording.label,
             wording => wording.label,
         },
-        Outcome::SoldOut => tr!("sold out"),
+        Outcome::Refused => tr!("sold out"),
         Outcome::Repeated(_) => return tr!("deduplicated"),
         Outcome::Uncommitted(result) => tr!("writes {value}, uncommitted", value = value(&result.value)),
         Outcome::RolledBack => return tr!("rolled back"),
