@@ -12,6 +12,11 @@ impl Database {
     /// Returns whether a statement contains a timestamp, returns one or turns one into text.
     pub(super) fn depends_on_absolute_time(&self, statement: &SqlStatement) -> bool {
         let (table, output, operands): (_, _, Vec<_>) = match statement {
+            SqlStatement::Insert { condition: Some(condition), .. }
+                if self.depends_on_absolute_time(&condition.count) =>
+            {
+                return true;
+            }
             SqlStatement::Insert { table, columns, values, returning, .. } => {
                 (table, returning, columns.iter().map(|column| &**column).zip(values).collect())
             }

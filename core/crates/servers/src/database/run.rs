@@ -15,7 +15,8 @@ use super::locks::{LockTarget, Scope as LockScope};
 use super::session::{Progress, SnapshotRow};
 use super::session_id::SessionId;
 use super::sql::{
-    Advisory, AdvisoryCall, AdvisoryKey, Column, Locking, Predicate, ResultShape, SqlExpression, SqlStatement,
+    Advisory, AdvisoryCall, AdvisoryKey, Column, FewerRows, Locking, Predicate, ResultShape, SqlExpression,
+    SqlStatement,
 };
 use super::table::{EvalContext, Pending, Table, Values};
 use super::{Engine, SqlError};
@@ -49,7 +50,7 @@ impl Executor<'_> {
         if self.database.tables.contains_key(name) {
             return Err(SqlError::new("42P07", format!("relation \"{name}\" already exists")));
         }
-        let table = Table { name: name.clone(), columns: columns.to_vec(), primary, rows: LiteMap::new() };
+        let table = Table { name: name.clone(), columns: columns.to_vec(), primary, rows: LiteMap::new(), sequence: 0 };
         for check in columns.iter().filter_map(|column| column.check.as_ref()) {
             table.column(&check.column)?;
         }
@@ -80,8 +81,13 @@ impl Executor<'_> {
                 check_output(self.table(table)?, output)?;
                 (table, filter)
             }
-            SqlStatement::Insert { table, columns, values, returning, .. } => {
+            SqlStatement::Insert { table, columns, values, condition, returning, .. } => {
                 check_output(self.table(table)?, returning)?;
+                if let Some(condition) = condition
+                    && !self.has_fewer_rows(session, condition)?
+                {
+                    return Ok(Vec::new());
+                }
                 return Ok(vec![self.new_row(session, table, columns, values)?]);
             }
             _ => return Ok(Vec::new()),
@@ -99,6 +105,14 @@ impl Executor<'_> {
             transaction.read_view.get_or_insert_default();
         }
         self.matching_rows(session, self.table(table)?, filter, is_plain_read)
+    }
+
+    /// Like any plain read, the subquery does not see the rows that other transactions have yet to commit.
+    fn has_fewer_rows(&mut self, session: SessionId, condition: &FewerRows) -> Result<bool, SqlError> {
+        if self.database.settings.engine == Engine::Mysql {
+            return Err(SqlError::unsupported("INSERT ... SELECT, which takes gap locks in MySQL,"));
+        }
+        Ok((self.snapshot(session, &condition.count)?.len() as i64) < condition.limit)
     }
 
     fn matching_rows(
@@ -239,8 +253,9 @@ impl Executor<'_> {
         ignore_conflict: bool,
         output: &ResultShape,
     ) -> Result<Step, SqlError> {
-        let SnapshotRow { key, values, .. } =
-            progress.snapshot.first().cloned().expect("the snapshot of an INSERT holds its new row");
+        let Some(SnapshotRow { key, values, .. }) = progress.snapshot.first().cloned() else {
+            return Ok(Step::Done(reply(output, 0, &[])));
+        };
         let relation = self.table(table)?;
         let target = LockTarget::Row(table.clone(), key.clone());
         let has_other_writer = relation
@@ -271,12 +286,13 @@ impl Executor<'_> {
     }
 
     fn new_row(
-        &self,
+        &mut self,
         session: SessionId,
         table: &str,
         columns: &[Arc<str>],
         values: &[SqlExpression],
     ) -> Result<SnapshotRow, SqlError> {
+        let serial = self.next_serial(table, columns);
         let relation = self.table(table)?;
         let context = self.eval_context(session, relation, None);
         for column in columns {
@@ -285,12 +301,24 @@ impl Executor<'_> {
         let mut row = Vec::new();
         for column in &relation.columns {
             let position = columns.iter().position(|name| *name == column.name);
-            let expression = position.map_or(&column.default, |index| &values[index]);
+            let default = serial.as_ref().filter(|_| column.is_serial).unwrap_or(&column.default);
+            let expression = position.map_or(default, |index| &values[index]);
             let value = context.eval(expression, Some(column.kind))?;
             row.push(column.kind.cast(value, &column.name)?);
         }
         relation.check_constraints(&row)?;
         Ok(SnapshotRow { key: row[relation.primary].clone(), values: row.into(), row_id: 0 })
+    }
+
+    /// Takes the next number for a `bigserial` primary key, unless the `given` columns include it.
+    fn next_serial(&mut self, table: &str, given: &[Arc<str>]) -> Option<SqlExpression> {
+        let table = self.database.tables.get_mut(table)?;
+        let primary = &table.columns[table.primary];
+        if !primary.is_serial || given.contains(&primary.name) {
+            return None;
+        }
+        table.sequence += 1;
+        Some(SqlExpression::Literal(Datum::Integer(table.sequence)))
     }
 
     fn apply_assignments(

@@ -27,8 +27,8 @@ impl Database {
         } = self;
         (tables.len(), sessions.len(), terminated.len()).hash(hasher);
         // A table's name equals its map key, so it is hashed once.
-        for (name, Table { name: _, columns, primary, rows }) in tables.iter() {
-            (name, columns, primary, rows.len()).hash(hasher);
+        for (name, Table { name: _, columns, primary, rows, sequence }) in tables.iter() {
+            (name, columns, primary, sequence, rows.len()).hash(hasher);
             // `created` never affects a reply. `row_id` only matters to a blocked statement: see `hash_snapshot`.
             for (key, Row { committed, pending, created_by, created: _, row_id: _ }) in rows.iter() {
                 (key, created_by).hash(hasher);

@@ -21,6 +21,8 @@ pub(super) struct Table {
     /// The index of the primary key in `columns`.
     pub primary: usize,
     pub rows: LiteMap<Datum, Row>,
+    /// The last number that a `bigserial` primary key was given. A rollback does not take it back.
+    pub sequence: i64,
 }
 
 /// A row's committed version and at most one uncommitted version.

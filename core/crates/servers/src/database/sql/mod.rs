@@ -25,6 +25,6 @@ mod parse;
 mod statement;
 
 pub use statement::{
-    Advisory, AdvisoryCall, AdvisoryKey, BinaryOperator, Column, Locking, Predicate, ResultShape, SessionParameter,
-    SqlComparison, SqlExpression, SqlStatement,
+    Advisory, AdvisoryCall, AdvisoryKey, BinaryOperator, Column, FewerRows, Locking, Predicate, ResultShape,
+    SessionParameter, SqlComparison, SqlExpression, SqlStatement,
 };

@@ -8,8 +8,8 @@ use super::super::SqlError;
 use super::super::datum::{Datum, Type};
 use super::lexer::{Token, tokenize};
 use super::statement::{
-    Advisory, AdvisoryCall, AdvisoryKey, BinaryOperator, Column, Locking, Predicate, ResultShape, SessionParameter,
-    SqlComparison, SqlExpression, SqlStatement,
+    Advisory, AdvisoryCall, AdvisoryKey, BinaryOperator, Column, FewerRows, Locking, Predicate, ResultShape,
+    SessionParameter, SqlComparison, SqlExpression, SqlStatement,
 };
 
 impl SqlStatement {
@@ -98,14 +98,16 @@ impl<'a> Parser<'a> {
     /// Parses a column definition. Also returns whether the column is the primary key.
     fn column(&mut self) -> Result<(Column, bool), SqlError> {
         let name = self.name()?;
-        let kind = match self.word()?.as_str() {
-            "bigint" => Type::Integer,
+        let type_name = self.word()?;
+        let is_serial = type_name == "bigserial";
+        let kind = match type_name.as_str() {
+            "bigint" | "bigserial" => Type::Integer,
             "text" => Type::Text,
             "timestamptz" => Type::Timestamp,
             other => return Err(SqlError::unsupported(&format!("the type {other}"))),
         };
         let default = SqlExpression::Literal(Datum::Null);
-        let mut column = Column { name, kind, not_null: false, default, check: None };
+        let mut column = Column { name, kind, is_serial, not_null: false, default, check: None };
         let mut primary = false;
         loop {
             if self.eat_keyword("primary") {
@@ -120,6 +122,8 @@ impl<'a> Parser<'a> {
                 self.expect_punct("(")?;
                 column.check = Some(self.condition()?);
                 self.expect_punct(")")?;
+            } else if is_serial && !primary {
+                return Err(SqlError::unsupported("a bigserial that is not the primary key"));
             } else {
                 return Ok((column, primary));
             }
@@ -132,10 +136,11 @@ impl<'a> Parser<'a> {
         self.expect_punct("(")?;
         let columns = self.comma_separated(Parser::name)?;
         self.expect_punct(")")?;
-        self.expect_keyword("values")?;
-        self.expect_punct("(")?;
-        let values = self.comma_separated(Parser::expression)?;
-        self.expect_punct(")")?;
+        let (values, condition) = if self.eat_keyword("select") {
+            (self.comma_separated(Parser::expression)?, Some(self.fewer_rows()?))
+        } else {
+            (self.values()?, None)
+        };
         if columns.len() != values.len() {
             let more = if values.len() > columns.len() {
                 "expressions than target columns"
@@ -150,7 +155,27 @@ impl<'a> Parser<'a> {
             self.expect_keyword("do")?;
             self.expect_keyword("nothing")?;
         }
-        Ok(SqlStatement::Insert { table, columns, values, ignore_conflict, returning: self.returning()? })
+        Ok(SqlStatement::Insert { table, columns, values, condition, ignore_conflict, returning: self.returning()? })
+    }
+
+    fn values(&mut self) -> Result<Vec<SqlExpression>, SqlError> {
+        self.expect_keyword("values")?;
+        self.expect_punct("(")?;
+        let values = self.comma_separated(Parser::expression)?;
+        self.expect_punct(")")?;
+        Ok(values)
+    }
+
+    fn fewer_rows(&mut self) -> Result<FewerRows, SqlError> {
+        self.expect_keyword("where")?;
+        self.expect_punct("(")?;
+        self.expect_keyword("select")?;
+        let count @ SqlStatement::Select { output: ResultShape::CountStar, .. } = self.select()? else {
+            return Err(SqlError::unsupported("a subquery other than count(*)"));
+        };
+        self.expect_punct(")")?;
+        self.expect_punct("<")?;
+        Ok(FewerRows { count: Box::new(count), limit: self.integer()? })
     }
 
     fn update(&mut self) -> Result<SqlStatement, SqlError> {

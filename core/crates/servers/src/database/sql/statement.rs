@@ -34,6 +34,8 @@ pub enum SqlStatement {
         columns: Vec<Arc<str>>,
         /// One value per target column.
         values: Vec<SqlExpression>,
+        /// The condition of `INSERT ... SELECT`.
+        condition: Option<FewerRows>,
         /// `ON CONFLICT DO NOTHING`
         ignore_conflict: bool,
         /// The `RETURNING` clause.
@@ -74,6 +76,15 @@ pub enum SqlStatement {
     Advisory(Advisory),
 }
 
+/// `WHERE (SELECT count(*) FROM table WHERE filter) < limit`
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct FewerRows {
+    /// The subquery, which is a plain `SELECT count(*)`.
+    pub count: Box<SqlStatement>,
+    /// The right operand.
+    pub limit: i64,
+}
+
 /// A session parameter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum SessionParameter {
@@ -92,6 +103,8 @@ pub struct Column {
     pub name: Arc<str>,
     /// The data type.
     pub kind: Type,
+    /// Whether the type is `bigserial`, whose default is the next number of a sequence.
+    pub is_serial: bool,
     /// The `NOT NULL` constraint.
     pub not_null: bool,
     /// The value to use when an `INSERT` omits the column.
