@@ -16,7 +16,7 @@ use proptest::test_runner::TestRunner;
 
 use crate::design::scenario;
 
-const DEPOSIT: &str = "resource.kind=ledger ; stored_in=postgresql";
+const DEPOSIT: &str = "resource.kind=ledger ; stored_in=postgresql ; resource.minimum=none";
 const SALE: &str = "resource.kind=stock ; initial=1 ; stored_in=postgresql";
 const JOB: &str = "resource.kind=job ; stored_in=postgresql ; skip_if_done=true";
 const REDELIVERY: &str = "redeliver_after=30s";

@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use locklab_core::history::{
     Access, CellId, ClientEvent, ClientInfo, Effect, EndReason, Event, EventKind, FaultEvent, GrantEnd, GrantEvent,
-    GrantId, Guarantees, Guard, Header, History, LeaveReason, LockEvent, LockFailure, LockInfo, Machine, Mode,
-    NodeInfo, NodeRole, Outcome, Phase, ResourceInfo, ResourceKind, Token, VERSION, VersionedValue,
+    GrantId, Guarantees, Header, History, LeaveReason, LockEvent, LockFailure, LockInfo, Machine, Mode, NodeInfo,
+    NodeRole, Outcome, Phase, ResourceInfo, Token, VERSION, VersionedValue,
 };
 use locklab_core::i18n::Text;
 use locklab_core::time::{Span, Time};
@@ -35,7 +35,7 @@ pub struct HistoryBuilder {
 impl HistoryBuilder {
     /// Starts a history with clients A, B and C, one server, one lock with a 10 s TTL and an unguarded register.
     pub fn new() -> HistoryBuilder {
-        let client = |name: &str| ClientInfo { name: name.into(), cell: None, effects: Vec::new() };
+        let client = |name: &str| ClientInfo { name: name.into(), ..ClientInfo::default() };
         let header = Header {
             version: VERSION,
             scenario: "test/run".into(),
@@ -50,14 +50,7 @@ impl HistoryBuilder {
             clients: ["A", "B", "C"].map(client).to_vec(),
             nodes: vec![NodeInfo { name: "redis".into(), role: NodeRole::Master }],
             locks: vec![LockInfo::new("lock")],
-            resources: vec![ResourceInfo {
-                kind: ResourceKind::Register,
-                guard: Guard::None,
-                locks_unchanged_rows: false,
-                duplicate: Default::default(),
-                initial: 0,
-                cells: vec!["register".into()],
-            }],
+            resources: vec![ResourceInfo { cells: vec!["register".into()], ..ResourceInfo::default() }],
             environment: "sim".into(),
             scripts: Vec::new(),
             timing_margin: Span::ZERO,

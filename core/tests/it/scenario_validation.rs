@@ -5,7 +5,7 @@ use std::sync::Arc;
 use locklab_core::application::{Reaction, Redelivery};
 use locklab_core::checker::{Amount, METRICS, Property};
 use locklab_core::history::choices::{ChoiceKind, Choices};
-use locklab_core::history::{CellId, ClientStep, Machine, Mode};
+use locklab_core::history::{CellId, ClientStep, Machine, Mode, UpdateOptions};
 use locklab_core::locks::{self, LockParameter};
 use locklab_core::scenario::{
     ClientSettings, Expectation, Fault, FaultKind, LinkSettings, LockSettings, LockSetup, Place, ResourceSettings,
@@ -231,8 +231,10 @@ fn random_step(random: &mut Random) -> ClientStep {
         ClientStep::Extend { slot, ttl: None },
         ClientStep::Check { slot },
         ClientStep::Read { cell, for_update: true },
-        ClientStep::Write { cell, amount: None },
-        ClientStep::Atomic { cell, amount },
+        ClientStep::Write { cell, options: UpdateOptions::NONE },
+        ClientStep::Atomic { cell, options: UpdateOptions { amount, ..UpdateOptions::NONE }, is_checked: true },
+        ClientStep::Insert { cell, options: UpdateOptions::NONE, is_checked: false },
+        ClientStep::Claim { cell },
         ClientStep::Work(span),
         ClientStep::Call,
         ClientStep::Begin,

@@ -6,7 +6,7 @@
 use std::sync::Arc;
 
 use locklab_core::guards::{Guard, TokenType};
-use locklab_core::history::{Access, CellId, Rejects, ResourceKind, Token};
+use locklab_core::history::{Access, CellId, Limit, Rejects, ResourceInfo, ResourceKind, Token};
 use locklab_core::resource::{
     Answer, CellSpec, KeyUse, KnownCell, Procedure, ResourceRequest, ResourceStore, Standalone, Template, next_value,
     redis, sql,
@@ -22,7 +22,7 @@ use proptest::test_runner::{RngAlgorithm, TestRng, TestRunner};
 
 use crate::support;
 
-const CASES_PER_GUARD: u32 = 48;
+const CASES_PER_GUARD: u32 = 56;
 const CLIENTS: [&str; 2] = ["A", "B"];
 
 #[test]
@@ -79,8 +79,17 @@ struct Action {
 }
 
 fn action() -> impl Strategy<Value = Action> {
-    let access =
-        select(vec![Access::Read, Access::Read, Access::Write, Access::Write, Access::Atomic, Access::Replace]);
+    let access = select(vec![
+        Access::Read,
+        Access::Read,
+        Access::Write,
+        Access::Write,
+        Access::Atomic,
+        Access::Atomic,
+        Access::Replace,
+        Access::Increment,
+        Access::Claim,
+    ]);
     // 9 is below 10 as a number, and above it as text.
     let token = prop::option::weighted(0.8, 8..12_u64);
     (0..CLIENTS.len(), access, 0..6_u8, token, -3..4_i64, 0..30_i64).prop_map(
@@ -96,17 +105,28 @@ fn action() -> impl Strategy<Value = Action> {
 }
 
 fn cell(guard: Guard) -> impl Strategy<Value = CellSpec> {
-    let kind = select(vec![ResourceKind::Register, ResourceKind::Stock, ResourceKind::Ledger, ResourceKind::Job]);
+    let kind = select(vec![
+        ResourceKind::Register,
+        ResourceKind::Stock,
+        ResourceKind::Ledger,
+        ResourceKind::Job,
+        ResourceKind::Status,
+    ]);
+    let resource = (kind, 0..3_i64, prop::option::of(-1..1_i64)).prop_map(|(kind, initial, bound)| {
+        let states = Vec::from_iter((kind == ResourceKind::Status).then(|| "pending".into()));
+        ResourceInfo { kind, initial, bound, states, ..ResourceInfo::default() }
+    });
     let keys = select(match guard.rejects() {
         Rejects::RepeatedKeys => vec![KeyUse::Unique, KeyUse::Idempotent],
         _ => vec![KeyUse::Ignored, KeyUse::Recorded, KeyUse::Idempotent],
     });
     let tokens = select(vec![TokenType::Integer, TokenType::Text]);
     let resolution = select(vec![1, 10]).prop_map(Span::from_millis);
-    (kind, 0..3_i64, keys, tokens, any::<bool>(), resolution).prop_map(
-        move |(kind, initial, keys, tokens, fence_reads, resolution)| CellSpec {
-            kind,
-            initial,
+    (resource, keys, tokens, any::<bool>(), resolution).prop_map(
+        move |(resource, keys, tokens, fence_reads, resolution)| CellSpec {
+            kind: resource.kind,
+            initial: resource.initial_value(),
+            limit: resource.limit(),
             keys,
             tokens,
             fence_reads,
@@ -121,7 +141,10 @@ fn stock(guard: Guard) -> CellSpec {
         name: "item".into(),
         table: "items".into(),
         kind: ResourceKind::Stock,
-        initial: 1,
+        initial: "1".into(),
+        limit: Some(Limit::Minimum(0)),
+        has_unique_index: false,
+        states: Vec::new(),
         store: ResourceStore::Separate,
         has_repeatable_reads: true,
         guard,
@@ -139,6 +162,8 @@ fn answers(mut store: Store, spec: &CellSpec, actions: &[Action]) -> Vec<Answer>
     for action in actions {
         let answer = store.execute(spec, &request(spec, action, known[action.client].as_ref()));
         match &answer {
+            _ if action.access == Access::Claim => {}
+
             Answer::Accepted(reading) | Answer::Repeated(reading) => {
                 let (value, stamp) = (reading.value.clone(), reading.stamp);
                 known[action.client] = Some(KnownCell { value, version: 0, stamp, is_recorded: reading.is_recorded });
@@ -152,7 +177,11 @@ fn answers(mut store: Store, spec: &CellSpec, actions: &[Action]) -> Vec<Answer>
 
 fn request(spec: &CellSpec, action: &Action, known: Option<&KnownCell>) -> ResourceRequest {
     let name = CLIENTS[action.client];
-    let access = if action.access == Access::Write && known.is_none() { Access::Read } else { action.access };
+    let access = match action.access {
+        Access::Write if known.is_none() => Access::Read,
+        Access::Claim if spec.keys == KeyUse::Ignored => Access::Read,
+        access => access,
+    };
     let base = known.filter(|_| access == Access::Write);
     ResourceRequest {
         hold: 1,
@@ -166,11 +195,11 @@ fn request(spec: &CellSpec, action: &Action, known: Option<&KnownCell>) -> Resou
         }),
         base: base.cloned(),
         value: match access {
-            Access::Read => Arc::default(),
-            Access::Atomic => name.into(),
+            Access::Read | Access::Claim => Arc::default(),
+            Access::Atomic | Access::Increment => name.into(),
             _ => next_value(spec.kind, base.map_or("", |base| &base.value), name, action.amount),
         },
-        amount: action.amount,
+        amount: if spec.kind == ResourceKind::Stock { -1 } else { action.amount },
         now_ms: if spec.guard.uses_clock() { action.now_ms } else { 0 },
         for_update: false,
         in_transaction: false,

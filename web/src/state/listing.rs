@@ -207,7 +207,8 @@ fn program(loaded: &LoadedRun, client: usize) -> Option<Vec<CodeLine>> {
         let lock = slot.map(|slot| settings.locks[usize::from(slot)].0);
         let key = lock.map(|lock| history.header.locks[usize::from(lock.0)].key.clone());
         let cell = step.named_cell().map(|cell| history.header.cell_name(cell).to_owned());
-        let source = step.format(key.or(cell));
+        let states = &history.header.resource_of(step.named_cell().unwrap_or_default()).states;
+        let source = step.format(key.or(cell), states);
         lines.push(CodeLine::new(number, &source, &[(TokenKind::Plain, &source)]));
     }
     Some(lines)

@@ -3,7 +3,7 @@
 use locklab_core::api::CheckedRun;
 use locklab_core::checker::{CellAccount, Completion, OperationAccount, effect_name};
 use locklab_core::explain::names;
-use locklab_core::history::{EffectId, Header, OperationId, OperationOutcome};
+use locklab_core::history::{EffectId, Header, OperationOutcome};
 use locklab_core::i18n::Text;
 use serde::Serialize;
 
@@ -25,7 +25,7 @@ struct JsonCell {
 
 #[derive(Debug, Serialize)]
 struct JsonOperation {
-    /// The client's or the job's name with a number, such as `A-1`.
+    /// Its own name, or that of its client or job, with a number, such as `A-1`.
     id: String,
     clients: Vec<String>,
     outcome: OperationOutcome,
@@ -71,10 +71,7 @@ fn operation(header: &Header, account: &OperationAccount) -> JsonOperation {
         count: effect.count,
     });
     JsonOperation {
-        id: match account.id {
-            OperationId::Pass { client, number } => format!("{}-{number}", names::client(header, client)),
-            OperationId::Job { cell, run } => format!("{}-{run}", header.cell_name(cell)),
-        },
+        id: format!("{}-{}", header.operation_name(account.id), account.id.number()),
         clients: names::clients(header, &account.clients),
         outcome: account.outcome,
         completion: account.completion,

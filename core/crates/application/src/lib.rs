@@ -35,7 +35,7 @@ mod worker;
 pub use io::{WorkerInput, WorkerOutput};
 pub use plan::{Reaction, Redelivery, WorkerPlan};
 pub use progress::Progress;
-pub use requests::Requests;
+pub use requests::{Requests, Series};
 pub use retry::{Retry, RetryLimit, Undo};
 pub use state_hash::RequestAge;
 pub use worker::Worker;

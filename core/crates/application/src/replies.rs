@@ -3,7 +3,7 @@
 //! | Result | Outside a transaction | Inside one |
 //! | --- | --- | --- |
 //! | Success | The next step | The same |
-//! | Sold out | The operation fails | The same |
+//! | Refused | The operation fails, unless `on_write_rejected` is `continue` | The same |
 //! | Rejected by the guard | `on_write_rejected` | The same; the transaction is still usable |
 //! | An error | `on_write_rejected` | The transaction is over; `on_write_rejected` may start again |
 //! | No answer | `on_resource_timeout` | The transaction is over; `on_resource_timeout` may start again |
@@ -12,8 +12,9 @@ use locklab_history::time::LocalTime;
 use locklab_history::wire::RequestId;
 use locklab_history::{Access, ClientEvent, Outcome, ResourceKind};
 use locklab_locks::LockClient;
-use locklab_resource::{KnownCell, ResourceResponse};
+use locklab_resource::{KnownCell, ResourceResponse, next_value};
 
+use super::Reaction;
 use super::attempt::{Abort, Rejection};
 use super::requests::StepRequest;
 use super::worker::{State, Worker};
@@ -28,10 +29,19 @@ impl<L: LockClient> Worker<L> {
         if let Outcome::Uncommitted(_) = outcome {
             self.join_lock_transaction(sent);
         }
+        // An INSERT returns no count, so the client can only add its own row to what it has read.
+        if sent.access.is_insert()
+            && matches!(outcome, Outcome::Accepted(_) | Outcome::Uncommitted(_))
+            && let Some(known) = self.attempt.known.get_mut(&sent.cell)
+        {
+            known.value = next_value(ResourceKind::Rows, &known.value, "", 1);
+        }
         match outcome {
             Outcome::Accepted(result) | Outcome::Repeated(result) | Outcome::Uncommitted(result) => {
                 self.on_success(sent, KnownCell { value: result.value, version: result.version, stamp, is_recorded });
             }
+            // This is the code that does not look at the number of changed rows.
+            Outcome::Refused if self.plan.on_write_rejected == Reaction::Continue => self.next_step(),
             Outcome::Refused => self.abort(Abort::Failed),
             Outcome::Rejected { .. } => self.on_rejection(sent, Rejection::ByGuard, now),
             Outcome::Failed { .. } | Outcome::RolledBack if self.is_in_transaction(sent) => {
@@ -61,10 +71,10 @@ impl<L: LockClient> Worker<L> {
                 self.emit(ClientEvent::AlreadyDone { run: self.progress.run });
                 return self.abort(Abort::AlreadyDone);
             }
-            Access::Read | Access::Write | Access::Atomic | Access::Replace => {
+            Access::Read | Access::Write | Access::Atomic | Access::Increment | Access::Replace => {
                 self.attempt.known.insert(sent.cell, known);
             }
-            Access::Call => {}
+            Access::Insert | Access::CheckedInsert | Access::Claim | Access::Call => {}
             Access::Begin => self.attempt.transaction = Some(self.step_index),
             Access::Commit => self.on_committed(),
             Access::Rollback => self.attempt.transaction = None,

@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 
-use locklab_history::wire::ClientId;
 use locklab_history::{Access, CellId, ClientStep, EffectStep, OperationId, PlannedEffect, ResourceKind};
 use locklab_resource::{CellSpec, KeyUse, ResourceStore};
 
@@ -11,12 +10,20 @@ use crate::Progress;
 /// The requests of one client's steps.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Requests {
-    client: ClientId,
     specs: Arc<[CellSpec]>,
-    /// The job whose scheduled runs are the client's operations, if it works on one.
-    job: Option<CellId>,
+    /// The client's operations.
+    pub series: Series,
     /// One entry for each step.
     pub(crate) by_step: Vec<Option<StepRequest>>,
+}
+
+/// The operations that a client works on, one in each run.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct Series {
+    /// The first of them.
+    pub first: OperationId,
+    /// The name of their client or job, or their own. Their keys begin with it.
+    pub name: Arc<str>,
 }
 
 /// The part of a request that is the same in every operation.
@@ -27,17 +34,14 @@ pub(crate) struct StepRequest {
     /// The step's own effect or, for a read, that of the next update of the cell.
     pub effect: EffectStep,
     pub amount: i64,
+    pub to: Option<u8>,
 }
 
 impl Requests {
     /// Resolves the steps of a client. `own` and `amount` apply to the steps that state no cell or amount.
-    pub fn new(client: ClientId, steps: &[ClientStep], own: CellId, amount: i64, specs: Arc<[CellSpec]>) -> Requests {
-        let mut cells: Vec<CellId> = steps.iter().filter_map(|step| step.cell(own)).collect();
-        if cells.is_empty() {
-            cells.push(own);
-        }
-        let job = cells.into_iter().find(|cell| specs[usize::from(cell.0)].kind == ResourceKind::Job);
-        let mut requests = Requests { client, specs, job, by_step: Vec::new() };
+    pub fn new(series: Series, steps: &[ClientStep], own: CellId, amount: i64, specs: Arc<[CellSpec]>) -> Requests {
+        let job = series.first.job();
+        let mut requests = Requests { specs, series, by_step: Vec::new() };
         for step in steps {
             let request = requests.resolve(*step, step.cell(own).or(job).unwrap_or(own), amount);
             requests.by_step.push(request);
@@ -49,7 +53,7 @@ impl Requests {
     pub fn effects(&self) -> Vec<PlannedEffect> {
         let effects = self.by_step.iter().flatten().filter(|request| request.access.is_effect());
         effects
-            .map(|&StepRequest { access, effect, amount, .. }| PlannedEffect { step: effect, access, amount })
+            .map(|&StepRequest { access, effect, amount, to, .. }| PlannedEffect { step: effect, access, amount, to })
             .collect()
     }
 
@@ -67,17 +71,17 @@ impl Requests {
     }
 
     pub(crate) fn operation(&self, progress: Progress) -> OperationId {
-        match self.job {
-            Some(cell) => OperationId::Job { cell, run: progress.run },
-            None => OperationId::Pass { client: self.client, number: progress.operations },
-        }
+        self.series.first.with_number(match self.series.first {
+            OperationId::Pass { .. } => progress.operations,
+            OperationId::Job { .. } | OperationId::Named { .. } => progress.run,
+        })
     }
 
     /// Returns the request that begins or ends a transaction.
     pub(crate) fn transaction_control(&self, access: Access) -> StepRequest {
         let cell = self.specs.iter().position(|spec| spec.store == ResourceStore::Database);
         let cell = CellId(cell.expect("a valid scenario with transactions has a database") as u8);
-        StepRequest { access, cell, effect: EffectStep { cell: None, ordinal: 0 }, amount: 0 }
+        StepRequest { access, cell, effect: EffectStep::default(), amount: 0, to: None }
     }
 
     /// Resolves the step that follows those in `by_step`.
@@ -93,7 +97,11 @@ impl Requests {
             ClientStep::Read { .. } => Access::Read,
             ClientStep::Write { .. } if was_read => Access::Write,
             ClientStep::Write { .. } => Access::Replace,
-            ClientStep::Atomic { .. } => Access::Atomic,
+            ClientStep::Atomic { is_checked: true, .. } => Access::Atomic,
+            ClientStep::Atomic { is_checked: false, .. } => Access::Increment,
+            ClientStep::Insert { is_checked: true, .. } => Access::CheckedInsert,
+            ClientStep::Insert { is_checked: false, .. } => Access::Insert,
+            ClientStep::Claim { .. } => Access::Claim,
             ClientStep::Call => Access::Call,
             ClientStep::Begin => return Some(self.transaction_control(Access::Begin)),
             ClientStep::Commit => return Some(self.transaction_control(Access::Commit)),
@@ -104,14 +112,17 @@ impl Requests {
             | ClientStep::Work(_) => return None,
         };
         let target = (access != Access::Call).then_some(cell);
-        let ordinal = earlier.filter(|request| request.access.is_effect() && request.effect.cell == target).count();
+        let is_claim = access == Access::Claim;
+        let effects = earlier.filter(|request| request.access.is_effect()).map(|request| request.effect);
+        let ordinal = effects.filter(|effect| (effect.cell, effect.is_claim) == (target, is_claim)).count() as u16;
         let amount = match spec.kind {
-            _ if !access.is_update() => 0,
-            ResourceKind::Register => 0,
+            _ if !access.is_update() || is_claim => 0,
+            ResourceKind::Register | ResourceKind::Status => 0,
             ResourceKind::Stock => -1,
             ResourceKind::Ledger => step.amount().unwrap_or(amount),
-            ResourceKind::Job => 1,
+            ResourceKind::Job | ResourceKind::Rows => 1,
         };
-        Some(StepRequest { access, cell, effect: EffectStep { cell: target, ordinal: ordinal as u16 }, amount })
+        let effect = EffectStep { cell: target, ordinal, is_claim };
+        Some(StepRequest { access, cell, effect, amount, to: step.options().to })
     }
 }

@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use locklab_history::time::{LocalTime, add_span};
-use locklab_history::{Access, CellId, ClientStep, EffectId, OperationId};
+use locklab_history::{Access, CellId, ClientEvent, ClientStep, EffectId, OperationId};
 use locklab_locks::{LockClient, LockRequestId};
-use locklab_resource::{KeyUse, ResourceRequest, is_sold_out, next_value};
+use locklab_resource::{KeyUse, ResourceRequest, next_value};
 
 use super::WorkerOutput;
 use super::attempt::Abort;
@@ -18,28 +18,50 @@ impl<L: LockClient> Worker<L> {
     pub(super) fn execute_request_step(&mut self, now: LocalTime) {
         let request = self.plan.requests.by_step[self.step_index].expect("the step has a request");
         let has_failed_read = request.access == Access::Write && !self.attempt.known.contains_key(&request.cell);
-        if has_failed_read || (request.access.is_effect() && self.needs_sold_out_stock(request)) {
+        if has_failed_read {
+            return self.abort(Abort::Failed);
+        }
+        if self.lacks_call_result() {
+            return self.abort(Abort::Interrupted);
+        }
+        if let Some(cell) = self.cell_without_room(request) {
+            self.emit(ClientEvent::Refused { cell });
             return self.abort(Abort::Failed);
         }
         self.send_request(request, now);
     }
 
-    /// Returns whether a sale is still to come from a stock that the worker knows to be empty. Nobody charges a buyer
-    /// in that case. An atomic update is sent all the same, because it checks the stock itself.
-    fn needs_sold_out_stock(&self, current: StepRequest) -> bool {
-        if current.access == Access::Atomic && self.is_known_sold_out(current.cell) {
+    /// Returns whether the step stores the result of a call that got no answer.
+    fn lacks_call_result(&self) -> bool {
+        if !self.current_step().options().stores_call_result {
             return false;
         }
-        let mut remaining = self.plan.requests.by_step[self.step_index..].iter().flatten();
-        remaining.any(|request| request.access.is_update() && self.is_known_sold_out(request.cell))
+        let call = self.plan.steps[..self.step_index].iter().rposition(|step| *step == ClientStep::Call);
+        call.is_none_or(|call| !self.attempt.completed.contains(&call))
     }
 
-    fn is_known_sold_out(&self, cell: CellId) -> bool {
-        let Some(known) = self.attempt.known.get(&cell) else { return false };
-        let spec = self.plan.requests.spec(cell);
+    /// The client's own check, before each effect: returns a cell whose known value has no room for its next update.
+    /// Nobody charges a buyer after reading an empty stock. An update that checks for itself is sent all the same.
+    fn cell_without_room(&self, current: StepRequest) -> Option<CellId> {
+        if !current.access.is_effect() || (current.access.checks_limit() && self.lacks_room_for(current)) {
+            return None;
+        }
+        let mut next_updates = self.attempt.known.keys().filter_map(|cell| self.next_update_of(*cell));
+        next_updates.find(|update| self.lacks_room_for(*update)).map(|update| update.cell)
+    }
+
+    fn next_update_of(&self, cell: CellId) -> Option<StepRequest> {
+        let remaining = (self.step_index..self.plan.steps.len()).filter(|step| !self.attempt.completed.contains(step));
+        let mut requests = remaining.filter_map(|step| self.plan.requests.by_step[step]);
+        requests.find(|request| request.cell == cell && request.access.is_update())
+    }
+
+    fn lacks_room_for(&self, update: StepRequest) -> bool {
+        let Some(known) = self.attempt.known.get(&update.cell) else { return false };
+        let spec = self.plan.requests.spec(update.cell);
         // An earlier delivery of this very operation may have taken the last item.
         let is_repeat = known.is_recorded && spec.keys == KeyUse::Idempotent;
-        is_sold_out(spec.kind, &known.value) && !is_repeat
+        !spec.allows(&known.value, update.amount) && !is_repeat
     }
 
     pub(super) fn send_request(&mut self, sent: StepRequest, now: LocalTime) {
@@ -55,15 +77,17 @@ impl<L: LockClient> Worker<L> {
     }
 
     fn build_request(&self, request: StepRequest, now: LocalTime) -> ResourceRequest {
-        let StepRequest { access, cell, effect, amount } = request;
-        let (name, spec) = (&self.plan.name, self.plan.requests.spec(cell));
+        let StepRequest { access, cell, effect, amount, to } = request;
+        let spec = self.plan.requests.spec(cell);
+        let word = to.map_or(&self.plan.name, |state| &spec.states[usize::from(state)]);
         let slot = self.slot_for_requests();
         let token = slot.and_then(|slot| slot.token.clone());
         let id = EffectId { operation: self.plan.requests.operation(self.progress), step: effect };
         let base = self.attempt.known.get(&cell).filter(|_| access == Access::Write);
         let value = match access {
-            Access::Write | Access::Replace => next_value(spec.kind, base.map_or("", |base| &base.value), name, amount),
-            Access::Atomic => name.clone(),
+            Access::Write | Access::Replace => next_value(spec.kind, base.map_or("", |base| &base.value), word, amount),
+            Access::Atomic | Access::Increment => word.clone(),
+            Access::Insert | Access::CheckedInsert | Access::Claim => Arc::default(),
             Access::Read | Access::Call | Access::Begin | Access::Commit | Access::Rollback => Arc::default(),
         };
         ResourceRequest {
@@ -91,15 +115,15 @@ impl<L: LockClient> Worker<L> {
         innermost.or_else(|| self.slots.iter().rfind(|slot| slot.token.is_some()))
     }
 
-    /// Returns a key such as `A-1` or `job-3`. The second update of a cell in that operation has `A-1.2`.
+    /// Returns a key such as `A-1`, `job-3` or `order:1`. The second update of a cell in `A-1` has `A-1.2`.
     fn key(&self, id: EffectId) -> Arc<str> {
-        let (owner, number) = match id.operation {
-            OperationId::Pass { number, .. } => (&self.plan.name, number),
-            OperationId::Job { cell, run } => (&self.plan.requests.spec(cell).name, run),
-        };
+        // An operation may have the name of a client, and must not share its keys.
+        let separator = if let OperationId::Named { .. } = id.operation { ':' } else { '-' };
+        let operation = format!("{}{separator}{}", self.plan.requests.series.name, id.operation.number());
         match id.step.ordinal {
-            0 => format!("{owner}-{number}").into(),
-            ordinal => format!("{owner}-{number}.{}", ordinal + 1).into(),
+            _ if id.step.is_claim => format!("{operation}.claim").into(),
+            0 => operation.into(),
+            ordinal => format!("{operation}.{}", ordinal + 1).into(),
         }
     }
 }

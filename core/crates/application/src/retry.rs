@@ -5,7 +5,7 @@
 //!
 //! 1. A scope that has opened since, and is still open, is undone: by a rollback, or by an unlock.
 //! 2. A scope that was open then, and has closed since, must be opened again. So the retry goes back to its start.
-//! 3. A write that is rolled back must be computed again. So the retry goes back to its read too.
+//! 3. A write that is rolled back must be computed or checked again. So the retry goes back to its read too.
 //!
 //! | Steps up to the rejected write | Undoes | Goes back to |
 //! | --- | --- | --- |
@@ -124,6 +124,8 @@ impl Past<'_> {
                 | ClientStep::Work(_)
                 | ClientStep::Write { .. }
                 | ClientStep::Atomic { .. }
+                | ClientStep::Insert { .. }
+                | ClientStep::Claim { .. }
                 | ClientStep::Call => {}
             }
         }
@@ -181,7 +183,7 @@ impl Past<'_> {
 
     /// Rule 3: returns a read before `point` on which a write that is rolled back was based.
     fn read_to_repeat(&self, point: usize) -> Option<usize> {
-        let writes = (self.rolled_back(point)?..self.rejected).filter(|step| self.access(*step) == Some(Access::Write));
+        let writes = (self.rolled_back(point)?..self.rejected).filter(|step| self.relies_on_read(*step));
         writes.map(|write| self.read_for(write)).find(|read| *read < point)
     }
 
@@ -211,6 +213,10 @@ impl Past<'_> {
     /// Returns the start of the open transaction, if going back to `point` rolls it back.
     fn rolled_back(&self, point: usize) -> Option<usize> {
         self.transaction.filter(|begin| *begin >= point)
+    }
+
+    fn relies_on_read(&self, step: usize) -> bool {
+        matches!(self.access(step), Some(Access::Write | Access::Increment | Access::Insert))
     }
 
     fn access(&self, step: usize) -> Option<Access> {

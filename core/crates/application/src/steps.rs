@@ -50,6 +50,8 @@ impl<L: LockClient> Worker<L> {
             ClientStep::Read { .. }
             | ClientStep::Write { .. }
             | ClientStep::Atomic { .. }
+            | ClientStep::Insert { .. }
+            | ClientStep::Claim { .. }
             | ClientStep::Call
             | ClientStep::Begin
             | ClientStep::Commit => self.execute_request_step(now),

@@ -10,8 +10,8 @@ use locklab_history::time::{Span, Time};
 use locklab_history::wire::{ClientId, Command, LockId, NodeId, Record, RecordValue, Reply, RequestId};
 use locklab_history::{
     ClientEvent, ClientInfo, EndReason, Environment, Event, EventKind, GrantEnd, GrantEvent, GrantId, Guarantees,
-    Guard, Header, History, KeyChange, LeaveReason, LockEvent, LockFailure, LockInfo, Mode, NodeInfo, NodeRole, Phase,
-    ResourceInfo, ResourceKind, VERSION,
+    Header, History, KeyChange, LeaveReason, LockEvent, LockFailure, LockInfo, Mode, NodeInfo, NodeRole, Phase,
+    ResourceInfo, VERSION,
 };
 use locklab_i18n::tr;
 
@@ -97,20 +97,10 @@ fn header(holds: &[&Hold], ending: Ending) -> Header {
         has_watchdog: false,
         guarantees: Guarantees { exclusion: true, ..Guarantees::default() },
         liveness_timeout: NO_TIMEOUT,
-        clients: names
-            .iter()
-            .map(|name| ClientInfo { name: (*name).to_owned(), cell: None, effects: Vec::new() })
-            .collect(),
+        clients: names.iter().map(|name| ClientInfo { name: (*name).to_owned(), ..ClientInfo::default() }).collect(),
         nodes: vec![NodeInfo { name: "redis".to_owned(), role: NodeRole::Master }],
         locks: vec![LockInfo::new(late_hold.entry().key.to_string_lossy())],
-        resources: vec![ResourceInfo {
-            kind: ResourceKind::Register,
-            guard: Guard::None,
-            locks_unchanged_rows: false,
-            duplicate: Default::default(),
-            initial: 0,
-            cells,
-        }],
+        resources: vec![ResourceInfo { cells, ..ResourceInfo::default() }],
         environment: Environment::Log,
         scripts: Vec::new(),
         timing_margin: EXPIRY_ERROR,

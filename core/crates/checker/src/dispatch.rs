@@ -96,6 +96,9 @@ impl Monitor {
             _ if property.is_untracked(header) => Monitor::Untracked,
             Property::NoLostUpdate
             | Property::NoOversell
+            | Property::NoOverdraft
+            | Property::RowLimit
+            | Property::OneWinner
             | Property::ExactlyOnce
             | Property::AllOrNothing
             | Property::NoMissedRun => Monitor::Accounted,

@@ -185,6 +185,15 @@ const NAMED_EVENTS: &[NamedEvent] = &[
         matching_client: on!(EventKind::Client { client, event: ClientEvent::Requeued { .. } } => *client),
     },
     NamedEvent {
+        name: "refused",
+        description: msg!("A limit, a status or a claim refused the client's operation."),
+        matching_client: |event| match event {
+            EventKind::Effect(effect) if effect.outcome == Outcome::Refused => Some(effect.client),
+            EventKind::Client { client, event: ClientEvent::Refused { .. } } => Some(*client),
+            _ => None,
+        },
+    },
+    NamedEvent {
         name: "sold-out",
         description: msg!("The client found the stock sold out."),
         matching_client: on!(EventKind::Effect(effect) if effect.outcome == Outcome::Refused => effect.client),

@@ -39,7 +39,7 @@ mod unknown_name;
 mod verdict;
 mod wait_bound;
 
-pub use accounting::{Accounting, CellAccount, Completion, EffectAccount, OperationAccount, effect_name};
+pub use accounting::{Accounting, CellAccount, Completion, EffectAccount, OperationAccount, effect_name, refusal};
 pub use checker::Checker;
 pub use coverage::{Coverage, Situation};
 pub use data_outcome::DataOutcome;

@@ -2,12 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use locklab_history::{Access, EventKind, Guard, History, OperationId, Outcome};
+use locklab_history::{Access, CellId, EventKind, Guard, Header, History, Outcome};
 use locklab_i18n::{Language, Text, tr};
 
 use super::{
-    Completion, DataOutcome, Doubt, Ending, IneffectiveFault, Manner, Property, Report, RunVerdict, Situation, Verdict,
-    Violation,
+    Completion, DataOutcome, Doubt, Ending, IneffectiveFault, Manner, OperationAccount, Property, Report, RunVerdict,
+    Situation, Verdict, Violation,
 };
 
 impl Report {
@@ -41,6 +41,9 @@ impl Report {
                     .any(|operation| operation.completion == Completion::Unfinished) =>
             {
                 tr!("{title} (an operation was still unfinished at the end)", title)
+            }
+            Ending::Undecided if self.accounting.deferred_runs > 0 => {
+                tr!("{title} (work was skipped, and no later run did it before the end)", title)
             }
             Ending::Undecided => tr!("{title} (the run ended too early)", title),
             Ending::NotTested if is_exclusion_untested && !self.coverage.has_reached(Situation::Acquisition) => {
@@ -107,7 +110,7 @@ impl Report {
     /// Returns `None` if there is nothing to add to the headline.
     pub fn data_summary(&self, history: &History) -> Option<Text> {
         let parts = match self.run_verdict {
-            RunVerdict::DataCorrupted => self.violated().filter_map(|property| self.damage(property)).collect(),
+            RunVerdict::DataCorrupted => self.all_damage(self.violated(), &history.header),
             RunVerdict::HalfDone => [self.half_done()]
                 .into_iter()
                 .chain(self.violated().any(|property| property == Property::NoMissedRun).then(|| self.missed_runs()))
@@ -123,10 +126,23 @@ impl Report {
     }
 
     /// Says what is wrong with the data, without the stale writes that led to it.
-    pub fn brief_damage(&self) -> Text {
+    pub fn brief_damage(&self, header: &Header) -> Text {
         let consequences = self.violated().filter(|property| *property != Property::NoStaleWrite);
-        let damage: Vec<Text> = consequences.filter_map(|property| self.damage(property)).collect();
+        let damage = self.all_damage(consequences, header);
         if damage.is_empty() { self.violation_names() } else { Text::join_clauses(damage) }
+    }
+
+    /// Describes the damage of several properties. What can be said in the task's words comes first, and stands for the
+    /// stale writes and lost updates that led to it.
+    fn all_damage(&self, properties: impl Iterator<Item = Property>, header: &Header) -> Vec<Text> {
+        let (cells, mut damage): (Vec<CellId>, Vec<Text>) = self.excesses(header).into_iter().unzip();
+        for property in properties {
+            let mut violations = self.verdict(property).violations().iter();
+            let is_told = matches!(property, Property::NoStaleWrite | Property::NoLostUpdate)
+                && violations.all(|violation| violation.cell.is_some_and(|cell| cells.contains(&cell)));
+            damage.extend(self.damage(property).filter(|_| !is_told));
+        }
+        damage
     }
 
     /// Describes the damage that the violations of `property` did, such as "1 update lost", or `None` to omit it.
@@ -143,9 +159,7 @@ impl Report {
             Property::NoLostUpdate if effects.any(|effect| effect.is_none()) => tr!("stored data lost"),
             Property::NoLostUpdate => tr!("{n} update lost" | "{n} updates lost", n = metrics.lost_updates),
             Property::NoOversell => tr!("{n} item oversold" | "{n} items oversold", n = metrics.oversold),
-            Property::ExactlyOnce
-                if effects.by_ref().flatten().all(|id| matches!(id.operation, OperationId::Job { .. })) =>
-            {
+            Property::ExactlyOnce if effects.by_ref().flatten().all(|id| id.operation.job().is_some()) => {
                 tr!("a job ran more than once")
             }
             Property::ExactlyOnce => tr!("{n} duplicate effect" | "{n} duplicate effects", n = metrics.duplicates),
@@ -168,6 +182,13 @@ impl Report {
     }
 
     fn half_done(&self) -> Text {
+        let mut half_done = self.accounting.operations.iter().filter(|it| it.completion == Completion::HalfDone);
+        if half_done.all(OperationAccount::is_claimed) {
+            return tr!(
+                "{n} claim was left unfinished" | "{n} claims were left unfinished",
+                n = self.metrics.half_done
+            );
+        }
         tr!(
             "{n} operation took effect only in part" | "{n} operations took effect only in part",
             n = self.metrics.half_done
@@ -196,8 +217,16 @@ impl Report {
         let mut reasons: Vec<Harmless> = stale.iter().map(|violation| Harmless::new(violation, history)).collect();
         reasons.sort();
         let accepted = reasons.chunk_by(Harmless::eq).map(|group| group[0].describe(group.len() as u64));
-        rejected.into_iter().chain(accepted).collect()
+        rejected.into_iter().chain(refusals(history)).chain(accepted).collect()
     }
+}
+
+fn refusals(history: &History) -> Option<Text> {
+    let events = history.events.iter();
+    let refused =
+        events.filter(|it| matches!(&it.kind, EventKind::Effect(effect) if effect.outcome == Outcome::Refused));
+    let n = refused.count() as u64;
+    (n > 0).then(|| tr!("{n} update refused" | "{n} updates refused", n))
 }
 
 /// The reason that a stale write left the data intact.
@@ -300,6 +329,9 @@ impl Property {
             Property::Available => tr!("availability"),
             Property::FencingMonotonic => tr!("monotonic fencing tokens"),
             Property::NoOversell => tr!("no overselling"),
+            Property::NoOverdraft => tr!("no overdraft"),
+            Property::RowLimit => tr!("rows within their limit"),
+            Property::OneWinner => tr!("one winner"),
             Property::ExactlyOnce => tr!("exactly once"),
             Property::AllOrNothing => tr!("all or nothing"),
             Property::NoMissedRun => tr!("no missed run"),
@@ -324,6 +356,9 @@ impl Property {
             Property::Available => tr!("lock unavailable"),
             Property::FencingMonotonic => tr!("non-increasing token"),
             Property::NoOversell => tr!("overselling"),
+            Property::NoOverdraft => tr!("overdraft"),
+            Property::RowLimit => tr!("too many rows"),
+            Property::OneWinner => tr!("two winners"),
             Property::ExactlyOnce => tr!("duplicate effect"),
             Property::AllOrNothing => tr!("half-done operation"),
             Property::NoMissedRun => tr!("missed job run"),
@@ -369,6 +404,9 @@ impl Property {
                 tr!("Each new holder receives a higher fencing token.")
             }
             Property::NoOversell => tr!("Sales never exceed the initial stock."),
+            Property::NoOverdraft => tr!("Withdrawals never take a balance below its minimum."),
+            Property::RowLimit => tr!("There are never more rows than their limit."),
+            Property::OneWinner => tr!("Only one transition changes a status."),
             Property::ExactlyOnce => tr!("No update or call of an operation takes effect twice."),
             Property::AllOrNothing => tr!("An operation has all of its effects or none."),
             Property::NoMissedRun => tr!("Each scheduled run of a job takes effect."),

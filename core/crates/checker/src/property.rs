@@ -3,7 +3,7 @@
 use std::fmt;
 use std::str::FromStr;
 
-use locklab_history::{Header, ResourceInfo, ResourceKind};
+use locklab_history::{Header, Limit, ResourceInfo, ResourceKind};
 use locklab_i18n::Language;
 use serde::{Deserialize, Serialize};
 
@@ -41,6 +41,12 @@ pub enum Property {
     FencingMonotonic,
     /// Sales never exceed the initial stock.
     NoOversell,
+    /// Withdrawals never take a balance below its minimum.
+    NoOverdraft,
+    /// There are never more rows than their limit.
+    RowLimit,
+    /// Only one transition changes a status.
+    OneWinner,
     /// No update or call of an operation takes effect twice.
     ExactlyOnce,
     /// An operation has all of its effects or none.
@@ -55,7 +61,7 @@ pub enum Property {
 
 impl Property {
     /// All properties, in display order.
-    pub const ALL: [Property; 18] = [
+    pub const ALL: [Property; 21] = [
         Property::MutualExclusion,
         Property::NoOverrun,
         Property::NoStaleWrite,
@@ -69,6 +75,9 @@ impl Property {
         Property::Available,
         Property::FencingMonotonic,
         Property::NoOversell,
+        Property::NoOverdraft,
+        Property::RowLimit,
+        Property::OneWinner,
         Property::ExactlyOnce,
         Property::AllOrNothing,
         Property::NoMissedRun,
@@ -77,16 +86,41 @@ impl Property {
     ];
 
     /// The properties that constrain the resource's data rather than the lock.
-    pub const DATA: [Property; 5] = [
+    pub const DATA: [Property; 8] = [
         Property::NoStaleWrite,
         Property::NoLostUpdate,
         Property::NoOversell,
+        Property::NoOverdraft,
+        Property::RowLimit,
+        Property::OneWinner,
         Property::ExactlyOnce,
         Property::AllOrNothing,
     ];
 
     /// The properties whose violation means that the data is corrupted.
-    pub const INTEGRITY: [Property; 3] = [Property::NoLostUpdate, Property::NoOversell, Property::ExactlyOnce];
+    pub const INTEGRITY: [Property; 6] = [
+        Property::NoLostUpdate,
+        Property::NoOversell,
+        Property::NoOverdraft,
+        Property::RowLimit,
+        Property::OneWinner,
+        Property::ExactlyOnce,
+    ];
+
+    /// Returns the property that a resource's [`Limit`] stands for, if it has one. They are one rule in four wordings.
+    pub fn of_limit(resource: &ResourceInfo) -> Option<Property> {
+        Some(match resource.limit()? {
+            Limit::Minimum(_) if resource.kind == ResourceKind::Stock => Property::NoOversell,
+            Limit::Minimum(_) => Property::NoOverdraft,
+            Limit::Rows(_) => Property::RowLimit,
+            Limit::From(_) => Property::OneWinner,
+        })
+    }
+
+    /// Returns whether this is the property [of a limit](Property::of_limit).
+    pub fn is_limit(self) -> bool {
+        matches!(self, Property::NoOversell | Property::NoOverdraft | Property::RowLimit | Property::OneWinner)
+    }
 
     /// Returns whether this is a data property.
     ///
@@ -110,6 +144,9 @@ impl Property {
             | Property::Progress
             | Property::Available
             | Property::NoOversell
+            | Property::NoOverdraft
+            | Property::RowLimit
+            | Property::OneWinner
             | Property::ExactlyOnce
             | Property::AllOrNothing
             | Property::NoMissedRun
@@ -127,7 +164,9 @@ impl Property {
             Property::NoLostUpdate | Property::ExactlyOnce => !header.is_all_repeatable(),
             Property::AllOrNothing => header.clients.iter().any(|client| client.required_effects().count() > 1),
             Property::FencingMonotonic => header.guarantees.fencing || header.checks_tokens(),
-            Property::NoOversell => header.has_kind(ResourceKind::Stock),
+            Property::NoOversell | Property::NoOverdraft | Property::RowLimit | Property::OneWinner => {
+                header.resources.iter().any(|resource| Property::of_limit(resource) == Some(self))
+            }
             Property::NoMissedRun => header.has_kind(ResourceKind::Job),
             Property::NoWastedWork => header.resources.iter().any(ResourceInfo::is_repeatable),
             Property::Fairness => header.guarantees.max_overtakes.is_some(),
@@ -154,6 +193,9 @@ impl Property {
             | Property::NoForeignRelease
             | Property::Progress
             | Property::NoOversell
+            | Property::NoOverdraft
+            | Property::RowLimit
+            | Property::OneWinner
             | Property::NoWastedWork
             | Property::Fairness => true,
             Property::NoOverrun
@@ -185,6 +227,9 @@ impl Property {
             Property::Available => "available",
             Property::FencingMonotonic => "fencing-monotonic",
             Property::NoOversell => "no-oversell",
+            Property::NoOverdraft => "no-overdraft",
+            Property::RowLimit => "row-limit",
+            Property::OneWinner => "one-winner",
             Property::ExactlyOnce => "exactly-once",
             Property::AllOrNothing => "all-or-nothing",
             Property::NoMissedRun => "no-missed-run",

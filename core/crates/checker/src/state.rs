@@ -4,13 +4,14 @@
 //! not ended. A *hold* is the number of a critical section among its client's own. Requests to the resource carry it.
 
 use std::hash::{Hash, Hasher};
+use std::sync::Arc;
 
 use educe::Educe;
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::{ClientId, LockId};
 use locklab_history::{
     ActiveFault, ActiveFaults, ActiveLease, ActiveLeases, ClientEvent, EndReason, Event, EventKind, FaultEvent,
-    GrantEvent, GrantId, Header, LockEvent, MessageFault, Mode, Outcome, Phase,
+    GrantEvent, GrantId, Header, LockEvent, MessageFault, Mode, Outcome, Phase, ResourceInfo,
 };
 use smallvec::{SmallVec, smallvec};
 
@@ -85,8 +86,8 @@ pub struct RunState {
     pub faults: ActiveFaults,
     /// The reason that the run ended, once it has.
     pub end_reason: Option<EndReason>,
-    /// For each cell, [`ResourceInfo::locks_unchanged_rows`](locklab_history::ResourceInfo::locks_unchanged_rows).
-    locks_unchanged_rows: SmallVec<[bool; 8]>,
+    /// The resource of each cell.
+    resources: Arc<[ResourceInfo]>,
 }
 
 impl RunState {
@@ -103,7 +104,7 @@ impl RunState {
             leases: ActiveLeases::default(),
             faults: ActiveFaults::new(header),
             end_reason: None,
-            locks_unchanged_rows: header.cells().map(|(_, resource)| resource.locks_unchanged_rows).collect(),
+            resources: header.cells().map(|(_, resource)| resource.clone()).collect(),
         }
     }
 
@@ -126,9 +127,10 @@ impl RunState {
                 }
             }
             EventKind::Effect(effect) => {
-                if let Some(client) = self.clients.get_mut(usize::from(effect.client.0)) {
-                    let locks_unchanged_row = self.locks_unchanged_rows.get(usize::from(effect.cell.0)) == Some(&true);
-                    client.data.on_effect(effect, locks_unchanged_row);
+                if let Some(client) = self.clients.get_mut(usize::from(effect.client.0))
+                    && let Some(resource) = self.resources.get(usize::from(effect.cell.0))
+                {
+                    client.data.on_effect(effect, resource);
                 }
             }
             EventKind::Client { client, event } => self.on_client_event(*client, event),

@@ -7,7 +7,7 @@ use locklab_history::time::{Span, Time};
 use locklab_history::wire::ClientId;
 use locklab_history::{
     CellId, ClientEvent, DuplicateCost, Effect, EndReason, Event, EventKind, FaultEvent, Header, History, LockEvent,
-    OperationId, Outcome, Phase, ResourceKind,
+    Outcome, Phase, ResourceKind,
 };
 use locklab_i18n::{Text, tr};
 
@@ -289,10 +289,11 @@ impl Classifier {
 
     fn follow_jobs(&mut self, event: &EventKind) {
         match event {
-            EventKind::Client {
-                client,
-                event: ClientEvent::Started { operation: Some(OperationId::Job { .. }), .. },
-            } => self.running.push(*client),
+            EventKind::Client { client, event: ClientEvent::Started { operation: Some(operation), .. } }
+                if operation.job().is_some() =>
+            {
+                self.running.push(*client)
+            }
             EventKind::Client { client, event: ClientEvent::Entered { .. } } => {
                 self.has_begun_job |= self.running.contains(client)
             }

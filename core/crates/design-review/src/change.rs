@@ -171,7 +171,7 @@ impl System {
 
     fn keep_key(&mut self, old: &Scenario) {
         self.edit_writers(&|client| {
-            if client.wait == Some(Span::ZERO) && program::job_of(client, old).is_some() {
+            if client.wait == Some(Span::ZERO) && old.job_of(client).is_some() {
                 client.steps.retain(|step| !program::is_unlock(step));
             }
         });
@@ -187,7 +187,7 @@ impl System {
         let scenario = self.scenario.clone();
         self.edit_writers(&|client| {
             // A retry would do a job again, unless the read tells the client to skip it.
-            let can_retry = client.skip_if_done || program::job_of(client, &scenario).is_none();
+            let can_retry = client.skip_if_done || scenario.job_of(client).is_none();
             if protection.guard().detects_conflicts() && can_retry && !program::retries_from_snapshot(client, &scenario)
             {
                 program::retry_rejected_writes(client);

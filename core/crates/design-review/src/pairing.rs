@@ -24,7 +24,7 @@ use locklab_simulator::planner::Fraction;
 use super::System;
 use super::expected::expects_duplicates;
 use super::judgement::judge;
-use super::program::{is_unlock, job_of};
+use super::program::is_unlock;
 use super::role::{ASSUMED_LATENCY, Role, free_name, scenario_with};
 use super::system::{can_repeat, effect_steps, work_time};
 
@@ -180,7 +180,7 @@ impl Pairing {
     /// completes what the holder leaves of such a job, but one that comes afterwards may take it for done.
     fn stagger_after_job(&self) -> Option<Span> {
         let holder = &self.scenario.clients[usize::from(FAULTY_CLIENT.0)];
-        let has_several_effects = job_of(holder, &self.scenario).is_some() && effect_steps(holder).len() > 1;
+        let has_several_effects = self.scenario.job_of(holder).is_some() && effect_steps(holder).len() > 1;
         has_several_effects.then(|| self.holder_update + HEAD_START)
     }
 

@@ -2,7 +2,7 @@
 
 use locklab_application::Reaction;
 use locklab_history::wire::LockId;
-use locklab_history::{CellId, ClientStep, ResourceKind};
+use locklab_history::{ClientStep, UpdateOptions};
 use locklab_scenario::{ClientSettings, ResourceStore, Scenario};
 use locklab_servers::database::Engine;
 
@@ -132,13 +132,13 @@ pub(super) fn order_locks(client: &mut ClientSettings) {
 
 /// Makes the client read its job under the lock and skip it if it is done. Records the job if no step does.
 pub(super) fn look_again(client: &mut ClientSettings, scenario: &Scenario) -> Option<()> {
-    let (job, own) = (job_of(client, scenario)?, client.cell);
+    let (job, own) = (scenario.job_of(client)?, client.cell);
     let cell = (job != own || scenario.resources.len() > 1).then_some(job);
     let steps = &mut client.steps;
     let first_effect = steps.iter().position(|step| step.is_effect())?;
     if !steps.iter().any(|step| step.is_effect() && step.cell(own) == Some(job)) {
         let last_effect = steps.iter().rposition(|step| step.is_effect())?;
-        steps.insert(last_effect + 1, ClientStep::Write { cell, amount: None });
+        steps.insert(last_effect + 1, ClientStep::Write { cell, options: UpdateOptions::NONE });
     }
     let entry = steps[..first_effect].iter().rposition(is_lock).map_or(0, |lock| lock + 1);
     if !steps[entry..first_effect].iter().any(|step| step.is_read() && step.cell(own) == Some(job)) {
@@ -158,7 +158,7 @@ pub(super) fn add_transaction(client: &mut ClientSettings, scenario: &Scenario) 
         client.steps.insert(last + 1, ClientStep::Commit);
         client.steps.insert(first, ClientStep::Begin);
         // The database may now pick the client as the victim of a deadlock.
-        if client.skip_if_done || job_of(client, scenario).is_none() {
+        if client.skip_if_done || scenario.job_of(client).is_none() {
             retry_rejected_writes(client);
         }
     }
@@ -180,12 +180,6 @@ pub(super) fn call_last(steps: &mut [ClientStep]) -> Option<()> {
         }
     }
     Some(())
-}
-
-/// Returns the job whose runs are the client's operations, if there is one.
-pub(super) fn job_of(client: &ClientSettings, scenario: &Scenario) -> Option<CellId> {
-    let own = client.cells().next().is_none().then_some(client.cell);
-    client.cells().chain(own).find(|cell| scenario.cell(*cell).is_some_and(|(_, it)| it.kind == ResourceKind::Job))
 }
 
 pub(super) fn is_unlock(step: &ClientStep) -> bool {

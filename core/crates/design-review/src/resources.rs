@@ -110,10 +110,10 @@ impl System {
         }
         for (client, original) in self.scenario.clients.iter_mut().zip(&old.scenario.clients) {
             for step in &mut client.steps {
-                if let ClientStep::Write { cell, amount } = *step
+                if let ClientStep::Write { cell, options } = *step
                     && targets.iter().any(|resource| old.accesses(original, *step, resource))
                 {
-                    *step = ClientStep::Atomic { cell, amount };
+                    *step = ClientStep::Atomic { cell, options, is_checked: true };
                 }
             }
         }

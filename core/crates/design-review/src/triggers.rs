@@ -26,7 +26,10 @@ fn targets(client: &ClientSettings, milestone: Milestone) -> Vec<Option<CellId>>
     let reaches = |step: &&ClientStep| {
         let access = match step {
             ClientStep::Read { .. } => Access::Read,
-            ClientStep::Write { .. } | ClientStep::Atomic { .. } => Access::Write,
+            ClientStep::Write { .. }
+            | ClientStep::Atomic { .. }
+            | ClientStep::Insert { .. }
+            | ClientStep::Claim { .. } => Access::Write,
             ClientStep::Call => Access::Call,
             _ => return false,
         };

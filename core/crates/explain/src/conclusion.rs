@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use locklab_checker::{Metrics, Property, Report, RunState, Verdict, Violation, effect_name};
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::ClientId;
-use locklab_history::{Guard, Header, History, OperationId};
+use locklab_history::{Guard, Header, History};
 use locklab_i18n::{Text, tr};
 
 use super::scope::Scope;
@@ -79,7 +79,11 @@ fn summarize_violations(header: &Header, all: &[Violation], metrics: &Metrics, s
         // The narrative covers the first lost update.
         Property::NoLostUpdate => return other_lost_updates(header, &all[1..]),
         // Fully covered by the narrative.
-        Property::NoForeignRelease | Property::NoStaleWrite => return None,
+        Property::NoForeignRelease
+        | Property::NoStaleWrite
+        | Property::NoOverdraft
+        | Property::RowLimit
+        | Property::OneWinner => return None,
         Property::AllOrNothing => {
             tr!("The operation stayed half done: {effect} is missing.", effect = effect_name(header, violation.effect?))
         }
@@ -156,7 +160,7 @@ fn summarize_violations(header: &Header, all: &[Violation], metrics: &Metrics, s
             runs = metrics.runs,
             missed = metrics.missed_runs
         ),
-        Property::ExactlyOnce if matches!(violation.effect?.operation, OperationId::Pass { .. }) => {
+        Property::ExactlyOnce if violation.effect?.operation.job().is_none() => {
             tr!("In total, there is {n} duplicate." | "In total, there are {n} duplicates.", n = metrics.duplicates)
         }
         Property::ExactlyOnce => {

@@ -2,7 +2,7 @@
 
 use locklab_checker::{Property, Report, Violation};
 use locklab_history::wire::ClientId;
-use locklab_history::{Access, Guard, Header, NEVER, OperationId, Outcome};
+use locklab_history::{Access, Guard, Header, Limit, NEVER, OperationId, Outcome, ResourceInfo, ResourceKind};
 use locklab_i18n::{Text, tr};
 
 use super::CauseKind;
@@ -24,7 +24,7 @@ pub fn completion(header: &Header, client: ClientId, operation: OperationId) -> 
     let effects = &header.clients[usize::from(client.0)].effects;
     let has_call = effects.iter().any(|effect| effect.access == Access::Call);
     let updates = effects.iter().filter(|effect| effect.access.is_update()).count();
-    let is_job = matches!(operation, OperationId::Job { .. });
+    let is_job = operation.job().is_some();
     // A job's record is its own key.
     let keys = keys(updates > usize::from(is_job), has_call);
     let redelivery = tr!("redeliver unfinished work (`redeliver_after`), and make repeats harmless ({keys})", keys);
@@ -39,6 +39,28 @@ pub fn completion(header: &Header, client: ClientId, operation: OperationId) -> 
         tr!("Record the job last (`call` before `write`), {redelivery}.", redelivery)
     } else {
         tr!("A call cannot be rolled back, so update first (`atomic` before `call`), {redelivery}.", redelivery)
+    }
+}
+
+/// Says what a claim that was left behind asks of the user.
+pub fn abandoned_claim() -> Text {
+    tr!(
+        "A claim trades a repeat for a loss, so have somebody look at old claims and clear them. Exactly once needs an idempotency key and redelivery in place of the claim."
+    )
+}
+
+/// Says how the store itself can keep a resource within its limit.
+pub fn limit(resource: &ResourceInfo) -> Text {
+    match resource.limit() {
+        Some(Limit::Rows(1)) => {
+            tr!("Add a unique index (`unique_index = true`), or lock the parent row first (`tasks/booking-cured`).")
+        }
+        Some(Limit::Rows(_)) => {
+            tr!("Lock the parent row, then count and insert in that transaction (`tasks/booking-cured`).")
+        }
+        Some(Limit::Minimum(_) | Limit::From(_)) | None => tr!(
+            "Make the check part of the update in every writer (a plain `atomic` step), and go on only if it succeeds."
+        ),
     }
 }
 
@@ -75,7 +97,7 @@ pub fn protection(trace: &Trace, report: &Report, kind: CauseKind, properties: &
 fn late_rejection(trace: &Trace, violation: &Violation) -> Option<Text> {
     let write = trace.request_at(violation.event)?;
     // Another client completes a job.
-    let id = write.effect.id.filter(|id| matches!(id.operation, OperationId::Pass { .. }))?;
+    let id = write.effect.id.filter(|id| id.operation.job().is_none())?;
     let mut earlier = trace.accepted_before(trace.executed(write)).filter_map(|request| request.effect.id);
     earlier.any(|other| other.operation == id.operation && other.step.cell != id.step.cell).then(|| {
         let cure = completion(trace.header, write.effect.client, id.operation);
@@ -85,11 +107,21 @@ fn late_rejection(trace: &Trace, violation: &Violation) -> Option<Text> {
 
 /// Names the guard that prevents this `damage` to the resources.
 fn guard(trace: &Trace, damage: &[&Violation]) -> Option<Text> {
+    if damage.is_empty() && trace.requests(0..NEVER).any(|request| request.effect.outcome == Outcome::Refused) {
+        return Some(tr!("Keep the resource's check on every write."));
+    }
+    if trace.header.resources.iter().any(|resource| resource.kind == ResourceKind::Rows) && damage.is_empty() {
+        // Neither a token nor a version protects rows that do not exist yet.
+        return None;
+    }
     if damage.is_empty() && trace.header.resources.iter().any(|resource| resource.guard != Guard::None) {
         // A guard that rejected nothing has shown neither that it works nor that it is missing.
         let has_rejected =
             trace.requests(0..NEVER).any(|request| matches!(request.effect.outcome, Outcome::Rejected { .. }));
         return has_rejected.then(|| tr!("Keep the resource's check on every write."));
+    }
+    if let Some(cell) = damage.iter().find(|it| it.property.is_limit()).and_then(|it| it.cell) {
+        return Some(limit(trace.header.resource_of(cell)));
     }
     // All requests of one holder carry the same token.
     let is_own = |violation: &&Violation| matches!(violation.clients[..], [writer, rival] if writer == rival);

@@ -1,8 +1,8 @@
 //! Sentences about requests that the resource accepted or rejected.
 
-use locklab_checker::{Property, Violation, effect_name};
+use locklab_checker::{Property, Violation, effect_name, refusal};
 use locklab_history::time::Time;
-use locklab_history::{Access, CellId, Effect, Guard, OperationId, Outcome, StoredValue, Token, VersionedValue};
+use locklab_history::{Access, CellId, Effect, Guard, Outcome, StoredValue, Token, VersionedValue};
 use locklab_i18n::{Text, tr};
 
 use super::explainer::{Explainer, HolderBelief};
@@ -22,7 +22,11 @@ pub fn describe(explainer: &mut Explainer, position: usize, at: Time, effect: &E
             let reason = names::rejection(explainer.header.resource_of(effect.cell), effect, conflict).reason;
             tr!("{opening}. The resource rejected the request: {reason}.", opening, reason)
         }
-        Outcome::Refused => tr!("{opening}, but the stock was sold out.", opening),
+        Outcome::Refused => tr!(
+            "{opening}, but was refused ({reason}).",
+            opening,
+            reason = refusal(explainer.header.resource_of(effect.cell))
+        ),
         Outcome::Repeated(_) => {
             tr!("{opening}. Its idempotency key was already recorded, so nothing changed.", opening)
         }
@@ -63,8 +67,12 @@ fn opening(explainer: &Explainer, at: Time, effect: &Effect, resumed_at: Option<
         (Access::Write, true) => tr!("wrote to {target}", target),
         (Access::Replace, true) => tr!("replaced the value of {target}", target),
         (Access::Write | Access::Replace, false) => tr!("tried to write"),
-        (Access::Atomic, true) => tr!("updated {target} atomically", target),
-        (Access::Atomic, false) => tr!("attempted an atomic update"),
+        (Access::Atomic | Access::Increment, true) => tr!("updated {target} atomically", target),
+        (Access::Atomic | Access::Increment, false) => tr!("attempted an atomic update"),
+        (Access::Insert | Access::CheckedInsert, true) => tr!("inserted a row into {target}", target),
+        (Access::Insert | Access::CheckedInsert, false) => tr!("tried to insert a row"),
+        (Access::Claim, true) => tr!("claimed the job"),
+        (Access::Claim, false) => tr!("tried to claim the job"),
         (Access::Call, true) => tr!("called the third party"),
         (Access::Call, false) => tr!("tried to call the third party"),
         (Access::Read, _) => tr!("tried to read"),
@@ -112,7 +120,8 @@ fn describe_accepted(
 ) -> Text {
     let lost = explainer.scope.violation(position, Property::NoLostUpdate).filter(|lost| lost.effect.is_some());
     let stale = explainer.scope.violation(position, Property::NoStaleWrite);
-    let oversold = explainer.scope.violation(position, Property::NoOversell);
+    let limit = Property::of_limit(explainer.header.resource_of(effect.cell));
+    let excess = limit.and_then(|limit| explainer.scope.violation(position, limit));
     let duplicate = explainer.scope.violation(position, Property::ExactlyOnce);
     let first = tr!("{opening}.", opening);
     let is_harmless = stale.is_some()
@@ -124,10 +133,19 @@ fn describe_accepted(
         stale.map(|violation| stale_text(explainer, effect, violation)),
         is_harmless.then(|| tr!("It was based on the latest value, so it overwrote no update.")),
         lost.map(|violation| lost_text(explainer, result, violation)),
-        oversold.map(|_| tr!("This sale exceeded the stock.")),
+        excess.map(|violation| excess_text(violation.property)),
         duplicate.map(|violation| duplicate_text(explainer, violation)),
     ];
     rest.into_iter().flatten().fold(first, |text, next| tr!("{text} {next}", text, next))
+}
+
+fn excess_text(limit: Property) -> Text {
+    match limit {
+        Property::NoOverdraft => tr!("This withdrawal exceeded the funds."),
+        Property::RowLimit => tr!("This row exceeded the limit."),
+        Property::OneWinner => tr!("Another transition had already won."),
+        _ => tr!("This sale exceeded the stock."),
+    }
 }
 
 /// Returns the name of the newer holder, or of the client whose update was lost.
@@ -182,7 +200,7 @@ fn lost_text(explainer: &Explainer, result: &VersionedValue, violation: &Violati
 
 fn duplicate_text(explainer: &Explainer, violation: &Violation) -> Text {
     match violation.effect {
-        Some(id) if matches!(id.operation, OperationId::Pass { .. }) => {
+        Some(id) if id.operation.job().is_none() => {
             tr!("{effect} took effect a second time.", effect = effect_name(explainer.header, id))
         }
         _ => tr!("The job took effect a second time."),

@@ -3,6 +3,7 @@
 //! Retries and renewals would repeat a sentence. `Explainer::mention_once` records a topic, and returns true only the
 //! first time.
 
+use locklab_checker::refusal;
 use locklab_history::time::Span;
 use locklab_history::wire::{ClientId, LockId, Reply};
 use locklab_history::{ClientEvent, LeaveReason, LockEvent, LockFailure, Phase};
@@ -96,6 +97,10 @@ pub fn describe(explainer: &mut Explainer, position: usize, client: ClientId, ev
             clause: tr!("{name}'s operation was queued for delivery no. {number}", name, number = *delivery),
             phase: None,
         },
+        ClientEvent::Refused { cell } => {
+            let reason = refusal(trace.header.resource_of(*cell));
+            Action { clause: tr!("{name} refused the operation ({reason})", name, reason), phase: None }
+        }
         ClientEvent::AlreadyDone { .. } => {
             Action { clause: tr!("{name} read that the job was already done, and skipped it", name), phase: None }
         }

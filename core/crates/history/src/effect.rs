@@ -67,6 +67,14 @@ pub enum Access {
     Atomic,
     /// Stores a value that does not depend on the old one, as with a file. This is a `write` step without a `read`.
     Replace,
+    /// Adds to the value atomically, whatever its limit.
+    Increment,
+    /// Adds a row, which only a unique index can refuse.
+    Insert,
+    /// Adds a row if the rows that the statement sees are below their limit.
+    CheckedInsert,
+    /// Records that an operation has been taken up, unless that is recorded already. The value does not change.
+    Claim,
     /// Calls the third party. The stored value does not change.
     Call,
     /// Starts a database transaction.
@@ -85,7 +93,22 @@ impl Access {
 
     /// Returns whether the request changes a cell.
     pub fn is_update(self) -> bool {
-        matches!(self, Access::Write | Access::Atomic | Access::Replace)
+        matches!(self, Access::Write | Access::Replace | Access::Claim) || self.is_atomic() || self.is_insert()
+    }
+
+    /// Returns whether the store computes the new value from the old one.
+    pub fn is_atomic(self) -> bool {
+        matches!(self, Access::Atomic | Access::Increment)
+    }
+
+    /// Returns whether the request adds a row.
+    pub fn is_insert(self) -> bool {
+        matches!(self, Access::Insert | Access::CheckedInsert)
+    }
+
+    /// Returns whether the store checks the cell's [`Limit`](crate::Limit) as part of the update.
+    pub fn checks_limit(self) -> bool {
+        matches!(self, Access::Atomic | Access::CheckedInsert)
     }
 
     /// Returns whether the request is an update or a call.
@@ -110,7 +133,7 @@ pub enum Outcome {
         /// The conflicting value: the highest token seen, the current version, or the duplicate key.
         conflict: Arc<str>,
     },
-    /// The cell has no room for the update, as when a stock is sold out. Nothing changed.
+    /// The update would go beyond the cell's [`Limit`](crate::Limit), or the claim is taken. Nothing changed.
     #[serde(alias = "sold-out")]
     Refused,
     /// The request's idempotency key was already recorded. Nothing changed, and the request counts as a success.

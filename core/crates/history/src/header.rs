@@ -1,10 +1,9 @@
 //! The header of a history: the participants of the run and the lock's guarantees.
 
-use locklab_guards::Guard;
 use locklab_i18n::Text;
 use serde::{Deserialize, Deserializer, Serialize};
 
-use super::{Access, CellId, DuplicateCost, EffectStep, Environment, Machine, PlannedEffect};
+use super::{Access, CellId, EffectStep, Environment, Machine, OperationId, PlannedEffect, ResourceInfo, ResourceKind};
 use crate::time::Span;
 use crate::wire::{ClientId, NodeId};
 
@@ -98,6 +97,18 @@ impl Header {
     /// Returns the resource of a cell, or the first one if there is no such cell.
     pub fn resource_of(&self, cell: CellId) -> &ResourceInfo {
         self.cells().nth(cell.0.into()).map_or(&self.resources[0], |(_, resource)| resource)
+    }
+
+    /// Returns what an operation is called without its [number](OperationId::number): its client, job or own name.
+    pub fn operation_name(&self, id: OperationId) -> &str {
+        match id {
+            OperationId::Pass { client, .. } => &self.clients[usize::from(client.0)].name,
+            OperationId::Job { cell, .. } => self.cell_name(cell),
+            OperationId::Named { client, .. } => {
+                let client = &self.clients[usize::from(client.0)];
+                client.operation.as_ref().unwrap_or(&client.name)
+            }
+        }
     }
 
     /// Returns whether the guard of any resource checks tokens.
@@ -212,7 +223,7 @@ pub struct Guarantees {
 }
 
 /// A client of the run.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ClientInfo {
     /// The name in the scenario, such as `A`.
     pub name: String,
@@ -221,6 +232,9 @@ pub struct ClientInfo {
     /// The effects of each of its operations, in the order of its steps.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub effects: Vec<PlannedEffect>,
+    /// The name of its [named operations](OperationId::Named), if it has them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub operation: Option<String>,
 }
 
 impl ClientInfo {
@@ -301,59 +315,4 @@ fn matches_glob(pattern: &str, text: &str) -> bool {
     // The first part must begin the text and the last must end it. Each other part matches at its first occurrence.
     let middle = text.strip_suffix(suffix).and_then(|text| text.strip_prefix(parts.next()?));
     middle.and_then(|middle| parts.try_fold(middle, |rest, part| Some(rest.split_once(part)?.1))).is_some()
-}
-
-/// The protected resource.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ResourceInfo {
-    /// The type of resource.
-    pub kind: ResourceKind,
-    /// The check that the resource applies to requests.
-    pub guard: Guard,
-    /// The initial stock or balance; 0 for a register or a job.
-    pub initial: i64,
-    /// The cell names. Most resources have one cell.
-    pub cells: Vec<String>,
-    /// Whether a transaction keeps a row locked after an update that changed nothing, as it does in MySQL.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub locks_unchanged_rows: bool,
-    /// What it costs if two clients do the same work.
-    #[serde(default, skip_serializing_if = "DuplicateCost::is_default")]
-    pub duplicate: DuplicateCost,
-}
-
-impl ResourceInfo {
-    /// Returns whether the resource stands for work that may be repeated, so that the only harm to it is waste.
-    ///
-    /// A resource with data never does: a lost deposit is damage, whatever a duplicate costs.
-    pub fn is_repeatable(&self) -> bool {
-        self.duplicate == DuplicateCost::WastesWork && self.kind == ResourceKind::Job
-    }
-}
-
-/// The type of the protected resource.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum ResourceKind {
-    /// A string to which each write appends the client's name.
-    #[default]
-    Register,
-    /// An inventory count that each write decrements.
-    Stock,
-    /// A balance to which each write adds an amount.
-    Ledger,
-    /// A job whose effect must happen exactly once.
-    Job,
-}
-
-impl ResourceKind {
-    /// Returns the name in a scenario file.
-    pub const fn name(self) -> &'static str {
-        match self {
-            ResourceKind::Register => "register",
-            ResourceKind::Stock => "stock",
-            ResourceKind::Ledger => "ledger",
-            ResourceKind::Job => "job",
-        }
-    }
 }

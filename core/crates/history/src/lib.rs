@@ -24,6 +24,7 @@ mod lock;
 mod margins;
 mod messages;
 mod operation;
+mod resource;
 mod step;
 mod validate;
 
@@ -39,9 +40,7 @@ pub use event::{
 };
 pub use fault::{ActiveFault, FaultChange, FaultEvent, Machine, MessageFault, WriteError};
 pub use grant::{GrantEnd, GrantEvent, GrantId};
-pub use header::{
-    ClientInfo, Guarantees, Header, LockInfo, NodeInfo, NodeRole, ResourceInfo, ResourceKind, Script, ServiceKind,
-};
+pub use header::{ClientInfo, Guarantees, Header, LockInfo, NodeInfo, NodeRole, Script, ServiceKind};
 pub use jsonl::{HistoryError, HistoryErrorKind};
 pub use lease::{ActiveLease, ActiveLeases};
 pub use lease_index::{Lease, LeaseIndex, NEVER, Term};
@@ -49,7 +48,8 @@ pub use lock::{InvalidValue, LockEvent, LockFailure, Mode, ValueUse};
 pub use locklab_guards::{Guard, Rejects};
 pub use margins::{Margins, RenewalMargin};
 pub use operation::{EffectId, EffectStep, OperationId, OperationOutcome, PlannedEffect};
-pub use step::{ClientStep, InvalidStep};
+pub use resource::{Limit, ResourceInfo, ResourceKind};
+pub use step::{ClientStep, InvalidStep, UpdateOptions};
 
 locklab_i18n::translations!();
 

@@ -25,15 +25,60 @@ pub enum OperationId {
         /// The number of the run, from 1.
         run: u32,
     },
+    /// An operation that the scenario names, and that all clients with that name share.
+    Named {
+        /// The first of those clients.
+        client: ClientId,
+        /// The job that records it, if any.
+        job: Option<CellId>,
+        /// The number of the run, from 1.
+        run: u32,
+    },
 }
 
-/// Identifies a `write`, `atomic` or `call` step among the steps of an operation.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+impl OperationId {
+    /// Returns the job of which this is a run, if any.
+    pub fn job(self) -> Option<CellId> {
+        match self {
+            OperationId::Pass { .. } => None,
+            OperationId::Job { cell, .. } => Some(cell),
+            OperationId::Named { job, .. } => job,
+        }
+    }
+
+    /// Returns its place, from 1, in its *series*: the operations of the same client, job or name.
+    pub fn number(self) -> u32 {
+        match self {
+            OperationId::Pass { number, .. } => number,
+            OperationId::Job { run, .. } | OperationId::Named { run, .. } => run,
+        }
+    }
+
+    /// Returns another operation of the same series.
+    pub fn with_number(self, number: u32) -> OperationId {
+        match self {
+            OperationId::Pass { client, .. } => OperationId::Pass { client, number },
+            OperationId::Job { cell, .. } => OperationId::Job { cell, run: number },
+            OperationId::Named { client, job, .. } => OperationId::Named { client, job, run: number },
+        }
+    }
+
+    /// Returns whether `other` comes later in the same series.
+    pub fn precedes(self, other: OperationId) -> bool {
+        self.number() < other.number() && self.with_number(other.number()) == other
+    }
+}
+
+/// Identifies an update or a call among the steps of an operation.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct EffectStep {
     /// The cell that the step updates, or `None` for a call to the third party.
     pub cell: Option<CellId>,
-    /// The number of earlier steps with the same target.
+    /// The number of earlier steps with the same target, apart from a claim.
     pub ordinal: u16,
+    /// Whether the step is the claim of a job, which is separate from its record.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_claim: bool,
 }
 
 /// An *effect*: one change that an operation must make exactly once.
@@ -52,8 +97,11 @@ pub struct PlannedEffect {
     pub step: EffectStep,
     /// The request that the step sends.
     pub access: Access,
-    /// The change to a numeric value: a deposit's amount, -1 for a sale and 1 for a job. Otherwise 0.
+    /// The change to a numeric value: a deposit's amount, -1 for a sale, and 1 for a job or a row. Otherwise 0.
     pub amount: i64,
+    /// For a status, the index of the new state.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub to: Option<u8>,
 }
 
 /// What the application knows about an operation in the end. These are Jepsen's `:ok`, `:fail` and `:info`.

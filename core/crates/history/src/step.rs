@@ -1,6 +1,7 @@
 //! The steps that a scenario can give a client.
 
 use std::fmt;
+use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
@@ -55,15 +56,31 @@ pub enum ClientStep {
     Write {
         /// The cell that the step names, or `None` for the client's own.
         cell: Option<CellId>,
-        /// `amount=-30`: overrides the client's amount.
-        amount: Option<i64>,
+        /// What it stores.
+        options: UpdateOptions,
     },
     /// `atomic`: performs an atomic read-modify-write on a cell.
     Atomic {
         /// The cell that the step names, or `None` for the client's own.
         cell: Option<CellId>,
-        /// `amount=-30`: overrides the client's amount.
-        amount: Option<i64>,
+        /// What it stores.
+        options: UpdateOptions,
+        /// Whether the store checks the cell's limit. It does unless the step says `unchecked`.
+        is_checked: bool,
+    },
+    /// `insert`: adds a row.
+    Insert {
+        /// The cell that the step names, or `None` for the client's own.
+        cell: Option<CellId>,
+        /// What it stores.
+        options: UpdateOptions,
+        /// `checked`: the statement counts the rows itself.
+        is_checked: bool,
+    },
+    /// `claim`: takes up this run of a job, or stops if somebody has done so.
+    Claim {
+        /// The cell that the step names, or `None` for the client's own.
+        cell: Option<CellId>,
     },
     /// `call`: causes a side effect at the third party.
     Call,
@@ -73,13 +90,29 @@ pub enum ClientStep {
     Commit,
 }
 
+/// The options that say what an update stores.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct UpdateOptions {
+    /// `amount=-30`: overrides the client's amount.
+    pub amount: Option<i64>,
+    /// `to=paid`: the new state of a status, as an index into its states.
+    pub to: Option<u8>,
+    /// `call-result`: the update stores the result of the last call before it.
+    pub stores_call_result: bool,
+}
+
+impl UpdateOptions {
+    /// No option.
+    pub const NONE: UpdateOptions = UpdateOptions { amount: None, to: None, stores_call_result: false };
+}
+
 impl ClientStep {
     /// A `read` step without options.
     pub const READ: ClientStep = ClientStep::Read { cell: None, for_update: false };
     /// A `write` step without options.
-    pub const WRITE: ClientStep = ClientStep::Write { cell: None, amount: None };
+    pub const WRITE: ClientStep = ClientStep::Write { cell: None, options: UpdateOptions::NONE };
     /// An `atomic` step without options.
-    pub const ATOMIC: ClientStep = ClientStep::Atomic { cell: None, amount: None };
+    pub const ATOMIC: ClientStep = ClientStep::Atomic { cell: None, options: UpdateOptions::NONE, is_checked: true };
 
     /// Returns a `lock` step without options.
     pub const fn lock(slot: u8) -> ClientStep {
@@ -104,7 +137,15 @@ impl ClientStep {
 
     /// Returns whether the step updates a cell or calls the third party.
     pub fn is_effect(self) -> bool {
-        matches!(self, ClientStep::Write { .. } | ClientStep::Atomic { .. } | ClientStep::Call)
+        self.is_update() || self == ClientStep::Call
+    }
+
+    /// Returns whether the step updates a cell.
+    pub fn is_update(self) -> bool {
+        matches!(
+            self,
+            ClientStep::Write { .. } | ClientStep::Atomic { .. } | ClientStep::Insert { .. } | ClientStep::Claim { .. }
+        )
     }
 
     /// Returns whether the step sends a request to a resource or to the third party.
@@ -120,23 +161,33 @@ impl ClientStep {
     /// Returns the cell that the step names, if any.
     pub fn named_cell(self) -> Option<CellId> {
         match self {
-            ClientStep::Read { cell, .. } | ClientStep::Write { cell, .. } | ClientStep::Atomic { cell, .. } => cell,
+            ClientStep::Read { cell, .. }
+            | ClientStep::Write { cell, .. }
+            | ClientStep::Atomic { cell, .. }
+            | ClientStep::Insert { cell, .. }
+            | ClientStep::Claim { cell } => cell,
             _ => None,
         }
     }
 
     /// Returns the cell that the step reads or updates, for a client whose own cell is `own`.
     pub fn cell(self, own: CellId) -> Option<CellId> {
-        let uses_cell = matches!(self, ClientStep::Read { .. } | ClientStep::Write { .. } | ClientStep::Atomic { .. });
-        uses_cell.then(|| self.named_cell().unwrap_or(own))
+        (self.is_read() || self.is_update()).then(|| self.named_cell().unwrap_or(own))
+    }
+
+    /// Returns the options of an update.
+    pub fn options(self) -> UpdateOptions {
+        match self {
+            ClientStep::Write { options, .. }
+            | ClientStep::Atomic { options, .. }
+            | ClientStep::Insert { options, .. } => options,
+            _ => UpdateOptions::NONE,
+        }
     }
 
     /// Returns the `amount` option.
     pub fn amount(self) -> Option<i64> {
-        match self {
-            ClientStep::Write { amount, .. } | ClientStep::Atomic { amount, .. } => amount,
-            _ => None,
-        }
+        self.options().amount
     }
 
     /// Returns the slot of the lock that the step uses, if any.
@@ -150,6 +201,8 @@ impl ClientStep {
             | ClientStep::Work(_)
             | ClientStep::Write { .. }
             | ClientStep::Atomic { .. }
+            | ClientStep::Insert { .. }
+            | ClientStep::Claim { .. }
             | ClientStep::Call
             | ClientStep::Begin
             | ClientStep::Commit => None,
@@ -182,6 +235,8 @@ impl ClientStep {
             | ClientStep::Read { .. }
             | ClientStep::Write { .. }
             | ClientStep::Atomic { .. }
+            | ClientStep::Insert { .. }
+            | ClientStep::Claim { .. }
             | ClientStep::Call
             | ClientStep::Begin
             | ClientStep::Commit => [None, None],
@@ -190,7 +245,8 @@ impl ClientStep {
     }
 
     /// Formats the step with `target` as the words that name its lock or cell, such as `["orders", "shared"]`.
-    pub fn format(self, target: impl IntoIterator<Item = String>) -> String {
+    /// `states` are those of its cell; without them, a state is shown as its index.
+    pub fn format(self, target: impl IntoIterator<Item = String>, states: &[Arc<str>]) -> String {
         let verb = match self {
             ClientStep::Lock { .. } => "lock",
             ClientStep::Extend { .. } => "extend",
@@ -200,6 +256,8 @@ impl ClientStep {
             ClientStep::Work(span) => return span.to_string(),
             ClientStep::Write { .. } => "write",
             ClientStep::Atomic { .. } => "atomic",
+            ClientStep::Insert { .. } => "insert",
+            ClientStep::Claim { .. } => "claim",
             ClientStep::Call => "call",
             ClientStep::Begin => "begin",
             ClientStep::Commit => "commit",
@@ -208,6 +266,12 @@ impl ClientStep {
         words.extend(target);
         words.extend(matches!(self, ClientStep::Read { for_update: true, .. }).then(|| "for-update".to_owned()));
         words.extend(self.amount().map(|amount| format!("amount={amount}")));
+        if let Some(to) = self.options().to {
+            words.push(states.get(usize::from(to)).map_or_else(|| format!("to={to}"), |state| format!("to={state}")));
+        }
+        words.extend(matches!(self, ClientStep::Atomic { is_checked: false, .. }).then(|| "unchecked".to_owned()));
+        words.extend(matches!(self, ClientStep::Insert { is_checked: true, .. }).then(|| "checked".to_owned()));
+        words.extend(self.options().stores_call_result.then(|| "call-result".to_owned()));
         words.extend(self.ttl().map(|ttl| format!("ttl={ttl}")));
         words.extend(self.cancel().map(|cancel| format!("cancel={cancel}")));
         words.join(" ")
@@ -218,7 +282,11 @@ impl ClientStep {
         let words: Vec<&str> = text.split(' ').collect();
         let index = words.get(1).and_then(|number| number.parse::<u8>().ok()?.checked_sub(1));
         let (slot, cell) = (index.unwrap_or(0), index.map(CellId));
-        let amount = words.iter().find_map(|word| word.strip_prefix("amount=")?.parse().ok());
+        let options = UpdateOptions {
+            amount: words.iter().find_map(|word| word.strip_prefix("amount=")?.parse().ok()),
+            to: words.iter().find_map(|word| word.strip_prefix("to=")?.parse().ok()),
+            stores_call_result: words.contains(&"call-result"),
+        };
         let option = |prefix| words.iter().find_map(|word| word.strip_prefix(prefix)?.parse::<Span>().ok());
         let (ttl, cancel) = (option("ttl="), option("cancel="));
         Some(match words[0] {
@@ -227,8 +295,10 @@ impl ClientStep {
             "unlock" => ClientStep::Unlock { slot, cancel },
             "check" => ClientStep::Check { slot },
             "read" => ClientStep::Read { cell, for_update: words.contains(&"for-update") },
-            "write" => ClientStep::Write { cell, amount },
-            "atomic" => ClientStep::Atomic { cell, amount },
+            "write" => ClientStep::Write { cell, options },
+            "atomic" => ClientStep::Atomic { cell, options, is_checked: !words.contains(&"unchecked") },
+            "insert" => ClientStep::Insert { cell, options, is_checked: words.contains(&"checked") },
+            "claim" => ClientStep::Claim { cell },
             "begin" => ClientStep::Begin,
             "commit" => ClientStep::Commit,
             "call" => ClientStep::Call,
@@ -241,7 +311,7 @@ impl fmt::Display for ClientStep {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let index = self.slot().filter(|slot| *slot > 0).or(self.named_cell().map(|cell| cell.0));
         let number = index.map(|index| u16::from(index) + 1);
-        f.write_str(&self.format(number.map(|number| number.to_string())))
+        f.write_str(&self.format(number.map(|number| number.to_string()), &[]))
     }
 }
 
@@ -280,6 +350,10 @@ mod tests {
             "check",
             "read 2 for-update",
             "write amount=-3",
+            "atomic 2 to=1 call-result",
+            "atomic unchecked",
+            "insert checked",
+            "claim 2",
             "250ms",
             "call",
         ] {

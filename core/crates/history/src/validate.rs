@@ -40,6 +40,7 @@ impl Ids<'_> {
                 self.lock(*lock)
             }
             ClientEvent::ResourceRequest { cell, id, .. } => self.cell(*cell).and(self.effect(*id)),
+            ClientEvent::Refused { cell } => self.cell(*cell),
             ClientEvent::Started { operation, .. } => operation.map_or(Ok(()), |operation| self.operation(operation)),
             ClientEvent::Requeued { .. }
             | ClientEvent::Step { .. }
@@ -58,6 +59,7 @@ impl Ids<'_> {
     fn operation(&self, operation: OperationId) -> Result {
         match operation {
             OperationId::Pass { client, .. } => self.client(client),
+            OperationId::Named { client, job, .. } => self.client(client).and(job.map_or(Ok(()), |job| self.cell(job))),
             OperationId::Job { cell, .. } => self.cell(cell),
         }
     }

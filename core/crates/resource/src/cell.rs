@@ -5,9 +5,10 @@ use std::sync::Arc;
 use locklab_guards::{Request, Stamp, Stored, TokenType, Value};
 use locklab_history::time::Span;
 use locklab_history::wire::{Record, RecordValue};
-use locklab_history::{Access, Guard, ResourceKind, Token};
+use locklab_history::{Access, Guard, Limit, ResourceKind, Token};
 
-use crate::{Reading, ResourceRequest, initial_value};
+use crate::statement::PARENT;
+use crate::{Reading, ResourceRequest};
 
 /// The configuration of one [cell](locklab_history::CellId).
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -18,8 +19,14 @@ pub struct CellSpec {
     pub table: Arc<str>,
     /// The kind of data.
     pub kind: ResourceKind,
-    /// The initial stock or balance.
-    pub initial: i64,
+    /// The value before the first update.
+    pub initial: Arc<str>,
+    /// The rule for which updates it may take.
+    pub limit: Option<Limit>,
+    /// Whether a unique index refuses a second row.
+    pub has_unique_index: bool,
+    /// The states of a status.
+    pub states: Vec<Arc<str>>,
     /// The kind of server.
     pub store: ResourceStore,
     /// Whether the plain reads of a transaction all see the snapshot of the first one, as in MySQL.
@@ -53,7 +60,7 @@ pub enum ResourceStore {
 pub enum KeyUse {
     /// Nothing.
     Ignored,
-    /// Only records it, so that a read can tell whether a job is done.
+    /// Only records it. That is the own record of a job's run, from which a read can tell whether the run is done.
     Recorded,
     /// Rejects an update whose key is recorded.
     Unique,
@@ -79,9 +86,40 @@ impl CellSpec {
         })
     }
 
+    /// Returns the value of a cell of [rows](ResourceKind::Rows), given all records of its database.
+    pub fn count_rows<'a>(&self, records: impl Iterator<Item = (&'a str, &'a Record)>) -> Arc<str> {
+        let of_table = records.filter(|(key, _)| key.split('/').next() == Some(&self.table));
+        let own = of_table.filter(|(_, record)| match &record.value {
+            RecordValue::Fields(columns) => columns.get(PARENT).is_some_and(|parent| *parent == *self.name),
+            RecordValue::Text(_) | RecordValue::List(_) | RecordValue::Scores(_) => false,
+        });
+        own.count().to_string().into()
+    }
+
+    /// Returns whether the cell's limit lets an update add `amount` to `value`.
+    pub fn allows(&self, value: &str, amount: i64) -> bool {
+        self.limit.as_ref().is_none_or(|limit| limit.allows(value, amount))
+    }
+
+    /// Returns the limit that the store must check for a request. A deposit needs no check.
+    pub(crate) fn limit_for(&self, request: &ResourceRequest) -> Option<&Limit> {
+        let is_deposit = self.kind == ResourceKind::Ledger && request.amount >= 0;
+        self.limit.as_ref().filter(|_| request.access.checks_limit() && !is_deposit)
+    }
+
+    /// Returns whether the store refuses a request for a cell with `value`.
+    pub(crate) fn refuses(&self, request: &ResourceRequest, value: &str) -> bool {
+        request.access.checks_limit() && !self.allows(value, request.amount)
+    }
+
+    /// Returns what a missing key or row reads as.
+    pub(crate) fn empty_value(&self) -> &'static str {
+        if self.kind.is_text() { "" } else { "0" }
+    }
+
     /// Returns `value`, or what a missing key or row reads as.
     pub fn value_or_empty(&self, value: Option<impl AsRef<str>>) -> Arc<str> {
-        value.map_or_else(|| initial_value(self.kind, 0), |value| value.as_ref().into())
+        value.map_or_else(|| self.empty_value().into(), |value| value.as_ref().into())
     }
 
     pub(crate) fn stamp(&self) -> Option<Stamp> {
@@ -90,13 +128,13 @@ impl CellSpec {
 
     /// Returns the value and the stamp before the first update.
     pub(crate) fn initial_state(&self) -> Stored {
-        Stored { value: self.typed(&initial_value(self.kind, self.initial)), stamp: self.stamp_from(None) }
+        Stored { value: self.typed(&self.initial), stamp: self.stamp_from(None) }
     }
 
     /// Gives a value the type of the cell.
     pub(crate) fn typed(&self, value: &Arc<str>) -> Value {
         match value.parse() {
-            Ok(number) if self.kind != ResourceKind::Register => Value::Integer(number),
+            Ok(number) if !self.kind.is_text() => Value::Integer(number),
             Ok(_) | Err(_) => Value::Text(value.clone()),
         }
     }

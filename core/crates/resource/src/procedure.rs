@@ -3,10 +3,10 @@
 use std::sync::Arc;
 
 use locklab_guards::{Decision, Request, Stored, Value};
-use locklab_history::Access;
 use locklab_history::wire::Reply;
+use locklab_history::{Access, ResourceKind};
 
-use crate::{Answer, CellSpec, KeyUse, Reading, ResourceRequest, Statement, is_sold_out, sql};
+use crate::{Answer, CellSpec, KeyUse, Reading, ResourceRequest, Statement, sql};
 
 /// The progress of a request in a database. Like those of a stored procedure, its statements take one round trip.
 ///
@@ -52,7 +52,7 @@ impl Procedure {
     /// An update that may have to wait runs in a transaction. If its client disconnects meanwhile, it is then rolled
     /// back, instead of taking effect without anybody getting its result.
     pub fn new(spec: &CellSpec, request: &ResourceRequest, is_in_transaction: bool, may_block: bool) -> Procedure {
-        let needs_transaction = request.access.is_update() && (may_block || spec.keys != KeyUse::Ignored);
+        let needs_transaction = (request.access.is_update() && may_block) || records_key(spec, request);
         let has_own_transaction = needs_transaction && !is_in_transaction;
         let stage = if has_own_transaction { Stage::Begin } else { first_stage(spec, request) };
         Procedure { stage, has_own_transaction, is_in_transaction, has_inserted_key: false }
@@ -105,6 +105,7 @@ impl Procedure {
             (Stage::End(answer), _) => return Some(answer),
             (Stage::Begin, _) => first_stage(spec, request),
             (Stage::InsertKey, Reply::Integer(0)) => match spec.keys {
+                KeyUse::Idempotent if request.access.is_insert() => Stage::End(Answer::Repeated(Reading::default())),
                 KeyUse::Idempotent => Stage::ReadRepeated,
                 KeyUse::Unique => Stage::End(Answer::Rejected(request.key.clone())),
                 KeyUse::Ignored | KeyUse::Recorded => Stage::Main,
@@ -113,15 +114,15 @@ impl Procedure {
                 self.has_inserted_key = true;
                 Stage::Main
             }
+            (Stage::Main, Reply::Integer(0)) if request.access.is_insert() || request.access == Access::Claim => {
+                self.without_change(Answer::Refused)
+            }
             (Stage::Main, _) => after_main(spec, request, reply),
             (Stage::LookUpKey(reading), row) => {
                 Stage::End(Answer::Accepted(Reading { is_recorded: *row != Reply::Nil, ..reading }))
             }
             (Stage::ReadRepeated, row) => Stage::End(Answer::Repeated(reading(spec, request, row))),
-            (Stage::ReadUnmatched, row) if self.has_inserted_key && !self.has_own_transaction => {
-                Stage::DeleteKey(why_unmatched(spec, request, row))
-            }
-            (Stage::ReadUnmatched, row) => Stage::End(why_unmatched(spec, request, row)),
+            (Stage::ReadUnmatched, row) => self.without_change(why_unmatched(spec, request, row)),
             (Stage::DeleteKey(answer), _) => Stage::End(answer),
         };
         match &self.stage {
@@ -129,10 +130,20 @@ impl Procedure {
             _ => None,
         }
     }
+
+    /// Ends an update that has changed no row, and so must not leave its key.
+    fn without_change(&self, answer: Answer) -> Stage {
+        if self.has_inserted_key && !self.has_own_transaction { Stage::DeleteKey(answer) } else { Stage::End(answer) }
+    }
+}
+
+/// Returns whether a key is inserted beside the main statement. For a claim, that is the main statement.
+fn records_key(spec: &CellSpec, request: &ResourceRequest) -> bool {
+    request.access.is_update() && request.access != Access::Claim && spec.keys != KeyUse::Ignored
 }
 
 fn first_stage(spec: &CellSpec, request: &ResourceRequest) -> Stage {
-    if request.access.is_update() && spec.keys != KeyUse::Ignored { Stage::InsertKey } else { Stage::Main }
+    if records_key(spec, request) { Stage::InsertKey } else { Stage::Main }
 }
 
 fn after_main(spec: &CellSpec, request: &ResourceRequest, reply: &Reply) -> Stage {
@@ -141,10 +152,13 @@ fn after_main(spec: &CellSpec, request: &ResourceRequest, reply: &Reply) -> Stag
         // If the transaction was aborted, PostgreSQL replies to COMMIT with the tag ROLLBACK.
         (Access::Commit, Reply::Status(tag)) if tag != "COMMIT" => Stage::End(Answer::Failed(tag.to_string().into())),
         (Access::Begin | Access::Commit | Access::Rollback | Access::Call, _) => accepted(Reading::default()),
+        (Access::Insert | Access::CheckedInsert | Access::Claim, _) => accepted(Reading::default()),
         (Access::Read, Reply::Nil) if spec.is_guarded_read(request) => Stage::ReadUnmatched,
-        (Access::Atomic, Reply::Nil) | (Access::Write | Access::Replace, Reply::Integer(0)) => Stage::ReadUnmatched,
+        (Access::Atomic | Access::Increment, Reply::Nil) | (Access::Write | Access::Replace, Reply::Integer(0)) => {
+            Stage::ReadUnmatched
+        }
         (Access::Read, row) if spec.keys != KeyUse::Ignored => Stage::LookUpKey(reading(spec, request, row)),
-        (Access::Read | Access::Atomic, row) => accepted(reading(spec, request, row)),
+        (Access::Read | Access::Atomic | Access::Increment, row) => accepted(reading(spec, request, row)),
         (Access::Write | Access::Replace, _) => {
             accepted(spec.reading(request, request.value.clone(), &stamp_after_write(spec, request)))
         }
@@ -164,7 +178,7 @@ fn stamp_after_write(spec: &CellSpec, request: &ResourceRequest) -> Value {
     }
 }
 
-/// Tells from the row whether the guard or an empty stock kept an UPDATE from matching it.
+/// Tells from the row whether the guard or the limit kept an UPDATE from matching it.
 fn why_unmatched(spec: &CellSpec, request: &ResourceRequest, row: &Reply) -> Answer {
     if *row == Reply::Nil {
         return Answer::Failed("no such row".into());
@@ -172,7 +186,7 @@ fn why_unmatched(spec: &CellSpec, request: &ResourceRequest, row: &Reply) -> Ans
     let value = value_in(spec, row);
     let stored = Stored { value: spec.typed(&value), stamp: stamp_in(spec, row) };
     let passes_guard = spec.guard.check(&stored, &spec.guard_request(request)) != Decision::Reject;
-    if request.access == Access::Atomic && passes_guard && is_sold_out(spec.kind, &value) {
+    if passes_guard && spec.refuses(request, &value) {
         Answer::Refused
     } else {
         Answer::Rejected(spec.conflict(&stored))
@@ -180,6 +194,11 @@ fn why_unmatched(spec: &CellSpec, request: &ResourceRequest, row: &Reply) -> Ans
 }
 
 fn reading(spec: &CellSpec, request: &ResourceRequest, row: &Reply) -> Reading {
+    // A locking read cannot count, so it returns the rows themselves, each as one column.
+    if spec.kind == ResourceKind::Rows && request.for_update {
+        let count = if *row == Reply::Nil { 0 } else { columns(row).len() };
+        return Reading { value: count.to_string().into(), ..Reading::default() };
+    }
     spec.reading(request, value_in(spec, row), &stamp_in(spec, row))
 }
 

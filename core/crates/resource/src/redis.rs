@@ -5,24 +5,28 @@
 //!
 //! A request that needs a check is a Lua script. Its `KEYS` are those that the cell uses, in the order above. `ARGV[1]`
 //! is the new value or the change, and the further arguments belong to the guard. The reply is an array that
-//! starts with `ok`, `repeated`, `rejected` or `sold-out`.
+//! starts with `ok`, `repeated`, `rejected` or `refused`. A stock refuses with `sold-out`.
 
 use std::sync::Arc;
 
 use locklab_guards::{Lua, Parameter, Value};
 use locklab_history::wire::{Command, Reply};
-use locklab_history::{Access, Guard, ResourceKind};
+use locklab_history::{Access, Guard, Limit, ResourceKind};
 
 use crate::redis_command::{Argument, RedisCommand, Verb};
-use crate::{Answer, CellSpec, KeyUse, Reading, ResourceRequest, initial_value};
+use crate::{Answer, CellSpec, KeyUse, Reading, ResourceRequest};
 
 /// Returns the command that stores the cell's initial value.
 pub fn setup_command(spec: &CellSpec) -> Command {
-    Command::new(["SET", &spec.name, &initial_value(spec.kind, spec.initial)])
+    Command::new(["SET", &spec.name, &spec.initial])
 }
 
 /// Returns the command for a read or an update.
 pub fn command_for(spec: &CellSpec, request: &ResourceRequest) -> RedisCommand {
+    if request.access == Access::Claim {
+        let words = [side_key(spec, &request.key), "claimed".to_owned(), "NX".to_owned()];
+        return RedisCommand { verb: Verb::Plain("SET"), arguments: words.map(Argument::Word).into() };
+    }
     let mut arguments = Vec::from_iter(keys(spec, request).into_iter().map(Argument::Word));
     let key_count = arguments.len();
     let verb = if needs_script(spec, request) {
@@ -49,6 +53,7 @@ pub fn command_for(spec: &CellSpec, request: &ResourceRequest) -> RedisCommand {
 pub fn answer(spec: &CellSpec, request: &ResourceRequest, reply: &Reply) -> Answer {
     let values = match reply {
         Reply::Error(error) => return Answer::Failed(error.as_str().into()),
+        Reply::Nil if request.access == Access::Claim => return Answer::Refused,
         Reply::Array(values) => &values[..],
         value => std::slice::from_ref(value),
     };
@@ -61,7 +66,7 @@ pub fn answer(spec: &CellSpec, request: &ResourceRequest, reply: &Reply) -> Answ
         Some("ok") => Answer::Accepted(reading(spec, request, rest)),
         Some("repeated") => Answer::Repeated(reading(spec, request, rest)),
         Some("rejected") => Answer::Rejected(rest.first().and_then(Reply::text).map_or(request.key.clone(), Arc::from)),
-        Some("sold-out") => Answer::Refused,
+        Some("refused" | "sold-out") => Answer::Refused,
         _ => Answer::Failed(reply.to_string().into()),
     }
 }
@@ -69,7 +74,11 @@ pub fn answer(spec: &CellSpec, request: &ResourceRequest, reply: &Reply) -> Answ
 fn keys(spec: &CellSpec, request: &ResourceRequest) -> Vec<String> {
     let stamp = spec.stamp().map(|stamp| stamp.name);
     let suffixes = stamp.into_iter().chain((spec.keys != KeyUse::Ignored).then_some(&*request.key));
-    [spec.name.to_string()].into_iter().chain(suffixes.map(|suffix| format!("{{{}}}:{suffix}", spec.name))).collect()
+    [spec.name.to_string()].into_iter().chain(suffixes.map(|suffix| side_key(spec, suffix))).collect()
+}
+
+fn side_key(spec: &CellSpec, suffix: &str) -> String {
+    format!("{{{}}}:{suffix}", spec.name)
 }
 
 /// Interprets the values of the first [`keys`].
@@ -84,16 +93,17 @@ fn reading(spec: &CellSpec, request: &ResourceRequest, values: &[Reply]) -> Read
 fn needs_script(spec: &CellSpec, request: &ResourceRequest) -> bool {
     match request.access {
         Access::Read => spec.is_guarded_read(request),
-        access => access == Access::Atomic || spec.guard != Guard::None || spec.keys == KeyUse::Idempotent,
+        Access::Claim => false,
+        access => access.is_atomic() || spec.guard != Guard::None || spec.keys == KeyUse::Idempotent,
     }
 }
 
 /// Returns the new value or, for an atomic update of a number, the change.
 fn value_argument(spec: &CellSpec, request: &ResourceRequest) -> Argument {
     match (request.access, spec.kind) {
-        (Access::Atomic, ResourceKind::Stock) => Argument::Word("-1".to_owned()),
-        (Access::Atomic, ResourceKind::Job) => Argument::Word("1".to_owned()),
-        (Access::Atomic, ResourceKind::Ledger) => {
+        (Access::Atomic | Access::Increment, ResourceKind::Stock) => Argument::Word("-1".to_owned()),
+        (Access::Atomic | Access::Increment, ResourceKind::Job) => Argument::Word("1".to_owned()),
+        (Access::Atomic | Access::Increment, ResourceKind::Ledger) => {
             Argument::Parameter(Parameter::new("amount", Value::Integer(request.amount)))
         }
         _ => Argument::Parameter(Parameter::new("value", Value::Text(request.value.clone()))),
@@ -123,11 +133,12 @@ fn script(spec: &CellSpec, request: &ResourceRequest, guard: &Lua, key_count: us
     };
     let store_key = format!("redis.call('SET', {key}, 'done')\n");
     let lines: [&str; _] = [
-        &format!("local value = redis.call('GET', KEYS[1]) or '{}'\n", initial_value(spec.kind, 0)),
+        &format!("local value = redis.call('GET', KEYS[1]) or '{}'\n", spec.empty_value()),
         &read_stamp,
         &check_key,
         &check_guard,
-        value_lines(spec, request),
+        &check_limit(spec, request),
+        compute_value(spec, request),
         "redis.call('SET', KEYS[1], value)\n",
         store_stamp,
         if spec.keys == KeyUse::Ignored { "" } else { &store_key },
@@ -136,14 +147,26 @@ fn script(spec: &CellSpec, request: &ResourceRequest, guard: &Lua, key_count: us
     lines.concat()
 }
 
-/// Returns the Lua that computes the new `value`.
-fn value_lines(spec: &CellSpec, request: &ResourceRequest) -> &'static str {
-    match spec.kind {
-        _ if request.access != Access::Atomic => "value = ARGV[1]\n",
-        ResourceKind::Register => "value = value == '' and ARGV[1] or value .. ' ' .. ARGV[1]\n",
-        ResourceKind::Stock => {
-            "if tonumber(value) <= 0 then return {'sold-out'} end\nvalue = string.format('%d', value + ARGV[1])\n"
+fn check_limit(spec: &CellSpec, request: &ResourceRequest) -> String {
+    match spec.limit_for(request) {
+        None => String::new(),
+        Some(_) if spec.kind == ResourceKind::Stock => {
+            "if tonumber(value) <= 0 then return {'sold-out'} end\n".to_owned()
         }
-        ResourceKind::Ledger | ResourceKind::Job => "value = string.format('%d', value + ARGV[1])\n",
+        Some(Limit::Minimum(minimum)) => format!("if value + ARGV[1] < {minimum} then return {{'refused'}} end\n"),
+        Some(Limit::From(state)) => format!("if value ~= '{state}' then return {{'refused'}} end\n"),
+        Some(Limit::Rows(_)) => unreachable!("only a database has rows"),
+    }
+}
+
+/// Returns the Lua that computes the new `value`.
+fn compute_value(spec: &CellSpec, request: &ResourceRequest) -> &'static str {
+    match spec.kind {
+        _ if !request.access.is_atomic() => "value = ARGV[1]\n",
+        ResourceKind::Status => "value = ARGV[1]\n",
+        ResourceKind::Register => "value = value == '' and ARGV[1] or value .. ' ' .. ARGV[1]\n",
+        ResourceKind::Stock | ResourceKind::Ledger | ResourceKind::Job | ResourceKind::Rows => {
+            "value = string.format('%d', value + ARGV[1])\n"
+        }
     }
 }

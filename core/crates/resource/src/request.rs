@@ -23,9 +23,9 @@ pub struct ResourceRequest {
     pub token: Option<Token>,
     /// What an [`Access::Write`] was computed from.
     pub base: Option<KnownCell>,
-    /// The new value of a write. For an atomic update of a register, the name to append.
+    /// The new value of a write or a status. For an atomic update of a register, the name to append.
     pub value: Arc<str>,
-    /// The change that an atomic update makes to a ledger. A stock always falls by one, and a job's count rises by one.
+    /// See [`PlannedEffect::amount`](locklab_history::PlannedEffect::amount).
     pub amount: i64,
     /// The client's wall clock in milliseconds if the guard uses it, and otherwise 0.
     pub now_ms: i64,
@@ -52,7 +52,7 @@ pub enum Answer {
     Repeated(Reading),
     /// The guard rejected it because of this value.
     Rejected(Arc<str>),
-    /// The cell has no room for the update.
+    /// It would go beyond the cell's limit, or the claim is taken.
     Refused,
     /// The server returned this error.
     Failed(Arc<str>),

@@ -1,16 +1,18 @@
 //! The SQL statements for a cell in a database.
 //!
 //! Each resource is a table with one row per cell. The guard is part of the WHERE clause, so the check and the update
-//! are atomic. Recorded keys are the rows of a second table, such as `ledger_keys`.
+//! are atomic. Recorded keys and claims are the rows of a second table, such as `ledger_keys`.
+//!
+//! A cell of [rows](ResourceKind::Rows) is the exception: it starts without a row, and each update inserts one.
 
 use std::sync::Arc;
 
 use locklab_guards::sql::{Assignment, Clauses, Comparison, Condition, Expression};
 use locklab_guards::{Parameter, Value};
 use locklab_history::wire::Command;
-use locklab_history::{Access, ResourceKind};
+use locklab_history::{Access, Limit, ResourceKind};
 
-use crate::statement::{Column, Row, Statement};
+use crate::statement::{Column, Row, Rows, Statement};
 use crate::{CellSpec, KeyUse, ResourceRequest};
 
 /// The column with the data.
@@ -24,13 +26,18 @@ pub fn setup_commands<'a>(specs: impl Iterator<Item = &'a CellSpec>) -> Vec<Comm
         if previous_table.replace(&spec.table) != Some(&spec.table) {
             statements.extend(create_tables(spec));
         }
-        statements.push(Statement::Insert { row: row(spec), value: spec.initial_state().value });
+        if spec.kind != ResourceKind::Rows {
+            statements.push(Statement::Insert { row: row(spec), value: spec.initial_state().value });
+        }
     }
     statements.iter().map(Statement::command).collect()
 }
 
 /// Returns the statement that reads only the cell's value.
 pub fn select_value(spec: &CellSpec) -> Command {
+    if spec.kind == ResourceKind::Rows {
+        return Statement::CountRows(rows(spec)).command();
+    }
     Statement::Select { row: row(spec), columns: vec![VALUE], for_update: false }.command()
 }
 
@@ -44,14 +51,23 @@ pub(crate) fn statement(spec: &CellSpec, request: &ResourceRequest) -> Statement
             let Clauses { assignments, conditions } = spec.guard.sql(&spec.guard_request(request));
             Statement::Update { row: row(spec), assignments, conditions, returning: vec![VALUE] }
         }
+        Access::Read if spec.kind == ResourceKind::Rows && request.for_update => Statement::LockRows(rows(spec)),
         Access::Read => select(spec, request.for_update),
-        Access::Write | Access::Atomic | Access::Replace => update(spec, request),
+        Access::Write | Access::Atomic | Access::Increment | Access::Replace => update(spec, request),
+        Access::Insert | Access::CheckedInsert => {
+            let limit = if let Some(&Limit::Rows(limit)) = spec.limit_for(request) { Some(limit) } else { None };
+            Statement::InsertRow { rows: rows(spec), limit }
+        }
+        Access::Claim => Statement::InsertIfAbsent(key_row(spec, request)),
         Access::Call => unreachable!("a call goes to the third party"),
     }
 }
 
 /// Returns the statement that reads the value and the stamp.
 pub(crate) fn select(spec: &CellSpec, for_update: bool) -> Statement {
+    if spec.kind == ResourceKind::Rows {
+        return Statement::CountRows(rows(spec));
+    }
     Statement::Select { row: row(spec), columns: columns(spec), for_update }
 }
 
@@ -64,7 +80,10 @@ pub(crate) fn key_row(spec: &CellSpec, request: &ResourceRequest) -> Row {
 pub(crate) fn create_tables(spec: &CellSpec) -> Vec<Statement> {
     let mut columns = vec![Column { name: VALUE, initial: spec.initial_state().value, has_default: false }];
     columns.extend(spec.stamp().map(|stamp| Column { name: stamp.name, initial: stamp.initial, has_default: true }));
-    let mut statements = vec![Statement::CreateTable { table: spec.table.clone(), columns }];
+    let mut statements = vec![match spec.kind {
+        ResourceKind::Rows => Statement::CreateRows(rows(spec)),
+        _ => Statement::CreateTable { table: spec.table.clone(), columns },
+    }];
     if spec.keys != KeyUse::Ignored {
         statements.push(Statement::CreateTable { table: key_table(spec), columns: Vec::new() });
     }
@@ -72,25 +91,40 @@ pub(crate) fn create_tables(spec: &CellSpec) -> Vec<Statement> {
 }
 
 fn update(spec: &CellSpec, request: &ResourceRequest) -> Statement {
-    let is_atomic = request.access == Access::Atomic;
     let Clauses { mut assignments, mut conditions } = spec.guard.sql(&spec.guard_request(request));
     assignments.insert(0, Assignment::new(VALUE, new_value(spec, request)));
-    if is_atomic && spec.kind == ResourceKind::Stock {
-        conditions.insert(0, Condition::new(VALUE, Comparison::AtLeast, Value::Integer(1)));
+    if let Some(limit) = spec.limit_for(request) {
+        conditions.insert(0, within(limit, spec, request));
     }
-    let returning = if is_atomic { columns(spec) } else { Vec::new() };
+    let returning = if request.access.is_atomic() { columns(spec) } else { Vec::new() };
     Statement::Update { row: row(spec), assignments, conditions, returning }
+}
+
+/// Returns the condition under which an update stays within a limit.
+fn within(limit: &Limit, spec: &CellSpec, request: &ResourceRequest) -> Condition {
+    match limit {
+        _ if spec.kind == ResourceKind::Stock => Condition::new(VALUE, Comparison::AtLeast, Value::Integer(1)),
+        Limit::Minimum(minimum) => {
+            let name = if *minimum == 0 { "amount" } else { "amount_plus_minimum" };
+            let needed = Value::Integer(minimum.saturating_sub(request.amount));
+            Condition::new(VALUE, Comparison::AtLeast, Parameter::new(name, needed))
+        }
+        Limit::From(state) => Condition::new(VALUE, Comparison::Equal, Value::Text(state.clone())),
+        Limit::Rows(_) => unreachable!("rows are only inserted"),
+    }
 }
 
 fn new_value(spec: &CellSpec, request: &ResourceRequest) -> Expression {
     let value = Parameter::new("value", spec.typed(&request.value));
-    if request.access != Access::Atomic {
+    if !request.access.is_atomic() {
         return value.into();
     }
     let amount = Parameter::new("amount", Value::Integer(request.amount.saturating_abs()));
     match spec.kind {
         ResourceKind::Register => Expression::AppendWord(VALUE, Box::new(value.into())),
         ResourceKind::Stock => Expression::Minus(VALUE, Box::new(Value::Integer(1).into())),
+        ResourceKind::Status => value.into(),
+        ResourceKind::Rows => unreachable!("rows are only inserted"),
         ResourceKind::Job => Expression::increment(VALUE),
         ResourceKind::Ledger if request.amount < 0 => Expression::Minus(VALUE, Box::new(amount.into())),
         ResourceKind::Ledger => Expression::Plus(VALUE, Box::new(amount.into())),
@@ -99,6 +133,11 @@ fn new_value(spec: &CellSpec, request: &ResourceRequest) -> Expression {
 
 fn row(spec: &CellSpec) -> Row {
     Row { table: spec.table.clone(), id: Parameter::new("id", Value::Text(spec.name.clone())).into() }
+}
+
+fn rows(spec: &CellSpec) -> Rows {
+    let parent = Parameter::new("parent", Value::Text(spec.name.clone())).into();
+    Rows { table: spec.table.clone(), parent, is_unique: spec.has_unique_index }
 }
 
 fn key_table(spec: &CellSpec) -> Arc<str> {

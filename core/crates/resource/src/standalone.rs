@@ -6,7 +6,7 @@ use std::sync::Arc;
 use locklab_guards::{Decision, Stored, Value};
 use locklab_history::{Access, CellId, EffectId};
 
-use crate::{Answer, CellSpec, KeyUse, Reading, ResourceRequest, initial_value, is_sold_out, next_value};
+use crate::{Answer, CellSpec, KeyUse, Reading, ResourceRequest, next_value};
 
 /// The state of the separate store and of the third party.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -44,7 +44,10 @@ impl Standalone {
                 if is_new { Answer::Accepted(Reading::default()) } else { Answer::Repeated(Reading::default()) }
             }
             Access::Read => cell.read(spec, request),
-            Access::Write | Access::Atomic | Access::Replace => cell.update(spec, request),
+            Access::Write | Access::Atomic | Access::Increment | Access::Replace => cell.update(spec, request),
+            Access::Claim if cell.keys.insert(request.key.clone()) => Answer::Accepted(Reading::default()),
+            Access::Claim => Answer::Refused,
+            Access::Insert | Access::CheckedInsert => unreachable!("only a database has rows"),
             Access::Begin | Access::Commit | Access::Rollback => unreachable!("only a database has transactions"),
         }
     }
@@ -52,7 +55,7 @@ impl Standalone {
 
 impl Cell {
     fn new(spec: &CellSpec) -> Cell {
-        Cell { value: initial_value(spec.kind, spec.initial), stamp: spec.initial_state().stamp, keys: BTreeSet::new() }
+        Cell { value: spec.initial.clone(), stamp: spec.initial_state().stamp, keys: BTreeSet::new() }
     }
 
     fn read(&mut self, spec: &CellSpec, request: &ResourceRequest) -> Answer {
@@ -65,7 +68,7 @@ impl Cell {
         Answer::Accepted(Reading { is_recorded: self.keys.contains(&request.key), ..self.reading(spec, request) })
     }
 
-    /// Checks the key, the guard and the stock, in that order. An update that fails one of them changes nothing.
+    /// Checks the key, the guard and the limit, in that order. An update that fails one of them changes nothing.
     fn update(&mut self, spec: &CellSpec, request: &ResourceRequest) -> Answer {
         if self.keys.contains(&request.key) {
             match spec.keys {
@@ -79,8 +82,8 @@ impl Cell {
             Err(rejection) => return rejection,
         };
         self.value = match request.access {
-            Access::Atomic if is_sold_out(spec.kind, &self.value) => return Answer::Refused,
-            Access::Atomic => next_value(spec.kind, &self.value, &request.value, request.amount),
+            _ if spec.refuses(request, &self.value) => return Answer::Refused,
+            Access::Atomic | Access::Increment => next_value(spec.kind, &self.value, &request.value, request.amount),
             _ => request.value.clone(),
         };
         self.stamp = stamp;

@@ -6,6 +6,9 @@ use locklab_guards::sql::{Assignment, Condition, Expression, literal};
 use locklab_guards::{Parameter, Rendering, Value};
 use locklab_history::wire::Command;
 
+/// The column that says to which parent one of some [`Rows`] belongs.
+pub(crate) const PARENT: &str = "parent";
+
 /// A statement that an application sends.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Statement {
@@ -53,6 +56,30 @@ pub enum Statement {
     },
     /// `DELETE`
     Delete(Row),
+    /// `CREATE TABLE` for rows like these.
+    CreateRows(Rows),
+    /// `SELECT count(*)`
+    CountRows(Rows),
+    /// `SELECT ... FOR UPDATE`, which locks only the rows that exist.
+    LockRows(Rows),
+    /// `INSERT` of one more row. It adds none if a unique index refuses it.
+    InsertRow {
+        /// The rows.
+        rows: Rows,
+        /// If set, it also adds none if it sees this many.
+        limit: Option<i64>,
+    },
+}
+
+/// The rows of one parent, such as the bookings of a room.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Rows {
+    /// The table.
+    pub table: Arc<str>,
+    /// The value of their column `parent`.
+    pub parent: Expression,
+    /// Whether that column has a unique index, as the primary key.
+    pub is_unique: bool,
 }
 
 /// A row, by its primary key.
@@ -113,6 +140,15 @@ impl Statement {
                 }
                 sql
             }
+            Statement::CreateRows(Rows { table, is_unique: true, .. }) => {
+                format!("CREATE TABLE {table} ({PARENT} text PRIMARY KEY)")
+            }
+            Statement::CreateRows(Rows { table, .. }) => {
+                format!("CREATE TABLE {table} (id bigserial PRIMARY KEY, {PARENT} text)")
+            }
+            Statement::CountRows(rows) => rows.select("count(*)", rendering),
+            Statement::LockRows(rows) => rows.select(PARENT, rendering) + " FOR UPDATE",
+            Statement::InsertRow { rows, limit } => rows.insert(*limit, rendering),
             Statement::Delete(Row { table, id }) => format!("DELETE FROM {table} WHERE id = {}", id.render(rendering)),
         }
     }
@@ -121,7 +157,15 @@ impl Statement {
     pub fn parameters(&self) -> Vec<&Parameter> {
         let mut expressions = Vec::new();
         match self {
-            Statement::Begin | Statement::Commit | Statement::Rollback | Statement::CreateTable { .. } => {}
+            Statement::Begin
+            | Statement::Commit
+            | Statement::Rollback
+            | Statement::CreateTable { .. }
+            | Statement::CreateRows(_) => {}
+            Statement::CountRows(rows) | Statement::LockRows(rows) | Statement::InsertRow { rows, limit: None } => {
+                expressions.push(&rows.parent)
+            }
+            Statement::InsertRow { rows, limit: Some(_) } => expressions.extend([&rows.parent; 2]),
             Statement::Select { row, .. }
             | Statement::Insert { row, .. }
             | Statement::InsertIfAbsent(row)
@@ -137,7 +181,23 @@ impl Statement {
 
     /// Returns whether this is a *plain read*: a SELECT that locks nothing, and so can see a transaction's snapshot.
     pub fn is_plain_read(&self) -> bool {
-        matches!(self, Statement::Select { for_update: false, .. })
+        matches!(self, Statement::Select { for_update: false, .. } | Statement::CountRows(_))
+    }
+}
+
+impl Rows {
+    fn select(&self, output: &str, rendering: Rendering) -> String {
+        format!("SELECT {output} FROM {} WHERE {PARENT} = {}", self.table, self.parent.render(rendering))
+    }
+
+    fn insert(&self, limit: Option<i64>, rendering: Rendering) -> String {
+        let parent = self.parent.render(rendering);
+        let source = match limit {
+            Some(limit) => format!("SELECT {parent} WHERE ({}) < {limit}", self.select("count(*)", rendering)),
+            None => format!("VALUES ({parent})"),
+        };
+        let conflict = if self.is_unique { " ON CONFLICT DO NOTHING" } else { "" };
+        format!("INSERT INTO {} ({PARENT}) {source}{conflict}", self.table)
     }
 }
 

@@ -1,32 +1,25 @@
-//! The values of each resource kind. A register is a list of the clients that wrote to it, such as `A B A`. A stock, a
-//! ledger and a job are numbers.
+//! The values of each resource kind. A register is a list of the clients that wrote to it, such as `A B A`. A status is
+//! the name of a state. The other kinds are numbers.
 
 use std::borrow::Cow;
 use std::sync::Arc;
 
 use locklab_history::ResourceKind;
 
-/// Returns a cell's value before the first write.
-pub fn initial_value(kind: ResourceKind, initial: i64) -> Arc<str> {
-    match kind {
-        ResourceKind::Register => Arc::from(""),
-        ResourceKind::Stock | ResourceKind::Ledger | ResourceKind::Job => Arc::from(initial.to_string()),
-    }
-}
-
 /// The length in bytes above which a register drops its oldest names. This keeps history size linear in run length.
 const MAX_REGISTER_BYTES: usize = 500;
 
-/// Returns the value after one write. A register appends the client name, stock decreases by one, a ledger adds
-/// `amount`, and a job's run count increases by one.
-pub fn next_value(kind: ResourceKind, value: &str, client: &str, amount: i64) -> Arc<str> {
+/// Returns the value after one update. `word` is the name that a register appends, or the new state of a status. A
+/// stock decreases by one, a ledger adds `amount`, and a count of runs or rows increases by one.
+pub fn next_value(kind: ResourceKind, value: &str, word: &str, amount: i64) -> Arc<str> {
     let number = || value.parse::<i64>().unwrap_or(0);
     match kind {
-        ResourceKind::Register if value.is_empty() => Arc::from(client),
-        ResourceKind::Register => Arc::from(format!("{} {client}", truncate_register(value))),
+        ResourceKind::Register if value.is_empty() => Arc::from(word),
+        ResourceKind::Register => Arc::from(format!("{} {word}", truncate_register(value))),
         ResourceKind::Stock => Arc::from(number().saturating_sub(1).to_string()),
         ResourceKind::Ledger => Arc::from(number().saturating_add(amount).to_string()),
-        ResourceKind::Job => Arc::from(number().saturating_add(1).to_string()),
+        ResourceKind::Status => Arc::from(word),
+        ResourceKind::Job | ResourceKind::Rows => Arc::from(number().saturating_add(1).to_string()),
     }
 }
 
@@ -37,11 +30,6 @@ fn truncate_register(value: &str) -> Cow<'_, str> {
         Some(suffix) if value.len() > MAX_REGISTER_BYTES => format!("…{suffix}").into(),
         _ => value.into(),
     }
-}
-
-/// Returns whether `value` is a stock level of zero or less.
-pub fn is_sold_out(kind: ResourceKind, value: &str) -> bool {
-    kind == ResourceKind::Stock && value.parse::<i64>().is_ok_and(|remaining| remaining <= 0)
 }
 
 #[cfg(test)]

@@ -6,9 +6,9 @@ use std::sync::Arc;
 
 use litemap::LiteMap;
 use locklab_history::wire::{ClientId, Reply, RequestId};
-use locklab_history::{Access, CellId, Effect, Machine, Outcome, StoredValue, VersionedValue};
+use locklab_history::{Access, CellId, Effect, Machine, Outcome, ResourceKind, StoredValue, VersionedValue};
 
-use crate::{Answer, CellSpec, ResourceRequest, ResourceResponse, ResourceStore, initial_value};
+use crate::{Answer, CellSpec, ResourceRequest, ResourceResponse, ResourceStore, next_value};
 
 /// The committed value of every cell on one server, by cell id.
 pub type CellValues = Arc<[StoredValue]>;
@@ -43,7 +43,7 @@ struct Transaction {
 impl Versions {
     /// Creates the state in which each of `servers` has the initial values.
     pub fn new(specs: &[CellSpec], servers: impl Iterator<Item = Machine>, has_repeatable_reads: bool) -> Versions {
-        let initial = |spec: &CellSpec| StoredValue { version: 0, value: initial_value(spec.kind, spec.initial) };
+        let initial = |spec: &CellSpec| StoredValue { version: 0, value: spec.initial.clone() };
         let values: CellValues = specs.iter().map(initial).collect();
         Versions {
             servers: servers.map(|server| (server, values.clone())).collect(),
@@ -113,7 +113,9 @@ impl Versions {
         let outcome = match answer {
             Answer::Accepted(reading) if request.access.is_update() => {
                 let base = request.base.as_ref().map_or(found, |base| base.version);
-                let result = VersionedValue { base, version: self.next_version(request.cell), value: reading.value };
+                let mut result =
+                    VersionedValue { base, version: self.next_version(request.cell), value: reading.value };
+                self.add_to_committed(server, request.cell, request.access, &mut result);
                 match self.transactions.get_mut(&client) {
                     Some(transaction) if spec.store == ResourceStore::Database => {
                         transaction.updates.push(request.effect(client, request_id, Outcome::Accepted(result.clone())));
@@ -146,8 +148,12 @@ impl Versions {
         match reply {
             Reply::Status(tag) if tag == "BEGIN" => drop(self.transactions.try_insert(client, Transaction::default())),
             Reply::Status(tag) if tag == "COMMIT" => {
-                for update in self.transactions.remove(&client).unwrap_or_default().updates {
-                    self.commit(server, update.cell, update.outcome.result().expect("the update has succeeded"));
+                for mut update in self.transactions.remove(&client).unwrap_or_default().updates {
+                    let Outcome::Accepted(result) = &mut update.outcome else {
+                        unreachable!("the update has succeeded")
+                    };
+                    self.add_to_committed(server, update.cell, update.access, result);
+                    self.commit(server, update.cell, result);
                     self.effects.push(update);
                 }
             }
@@ -187,6 +193,18 @@ impl Versions {
             }
         }
         values[usize::from(request.cell.0)].version
+    }
+
+    /// Completes the result of an insert or a claim. It locks no row that others need, so it adds to whatever is
+    /// committed when it is: two open transactions that each insert "the first row" end with two.
+    fn add_to_committed(&self, server: Machine, cell: CellId, access: Access, result: &mut VersionedValue) {
+        let committed = &self.servers[&server][usize::from(cell.0)];
+        result.value = match access {
+            Access::Insert | Access::CheckedInsert => next_value(ResourceKind::Rows, &committed.value, "", 1),
+            Access::Claim => committed.value.clone(),
+            _ => return,
+        };
+        result.base = committed.version;
     }
 
     fn next_version(&mut self, cell: CellId) -> u32 {

@@ -51,7 +51,7 @@ pub use rules::limits::MAX_CLIENTS;
 pub use set::set;
 pub use set_error::SetError;
 pub use settings::{
-    ClientSettings, ConnectionSettings, DatabaseSettings, LinkSettings, LockSettings, Memory, NetworkSettings,
+    Bound, ClientSettings, ConnectionSettings, DatabaseSettings, LinkSettings, LockSettings, Memory, NetworkSettings,
     Persistence, ResourceSettings, ServerSettings, ThirdPartySettings, Topology,
 };
 pub use starter::Starter;

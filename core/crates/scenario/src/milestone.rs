@@ -121,7 +121,10 @@ impl Milestone {
     pub fn before(step: ClientStep) -> Option<Milestone> {
         match step {
             ClientStep::Read { .. } => Some(Milestone::BeforeRead),
-            ClientStep::Write { .. } | ClientStep::Atomic { .. } => Some(Milestone::BeforeWrite),
+            ClientStep::Write { .. }
+            | ClientStep::Atomic { .. }
+            | ClientStep::Insert { .. }
+            | ClientStep::Claim { .. } => Some(Milestone::BeforeWrite),
             ClientStep::Call => Some(Milestone::BeforeCall),
             ClientStep::Begin => Some(Milestone::BeforeBegin),
             ClientStep::Commit => Some(Milestone::BeforeCommit),
@@ -135,7 +138,13 @@ impl Milestone {
     /// Returns the milestone that a client reaches when it sends a request, if there is one.
     pub fn on_sending(access: Access) -> Option<Milestone> {
         match access {
-            Access::Write | Access::Atomic | Access::Replace => Some(Milestone::WriteSent),
+            Access::Write
+            | Access::Atomic
+            | Access::Increment
+            | Access::Insert
+            | Access::CheckedInsert
+            | Access::Claim
+            | Access::Replace => Some(Milestone::WriteSent),
             Access::Call => Some(Milestone::CallSent),
             Access::Commit => Some(Milestone::CommitSent),
             Access::Read | Access::Begin | Access::Rollback => None,
@@ -146,7 +155,13 @@ impl Milestone {
     pub fn after(access: Access) -> Milestone {
         match access {
             Access::Read => Milestone::Read,
-            Access::Write | Access::Atomic | Access::Replace => Milestone::Wrote,
+            Access::Write
+            | Access::Atomic
+            | Access::Increment
+            | Access::Insert
+            | Access::CheckedInsert
+            | Access::Claim
+            | Access::Replace => Milestone::Wrote,
             Access::Call => Milestone::Called,
             Access::Begin => Milestone::Began,
             Access::Commit => Milestone::Committed,

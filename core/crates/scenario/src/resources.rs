@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use locklab_history::{CellId, ClientStep, Machine};
+use locklab_history::{CellId, ClientStep, Machine, ResourceKind};
 use locklab_locks::LockSpec;
 
-use super::{FaultKind, ResourceSettings, ResourceStore, Scenario, Topology};
+use super::{ClientSettings, FaultKind, ResourceSettings, ResourceStore, Scenario, Topology};
 
 impl Scenario {
     /// Iterates over the name and the resource of each cell, in the order of their ids.
@@ -16,6 +16,12 @@ impl Scenario {
     /// Returns the name and the resource of a cell, or `None` if there is no such cell.
     pub fn cell(&self, cell: CellId) -> Option<(&Arc<str>, &ResourceSettings)> {
         self.cells().nth(cell.0.into())
+    }
+
+    /// Returns the job that a client runs, if any. A client whose steps use no cell runs its own, if that is a job.
+    pub fn job_of(&self, client: &ClientSettings) -> Option<CellId> {
+        let own = client.cells().next().is_none().then_some(client.cell);
+        client.cells().chain(own).find(|cell| self.cell(*cell).is_some_and(|(_, it)| it.kind == ResourceKind::Job))
     }
 
     /// Returns whether any resource is in this kind of store.

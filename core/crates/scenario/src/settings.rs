@@ -10,6 +10,7 @@ use locklab_application::{Reaction, Redelivery};
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::{LockId, NodeId, slot_shard};
 use locklab_history::{CellId, ClientStep, DuplicateCost, Guard, Machine, Mode, ResourceKind};
+use locklab_i18n::Text;
 use locklab_locks::{ConnectionPolicy, Defaults, LockParameter, LockSpec, ServerRequirement, TokenFormat};
 use locklab_resource::ResourceStore;
 use locklab_servers::database::Engine;
@@ -281,6 +282,16 @@ pub struct ResourceSettings {
     pub guard: Option<Guard>,
     /// The initial stock or balance.
     pub initial: i64,
+    /// The `minimum` of a ledger or the `limit` of rows, or `None` if the file does not say.
+    pub bound: Option<Bound>,
+    /// What a limit on rows counts, such as "places".
+    pub unit: Option<Text>,
+    /// Whether a unique index refuses a second row.
+    pub unique_index: bool,
+    /// The states of a status, beginning with the initial one.
+    pub states: Vec<Arc<str>>,
+    /// Whether a run of a job also does the work of the runs that were skipped before it.
+    pub catches_up: bool,
     /// The cell names. Never empty.
     pub cells: Vec<Arc<str>>,
     /// The server that stores the resource.
@@ -305,11 +316,28 @@ impl ResourceSettings {
         self.possible_guards.as_ref().is_none_or(|possible| kind.is_in(possible))
     }
 
+    /// Returns the minimum of a ledger or the limit of rows, if there is one.
+    pub fn bound_value(&self) -> Option<i64> {
+        match self.bound? {
+            Bound::At(number) => Some(number),
+            Bound::Unbounded => None,
+        }
+    }
+
     /// Returns the guard in a run with `lock`.
     pub fn guard_for(&self, lock: &LockSpec) -> Guard {
-        let can_fence = self.can_have(EditKind::Guard(Guard::Fencing));
+        let can_fence = self.kind != ResourceKind::Rows && self.can_have(EditKind::Guard(Guard::Fencing));
         self.guard.unwrap_or(if lock.guarantees.fencing && can_fence { Guard::Fencing } else { Guard::None })
     }
+}
+
+/// The value of `minimum` or `limit`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Bound {
+    /// `"none"`
+    Unbounded,
+    /// This number, inclusive.
+    At(i64),
 }
 
 /// The outside service that `call` steps reach.
@@ -344,6 +372,9 @@ pub struct ClientSettings {
     pub cell: CellId,
     /// The amount that each write adds to a ledger.
     pub amount: i64,
+    /// The name of its operation. The nth runs of all clients with one name are requests for the same operation.
+    /// [`ClientSettings::OWN_OPERATION`] stands for the name of the client.
+    pub operation: Option<Arc<str>>,
     /// Whether the client skips its remaining steps if a read shows that this run of the job has been recorded.
     pub skip_if_done: bool,
     /// The reaction to a failed acquisition. Defaults to [`Reaction::Stop`].
@@ -361,6 +392,14 @@ pub struct ClientSettings {
 }
 
 impl ClientSettings {
+    /// The `operation` that gives each client of a table its own.
+    pub const OWN_OPERATION: &str = "{client}";
+
+    /// Returns the name of its operation, if the scenario gives it one.
+    pub fn operation_name(&self) -> Option<&Arc<str>> {
+        self.operation.as_ref().map(|name| if **name == *ClientSettings::OWN_OPERATION { &self.name } else { name })
+    }
+
     /// Iterates over the cell of each step that reads or updates one.
     pub fn cells(&self) -> impl Iterator<Item = CellId> {
         self.steps.iter().filter_map(|step| step.cell(self.cell))

@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use locklab_application::{Requests, Worker};
+use locklab_application::Worker;
 use locklab_history::time::{EPOCH, LocalClock, Span, Time, add_span};
 use locklab_history::wire::{ClientId, Command, NodeId};
 use locklab_history::{
-    CellId, ClientInfo, ClientStep, Environment, Header, Machine, NodeInfo, NodeRole, ResourceInfo, VERSION,
+    CellId, ClientInfo, ClientStep, Environment, Header, Machine, NodeInfo, NodeRole, OperationId, VERSION,
 };
 use locklab_i18n::{Text, tr};
 use locklab_locks::{
@@ -15,14 +15,14 @@ use locklab_locks::{
     TokenFormat,
 };
 use locklab_scenario::{
-    ClientSettings, Fault, FaultKind, FaultTime, LinkSettings, Memory, NetworkSettings, Replication, ResourceSettings,
-    Scenario, Topology, Trigger,
+    ClientSettings, Fault, FaultKind, FaultTime, LinkSettings, Memory, NetworkSettings, Replication, Scenario,
+    Topology, Trigger,
 };
-use locklab_servers::database::Engine;
 use locklab_servers::{database, redis};
 
 use super::DataPlan;
 use super::shards::assign_shard;
+use crate::data;
 
 /// The owner tokens reserved for each *incarnation* (start or restart) of a client. The second starts at 1001.
 const TOKENS_PER_INCARNATION: u32 = 1_000;
@@ -473,7 +473,7 @@ fn header(
             .map(|(index, name)| NodeInfo { name: name.to_string(), role: role(index) })
             .collect(),
         locks: params.iter().map(|params| spec.lock_info(params)).collect(),
-        resources: scenario.resources.iter().map(|resource| resource_info(scenario, resource, spec)).collect(),
+        resources: scenario.resources.iter().map(|resource| data::resource_info(scenario, resource, spec)).collect(),
         environment: Environment::Simulator,
         scripts: Vec::new(),
         timing_margin: Span::ZERO,
@@ -481,24 +481,13 @@ fn header(
     }
 }
 
-fn resource_info(scenario: &Scenario, resource: &ResourceSettings, spec: &LockSpec) -> ResourceInfo {
-    let cells = resource.cells.iter().map(ToString::to_string).collect();
-    let locks_unchanged_rows = resource.engine == Engine::Mysql && scenario.has_step(ClientStep::Begin);
-    ResourceInfo {
-        kind: resource.kind,
-        guard: resource.guard_for(spec),
-        initial: resource.initial,
-        cells,
-        locks_unchanged_rows,
-        duplicate: resource.duplicate,
-    }
-}
-
 fn client_info(client: &ClientPlan) -> ClientInfo {
+    let series = &client.worker.requests.series;
     ClientInfo {
         name: client.worker.name.to_string(),
         cell: (client.cell != CellId(0)).then_some(client.cell),
         effects: client.worker.requests.effects(),
+        operation: matches!(series.first, OperationId::Named { .. }).then(|| series.name.to_string()),
     }
 }
 
@@ -529,7 +518,7 @@ fn client_plan(scenario: &Scenario, spec: &LockSpec, id: usize, params: &[Params
         process: client.process.clone(),
         start_delay,
         shares_token: client.shares_token,
-        requests: Requests::new(ClientId(id as u16), &client.steps, client.cell, client.amount, data.cells.clone()),
+        requests: data.requests(scenario, ClientId(id as u16)),
         transaction_holds_lock: matches!(data.database, Some(Machine::Node(_))) && spec.is_transaction_scoped(),
         redelivery: client.redelivery,
         skip_if_done: client.skip_if_done,

@@ -173,6 +173,7 @@ pub(super) fn is_milestone(event: &ClientEvent) -> bool {
         ClientEvent::Left { .. }
         | ClientEvent::ResourceTimeout { .. }
         | ClientEvent::AlreadyDone { .. }
+        | ClientEvent::Refused { .. }
         | ClientEvent::Requeued { .. } => false,
     }
 }

@@ -6,7 +6,7 @@ use locklab_checker::{Manner, Property, Report, Violation, effect_name};
 use locklab_explain::names;
 use locklab_history::time::{Rounded, Short, Time};
 use locklab_history::wire::ClientId;
-use locklab_history::{Access, Header, OperationId};
+use locklab_history::{Access, Header};
 use locklab_i18n::{Text, tr};
 
 use super::scene::cell_owner;
@@ -191,6 +191,9 @@ fn describe(violation: &Violation, report: &Report, header: &Header, clients: &[
             tr!("{first}'s token is not higher than {second}'s", first, second)
         }
         Property::NoOversell => tr!("{first}'s sale exceeds the stock", first),
+        Property::NoOverdraft => tr!("{first}'s withdrawal exceeds the funds", first),
+        Property::RowLimit => tr!("{first}'s row exceeds the limit", first),
+        Property::OneWinner => tr!("{first} changes the status after another has won", first),
         Property::NoMissedRun => match report.metrics.missed_runs {
             1 => tr!("the run at {at} never takes effect", at = violation.from),
             n => tr!(
@@ -202,7 +205,7 @@ fn describe(violation: &Violation, report: &Report, header: &Header, clients: &[
         },
         Property::ExactlyOnce => match violation.effect.map(|id| (id.operation, id.step.cell)) {
             Some((_, None)) => tr!("the third party accepts {effect} again", effect = effect()),
-            Some((OperationId::Job { cell: job, .. }, Some(cell))) if job == cell && first != second => {
+            Some((operation, cell)) if operation.job() == cell && first != second => {
                 tr!("{first} runs the job again", first)
             }
             _ => tr!("{effect} is applied again", effect = effect()),

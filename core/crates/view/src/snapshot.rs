@@ -10,7 +10,7 @@ use locklab_history::time::{Span, Time};
 use locklab_history::wire::{ClientId, LockId, NodeId, Record, Records};
 use locklab_history::{
     Access, ActiveFault, ActiveFaults, ActiveLeases, ClientEvent, ClientStep, CodeLocation, Effect, Event, EventKind,
-    FaultEvent, History, LockEvent, Machine, NodeRole, Outcome, ResourceInfo, ResourceKind, StoredValue, Token,
+    FaultEvent, History, LockEvent, Machine, NodeRole, Outcome, ResourceInfo, StoredValue, Token,
 };
 
 use crate::scene::calls_third_party;
@@ -106,8 +106,7 @@ pub struct CellSnapshot {
 
 impl CellSnapshot {
     fn initial(resource: &ResourceInfo) -> CellSnapshot {
-        let value = if resource.kind == ResourceKind::Register { String::new() } else { resource.initial.to_string() };
-        let stored = Some(StoredValue { version: 0, value: value.into() });
+        let stored = Some(StoredValue { version: 0, value: resource.initial_value() });
         CellSnapshot { stored, uncommitted: None, by: None, highest_token: None }
     }
 
@@ -299,6 +298,7 @@ impl Snapshot {
             | ClientEvent::ResourceReply { .. }
             | ClientEvent::Requeued { .. }
             | ClientEvent::AlreadyDone { .. }
+            | ClientEvent::Refused { .. }
             | ClientEvent::ResourceTimeout { .. } => {}
         }
     }

@@ -7,8 +7,8 @@ use locklab_history::time::{Span, Time};
 use locklab_history::wire::{ClientId, Command, LockId, NodeId, Reply, RequestId};
 use locklab_history::{
     Access, CellId, ClientEvent, ClientInfo, ClientStep, Effect, EndReason, Event, EventKind, FaultEvent, GrantEnd,
-    GrantEvent, GrantId, Guarantees, Guard, Header, History, KeyChange, LeaveReason, LockEvent, LockFailure, LockInfo,
-    LossReason, Machine, Mode, NodeInfo, NodeRole, Outcome, Phase, ResourceInfo, ResourceKind, VERSION, VersionedValue,
+    GrantEvent, GrantId, Guarantees, Header, History, KeyChange, LeaveReason, LockEvent, LockFailure, LockInfo,
+    LossReason, Machine, Mode, NodeInfo, NodeRole, Outcome, Phase, ResourceInfo, VERSION, VersionedValue,
 };
 use locklab_i18n::Text;
 
@@ -38,10 +38,10 @@ impl HistoryBuilder {
             has_watchdog: false,
             guarantees: Guarantees { exclusion: true, ..Guarantees::default() },
             liveness_timeout: Span::from_secs(30),
-            clients: clients.iter().map(|name| ClientInfo { name: (*name).into(), cell: None, effects: Vec::new() }).collect(),
+            clients: clients.iter().map(|name| ClientInfo { name: (*name).into(), ..ClientInfo::default() }).collect(),
             nodes: nodes.iter().map(|(name, role)| NodeInfo { name: (*name).into(), role: *role }).collect(),
             locks: vec![LockInfo::new("lock")],
-            resources: vec![ResourceInfo { kind: ResourceKind::Register, guard: Guard::None, locks_unchanged_rows: false, duplicate: Default::default(), initial: 0, cells: vec!["register".into()] }],
+            resources: vec![ResourceInfo { cells: vec!["register".into()], ..ResourceInfo::default() }],
             environment: "sim".into(),
             scripts: Vec::new(),
             timing_margin: Span::ZERO,

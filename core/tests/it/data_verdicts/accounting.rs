@@ -18,7 +18,7 @@ const TRANSFER: &str = "
     lock = { kind = 'none', timeout = '5s' }
     third_party.idempotency_key = true
     resource = [
-      { name = 'alice', kind = 'ledger', initial = 100, stored_in = 'mysql', idempotency_key = true },
+      { name = 'alice', kind = 'ledger', minimum = 'none', initial = 100, stored_in = 'mysql', idempotency_key = true },
       { name = 'bob', kind = 'ledger', stored_in = 'mysql', fence_reads = false },
     ]
     client = [{ name = 'A', steps = ['atomic alice amount=-30', 'atomic bob amount=30'] }]";

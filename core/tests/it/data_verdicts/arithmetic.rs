@@ -179,7 +179,7 @@ fn scenario_text(system: System) -> impl Strategy<Value = String> {
         let faults = faults.chain(failure.map(|(failure, at)| format!("{failure}, at = '{at}ms'")));
         text += &format!("fault = [{}]\n", faults.map(|fault| format!("{{ {fault} }}")).collect::<Vec<_>>().join(", "));
         for ((name, store), (guard, has_key)) in ["x", "y"].into_iter().zip(stores).zip(resources) {
-            text += &format!("[[resource]]\nname = '{name}'\nkind = 'ledger'\ninitial = 1000000\n");
+            text += &format!("[[resource]]\nname = '{name}'\nkind = 'ledger'\ninitial = 1000000\nminimum = 'none'\n");
             text += &format!("stored_in = '{store}'\nguard = '{guard}'\nidempotency_key = {has_key}\n");
         }
         for (id, client) in (0..).zip(clients) {

@@ -12,7 +12,7 @@ const DEPOSITS: &str = "
 
 const LEDGER: &str = "resource={ kind = 'ledger' }";
 const TWO_ACCOUNTS: &str = "resource=[
-    { name = 'alice', kind = 'ledger', stored_in = 'mysql' },
+    { name = 'alice', kind = 'ledger', minimum = 'none', stored_in = 'mysql' },
     { name = 'bob', kind = 'ledger', stored_in = 'mysql' }]";
 const LAST_ITEM: &str = "resource={ kind = 'stock', initial = 1, guard = 'version' }";
 const PAUSE: &str = "fault=[{ pause = 'A', at = '200ms', for = '8s' }]";

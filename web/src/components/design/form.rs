@@ -125,6 +125,8 @@ fn step_label(step: ClientStep, name: String) -> Text {
         ClientStep::Read { .. } => tr!("Read the data"),
         ClientStep::Write { .. } => tr!("Write the result"),
         ClientStep::Atomic { .. } => tr!("Update atomically"),
+        ClientStep::Insert { .. } => tr!("Insert a row"),
+        ClientStep::Claim { .. } => tr!("Claim the job"),
         ClientStep::Call => tr!("Call the provider"),
         ClientStep::Begin => tr!("Begin the transaction"),
         ClientStep::Commit => tr!("Commit"),

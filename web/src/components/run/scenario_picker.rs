@@ -67,6 +67,8 @@ fn entry(built_in: &'static library::BuiltIn) -> Entry {
             ResourceKind::Stock => tr!("keywords" => "stock inventory flash sale oversell"),
             ResourceKind::Ledger => tr!("keywords" => "balance account wallet"),
             ResourceKind::Job => tr!("keywords" => "cron scheduled job"),
+            ResourceKind::Rows => tr!("keywords" => "booking sign-up insert unique index"),
+            ResourceKind::Status => tr!("keywords" => "order status pay cancel state machine"),
             ResourceKind::Register => Text::default(),
         });
     }

@@ -13,6 +13,8 @@ pub struct Accounting {
     pub cells: Vec<CellAccount>,
     /// The operations that were started, ordered by id.
     pub operations: Vec<OperationAccount>,
+    /// The skipped runs of a job that catches up, after which no run took effect.
+    pub deferred_runs: u32,
 }
 
 /// The sum for one cell.
@@ -28,6 +30,8 @@ pub struct CellAccount {
     pub updates: u32,
     /// The initial value plus each of those updates, once. `None` if the value is not a sum, as after a replacement.
     pub expected: Option<i64>,
+    /// The balance, or the number of rows or transitions, that was furthest beyond the limit, if any was.
+    pub beyond_limit: Option<i64>,
 }
 
 /// The result of one operation, over all its clients and deliveries.
@@ -43,6 +47,13 @@ pub struct OperationAccount {
     pub completion: Completion,
     /// The effects that it asked for or was meant to have, in the order of its steps.
     pub effects: Vec<EffectAccount>,
+}
+
+impl OperationAccount {
+    /// Returns whether its claim is stored.
+    pub fn is_claimed(&self) -> bool {
+        self.effects.iter().any(|effect| effect.step.is_claim && effect.has_happened())
+    }
 }
 
 /// How many of an operation's effects are acknowledged or present.

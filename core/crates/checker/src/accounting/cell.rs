@@ -1,4 +1,4 @@
-//! The rules for one cell: `no-lost-update` and `no-oversell`.
+//! The rules for one cell: `no-lost-update`, and its [`limit`].
 //!
 //! An update *counts* if it is acknowledged or present: someone was promised it, or the store has it. Take a stock of
 //! 1, where A and B both read 1 and both write 0. Only B's sale is present, and the store never goes below zero. But
@@ -11,6 +11,7 @@ use locklab_history::{Access, CellId, EffectId, PlannedEffect, ResourceKind};
 use super::accounts::CellAccount;
 use super::findings::{Findings, Presence};
 use super::journal::{EffectEntry, Journal};
+use super::limit;
 use super::lineage::{Absence, Lineage, Root};
 use super::versions::Moment;
 use crate::{Property, Violation};
@@ -28,11 +29,11 @@ enum Fate {
     ChangedOutside,
     /// It was acknowledged, and this event dropped it.
     Lost(Moment),
-    /// It was dropped, but nobody had been told that it succeeded.
-    DroppedUnacknowledged,
+    /// It was dropped, but nobody had been told that it succeeded. Or it is a claim, which is no result.
+    DroppedHarmlessly,
 }
 
-/// An update that counts. Ordered by when it was first applied.
+/// An update that counts. Ordered by when it was applied.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct Counted {
     applied: Moment,
@@ -46,7 +47,7 @@ pub(super) fn settle(journal: &Journal, id: CellId, present: &mut Presence, find
     let cell = Cell { journal, id, kind: resource.kind, initial: resource.initial, lineage: Lineage::new(history) };
     let mut counted = cell.settle_updates(present, findings);
     cell.check_initial_value(findings);
-    cell.check_stock(&mut counted, findings);
+    let beyond_limit = cell.check_limit(&mut counted, findings);
     if !history.is_readable || cell.has_changed_unobserved() {
         findings.undecided.push(Property::NoLostUpdate);
     }
@@ -56,6 +57,7 @@ pub(super) fn settle(journal: &Journal, id: CellId, present: &mut Presence, find
         outside_value: cell.outside_value().cloned(),
         updates: counted.len() as u32,
         expected: cell.expected_sum(&counted),
+        beyond_limit,
     }
 }
 
@@ -83,9 +85,13 @@ impl Cell<'_> {
                     present.insert(id, vec![applied]);
                 }
                 Fate::Lost(moment) => findings.report(Property::NoLostUpdate, id, moment, applied.client),
-                Fate::DroppedUnacknowledged => continue,
+                Fate::DroppedHarmlessly => continue,
             }
-            counted.push(Counted { applied, id });
+            // If the store has dropped an update and a retry has made it again, it is the retry that took the money.
+            let applied = present.get(&id).map_or(applied, |moments| moments[0]);
+            if !id.step.is_claim {
+                counted.push(Counted { applied, id });
+            }
         }
         counted
     }
@@ -102,8 +108,8 @@ impl Cell<'_> {
         match *absence {
             Absence::Replaced => Fate::Replaced,
             Absence::Dropped(moment) if self.was_set_outside_at(moment) => Fate::ChangedOutside,
-            Absence::Dropped(moment) if effect.is_acknowledged => Fate::Lost(moment),
-            Absence::Dropped(_) => Fate::DroppedUnacknowledged,
+            Absence::Dropped(moment) if effect.is_acknowledged && !id.step.is_claim => Fate::Lost(moment),
+            Absence::Dropped(_) => Fate::DroppedHarmlessly,
         }
     }
 
@@ -118,19 +124,25 @@ impl Cell<'_> {
         }
     }
 
-    /// Gives the items to the earliest sales, and reports the others.
-    fn check_stock(&self, sales: &mut [Counted], findings: &mut Findings) {
-        if self.outside_value().is_some() {
-            // That may have been a delivery of new items.
-            findings.undecided.push(Property::NoOversell);
-        } else if self.kind == ResourceKind::Stock {
-            sales.sort();
-            // An imported history may claim any initial value, but a stock cannot have less than nothing to sell.
-            let items = usize::try_from(self.initial.max(0)).unwrap_or(usize::MAX);
-            for sale in sales.iter().skip(items) {
-                findings.report(Property::NoOversell, sale.id, sale.applied, None);
-            }
+    /// Reports the updates beyond the limit. Returns [`CellAccount::beyond_limit`].
+    fn check_limit(&self, counted: &mut [Counted], findings: &mut Findings) -> Option<i64> {
+        let resource = self.journal.header.resource_of(self.id);
+        let (limit, property) = resource.limit().zip(Property::of_limit(resource))?;
+        counted.sort();
+        let promised = counted.iter().map(|update| (update.id, update.applied));
+        let mut excesses = limit::excesses(self.journal, resource, &limit, promised);
+        if excesses.as_ref().is_some_and(Vec::is_empty) {
+            excesses = limit::excesses(self.journal, resource, &limit, self.lineage.updates.iter().copied());
         }
+        // A change from outside may have been a delivery of new items.
+        let Some(excesses) = excesses.filter(|_| self.outside_value().is_none()) else {
+            findings.undecided.push(property);
+            return None;
+        };
+        for excess in &excesses {
+            findings.report(property, excess.id, excess.moment, None);
+        }
+        limit::worst(&limit, &excesses)
     }
 
     /// Returns whether the lineage does not add up to the final value, so that the history must lack a change.
@@ -148,7 +160,8 @@ impl Cell<'_> {
 
     /// Returns the number to which the lineage adds, or `None` if the value is not a sum.
     fn root_number(&self) -> Option<i64> {
-        if self.kind == ResourceKind::Register {
+        // What counts of a job is the record of each run.
+        if self.kind.is_text() || self.kind == ResourceKind::Job {
             return None;
         }
         match &self.lineage.root {

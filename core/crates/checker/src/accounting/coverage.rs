@@ -3,7 +3,7 @@
 //! | Property | Tested once |
 //! | --- | --- |
 //! | `no-lost-update` | A cell gets a second update, even a rejected one. |
-//! | `no-oversell` | Someone asks for an item after all have been sold. |
+//! | That of a limit | Someone is refused, or asks for an item, a row or a transition when none is left. |
 //! | `exactly-once` | An operation is delivered again, an applied effect is requested again, or a job has an effect. |
 //! | `all-or-nothing` | One of an operation's several effects is applied or rolled back. |
 //! | `no-missed-run` | A run of a job starts. |
@@ -11,33 +11,45 @@
 //! Each function looks at the journal as it was before the event.
 
 use locklab_history::wire::ClientId;
-use locklab_history::{Access, Effect, EffectId, OperationId, Outcome, ResourceKind};
+use locklab_history::{Access, CellId, Effect, EffectId, OperationId, Outcome, ResourceKind};
 
 use super::journal::{EffectEntry, Journal};
 use crate::Property;
 
 impl Journal {
     pub(super) fn note_start(&mut self, client: ClientId, operation: OperationId) {
-        if self.clients[usize::from(client.0)].is_requeued {
+        let is_second_request = operation.job().is_none() && self.operations.contains_key(&operation);
+        if self.clients[usize::from(client.0)].is_requeued || is_second_request {
             self.exercise(Property::ExactlyOnce);
         }
-        if let OperationId::Job { .. } = operation {
+        if operation.job().is_some() {
             self.exercise(Property::NoMissedRun);
         }
     }
 
     pub(super) fn note_demand(&mut self, request: &Effect) {
-        if self.exceeds_stock(request) {
-            self.exercise(Property::NoOversell);
+        if self.finds_none_left(request) {
+            self.note_limit_reached(request.cell);
         }
     }
 
-    /// Returns whether the request is for a stock that has been sold out. A buyer who reads 0 sends nothing else.
-    pub(super) fn exceeds_stock(&self, request: &Effect) -> bool {
+    pub(super) fn note_limit_reached(&mut self, cell: CellId) {
+        if let Some(property) = Property::of_limit(self.header.resource_of(cell)) {
+            self.exercise(property);
+        }
+    }
+
+    /// Returns whether the request is for a cell that has had all the updates that it may take.
+    pub(super) fn finds_none_left(&self, request: &Effect) -> bool {
         let resource = self.header.resource_of(request.cell);
+        let capacity = match resource.kind {
+            ResourceKind::Stock => Some(resource.initial),
+            ResourceKind::Rows => resource.bound,
+            ResourceKind::Status => Some(1),
+            _ => None,
+        };
         let is_demand = request.access == Access::Read || request.access.is_update();
-        let sold = self.cells[usize::from(request.cell.0)].applied;
-        is_demand && resource.kind == ResourceKind::Stock && sold >= resource.initial
+        is_demand && capacity.is_some_and(|capacity| self.cells[usize::from(request.cell.0)].applied >= capacity)
     }
 
     pub(super) fn note_effect(&mut self, id: EffectId, effect: &Effect) {
@@ -50,7 +62,7 @@ impl Journal {
         }
         let is_applied = matches!(effect.outcome, Outcome::Accepted(_));
         let is_repeat = self.effects.get(&id).is_some_and(EffectEntry::was_applied);
-        if is_repeat || (is_applied && matches!(id.operation, OperationId::Job { .. })) {
+        if is_repeat || (is_applied && id.operation.job().is_some()) {
             self.exercise(Property::ExactlyOnce);
         }
         let has_several_effects = self.client_info(effect.client).required_effects().count() > 1;

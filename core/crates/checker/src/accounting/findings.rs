@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use locklab_history::EffectId;
 use locklab_history::wire::ClientId;
+use locklab_history::{EffectId, OperationId};
 
 use super::versions::Moment;
 use crate::{Property, Violation};
@@ -17,6 +17,8 @@ pub(super) struct Findings {
     pub job_executions: u64,
     /// The start of each scheduled run that had no effect.
     pub missed_runs: Vec<Moment>,
+    /// The runs without an effect whose work a later run would do.
+    pub deferred_runs: Vec<OperationId>,
 }
 
 impl Findings {

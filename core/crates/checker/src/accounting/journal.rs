@@ -5,7 +5,7 @@ use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
 use locklab_history::wire::ClientId;
-use locklab_history::{ClientInfo, EffectId, EffectStep, EndReason, Header, OperationId, PlannedEffect, ResourceKind};
+use locklab_history::{ClientInfo, EffectId, EffectStep, EndReason, Header, OperationId, PlannedEffect};
 use smallvec::SmallVec;
 
 use super::turn::{EntryCounter, Turn};
@@ -65,6 +65,8 @@ pub(super) struct OperationEntry {
     /// Whether a client has reported it as finished.
     pub is_reported_done: bool,
     pub has_crashed: bool,
+    /// Whether a limit has refused it.
+    pub is_refused: bool,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -94,10 +96,10 @@ pub(super) struct End {
 
 impl Journal {
     pub fn new(header: &Header) -> Journal {
-        let cells = header.cells().map(|(_, resource)| {
-            let is_text = resource.kind == ResourceKind::Register;
-            let initial = if is_text { String::new() } else { resource.initial.to_string() };
-            CellEntry { history: CellHistory::new(initial.into()), has_update: false, applied: 0 }
+        let cells = header.cells().map(|(_, resource)| CellEntry {
+            history: CellHistory::new(resource),
+            has_update: false,
+            applied: 0,
         });
         Journal {
             header: Arc::new(header.clone()),
@@ -130,7 +132,7 @@ impl Journal {
     }
 
     pub fn effects_of(&self, operation: OperationId) -> impl Iterator<Item = (&EffectId, &EffectEntry)> {
-        let first = EffectId { operation, step: EffectStep { cell: None, ordinal: 0 } };
+        let first = EffectId { operation, step: EffectStep::default() };
         self.effects.range(first..).take_while(move |(id, _)| id.operation == operation)
     }
 
@@ -144,9 +146,11 @@ impl Journal {
     pub fn hash_state<H: Hasher>(&self, state: &RunState, hasher: &mut H) {
         let Journal { header: _, clients, operations, effects, cells, end, entry_counter, exercised: _ } = self;
         (clients, end.map(|end| end.reason), effects.len()).hash(hasher);
-        // The other operations each have one client, which their id names.
-        for (id, job) in operations.iter().rev().take_while(|(id, _)| matches!(id, OperationId::Job { .. })) {
-            (id, &job.clients).hash(hasher);
+        for (id, operation) in operations {
+            // Otherwise the id says all that matters.
+            if !matches!(*id, OperationId::Pass { client, .. } if operation.clients[..] == [client]) {
+                (id, &operation.clients, operation.is_refused).hash(hasher);
+            }
         }
         for (id, EffectEntry { is_acknowledged, is_unanswered, applications }) in effects {
             (id, is_acknowledged, *is_unanswered && !is_acknowledged, applications.len()).hash(hasher);

@@ -11,7 +11,7 @@
 //! The lineage of version 3 is 0, 2, 3. A's update is not in it, and was lost at the moment when B stored version 2.
 //! Only the end counts: had C read version 1, it would have brought A's update back and lost B's.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use locklab_history::EffectId;
@@ -126,7 +126,15 @@ impl Chain {
         for change in history.changes.iter().rev() {
             applied[change.version] = Some(change.moment);
         }
-        versions.iter().filter_map(|version| Some((history.update(*version)?.id, applied[*version]?))).collect()
+        let (mut updates, mut records) = (Vec::new(), BTreeSet::new());
+        for &version in versions {
+            let Some((update, moment)) = history.update(version).zip(applied[version]) else { continue };
+            // A record that is sent again overwrites itself.
+            if !history.has_own_records || records.insert((update.id, &history.versions[version].value)) {
+                updates.push((update.id, moment));
+            }
+        }
+        updates
     }
 }
 

@@ -21,10 +21,10 @@
 //! | Property | Violated if | Rule |
 //! | --- | --- | --- |
 //! | `no-lost-update` | An acknowledged update, or the initial value, is missing from a final value. | [`cell`] |
-//! | `no-oversell` | More sales are acknowledged or present than the stock had items. | [`cell`] |
+//! | `no-oversell`, `no-overdraft`, `row-limit`, `one-winner` | The updates go beyond a limit. | [`limit`] |
 //! | `exactly-once` | An effect is there twice, or two clients have both done the same step of a job. | [`operation`] |
 //! | `all-or-nothing` | An operation has ended with some of its effects and not the others. | [`operation`] |
-//! | `no-missed-run` | A scheduled run of a job was started and had no effect. | [`operation`] |
+//! | `no-missed-run` | A scheduled run of a job had no effect, and was neither refused nor made up for. | [`operation`] |
 
 mod accountant;
 mod accounts;
@@ -33,6 +33,8 @@ mod cell;
 mod coverage;
 mod findings;
 mod journal;
+mod limit;
+mod limit_wording;
 mod lineage;
 mod operation;
 mod recording;
@@ -43,4 +45,5 @@ mod wording;
 
 pub(crate) use accountant::Accountant;
 pub use accounts::{Accounting, CellAccount, Completion, EffectAccount, OperationAccount};
+pub use limit_wording::refusal;
 pub use wording::effect_name;

@@ -9,7 +9,7 @@
 //! | It is delivered again | 2 | 1 | Complete, but `exactly-once` is violated |
 //! | It is delivered again, and the call has an idempotency key | 1 | 1 | Complete |
 
-use locklab_history::{Access, ClientInfo, EffectId, EffectStep, EndReason, OperationId, OperationOutcome};
+use locklab_history::{Access, CellId, ClientInfo, EffectId, EffectStep, EndReason, OperationId, OperationOutcome};
 
 use super::accounts::{Completion, EffectAccount, OperationAccount};
 use super::findings::{Findings, Presence};
@@ -28,8 +28,8 @@ pub(super) fn settle(
     let operation = Operation { journal, id, entry };
     let steps = operation.steps().into_iter();
     let effects: Vec<EffectAccount> = steps.map(|step| operation.settle_effect(step, present, findings)).collect();
-    if let OperationId::Job { .. } = id {
-        operation.count_job_run(&effects, findings);
+    if let Some(job) = id.job() {
+        operation.count_job_run(job, &effects, findings);
     }
     let completion = operation.settle_completion(&effects, findings);
     OperationAccount { id, clients: entry.clients.to_vec(), outcome: operation.outcome(), completion, effects }
@@ -37,6 +37,9 @@ pub(super) fn settle(
 
 /// Reports all missed runs as one violation, from the start of the first to the start of the last.
 pub(super) fn report_missed_runs(journal: &Journal, findings: &mut Findings) {
+    if !findings.deferred_runs.is_empty() {
+        findings.undecided.push(Property::NoMissedRun);
+    }
     let starts = &findings.missed_runs;
     let (Some(first), Some(last)) = (starts.iter().min(), starts.iter().max()) else { return };
     let event = journal.end.map_or(last.event, |end| end.event);
@@ -70,7 +73,15 @@ impl Operation<'_> {
         let untouched = EffectEntry::default();
         let effect = self.journal.effects.get(&id).unwrap_or(&untouched);
         let mut occurrences = present.remove(&id).unwrap_or_default();
-        add_overwritten_work(&mut occurrences, &effect.applications);
+        if step.is_claim {
+            // A claim is only a means. If the store loses it, the harm is in the effects that are then repeated.
+            let is_stored = !occurrences.is_empty();
+            let is_acknowledged = effect.is_acknowledged && is_stored;
+            return EffectAccount { step, is_acknowledged, was_applied: effect.was_applied(), count: is_stored.into() };
+        }
+        if self.id.job().is_some() {
+            add_overwritten_work(&mut occurrences, &effect.applications);
+        }
         for pair in occurrences.windows(2) {
             findings.report(Property::ExactlyOnce, id, pair[1], pair[0].client);
         }
@@ -79,11 +90,16 @@ impl Operation<'_> {
     }
 
     /// A run was executed as often as its most frequent effect, and at least once if the store has lost them since.
-    fn count_job_run(&self, effects: &[EffectAccount], findings: &mut Findings) {
-        let was_applied = effects.iter().any(|effect| effect.was_applied);
-        let executions = effects.iter().map(|effect| effect.count).fold(u32::from(was_applied), u32::max);
+    fn count_job_run(&self, job: CellId, effects: &[EffectAccount], findings: &mut Findings) {
+        let applied = effects.iter().filter(|effect| effect.was_applied && !effect.step.is_claim);
+        let executions = applied.map(|effect| effect.count.max(1)).max().unwrap_or(0);
         findings.job_executions += u64::from(executions);
-        if !was_applied {
+        if executions > 0 || self.entry.is_refused {
+            // Operations are settled in order, so the runs that this one makes up for are listed by now.
+            findings.deferred_runs.retain(|skipped| !skipped.precedes(self.id));
+        } else if self.journal.header.resource_of(job).catches_up {
+            findings.deferred_runs.push(self.id);
+        } else {
             findings.missed_runs.push(self.entry.started);
         }
     }
@@ -102,7 +118,7 @@ impl Operation<'_> {
         Completion::HalfDone
     }
 
-    /// Returns an effect that is still owed. A job's clients may have different steps, and only a client that has had
+    /// Returns an effect that is still owed. Its clients may have different steps, and only a client that has had
     /// one of its effects owes the others.
     fn missing_step(&self, effects: &[EffectAccount]) -> Option<EffectStep> {
         let applications = self.effects().flat_map(|effect| &effect.applications);
@@ -118,16 +134,17 @@ impl Operation<'_> {
         if self.journal.end_reason() == Some(EndReason::Idle) {
             return false;
         }
-        // The run was cut off, so a request may still be on its way, or another client of the job may yet come.
+        // The run was cut off, so a request may still be on its way, or another of its clients may yet come.
         self.effects().any(|effect| effect.is_unanswered && !effect.was_applied())
             || self.journal.clients.iter().any(|client| self.may_be_joined_by(client))
     }
 
     fn may_be_joined_by(&self, client: &ClientEntry) -> bool {
-        let OperationId::Job { cell, run } = self.id else { return false };
+        if let OperationId::Pass { .. } = self.id {
+            return false;
+        }
         match client.operation {
-            Some(OperationId::Job { cell: own, run: reached }) => own == cell && reached < run,
-            Some(OperationId::Pass { .. }) => false,
+            Some(reached) => reached.precedes(self.id),
             // It has not started, so nothing says what it will work on.
             None => true,
         }
@@ -169,7 +186,7 @@ fn add_overwritten_work(occurrences: &mut Vec<Moment>, applications: &[Moment]) 
 
 /// Returns the first effect of a client's steps that has not happened, and that no later write has made up for.
 fn first_missing(client: &ClientInfo, effects: &[EffectAccount]) -> Option<EffectStep> {
-    let mut required = client.required_effects().map(|effect| effect.step);
+    let mut required = client.required_effects().map(|effect| effect.step).filter(|step| !step.is_claim);
     required.find(|step| !has_happened(effects, *step) && !is_replaced_later(client, effects, *step))
 }
 

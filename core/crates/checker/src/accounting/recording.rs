@@ -21,7 +21,7 @@ impl Journal {
             EventKind::Client { client, event } => self.is_changed_by_client(*client, event),
             EventKind::Fault(FaultEvent::Crashed { client }) => self.has_client(*client),
             EventKind::Effect(request) if self.has_client(request.client) && self.has_cell(request.cell) => {
-                request.access.is_effect() || self.exceeds_stock(request)
+                request.access.is_effect() || self.finds_none_left(request)
             }
             EventKind::Stored { cell, .. } => self.has_cell(*cell),
             EventKind::End(_) => true,
@@ -33,6 +33,7 @@ impl Journal {
         let Some(client) = self.clients.get(usize::from(client.0)) else { return false };
         match event {
             ClientEvent::Started { .. } | ClientEvent::Requeued { .. } | ClientEvent::Finished { .. } => true,
+            ClientEvent::Refused { .. } => true,
             ClientEvent::Entered { .. } => self.entry_counter != EntryCounter::Off,
             ClientEvent::ResourceRequest { access, id, .. } => id.is_some() || *access == Access::Commit,
             ClientEvent::ResourceReply { .. } | ClientEvent::ResourceTimeout { .. } => {
@@ -88,6 +89,7 @@ impl Journal {
                 self.client_mut(client).entries_by_hold.insert(hold, entry);
             }
             ClientEvent::Requeued { .. } => self.client_mut(client).is_requeued = true,
+            ClientEvent::Refused { cell } => self.on_refusal(self.clients[usize::from(client.0)].operation, cell),
             ClientEvent::Finished { done } => self.on_finish(client, done),
             ClientEvent::ResourceRequest { id: Some(id), .. } => self.client_mut(client).awaited = Awaited::Effect(id),
             // Of the requests that are not effects, only a commit is recorded.
@@ -112,12 +114,25 @@ impl Journal {
         self.join(id, operation, started);
     }
 
-    /// Notes that a client takes part in an operation. Only a run of a job can have several clients.
+    /// Notes that a client takes part in an operation.
     fn join(&mut self, client: ClientId, operation: OperationId, started: Moment) {
-        let new = OperationEntry { started, clients: SmallVec::new(), is_reported_done: false, has_crashed: false };
+        let new = OperationEntry {
+            started,
+            clients: SmallVec::new(),
+            is_reported_done: false,
+            has_crashed: false,
+            is_refused: false,
+        };
         let clients = &mut self.operations.entry(operation).or_insert(new).clients;
         if let Err(position) = clients.binary_search(&client) {
             clients.insert(position, client);
+        }
+    }
+
+    fn on_refusal(&mut self, operation: Option<OperationId>, cell: CellId) {
+        self.note_limit_reached(cell);
+        if let Some(operation) = operation.and_then(|id| self.operations.get_mut(&id)) {
+            operation.is_refused = true;
         }
     }
 
@@ -162,6 +177,8 @@ impl Journal {
                 }
             }
             Outcome::RolledBack => self.client_mut(effect.client).transaction.updates.retain(|other| *other != id),
+            // A refused claim leaves the work to whoever has it.
+            Outcome::Refused if !id.step.is_claim => self.on_refusal(Some(id.operation), effect.cell),
             Outcome::Repeated(_) | Outcome::Rejected { .. } | Outcome::Refused | Outcome::Failed { .. } => {}
         }
     }
@@ -196,7 +213,7 @@ impl Journal {
         }
         match self.clients[usize::from(client.0)].operation {
             Some(OperationId::Pass { number, .. }) => OperationId::Pass { client, number: number.saturating_add(1) },
-            Some(OperationId::Job { .. }) | None => OperationId::Pass { client, number: 1 },
+            Some(OperationId::Job { .. } | OperationId::Named { .. }) | None => OperationId::Pass { client, number: 1 },
         }
     }
 
@@ -205,6 +222,7 @@ impl Journal {
         let current = self.clients[usize::from(effect.client.0)].operation;
         let operation = current.unwrap_or_else(|| self.implied_operation(effect.client, effect.cell, 1));
         let ordinal = if matches!(operation, OperationId::Job { .. }) { 0 } else { effect.request.0 as u16 };
-        EffectId { operation, step: EffectStep { cell: effect.access.is_update().then_some(effect.cell), ordinal } }
+        let cell = effect.access.is_update().then_some(effect.cell);
+        EffectId { operation, step: EffectStep { cell, ordinal, is_claim: effect.access == Access::Claim } }
     }
 }

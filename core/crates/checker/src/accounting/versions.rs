@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use locklab_history::time::Time;
 use locklab_history::wire::ClientId;
-use locklab_history::{EffectId, StoredValue, VersionedValue};
+use locklab_history::{EffectId, ResourceInfo, StoredValue, VersionedValue};
 
 use super::turn::Turn;
 
@@ -34,6 +34,9 @@ pub(super) struct CellHistory {
     /// Each change of what the store holds, in order. An uncommitted version is not among them.
     pub changes: Vec<Change>,
     pub is_readable: bool,
+    /// Whether each update is a record of its own, which adds to what the store holds, whatever its client had read.
+    pub has_own_records: bool,
+    highest_number: u32,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -71,13 +74,23 @@ impl CellHistory {
     /// The index of the initial value.
     pub const INITIAL: usize = 0;
 
-    pub fn new(initial: Arc<str>) -> CellHistory {
-        let versions = vec![Version { number: 0, value: initial, source: Source::Found }];
-        CellHistory { versions, changes: Vec::new(), is_readable: true }
+    pub fn new(resource: &ResourceInfo) -> CellHistory {
+        let versions = vec![Version { number: 0, value: resource.initial_value(), source: Source::Found }];
+        CellHistory {
+            versions,
+            changes: Vec::new(),
+            is_readable: true,
+            has_own_records: resource.kind.has_own_records(),
+            highest_number: 0,
+        }
     }
 
     /// Notes the result of an update, unless it is known from before its commit. Returns its index.
     pub fn add(&mut self, update: Update, result: &VersionedValue) -> usize {
+        if self.has_own_records {
+            let source = Source::Written { update: Update { replaces: false, ..update }, base: self.current() };
+            return self.push(Version { number: result.version, value: result.value.clone(), source });
+        }
         if let Some(known) = self.find(result.version)
             && self.update(known).is_some_and(|other| other.id == update.id)
         {
@@ -129,6 +142,9 @@ impl CellHistory {
             match source {
                 Source::Written { update, base } => {
                     (number, update.id, base).hash(hasher);
+                    if self.has_own_records {
+                        value.hash(hasher);
+                    }
                     hash_turn(update.turn, hasher);
                 }
                 Source::Found => (number, value).hash(hasher),
@@ -137,10 +153,15 @@ impl CellHistory {
     }
 
     fn find(&self, number: u32) -> Option<usize> {
-        self.versions.binary_search_by_key(&number, |version| version.number).ok()
+        // Own records are listed as they are committed, so the numbers need not ascend.
+        if number > self.highest_number {
+            return None;
+        }
+        self.versions.iter().rposition(|version| version.number == number)
     }
 
     fn push(&mut self, version: Version) -> usize {
+        self.highest_number = self.highest_number.max(version.number);
         self.versions.push(version);
         self.versions.len() - 1
     }

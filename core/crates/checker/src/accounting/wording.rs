@@ -41,14 +41,11 @@ impl Report {
 /// Names an effect, such as "A's deposit" or "job #2's call".
 pub fn effect_name(header: &Header, id: EffectId) -> Text {
     let noun = noun(header, id);
-    match id.operation {
-        OperationId::Pass { client, number: 1 } => {
-            tr!("{name}'s {noun}", name = header.clients[usize::from(client.0)].name, noun)
-        }
-        OperationId::Pass { client, number } => {
-            tr!("{name}'s {noun} no. {number}", name = header.clients[usize::from(client.0)].name, noun, number)
-        }
-        OperationId::Job { cell, run } => tr!("{job} #{run}'s {noun}", job = header.cell_name(cell), run, noun),
+    let name = header.operation_name(id.operation);
+    match (id.operation, id.operation.number()) {
+        (OperationId::Job { .. }, run) => tr!("{job} #{run}'s {noun}", job = name, run, noun),
+        (_, 1) => tr!("{name}'s {noun}", name, noun),
+        (_, number) => tr!("{name}'s {noun} no. {number}", name, noun, number),
     }
 }
 
@@ -62,11 +59,16 @@ fn noun(header: &Header, id: EffectId) -> Text {
 
 fn update_noun(header: &Header, id: EffectId, cell: CellId) -> Text {
     let effects = match id.operation {
-        OperationId::Pass { client, .. } => &header.clients[usize::from(client.0)].effects[..],
+        OperationId::Pass { client, .. } | OperationId::Named { client, .. } => {
+            &header.clients[usize::from(client.0)].effects[..]
+        }
         OperationId::Job { .. } => &[],
     };
     let amount = effects.iter().find(|effect| effect.step == id.step).map_or(0, |effect| effect.amount);
     match header.resource_of(cell).kind {
+        ResourceKind::Job if id.step.is_claim => tr!("effect" => "claim"),
+        ResourceKind::Rows => tr!("row in {cell}", cell = header.cell_name(cell)),
+        ResourceKind::Status => tr!("change of {cell}", cell = header.cell_name(cell)),
         ResourceKind::Job => tr!("effect" => "record"),
         _ if header.cells().count() > 1 => tr!("update of {cell}", cell = header.cell_name(cell)),
         ResourceKind::Stock => tr!("effect" => "sale"),
@@ -87,13 +89,22 @@ fn cell_sum(header: &Header, account: &CellAccount) -> Option<Text> {
     let Some(stored) = account.stored.as_deref() else {
         return Some(tr!("{name}: unknown, because its store could not be read at the end.", name));
     };
+    if resource.kind == ResourceKind::Status && !stored.is_empty() {
+        return Some(tr!(
+            "{name}: {stored} (initially {initial}).",
+            name,
+            stored,
+            initial = &*resource.initial_value()
+        ));
+    }
     let expected = account.expected?;
     let is_right = stored.parse() == Ok(expected);
     let mut effects = header.clients.iter().flat_map(|client| &client.effects);
     let has_only_deposits = is_only_cell && resource.initial == 0 && effects.all(|effect| effect.amount >= 0);
     let (initial, expected, n) = (resource.initial.to_string(), expected.to_string(), account.updates);
     Some(match resource.kind {
-        ResourceKind::Register | ResourceKind::Job => return None,
+        ResourceKind::Register | ResourceKind::Job | ResourceKind::Status => return None,
+        ResourceKind::Rows => tr!("{name}: {n} row." | "{name}: {n} rows.", n = stored.parse::<u64>().ok()?, name),
         ResourceKind::Stock if is_right => {
             tr!("{name}: {stored} of {initial} left, and {n} sold.", name, stored, initial, n)
         }
@@ -137,6 +148,7 @@ fn problems(header: &Header, operation: &OperationAccount) -> Vec<Text> {
 fn miscount(header: &Header, operation: &OperationAccount, account: &EffectAccount) -> Option<Text> {
     let id = EffectId { operation: operation.id, step: account.step };
     let times = match account.count {
+        _ if account.step.is_claim => return None,
         0 if account.is_acknowledged => return Some(tr!("{effect} was lost.", effect = effect_name(header, id))),
         0 if account.was_applied => {
             return Some(tr!(
@@ -160,8 +172,9 @@ fn miscount(header: &Header, operation: &OperationAccount, account: &EffectAccou
 
 /// Describes an operation that has only some of its effects.
 fn incompleteness(header: &Header, operation: &OperationAccount) -> Option<Text> {
+    let mut effects = operation.effects.iter().filter(|effect| !effect.step.is_claim);
+    let missing_step = effects.find(|effect| !effect.has_happened())?.step;
     let done_step = operation.effects.iter().find(|effect| effect.has_happened())?.step;
-    let missing_step = operation.effects.iter().find(|effect| !effect.has_happened())?.step;
     let done = effect_name(header, EffectId { operation: operation.id, step: done_step });
     let missing = noun(header, EffectId { operation: operation.id, step: missing_step });
     Some(match (operation.completion, buyer(header, operation), operation.id) {
@@ -172,6 +185,9 @@ fn incompleteness(header: &Header, operation: &OperationAccount) -> Option<Text>
                 done,
                 missing
             )
+        }
+        (Completion::HalfDone, ..) if done_step.is_claim => {
+            tr!("{done} is left without its {missing}, so somebody must look and clear it.", done, missing)
         }
         (Completion::HalfDone, Some(name), _) if done_step.cell.is_none() => {
             tr!("{name} was charged, but got no item.", name)

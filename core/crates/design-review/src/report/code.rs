@@ -144,7 +144,13 @@ fn requests(design: &System, worker: &WorkerPlan, names: Vec<String>) -> Vec<Req
         let rejectable = Rejectable { worker, names: &names, index, has_lock: !design.lock.is_no_op() };
         let answers = match template.access {
             Access::Read => read_answers(rejectable, template.spec),
-            Access::Write | Access::Replace | Access::Atomic => update_answers(rejectable, template),
+            Access::Write
+            | Access::Replace
+            | Access::Atomic
+            | Access::Increment
+            | Access::Insert
+            | Access::CheckedInsert
+            | Access::Claim => update_answers(rejectable, template),
             Access::Begin => begin_answers(worker),
             Access::Commit | Access::Rollback | Access::Call => Text::default(),
         };

@@ -177,6 +177,8 @@ impl Describer<'_> {
             ResourceKind::Stock => tr!("a stock of {count}", count = resource.initial.unsigned_abs()),
             ResourceKind::Ledger => tr!("a balance"),
             ResourceKind::Job => tr!("a job that must run once"),
+            ResourceKind::Rows => tr!("rows in a table"),
+            ResourceKind::Status => tr!("a status"),
         };
         let store = match resource.stored_in {
             ResourceStore::Separate => tr!("on its own server"),

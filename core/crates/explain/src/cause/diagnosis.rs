@@ -29,9 +29,13 @@ impl<'a> Analysis<'_, 'a> {
                 self.breach_at(violation.event).or_else(|| circumstance::blame_operator(self.trace, violation.event))
             }
             Property::NoMissedRun => self.explain_missed_job(),
-            Property::NoStaleWrite | Property::NoLostUpdate | Property::NoOversell | Property::ExactlyOnce => {
-                self.explain_damage(violation)
-            }
+            Property::NoStaleWrite
+            | Property::NoLostUpdate
+            | Property::NoOversell
+            | Property::NoOverdraft
+            | Property::RowLimit
+            | Property::OneWinner
+            | Property::ExactlyOnce => self.explain_damage(violation),
             Property::AllOrNothing => half_done::explain(self.trace, violation),
             Property::NoLeak => {
                 self.breach_on_lease(lease?, &[Rule::NoLeftovers]).or_else(|| Some(self.explain_abandoned(lease?)))

@@ -2,10 +2,11 @@
 
 use std::ops::Range;
 
-use locklab_checker::{Violation, effect_name};
+use locklab_checker::{Violation, effect_name, refusal};
 use locklab_history::wire::ClientId;
 use locklab_history::{
-    Access, ClientEvent, Effect, EffectId, EventKind, FaultEvent, LockEvent, NEVER, OperationId, Outcome, ResourceKind,
+    Access, CellId, ClientEvent, Effect, EffectId, EffectStep, EventKind, FaultEvent, LockEvent, NEVER, OperationId,
+    Outcome,
 };
 use locklab_i18n::{Text, tr};
 
@@ -37,11 +38,13 @@ pub fn explain<'a>(trace: &Trace<'a>, violation: &Violation) -> Option<TracedCau
             missing = lacking
         )
     };
+    let claim_id =
+        EffectId { step: EffectStep { cell: missing.operation.job(), ordinal: 0, is_claim: true }, ..missing };
+    if outcomes(trace, claim_id).any(|(_, outcome)| matches!(outcome, Outcome::Accepted(_))) {
+        return Some(CauseKind::HalfDone.at(position, claim).with_fix(data_advice::abandoned_claim()));
+    }
     let mut fix = data_advice::completion(trace.header, client, missing.operation);
-    if last.effect.access == Access::Call
-        && matches!(missing.operation, OperationId::Pass { .. })
-        && rollback(trace, missing).is_some()
-    {
+    if last.effect.access == Access::Call && missing.operation.job().is_none() && rollback(trace, missing).is_some() {
         fix = join(&tr!("Make the call after the commit."), &fix);
     } else if position < trace.sent(last)? {
         fix = join(&tr!("Stop after a request that fails or times out, instead of `\"continue\"`."), &fix);
@@ -59,12 +62,14 @@ pub fn explain<'a>(trace: &Trace<'a>, violation: &Violation) -> Option<TracedCau
 fn find_obstacle(trace: &Trace, last: Request, missing: EffectId) -> Option<(usize, Text)> {
     let client = last.effect.client;
     let rest = rest_of_attempt(trace, client, trace.sent(last)?)?;
-    let obstacle = |(position, kind)| Some((position, describe_obstacle(trace, client, missing, kind)?));
+    let obstacle = |(position, kind)| Some((position, describe_obstacle(trace, client, kind)?));
     let final_refusal = || {
         let is_delivery = |event: &ClientEvent| matches!(event, ClientEvent::Started { operation, .. } if *operation == Some(missing.operation));
         let (start, _) = trace.client_events(client, rest.end..NEVER).rfind(|(_, event)| is_delivery(event))?;
         let found = trace.events(rest_of_attempt(trace, client, start)?).rev().find_map(obstacle)?;
-        trace.request_at(found.0).map(|_| found)
+        let is_own_check =
+            trace.client_events(client, found.0..found.0 + 1).any(|(_, it)| matches!(it, ClientEvent::Refused { .. }));
+        (is_own_check || trace.request_at(found.0).is_some()).then_some(found)
     };
     // A client that ignores a failure goes on, so the missing effect can also precede the last one.
     let ignored_failure = || {
@@ -98,13 +103,14 @@ fn rest_of_attempt(trace: &Trace, owner: ClientId, start: usize) -> Option<Range
     Some(start..end + 1)
 }
 
-/// Describes an event that can keep a client from making the `missing` effect.
-fn describe_obstacle(trace: &Trace, owner: ClientId, missing: EffectId, kind: &EventKind) -> Option<Text> {
+/// Describes an event that can keep a client from making its next effect.
+fn describe_obstacle(trace: &Trace, owner: ClientId, kind: &EventKind) -> Option<Text> {
     let name = trace.name(owner);
     match kind {
         EventKind::Fault(FaultEvent::Crashed { client }) if *client == owner => Some(tr!("{name} crashed", name)),
-        EventKind::Effect(effect) if effect.client == owner => describe_refusal(trace, effect, missing),
+        EventKind::Effect(effect) if effect.client == owner => describe_refusal(trace, effect),
         EventKind::Client { client, event } if *client == owner => match event {
+            ClientEvent::Refused { cell } => Some(was_refused(trace, owner, *cell)),
             ClientEvent::ResourceTimeout { .. } => {
                 Some(tr!("{name} stopped waiting for the answer to its request", name))
             }
@@ -120,26 +126,28 @@ fn describe_obstacle(trace: &Trace, owner: ClientId, missing: EffectId, kind: &E
     }
 }
 
-fn describe_refusal(trace: &Trace, effect: &Effect, missing: EffectId) -> Option<Text> {
+fn describe_refusal(trace: &Trace, effect: &Effect) -> Option<Text> {
     let name = trace.name(effect.client);
-    let is_needed_stock =
-        missing.step.cell == Some(effect.cell) && trace.header.resource_of(effect.cell).kind == ResourceKind::Stock;
-    let is_empty = effect.outcome.result().is_some_and(|result| result.value.parse().is_ok_and(|left: i64| left <= 0));
-    if effect.outcome == Outcome::Refused
-        || (is_needed_stock && is_empty && effect.access != Access::Call && effect.id != Some(missing))
-    {
-        return Some(tr!("{name} found the stock sold out", name));
-    }
     match &effect.outcome {
+        // A claim that the operation itself has left says nothing about why it stopped.
+        Outcome::Refused if effect.access != Access::Claim => Some(was_refused(trace, effect.client, effect.cell)),
         Outcome::Rejected { .. } => Some(tr!("the resource rejected {name}'s request", name)),
         Outcome::Failed { error } => Some(tr!("{name}'s request failed ({error})", name, error = &**error)),
         _ => None,
     }
 }
 
+fn was_refused(trace: &Trace, client: ClientId, cell: CellId) -> Text {
+    tr!(
+        "{name}'s update was refused ({reason})",
+        name = trace.name(client),
+        reason = refusal(trace.header.resource_of(cell))
+    )
+}
+
 /// Returns the first client that skipped this run of a job after `position`.
 fn skipping_client(trace: &Trace, operation: OperationId, position: usize) -> Option<ClientId> {
-    let OperationId::Job { run, .. } = operation else { return None };
+    let run = operation.number();
     trace.events(position..NEVER).find_map(|(position, kind)| match kind {
         EventKind::Client { client, event } if *event == (ClientEvent::AlreadyDone { run }) => {
             (starts(trace, *client, 0..position).next_back() == Some(operation)).then_some(*client)

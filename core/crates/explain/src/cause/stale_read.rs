@@ -40,19 +40,7 @@ pub fn unlock_before_commit<'a>(trace: &Trace<'a>, update: Request, next: Reques
 
 /// Explains a read that missed an update which was already committed.
 fn old_snapshot<'a>(trace: &Trace<'a>, read: Request, lost: Request) -> Option<TracedCause<'a>> {
-    let is_own = |request: &Request| request.effect.client == read.effect.client;
-    let begin = trace
-        .accepted_before(read.position)
-        .filter(is_own)
-        .find(|request| request.effect.access.is_transaction_control())?;
-    if begin.effect.access != Access::Begin || begin.position > lost.position {
-        return None;
-    }
-    // The snapshot is no newer than the transaction's last read before the commit that it lacks.
-    let snapshot = trace
-        .requests(begin.position..lost.position)
-        .filter(is_own)
-        .rfind(|request| request.effect.access == Access::Read)?;
+    let snapshot = trace.snapshot_before(read, lost)?;
     if snapshot.position > trace.hold_of(read.effect)?.entered {
         return unlock_before_commit(trace, lost, snapshot);
     }

@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use locklab_checker::{Property, Violation};
 use locklab_history::wire::ClientId;
-use locklab_history::{Access, CellId, ClientEvent, Effect, EventKind, Outcome};
+use locklab_history::{Access, CellId, ClientEvent, Effect, EventKind, Outcome, ResourceKind};
 
 use super::{Hold, Trace};
 
@@ -59,7 +59,7 @@ impl<'a> Trace<'a> {
         let uncommitted = self.requests(0..update.position).rfind(|Request { effect, .. }| {
             matches!(effect.outcome, Outcome::Uncommitted(_))
                 && effect.cell == update.effect.cell
-                && effect.outcome.result() == update.effect.outcome.result()
+                && effect.outcome.result().map(|it| it.version) == update.effect.outcome.result().map(|it| it.version)
         });
         uncommitted.unwrap_or(update).position
     }
@@ -71,14 +71,28 @@ impl<'a> Trace<'a> {
             .map(|(position, _)| position)
     }
 
-    /// Returns the read or the update that gave a client the value on which its write is based.
+    /// Returns the read or the update that gave a client the value from which it computed a write, or on which
+    /// it decided that there was room for an update.
     pub fn base_of(&self, write: Request) -> Option<Request<'a>> {
+        if matches!(write.effect.access, Access::Increment | Access::Insert) {
+            return self.check_before(write);
+        }
         let base = write.effect.outcome.result().filter(|_| write.effect.access == Access::Write)?.base;
         self.requests(0..self.sent(write).unwrap_or(write.position)).rfind(|Request { effect, .. }| {
             (effect.client, effect.cell) == (write.effect.client, write.effect.cell)
                 && (effect.access == Access::Read || effect.access.is_update())
                 && effect.outcome.result().is_some_and(|result| result.version == base)
         })
+    }
+
+    /// Returns the client's last read of the cell in the delivery that sent `update`.
+    fn check_before(&self, update: Request) -> Option<Request<'a>> {
+        let (client, cell, sent) = (update.effect.client, update.effect.cell, self.sent(update)?);
+        let (start, _) =
+            self.client_events(client, 0..sent).rfind(|(_, it)| matches!(it, ClientEvent::Started { .. }))?;
+        let mut delivery = self.accepted_before(sent).take_while(|request| request.position > start);
+        delivery
+            .find(|Request { effect, .. }| (effect.client, effect.cell, effect.access) == (client, cell, Access::Read))
     }
 
     /// Returns the earlier request that `write` overwrote, repeated or came too late for, as `violation` reports.
@@ -88,13 +102,38 @@ impl<'a> Trace<'a> {
             let is_same_kind = effect.access.is_effect() && is_call(effect) == is_call(write.effect);
             let can_conflict = match violation.property {
                 Property::NoStaleWrite => !effect.access.is_transaction_control(),
-                Property::NoOversell => is_same_kind,
+                limit if limit.is_limit() => is_same_kind && self.uses_up_room(effect, write.effect),
                 _ => is_same_kind && (effect.id.is_none() || effect.id == violation.effect),
             };
             // A violation lists the offender first, and then the victim if there is one.
             let is_by_victim = violation.clients.get(1).is_none_or(|victim| effect.client == *victim);
             effect.cell == write.effect.cell && can_conflict && is_by_victim
         })
+    }
+
+    /// Returns whether an update has left less room for a `later` one of another operation. A deposit has not.
+    fn uses_up_room(&self, update: &Effect, later: &Effect) -> bool {
+        let Some((id, later)) = update.id.zip(later.id) else { return true };
+        let mut planned = self.header.clients[usize::from(update.client.0)].effects.iter();
+        let is_deposit = self.header.resource_of(update.cell).kind == ResourceKind::Ledger
+            && planned.any(|effect| effect.step == id.step && effect.amount >= 0);
+        id.operation != later.operation && !is_deposit
+    }
+
+    /// Returns the earlier read in the transaction of `read` whose snapshot lacks the `missed` update.
+    pub fn snapshot_before(&self, read: Request, missed: Request) -> Option<Request<'a>> {
+        let is_own = |request: &Request| request.effect.client == read.effect.client;
+        let begin = self
+            .accepted_before(read.position)
+            .filter(is_own)
+            .find(|request| request.effect.access.is_transaction_control())?;
+        if begin.effect.access != Access::Begin || begin.position > missed.position {
+            return None;
+        }
+        // The snapshot is no newer than the transaction's last read before the commit that it lacks.
+        self.requests(begin.position..missed.position)
+            .filter(is_own)
+            .rfind(|request| request.effect.access == Access::Read)
     }
 
     /// Returns the critical section in which a request was made.

@@ -42,6 +42,9 @@ pub(super) const KEYS: &[Key] = &[
     Key::optional("wait", ValueType::DurationOrForever, || tr!("How long this client waits for the lock.")),
     Key::optional("cell", ValueType::String, || tr!("The resource cell to work on.")),
     Key::optional("amount", ValueType::Integer(limits::AMOUNT.range), || tr!("The amount to add to a ledger.")),
+    Key::optional("operation", ValueType::String, || {
+        tr!("A name such as an order number. Clients with the same name are requests for one operation.")
+    }),
     Key::optional("skip_if_done", ValueType::Boolean, || {
         tr!("Whether to skip the remaining steps if a read shows that this run of the job is already done.")
     }),
@@ -84,6 +87,7 @@ pub(super) struct Context<'a> {
     /// `None` if `[lock]` is invalid.
     pub(super) lock: Option<&'a ParsedLock>,
     pub(super) resources: &'a [ResourceSettings],
+    pub(super) earlier: &'a [ClientSettings],
 }
 
 /// Returns the client names that a table declares: `name`, or `name-1`, `name-2`, ... if it has a `count`.
@@ -116,7 +120,11 @@ pub(super) fn clients(
     // This only reports an invalid `count`. `names` reads the value.
     limits::COUNT.read(&fields, diagnostics);
     let Some(client) = client(&fields, context, diagnostics) else { return Vec::new() };
-    names(table, &at).into_iter().map(|name| ClientSettings { name, ..client.clone() }).collect()
+    let clients = Vec::from_iter(names(table, &at).into_iter().map(|name| ClientSettings { name, ..client.clone() }));
+    let conflict =
+        clients.iter().find_map(|it| rules::client::shared_operation(it, context.earlier, context.resources));
+    fields.report(conflict, diagnostics);
+    clients
 }
 
 fn client(fields: &Fields, context: &Context, diagnostics: &mut Diagnostics) -> Option<ClientSettings> {
@@ -173,6 +181,7 @@ fn client(fields: &Fields, context: &Context, diagnostics: &mut Diagnostics) -> 
         wait,
         cell,
         amount: amount.unwrap_or(default.amount),
+        operation: fields.string("operation", diagnostics).map(|name| Arc::from(name.text)),
         skip_if_done,
         on_acquire_failure,
         on_lock_lost,

@@ -18,6 +18,8 @@ pub(super) struct Key {
 pub(super) enum ValueType {
     Boolean,
     Integer(RangeInclusive<i64>),
+    /// An integer or [`NO_BOUND`].
+    IntegerOrNone(RangeInclusive<i64>),
     String,
     /// A string that starts with, or resembles, one of these examples.
     StringLike(&'static [&'static str]),
@@ -50,6 +52,9 @@ pub(super) enum ValueType {
 
 /// The value of a timeout that never expires.
 pub(super) const FOREVER: &str = "forever";
+
+/// The value of a minimum or a limit that does not exist.
+pub(crate) const NO_BOUND: &str = "none";
 
 impl Key {
     pub(super) const fn optional(name: &'static str, value: ValueType, description: fn() -> Text) -> Key {

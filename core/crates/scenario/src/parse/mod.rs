@@ -10,7 +10,7 @@ mod data_steps;
 pub(super) mod expect;
 mod fault;
 mod ignored;
-mod key;
+pub(crate) mod key;
 mod kind;
 pub(super) mod lock;
 mod names;
@@ -301,7 +301,7 @@ fn clients(
         let name = table.get("name").and_then(|name| name.get_ref().as_str()).unwrap_or_default();
         diagnostics.report(&at, rules::client::unique_names(name, &declared, &names, &servers));
         names.extend(declared);
-        settings.extend(client::clients(table, at, &Context { lock, resources }, diagnostics));
+        settings.extend(client::clients(table, at, &Context { lock, resources, earlier: &settings }, diagnostics));
     }
     root.report(rules::client::count(names.len()), diagnostics);
     // If a client failed to parse, ids no longer match positions. Drop all, so that no check looks at the wrong client.

@@ -6,11 +6,11 @@ use locklab_history::{Guard, ResourceKind};
 use locklab_i18n::tr;
 use locklab_servers::database::Engine;
 
-use super::key::{Key, ValueType, key_names, keywords};
-use crate::config::{Diagnostics, Fields, tables, unknown_name};
+use super::key::{Key, NO_BOUND, ValueType, key_names, keywords};
+use crate::config::{Diagnostics, Fields, Problem, tables, unknown_name};
 use crate::rules::limits::{MAX_CELLS, MAX_INITIAL};
 use crate::rules::{self, limits};
-use crate::{DuplicateCost, EditKind, ResourceSettings, ResourceStore, ThirdPartySettings, Topology};
+use crate::{Bound, DuplicateCost, EditKind, ResourceSettings, ResourceStore, ThirdPartySettings, Topology};
 
 pub(super) const KEYS: &[Key] = &[
     Key::optional("name", ValueType::String, || tr!("The name by which steps refer to the resource.")),
@@ -23,6 +23,20 @@ pub(super) const KEYS: &[Key] = &[
     }),
     IDEMPOTENCY_KEY,
     Key::optional("initial", ValueType::Integer(-MAX_INITIAL..=MAX_INITIAL), || tr!("The initial stock or balance.")),
+    Key::optional("minimum", ValueType::IntegerOrNone(limits::MINIMUM.range), || {
+        tr!("The lowest balance that a ledger may have. Required if a client debits it.")
+    }),
+    Key::optional("limit", ValueType::IntegerOrNone(limits::ROWS.range), || {
+        tr!("How many rows there may be. Use 1 for \"only if absent\".")
+    }),
+    Key::optional("unit", ValueType::Text, || tr!("What the limit counts, such as \"places\".")),
+    Key::optional("unique_index", ValueType::Boolean, || tr!("Whether a unique index refuses a second row.")),
+    Key::optional("states", ValueType::Array(&ValueType::String), || {
+        tr!("The initial state of a status, followed by the rival states to which it can change.")
+    }),
+    Key::optional("skipped_run", ValueType::Keyword(|| keywords(&SKIPPED_RUNS)), || {
+        tr!("What becomes of the work of a job's run that has no effect.")
+    }),
     Key::optional("cells", ValueType::OneOrMore(&ValueType::String), || {
         tr!("The names of the separate values, such as one per order.")
     }),
@@ -46,11 +60,13 @@ const IDEMPOTENCY_KEY: Key = Key::optional("idempotency_key", ValueType::Boolean
     tr!("Whether a repeated request is recognized by its key, changes nothing, and counts as a success.")
 });
 
-pub(crate) const KINDS: [(&str, ResourceKind); 4] = [
+pub(crate) const KINDS: [(&str, ResourceKind); 6] = [
     (ResourceKind::Register.name(), ResourceKind::Register),
     (ResourceKind::Stock.name(), ResourceKind::Stock),
     (ResourceKind::Ledger.name(), ResourceKind::Ledger),
     (ResourceKind::Job.name(), ResourceKind::Job),
+    (ResourceKind::Rows.name(), ResourceKind::Rows),
+    (ResourceKind::Status.name(), ResourceKind::Status),
 ];
 
 pub(crate) const STORES: [(&str, (ResourceStore, Engine)); 5] = [
@@ -64,6 +80,9 @@ pub(crate) const STORES: [(&str, (ResourceStore, Engine)); 5] = [
 
 pub(crate) const DUPLICATE_COSTS: [(&str, DuplicateCost); 2] =
     [("corrupts-data", DuplicateCost::CorruptsData), ("wastes-work", DuplicateCost::WastesWork)];
+
+/// The values of `skipped_run`, each with whether the job catches up.
+pub(crate) const SKIPPED_RUNS: [(&str, bool); 2] = [("lost", false), ("done-by-next", true)];
 
 /// Parses `[resource]`, or each `[[resource]]`. The default is one register.
 pub(super) fn resources(
@@ -104,9 +123,10 @@ fn resource(fields: &Fields, diagnostics: &mut Diagnostics) -> ResourceSettings 
     let mut settings = ResourceSettings::new(kind.unwrap_or_default());
     settings.guard = fields.one_of("guard", &guards(), diagnostics);
     (settings.stored_in, settings.engine) = fields.one_of("stored_in", &STORES, diagnostics).unwrap_or_default();
-    // Skip `initial` if `kind` is invalid, to avoid a follow-up error.
+    // Skip these if `kind` is invalid, to avoid follow-up errors.
     if kind.is_some() || fields.value("kind").is_none() {
         settings.initial = initial(settings.kind, fields, diagnostics);
+        read_keys_of_kind(&mut settings, fields, diagnostics);
     }
     let cells = cells(fields, diagnostics);
     if !cells.is_empty() {
@@ -121,6 +141,40 @@ fn resource(fields: &Fields, diagnostics: &mut Diagnostics) -> ResourceSettings 
         fields.report(rules::resource::stated_resolution(&settings), diagnostics);
     }
     settings
+}
+
+/// Parses the keys that only one kind of resource has.
+fn read_keys_of_kind(settings: &mut ResourceSettings, fields: &Fields, diagnostics: &mut Diagnostics) {
+    fields.report(fields.keys().into_iter().filter_map(|key| rules::kind::key_suits(key, settings.kind)), diagnostics);
+    match settings.kind {
+        ResourceKind::Register | ResourceKind::Stock => {}
+        ResourceKind::Ledger => settings.bound = bound(settings.kind, fields, diagnostics),
+        ResourceKind::Job => {
+            settings.catches_up = fields.one_of("skipped_run", &SKIPPED_RUNS, diagnostics).unwrap_or(false)
+        }
+        ResourceKind::Rows => {
+            settings.bound = bound(settings.kind, fields, diagnostics);
+            settings.unit = fields.text("unit", diagnostics);
+            settings.unique_index = fields.boolean("unique_index", diagnostics).unwrap_or(false);
+        }
+        ResourceKind::Status => {
+            let states = fields.strings("states", diagnostics).unwrap_or_default();
+            settings.states = states.iter().map(|state| Arc::from(state.text)).collect();
+        }
+    }
+}
+
+/// Parses `minimum` or `limit`. An invalid one counts as stated, so that it is not also reported as missing.
+fn bound(kind: ResourceKind, fields: &Fields, diagnostics: &mut Diagnostics) -> Option<Bound> {
+    let limit = limits::bound(kind);
+    let Some(text) = fields.value(limit.key)?.get_ref().as_str() else {
+        return Some(limit.read(fields, diagnostics).map_or(Bound::Unbounded, Bound::At));
+    };
+    if text != NO_BOUND {
+        let problem = Problem::at_value(limit.key, tr!("invalid `{key}`", key = limit.key));
+        fields.report([problem.allowed(tr!("a number without quotes, or \"none\""))], diagnostics);
+    }
+    Some(Bound::Unbounded)
 }
 
 /// Parses a list of edits, if the table has it.

@@ -9,7 +9,7 @@ use locklab_i18n::{Language, Text, tr};
 use locklab_locks::{Parameter, Range};
 use serde_json::{Map, Value, json};
 
-use super::key::{FOREVER, Key, ValueType};
+use super::key::{FOREVER, Key, NO_BOUND, ValueType};
 use super::{KEYS, expect, fault, lock};
 
 /// The draft that TOML editors support best.
@@ -39,6 +39,9 @@ impl Generator {
         match value {
             ValueType::Boolean => json!({ "type": "boolean" }),
             ValueType::Integer(range) => integer(*range.start(), *range.end()),
+            ValueType::IntegerOrNone(range) => {
+                json!({ "anyOf": [integer(*range.start(), *range.end()), { "const": NO_BOUND }] })
+            }
             ValueType::String => json!({ "type": "string" }),
             ValueType::StringLike(examples) => json!({ "type": "string", "examples": examples }),
             ValueType::Keyword(keywords) => json!({ "enum": keywords() }),

@@ -14,8 +14,8 @@ use crate::rules::{self, limits};
 
 pub(crate) const MODES: [(&str, Mode); 2] = [("exclusive", Mode::Exclusive), ("shared", Mode::Shared)];
 
-pub(super) const KEYWORDS: [&str; 10] =
-    ["lock", "unlock", "extend", "check", "read", "write", "atomic", "call", "begin", "commit"];
+pub(super) const KEYWORDS: [&str; 12] =
+    ["lock", "unlock", "extend", "check", "read", "write", "atomic", "insert", "claim", "call", "begin", "commit"];
 
 /// A client's steps.
 #[derive(Default)]
@@ -117,7 +117,9 @@ impl Parser<'_> {
         };
         let step = match verb {
             "lock" | "unlock" | "extend" | "check" => return self.lock_step(input, verb, argument, diagnostics),
-            "read" | "write" | "atomic" => return self.cells.step(input, verb, argument.unwrap_or(""), diagnostics),
+            "read" | "write" | "atomic" | "insert" | "claim" => {
+                return self.cells.step(input, verb, argument.unwrap_or(""), diagnostics);
+            }
             "begin" => ClientStep::Begin,
             "commit" => ClientStep::Commit,
             "call" => ClientStep::Call,

@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
-use locklab_history::ResourceKind;
+use locklab_history::{CellId, ClientStep, ResourceKind};
 use locklab_i18n::tr;
 
 use super::limits::{COUNT, MAX_CLIENTS};
 use super::name::{self, NAME_RULE, RESOURCE, is_valid_name};
-use super::steps;
-use crate::config::{Problem, excerpt};
+use super::{steps, update};
+use crate::config::{Place, Problem, excerpt};
 use crate::resources::cells;
 use crate::{ClientSettings, ResourceSettings};
 
@@ -68,6 +68,10 @@ pub(crate) fn settings(client: &ClientSettings, states_amount: bool, resources: 
         problems.push(problem.hint(tr!("set `on_write_rejected = \"retry\"`")));
     }
     problems.extend(job(client, resources));
+    let operation = client.operation.as_deref().filter(|name| *name != ClientSettings::OWN_OPERATION);
+    problems.extend(operation.and_then(|operation| name::check("operation", operation)));
+    problems.extend(debit_has_minimum(client, resources));
+    problems.extend(claim_has_effect(&client.steps));
     if client.skip_if_done && !client.steps.is_empty() && !client.steps.iter().any(|step| step.is_read()) {
         let problem = Problem::at_key("skip_if_done", tr!("`skip_if_done` has no effect without a \"read\" step"));
         let hint = tr!("add \"read\" where the client checks whether the job is done, usually right after \"lock\"");
@@ -89,4 +93,61 @@ pub(crate) fn job(client: &ClientSettings, resources: &[ResourceSettings]) -> Op
     let second = jobs.find(|name| *name != first)?;
     let message = tr!("a client can run only one job, but these steps use \"{first}\" and \"{second}\"", first, second);
     Some(Problem::at_key("steps", message).hint(tr!("use a separate client for each job")))
+}
+
+/// Checks that a client asks for the same changes as the `earlier` clients that share its operation.
+pub(crate) fn shared_operation(
+    client: &ClientSettings,
+    earlier: &[ClientSettings],
+    resources: &[ResourceSettings],
+) -> Option<Problem> {
+    let operation = client.operation_name()?;
+    let mut sharers = earlier.iter().filter(|other| other.operation_name() == Some(operation));
+    let other = sharers.find(|other| {
+        client.cells().any(|cell| {
+            changes(client, cell, resources).zip(changes(other, cell, resources)).any(|(own, theirs)| own != theirs)
+        })
+    })?;
+    let message = tr!(
+        "{other} has the operation \"{operation}\" too, but with another amount or state",
+        other = &other.name,
+        operation
+    );
+    Some(
+        Problem::at_value("operation", message).hint(tr!("rivals are different operations, so give each its own name")),
+    )
+}
+
+/// Iterates over the amount and the new state of each of a client's updates of a cell.
+fn changes(
+    client: &ClientSettings,
+    cell: CellId,
+    resources: &[ResourceSettings],
+) -> impl Iterator<Item = (Option<i64>, Option<u8>)> {
+    let is_ledger = cells(resources).nth(cell.0.into()).is_some_and(|(_, it)| it.kind == ResourceKind::Ledger);
+    let updates = client.steps.iter().filter(move |step| step.is_update() && step.cell(client.cell) == Some(cell));
+    updates.map(move |step| (is_ledger.then(|| step.amount().unwrap_or(client.amount)), step.options().to))
+}
+
+/// Checks that the file says how low a balance may go. Otherwise an overdraft would pass unnoticed.
+fn debit_has_minimum(client: &ClientSettings, resources: &[ResourceSettings]) -> Option<Problem> {
+    client.steps.iter().enumerate().filter(|(_, step)| step.is_update()).find_map(|(index, step)| {
+        let (name, resource) = cells(resources).nth(step.cell(client.cell)?.0.into())?;
+        let is_debit = resource.kind == ResourceKind::Ledger && step.amount().unwrap_or(client.amount) < 0;
+        (is_debit && resource.bound.is_none()).then(|| {
+            let place = if step.amount().is_some() { Place::Item("steps", index) } else { Place::Value("amount") };
+            Problem::new(tr!("{name} is debited, but the file does not say whether it may go below zero", name))
+                .at(place)
+                .hint(tr!("set `minimum = 0` in its [resource] table, or `minimum = \"none\"`"))
+        })
+    })
+}
+
+fn claim_has_effect(steps: &[ClientStep]) -> Option<Problem> {
+    let last = steps.iter().rposition(|step| step.is_effect())?;
+    matches!(steps[last], ClientStep::Claim { .. }).then(|| {
+        Problem::new(tr!("no call or update follows this \"claim\""))
+            .at(Place::Item("steps", last))
+            .hint(update::claim_order())
+    })
 }

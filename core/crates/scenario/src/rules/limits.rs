@@ -61,6 +61,9 @@ pub(crate) fn backoff(retry: Span) -> Limit<Span> {
 // `[resource]`.
 pub(crate) const MAX_CELLS: usize = 64;
 pub(crate) const MAX_INITIAL: i64 = 1_000_000_000;
+pub(crate) const MINIMUM: Limit<i64> = Limit::new("minimum", -MAX_INITIAL..=MAX_INITIAL);
+pub(crate) const ROWS: Limit<i64> = Limit::new("limit", 1..=MAX_INITIAL);
+pub(crate) const MAX_STATES: usize = 10;
 pub(crate) const RESOLUTION: Limit<Span> = Limit::new("resolution", MILLISECOND..=HOUR);
 
 /// Returns the limit on the initial value, or `None` for a kind of resource that has none.
@@ -68,8 +71,13 @@ pub(crate) fn initial(kind: ResourceKind) -> Option<Limit<i64>> {
     match kind {
         ResourceKind::Stock => Some(Limit::new("initial", 0..=MAX_INITIAL)),
         ResourceKind::Ledger => Some(Limit::new("initial", -MAX_INITIAL..=MAX_INITIAL)),
-        ResourceKind::Register | ResourceKind::Job => None,
+        ResourceKind::Register | ResourceKind::Job | ResourceKind::Rows | ResourceKind::Status => None,
     }
+}
+
+/// Returns the key that holds the bound of this kind of resource, with its range.
+pub(crate) fn bound(kind: ResourceKind) -> Limit<i64> {
+    if kind == ResourceKind::Rows { ROWS } else { MINIMUM }
 }
 
 // `[[client]]`.

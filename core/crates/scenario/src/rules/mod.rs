@@ -9,6 +9,7 @@
 pub(crate) mod client;
 pub(crate) mod expect;
 pub(crate) mod fault;
+pub(crate) mod kind;
 pub(crate) mod limits;
 pub(crate) mod lock;
 pub(crate) mod name;
@@ -17,3 +18,4 @@ pub(crate) mod resource;
 pub(crate) mod servers;
 pub(crate) mod sql;
 pub(crate) mod steps;
+mod update;

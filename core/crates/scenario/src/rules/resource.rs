@@ -6,7 +6,7 @@ use locklab_history::ResourceKind;
 use locklab_i18n::tr;
 
 use super::limits::{self, MAX_CELLS};
-use super::name;
+use super::{kind, name};
 use crate::config::{Problem, excerpt};
 use crate::resources::cells;
 use crate::{ResourceSettings, ResourceStore, Topology};
@@ -29,7 +29,7 @@ pub(crate) fn cell_name(name: &str, earlier: &[Arc<str>]) -> Option<Problem> {
 /// Checks a resource that states `initial`.
 pub(crate) fn stated_initial(kind: ResourceKind) -> Option<Problem> {
     limits::initial(kind).is_none().then(|| {
-        Problem::at_key("initial", tr!("a {name} has no initial value", name = kind.name()))
+        Problem::at_key("initial", tr!("`kind = \"{name}\"` has no `initial`", name = kind.name()))
             .hint(tr!("`initial` applies only to a stock or a ledger"))
     })
 }
@@ -48,7 +48,7 @@ pub(crate) fn settings(
     earlier: &[ResourceSettings],
     topology: Option<&Topology>,
 ) -> Vec<Problem> {
-    let mut problems = Vec::new();
+    let mut problems = kind::settings(resource);
     problems.extend(guard_suits_store(resource));
     problems.extend(store_suits_servers(resource, topology));
     if let Some((name, _)) = cells(earlier).find(|(name, _)| resource.cells.contains(name)) {

@@ -4,6 +4,7 @@ use locklab_history::{CellId, ClientStep, ResourceKind};
 use locklab_i18n::{Text, tr};
 
 use super::limits::{MAX_LOCKS, MAX_STEPS};
+use super::update::DataStep;
 use crate::config::{Place, Problem};
 use crate::resources::cells;
 use crate::{ResourceSettings, ResourceStore};
@@ -44,9 +45,11 @@ pub(crate) fn step(
         ClientStep::Extend { .. } => Some(missing_lock(tr!("\"extend\" without a matching \"lock\""))),
         ClientStep::Unlock { .. } => Some(missing_lock(tr!("\"unlock\" without a matching \"lock\""))),
         ClientStep::Check { .. } => Some(missing_lock(tr!("\"check\" without a matching \"lock\""))),
-        ClientStep::Read { .. } | ClientStep::Write { .. } | ClientStep::Atomic { .. } => {
-            data_step(earlier, step, own, resources)
-        }
+        ClientStep::Read { .. }
+        | ClientStep::Write { .. }
+        | ClientStep::Atomic { .. }
+        | ClientStep::Insert { .. }
+        | ClientStep::Claim { .. } => data_step(earlier, step, own, resources),
         ClientStep::Begin => database_for_transaction(resources).or_else(|| begin(earlier)),
         ClientStep::Commit => commit(earlier),
     };
@@ -87,18 +90,10 @@ fn data_step(earlier: &[ClientStep], step: ClientStep, own: CellId, resources: &
     if step.amount().is_some() && resource.kind != ResourceKind::Ledger {
         return Some(amount_without_ledger());
     }
-    let was_read = earlier.iter().any(|other| other.is_read() && other.cell(own) == Some(cell));
-    match step {
-        // A sale cannot replace the stock without knowing it.
-        ClientStep::Write { .. } if !was_read && resource.kind == ResourceKind::Stock => {
-            let problem = Problem::new(tr!("\"write\" without a preceding \"read\""));
-            Some(problem.hint(tr!("put \"read\" before it, or use \"atomic\"")))
-        }
-        ClientStep::Read { for_update: true, .. } if resource.stored_in != ResourceStore::Database => {
-            Some(missing_database(tr!("`for-update` requires a resource in a database")))
-        }
-        _ => None,
+    if matches!(step, ClientStep::Read { for_update: true, .. }) && resource.stored_in != ResourceStore::Database {
+        return Some(missing_database(tr!("`for-update` requires a resource in a database")));
     }
+    DataStep { step, earlier, own, resource, is_in_transaction: open_transaction(earlier).is_some() }.check()
 }
 
 fn missing_database(message: Text) -> Problem {

@@ -139,6 +139,7 @@ impl Scenario {
                 section.check(rules::steps::step(&client.steps[..position], *step, client.cell, &self.resources))?;
             }
             section.check(rules::client::settings(client, client.amount != default.amount, &self.resources))?;
+            section.check(rules::client::shared_operation(client, &self.clients[..index], &self.resources))?;
             section.check(references::reactions(client))?;
         }
         Ok(())

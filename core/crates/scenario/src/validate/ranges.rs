@@ -22,6 +22,7 @@ pub(super) fn check(scenario: &Scenario) -> Result<(), InvalidScenario> {
     for (index, resource) in scenario.resources.iter().enumerate() {
         let section = Section::Resource(index);
         section.check(limits::initial(resource.kind).and_then(|limit| limit.check(resource.initial)))?;
+        section.check(limits::bound(resource.kind).check(resource.bound_value()))?;
         section.check(limits::RESOLUTION.check(resource.resolution))?;
     }
     check_link(Section::Network, &scenario.network.default)?;

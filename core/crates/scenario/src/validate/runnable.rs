@@ -28,6 +28,7 @@ impl Scenario {
             return Err(Section::TopLevel.error(problem));
         }
         for (index, resource) in self.resources.iter().enumerate() {
+            Section::Resource(index).check(rules::kind::settings(resource))?;
             if resource.stored_in == ResourceStore::Redis {
                 Section::Resource(index).check(rules::resource::guard_suits_store(resource))?;
             }
@@ -41,6 +42,9 @@ impl Scenario {
                 section.check(rules::steps::database_for_transaction(&self.resources))?;
             }
             section.check(self.client_ids(client))?;
+            for (position, step) in client.steps.iter().enumerate().filter(|(_, step)| step.is_update()) {
+                section.check(rules::steps::step(&client.steps[..position], *step, client.cell, &self.resources))?;
+            }
             section.check(rules::client::job(client, &self.resources))?;
         }
         for (index, fault) in self.faults.iter().enumerate() {

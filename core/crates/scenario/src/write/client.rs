@@ -36,6 +36,7 @@ fn add_settings(table: &mut Table, client: &ClientSettings, scenario: &Scenario,
     let omits_cell = client.cell == default.cell && (scenario.resources.len() == 1 || !uses_own_cell);
     table.add_entry("cell", cell_name(scenario, client.cell), omits_cell);
     table.add_with_default("amount", client.amount, default.amount);
+    table.add_some("operation", client.operation.as_ref());
     table.add_keyword("mode", &MODES, client.mode(), default.mode());
     add_steps(table, client, scenario, keys);
     table.add_with_default("skip_if_done", client.skip_if_done, default.skip_if_done);
@@ -85,7 +86,8 @@ fn steps(client: &ClientSettings, scenario: &Scenario, keys: &KeySyntax) -> Vec<
             if names_keys { slot.and_then(|(lock, _)| scenario.lock.keys.get(usize::from(lock.0))) } else { None };
         let mode = slot.filter(|(_, mode)| *mode != client.mode()).map(|(_, mode)| keyword(&MODES, mode));
         let cell = step.named_cell().map(|cell| cell_name(scenario, cell).to_owned());
-        step.format(key.map(ToString::to_string).or(cell).into_iter().chain(mode.map(str::to_owned)))
+        let states = step.cell(client.cell).and_then(|cell| scenario.cell(cell)).map_or(&[][..], |(_, it)| &it.states);
+        step.format(key.map(ToString::to_string).or(cell).into_iter().chain(mode.map(str::to_owned)), states)
     };
     client.steps.iter().map(format).collect()
 }

@@ -25,7 +25,8 @@ use locklab_locks::LockSpec;
 
 use self::names::Names;
 use self::table::{Entry, Table, ToToml};
-use super::parse::resource::{DUPLICATE_COSTS, KINDS, STORES};
+use super::parse::resource::{DUPLICATE_COSTS, KINDS, SKIPPED_RUNS, STORES};
+use super::rules::limits;
 use super::{EditKind, ResourceSettings, ResourceStore, Scenario};
 
 /// A line of a scenario file, for display: `lock.backoff = "2s"`.
@@ -214,6 +215,11 @@ fn resource(resource: &ResourceSettings, is_only_one: bool) -> (String, Table) {
         [name] if !is_only_one => table.add("name", name),
         _ => table.add_with_default("cells", &resource.cells, &default.cells),
     }
+    table.add_some(limits::bound(resource.kind).key, resource.bound);
+    table.add_some("unit", resource.unit.as_ref());
+    table.add_with_default("unique_index", resource.unique_index, default.unique_index);
+    table.add_with_default("states", &resource.states, &default.states);
+    table.add_keyword("skipped_run", &SKIPPED_RUNS, resource.catches_up, default.catches_up);
     table.add_some("guard", resource.guard.map(|guard| guard.name()));
     table.add_with_default("fence_reads", resource.fence_reads, default.fence_reads);
     table.add_with_default("idempotency_key", resource.idempotency_key, default.idempotency_key);

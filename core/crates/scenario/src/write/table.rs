@@ -6,6 +6,9 @@ use locklab_history::time::Span;
 use locklab_i18n::Text;
 use toml_edit::{InlineTable, Key, Value};
 
+use crate::Bound;
+use crate::parse::key::NO_BOUND;
+
 /// The keys and values of one table, in the order in which they are written.
 #[derive(Debug, Default)]
 pub(super) struct Table {
@@ -79,6 +82,15 @@ pub(super) fn keyword<'k, T: PartialEq>(keywords: &[(&'k str, T)], value: &T) ->
 impl ToToml for Table {
     fn to_toml(&self) -> Value {
         InlineTable::from_iter(self.stated().map(|entry| (entry.key.as_str(), entry.value.clone()))).into()
+    }
+}
+
+impl ToToml for Bound {
+    fn to_toml(&self) -> Value {
+        match self {
+            Bound::At(number) => number.to_toml(),
+            Bound::Unbounded => NO_BOUND.to_toml(),
+        }
     }
 }
 

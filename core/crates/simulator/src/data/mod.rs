@@ -18,6 +18,7 @@ use locklab_resource::{Procedure, ResourceRequest, ResourceResponse, Standalone,
 use locklab_servers::database::Engine;
 
 pub use plan::DataPlan;
+pub(crate) use plan::resource_info;
 
 use crate::{Executed, Plan};
 

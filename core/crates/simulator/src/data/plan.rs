@@ -2,10 +2,11 @@
 
 use std::sync::Arc;
 
+use locklab_application::{Requests, Series};
 use locklab_guards::{Rejects, TokenType};
 use locklab_history::time::Span;
-use locklab_history::wire::{Command, NodeId, hash_slot};
-use locklab_history::{Access, CellId, ClientStep, Machine, ResourceKind};
+use locklab_history::wire::{ClientId, Command, NodeId, hash_slot};
+use locklab_history::{Access, CellId, ClientStep, Machine, OperationId, ResourceInfo, ResourceKind};
 use locklab_i18n::tr;
 use locklab_locks::LockSpec;
 use locklab_resource::{CellSpec, KeyUse, ResourceRequest, ResourceStore, redis, sql};
@@ -71,6 +72,29 @@ impl DataPlan {
         })
     }
 
+    /// Works out the requests of a client.
+    pub(crate) fn requests(&self, scenario: &Scenario, id: ClientId) -> Requests {
+        let client = &scenario.clients[usize::from(id.0)];
+        Requests::new(self.series(scenario, id), &client.steps, client.cell, client.amount, self.cells.clone())
+    }
+
+    /// A client's operations are those that the file names, or else the runs of its job, or else its own.
+    fn series(&self, scenario: &Scenario, id: ClientId) -> Series {
+        let client = &scenario.clients[usize::from(id.0)];
+        match (client.operation_name(), scenario.job_of(client)) {
+            (Some(name), _) => {
+                let mut sharers = (0..).zip(&scenario.clients).filter(|(_, it)| it.operation_name() == Some(name));
+                let job = sharers.clone().find_map(|(_, sharer)| scenario.job_of(sharer));
+                let client = sharers.next().map_or(id, |(first, _)| ClientId(first));
+                Series { first: OperationId::Named { client, job, run: 1 }, name: name.clone() }
+            }
+            (None, Some(cell)) => {
+                Series { first: OperationId::Job { cell, run: 1 }, name: self.spec(cell).name.clone() }
+            }
+            (None, None) => Series { first: OperationId::Pass { client: id, number: 1 }, name: client.name.clone() },
+        }
+    }
+
     /// Returns whether any cell is on one of the lock's servers.
     pub fn is_colocated(&self) -> bool {
         !self.colocated.is_empty()
@@ -128,21 +152,48 @@ impl DataPlan {
     }
 }
 
+/// Describes a resource for the history of a run with `lock`.
+pub(crate) fn resource_info(scenario: &Scenario, resource: &ResourceSettings, lock: &LockSpec) -> ResourceInfo {
+    ResourceInfo {
+        kind: resource.kind,
+        guard: resource.guard_for(lock),
+        initial: resource.initial,
+        cells: resource.cells.iter().map(ToString::to_string).collect(),
+        locks_unchanged_rows: resource.engine == Engine::Mysql && scenario.has_step(ClientStep::Begin),
+        duplicate: resource.duplicate,
+        bound: resource.bound_value(),
+        unit: resource.unit.clone(),
+        has_unique_index: resource.unique_index,
+        states: resource.states.clone(),
+        catches_up: resource.catches_up,
+    }
+}
+
+/// Returns whether the runs of a job need keys: for a claim, for a look at the record, or to tell several apart.
+fn needs_run_keys(scenario: &Scenario) -> bool {
+    scenario.clients.iter().any(|client| {
+        let claims = client.steps.iter().any(|step| matches!(step, ClientStep::Claim { .. }));
+        claims || client.skip_if_done || client.runs > 1 || client.operation.is_some()
+    })
+}
+
 /// Returns the cells of the scenario's resource with this index.
 fn cell_specs(scenario: &Scenario, lock: &LockSpec, index: usize) -> impl Iterator<Item = CellSpec> {
     let resource = &scenario.resources[index];
-    let ResourceSettings { kind, initial, stored_in: store, engine, fence_reads, resolution, .. } = *resource;
-    let guard = resource.guard_for(lock);
+    let ResourceSettings { kind, stored_in: store, engine, fence_reads, resolution, .. } = *resource;
+    let info = resource_info(scenario, resource, lock);
+    let guard = info.guard;
     let keys = match guard.rejects() {
         _ if resource.idempotency_key => KeyUse::Idempotent,
         Rejects::RepeatedKeys => KeyUse::Unique,
-        _ if kind == ResourceKind::Job && scenario.clients.iter().any(|client| client.skip_if_done) => KeyUse::Recorded,
+        _ if kind == ResourceKind::Job && needs_run_keys(scenario) => KeyUse::Recorded,
         _ => KeyUse::Ignored,
     };
-    // A table is named after its kind, because a cell's name may be a keyword of SQL.
+    // A table is named after its kind, because a cell's name may be a keyword of SQL. So is ROWS.
+    let stem = if kind == ResourceKind::Rows { "entries" } else { kind.name() };
     let table: Arc<str> = match scenario.resources[..index].iter().filter(|other| other.kind == kind).count() {
-        0 => kind.name().into(),
-        earlier => format!("{}_{}", kind.name(), earlier + 1).into(),
+        0 => stem.into(),
+        earlier => format!("{stem}_{}", earlier + 1).into(),
     };
     let tokens = if lock.guarantees.fencing { TokenType::Integer } else { TokenType::Text };
     let names = resource.cells.iter().cloned();
@@ -150,7 +201,10 @@ fn cell_specs(scenario: &Scenario, lock: &LockSpec, index: usize) -> impl Iterat
         name,
         table: table.clone(),
         kind,
-        initial,
+        initial: info.initial_value(),
+        limit: info.limit(),
+        has_unique_index: info.has_unique_index,
+        states: info.states.clone(),
         store,
         has_repeatable_reads: engine == Engine::Mysql,
         guard,

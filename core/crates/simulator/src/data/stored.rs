@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use locklab_history::wire::{NodeId, Reply};
-use locklab_history::{CellId, EventKind, Machine, StoredValue};
+use locklab_history::{CellId, EventKind, Machine, ResourceKind, StoredValue};
 use locklab_resource::{ResourceStore, sql};
 
 use crate::{Backend, DatabaseAction, ServerResponse, Sink, World};
@@ -44,8 +44,11 @@ impl<B: Backend, S: Sink> World<B, S> {
     /// Notices if the record of a colocated cell has changed on `node` without a client's request.
     pub(super) fn check_value_on(&mut self, node: NodeId, cell: CellId) {
         let Some(colocated) = self.plan.data.colocated_cell(cell) else { return };
-        let record = self.nodes[usize::from(node.0)].records.get(colocated.record_key.as_str());
-        let value = self.plan.data.spec(cell).value_in(record.map(Arc::as_ref));
+        let (spec, records) = (self.plan.data.spec(cell), &self.nodes[usize::from(node.0)].records);
+        let value = match spec.kind {
+            ResourceKind::Rows => spec.count_rows(records.iter().map(|(key, record)| (&**key, &**record))),
+            _ => spec.value_in(records.get(colocated.record_key.as_str()).map(Arc::as_ref)),
+        };
         self.note_value(Machine::Node(node), cell, value);
     }
 
@@ -55,7 +58,11 @@ impl<B: Backend, S: Sink> World<B, S> {
         }
         let records = self.with_backend(node, |backend, at| backend.records(at))?;
         let spec = self.plan.data.spec(cell);
-        Ok(Some((Machine::Node(node), spec.value_in(records.get(&spec.record_key())))))
+        let value = match spec.kind {
+            ResourceKind::Rows => spec.count_rows(records.iter().map(|(key, record)| (&**key, record))),
+            _ => spec.value_in(records.get(&spec.record_key())),
+        };
+        Ok(Some((Machine::Node(node), value)))
     }
 
     fn read_row(&mut self, cell: CellId) -> Result<Option<(Machine, Arc<str>)>, B::Error> {

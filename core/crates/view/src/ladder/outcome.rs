@@ -62,7 +62,7 @@ impl ResultMark {
 pub(super) fn describe(history: &History, report: &Report, scene: &Scene) -> Text {
     let mut parts = match report.ending() {
         Ending::Corrupted | Ending::HalfDone | Ending::RunsMissed | Ending::WorkWasted => {
-            return tr!("{title}: {damage}", title = report.headline(), damage = report.brief_damage());
+            return tr!("{title}: {damage}", title = report.headline(), damage = report.brief_damage(&history.header));
         }
         Ending::Guarded => {
             return tr!("Data intact: {reason}", reason = Text::join_clauses(report.protection(history)));

@@ -1,5 +1,6 @@
 //! Turns client events into the bars (intervals) and marks (instants) of the client's lane.
 
+use locklab_checker::refusal;
 use locklab_explain::names;
 use locklab_history::time::{Rounded, Short, Span};
 use locklab_history::wire::{ClientId, LockId};
@@ -70,6 +71,11 @@ impl Builder<'_> {
             ClientEvent::AlreadyDone { run } => {
                 let description = tr!("{name} skips run {run}: the job is already done", name, run);
                 self.add_mark(owner, point, MarkKind::Note, tone, Prominence::High, tr!("already done"), description)
+            }
+            ClientEvent::Refused { cell } => {
+                let reason = refusal(self.header.resource_of(*cell));
+                let description = tr!("{name} refuses the operation: {reason}", name, reason);
+                self.add_mark(owner, point, MarkKind::Note, tone, Prominence::Normal, reason, description)
             }
             ClientEvent::Finished { done } => {
                 self.close(BarKey::Work(client), point);

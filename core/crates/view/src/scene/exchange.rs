@@ -346,7 +346,14 @@ impl Builder<'_> {
 fn target(access: Access) -> ExchangeTarget {
     match access {
         Access::Read => ExchangeTarget::Read,
-        Access::Write | Access::Atomic | Access::Replace | Access::Call => ExchangeTarget::Write(None),
+        Access::Write
+        | Access::Atomic
+        | Access::Increment
+        | Access::Insert
+        | Access::CheckedInsert
+        | Access::Claim
+        | Access::Replace
+        | Access::Call => ExchangeTarget::Write(None),
         Access::Begin | Access::Commit | Access::Rollback => ExchangeTarget::Transaction,
     }
 }

@@ -122,5 +122,7 @@ fn resource_name(kind: ResourceKind) -> Text {
         ResourceKind::Stock => tr!("stock"),
         ResourceKind::Ledger => tr!("ledger"),
         ResourceKind::Job => tr!("job"),
+        ResourceKind::Rows => tr!("resource" => "rows"),
+        ResourceKind::Status => tr!("resource" => "status"),
     }
 }

@@ -1,5 +1,6 @@
 //! Labels and descriptions for the elements of a timeline.
 
+use locklab_checker::refusal;
 use locklab_explain::names::{rejection, shorten};
 use locklab_history::time::Time;
 use locklab_history::{
@@ -18,7 +19,7 @@ pub(super) fn token(token: &Token) -> String {
 /// Names a request and, if the run has several cells (separate values), the cell.
 pub(super) fn access(header: &Header, access: Access, cell: CellId) -> Text {
     let verb = verb(access);
-    let has_cell = matches!(access, Access::Read | Access::Write | Access::Replace | Access::Atomic);
+    let has_cell = access == Access::Read || access.is_update();
     if has_cell && header.cells().count() > 1 {
         tr!("{verb} {cell}", verb, cell = header.cell_name(cell))
     } else {
@@ -31,7 +32,9 @@ pub(crate) fn verb(access: Access) -> Text {
     match access {
         Access::Read => tr!("read"),
         Access::Write | Access::Replace => tr!("write"),
-        Access::Atomic => tr!("atomic update"),
+        Access::Atomic | Access::Increment => tr!("atomic update"),
+        Access::Insert | Access::CheckedInsert => tr!("insert"),
+        Access::Claim => tr!("claim"),
         Access::Call => tr!("call"),
         Access::Begin => tr!("begin"),
         Access::Commit => tr!("commit"),
@@ -41,7 +44,10 @@ pub(crate) fn verb(access: Access) -> Text {
 
 /// Formats a step with the name of the cell that it names, if any.
 pub(crate) fn step_text(header: &Header, step: ClientStep) -> String {
-    step.named_cell().map_or_else(|| step.to_string(), |cell| step.format([header.cell_name(cell).to_owned()]))
+    step.named_cell().map_or_else(
+        || step.to_string(),
+        |cell| step.format([header.cell_name(cell).to_owned()], &header.resource_of(cell).states),
+    )
 }
 
 /// Formats a resource value, which may be empty. A register holds the names of its writers, which read as a list.
@@ -64,14 +70,17 @@ pub(super) fn outcome(resource: &ResourceInfo, effect: &Effect) -> Text {
                 Access::Read => tr!("{value} (version {version})", value, version = version.to_string()),
                 Access::Call => tr!("accepted by the third party"),
                 Access::Begin | Access::Commit | Access::Rollback => Text::same("OK"),
-                Access::Write | Access::Atomic | Access::Replace => {
+                Access::Claim => tr!("claimed"),
+                Access::Insert | Access::CheckedInsert => tr!("inserted as row {value}", value),
+                Access::Write | Access::Atomic | Access::Increment | Access::Replace => {
                     tr!("accepted: {value} (version {version})", value, version = version.to_string(),)
                 }
             }
         }
         Outcome::Rejected { conflict } => rejection(resource, effect, conflict).reply,
-        Outcome::Refused => tr!("sold out"),
+        Outcome::Refused => refusal(resource),
         Outcome::Repeated(_) => tr!("deduplicated by its idempotency key"),
+        Outcome::Uncommitted(_) if access.is_insert() || access == Access::Claim => tr!("uncommitted"),
         Outcome::Uncommitted(result) => tr!("uncommitted: {value}", value = value(&result.value)),
         Outcome::RolledBack => tr!("rolled back"),
         Outcome::Failed { error } => tr!("failed: {error}", error = error.to_string()),
@@ -92,12 +101,18 @@ pub(super) fn effect_label(resource: &ResourceInfo, effect: &Effect, token: Opti
         Outcome::Accepted(_) if effect.access == Access::Begin => return tr!("begin"),
         Outcome::Accepted(_) if effect.access == Access::Commit => return tr!("commit"),
         Outcome::Accepted(_) if effect.access == Access::Rollback => return tr!("rollback"),
+        Outcome::Accepted(_) if effect.access == Access::Claim => return tr!("claims"),
+        Outcome::Accepted(result) if effect.access.is_insert() => {
+            return tr!("inserts row {value}", value = value(&result.value));
+        }
+        Outcome::Uncommitted(_) if effect.access == Access::Claim => return tr!("claims, uncommitted"),
+        Outcome::Uncommitted(_) if effect.access.is_insert() => return tr!("inserts, uncommitted"),
         Outcome::Accepted(result) => tr!("writes {value}", value = value(&result.value)),
         Outcome::Rejected { conflict } => match rejection(resource, effect, conflict) {
             wording if wording.label_has_token => return wording.label,
             wording => wording.label,
         },
-        Outcome::Refused => tr!("sold out"),
+        Outcome::Refused => refusal(resource),
         Outcome::Repeated(_) => return tr!("deduplicated"),
         Outcome::Uncommitted(result) => tr!("writes {value}, uncommitted", value = value(&result.value)),
         Outcome::RolledBack => return tr!("rolled back"),

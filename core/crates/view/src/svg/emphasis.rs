@@ -38,7 +38,7 @@ impl Detail {
         let is_worse = |other: Property| match violation.property {
             Property::NoOverrun => other == Property::MutualExclusion,
             Property::NoStaleWrite => other.is_accounted(),
-            Property::NoLostUpdate => other == Property::NoOversell,
+            Property::NoLostUpdate => other.is_limit(),
             Property::Progress => other == Property::NoDeadlock,
             _ => false,
         };

@@ -61,7 +61,7 @@ impl Repeats {
     }
 
     fn on_effect(&mut self, before: &RunState, effect: &Effect) -> Option<Violation> {
-        let id = effect.id.filter(|id| self.header.is_repeatable(effect.client, id.step))?;
+        let id = effect.id.filter(|id| !id.step.is_claim && self.header.is_repeatable(effect.client, id.step))?;
         if !self.is_result_of_work(effect) {
             return None;
         }

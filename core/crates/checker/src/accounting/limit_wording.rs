@@ -1,0 +1,66 @@
+//! Limits in the words of their tasks.
+
+use locklab_history::{CellId, Header, Limit, ResourceInfo, ResourceKind};
+use locklab_i18n::{Text, tr};
+
+use super::CellAccount;
+use crate::Report;
+
+/// Says in a few words why a resource refuses an update, such as "sold out".
+pub fn refusal(resource: &ResourceInfo) -> Text {
+    match resource.limit() {
+        Some(Limit::Minimum(_)) if resource.kind == ResourceKind::Stock => tr!("sold out"),
+        Some(Limit::Minimum(_)) => tr!("no funds"),
+        Some(Limit::Rows(1)) => tr!("exists already"),
+        Some(Limit::Rows(_)) => tr!("limit reached"),
+        Some(Limit::From(state)) => tr!("no longer {state}", state = &*state),
+        None => tr!("claimed already"),
+    }
+}
+
+impl Report {
+    /// Describes each cell that went beyond its limit, such as "2 bookings for 1 place". A stock has a metric for that.
+    pub fn excesses(&self, header: &Header) -> Vec<(CellId, Text)> {
+        let accounts = self.accounting.cells.iter();
+        accounts.filter_map(|account| Some((account.cell, self.excess(header, account)?))).collect()
+    }
+
+    fn excess(&self, header: &Header, account: &CellAccount) -> Option<Text> {
+        let (resource, name) = (header.resource_of(account.cell), header.cell_name(account.cell));
+        let total = account.beyond_limit?;
+        Some(match (resource.limit()?, &resource.unit) {
+            _ if resource.kind == ResourceKind::Stock => return None,
+            (Limit::Minimum(minimum), _) => {
+                tr!("{name} was overdrawn by {amount}", name, amount = minimum.abs_diff(total))
+            }
+            (Limit::Rows(limit), Some(unit)) => {
+                tr!("{n} {name} for {limit} {unit}", n = total.unsigned_abs(), name, limit = limit.unsigned_abs(), unit)
+            }
+            (Limit::Rows(limit), None) => {
+                tr!("{n} {name} for a limit of {limit}", n = total.unsigned_abs(), name, limit = limit.unsigned_abs())
+            }
+            (Limit::From(_), _) => {
+                let states = self.states_reached(header, account.cell);
+                match &states[..] {
+                    [] => tr!("the {name} was changed {n} times", name, n = total.unsigned_abs()),
+                    [state] if total == 2 => tr!("the {name} was {state} twice", name, state),
+                    [state] => tr!("the {name} was {state} {n} times", name, state, n = total.unsigned_abs()),
+                    _ => tr!("the {name} was {states}", name, states),
+                }
+            }
+        })
+    }
+
+    /// Returns the states to which the transitions that count have led, in the order of the file.
+    fn states_reached(&self, header: &Header, cell: CellId) -> Vec<String> {
+        let mut reached = Vec::new();
+        for operation in &self.accounting.operations {
+            if operation.effects.iter().any(|effect| effect.step.cell == Some(cell) && effect.has_happened()) {
+                let planned = operation.clients.iter().flat_map(|id| &header.clients[usize::from(id.0)].effects);
+                reached.extend(planned.filter(|effect| effect.step.cell == Some(cell)).filter_map(|effect| effect.to));
+            }
+        }
+        let states = (0..=u8::MAX).zip(&header.resource_of(cell).states);
+        states.filter(|(index, _)| reached.contains(index)).map(|(_, state)| state.to_string()).collect()
+    }
+}

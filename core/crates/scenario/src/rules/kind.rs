@@ -1,0 +1,92 @@
+//! The rules of the `[resource]` keys that belong to one kind of resource.
+
+use locklab_history::{Guard, ResourceKind};
+use locklab_i18n::tr;
+
+use super::limits::{self, MAX_STATES};
+use super::name;
+use crate::config::{Place, Problem};
+use crate::{ResourceSettings, ResourceStore};
+
+const OWNERS: [(&str, ResourceKind); 6] = [
+    ("minimum", ResourceKind::Ledger),
+    ("limit", ResourceKind::Rows),
+    ("unit", ResourceKind::Rows),
+    ("unique_index", ResourceKind::Rows),
+    ("states", ResourceKind::Status),
+    ("skipped_run", ResourceKind::Job),
+];
+
+/// Checks that a stated key does not belong to another kind.
+pub(crate) fn key_suits(key: &str, kind: ResourceKind) -> Option<Problem> {
+    let (_, owner) = OWNERS.iter().find(|(name, owner)| *name == key && *owner != kind)?;
+    Some(Problem::at_key(key, tr!("`{key}` requires `kind = \"{owner}\"`", key, owner = owner.name())))
+}
+
+/// Checks that a resource has the settings that its kind needs, and no others.
+pub(crate) fn settings(resource: &ResourceSettings) -> Vec<Problem> {
+    let keys = [
+        (limits::bound(resource.kind).key, resource.bound.is_some()),
+        ("unit", resource.unit.is_some()),
+        ("unique_index", resource.unique_index),
+        ("states", !resource.states.is_empty()),
+        ("skipped_run", resource.catches_up),
+    ];
+    let stated = keys.into_iter().filter(|(_, is_stated)| *is_stated);
+    let mut problems: Vec<Problem> = stated.filter_map(|(key, _)| key_suits(key, resource.kind)).collect();
+    match resource.kind {
+        ResourceKind::Register | ResourceKind::Stock | ResourceKind::Job => {}
+        ResourceKind::Ledger => problems.extend(minimum(resource)),
+        ResourceKind::Rows => problems.extend(row_store(resource).into_iter().chain(row_limit(resource))),
+        ResourceKind::Status => problems.extend(states(resource)),
+    }
+    problems
+}
+
+fn minimum(ledger: &ResourceSettings) -> Option<Problem> {
+    (ledger.initial < ledger.bound_value()?).then(|| {
+        Problem::at_value("minimum", tr!("the balance starts below its minimum"))
+            .hint(tr!("set `initial` to at least the minimum"))
+    })
+}
+
+fn row_store(rows: &ResourceSettings) -> Option<Problem> {
+    if rows.stored_in != ResourceStore::Database {
+        let problem = Problem::at_value("kind", tr!("rows require a SQL database"));
+        return Some(problem.hint(tr!("set `stored_in = \"postgresql\"` or `\"mysql\"` in [resource]")));
+    }
+    (rows.guard? != Guard::None).then(|| {
+        Problem::at_key("guard", tr!("a guard cannot protect rows that do not exist yet")).allowed(tr!(
+            "`unique_index = true` for one row in all, or `idempotency_key = true` for one row per operation"
+        ))
+    })
+}
+
+fn row_limit(rows: &ResourceSettings) -> Option<Problem> {
+    if rows.bound.is_none() {
+        let problem = Problem::at_value("kind", tr!("missing `{key}`", key = "limit"));
+        return Some(problem.allowed(tr!("how many rows there may be, such as `limit = 1`, or `limit = \"none\"`")));
+    }
+    if rows.unique_index && rows.bound_value() != Some(1) {
+        let problem = Problem::at_key("unique_index", tr!("a unique index requires `limit = 1`"));
+        return Some(problem.hint(tr!("to keep a higher limit, lock the parent row, as in `tasks/booking-cured`")));
+    }
+    (rows.unit.is_some() && rows.bound_value().is_none())
+        .then(|| Problem::at_key("unit", tr!("`unit` requires a number as `limit`")))
+}
+
+fn states(status: &ResourceSettings) -> Option<Problem> {
+    if !(2..=MAX_STATES).contains(&status.states.len()) {
+        let problem =
+            Problem::at_key("states", tr!("a status needs 2 to {max} `states`", max = MAX_STATES.to_string()));
+        return Some(
+            problem.hint(tr!("list the initial one first: `states = [\"pending\", \"paid\", \"cancelled\"]`")),
+        );
+    }
+    status.states.iter().enumerate().find_map(|(index, state)| {
+        let repeated = status.states[..index]
+            .contains(state)
+            .then(|| Problem::new(tr!("`{key}` has the same entry twice", key = "states")));
+        Some(name::check("states", state).or(repeated)?.at(Place::Item("states", index)))
+    })
+}
