@@ -4,11 +4,11 @@
 //! An [`Effect`] is a request to the resource with its outcome.
 
 use locklab_checker::{Property, Report, Violation, effect_name};
-use locklab_history::{Access, Effect, EffectId, EventKind, Mode, NEVER, OperationId, ResourceKind};
+use locklab_history::{Access, Effect, EffectId, EventKind, Mode, NEVER, ResourceKind};
 use locklab_i18n::{Text, tr};
 
 use super::analysis::Analysis;
-use super::{repetition, slow_request, stale_read, store_loss};
+use super::{limit, repetition, slow_request, stale_read, store_loss};
 use crate::finding::TracedCause;
 use crate::trace::{Request, Trace};
 use crate::{CauseKind, data_advice};
@@ -17,12 +17,16 @@ impl<'a> Analysis<'_, 'a> {
     /// Explains damage to the data: by the store itself, by one client's repeat, or by a conflict between two requests.
     pub fn explain_damage(&self, violation: &Violation) -> Option<TracedCause<'a>> {
         let trace = self.trace;
-        // If an update was lost, that is also why the stock was oversold.
-        let mut losses = self.report.verdict(Property::NoLostUpdate).violations().iter();
-        if violation.property == Property::NoOversell
-            && let Some(lost) = losses.find(|lost| lost.cell == violation.cell)
-        {
-            return self.explain_damage(lost);
+        if violation.property.is_limit() {
+            if let Some(cause) = trace.request_at(violation.event).and_then(|update| limit::unchecked(trace, update)) {
+                return Some(cause);
+            }
+            // If an update was lost or repeated, that is also why the limit did not hold.
+            let miscounts =
+                [Property::NoLostUpdate, Property::ExactlyOnce].map(|it| self.report.verdict(it).violations());
+            if let Some(miscount) = miscounts.into_iter().flatten().find(|it| it.cell == violation.cell) {
+                return self.explain_damage(miscount);
+            }
         }
         let Some(write) = trace.request_at(violation.event) else { return store_loss::explain(trace, violation) };
         let rival = trace.rival_of(write, violation)?;
@@ -35,6 +39,7 @@ impl<'a> Analysis<'_, 'a> {
         let stale_read = match violation.property {
             _ if !trace.header.guarantees.exclusion => None,
             Property::NoStaleWrite => stale_read::unlock_before_commit(trace, write, rival),
+            property if property.is_limit() => stale_read::explain(trace, write, rival),
             _ if rival.effect.outcome.result()?.version <= write.effect.outcome.result()?.base => None,
             _ => stale_read::explain(trace, write, rival),
         };
@@ -124,6 +129,23 @@ fn explain_unserialized<'a>(
     let name = trace.name(write.effect.client);
     let other = trace.name(rival.effect.client);
     let at = trace.time(rival.position);
+    if violation.property.is_limit() {
+        return limit::outdated_check(trace, write, rival);
+    }
+    if let (Property::ExactlyOnce, Some(id)) = (violation.property, violation.effect)
+        && id.operation.job().is_none()
+    {
+        let claim = tr!(
+            "{other} had already made {effect} at {at}, and nothing recognized {name}'s request as the same operation.",
+            other,
+            effect = effect_name(trace.header, id),
+            at,
+            name
+        );
+        return Some(
+            CauseKind::RepeatedRequest.at(violation.event, claim).with_fix(data_advice::deduplication(report)),
+        );
+    }
     if violation.property == Property::ExactlyOnce {
         let claim = tr!(
             "{other} had already done the job at {at}, and nothing stopped {name}'s request from doing it again.",
@@ -166,7 +188,7 @@ fn explain_unserialized<'a>(
 /// Blames the store if it lost the record of a job between the job's two executions.
 fn explain_lost_record<'a>(trace: &Trace<'a>, write: Request, rival: Request) -> Option<TracedCause<'a>> {
     let operation = rival.effect.id?.operation;
-    let OperationId::Job { cell: job, .. } = operation else { return None };
+    let job = operation.job()?;
     let is_record = |id: EffectId| id.operation == operation && id.step.cell == Some(job);
     let record = trace.accepted_before(write.position).find(|request| request.effect.id.is_some_and(is_record))?;
     let recorded = record.effect.outcome.result()?.version;

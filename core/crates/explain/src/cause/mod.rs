@@ -14,6 +14,7 @@ mod circumstance;
 mod damage;
 mod diagnosis;
 mod half_done;
+mod limit;
 mod liveness;
 mod repetition;
 mod safety;

@@ -1,0 +1,57 @@
+//! Explains why an update went beyond a limit: nothing checked it, or the check missed a rival's update.
+
+use locklab_history::Access;
+use locklab_i18n::tr;
+
+use crate::finding::TracedCause;
+use crate::trace::{Request, Trace};
+use crate::{CauseKind, data_advice};
+
+/// Explains an update that neither its client nor the store checked. No lock would have helped.
+pub fn unchecked<'a>(trace: &Trace<'a>, update: Request) -> Option<TracedCause<'a>> {
+    let Request { position, effect } = update;
+    if effect.access.checks_limit() || effect.access == Access::Write || trace.base_of(update).is_some() {
+        return None;
+    }
+    let claim = tr!(
+        "{name} changed {cell} at {at} without having read it, and the update had no condition.",
+        name = trace.name(effect.client),
+        cell = trace.header.cell_name(effect.cell),
+        at = trace.time(trace.executed(update))
+    );
+    let fix = data_advice::limit(trace.header.resource_of(effect.cell));
+    Some(CauseKind::Unprotected.at(position, claim).with_fix(fix))
+}
+
+/// Explains an update whose check did not see that of a `rival`.
+pub fn outdated_check<'a>(trace: &Trace<'a>, update: Request, rival: Request) -> Option<TracedCause<'a>> {
+    let check = match update.effect.access {
+        Access::CheckedInsert => trace.request_at(trace.executed(update))?,
+        _ => trace.base_of(update)?,
+    };
+    let (name, other) = (trace.name(update.effect.client), trace.name(rival.effect.client));
+    let cell = trace.header.cell_name(update.effect.cell);
+    let (checked, changed) = (trace.time(check.position), trace.time(rival.position));
+    if check.position < rival.position {
+        let claim = tr!(
+            "{name} checked {cell} at {checked}, before {other}'s update took effect at {changed}, and nothing checked again.",
+            name,
+            cell,
+            checked,
+            other,
+            changed
+        );
+        let fix = data_advice::limit(trace.header.resource_of(update.effect.cell));
+        return Some(CauseKind::Unprotected.at(update.position, claim).with_fix(fix));
+    }
+    let snapshot = trace.snapshot_before(check, rival)?;
+    let claim = tr!(
+        "{name}'s transaction took its snapshot with an earlier read. So its check of {cell}, at {checked}, did not see the update that {other} had committed at {changed}.",
+        name,
+        cell,
+        checked,
+        other,
+        changed
+    );
+    Some(CauseKind::EarlySnapshot.at(snapshot.position, claim))
+}
