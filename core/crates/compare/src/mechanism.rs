@@ -111,7 +111,7 @@ impl Protection {
         match self {
             Protection::Guard(guard) => match guard.rejects() {
                 Rejects::Nothing | Rejects::StaleHolders | Rejects::Conflicts => Workload::Update,
-                Rejects::RepeatedKeys | Rejects::LaterUpdates => Workload::Once,
+                Rejects::RepeatedKeys => Workload::Once,
             },
             Protection::Transaction => Workload::Update,
             Protection::Atomic | Protection::Script => Workload::Stock,

@@ -123,8 +123,7 @@ impl Pairing {
             cells.filter_map(|cell| self.scenario.cell(cell)).map(|(_, resource)| resource).collect();
         let rejected = Vec::from_iter(resources.iter().filter_map(|resource| Some(resource.guard?.rejects())));
         let expects_one_update = resources.is_empty()
-            || resources.iter().any(|resource| matches!(resource.kind, ResourceKind::Job | ResourceKind::Stock))
-            || rejected.contains(&Rejects::LaterUpdates);
+            || resources.iter().any(|resource| matches!(resource.kind, ResourceKind::Job | ResourceKind::Stock));
         let rival = &mut pairing.scenario.clients[usize::from(HEALTHY_CLIENT.0)];
         if rival.on_acquire_failure != Reaction::Stop {
             return pairing;

@@ -71,7 +71,7 @@ impl System {
             _ if !guard.is_tried_by_default() => is_listed,
             Rejects::StaleHolders => true,
             Rejects::Conflicts => is_computed,
-            Rejects::RepeatedKeys | Rejects::LaterUpdates => resource.kind == ResourceKind::Job || is_listed,
+            Rejects::RepeatedKeys => resource.kind == ResourceKind::Job || is_listed,
         });
         let suitable = can_be_atomic.then_some(Protection::Atomic).into_iter().chain(guards.map(Protection::Guard));
         suitable.filter(|guard| resource.can_have(DesignChange::Guard(*guard).kind())).collect()

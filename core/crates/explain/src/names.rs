@@ -4,9 +4,7 @@ use locklab_checker::Violation;
 use locklab_guards::{Rejection, RejectionWording, Value};
 use locklab_history::time::{Short, Span, Time};
 use locklab_history::wire::{ClientId, Command, LockId, NodeId, Reply};
-use locklab_history::{
-    CodeLocation, Effect, Header, Lease, LockFailure, Machine, Phase, ResourceInfo, ResourceKind, Token,
-};
+use locklab_history::{CodeLocation, Effect, Header, Lease, LockFailure, Machine, Phase, ResourceInfo, Token};
 use locklab_i18n::{Text, tr};
 use unicode_width::UnicodeWidthStr;
 
@@ -185,11 +183,7 @@ pub fn rejection(resource: &ResourceInfo, effect: &Effect, conflict: &str) -> Re
         Token::Fencing(_) => token.value(),
         Token::Opaque(text) => Value::text(&shorten(text)),
     });
-    resource.guard.describe(&Rejection {
-        conflict: shorten(conflict),
-        token,
-        is_job: resource.kind == ResourceKind::Job,
-    })
+    resource.guard.describe(&Rejection { conflict: shorten(conflict), token })
 }
 
 /// Formats a reply compactly, without type annotations.

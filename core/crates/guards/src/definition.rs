@@ -73,8 +73,6 @@ pub enum Rejects {
     Conflicts,
     /// An update whose operation has already made it. The store records a key with each update to recognize it.
     RepeatedKeys,
-    /// Every update, once the cell has reached a final state. No retry can succeed.
-    LaterUpdates,
 }
 
 /// The *stamp*: what a guard stores beside the value, such as a version.

@@ -37,8 +37,6 @@ pub struct Rejection {
     pub conflict: String,
     /// The request's token, shortened in the same way.
     pub token: Option<Value>,
-    /// Whether the cell is the record of a job.
-    pub is_job: bool,
 }
 
 /// A [`Rejection`] in three lengths.

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use locklab_guards::Value;
 use serde::{Deserialize, Serialize};
 
-use crate::{EffectId, Machine};
 use crate::wire::{ClientId, RequestId};
+use crate::{EffectId, Machine};
 
 /// The index of a cell: an independently updated part of the resource, such as one order.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]

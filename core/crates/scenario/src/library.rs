@@ -312,7 +312,6 @@ const SCENARIOS: &[BuiltIn] = library! {
     "database/app-clock-skew"
     "database/duplicate-job"
     "database/unique-key"
-    "database/state-machine"
     "database/duplicate-api-call"
     "database/pooler-leaks-lock"
     "database/pooler-shares-lock"

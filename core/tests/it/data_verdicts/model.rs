@@ -190,7 +190,6 @@ impl World<'_> {
             "fencing" => self.passes_fence(attempt),
             "version" | "timestamp" => new.revision == self.data.revision,
             "unique-key" => !self.is_recorded(key),
-            "state-machine" => self.accepted.is_empty(),
             _ => true,
         };
         if passes && is_sold_out {

@@ -28,14 +28,11 @@ const SEPARATE: Location = Location {
     servers: "redis = 'single'",
     lock: "fenced",
     stored_in: "separate",
-    guards: &["none", "fencing", "version", "unique-key", "state-machine"],
+    guards: &["none", "fencing", "version", "unique-key"],
 };
 
-const BESIDE_REDIS: Location = Location {
-    stored_in: "database",
-    guards: &["none", "fencing", "version", "timestamp", "unique-key", "state-machine"],
-    ..SEPARATE
-};
+const BESIDE_REDIS: Location =
+    Location { stored_in: "database", guards: &["none", "fencing", "version", "timestamp", "unique-key"], ..SEPARATE };
 
 #[test]
 #[ignore = "slow; run by cargo xtask test --all"]

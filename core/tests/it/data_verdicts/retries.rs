@@ -72,13 +72,6 @@ fn a_committed_update_is_not_repeated_when_a_later_pass_loses_its_transaction() 
 }
 
 #[test]
-fn a_restart_that_its_own_write_defeats_gives_up() {
-    let settings = [RESTART, "resource.guard=state-machine", "B.steps=['read']"];
-    let history = run(&scenario("begin, read, write, write, commit", &settings));
-    assert!(events_of_a(&history).any(|event| matches!(event, ClientEvent::Finished { .. })));
-}
-
-#[test]
 fn a_retry_is_clean_in_every_order_of_a_lock_and_a_transaction() {
     for steps in interleavings(&[UPDATE, LOCK, TRANSACTION]) {
         assert_retry_is_clean(&steps, &[]);

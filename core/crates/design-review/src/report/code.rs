@@ -257,7 +257,7 @@ fn update_answers(step: Rejectable, Template { spec, access, in_transaction, .. 
     }
     let can_be_rejected = match spec.guard.rejects() {
         Rejects::Conflicts => access == Access::Write,
-        Rejects::StaleHolders | Rejects::LaterUpdates => true,
+        Rejects::StaleHolders => true,
         Rejects::Nothing | Rejects::RepeatedKeys => false,
     };
     if can_sell_out {

@@ -2,7 +2,6 @@
 
 mod fencing;
 mod none;
-mod state_machine;
 mod timestamp;
 mod unique_key;
 mod version;
@@ -49,8 +48,6 @@ guards! {
     Version => version::Version,
     /// Rejects an update whose fencing token is missing, or lower than the highest seen.
     Fencing => fencing::Fencing,
-    /// Rejects an invalid state transition, such as paying for an order twice.
-    StateMachine => state_machine::StateMachine,
     /// Rejects a write if the modification time has advanced since the writer's read.
     Timestamp => timestamp::Timestamp,
 }

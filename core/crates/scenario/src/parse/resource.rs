@@ -121,7 +121,7 @@ pub(super) fn third_party(root: &Fields, diagnostics: &mut Diagnostics) -> Third
 fn resource(fields: &Fields, diagnostics: &mut Diagnostics) -> ResourceSettings {
     let kind = fields.one_of("kind", &KINDS, diagnostics);
     let mut settings = ResourceSettings::new(kind.unwrap_or_default());
-    settings.guard = fields.one_of("guard", &guards(), diagnostics);
+    settings.guard = guard(fields, diagnostics);
     (settings.stored_in, settings.engine) = fields.one_of("stored_in", &STORES, diagnostics).unwrap_or_default();
     // Skip these if `kind` is invalid, to avoid follow-up errors.
     if kind.is_some() || fields.value("kind").is_none() {
@@ -184,10 +184,16 @@ pub(super) fn edit_kinds(key: &'static str, fields: &Fields, diagnostics: &mut D
         match EditKind::all().iter().find(|(known, _)| *known == name.text) {
             Some((_, EditKind::Guard(Guard::None))) => {}
             Some((_, kind)) => kinds.push(*kind),
+            None if diagnostics.report(&name.at, rules::resource::replaced_guard(name.text)) => {}
             None => _ = unknown_name(&name, tr!("edit"), keywords(EditKind::all()), diagnostics),
         }
     }
     Some(kinds)
+}
+
+fn guard(fields: &Fields, diagnostics: &mut Diagnostics) -> Option<Guard> {
+    let replaced = fields.value("guard")?.get_ref().as_str().and_then(rules::resource::replaced_guard);
+    if fields.report(replaced, diagnostics) { None } else { fields.one_of("guard", &guards(), diagnostics) }
 }
 
 fn guards() -> [(&'static str, Guard); Guard::ALL.len()] {
