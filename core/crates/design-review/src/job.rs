@@ -8,6 +8,7 @@ use locklab_i18n::{Text, tr};
 use locklab_scenario::{Adaptation, ExecutionMode, IgnoredSetting};
 use serde::{Deserialize, Serialize};
 
+use crate::unsupported::unsupported_form;
 use crate::{Alternative, Condition, DesignReport, MeasuredSystem, Review, System, Task, TaskResult};
 
 /// The system to review, and the alternatives to compare it with.
@@ -48,6 +49,10 @@ impl DesignJob {
     /// Fails if the request is invalid, or if the scenario's clients update no data, so that there is nothing to judge.
     pub fn new(request: &DesignRequest) -> Result<DesignJob, Error> {
         let (loaded, lock) = request.spec.load()?;
+        if let Some(form) = unsupported_form(&loaded.scenario) {
+            let problem = tr!("a design review cannot judge a scenario with `{form}` yet", form);
+            return Err(Error::new(problem).hint(tr!("`locklab run` and `locklab explore` can test it")));
+        }
         let listed = request.alternatives.iter().map(|selector| alternative(selector, &loaded));
         let listed = listed.collect::<Result<Vec<Alternative>, Error>>()?;
         let execution = if loaded.scenario.seed.is_some() { ExecutionMode::Seeded } else { ExecutionMode::Unseeded };

@@ -68,4 +68,6 @@ pub use throughput::Throughput;
 
 mod triggers;
 
+mod unsupported;
+
 locklab_i18n::translations!();

@@ -1,0 +1,30 @@
+//! The forms of a scenario for which a review has no rivals or edits yet. It would pass them untested, so it refuses.
+
+use locklab_history::{ClientStep, ResourceKind};
+use locklab_scenario::{ClientSettings, ResourceSettings, Scenario};
+
+/// Returns the first such form, as a file has it.
+pub(crate) fn unsupported_form(scenario: &Scenario) -> Option<&'static str> {
+    scenario.resources.iter().find_map(in_resource).or_else(|| scenario.clients.iter().find_map(in_client))
+}
+
+fn in_resource(resource: &ResourceSettings) -> Option<&'static str> {
+    match resource.kind {
+        ResourceKind::Register | ResourceKind::Stock => None,
+        ResourceKind::Ledger => resource.bound_value().map(|_| "minimum"),
+        ResourceKind::Job => resource.catches_up.then_some("skipped_run"),
+        ResourceKind::Rows => Some("kind = \"rows\""),
+        ResourceKind::Status => Some("kind = \"status\""),
+    }
+}
+
+fn in_client(client: &ClientSettings) -> Option<&'static str> {
+    if client.operation.is_some() {
+        return Some("operation");
+    }
+    client.steps.iter().find_map(|step| match step {
+        ClientStep::Claim { .. } => Some("claim"),
+        ClientStep::Atomic { is_checked: false, .. } => Some("unchecked"),
+        _ => step.options().stores_call_result.then_some("call-result"),
+    })
+}
