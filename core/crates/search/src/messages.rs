@@ -71,6 +71,9 @@ impl Bound {
                  or a time that just meets or just misses a deadline, such as a timeout or a lease expiry",
                 size
             ),
+            Bound::MaxDependencyFault(max) => {
+                tr!("Faults of a dependency: always end within {max}, because a client retries until then", max)
+            }
             Bound::MaxDelay(max) => tr!("Message delays: until one of the fault end times, and at most {max}", max),
             Bound::FixedDuration(FaultClass::ClockStep, size) => {
                 tr!("Clock jumps: exactly {size} in either direction", size)

@@ -47,6 +47,8 @@ pub enum Bound {
     MaxDelay(Span),
     /// Slowdowns have a finite set of sizes: this one, the scenario's, and those around deadlines.
     Slowdowns(Span),
+    /// A fault of a dependency lasts at most this long, because a client retries until it ends.
+    MaxDependencyFault(Span),
     /// Faults of this class have a fixed duration or size.
     FixedDuration(FaultClass, Span),
     /// Only the ends of latency ranges are tried.
@@ -147,6 +149,7 @@ fn fault_bounds(plan: &Plan, budget: FaultBudget, durations: FaultDurations) -> 
         Some(Bound::FaultStarts),
         (chooses_end || chooses_size(Delay)).then_some(Bound::FaultEnds),
         chooses_end.then_some(Bound::PermanentFaults),
+        budget.iter().find_map(|(class, _)| plan.retry_limit(class)).map(Bound::MaxDependencyFault),
         (allows(Partition) || allows(PartitionSilent)).then_some(partitions),
         has_auto_failover.then_some(Bound::AutomaticFailover(plan.replication.down_after)),
         chooses_size(ClockStep).then_some(Bound::ClockSteps(plan.max_delay_and_clock_step())),

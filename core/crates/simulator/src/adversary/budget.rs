@@ -1,5 +1,6 @@
 //! Fault classes and the fault budget of a search.
 
+use locklab_history::time::Span;
 use locklab_i18n::tr;
 use locklab_scenario::FaultType;
 use serde::{Deserialize, Serialize};
@@ -170,6 +171,16 @@ impl FaultBudget {
 }
 
 impl Plan {
+    /// Returns the longest fault of a dependency that a search tries, if a client would otherwise retry forever.
+    ///
+    /// Each such retry is a new request, and not mere polling, so the search would never be done with that run.
+    pub fn retry_limit(&self, class: FaultClass) -> Option<Span> {
+        use FaultClass::{PartitionDependency, PartitionDependencySilent, SlowDependency};
+        let is_endless = matches!(class, SlowDependency | PartitionDependency | PartitionDependencySilent)
+            && self.clients.iter().any(|client| client.worker.on_resource_timeout.is_retry());
+        is_endless.then(|| self.max_delay_and_clock_step())
+    }
+
     /// Checks that the lock and its servers support every fault class in the budget.
     ///
     /// # Errors

@@ -323,7 +323,8 @@ impl<B: Backend, S: Sink> World<B, S> {
         if let Some(recovery) = recovery {
             let earliest_start = if fault.is_timed { (start_lower_bound + Span(1)).min(fault.at) } else { fault.at };
             // The earliest end follows from the earliest equivalent start, and the latest end from the latest start.
-            let window = adversary.durations.bounds(class).map(|(min, max)| {
+            let limit = self.plan.retry_limit(class).map(|max| (Span(1), max));
+            let window = adversary.durations.bounds(class).or(limit).map(|(min, max)| {
                 let to = fault.at + max;
                 EndWindow { from: (earliest_start + min).max(fault.at).min(to), to, earliest_start }
             });
