@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use locklab_core::application::{Reaction, Redelivery};
+use locklab_core::application::{Reaction, Redelivery, RedeliveryTiming};
 use locklab_core::checker::{Amount, METRICS, Property};
 use locklab_core::history::choices::{ChoiceKind, Choices};
 use locklab_core::history::{CellId, ClientStep, Machine, Mode, UpdateOptions};
@@ -211,7 +211,11 @@ fn change_client(client: &mut ClientSettings, random: &mut Random) {
         10 => client.on_lock_lost = reaction,
         11 => client.on_resource_timeout = reaction,
         12 => (client.on_write_rejected, client.write_attempts) = (reaction, Some(random.number())),
-        13 => client.redelivery = Some(Redelivery { after: random.span(), deliveries: random.number() }),
+        13 => {
+            let deliveries: u32 = random.number();
+            let timing = [RedeliveryTiming::AfterFailure, RedeliveryTiming::VisibilityTimeout][deliveries as usize % 2];
+            client.redelivery = Some(Redelivery { timing, after: random.span(), deliveries });
+        }
         14 => client.locks.push((LockId(random.pick(&[0, 1])), Mode::Shared)),
         15 => client.steps.clear(),
         16 => client.on_acquire_failure = reaction,

@@ -94,7 +94,7 @@ impl SlideCode {
 
         // Each client's steps. Mark the client's current step, and its current line in the lock.
         let mut programs: Vec<ClientProgram> = Vec::new();
-        for (client, settings) in loaded.scenario.clients.iter().enumerate() {
+        for (client, settings) in loaded.scenario.with_standbys().clients.iter().enumerate() {
             let mut steps = program(loaded, client)?;
             if let Some(old) = previous.and_then(|previous| program(previous, client)) {
                 steps = diff_lines(&old, &steps);
@@ -193,7 +193,8 @@ impl Place {
 /// Returns a client's steps without its work. Lock calls are left out too if the lock sends no commands.
 fn program(loaded: &LoadedRun, client: usize) -> Option<Vec<CodeLine>> {
     let history = &loaded.run().ok()?.history;
-    let settings = loaded.scenario.clients.get(client)?;
+    let workers = loaded.scenario.with_standbys();
+    let settings = workers.clients.get(client)?;
     let has_lock = executed_lines(history.events.iter()).next().is_some();
     let mut lines = Vec::new();
     for (number, step) in (1..).zip(&settings.steps) {

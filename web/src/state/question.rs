@@ -93,7 +93,11 @@ impl Question {
         questions.extend([
             duration("network.latency", msg!("Latency"), Some(scenario.network.default.latency_max)),
             duration("lock.timeout", msg!("Request timeout"), scenario.lock.timeout),
-            duration("redeliver_after", msg!("Redeliver after"), client.redelivery.map(|it| it.after)),
+            duration(
+                "redeliver_after",
+                msg!("Redeliver after"),
+                client.redelivery.filter(|_| !client.has_visibility_timeout()).map(|it| it.after),
+            ),
         ]);
         if let [resource] = &scenario.resources[..] {
             let (cost, _) = COSTS[usize::from(resource.duplicate == DuplicateCost::WastesWork)];

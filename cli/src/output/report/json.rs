@@ -50,6 +50,9 @@ pub struct JsonRun {
     /// How the external servers of a live run differ from the scenario's.
     #[serde(skip_serializing_if = "Option::is_none")]
     other_deployment: Option<Text>,
+    /// Set if a delivery took longer than `redeliver_after`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    long_delivery: Option<Text>,
     /// A warning that the run reached the step limit.
     #[serde(skip_serializing_if = "Option::is_none")]
     cut_off: Option<Text>,
@@ -81,6 +84,7 @@ impl JsonRun {
                 metrics: metrics(run),
                 late: run.lateness.clone(),
                 other_deployment: run.other_deployment.clone(),
+                long_delivery: run.long_delivery.clone(),
                 cut_off: run.cut_off_warning(),
                 implied_guard: run.implied_guard.clone(),
                 untracked: run.report.untracked.clone(),

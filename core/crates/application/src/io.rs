@@ -102,6 +102,8 @@ pub enum WorkerOutput {
         /// The owner token.
         token: Arc<str>,
     },
+    /// Tell a queue with a visibility timeout not to deliver the current operation again.
+    Acknowledge,
     /// Record an event in the history.
     Event(ClientEvent),
     /// Choose an index below `count`. The next input must be [`WorkerInput::Chosen`].

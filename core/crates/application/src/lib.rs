@@ -33,7 +33,7 @@ mod transaction;
 mod worker;
 
 pub use io::{WorkerInput, WorkerOutput};
-pub use plan::{Reaction, Redelivery, WorkerPlan};
+pub use plan::{Reaction, Redelivery, RedeliveryTiming, WorkerPlan};
 pub use progress::Progress;
 pub use requests::{Requests, Series};
 pub use retry::{Retry, RetryLimit, Undo};

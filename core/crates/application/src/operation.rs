@@ -4,9 +4,9 @@ use locklab_history::time::{LocalTime, Span, add_span};
 use locklab_history::{ClientEvent, LeaveReason};
 use locklab_locks::LockClient;
 
-use super::Progress;
 use super::attempt::{Abort, Course};
 use super::worker::{AfterSleep, State, Worker};
+use super::{Progress, WorkerOutput};
 
 impl<L: LockClient> Worker<L> {
     /// Schedules the first run of a new process.
@@ -33,6 +33,10 @@ impl<L: LockClient> Worker<L> {
             self.leave(slot, LeaveReason::Aborted);
         }
         let attempt = std::mem::take(&mut self.attempt);
+        let is_final = !matches!(attempt.course, Course::Aborting(Abort::Interrupted | Abort::Restart));
+        if is_final && self.plan.visibility_timeout().is_some() {
+            self.outputs.push_back(WorkerOutput::Acknowledge);
+        }
         match attempt.course {
             Course::Forward | Course::Aborting(Abort::AlreadyDone) => {
                 self.schedule_next_run(now);
@@ -60,7 +64,7 @@ impl<L: LockClient> Worker<L> {
 
     /// Puts the operation back into the queue. Without a delivery left, the worker goes on to its next run.
     fn schedule_redelivery(&mut self, now: LocalTime) {
-        if let Some(redelivery) = self.plan.redelivery
+        if let Some(redelivery) = self.plan.redelivery_after_failure()
             && let Some(requeued) = self.progress.requeue(redelivery)
         {
             self.emit(requeued);

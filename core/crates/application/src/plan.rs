@@ -61,13 +61,46 @@ pub struct WorkerPlan {
     pub on_resource_timeout: Reaction,
 }
 
-/// *Redelivery*: an operation that ends in a crash or a timeout starts again from its first step, as from a queue.
+impl WorkerPlan {
+    /// Returns the redelivery, if it follows a failure.
+    pub fn redelivery_after_failure(&self) -> Option<Redelivery> {
+        self.redelivery.filter(|redelivery| redelivery.timing == RedeliveryTiming::AfterFailure)
+    }
+
+    /// Returns the redelivery, if it follows a visibility timeout.
+    pub fn visibility_timeout(&self) -> Option<Redelivery> {
+        self.redelivery.filter(|redelivery| redelivery.timing == RedeliveryTiming::VisibilityTimeout)
+    }
+}
+
+/// *Redelivery*: an unfinished operation starts again from its first step, as from a queue.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Redelivery {
-    /// The time from the failure to the next delivery.
+    /// What makes the queue deliver again.
+    pub timing: RedeliveryTiming,
+    /// The time to the next delivery.
     pub after: Span,
     /// The maximum number of deliveries, including the first.
     pub deliveries: u32,
+}
+
+/// The moment from which [`Redelivery::after`] counts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub enum RedeliveryTiming {
+    /// From a crash or a timeout. The same client starts again, so deliveries never overlap.
+    AfterFailure,
+    /// From each delivery, whatever has become of its worker. Another worker gets the next one.
+    VisibilityTimeout,
+}
+
+impl RedeliveryTiming {
+    /// Returns the key in a scenario file.
+    pub const fn key(self) -> &'static str {
+        match self {
+            RedeliveryTiming::AfterFailure => "redeliver_after",
+            RedeliveryTiming::VisibilityTimeout => "visibility_timeout",
+        }
+    }
 }
 
 impl Redelivery {

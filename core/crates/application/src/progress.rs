@@ -11,13 +11,18 @@ pub struct Progress {
     /// The number of operations that the client has started.
     pub(crate) operations: u32,
     /// The number of the current run, from 1.
-    pub(crate) run: u32,
+    pub run: u32,
     /// The number of the current operation's latest delivery, from 1.
-    pub(crate) delivery: u32,
+    pub delivery: u32,
     is_requeued: bool,
 }
 
 impl Progress {
+    /// Returns the state of a worker that is about to get this `delivery` of another worker's `run`.
+    pub fn redelivered(run: u32, delivery: u32) -> Progress {
+        Progress { operations: run, run, delivery, is_requeued: true }
+    }
+
     /// Follows one of the client's events.
     pub fn step(&mut self, event: &ClientEvent) {
         match *event {

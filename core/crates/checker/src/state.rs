@@ -99,7 +99,11 @@ impl RunState {
             event_count: 0,
             guarantees_exclusion: header.guarantees.exclusion,
             wait_limit: header.liveness_timeout,
-            clients: vec![ClientState::default(); header.clients.len()],
+            clients: header
+                .clients
+                .iter()
+                .map(|client| ClientState { exited: client.standby_for.is_some(), ..ClientState::default() })
+                .collect(),
             locks: header.locks.iter().map(|info| LockState { permits: info.permits, ..lock.clone() }).collect(),
             leases: ActiveLeases::default(),
             faults: ActiveFaults::new(header),

@@ -1,6 +1,6 @@
 //! The changes that turn the [`System`] in a scenario file into an alternative design, such as a longer TTL.
 
-use locklab_application::{Redelivery, Retry, WorkerPlan};
+use locklab_application::{Redelivery, RedeliveryTiming, Retry, WorkerPlan};
 use locklab_compare::Protection;
 use locklab_history::time::Span;
 use locklab_history::wire::LockId;
@@ -141,8 +141,11 @@ impl System {
                 self.scenario.third_party.idempotency_key |= is_possible && old.has_step(ClientStep::Call);
             }
             DesignChange::Redelivery => {
-                let redelivery =
-                    Redelivery { after: Span(3 * self.ttl().0), deliveries: Redelivery::DEFAULT_DELIVERIES };
+                let redelivery = Redelivery {
+                    timing: RedeliveryTiming::AfterFailure,
+                    after: Span(3 * self.ttl().0),
+                    deliveries: Redelivery::DEFAULT_DELIVERIES,
+                };
                 self.edit_writers(&|client| client.redelivery = client.redelivery.or(Some(redelivery)));
             }
             DesignChange::CallFirst => self.edit_writers(&|client| _ = program::call_first(&mut client.steps)),

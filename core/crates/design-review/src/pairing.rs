@@ -168,7 +168,7 @@ impl Pairing {
         let one_round = work_times.fold(self.failover_time(), |total, work| total + work);
         let timeout = self.scenario.lock.timeout.unwrap_or(self.assumed_timeout());
         let redeliveries = self.scenario.clients.iter().filter_map(|client| {
-            let Redelivery { after, deliveries } = client.redelivery?;
+            let Redelivery { after, deliveries, .. } = client.redelivery?;
             Some(Span((after + work_time(client) + timeout).0 * u64::from(deliveries - 1)))
         });
         let work = one_round + one_round + redeliveries.max().unwrap_or_default();

@@ -19,6 +19,9 @@ fn in_resource(resource: &ResourceSettings) -> Option<&'static str> {
 }
 
 fn in_client(client: &ClientSettings) -> Option<&'static str> {
+    if client.has_visibility_timeout() {
+        return Some("visibility_timeout");
+    }
     if client.operation.is_some() {
         return Some("operation");
     }

@@ -27,7 +27,11 @@ pub fn completion(header: &Header, client: ClientId, operation: OperationId) -> 
     let is_job = operation.job().is_some();
     // A job's record is its own key.
     let keys = keys(updates > usize::from(is_job), has_call);
-    let redelivery = tr!("redeliver unfinished work (`redeliver_after`), and make repeats harmless ({keys})", keys);
+    let redelivery = if header.standbys(client).next().is_some() {
+        tr!("keep the redelivery, and make repeats harmless ({keys})", keys)
+    } else {
+        tr!("redeliver unfinished work (`redeliver_after`), and make repeats harmless ({keys})", keys)
+    };
     if !has_call {
         tr!(
             "Keep the data in one SQL database (`stored_in`), and put all updates between `begin` and `commit`. Across stores, start with the update that can be refused, {redelivery}.",

@@ -93,6 +93,10 @@ pub fn describe(explainer: &mut Explainer, position: usize, client: ClientId, ev
         ClientEvent::ResourceTimeout { .. } => {
             Action { clause: tr!("{name} stopped waiting for the answer to its request", name), phase: None }
         }
+        ClientEvent::Started { .. } => {
+            let first = trace.name(trace.header.standby_for(client)?);
+            Action { clause: tr!("the queue redelivered {first}'s operation to {name}", first, name), phase: None }
+        }
         ClientEvent::Requeued { delivery } => Action {
             clause: tr!("{name}'s operation was queued for delivery no. {number}", name, number = *delivery),
             phase: None,

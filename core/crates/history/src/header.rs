@@ -144,6 +144,25 @@ impl Header {
             && clients.all(|(id, client)| client.effects.iter().all(|effect| self.is_repeatable(id, effect.step)))
     }
 
+    /// Returns the client for which `client` is a [standby](ClientInfo::standby_for), if it is one.
+    pub fn standby_for(&self, client: ClientId) -> Option<ClientId> {
+        self.clients.get(usize::from(client.0))?.standby_for
+    }
+
+    /// Returns the client whose operations `client` works on. That is itself, unless it is a standby.
+    pub fn first_worker(&self, client: ClientId) -> ClientId {
+        self.standby_for(client).unwrap_or(client)
+    }
+
+    /// Iterates over the standbys that share the operations of `client`.
+    pub fn standbys(&self, client: ClientId) -> impl Iterator<Item = ClientId> {
+        let first = self.first_worker(client);
+        (0..=u16::MAX)
+            .map(ClientId)
+            .take(self.clients.len())
+            .filter(move |other| self.standby_for(*other) == Some(first))
+    }
+
     /// Returns the name by which a scenario refers to a machine of this run.
     pub fn machine_name(&self, machine: Machine) -> &str {
         match machine {
@@ -235,6 +254,9 @@ pub struct ClientInfo {
     /// The name of its [named operations](OperationId::Named), if it has them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub operation: Option<String>,
+    /// Set for a *standby*: a worker that starts only if a queue gives it an operation of this other client.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub standby_for: Option<ClientId>,
 }
 
 impl ClientInfo {

@@ -25,6 +25,7 @@ mod set;
 mod set_error;
 mod settings;
 mod shorthand;
+mod standby;
 mod starter;
 mod stated;
 mod validate;

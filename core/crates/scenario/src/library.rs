@@ -235,6 +235,7 @@ const SCENARIOS: &[BuiltIn] = library! {
     "operations/deposit-idempotency-key"
     "operations/double-charge"
     "operations/charge-idempotency-key"
+    "operations/visibility-timeout"
     "operations/transfer-half-done"
     "operations/transfer-in-transaction"
     "operations/commit-before-unlock"

@@ -19,6 +19,9 @@ impl Bound {
                  around each lease expiry, or so that a timer meets an expiry or another client's timer"
             ),
             Bound::ThreadStarts => tr!("Threads: those of one process start at the same distances as in the scenario"),
+            Bound::RedeliveryAfterFailure => tr!(
+                "Redelivery: `redeliver_after` waits for a failure; only `visibility_timeout` delivers while a worker is running"
+            ),
             Bound::EventOrder => tr!("Event order: every order of simultaneous events on different machines"),
             Bound::SendOrder => tr!(
                 "Message order: one client's simultaneous requests reach the nodes in the order in which it sent them"

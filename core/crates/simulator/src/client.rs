@@ -105,6 +105,7 @@ impl<B: Backend, S: Sink> World<B, S> {
                 }
                 Ok(WorkerOutput::Cancel { request, reason }) => self.cancel(client, request, reason)?,
                 Ok(WorkerOutput::ShareToken { lock, token }) => self.share_token(client, lock, token)?,
+                Ok(WorkerOutput::Acknowledge) => self.acknowledge(client),
                 Ok(WorkerOutput::Event(event)) => {
                     self.track_client_event(client, &event);
                     // Only a search's adversary, which chooses its own faults, needs the injection point.
@@ -179,7 +180,10 @@ impl<B: Backend, S: Sink> World<B, S> {
             ClientEvent::Left { lock, hold, .. } => {
                 state.critical_sections.retain(|section| section != &(*lock, *hold))
             }
-            ClientEvent::Started { .. } => state.finished = false,
+            ClientEvent::Started { .. } => {
+                state.finished = false;
+                self.start_visibility_timeout(client);
+            }
             ClientEvent::Finished { .. } => state.finished = true,
             _ => {}
         }

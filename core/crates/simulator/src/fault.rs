@@ -142,6 +142,7 @@ impl<B: Backend, S: Sink> World<B, S> {
             Recovery::Resume(client) => self.resume(client),
             Recovery::Restart(client) => self.start_client(client),
             Recovery::Redeliver(client) => self.redeliver(client),
+            Recovery::VisibilityTimeout { client, run, delivery } => self.deliver_to_standby(client, run, delivery),
             Recovery::Up { node, data_kept } => {
                 let quarantine = self.plan.delayed_restart;
                 if quarantine > Span::ZERO {

@@ -38,6 +38,7 @@ mod symmetric_hasher;
 mod trials;
 mod trigger;
 mod unsupported;
+mod visibility;
 mod world;
 
 pub use adversary::{

@@ -105,6 +105,8 @@ pub struct ClientPlan {
     pub threads: Threads,
     /// The last client before this one that differs from it only in name and start time.
     pub previous_twin: Option<ClientId>,
+    /// Set for a [standby](locklab_history::ClientInfo::standby_for).
+    pub standby_for: Option<ClientId>,
     /// The initial clock.
     pub clock: LocalClock,
     /// The cell, one of the resource's independent values, that the client accesses.
@@ -209,8 +211,10 @@ impl Plan {
             Vec::new()
         };
         let setup_commands = tables.into_iter().chain(data.setup_commands()).map(Arc::new).collect();
-        let clients: Vec<ClientPlan> =
-            (0..scenario.clients.len()).map(|id| client_plan(scenario, spec, id, &params, &data)).collect();
+        let workers = scenario.with_standbys();
+        let clients: Vec<ClientPlan> = (0..workers.clients.len())
+            .map(|id| client_plan(&workers, spec, id, scenario.standby_for(id), &params, &data))
+            .collect();
         let memory = match scenario.servers.memory {
             Memory::Available => redis::MemoryUsage::Available,
             Memory::Full => redis::MemoryUsage::Full,
@@ -224,7 +228,7 @@ impl Plan {
             lock: spec.clone(),
             holder_rules,
             clients,
-            names: scenario.clients.iter().map(|client| client.name.clone()).collect(),
+            names: workers.clients.iter().map(|client| client.name.clone()).collect(),
             nodes,
             is_replicated: !replica_lags.is_empty(),
             redis_settings: redis::RedisConfig {
@@ -241,7 +245,7 @@ impl Plan {
             database_settings: database::DatabaseConfig { engine: data.engine, ..database_settings(scenario) },
             data,
             setup_commands,
-            network: scenario.network.clone(),
+            network: workers.network.clone(),
             faults: scenario.faults.clone(),
             time_limit: scenario.time_limit,
             reorders_events: false,
@@ -278,11 +282,13 @@ impl Plan {
             || self.clients.iter().any(reads_wall_clock)
     }
 
-    /// Returns twice the TTL, which outlasts any lease. Unless a search is given a fixed size, this is its longest
+    /// Returns twice the longest TTL or visibility timeout. Unless a search is given a fixed size, this is its longest
     /// message delay and the size of its large clock step, forwards or backwards.
     pub fn max_delay_and_clock_step(&self) -> Span {
         let requested = self.clients.iter().flat_map(|client| &client.worker.steps).filter_map(|step| step.ttl());
-        let longest = self.params.iter().map(|params| params.ttl).chain(requested).max().unwrap_or_default();
+        let visibility = self.clients.iter().filter_map(|client| Some(client.worker.visibility_timeout()?.after));
+        let longest =
+            self.params.iter().map(|params| params.ttl).chain(requested).chain(visibility).max().unwrap_or_default();
         Span(longest.0.saturating_mul(2))
     }
 
@@ -487,11 +493,19 @@ fn client_info(client: &ClientPlan) -> ClientInfo {
         name: client.worker.name.to_string(),
         cell: (client.cell != CellId(0)).then_some(client.cell),
         effects: client.worker.requests.effects(),
+        standby_for: client.standby_for,
         operation: matches!(series.first, OperationId::Named { .. }).then(|| series.name.to_string()),
     }
 }
 
-fn client_plan(scenario: &Scenario, spec: &LockSpec, id: usize, params: &[Params], data: &DataPlan) -> ClientPlan {
+fn client_plan(
+    scenario: &Scenario,
+    spec: &LockSpec,
+    id: usize,
+    standby_for: Option<ClientId>,
+    params: &[Params],
+    data: &DataPlan,
+) -> ClientPlan {
     let client = &scenario.clients[id];
     let threads = threads(scenario, ClientId(id as u16));
     let clock = clock(scenario, Machine::Client(ClientId(id as u16)));
@@ -518,7 +532,7 @@ fn client_plan(scenario: &Scenario, spec: &LockSpec, id: usize, params: &[Params
         process: client.process.clone(),
         start_delay,
         shares_token: client.shares_token,
-        requests: data.requests(scenario, ClientId(id as u16)),
+        requests: data.requests(scenario, standby_for.unwrap_or(ClientId(id as u16))),
         transaction_holds_lock: matches!(data.database, Some(Machine::Node(_))) && spec.is_transaction_scoped(),
         redelivery: client.redelivery,
         skip_if_done: client.skip_if_done,
@@ -536,6 +550,7 @@ fn client_plan(scenario: &Scenario, spec: &LockSpec, id: usize, params: &[Params
         start_trigger: None,
         threads,
         previous_twin,
+        standby_for,
         clock,
         cell: client.cell,
         worker: plan,

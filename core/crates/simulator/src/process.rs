@@ -47,13 +47,13 @@ impl<B: Backend, S: Sink> World<B, S> {
         let threads = self.threads(client);
         self.queue.retain(|item| !matches!(item, Pending::Recovery(Recovery::Redeliver(id)) if threads.contains(id)));
         for client in self.threads(client) {
+            let is_busy = self.prepare_next_run(client) && has_work(self.client(client).progress);
             let state = self.client(client);
             state.up = true;
             state.incarnation += 1;
             state.paused = Paused::No;
             state.interrupted = false;
-            state.finished = !has_work(state.progress);
-            state.progress.restart();
+            state.finished = !is_busy;
             let (incarnation, holds) = (state.incarnation, state.holds);
             self.discover_masters(client);
             self.backend.spawn(client, incarnation, holds)?;
@@ -63,11 +63,24 @@ impl<B: Backend, S: Sink> World<B, S> {
         }
         for thread in threads {
             let progress = self.client(thread).progress;
-            if has_work(progress) {
+            if !self.client(thread).finished {
                 self.notify(thread, WorkerInput::Start(progress))?;
             }
         }
         Ok(())
+    }
+
+    /// Decides where a new process begins, and returns whether it has a run left.
+    ///
+    /// Under a visibility timeout, the queue looks after the runs that have started, so the client skips them.
+    fn prepare_next_run(&mut self, client: ClientId) -> bool {
+        let worker = &self.plan.clients[usize::from(client.0)].worker;
+        let progress = &mut self.clients[usize::from(client.0)].progress;
+        if worker.visibility_timeout().is_some() {
+            return progress.is_requeued() || progress.run < worker.runs;
+        }
+        progress.restart();
+        true
     }
 
     /// Crashes a client's process. Returns `false` if it was not up.
@@ -111,7 +124,9 @@ impl<B: Backend, S: Sink> World<B, S> {
 
     /// Schedules the redelivery of the operation that a crash has interrupted, if the client has redelivery.
     fn requeue_operation(&mut self, client: ClientId) {
-        let Some(redelivery) = self.plan.clients[usize::from(client.0)].worker.redelivery else { return };
+        let Some(redelivery) = self.plan.clients[usize::from(client.0)].worker.redelivery_after_failure() else {
+            return;
+        };
         let state = self.client(client);
         if !state.finished
             && let Some(event) = state.progress.requeue(redelivery)

@@ -15,7 +15,7 @@ use smallvec::SmallVec;
 
 use super::data::DataRequest;
 use super::plan::NodePlan;
-use super::{FailoverStep, Plan};
+use super::{ClientPlan, FailoverStep, Plan};
 
 /// A scheduled event.
 #[derive(Clone, Debug)]
@@ -156,6 +156,12 @@ pub(super) enum Recovery {
     Restart(ClientId),
     /// A new process takes up the operations that a crash interrupted.
     Redeliver(ClientId),
+    /// A standby gets this `delivery` of a `run` of `client`.
+    VisibilityTimeout {
+        client: ClientId,
+        run: u32,
+        delivery: u32,
+    },
     Up {
         node: NodeId,
         data_kept: bool,
@@ -239,9 +245,9 @@ pub(super) struct ClientState {
 }
 
 impl ClientState {
-    pub fn new(clock: LocalClock) -> ClientState {
+    pub fn new(plan: &ClientPlan) -> ClientState {
         ClientState {
-            clock,
+            clock: plan.clock,
             incarnation: 0,
             up: false,
             paused: Paused::No,
@@ -258,7 +264,8 @@ impl ClientState {
             broken: Vec::new(),
             silent_links: Vec::new(),
             just_reset: 0,
-            finished: false,
+            // Nothing waits for a standby, which may never be needed.
+            finished: plan.standby_for.is_some(),
             progress: Progress::default(),
             critical_sections: SmallVec::new(),
             holds: 0,

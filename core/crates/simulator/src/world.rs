@@ -74,7 +74,7 @@ impl<B: Backend, S: Sink> World<B, S> {
     ///
     /// Propagates backend errors.
     pub fn new(plan: Arc<Plan>, backend: B, sink: S, choices: Choices) -> Result<World<B, S>, B::Error> {
-        let clients = plan.clients.iter().map(|client| ClientState::new(client.clock)).collect();
+        let clients = plan.clients.iter().map(ClientState::new).collect();
         let nodes = (0..plan.nodes.len() as u8).map(|node| NodeState::new(&plan, NodeId(node))).collect();
         let grants = plan.holder_rules.iter().map(|_| GrantTracker::default()).collect();
         let actions = (0..plan.faults.len()).map(Action::Inject).chain(plan.processes().map(Action::Start));

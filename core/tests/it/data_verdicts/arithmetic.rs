@@ -105,7 +105,9 @@ fn damage(history: &History, system: System) -> [bool; 3] {
     let (mut is_repeated, mut is_half_done) = (false, false);
     for client in 0..3 {
         let counts = balances.map(|balance| balance / 100_i64.pow(client.into()) % 100);
-        let acknowledged = acknowledged(history, ClientId(client), system);
+        let workers = [ClientId(client)].into_iter().chain(history.header.standbys(ClientId(client)));
+        let told: Vec<[bool; 2]> = workers.map(|worker| acknowledged(history, worker, system)).collect();
+        let acknowledged = [0, 1].map(|account| told.iter().any(|worker| worker[account]));
         is_lost |= (0..2).any(|account| acknowledged[account] && counts[account] == 0);
         is_repeated |= counts.iter().any(|count| *count > 1);
         is_half_done |= (acknowledged[0] || counts[0] > 0) != (acknowledged[1] || counts[1] > 0);
@@ -193,7 +195,7 @@ fn client(system: System) -> impl Strategy<Value = String> {
     let programs = if system.stores[1].ends_with("sql") { &PROGRAMS[..] } else { &PROGRAMS[..3] };
     let on_timeout = select(&["stop", "continue", "retry"][..]);
     let on_rejection = select(&["'stop'", "'continue'", "'retry'\nwrite_attempts = 3"][..]);
-    let redelivery = select(&["", "redeliver_after = '3s'"][..]);
+    let redelivery = select(&["", "redeliver_after = '3s'", "visibility_timeout = '1200ms'"][..]);
     let parts = (select(programs), 0..1_500, on_timeout, on_rejection, redelivery);
     parts.prop_map(|(steps, starts, on_timeout, on_rejection, redelivery)| {
         format!(

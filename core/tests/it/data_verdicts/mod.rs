@@ -9,4 +9,5 @@ mod random;
 mod reports;
 mod retries;
 mod transactions;
+mod visibility;
 mod waste;

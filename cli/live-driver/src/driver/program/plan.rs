@@ -55,6 +55,7 @@ fn unsupported_feature(scenario: &Scenario, plan: &Plan, calls: OptionalCalls) -
         || plan.clients.iter().any(|client| client.clock.drift_ppm() != 0);
     let lock_count = plan.params.len();
     let features = [
+        (scenario.clients.iter().any(|client| client.has_visibility_timeout()), Text::same("`visibility_timeout`")),
         (lock_count > 1, tr!("several locks")),
         (plan.has_threads() && !calls.threads, undeclared("threads")),
         (steps().any(|step| matches!(step, ClientStep::Extend { .. })) && !calls.extend, undeclared("extend")),

@@ -232,7 +232,9 @@ fn write_findings(doc: &mut Document, run: &CheckedRun) {
     }
     // Without these warnings, a reader could conclude that the lock tolerated the faults.
     let ineffective = run.report.ineffective_faults.iter().map(|fault| &fault.reason);
-    for warning in run.cut_off_warning().iter().chain(ineffective).chain(&run.lateness).chain(&run.other_deployment) {
+    let cut_off = run.cut_off_warning();
+    let caveats = [&run.lateness, &run.other_deployment, &run.long_delivery].into_iter().flatten();
+    for warning in cut_off.iter().chain(ineffective).chain(caveats) {
         doc.field(TextTone::Warning.text(tr!("Warning")), warning);
     }
     if run.expectation == ExpectationResult::Met {

@@ -39,6 +39,7 @@ impl RunResult {
         caveats.extend(run.cut_off_warning());
         caveats.extend(run.lateness.clone());
         caveats.extend(run.other_deployment.clone());
+        caveats.extend(run.long_delivery.clone());
         caveats.extend(self.ignored_note());
         caveats.extend(Adaptation::note(&run.adaptations));
         caveats

@@ -23,6 +23,7 @@ mod messages;
 mod prepared;
 pub use prepared::{PreparedRun, history_checksum};
 
+mod redelivery;
 mod result;
 pub use result::{CheckedRun, ExpectationResult, Reproducibility, RunResult, RunStatus};
 

@@ -75,6 +75,9 @@ impl<'a> PreparedRun<'a> {
             ChoiceSpec::Recorded(_) => ExecutionMode::Recorded,
         };
         run.ignored_settings = self.loaded.ignored_settings(self.lock, execution);
+        if run.report.corrupting_properties.is_empty() {
+            run.long_delivery = super::redelivery::warning(&self.plan, &run.history);
+        }
         run.implied_guard = self.loaded.scenario.implied_guard(self.lock).map(str::to_owned);
         run.expectation = check_expectation(self.loaded.expectation(self.lock), &run);
         run.replay_code = Some(self.replay_code(self.checksum(&run)));

@@ -145,6 +145,8 @@ pub struct CheckedRun {
     pub lateness: Option<Text>,
     /// For a live run on the user's own servers, how those differ from the scenario's servers, if they do.
     pub other_deployment: Option<Text>,
+    /// A warning if the data is intact, but a delivery took longer than `redeliver_after`.
+    pub long_delivery: Option<Text>,
     /// The guard that the resource got by default, because the scenario sets none: `fencing` for the lock `etcd`.
     pub implied_guard: Option<String>,
     /// The settings of the scenario that had no effect.
@@ -173,6 +175,7 @@ impl CheckedRun {
             timing: Reproducibility::Deterministic,
             lateness: None,
             other_deployment: None,
+            long_delivery: None,
             implied_guard: None,
             ignored_settings: Vec::new(),
             adaptations,

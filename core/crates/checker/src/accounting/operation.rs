@@ -137,6 +137,13 @@ impl Operation<'_> {
         // The run was cut off, so a request may still be on its way, or another of its clients may yet come.
         self.effects().any(|effect| effect.is_unanswered && !effect.was_applied())
             || self.journal.clients.iter().any(|client| self.may_be_joined_by(client))
+            || self.has_unused_standby()
+    }
+
+    /// Returns whether a worker is left to which a queue could deliver the operation.
+    fn has_unused_standby(&self) -> bool {
+        let mut standbys = self.entry.clients.iter().flat_map(|client| self.journal.header.standbys(*client));
+        standbys.any(|standby| self.journal.clients[usize::from(standby.0)].operation.is_none())
     }
 
     fn may_be_joined_by(&self, client: &ClientEntry) -> bool {

@@ -293,7 +293,7 @@ fn on_timeout(worker: &WorkerPlan) -> Text {
             tr!("Stop, and report that the result is unknown. Do not repeat a write: it may have been applied.")
         }
     };
-    let redelivery = worker.redelivery.map(|Redelivery { after, deliveries }| {
+    let redelivery = worker.redelivery.map(|Redelivery { after, deliveries, .. }| {
         tr!(
             "Keep the operation in a durable queue until it succeeds or is refused. If it stops earlier or its \
              process dies, run it again from the first step with the same id (tested: after {after}, up to \

@@ -8,7 +8,7 @@ use locklab_history::{Access, Effect, EffectId, EventKind, Mode, NEVER, Resource
 use locklab_i18n::{Text, tr};
 
 use super::analysis::Analysis;
-use super::{limit, repetition, slow_request, stale_read, store_loss};
+use super::{limit, repetition, slow_request, stale_read, store_loss, visibility};
 use crate::finding::TracedCause;
 use crate::trace::{Request, Trace};
 use crate::{CauseKind, data_advice};
@@ -35,6 +35,11 @@ impl<'a> Analysis<'_, 'a> {
             && write.effect.id.is_some()
         {
             return Some(repetition::explain(trace, rival, write)?.with_fix(data_advice::deduplication(self.report)));
+        }
+        if violation.property == Property::ExactlyOnce
+            && let Some(cause) = visibility::explain(trace, self.report, rival, write)
+        {
+            return Some(cause);
         }
         let stale_read = match violation.property {
             _ if !trace.header.guarantees.exclusion => None,

@@ -51,7 +51,7 @@ pub fn explain<'a>(trace: &Trace<'a>, violation: &Violation) -> Option<TracedCau
     }
     if let Some(other) = skipping_client(trace, missing.operation, last.position) {
         claim = join(&claim, &tr!("{name} found the job recorded as done, and skipped it.", name = trace.name(other)));
-    } else if starts(trace, client, position..NEVER).any(|operation| operation == missing.operation) {
+    } else if is_delivered_again(trace, client, missing.operation, position) {
         claim = join(&claim, &tr!("No other delivery completed the operation."));
         fix = join(&fix, &tr!("Allow enough `deliveries` to outlast a fault."));
     }
@@ -154,6 +154,12 @@ fn skipping_client(trace: &Trace, operation: OperationId, position: usize) -> Op
         }
         _ => None,
     })
+}
+
+/// Returns whether `client` started `operation` again after `position`, or a standby ever did.
+fn is_delivered_again(trace: &Trace, client: ClientId, operation: OperationId, position: usize) -> bool {
+    let by_standbys = trace.header.standbys(client).flat_map(|standby| starts(trace, standby, 0..NEVER));
+    starts(trace, client, position..NEVER).chain(by_standbys).any(|started| started == operation)
 }
 
 /// Returns the operations that a client started within `range`, once for each delivery.

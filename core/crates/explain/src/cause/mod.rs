@@ -21,6 +21,7 @@ mod safety;
 mod slow_request;
 mod stale_read;
 mod store_loss;
+mod visibility;
 mod waste;
 
 mod selection;

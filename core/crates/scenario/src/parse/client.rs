@@ -3,7 +3,7 @@
 use std::ops::Range;
 use std::sync::Arc;
 
-use locklab_application::{Reaction, Redelivery};
+use locklab_application::{Reaction, Redelivery, RedeliveryTiming};
 use locklab_history::CellId;
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::LockId;
@@ -64,7 +64,10 @@ pub(super) const KEYS: &[Key] = &[
         tr!("The action if the resource does not respond.")
     }),
     Key::optional("redeliver_after", ValueType::Duration, || {
-        tr!("Starts an operation again this long after a crash or a timeout, as a queue does.")
+        tr!("Starts an operation again this long after a crash or a timeout, but never while its worker is running.")
+    }),
+    Key::optional("visibility_timeout", ValueType::Duration, || {
+        tr!("Gives an operation to another worker if it is not finished this long after a delivery.")
     }),
     Key::optional("deliveries", ValueType::Integer(limits::DELIVERIES.range), || {
         tr!("The maximum number of deliveries of one operation, including the first.")
@@ -201,14 +204,29 @@ fn cells<'a>(fields: &Fields, resources: &'a [ResourceSettings], diagnostics: &m
     Cells { own: Some(cells.find(&input, diagnostics).unwrap_or_default()), ..cells }
 }
 
-/// Parses `redeliver_after` and `deliveries`.
+/// Parses `redeliver_after` or `visibility_timeout`, and `deliveries`.
 fn redelivery(fields: &Fields, diagnostics: &mut Diagnostics) -> Option<Redelivery> {
     let deliveries = limits::DELIVERIES.read(fields, diagnostics);
-    if deliveries.is_some() && fields.value("redeliver_after").is_none() {
-        diagnostics
-            .add(fields.key_range("deliveries"), tr!("`deliveries` requires `redeliver_after`"))
-            .hint(tr!("set the delay, such as `redeliver_after = \"30s\"`"));
-    }
-    let after = limits::REDELIVER_AFTER.read(fields, diagnostics)?;
-    Some(Redelivery { after, deliveries: deliveries.map_or(Redelivery::DEFAULT_DELIVERIES, |count| count as u32) })
+    let (timing, limit) = match (fields.value("redeliver_after"), fields.value("visibility_timeout")) {
+        (Some(_), None) => (RedeliveryTiming::AfterFailure, limits::REDELIVER_AFTER),
+        (None, Some(_)) => (RedeliveryTiming::VisibilityTimeout, limits::VISIBILITY_TIMEOUT),
+        (Some(_), Some(_)) => {
+            diagnostics
+                .add(fields.key_range("redeliver_after"), tr!("use either `redeliver_after` or `visibility_timeout`"))
+                .hint(tr!("a visibility timeout also delivers again after a crash or a timeout"));
+            return None;
+        }
+        (None, None) if deliveries.is_some() => {
+            diagnostics
+                .add(
+                    fields.key_range("deliveries"),
+                    tr!("`deliveries` requires `redeliver_after` or `visibility_timeout`"),
+                )
+                .hint(tr!("set the delay, such as `redeliver_after = \"30s\"`"));
+            return None;
+        }
+        (None, None) => return None,
+    };
+    let deliveries = deliveries.map_or(Redelivery::DEFAULT_DELIVERIES, |count| count as u32);
+    Some(Redelivery { timing, after: limit.read(fields, diagnostics)?, deliveries })
 }

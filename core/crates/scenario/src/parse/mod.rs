@@ -220,6 +220,7 @@ fn scenario(
     {
         servers.clocks = clock::clocks(table, &names, diagnostics);
     }
+    let names = names.with_standbys(&clients);
     let faults = faults(&root, &names, servers.topology.as_ref(), &clients, time_limit, diagnostics);
     let (expectations, named_locks) = expect::expectations(&root, lock.as_ref(), &names, faults.len(), diagnostics);
     // These checks need every lock that may run: the selected ones, the one in `[lock]`, and those in `[expect.LOCK]`.
@@ -301,7 +302,14 @@ fn clients(
         let name = table.get("name").and_then(|name| name.get_ref().as_str()).unwrap_or_default();
         diagnostics.report(&at, rules::client::unique_names(name, &declared, &names, &servers));
         names.extend(declared);
-        settings.extend(client::clients(table, at, &Context { lock, resources, earlier: &settings }, diagnostics));
+        let had_room = rules::client::standbys(&settings).is_none();
+        settings.extend(client::clients(
+            table,
+            at.clone(),
+            &Context { lock, resources, earlier: &settings },
+            diagnostics,
+        ));
+        diagnostics.report(&at, rules::client::standbys(&settings).filter(|_| had_room));
     }
     root.report(rules::client::count(names.len()), diagnostics);
     // If a client failed to parse, ids no longer match positions. Drop all, so that no check looks at the wrong client.

@@ -6,6 +6,7 @@ use locklab_history::Machine;
 use locklab_history::wire::{ClientId, NodeId};
 use locklab_i18n::msg;
 
+use crate::ClientSettings;
 use crate::config::{Diagnostics, SpannedStr, unknown_name};
 use crate::rules::name::RESOURCE;
 
@@ -21,6 +22,12 @@ pub(super) struct Names {
 impl Names {
     pub(super) fn new(clients: Vec<Arc<str>>, nodes: Vec<(Arc<str>, NodeId)>) -> Names {
         Names { clients, nodes }
+    }
+
+    /// Adds the [standbys](crate::standby), which faults and expectations can name.
+    pub(super) fn with_standbys(mut self, clients: &[ClientSettings]) -> Names {
+        self.clients.extend(clients.iter().flat_map(ClientSettings::standby_names));
+        self
     }
 
     /// Returns a valid `events` entry, for use in hints.

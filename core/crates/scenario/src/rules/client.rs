@@ -19,6 +19,18 @@ pub(crate) fn count(clients: usize) -> Option<Problem> {
     })
 }
 
+/// Checks that there is room for the [standbys](crate::standby) of `clients`, and that their names are free.
+pub(crate) fn standbys(clients: &[ClientSettings]) -> Option<Problem> {
+    let names: Vec<Arc<str>> = clients.iter().flat_map(ClientSettings::standby_names).collect();
+    if !names.is_empty() && clients.len() + names.len() > MAX_CLIENTS {
+        let problem = Problem::new(tr!("too many workers: `visibility_timeout` needs one for each delivery"));
+        let allowed = tr!("at most {max}", max = MAX_CLIENTS.to_string());
+        return Some(problem.allowed(allowed).hint(tr!("lower `runs`, `deliveries` or `count`")));
+    }
+    let name = &clients.iter().find(|client| names.contains(&client.name))?.name;
+    Some(Problem::new(tr!("the name \"{name}\" is reserved for a worker that gets a redelivery", name)))
+}
+
 /// Checks a client's name. A suffix such as `-12`, which `count` generates, does not count towards the length limit, so
 /// that a generated client can also be written as a table of its own. A table with a `count` gets no such allowance.
 pub(crate) fn name(name: &str, has_count: bool) -> Option<Problem> {

@@ -93,6 +93,7 @@ pub(crate) const WAIT: Limit<Span> = Limit::new("wait", ANY_DURATION);
 pub(crate) const AMOUNT: Limit<i64> = Limit::new("amount", -1_000_000..=1_000_000);
 pub(crate) const WRITE_ATTEMPTS: Limit<i64> = Limit::new("write_attempts", 1..=1_000);
 pub(crate) const REDELIVER_AFTER: Limit<Span> = Limit::new("redeliver_after", ANY_DURATION);
+pub(crate) const VISIBILITY_TIMEOUT: Limit<Span> = Limit::new("visibility_timeout", POSITIVE_DURATION);
 pub(crate) const DELIVERIES: Limit<i64> = Limit::new("deliveries", 1..=100);
 pub(crate) const WORK: Limit<Span> = Limit::new("work", ANY_DURATION);
 pub(crate) const STEP_TTL: Limit<Span> = Limit::new("ttl", MILLISECOND..=MAX_TTL);

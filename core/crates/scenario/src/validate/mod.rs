@@ -149,7 +149,9 @@ impl Scenario {
         Section::TopLevel.check(rules::fault::count(self.faults.len()))?;
         for (index, fault) in self.faults.iter().enumerate() {
             let section = Section::Fault(index);
-            section.check(fault.kind.machines().into_iter().find_map(|machine| references::machine(self, machine)))?;
+            // `check_runnable` covers the clients, which here include the standbys.
+            let mut servers = fault.kind.machines().into_iter().filter(|machine| machine.client().is_none());
+            section.check(servers.find_map(|machine| references::machine(self, machine)))?;
             section.check(self.fault_kind_problem(&fault.kind, lock))?;
             section.check(self.trigger_problem(&fault.at.trigger))?;
             section.check(rules::fault::timing(fault, &self.faults[..index], &self.clients, self.time_limit))?;

@@ -92,7 +92,8 @@ fn check_client(section: Section, client: &ClientSettings) -> Result<(), Invalid
     section.check(limits::AMOUNT.check(client.amount))?;
     section.check(limits::WRITE_ATTEMPTS.check(client.write_attempts.map(i64::from)))?;
     if let Some(redelivery) = client.redelivery {
-        section.check(limits::REDELIVER_AFTER.check(redelivery.after))?;
+        let limit = if client.has_visibility_timeout() { limits::VISIBILITY_TIMEOUT } else { limits::REDELIVER_AFTER };
+        section.check(limit.check(redelivery.after))?;
         section.check(limits::DELIVERIES.check(i64::from(redelivery.deliveries)))?;
     }
     for step in &client.steps {

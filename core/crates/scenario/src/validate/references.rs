@@ -61,7 +61,7 @@ pub(super) fn reactions(client: &ClientSettings) -> Option<Problem> {
 /// Checks an expected event such as `A.acquired`.
 pub(super) fn event(scenario: &Scenario, event: &str) -> Option<Problem> {
     let exists = event.split_once('.').is_some_and(|(client, name)| {
-        let has_client = client == ANY_CLIENT || scenario.clients.iter().any(|known| *known.name == *client);
+        let has_client = client == ANY_CLIENT || scenario.worker_names().any(|known| *known == *client);
         has_client && event_names().any(|(known, _)| known == name)
     });
     (!exists).then(|| unknown(msg!("event"), event).at(Place::Value("events")))

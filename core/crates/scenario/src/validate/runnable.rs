@@ -47,6 +47,7 @@ impl Scenario {
             }
             section.check(rules::client::job(client, &self.resources))?;
         }
+        Section::TopLevel.check(rules::client::standbys(&self.clients))?;
         for (index, fault) in self.faults.iter().enumerate() {
             Section::Fault(index).check(self.fault_ids(index as u32 + 1, fault))?;
         }
@@ -65,7 +66,7 @@ impl Scenario {
     }
 
     fn fault_ids(&self, number: u32, fault: &Fault) -> Option<Problem> {
-        if fault.clients().any(|client| usize::from(client.0) >= self.clients.len()) {
+        if fault.clients().any(|client| usize::from(client.0) >= self.worker_names().count()) {
             return Some(Problem::new(tr!("fault {number} refers to an unknown client", number)));
         }
         if fault.at.occurrence == 0 {

@@ -48,8 +48,8 @@ fn add_settings(table: &mut Table, client: &ClientSettings, scenario: &Scenario,
     table.add_keyword("on_write_rejected", &reactions, client.on_write_rejected, default.on_write_rejected);
     table.add_some("write_attempts", client.write_attempts);
     table.add_keyword("on_resource_timeout", &reactions, client.on_resource_timeout, default.on_resource_timeout);
-    if let Some(Redelivery { after, deliveries }) = client.redelivery {
-        table.add("redeliver_after", after);
+    if let Some(Redelivery { timing, after, deliveries }) = client.redelivery {
+        table.add(timing.key(), after);
         table.add_with_default("deliveries", deliveries, Redelivery::DEFAULT_DELIVERIES);
     }
 }

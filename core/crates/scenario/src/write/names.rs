@@ -17,7 +17,7 @@ impl Names {
     pub fn from_scenario(scenario: &Scenario, lock: Option<&LockSpec>) -> Names {
         let topology = scenario.servers.topology.clone().or_else(|| lock.map(Topology::default_for));
         Names {
-            clients: scenario.clients.iter().map(|client| client.name.to_string()).collect(),
+            clients: scenario.worker_names().map(|name| name.to_string()).collect(),
             nodes: topology.iter().flat_map(Topology::names).map(|name| name.to_string()).collect(),
         }
     }

@@ -19,6 +19,8 @@ pub enum Bound {
     FreeArrivals,
     /// The threads of a process start as far apart as in the scenario.
     ThreadStarts,
+    /// An operation is never delivered again while its worker is running.
+    RedeliveryAfterFailure,
     /// Simultaneous events on different machines occur in every order.
     EventOrder,
     /// The simultaneous messages of one client reach several servers in the order in which they were sent.
@@ -86,6 +88,9 @@ pub(super) fn bounds(
     bounds.push(if has_free_arrivals { Bound::FreeArrivals } else { Bound::ScriptedStarts });
     if has_free_arrivals && plan.has_threads() {
         bounds.push(Bound::ThreadStarts);
+    }
+    if plan.clients.iter().any(|client| client.worker.redelivery_after_failure().is_some()) {
+        bounds.push(Bound::RedeliveryAfterFailure);
     }
     bounds.push(Bound::EventOrder);
     if plan.params.iter().any(|params| params.nodes.len() > 1) {

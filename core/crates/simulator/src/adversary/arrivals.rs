@@ -145,9 +145,13 @@ fn steps_with_offsets(steps: &[ClientStep]) -> impl Iterator<Item = (Span, Clien
 }
 
 impl Plan {
-    /// Returns the first client of each process.
+    /// Returns the first client of each process that starts by itself, as a standby does not.
     pub fn processes(&self) -> impl Iterator<Item = ClientId> {
-        (0..).map(ClientId).zip(&self.clients).filter(|(id, client)| client.threads[0] == *id).map(|(id, _)| id)
+        (0..)
+            .map(ClientId)
+            .zip(&self.clients)
+            .filter(|(id, client)| client.threads[0] == *id && client.standby_for.is_none())
+            .map(|(id, _)| id)
     }
 
     /// Returns the plan with the start time of each client's process replaced. Clients beyond `starts` keep theirs.

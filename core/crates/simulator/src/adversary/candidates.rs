@@ -89,7 +89,12 @@ impl<B: Backend, S: Sink> World<B, S> {
     /// Returns whether the pending event can make a client reach `node` at the same instant, over a zero-latency link.
     fn may_reach_immediately(&self, node: NodeId, item: &Pending) -> bool {
         let (Pending::Client { client, .. }
-        | Pending::Recovery(Recovery::Restart(client) | Recovery::Redeliver(client) | Recovery::Resume(client))) = item
+        | Pending::Recovery(
+            Recovery::Restart(client)
+            | Recovery::Redeliver(client)
+            | Recovery::Resume(client)
+            | Recovery::VisibilityTimeout { client, .. },
+        )) = item
         else {
             return false;
         };
@@ -217,7 +222,8 @@ impl<B: Backend, S: Sink> World<B, S> {
         let latency = self.plan.link(Machine::Client(client), machine).latency;
         let mut sizes = self.plan.data.stated_slowdowns.clone();
         sizes.push(self.plan.max_delay_and_clock_step());
-        for time_left in self.lease_expiries().map(|expiry| expiry.since(self.now)).chain(worker.timeout) {
+        let deadlines = self.lease_expiries().chain(self.visibility_deadlines());
+        for time_left in deadlines.map(|at| at.since(self.now)).chain(worker.timeout) {
             sizes.extend([time_left - (latency + latency + MILLISECOND), time_left + MILLISECOND]);
         }
         sizes.sort_unstable();

@@ -124,7 +124,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         let hidden_expiries = self.nodes.iter().enumerate().flat_map(|(index, state)| {
             self.backend.hidden_expiries(NodeContext { node: NodeId(index as u8), now: self.now, clock: &state.clock })
         });
-        for expiry in self.lease_expiries().chain(hidden_expiries) {
+        for expiry in self.lease_expiries().chain(hidden_expiries).chain(self.visibility_deadlines()) {
             // A hidden expiry, such as that of an etcd lease without keys, is not an event, so only this call adds it.
             add_around(expiry);
             let waits = profile.waits.iter().map(|(_, wait)| wait);

@@ -77,8 +77,15 @@ impl<B: Backend, S: Sink> World<B, S> {
     /// has yet to end. Once true, it stays true.
     fn has_interchangeable_nodes(&self) -> bool {
         let Some(adversary) = &self.adversary else { return false };
-        let is_for_client =
-            |end: &Recovery| matches!(end, Recovery::Resume(_) | Recovery::Restart(_) | Recovery::EndStarvation(_));
+        let is_for_client = |end: &Recovery| {
+            matches!(
+                end,
+                Recovery::Resume(_)
+                    | Recovery::Restart(_)
+                    | Recovery::EndStarvation(_)
+                    | Recovery::VisibilityTimeout { .. }
+            )
+        };
         let prevents_symmetry = |item: &Pending| match item {
             Pending::Recovery(end) => !is_for_client(end),
             item => matches!(item, Pending::Inject(_)),

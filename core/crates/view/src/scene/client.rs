@@ -17,6 +17,11 @@ impl Builder<'_> {
         let owner = LaneOwner::Client(client);
         let tone = Tone::Client(client);
         match event {
+            ClientEvent::Started { .. } if self.header.standby_for(client).is_some() => {
+                let first = names::client(self.header, self.header.first_worker(client));
+                let description = tr!("visibility timeout: {first}'s operation is redelivered to {name}", first, name);
+                self.add_mark(owner, point, MarkKind::Note, tone, Prominence::High, tr!("redelivered"), description)
+            }
             ClientEvent::Started { run, .. } => {
                 self.add_note(owner, point, Prominence::Low, tr!("{name} starts run {run}", name, run))
             }

@@ -16,6 +16,9 @@ pub(super) fn lanes(history: &History) -> Vec<Lane> {
     let lane = |owner, name, description| Lane { owner, name, description, rows: 1 };
     let mut lanes = vec![lane(LaneOwner::Faults, tr!("faults"), tr!("Injected faults and recoveries."))];
     for (index, client) in header.clients.iter().enumerate() {
+        if client.standby_for.is_some() && !has_started(history, ClientId(index as u16)) {
+            continue;
+        }
         let name = &client.name;
         lanes.push(lane(
             LaneOwner::Client(ClientId(index as u16)),
@@ -105,6 +108,10 @@ fn active_shards(history: &History) -> BTreeSet<NodeId> {
 /// Returns the lane of `owner`, or the fault lane if there is none.
 pub(super) fn lane_of(lanes: &[Lane], owner: LaneOwner) -> LaneId {
     LaneId(lanes.iter().position(|lane| lane.owner == owner).unwrap_or(0) as u16)
+}
+
+fn has_started(history: &History, worker: ClientId) -> bool {
+    history.events.iter().any(|event| matches!(event.kind, EventKind::Client { client, .. } if client == worker))
 }
 
 pub(super) fn lane_owner(machine: Machine) -> LaneOwner {
