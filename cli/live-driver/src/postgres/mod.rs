@@ -18,6 +18,7 @@ mod record_ids;
 pub mod separate;
 mod server;
 mod session;
+mod sleep;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -37,6 +38,7 @@ use self::observer::{PostgresObserver, SessionId, SessionsByPid};
 use self::pooler::Pooler;
 use self::server::PostgresServer;
 use self::session::PostgresSession;
+use self::sleep::Sleep;
 use crate::clock::shim::ServerClock;
 use crate::deadline::{IO_TIMEOUT, POLL_INTERVAL};
 use crate::error::{LiveError, no_reply};
@@ -78,6 +80,8 @@ pub struct LivePostgres {
     /// The pids of blocked backends whose client has disconnected. They exit once they are granted the lock.
     orphaned: BTreeSet<u32>,
     sessions_opened: u32,
+    sleeps: Vec<Sleep>,
+    gates_used: i64,
     /// When a client last sent a statement or disconnected.
     last_activity: Instant,
     /// Reads the rows and locks, and turns them into the simulator's records.
@@ -112,6 +116,8 @@ impl LivePostgres {
             partitioned: Vec::new(),
             orphaned: BTreeSet::new(),
             sessions_opened: 0,
+            sleeps: Vec::new(),
+            gates_used: 0,
             last_activity: Instant::now(),
             observer: PostgresObserver::default(),
             deliveries: Vec::new(),
@@ -285,13 +291,8 @@ impl LiveService for LivePostgres {
         self.server.process_id().into_iter().chain(self.pooler.as_ref().and_then(Pooler::process_id)).collect()
     }
 
-    fn execute(
-        &mut self,
-        _now: Time,
-        client: Option<ClientId>,
-        command: &Command,
-    ) -> Result<CommandOutcome, LiveError> {
-        let text = sql_text(command);
+    fn execute(&mut self, now: Time, client: Option<ClientId>, command: &Command) -> Result<CommandOutcome, LiveError> {
+        let mut text = sql_text(command);
         // The file's SQL was parsed when it was loaded, but the value of a placeholder can add more.
         let statement = SqlStatement::parse(&text).map_err(|error| not_allowed(&text, &error.to_string()))?;
         // Note the timeouts, tables and advisory locks that the statement names, in order to observe them later.
@@ -306,6 +307,7 @@ impl LiveService for LivePostgres {
             SqlStatement::Advisory(Advisory::Call(_, AdvisoryKey::Number(number))) => {
                 self.observer.track_advisory_lock(*number, &number.to_string().into());
             }
+            SqlStatement::Sleep(duration) => text = self.start_sleep(now + *duration)?,
             _ => {}
         }
         let reply = self.run(client, &text)?;
@@ -366,6 +368,7 @@ impl LiveService for LivePostgres {
     }
 
     fn records(&mut self, now: Time) -> Result<Records, LiveError> {
+        self.end_sleeps(now)?;
         let timed_out = self.partitioned.iter().filter(|partitioned| partitioned.until <= Instant::now());
         let timed_out: Vec<u32> = timed_out.filter_map(|partitioned| partitioned.pid).collect();
         // This poll closes the timed-out connections, so that their backends exit.
@@ -378,7 +381,8 @@ impl LiveService for LivePostgres {
         if self.control.is_none() {
             return Ok(Records::new());
         }
-        let sessions = self.backend_sessions()?;
+        let mut sessions: SessionsByPid = self.sleeps.iter().flat_map(|sleep| sleep.sessions.clone()).collect();
+        sessions.extend(self.backend_sessions()?);
         let Some(control) = &mut self.control else { return Ok(Records::new()) };
         self.observer.snapshot(control, &sessions, now)
     }
@@ -402,7 +406,7 @@ impl LiveService for LivePostgres {
             now + Span(u64::try_from(remaining).unwrap_or(u64::MAX)).max(TIMER_POLL_INTERVAL)
         });
         let next_expiry = self.observer.next_expiry().map(|expiry| expiry.max(now + TIMER_POLL_INTERVAL));
-        next_timer.into_iter().chain(next_expiry).min()
+        next_timer.into_iter().chain(next_expiry).chain(self.next_end_of_sleep()).min()
     }
 
     fn crash(&mut self) {
@@ -411,6 +415,7 @@ impl LiveService for LivePostgres {
         self.spare_connections.clear();
         self.partitioned.clear();
         self.orphaned.clear();
+        self.sleeps.clear();
         self.deliveries.clear();
         self.pooler.iter_mut().for_each(Pooler::crash);
         self.server.crash();

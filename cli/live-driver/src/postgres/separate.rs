@@ -12,7 +12,7 @@ use crate::error::LiveError;
 use crate::service::{LiveService, server_response};
 use crate::supervisor::Supervisor;
 
-/// A database beside the lock's servers. Its only timer is the check for a deadlock.
+/// A database beside the lock's servers. Its only timers are the check for a deadlock and the end of a sleep.
 #[derive(Debug)]
 pub struct SeparatePostgres {
     postgres: LivePostgres,
@@ -56,7 +56,10 @@ impl SeparatePostgres {
                 response = server_response(postgres.execute(now, client, command)?);
             }
             DatabaseAction::Disconnect(client) => postgres.disconnect(client)?,
-            DatabaseAction::FireTimers => postgres.poll_sessions()?,
+            DatabaseAction::FireTimers => {
+                postgres.end_sleeps(now)?;
+                postgres.poll_sessions()?;
+            }
         }
         if let Some(timers) = virtual_timers {
             timers.track_waits(postgres, now)?;
@@ -67,7 +70,7 @@ impl SeparatePostgres {
     /// Returns when the database next needs a [`DatabaseAction::FireTimers`].
     pub fn deadline(&self, now: Time) -> Option<Time> {
         match &self.virtual_timers {
-            Some(timers) => timers.next_check(),
+            Some(timers) => timers.next_check().into_iter().chain(self.postgres.next_end_of_sleep()).min(),
             None => self.postgres.next_poll(now),
         }
     }

@@ -31,6 +31,7 @@ impl Database {
             | SqlStatement::Rollback
             | SqlStatement::Set(..)
             | SqlStatement::Create { .. }
+            | SqlStatement::Sleep(_)
             | SqlStatement::Advisory(_) => return false,
         };
         let Some(table) = self.tables.get(table) else { return false };

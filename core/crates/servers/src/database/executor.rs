@@ -1,16 +1,16 @@
 //! The lifecycle of sessions and transactions.
 //!
 //! A *peer* is whoever sends a statement: a client, or an operator such as an administrator. A session is *orphaned*
-//! if its peer disconnected while a statement was waiting for a lock.
+//! if its peer disconnected while a statement was running or waiting for a lock.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use locklab_history::time::LocalTime;
+use locklab_history::time::{LocalTime, Span};
 use locklab_history::wire::{Command, Reply};
 
 use super::locks::LockTarget;
-use super::session::{LockWait, Peer, Progress, Session, Transaction, TransactionKind};
+use super::session::{LockWait, Peer, Progress, Session, Sleep, Transaction, TransactionKind};
 use super::session_id::SessionId;
 use super::sql::SqlStatement;
 use super::table::Row;
@@ -32,6 +32,8 @@ pub(super) enum Step {
     Done(Reply),
     /// Queued for a lock that another session holds.
     Wait(LockTarget),
+    /// Running for this long.
+    Sleep(Span),
 }
 
 impl<'a> Executor<'a> {
@@ -76,8 +78,17 @@ impl<'a> Executor<'a> {
         self.database.locks.dequeue(session);
         if let Some(state) = self.session_mut(session) {
             state.waiting = None;
+            state.sleep = None;
         }
         self.deliver_result(session, Err(error));
+    }
+
+    /// Completes a statement whose time is up.
+    pub fn end_sleep(&mut self, session: SessionId) {
+        if let Some(state) = self.session_mut(session) {
+            state.sleep = None;
+        }
+        self.deliver_result(session, Ok(Step::Done(Reply::bulk(""))));
     }
 
     /// Ends a session, rolling back its transaction and releasing its locks.
@@ -90,11 +101,11 @@ impl<'a> Executor<'a> {
         self.database.idle_pool.retain(|idle| *idle != session);
     }
 
-    /// Handles a closed connection. A blocked session does not detect it until the lock wait ends.
+    /// Handles a closed connection. A session does not detect it until its statement ends.
     pub fn disconnect(&mut self, session: SessionId) {
         self.database.peer_sessions.retain(|_, bound| *bound != session);
         match self.session_mut(session) {
-            Some(state) if state.waiting.is_some() => state.orphaned = true,
+            Some(state) if state.waiting.is_some() || state.sleep.is_some() => state.orphaned = true,
             Some(_) => self.end_session(session),
             None => {}
         }
@@ -176,6 +187,11 @@ impl<'a> Executor<'a> {
     /// Advances a statement, and saves its progress in the session if it blocks.
     fn run_or_block(&mut self, session: SessionId, mut progress: Progress) -> Result<Step, SqlError> {
         let step = self.advance(session, &mut progress)?;
+        if let Step::Sleep(duration) = step
+            && let Some(state) = self.session_mut(session)
+        {
+            state.sleep = Some(Sleep { since: progress.started, duration });
+        }
         if let Step::Wait(target) = &step {
             let waiting =
                 LockWait { progress, target: target.clone(), since: self.now.monotonic, deadlock_checked: false };
@@ -199,7 +215,7 @@ impl<'a> Executor<'a> {
     /// Updates the transaction after a statement and returns the reply, or `None` if the statement is blocked.
     fn finish_statement(&mut self, session: SessionId, step: Result<Step, SqlError>) -> Option<Reply> {
         let reply = match step {
-            Ok(Step::Wait(_)) => return None,
+            Ok(Step::Wait(_) | Step::Sleep(_)) => return None,
             Ok(Step::Done(reply)) => {
                 self.after_success(session);
                 reply

@@ -177,6 +177,7 @@ impl Executor<'_> {
             // The statement was blocked and has now been granted the lock.
             SqlStatement::Advisory(_) if progress.processed > 0 => Ok(Step::Done(Reply::bulk(""))),
             SqlStatement::Advisory(advisory) => Ok(self.advisory(session, advisory)),
+            SqlStatement::Sleep(duration) => Ok(Step::Sleep(*duration)),
             SqlStatement::Begin
             | SqlStatement::Commit
             | SqlStatement::Rollback

@@ -23,7 +23,8 @@ pub(super) struct Session {
     pub timeouts: Timeouts,
     pub transaction: Option<Transaction>,
     pub waiting: Option<LockWait>,
-    /// The connection was closed while a statement was blocked. The session ends when that statement completes.
+    pub sleep: Option<Sleep>,
+    /// The connection was closed during a statement. The session ends when that statement completes.
     pub orphaned: bool,
     /// The start of a partition, which the server detects after its keepalive timeout.
     pub partitioned_at: Option<i64>,
@@ -97,10 +98,26 @@ pub(super) struct LockWait {
     pub deadlock_checked: bool,
 }
 
+/// A statement that takes time without waiting for a lock.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(super) struct Sleep {
+    pub since: i64,
+    pub duration: Span,
+}
+
 impl Session {
     pub fn new(opened: i64, peer: Peer) -> Session {
         let timeouts = Timeouts::default();
-        Session { opened, peer, timeouts, transaction: None, waiting: None, orphaned: false, partitioned_at: None }
+        Session {
+            opened,
+            peer,
+            timeouts,
+            transaction: None,
+            waiting: None,
+            sleep: None,
+            orphaned: false,
+            partitioned_at: None,
+        }
     }
 
     pub fn set(&mut self, setting: SessionParameter, span: Span) {

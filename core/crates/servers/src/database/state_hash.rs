@@ -5,7 +5,7 @@ use std::hash::{Hash, Hasher};
 use locklab_history::time::{LocalTime, Span};
 
 use super::datum::Datum;
-use super::session::{LockWait, Progress, Session, SnapshotRow, Transaction};
+use super::session::{LockWait, Progress, Session, Sleep, SnapshotRow, Transaction};
 use super::sql::SqlStatement;
 use super::table::{Pending, Row, Table, Values};
 use super::{ConnectionMode, Database};
@@ -69,8 +69,9 @@ impl Database {
 
 impl Session {
     fn hash_relative(&self, now: LocalTime, mode: ConnectionMode, hasher: &mut impl Hasher) {
-        let Session { opened, peer, timeouts, transaction, waiting, orphaned, partitioned_at } = self;
+        let Session { opened, peer, timeouts, transaction, waiting, sleep, orphaned, partitioned_at } = self;
         (peer, timeouts, orphaned, transaction.is_some(), waiting.is_some()).hash(hasher);
+        sleep.map(|Sleep { since, duration }| (now.monotonic - since, duration)).hash(hasher);
         partitioned_at.map(|at| now.monotonic - at).hash(hasher);
         if let Some(Transaction { kind, began, touched, idle_since, read_view }) = transaction {
             (kind, now.wall - began, touched, read_view).hash(hasher);

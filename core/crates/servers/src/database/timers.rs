@@ -3,7 +3,7 @@
 use locklab_history::time::{LocalTime, Span};
 
 use super::executor::Executor;
-use super::session::Session;
+use super::session::{Session, Sleep};
 use super::session_id::SessionId;
 use super::{ConnectionMode, Database, SqlError};
 use crate::Delivery;
@@ -13,6 +13,7 @@ enum Timer {
     Deadlock,
     LockTimeout,
     StatementTimeout,
+    EndOfSleep,
     /// `idle_in_transaction_session_timeout`.
     Idle,
     /// TCP keepalive detects that a partitioned client is gone.
@@ -60,6 +61,13 @@ impl Database {
             let end = after(waiting.progress.started, timeouts.statement);
             statement = is_enabled(timeouts.statement).then_some((end, Timer::StatementTimeout));
         }
+        if let Some(Sleep { since, duration }) = session.sleep {
+            statement = Some(if is_enabled(timeouts.statement) && timeouts.statement <= duration {
+                (after(since, timeouts.statement), Timer::StatementTimeout)
+            } else {
+                (after(since, duration), Timer::EndOfSleep)
+            });
+        }
         let idle = match session.transaction.as_ref().and_then(|transaction| transaction.idle_since) {
             Some(at) if is_enabled(timeouts.idle) && waiting.is_none() => Some((after(at, timeouts.idle), Timer::Idle)),
             _ => None,
@@ -93,6 +101,7 @@ impl Executor<'_> {
             }
             Timer::LockTimeout => self.cancel(session, SqlError::lock_timeout()),
             Timer::StatementTimeout => self.cancel(session, SqlError::statement_timeout()),
+            Timer::EndOfSleep => self.end_sleep(session),
             Timer::Idle => {
                 let Some(state) = self.session_mut(session) else { return };
                 let (peer, is_reachable) = (state.peer, state.partitioned_at.is_none());

@@ -11,6 +11,7 @@
 //! SELECT c, ... | count(*) FROM t WHERE c op e AND ... [FOR UPDATE [NOWAIT | SKIP LOCKED]]
 //! SELECT pg_advisory_lock(k) | pg_try_advisory_lock(k) | pg_advisory_unlock(k) | pg_advisory_unlock_all()
 //! SELECT pg_advisory_xact_lock(k) | pg_try_advisory_xact_lock(k)
+//! SELECT pg_sleep(seconds)
 //! SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND pid = pg_backend_pid()
 //! ```
 //!

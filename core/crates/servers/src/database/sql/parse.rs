@@ -198,6 +198,9 @@ impl<'a> Parser<'a> {
     }
 
     fn select(&mut self) -> Result<SqlStatement, SqlError> {
+        if self.eat_keyword("pg_sleep") {
+            return self.sleep();
+        }
         if let Some(Token::Word(name)) = self.tokens.first()
             && name.starts_with("pg_")
         {
@@ -227,6 +230,16 @@ impl<'a> Parser<'a> {
             return Err(SqlError::new("0A000", "FOR UPDATE is not allowed with aggregate functions"));
         }
         Ok(SqlStatement::Select { table, output, filter, locking })
+    }
+
+    fn sleep(&mut self) -> Result<SqlStatement, SqlError> {
+        self.expect_punct("(")?;
+        let micros = match self.next()? {
+            Token::Number(digits) => parse_seconds(digits)?,
+            other => return Err(SqlError::syntax(other.text())),
+        };
+        self.expect_punct(")")?;
+        Ok(SqlStatement::Sleep(Span(micros.unsigned_abs())))
     }
 
     fn locking(&mut self) -> Result<Locking, SqlError> {

@@ -72,6 +72,8 @@ pub enum SqlStatement {
         /// `FOR UPDATE`.
         locking: Option<Locking>,
     },
+    /// `SELECT pg_sleep(seconds)`, which stands for any statement that takes so long.
+    Sleep(Span),
     /// `SELECT pg_advisory_...`
     Advisory(Advisory),
 }
