@@ -38,6 +38,8 @@ fn description(milestone: Milestone) -> Text {
         Milestone::CommitSent => msg!("The client sends a commit."),
         Milestone::Committed => msg!("The client learns that its transaction was committed."),
         Milestone::RolledBack => msg!("The client learns that its rollback is complete."),
+        Milestone::WorkSent => msg!("The client has sent work to the database."),
+        Milestone::Worked => msg!("The client learns that the database has done its work."),
         Milestone::BeforeUnlock => msg!("The client is about to release the lock."),
         Milestone::ReleaseSent => msg!("The client sends a release command."),
         Milestone::ReleaseExecuted => msg!("A server executes a release command."),

@@ -203,6 +203,7 @@ fn request(spec: &CellSpec, action: &Action, known: Option<&KnownCell>) -> Resou
         now_ms: if spec.guard.uses_clock() { action.now_ms } else { 0 },
         for_update: false,
         in_transaction: false,
+        work: None,
     }
 }
 

@@ -47,7 +47,7 @@ impl Task {
         match resource.kind {
             ResourceKind::Stock => Task::Stock,
             ResourceKind::Ledger => Task::Balance,
-            ResourceKind::Register | ResourceKind::Rows | ResourceKind::Status => Task::Other,
+            ResourceKind::Register | ResourceKind::Rows | ResourceKind::Status | ResourceKind::Work => Task::Other,
             ResourceKind::Job if resource.duplicate == DuplicateCost::WastesWork => Task::Cache,
             ResourceKind::Job if scenario.has_step(ClientStep::Call) => Task::Payment,
             ResourceKind::Job => Task::Job,

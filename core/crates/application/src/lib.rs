@@ -9,6 +9,7 @@
 //! | `operation` | The start and the end of an operation, and its redelivery |
 //! | `steps` | The choice of the next action |
 //! | `locking` | Lock steps and critical sections |
+//! | `work` | Duration steps |
 //! | `resource`, `replies` | Requests for data, and their results |
 //! | `transaction`, `rejection` | Transactions, and the [`Retry`] of a rejected request |
 
@@ -30,6 +31,7 @@ mod state_hash;
 mod steps;
 mod timers;
 mod transaction;
+mod work;
 mod worker;
 
 pub use io::{WorkerInput, WorkerOutput};

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use locklab_history::time::Span;
 use locklab_history::wire::LockId;
-use locklab_history::{ClientStep, Mode};
+use locklab_history::{ClientStep, Mode, WorkPart};
 use locklab_locks::ConnectionPolicy;
 
 use crate::Requests;
@@ -41,6 +41,8 @@ pub struct WorkerPlan {
     pub start_delay: Span,
     /// Whether the owner token is stored in a lock object that the threads of the process share.
     pub shares_token: bool,
+    /// Whether the client's cell is work that must not overlap.
+    pub does_work: bool,
     /// The requests that the steps send.
     pub requests: Requests,
     /// Whether the lock lasts as long as the data's transaction, so that a commit or a rollback releases it.
@@ -71,6 +73,20 @@ impl WorkerPlan {
     pub fn visibility_timeout(&self) -> Option<Redelivery> {
         self.redelivery.filter(|redelivery| redelivery.timing == RedeliveryTiming::VisibilityTimeout)
     }
+
+    /// Returns the part of the work that the step with this index does, if it does one.
+    pub(crate) fn work_part(&self, index: usize) -> Option<WorkPart> {
+        let ClientStep::Work(duration) = self.steps[index] else { return None };
+        self.does_work.then(|| WorkPart {
+            duration,
+            is_first: !has_duration(&self.steps[..index]),
+            is_last: !has_duration(&self.steps[index + 1..]),
+        })
+    }
+}
+
+fn has_duration(steps: &[ClientStep]) -> bool {
+    steps.iter().any(|step| matches!(step, ClientStep::Work(_)))
 }
 
 /// *Redelivery*: an unfinished operation starts again from its first step, as from a queue.

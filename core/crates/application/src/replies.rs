@@ -74,7 +74,7 @@ impl<L: LockClient> Worker<L> {
             Access::Read | Access::Write | Access::Atomic | Access::Increment | Access::Replace => {
                 self.attempt.known.insert(sent.cell, known);
             }
-            Access::Insert | Access::CheckedInsert | Access::Claim | Access::Call => {}
+            Access::Insert | Access::CheckedInsert | Access::Claim | Access::Call | Access::Work => {}
             Access::Begin => self.attempt.transaction = Some(self.step_index),
             Access::Commit => self.on_committed(),
             Access::Rollback => self.attempt.transaction = None,

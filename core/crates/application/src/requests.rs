@@ -43,7 +43,10 @@ impl Requests {
         let job = series.first.job();
         let mut requests = Requests { specs, series, by_step: Vec::new() };
         for step in steps {
-            let request = requests.resolve(*step, step.cell(own).or(job).unwrap_or(own), amount);
+            let request = match step {
+                ClientStep::Work(_) => requests.work_statement(own),
+                _ => requests.resolve(*step, step.cell(own).or(job).unwrap_or(own), amount),
+            };
             requests.by_step.push(request);
         }
         requests
@@ -84,6 +87,11 @@ impl Requests {
         StepRequest { access, cell, effect: EffectStep::default(), amount: 0, to: None }
     }
 
+    /// Returns the request of a duration step, if the client's `cell` is work in the database.
+    fn work_statement(&self, cell: CellId) -> Option<StepRequest> {
+        self.spec(cell).is_work_in_database().then(|| StepRequest { cell, ..self.transaction_control(Access::Work) })
+    }
+
     /// Resolves the step that follows those in `by_step`.
     fn resolve(&self, step: ClientStep, cell: CellId, amount: i64) -> Option<StepRequest> {
         let earlier = self.by_step.iter().flatten();
@@ -117,7 +125,7 @@ impl Requests {
         let ordinal = effects.filter(|effect| (effect.cell, effect.is_claim) == (target, is_claim)).count() as u16;
         let amount = match spec.kind {
             _ if !access.is_update() || is_claim => 0,
-            ResourceKind::Register | ResourceKind::Status => 0,
+            ResourceKind::Register | ResourceKind::Status | ResourceKind::Work => 0,
             ResourceKind::Stock => -1,
             ResourceKind::Ledger => step.amount().unwrap_or(amount),
             ResourceKind::Job | ResourceKind::Rows => 1,

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use locklab_history::time::{LocalTime, add_span};
+use locklab_history::time::{LocalTime, Span, add_span};
 use locklab_history::{Access, CellId, ClientEvent, ClientStep, EffectId, OperationId};
 use locklab_locks::{LockClient, LockRequestId};
 use locklab_resource::{KeyUse, ResourceRequest, next_value};
@@ -71,7 +71,8 @@ impl<L: LockClient> Worker<L> {
         }
         let request = request_id(RESOURCE_SLOT, LockRequestId(self.next_request));
         self.next_request += 1;
-        let deadline = self.plan.timeout.map(|timeout| add_span(now.monotonic, timeout));
+        let expected = resource_request.work.map_or(Span::ZERO, |part| part.duration);
+        let deadline = self.plan.timeout.map(|timeout| add_span(now.monotonic, expected + timeout));
         self.state = State::AwaitingResource { request, sent, deadline };
         self.outputs.push_back(WorkerOutput::ResourceRequest { request, resource_request });
     }
@@ -87,7 +88,7 @@ impl<L: LockClient> Worker<L> {
         let value = match access {
             Access::Write | Access::Replace => next_value(spec.kind, base.map_or("", |base| &base.value), word, amount),
             Access::Atomic | Access::Increment => word.clone(),
-            Access::Insert | Access::CheckedInsert | Access::Claim => Arc::default(),
+            Access::Insert | Access::CheckedInsert | Access::Claim | Access::Work => Arc::default(),
             Access::Read | Access::Call | Access::Begin | Access::Commit | Access::Rollback => Arc::default(),
         };
         ResourceRequest {
@@ -105,6 +106,7 @@ impl<L: LockClient> Worker<L> {
             for_update: access == Access::Read
                 && matches!(self.current_step(), ClientStep::Read { for_update: true, .. }),
             in_transaction: self.is_in_transaction(request),
+            work: if access == Access::Work { self.plan.work_part(self.step_index) } else { None },
         }
     }
 

@@ -6,7 +6,7 @@ use locklab_locks::{Input, LockClient};
 
 use super::attempt::Course;
 use super::slot::Slot;
-use super::worker::{AfterSleep, State, Worker};
+use super::worker::{State, Worker};
 
 impl<L: LockClient> Worker<L> {
     pub(super) fn advance(&mut self, now: LocalTime) {
@@ -46,7 +46,7 @@ impl<L: LockClient> Worker<L> {
             }
             // The lock was lost or already released, so there is nothing to release.
             ClientStep::Unlock { .. } => self.next_step(),
-            ClientStep::Work(span) => self.sleep(now, span, AfterSleep::NextStep),
+            ClientStep::Work(span) => self.execute_duration_step(span, now),
             ClientStep::Read { .. }
             | ClientStep::Write { .. }
             | ClientStep::Atomic { .. }

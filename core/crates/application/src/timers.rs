@@ -66,6 +66,10 @@ impl<L: LockClient> Worker<L> {
     fn wake_up(&mut self, then: AfterSleep) {
         match then {
             AfterSleep::NextStep => self.next_step(),
+            AfterSleep::EndOfWork => {
+                self.stop_work();
+                self.next_step();
+            }
             AfterSleep::SameStep => self.state = State::Ready,
             AfterSleep::NextRun => {
                 // Periodic runs follow a fixed-rate schedule, even after a late start.

@@ -21,7 +21,7 @@ use std::sync::Arc;
 
 use locklab_history::time::{LocalTime, Span, add_span};
 use locklab_history::wire::RequestId;
-use locklab_history::{ClientEvent, ClientStep};
+use locklab_history::{ClientEvent, ClientStep, WorkEvent, WorkPlace};
 use locklab_locks::LockClient;
 
 use super::attempt::{Abort, Attempt, Course};
@@ -51,6 +51,8 @@ pub(super) enum State {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) enum AfterSleep {
     NextStep,
+    /// Like `NextStep`, after a part of the work that must not overlap.
+    EndOfWork,
     SameStep,
     NextRun,
     Redelivery,
@@ -141,8 +143,16 @@ impl<L: LockClient> Worker<L> {
         self.state = State::Sleeping { at: add_span(now.monotonic, duration), then };
     }
 
+    /// Reports the end of the work in this process, if there is any.
+    pub(super) fn stop_work(&mut self) {
+        if let State::Sleeping { then: AfterSleep::EndOfWork, .. } = self.state {
+            self.emit(ClientEvent::Work(WorkEvent::Stopped { place: WorkPlace::Client }));
+        }
+    }
+
     /// Skips the remaining steps. If the cleanup fails too, the first reason stands.
     pub(super) fn abort(&mut self, reason: Abort) {
+        self.stop_work();
         if !self.attempt.is_aborting() {
             self.attempt.course = Course::Aborting(reason);
         }

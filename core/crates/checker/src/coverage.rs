@@ -42,7 +42,8 @@ impl Situation {
     /// Returns whether the situation can arise, and be observed, with this lock.
     pub fn applies_to(self, header: &Header) -> bool {
         match self {
-            Situation::Contention | Situation::DataAtRisk => true,
+            Situation::Contention => true,
+            Situation::DataAtRisk => !header.has_only_work(),
             Situation::Acquisition => header.guarantees.exclusion,
             Situation::Takeover => header.guarantees.exclusion && header.untracked().is_none(),
             Situation::Renewal => header.has_watchdog,

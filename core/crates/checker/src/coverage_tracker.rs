@@ -77,6 +77,12 @@ impl CoverageTracker {
                 self.coverage.mark_reached(Situation::Acquisition);
                 self.on_attempt(before, *client, *lock);
             }
+            EventKind::Client { client, event: ClientEvent::Work(_) } => {
+                let is_unlocked = before.client(*client).is_some_and(|own| own.sections.is_empty());
+                if is_unlocked && !before.guarantees_exclusion && self.running.len() > 1 {
+                    self.coverage.mark_reached(Situation::Contention);
+                }
+            }
             EventKind::Grant { lock, event } => self.on_grant(before, *lock, event),
             EventKind::Effect(effect) if !effect.access.is_transaction_control() => self.on_effect(before, effect),
             EventKind::Key { node, key, record, by, .. } if self.quorum.is_some() => {

@@ -52,10 +52,15 @@ impl DataOutcome {
         if let Some(property) = accounted.find(|property| verdicts.contains(&(*property, Verdict::Unknown))) {
             return DataOutcome::Unknown(property);
         }
-        if !history.events.iter().any(|event| matches!(event.kind, EventKind::Effect(_))) {
+        let has_only_work = history.header.has_only_work();
+        if !has_only_work && !history.events.iter().any(|event| matches!(event.kind, EventKind::Effect(_))) {
             return DataOutcome::Unused;
         }
-        let mut data_verdicts = verdicts.iter().filter(|(property, _)| property.is_data_property());
+        // Work stands in for the data only if there is none.
+        let mut data_verdicts = verdicts.iter().filter(|(property, _)| match property {
+            Property::NoOverlap => has_only_work,
+            _ => property.is_data_property() && !has_only_work,
+        });
         if !data_verdicts.any(|(_, verdict)| *verdict == Verdict::Holds || verdict.is_violated()) {
             return DataOutcome::NotTested;
         }

@@ -15,6 +15,7 @@ use super::properties::foreign_release::ForeignReleaseMonitor;
 use super::properties::leak::LeakMonitor;
 use super::properties::mutual_exclusion::MutualExclusionMonitor;
 use super::properties::no_deadlock::NoDeadlockMonitor;
+use super::properties::overlap::OverlapMonitor;
 use super::properties::overrun::OverrunMonitor;
 use super::properties::progress::ProgressMonitor;
 use super::properties::stale_write::StaleWriteMonitor;
@@ -86,6 +87,7 @@ monitors! {
     Available => AvailableMonitor,
     FencingMonotonic => FencingMonotonicMonitor,
     NoWastedWork => WastedWorkMonitor,
+    NoOverlap => OverlapMonitor,
     Fairness => FairnessMonitor,
 }
 
@@ -114,6 +116,7 @@ impl Monitor {
             Property::Available => Monitor::Available(AvailableMonitor::new(header)),
             Property::FencingMonotonic => Monitor::FencingMonotonic(FencingMonotonicMonitor::new(header)),
             Property::NoWastedWork => Monitor::NoWastedWork(WastedWorkMonitor::new(header)),
+            Property::NoOverlap => Monitor::NoOverlap(OverlapMonitor::new(property, header)),
             Property::Fairness => Monitor::Fairness(FairnessMonitor::new(header)),
         }
     }

@@ -38,6 +38,7 @@ mod state;
 mod unknown_name;
 mod verdict;
 mod wait_bound;
+mod work_wording;
 
 pub use accounting::{Accounting, CellAccount, Completion, EffectAccount, OperationAccount, effect_name, refusal};
 pub use checker::Checker;
@@ -53,5 +54,6 @@ pub use run_verdict::RunVerdict;
 pub use state::RunState;
 pub use unknown_name::UnknownName;
 pub use verdict::{Manner, Verdict, Violation};
+pub use work_wording::{describe_work_overlaps, work_name};
 
 locklab_i18n::translations!();

@@ -7,13 +7,13 @@ use locklab_i18n::{Language, Text, tr};
 
 use super::{
     Completion, DataOutcome, Doubt, Ending, IneffectiveFault, Manner, OperationAccount, Property, Report, RunVerdict,
-    Situation, Verdict, Violation,
+    Situation, Verdict, Violation, work_wording,
 };
 
 impl Report {
     /// Returns the one-line conclusion that every output format starts with.
     pub fn headline(&self) -> Text {
-        let title = self.run_verdict.title();
+        let title = self.run_verdict.title_for(&self.corrupting_properties);
         let is_exclusion_untested = *self.verdict(Property::MutualExclusion) == Verdict::NotTested;
         match self.ending() {
             Ending::Corrupted
@@ -68,19 +68,28 @@ impl Report {
         let summary = self.data_summary(history);
         let data = match self.data_outcome(history) {
             DataOutcome::Corrupted | DataOutcome::HalfDone => {
-                return tr!("{title}: {details}", title = self.run_verdict.title(), details = summary.unwrap_or(names));
+                return tr!(
+                    "{title}: {details}",
+                    title = self.run_verdict.title_for(&self.corrupting_properties),
+                    details = summary.unwrap_or(names)
+                );
             }
             _ if self.run_verdict == RunVerdict::RunsMissed => {
                 tr!("{missed}, but no data was corrupted", missed = self.missed_runs())
             }
             DataOutcome::Unknown(_) => tr!("Whether the data survived is unknown"),
             _ if self.run_verdict == RunVerdict::WorkWasted => {
-                return tr!("{title}: {details}", title = self.run_verdict.title(), details = self.waste());
+                return tr!(
+                    "{title}: {details}",
+                    title = self.run_verdict.title(),
+                    details = self.waste(&history.header)
+                );
             }
             _ if history.header.is_all_repeatable() => match self.verdict(Property::NoWastedWork) {
                 Verdict::Holds => tr!("No work was wasted"),
                 _ => tr!("There is no data to damage"),
             },
+            outcome if history.header.has_only_work() => work_wording::describe_outcome(outcome),
             DataOutcome::Intact if self.run_verdict == RunVerdict::DataSafe => match summary {
                 Some(summary) => return tr!("Data safe: {summary}, despite {names}", summary, names),
                 None => return tr!("Data safe in this run, despite {names}", names),
@@ -116,7 +125,7 @@ impl Report {
                 .chain(self.violated().any(|property| property == Property::NoMissedRun).then(|| self.missed_runs()))
                 .collect(),
             RunVerdict::RunsMissed => [self.missed_runs()].into_iter().chain(self.protection(history)).collect(),
-            RunVerdict::WorkWasted => vec![self.waste()],
+            RunVerdict::WorkWasted => vec![self.waste(&history.header)],
             RunVerdict::DataSafe => self.protection(history),
             RunVerdict::LockViolated | RunVerdict::Unknown | RunVerdict::NotTested | RunVerdict::NoViolations => {
                 Vec::new()
@@ -140,13 +149,13 @@ impl Report {
             let mut violations = self.verdict(property).violations().iter();
             let is_told = matches!(property, Property::NoStaleWrite | Property::NoLostUpdate)
                 && violations.all(|violation| violation.cell.is_some_and(|cell| cells.contains(&cell)));
-            damage.extend(self.damage(property).filter(|_| !is_told));
+            damage.extend(self.damage(property, header).filter(|_| !is_told));
         }
         damage
     }
 
     /// Describes the damage that the violations of `property` did, such as "1 update lost", or `None` to omit it.
-    fn damage(&self, property: Property) -> Option<Text> {
+    fn damage(&self, property: Property, header: &Header) -> Option<Text> {
         let metrics = &self.metrics;
         let mut effects = self.verdict(property).violations().iter().map(|violation| violation.effect);
         Some(match property {
@@ -165,17 +174,19 @@ impl Report {
             Property::ExactlyOnce => tr!("{n} duplicate effect" | "{n} duplicate effects", n = metrics.duplicates),
             Property::AllOrNothing => self.half_done(),
             Property::NoMissedRun => self.missed_runs(),
-            Property::NoWastedWork => self.waste(),
+            Property::NoWastedWork => self.waste(header),
+            Property::NoOverlap => work_wording::describe_work_overlaps(header, self.verdict(property).violations()),
             Property::NoLeak => property.violation(),
             _ => return None,
         })
     }
 
     /// Says which work was wasted.
-    fn waste(&self) -> Text {
+    fn waste(&self, header: &Header) -> Text {
         let violations = self.verdict(Property::NoWastedWork).violations();
         let manners: BTreeSet<Manner> = violations.iter().filter_map(|violation| violation.manner).collect();
         Text::join_clauses(manners.into_iter().map(|manner| match manner {
+            Manner::Overlapped => work_wording::describe_work_overlaps(header, violations),
             Manner::JobRepeated => tr!("a job ran more than once"),
             _ => Property::NoWastedWork.violation(),
         }))
@@ -269,6 +280,11 @@ impl Harmless {
 }
 
 impl RunVerdict {
+    /// Like [`RunVerdict::title`], but does not speak of data if the only `damage` is to work.
+    pub fn title_for(self, damage: &[Property]) -> Text {
+        if damage == [Property::NoOverlap] { tr!("Work not protected") } else { self.title() }
+    }
+
     /// Returns the verdict as a short phrase, without the caveats that [`Report::headline`] adds.
     pub fn title(self) -> Text {
         match self {
@@ -337,6 +353,7 @@ impl Property {
             Property::NoMissedRun => tr!("no missed run"),
             Property::NoWastedWork => tr!("no wasted work"),
             Property::Fairness => tr!("fairness"),
+            Property::NoOverlap => tr!("no overlapping work"),
         }
     }
 
@@ -364,6 +381,7 @@ impl Property {
             Property::NoMissedRun => tr!("missed job run"),
             Property::NoWastedWork => tr!("repeated work"),
             Property::Fairness => tr!("unfair ordering"),
+            Property::NoOverlap => tr!("overlapping work"),
         }
     }
 
@@ -412,6 +430,7 @@ impl Property {
             Property::NoMissedRun => tr!("Each scheduled run of a job takes effect."),
             Property::NoWastedWork => tr!("Work that is safe to repeat is still done only once."),
             Property::Fairness => tr!("A waiting client is overtaken no more often than the lock allows."),
+            Property::NoOverlap => tr!("Two runs of the same work never overlap, whatever locks they hold."),
         }
     }
 }

@@ -194,6 +194,7 @@ impl MetricsCollector {
                 | Monitor::Accounted
                 | Monitor::NoWastedWork(_)
                 | Monitor::NoDeadlock(_)
+                | Monitor::NoOverlap(_)
                 | Monitor::NoLeak(_)
                 | Monitor::Progress(_)
                 | Monitor::Available(_)

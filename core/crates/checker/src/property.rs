@@ -57,11 +57,13 @@ pub enum Property {
     NoWastedWork,
     /// A waiter is overtaken no more often than the lock allows.
     Fairness,
+    /// Two runs of the same work never overlap.
+    NoOverlap,
 }
 
 impl Property {
     /// All properties, in display order.
-    pub const ALL: [Property; 21] = [
+    pub const ALL: [Property; 22] = [
         Property::MutualExclusion,
         Property::NoOverrun,
         Property::NoStaleWrite,
@@ -83,10 +85,11 @@ impl Property {
         Property::NoMissedRun,
         Property::NoWastedWork,
         Property::Fairness,
+        Property::NoOverlap,
     ];
 
     /// The properties that constrain the resource's data rather than the lock.
-    pub const DATA: [Property; 8] = [
+    pub const DATA: [Property; 9] = [
         Property::NoStaleWrite,
         Property::NoLostUpdate,
         Property::NoOversell,
@@ -95,16 +98,18 @@ impl Property {
         Property::OneWinner,
         Property::ExactlyOnce,
         Property::AllOrNothing,
+        Property::NoOverlap,
     ];
 
     /// The properties whose violation means that the data is corrupted.
-    pub const INTEGRITY: [Property; 6] = [
+    pub const INTEGRITY: [Property; 7] = [
         Property::NoLostUpdate,
         Property::NoOversell,
         Property::NoOverdraft,
         Property::RowLimit,
         Property::OneWinner,
         Property::ExactlyOnce,
+        Property::NoOverlap,
     ];
 
     /// Returns the property that a resource's [`Limit`] stands for, if it has one. They are one rule in four wordings.
@@ -132,7 +137,8 @@ impl Property {
     /// Returns whether the [`Accounting`](crate::Accounting) decides the property. It does so at the end of a run,
     /// because a later event can still restore an update or complete an operation.
     pub fn is_accounted(self) -> bool {
-        Property::INTEGRITY.contains(&self) || matches!(self, Property::AllOrNothing | Property::NoMissedRun)
+        (Property::INTEGRITY.contains(&self) && self != Property::NoOverlap)
+            || matches!(self, Property::AllOrNothing | Property::NoMissedRun)
     }
 
     /// Returns whether the property cannot be decided: it needs to know who holds the lock, and the history does not
@@ -151,6 +157,7 @@ impl Property {
             | Property::AllOrNothing
             | Property::NoMissedRun
             | Property::NoWastedWork
+            | Property::NoOverlap
             | Property::Fairness => false,
             Property::FencingMonotonic => self.applies_to(header),
             _ => true,
@@ -161,14 +168,18 @@ impl Property {
     /// Returns whether the property is one that this lock or this resource must satisfy.
     pub fn applies_to(self, header: &Header) -> bool {
         match self {
-            Property::NoLostUpdate | Property::ExactlyOnce => !header.is_all_repeatable(),
+            Property::NoLostUpdate | Property::ExactlyOnce => !header.is_all_repeatable() && !header.has_only_work(),
             Property::AllOrNothing => header.clients.iter().any(|client| client.required_effects().count() > 1),
             Property::FencingMonotonic => header.guarantees.fencing || header.checks_tokens(),
             Property::NoOversell | Property::NoOverdraft | Property::RowLimit | Property::OneWinner => {
                 header.resources.iter().any(|resource| Property::of_limit(resource) == Some(self))
             }
+            Property::NoStaleWrite if header.has_only_work() => false,
             Property::NoMissedRun => header.has_kind(ResourceKind::Job),
             Property::NoWastedWork => header.resources.iter().any(ResourceInfo::is_repeatable),
+            Property::NoOverlap => {
+                header.resources.iter().any(|resource| resource.kind == ResourceKind::Work && !resource.is_repeatable())
+            }
             Property::Fairness => header.guarantees.max_overtakes.is_some(),
             _ => header.guarantees.exclusion,
         }
@@ -207,6 +218,7 @@ impl Property {
             | Property::FencingMonotonic
             | Property::ExactlyOnce
             | Property::AllOrNothing
+            | Property::NoOverlap
             | Property::NoMissedRun => false,
         }
     }
@@ -235,6 +247,7 @@ impl Property {
             Property::NoMissedRun => "no-missed-run",
             Property::NoWastedWork => "no-wasted-work",
             Property::Fairness => "fairness",
+            Property::NoOverlap => "no-overlap",
         }
     }
 }

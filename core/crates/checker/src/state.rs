@@ -11,7 +11,7 @@ use locklab_history::time::{Span, Time};
 use locklab_history::wire::{ClientId, LockId};
 use locklab_history::{
     ActiveFault, ActiveFaults, ActiveLease, ActiveLeases, ClientEvent, EndReason, Event, EventKind, FaultEvent,
-    GrantEvent, GrantId, Header, LockEvent, MessageFault, Mode, Outcome, Phase, ResourceInfo,
+    GrantEvent, GrantId, Header, LockEvent, MessageFault, Mode, Outcome, Phase, ResourceInfo, WorkEvent, WorkPlace,
 };
 use smallvec::{SmallVec, smallvec};
 
@@ -45,6 +45,10 @@ pub struct ClientState {
     pub sections: SmallVec<[CriticalSection; 1]>,
     pub waiting: Option<Waiting>,
     pub(crate) data: DataSession,
+    /// The number of the client's statements that are doing work in the database, even after its crash.
+    statements: u8,
+    /// Whether one of them was running when the client last left a critical section, and it has entered none since.
+    pub(crate) has_left_statement: bool,
     /// Whether the client has crashed or finished, and has not restarted.
     pub exited: bool,
     /// The phase (such as acquire or release) of the client's last executed command.
@@ -192,7 +196,15 @@ impl RunState {
     pub fn is_holder_gone(&self, lease: &ActiveLease) -> bool {
         let Some(owner) = self.client(lease.holder) else { return true };
         let acquiring = owner.waiting.is_some_and(|waiting| waiting.lock == lease.lock);
-        lease.holder_crashed_at.is_some() || (self.section(lease.holder, lease.lock).is_none() && !acquiring)
+        let has_left =
+            lease.holder_crashed_at.is_some() || (self.section(lease.holder, lease.lock).is_none() && !acquiring);
+        has_left && !self.is_kept_by_statement(lease)
+    }
+
+    /// Returns whether a lock without a TTL is still covering its holder's statement. It is then in use, even if that
+    /// client is gone.
+    pub fn is_kept_by_statement(&self, lease: &ActiveLease) -> bool {
+        lease.expires_at.is_none() && self.client(lease.holder).is_some_and(|holder| holder.statements > 0)
     }
 
     /// Returns whether the history stops while more could still happen, for example at a time limit.
@@ -227,7 +239,9 @@ impl RunState {
 
     /// Returns whether a client is waiting for `lock` while its critical section is empty.
     pub fn is_vacant_with_waiters(&self, lock: LockId) -> bool {
-        !self.is_occupied(lock) && self.waiters(lock).next().is_some()
+        !self.is_occupied(lock)
+            && self.waiters(lock).next().is_some()
+            && !self.leases.of(lock).iter().any(|lease| self.is_kept_by_statement(lease))
     }
 
     /// Like [`Self::is_vacant_with_waiters`], but false if a waiter has been granted the lock and is awaiting the
@@ -248,7 +262,15 @@ impl RunState {
     /// Hashes the state. Times are relative to `now`, and grants to the newest grant, so that a loop repeats its hash.
     pub fn hash_state<H: Hasher>(&self, now: Time, hasher: &mut H) {
         for (id, client) in self.iter_clients() {
-            (self.is_paused(id), client.exited, client.phase, &client.data).hash(hasher);
+            (
+                self.is_paused(id),
+                client.exited,
+                client.phase,
+                client.statements,
+                client.has_left_statement,
+                &client.data,
+            )
+                .hash(hasher);
             // Whether the wait began just now matters: a client that starts to wait in this instant would tie with it.
             client
                 .waiting
@@ -309,6 +331,7 @@ impl RunState {
             ClientEvent::Started { .. } => client.exited = false,
             ClientEvent::Entered { lock, hold, mode } => {
                 let grant = latest(*lock, &self.locks);
+                client.has_left_statement = false;
                 client.waiting = None;
                 if client.sections.iter().all(|section| section.hold != *hold) {
                     client.sections.push(CriticalSection {
@@ -322,6 +345,7 @@ impl RunState {
                 }
             }
             ClientEvent::Left { lock, hold, .. } => {
+                client.has_left_statement = client.statements > 0;
                 client.leave(|section| section.lock == *lock && section.hold == *hold)
             }
             ClientEvent::Lock { lock, event: LockEvent::Acquiring } => {
@@ -329,6 +353,12 @@ impl RunState {
             }
             ClientEvent::Lock { event: LockEvent::Acquired { .. } | LockEvent::Reentered { .. }, .. }
             | ClientEvent::Lock { event: LockEvent::AcquireFailed { .. }, .. } => client.waiting = None,
+            ClientEvent::Work(WorkEvent::Started { place: WorkPlace::Database(_), .. }) => {
+                client.statements = client.statements.saturating_add(1);
+            }
+            ClientEvent::Work(WorkEvent::Stopped { place: WorkPlace::Database(_) }) => {
+                client.statements = client.statements.saturating_sub(1);
+            }
             ClientEvent::Finished { .. } => client.exit(),
             _ => {}
         }

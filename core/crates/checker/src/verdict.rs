@@ -76,7 +76,7 @@ pub struct Violation {
     pub effect: Option<EffectId>,
     /// The index of the history event that revealed the violation.
     pub event: usize,
-    /// How the property was violated, for `no-foreign-release`, `no-leak` and `no-wasted-work`.
+    /// How the property was violated, for `no-foreign-release`, `no-leak`, `no-overlap` and `no-wasted-work`.
     pub manner: Option<Manner>,
 }
 
@@ -100,6 +100,8 @@ pub enum Manner {
     RenewedAfterWork,
     /// A run of a job was done again.
     JobRepeated,
+    /// Two runs of the same work went on at once.
+    Overlapped,
 }
 
 impl Violation {
@@ -138,6 +140,11 @@ impl Violation {
     /// Sets the affected cell.
     pub fn with_cell(self, cell: CellId) -> Violation {
         Violation { cell: Some(cell), ..self }
+    }
+
+    /// Returns whether two runs of the same work overlapped, be that damage or waste.
+    pub fn is_work_overlap(&self) -> bool {
+        self.manner == Some(Manner::Overlapped)
     }
 
     /// Returns the duration, or `None` if the violation never ends.

@@ -13,6 +13,7 @@ fn in_resource(resource: &ResourceSettings) -> Option<&'static str> {
         ResourceKind::Register | ResourceKind::Stock => None,
         ResourceKind::Ledger => resource.bound_value().map(|_| "minimum"),
         ResourceKind::Job => resource.catches_up.then_some("skipped_run"),
+        ResourceKind::Work => Some("kind = \"work\""),
         ResourceKind::Rows => Some("kind = \"rows\""),
         ResourceKind::Status => Some("kind = \"status\""),
     }

@@ -14,6 +14,11 @@ pub fn fix(kind: CauseKind, header: &Header, calls: &[Call]) -> Text {
     if can_stem_from_error_reply && let Some(code) = calls.last().and_then(|call| call.reply?.error_code()) {
         return for_error(code);
     }
+    if header.has_only_work()
+        && let Some(fix) = for_work(kind, header.service())
+    {
+        return fix;
+    }
     let for_service = match header.service() {
         ServiceKind::Redis if header.uses_quorum() => for_quorum(kind).or_else(|| for_redis(kind)),
         ServiceKind::Redis => for_redis(kind),
@@ -39,6 +44,19 @@ fn for_error(code: &str) -> Text {
         "ASK" | "MOVED" => tr!("Use a Cluster client that follows both MOVED and ASK redirections."),
         _ => tr!("Fix or handle the error {code} that the server returns.", code),
     }
+}
+
+/// Replaces the remedies that rely on data.
+fn for_work(kind: CauseKind, service: ServiceKind) -> Option<Text> {
+    Some(match (kind, service) {
+        (CauseKind::CutOff | CauseKind::Restart, ServiceKind::Database) => tr!(
+            "Only work that runs in the database, on the connection that holds its advisory lock, ends with the lock."
+        ),
+        (CauseKind::Failover, ServiceKind::Redis) => {
+            tr!("Asynchronous replication can lose the lock. Keep it in a consensus store.")
+        }
+        _ => return None,
+    })
 }
 
 fn for_quorum(kind: CauseKind) -> Option<Text> {
@@ -189,6 +207,12 @@ fn for_any_service(kind: CauseKind) -> Text {
         CauseKind::Unprotected => {
             tr!("Hold one exclusive lock from the read to the write, or use an atomic update or a version check.")
         }
+        CauseKind::UnprotectedWork => {
+            tr!("Have every run hold the same exclusive lock, from the start of its work to the end.")
+        }
+        CauseKind::OrphanedStatement => tr!(
+            "Use the database's advisory lock on the connection that does the work, and take it again on any new connection."
+        ),
         CauseKind::RepeatedRequest => tr!("Send an idempotency key with every update and call."),
         CauseKind::RepeatedWork => tr!(
             "Hold one exclusive lock until the result is stored, and `read` under it to see whether the work is done."

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use locklab_checker::{Metrics, Property, Report, RunState, Verdict, Violation, effect_name};
+use locklab_checker::{Metrics, Property, Report, RunState, Verdict, Violation, describe_work_overlaps, effect_name};
 use locklab_history::time::{Span, Time};
 use locklab_history::wire::ClientId;
 use locklab_history::{Guard, Header, History};
@@ -169,8 +169,11 @@ fn summarize_violations(header: &Header, all: &[Violation], metrics: &Metrics, s
                 runs = metrics.runs
             )
         }
-        Property::NoWastedWork => {
+        Property::NoWastedWork if !violation.is_work_overlap() => {
             tr!("By {from}, {first} had repeated work that {second} had done.", from = violation.from, first, second)
+        }
+        Property::NoOverlap | Property::NoWastedWork => {
+            tr!("As a result, {overlaps}.", overlaps = describe_work_overlaps(header, all))
         }
         Property::Fairness => tr!(
             "At {from}, {first} acquired the lock ahead of {second}, which had waited longer. This exceeded the lock's fairness bound.",

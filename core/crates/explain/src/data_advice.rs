@@ -82,7 +82,7 @@ pub fn protection(trace: &Trace, report: &Report, kind: CauseKind, properties: &
         kind,
         CauseKind::CutOff | CauseKind::Delay | CauseKind::LongWork | CauseKind::Pause | CauseKind::ServerClock
     );
-    if !is_unnoticed_end || trace.header.is_all_repeatable() {
+    if !is_unnoticed_end || trace.header.is_all_repeatable() || trace.header.has_only_work() {
         return Vec::new();
     }
     let violations = || report.violations.iter().filter(|violation| properties.contains(&violation.property));
@@ -90,6 +90,7 @@ pub fn protection(trace: &Trace, report: &Report, kind: CauseKind, properties: &
     let is_repeated_call =
         |violation: &Violation| violation.property == Property::ExactlyOnce && violation.cell.is_none();
     let damage: Vec<&Violation> = violations()
+        .filter(|violation| violation.property != Property::NoOverlap)
         .filter(|violation| Property::INTEGRITY.contains(&violation.property) && !is_repeated_call(violation))
         .collect();
     let key = violations().any(is_repeated_call).then(|| deduplication(report));

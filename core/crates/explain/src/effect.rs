@@ -76,6 +76,7 @@ fn opening(explainer: &Explainer, at: Time, effect: &Effect, resumed_at: Option<
         (Access::Call, true) => tr!("called the third party"),
         (Access::Call, false) => tr!("tried to call the third party"),
         (Access::Read, _) => tr!("tried to read"),
+        (Access::Work, _) => tr!("tried to work in the database"),
         (Access::Begin, _) => tr!("tried to begin a transaction"),
         (Access::Commit, _) => tr!("tried to commit"),
         (Access::Rollback, _) => tr!("tried to roll back"),

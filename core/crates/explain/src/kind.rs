@@ -88,6 +88,8 @@ kinds! {
     LongWork: "work-outlasts-lease", Usage, msg!("The lease is not renewed in time for long work");
     NoUnlock: "missing-unlock", Usage, msg!("The application never unlocks");
     Unprotected: "unprotected-access", Usage, msg!("Nothing protects the update");
+    UnprotectedWork: "unprotected-work", Usage, msg!("No lock covers all of the work");
+    OrphanedStatement: "orphaned-statement", Usage, msg!("A statement goes on without its client");
     RepeatedRequest: "repeated-request", Usage, msg!("A repeated request takes effect twice");
     RepeatedWork: "repeated-work", Usage, msg!("Nothing stops the same work from being done again");
     HalfDone: "interrupted-operation", Usage, msg!("An operation stops between its effects");

@@ -6,7 +6,7 @@
 use locklab_checker::refusal;
 use locklab_history::time::Span;
 use locklab_history::wire::{ClientId, LockId, Reply};
-use locklab_history::{ClientEvent, LeaveReason, LockEvent, LockFailure, Phase};
+use locklab_history::{ClientEvent, LeaveReason, LockEvent, LockFailure, Phase, WorkEvent, WorkPlace};
 use locklab_i18n::{Text, tr};
 
 use super::explainer::{Explainer, HolderBelief, RepeatedTopic};
@@ -104,6 +104,14 @@ pub fn describe(explainer: &mut Explainer, position: usize, client: ClientId, ev
         ClientEvent::Refused { cell } => {
             let reason = refusal(trace.header.resource_of(*cell));
             Action { clause: tr!("{name} refused the operation ({reason})", name, reason), phase: None }
+        }
+        ClientEvent::Work(WorkEvent::Started { part, place }) => {
+            let clause = match place {
+                WorkPlace::Database(_) => tr!("the database began to execute {name}'s work", name),
+                WorkPlace::Client if part.is_first => tr!("{name} began its work", name),
+                WorkPlace::Client => tr!("{name} went on with its work", name),
+            };
+            Action { clause, phase: None }
         }
         ClientEvent::AlreadyDone { .. } => {
             Action { clause: tr!("{name} read that the job was already done, and skipped it", name), phase: None }

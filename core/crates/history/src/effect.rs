@@ -77,6 +77,8 @@ pub enum Access {
     Claim,
     /// Calls the third party. The stored value does not change.
     Call,
+    /// Does a part of the work in the database, as one long statement.
+    Work,
     /// Starts a database transaction.
     Begin,
     /// Commits the transaction.

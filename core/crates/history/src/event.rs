@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     Access, CellId, ClientStep, Effect, EffectId, FaultEvent, GrantEvent, LockEvent, Machine, Mode, OperationId,
-    StoredValue,
+    StoredValue, WorkEvent,
 };
 use crate::time::Time;
 use crate::wire::{ClientId, Command, LockId, NodeId, Record, Reply, RequestId};
@@ -167,6 +167,8 @@ pub enum ClientEvent {
     Requeued { delivery: u32 },
     /// The client began a step.
     Step { step: ClientStep },
+    /// The client's work started or stopped. If it runs in the database, the client may not know.
+    Work(WorkEvent),
     /// The client entered the critical section. `hold` numbers its critical sections from 1; a reentrant acquisition
     /// does not start a new one.
     Entered { lock: LockId, hold: u32, mode: Mode },

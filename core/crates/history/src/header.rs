@@ -163,6 +163,12 @@ impl Header {
             .filter(move |other| self.standby_for(*other) == Some(first))
     }
 
+    /// Returns whether the lock protects only work: there is no data, and no call.
+    pub fn has_only_work(&self) -> bool {
+        self.resources.iter().all(|resource| resource.kind == ResourceKind::Work)
+            && self.clients.iter().all(|client| client.effects.is_empty())
+    }
+
     /// Returns the name by which a scenario refers to a machine of this run.
     pub fn machine_name(&self, machine: Machine) -> &str {
         match machine {

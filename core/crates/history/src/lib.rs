@@ -27,6 +27,7 @@ mod operation;
 mod resource;
 mod step;
 mod validate;
+mod work;
 
 use serde::{Deserialize, Serialize};
 
@@ -50,6 +51,7 @@ pub use margins::{Margins, RenewalMargin};
 pub use operation::{EffectId, EffectStep, OperationId, OperationOutcome, PlannedEffect};
 pub use resource::{Limit, ResourceInfo, ResourceKind};
 pub use step::{ClientStep, InvalidStep, UpdateOptions};
+pub use work::{WorkEvent, WorkPart, WorkPlace};
 
 locklab_i18n::translations!();
 

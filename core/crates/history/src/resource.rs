@@ -47,7 +47,7 @@ impl ResourceInfo {
     ///
     /// A resource with data never does: a lost deposit is damage, whatever a duplicate costs.
     pub fn is_repeatable(&self) -> bool {
-        self.duplicate == DuplicateCost::WastesWork && self.kind == ResourceKind::Job
+        self.duplicate == DuplicateCost::WastesWork && matches!(self.kind, ResourceKind::Job | ResourceKind::Work)
     }
 
     /// Returns the value of each cell before its first update.
@@ -62,7 +62,7 @@ impl ResourceInfo {
     /// Returns the limit of each cell, if there is one.
     pub fn limit(&self) -> Option<Limit> {
         match self.kind {
-            ResourceKind::Register | ResourceKind::Job => None,
+            ResourceKind::Register | ResourceKind::Job | ResourceKind::Work => None,
             ResourceKind::Stock => Some(Limit::Minimum(0)),
             ResourceKind::Ledger => self.bound.map(Limit::Minimum),
             ResourceKind::Rows => self.bound.map(Limit::Rows),
@@ -88,6 +88,8 @@ pub enum ResourceKind {
     Rows,
     /// A state, such as that of an order, which only one of several rival transitions may change.
     Status,
+    /// Work that must not overlap. It has no data: the duration steps of the cell's clients are the work.
+    Work,
 }
 
 impl ResourceKind {
@@ -100,12 +102,13 @@ impl ResourceKind {
             ResourceKind::Job => "job",
             ResourceKind::Rows => "rows",
             ResourceKind::Status => "status",
+            ResourceKind::Work => "work",
         }
     }
 
-    /// Returns whether the value is a text and not a number.
+    /// Returns whether the value is a text and not a number. That of work stays empty.
     pub fn is_text(self) -> bool {
-        matches!(self, ResourceKind::Register | ResourceKind::Status)
+        matches!(self, ResourceKind::Register | ResourceKind::Status | ResourceKind::Work)
     }
 
     /// Returns whether each operation stores a record of its own, so that none can overwrite another's.

@@ -43,6 +43,7 @@ impl Ids<'_> {
             ClientEvent::Refused { cell } => self.cell(*cell),
             ClientEvent::Started { operation, .. } => operation.map_or(Ok(()), |operation| self.operation(operation)),
             ClientEvent::Requeued { .. }
+            | ClientEvent::Work(_)
             | ClientEvent::Step { .. }
             | ClientEvent::ResourceReply { .. }
             | ClientEvent::ResourceTimeout { .. }

@@ -419,6 +419,16 @@ impl LockSpec {
         matches!(&self.implementation, Implementation::Interpreted(definition) if definition.is_transaction_scoped())
     }
 
+    /// Returns whether the lock lives in a database session, so that no transaction affects it.
+    pub fn is_session_scoped(&self) -> bool {
+        matches!(&self.implementation, Implementation::Interpreted(definition) if definition.is_session_scoped())
+    }
+
+    /// Returns whether the lock is a definition that sends commands to renew.
+    pub fn has_renew_section(&self) -> bool {
+        matches!(&self.implementation, Implementation::Interpreted(definition) if definition.has_renew_section())
+    }
+
     /// Returns the shortest valid TTL of at least `ttl`: 1.2 s becomes 2 s if the lock sets its TTL in whole seconds.
     pub fn nearest_ttl(&self, ttl: Span) -> Span {
         if self.uses_whole_seconds() { Span::from_secs(ttl.as_millis().div_ceil(1_000)) } else { ttl }

@@ -69,6 +69,11 @@ pub enum KeyUse {
 }
 
 impl CellSpec {
+    /// Returns whether the cell is work that runs as statements in the database.
+    pub fn is_work_in_database(&self) -> bool {
+        self.kind == ResourceKind::Work && self.store == ResourceStore::Database
+    }
+
     /// Returns the name of the cell among its server's records.
     pub fn record_key(&self) -> String {
         match self.store {

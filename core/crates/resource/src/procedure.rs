@@ -152,7 +152,7 @@ fn after_main(spec: &CellSpec, request: &ResourceRequest, reply: &Reply) -> Stag
         // If the transaction was aborted, PostgreSQL replies to COMMIT with the tag ROLLBACK.
         (Access::Commit, Reply::Status(tag)) if tag != "COMMIT" => Stage::End(Answer::Failed(tag.to_string().into())),
         (Access::Begin | Access::Commit | Access::Rollback | Access::Call, _) => accepted(Reading::default()),
-        (Access::Insert | Access::CheckedInsert | Access::Claim, _) => accepted(Reading::default()),
+        (Access::Insert | Access::CheckedInsert | Access::Claim | Access::Work, _) => accepted(Reading::default()),
         (Access::Read, Reply::Nil) if spec.is_guarded_read(request) => Stage::ReadUnmatched,
         (Access::Atomic | Access::Increment, Reply::Nil) | (Access::Write | Access::Replace, Reply::Integer(0)) => {
             Stage::ReadUnmatched

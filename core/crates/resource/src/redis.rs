@@ -163,6 +163,7 @@ fn check_limit(spec: &CellSpec, request: &ResourceRequest) -> String {
 fn compute_value(spec: &CellSpec, request: &ResourceRequest) -> &'static str {
     match spec.kind {
         _ if !request.access.is_atomic() => "value = ARGV[1]\n",
+        ResourceKind::Work => unreachable!("work has no data"),
         ResourceKind::Status => "value = ARGV[1]\n",
         ResourceKind::Register => "value = value == '' and ARGV[1] or value .. ' ' .. ARGV[1]\n",
         ResourceKind::Stock | ResourceKind::Ledger | ResourceKind::Job | ResourceKind::Rows => {

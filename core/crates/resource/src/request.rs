@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use locklab_history::wire::{ClientId, RequestId};
-use locklab_history::{Access, CellId, Effect, EffectId, Outcome, Token};
+use locklab_history::{Access, CellId, Effect, EffectId, Outcome, Token, WorkPart};
 use serde::{Deserialize, Serialize};
 
 /// A request to a resource or to the third party.
@@ -33,6 +33,8 @@ pub struct ResourceRequest {
     pub for_update: bool,
     /// Whether the request belongs to a transaction that the client has open.
     pub in_transaction: bool,
+    /// What an [`Access::Work`] does.
+    pub work: Option<WorkPart>,
 }
 
 impl ResourceRequest {

@@ -22,7 +22,7 @@ const VALUE: &str = "value";
 pub fn setup_commands<'a>(specs: impl Iterator<Item = &'a CellSpec>) -> Vec<Command> {
     let mut statements = Vec::new();
     let mut previous_table = None;
-    for spec in specs {
+    for spec in specs.filter(|spec| spec.kind != ResourceKind::Work) {
         if previous_table.replace(&spec.table) != Some(&spec.table) {
             statements.extend(create_tables(spec));
         }
@@ -47,6 +47,7 @@ pub(crate) fn statement(spec: &CellSpec, request: &ResourceRequest) -> Statement
         Access::Begin => Statement::Begin,
         Access::Commit => Statement::Commit,
         Access::Rollback => Statement::Rollback,
+        Access::Work => Statement::Sleep(request.work.expect("a request for work has its part").duration),
         Access::Read if spec.is_guarded_read(request) => {
             let Clauses { assignments, conditions } = spec.guard.sql(&spec.guard_request(request));
             Statement::Update { row: row(spec), assignments, conditions, returning: vec![VALUE] }
@@ -124,6 +125,7 @@ fn new_value(spec: &CellSpec, request: &ResourceRequest) -> Expression {
         ResourceKind::Register => Expression::AppendWord(VALUE, Box::new(value.into())),
         ResourceKind::Stock => Expression::Minus(VALUE, Box::new(Value::Integer(1).into())),
         ResourceKind::Status => value.into(),
+        ResourceKind::Work => unreachable!("work has no data"),
         ResourceKind::Rows => unreachable!("rows are only inserted"),
         ResourceKind::Job => Expression::increment(VALUE),
         ResourceKind::Ledger if request.amount < 0 => Expression::Minus(VALUE, Box::new(amount.into())),

@@ -48,6 +48,7 @@ impl Standalone {
             Access::Claim if cell.keys.insert(request.key.clone()) => Answer::Accepted(Reading::default()),
             Access::Claim => Answer::Refused,
             Access::Insert | Access::CheckedInsert => unreachable!("only a database has rows"),
+            Access::Work => unreachable!("only a database runs work"),
             Access::Begin | Access::Commit | Access::Rollback => unreachable!("only a database has transactions"),
         }
     }

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use locklab_guards::sql::{Assignment, Condition, Expression, literal};
 use locklab_guards::{Parameter, Rendering, Value};
+use locklab_history::time::Span;
 use locklab_history::wire::Command;
 
 /// The column that says to which parent one of some [`Rows`] belongs.
@@ -56,6 +57,8 @@ pub enum Statement {
     },
     /// `DELETE`
     Delete(Row),
+    /// `SELECT pg_sleep`, which stands for any statement that takes this long.
+    Sleep(Span),
     /// `CREATE TABLE` for rows like these.
     CreateRows(Rows),
     /// `SELECT count(*)`
@@ -114,6 +117,10 @@ impl Statement {
             Statement::Begin => "BEGIN".to_owned(),
             Statement::Commit => "COMMIT".to_owned(),
             Statement::Rollback => "ROLLBACK".to_owned(),
+            Statement::Sleep(Span(micros)) => {
+                let seconds = format!("{}.{:06}", micros / 1_000_000, micros % 1_000_000);
+                format!("SELECT pg_sleep({})", seconds.trim_end_matches('0').trim_end_matches('.'))
+            }
             Statement::CreateTable { table, columns } => {
                 let columns: String = columns.iter().map(|column| format!(", {}", column.render())).collect();
                 format!("CREATE TABLE {table} (id text PRIMARY KEY{columns})")
@@ -160,6 +167,7 @@ impl Statement {
             Statement::Begin
             | Statement::Commit
             | Statement::Rollback
+            | Statement::Sleep(_)
             | Statement::CreateTable { .. }
             | Statement::CreateRows(_) => {}
             Statement::CountRows(rows) | Statement::LockRows(rows) | Statement::InsertRow { rows, limit: None } => {

@@ -66,6 +66,7 @@ impl Template<'_> {
             now_ms: 0,
             for_update: self.for_update,
             in_transaction: self.in_transaction,
+            work: None,
         }
     }
 }

@@ -17,6 +17,7 @@ pub fn next_value(kind: ResourceKind, value: &str, word: &str, amount: i64) -> A
         ResourceKind::Register if value.is_empty() => Arc::from(word),
         ResourceKind::Register => Arc::from(format!("{} {word}", truncate_register(value))),
         ResourceKind::Stock => Arc::from(number().saturating_sub(1).to_string()),
+        ResourceKind::Work => unreachable!("work has no data"),
         ResourceKind::Ledger => Arc::from(number().saturating_add(amount).to_string()),
         ResourceKind::Status => Arc::from(word),
         ResourceKind::Job | ResourceKind::Rows => Arc::from(number().saturating_add(1).to_string()),

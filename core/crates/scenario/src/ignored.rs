@@ -201,7 +201,14 @@ impl IgnoreRules<'_> {
         match key {
             // These matter even if no step accesses the resource: to the lock keys, or to a design review.
             "name" | "cells" | "duplicate" | "possible_guards" => None,
-            _ if !self.scenario.clients.iter().any(uses_resource) => Some(IgnoreReason::NotUsedBySteps),
+            _ if !self
+                .scenario
+                .clients
+                .iter()
+                .any(|client| uses_resource(client) || client.does_work(&self.scenario.resources)) =>
+            {
+                Some(IgnoreReason::NotUsedBySteps)
+            }
             "fence_reads" => guards.all(|guard| !guard.checks_tokens()).then_some(IgnoreReason::FeatureOff),
             _ => None,
         }
@@ -225,6 +232,11 @@ impl IgnoreRules<'_> {
             // A client learns of a loss only from an `extend` step, or from a lock that reports failed renewals.
             "on_lock_lost" if !extends && !self.lock.reports_loss(&self.scenario.lock.extra) => {
                 Some(IgnoreReason::NotUsedByLock)
+            }
+            "on_write_rejected" | "write_attempts" | "on_resource_timeout"
+                if self.scenario.has_work_in_database() && client.does_work(&self.scenario.resources) =>
+            {
+                None
             }
             "amount" | "on_write_rejected" | "write_attempts" | "on_resource_timeout" if !uses_resource(client) => {
                 Some(IgnoreReason::NotUsedBySteps)

@@ -244,6 +244,8 @@ const SCENARIOS: &[BuiltIn] = library! {
     "operations/flash-sale"
     "operations/flash-sale-redelivery"
     "operations/flash-sale-failover"
+    "tasks/run-alone"
+    "tasks/run-alone-cured"
     "tasks/edit-value"
     "tasks/edit-value-cured"
     "pitfalls/one-global-lock"

@@ -59,6 +59,10 @@ pub enum Milestone {
     Committed,
     /// The client learns that its rollback is complete.
     RolledBack,
+    /// The client has sent work to the database.
+    WorkSent,
+    /// The client learns that the database has done that work.
+    Worked,
     /// The client is about to release the lock.
     BeforeUnlock,
     /// The client sent a release command.
@@ -73,7 +77,7 @@ pub enum Milestone {
 
 impl Milestone {
     /// All milestones with their names in scenario files, in execution order.
-    pub const ALL: [(&'static str, Milestone); 31] = [
+    pub const ALL: [(&'static str, Milestone); 33] = [
         ("started", Milestone::Started),
         ("acquire-sent", Milestone::AcquireSent),
         ("acquire-executed", Milestone::AcquireExecuted),
@@ -100,6 +104,8 @@ impl Milestone {
         ("commit-sent", Milestone::CommitSent),
         ("committed", Milestone::Committed),
         ("rolled-back", Milestone::RolledBack),
+        ("work-sent", Milestone::WorkSent),
+        ("worked", Milestone::Worked),
         ("before-unlock", Milestone::BeforeUnlock),
         ("release-sent", Milestone::ReleaseSent),
         ("release-executed", Milestone::ReleaseExecuted),
@@ -147,6 +153,7 @@ impl Milestone {
             | Access::Replace => Some(Milestone::WriteSent),
             Access::Call => Some(Milestone::CallSent),
             Access::Commit => Some(Milestone::CommitSent),
+            Access::Work => Some(Milestone::WorkSent),
             Access::Read | Access::Begin | Access::Rollback => None,
         }
     }
@@ -163,6 +170,7 @@ impl Milestone {
             | Access::Claim
             | Access::Replace => Milestone::Wrote,
             Access::Call => Milestone::Called,
+            Access::Work => Milestone::Worked,
             Access::Begin => Milestone::Began,
             Access::Commit => Milestone::Committed,
             Access::Rollback => Milestone::RolledBack,
@@ -199,6 +207,7 @@ impl Milestone {
             Milestone::BeforeRead | Milestone::Read => any(|step| matches!(step, ClientStep::Read { .. })),
             Milestone::BeforeWrite | Milestone::WriteSent | Milestone::Wrote => any(|step| step.is_effect()),
             Milestone::BeforeCall | Milestone::CallSent | Milestone::Called => steps.contains(&ClientStep::Call),
+            Milestone::WorkSent | Milestone::Worked => any(|step| matches!(step, ClientStep::Work(_))),
             Milestone::BeforeBegin
             | Milestone::Began
             | Milestone::BeforeCommit

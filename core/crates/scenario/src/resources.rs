@@ -29,6 +29,13 @@ impl Scenario {
         self.resources.iter().any(|resource| resource.stored_in == store)
     }
 
+    /// Returns whether any work runs as statements in the database.
+    pub fn has_work_in_database(&self) -> bool {
+        self.resources
+            .iter()
+            .any(|resource| (resource.kind, resource.stored_in) == (ResourceKind::Work, ResourceStore::Database))
+    }
+
     /// Returns whether any client has this step.
     pub fn has_step(&self, step: ClientStep) -> bool {
         self.clients.iter().any(|client| client.steps.contains(&step))
@@ -36,15 +43,17 @@ impl Scenario {
 
     /// Returns whether `store` is *colocated* in a run with `lock`: it is on the lock's own server.
     ///
-    /// A client has one connection to each database. A lock that outlasts transactions must not run inside those of
-    /// `begin` steps, so their data gets a database of its own.
+    /// A client has one connection to each database. If the lock needs one to itself, the data gets a database of its
+    /// own: a lock in a row must not be part of the transactions of `begin` steps, and a renewal cannot wait for work.
     pub fn is_colocated(&self, store: ResourceStore, lock: &LockSpec) -> bool {
         match store {
             ResourceStore::Separate => false,
             ResourceStore::Redis => true,
             ResourceStore::Database => {
-                let can_share = lock.is_no_op() || lock.is_transaction_scoped() || !self.has_step(ClientStep::Begin);
-                can_share && self.topology_for(lock) == Topology::Database
+                let allows_transactions = lock.is_no_op() || lock.is_transaction_scoped() || lock.is_session_scoped();
+                let needs_own_connection = (self.has_step(ClientStep::Begin) && !allows_transactions)
+                    || (self.has_work_in_database() && lock.has_renew_section());
+                !needs_own_connection && self.topology_for(lock) == Topology::Database
             }
         }
     }
@@ -64,6 +73,23 @@ impl Scenario {
     pub fn is_resource_colocated(&self, lock: &LockSpec) -> bool {
         self.resources.iter().any(|resource| self.is_colocated(resource.stored_in, lock))
     }
+}
+
+impl ClientSettings {
+    /// Returns whether the client's cell is work that must not overlap, so that its duration steps are that work.
+    pub fn does_work(&self, resources: &[ResourceSettings]) -> bool {
+        is_work(resources, self.cell)
+    }
+}
+
+/// Returns whether `cell` is work, and so has no data.
+pub(crate) fn is_work(resources: &[ResourceSettings], cell: CellId) -> bool {
+    cells(resources).nth(cell.0.into()).is_some_and(|(_, resource)| resource.kind == ResourceKind::Work)
+}
+
+/// Returns whether any resource is work.
+pub(crate) fn has_work(resources: &[ResourceSettings]) -> bool {
+    resources.iter().any(|resource| resource.kind == ResourceKind::Work)
 }
 
 /// See [`Scenario::cells`].

@@ -326,7 +326,8 @@ impl ResourceSettings {
 
     /// Returns the guard in a run with `lock`.
     pub fn guard_for(&self, lock: &LockSpec) -> Guard {
-        let can_fence = self.kind != ResourceKind::Rows && self.can_have(EditKind::Guard(Guard::Fencing));
+        let can_fence = !matches!(self.kind, ResourceKind::Rows | ResourceKind::Work)
+            && self.can_have(EditKind::Guard(Guard::Fencing));
         self.guard.unwrap_or(if lock.guarantees.fencing && can_fence { Guard::Fencing } else { Guard::None })
     }
 }

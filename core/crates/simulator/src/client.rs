@@ -209,12 +209,13 @@ impl<B: Backend, S: Sink> World<B, S> {
         }
     }
 
-    /// Returns the times at which running clients finish their current work or sleep.
+    /// Returns the times at which running clients finish their current work or sleep, and the database theirs.
     pub(super) fn busy_until(&self) -> impl Iterator<Item = Time> + '_ {
         let running = (0..).map(ClientId).zip(&self.clients).filter(|(client, _)| self.is_running(*client));
-        running.filter_map(|(client, state)| {
+        let sleeps = running.filter_map(|(client, state)| {
             Some(state.clock.time_at_monotonic(self.now, self.backend.busy_until(client)?))
-        })
+        });
+        sleeps.chain(self.ends_of_work().map(|(_, end)| end))
     }
 
     /// Reschedules a client's timer after a clock change. A periodic client wakes now, to reread its wall clock.

@@ -533,6 +533,7 @@ fn client_plan(
         start_delay,
         shares_token: client.shares_token,
         requests: data.requests(scenario, standby_for.unwrap_or(ClientId(id as u16))),
+        does_work: client.does_work(&scenario.resources),
         transaction_holds_lock: matches!(data.database, Some(Machine::Node(_))) && spec.is_transaction_scoped(),
         redelivery: client.redelivery,
         skip_if_done: client.skip_if_done,

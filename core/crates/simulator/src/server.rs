@@ -500,6 +500,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         // A fault that makes the server refuse writes ends with its process.
         self.refuse_writes(node, None)?;
         self.emit(|| EventKind::Fault(FaultEvent::Down { node }));
+        self.end_work_on(Machine::Node(node));
         self.node(node).up = false;
         self.node(node).blocked.clear();
         self.node(node).deadline = None;

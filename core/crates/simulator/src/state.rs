@@ -38,6 +38,8 @@ pub(super) enum Pending {
     SlowRequest { to: Machine, request: DataRequest },
     /// The data's own database ends a session, after the slow requests in it.
     SlowClose(ClientId),
+    /// The database completes the statement of this request for work.
+    EndOfWork(DataRequest),
     /// A replica applies its master's stream. `values` are those of the colocated cells at that point.
     Replicate { replica: NodeId, up_to: u64, values: Option<CellValues> },
     /// A server reaches its [next deadline](super::Backend::next_deadline).

@@ -309,6 +309,7 @@ impl<S: Sink> World<Model, S> {
             }
             Pending::CloseDatabase(client) | Pending::SlowClose(client) => client.hash(hasher),
             Pending::DatabaseDeadline => {}
+            Pending::EndOfWork(request) => self.hash_data_request(request, hasher),
             Pending::Replicate { replica, up_to, values } => {
                 values.hash(hasher);
                 let master = self.master_of(*replica).unwrap_or(*replica);
@@ -347,7 +348,9 @@ impl<S: Sink> World<Model, S> {
             now_ms,
             for_update,
             in_transaction,
+            work,
         } = body;
+        work.iter().for_each(|part| part.hash(hasher));
         self.clients[usize::from(client.0)].holds.saturating_sub(*hold).hash(hasher);
         (cell, access, id, key, token, base, value, amount, now_ms, for_update, in_transaction).hash(hasher);
     }

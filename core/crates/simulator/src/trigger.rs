@@ -171,6 +171,7 @@ pub(super) fn is_milestone(event: &ClientEvent) -> bool {
         ClientEvent::ResourceRequest { access, .. } => Milestone::on_sending(*access).is_some(),
         ClientEvent::ResourceReply { accepted, .. } => *accepted,
         ClientEvent::Left { .. }
+        | ClientEvent::Work(_)
         | ClientEvent::ResourceTimeout { .. }
         | ClientEvent::AlreadyDone { .. }
         | ClientEvent::Refused { .. }

@@ -287,6 +287,10 @@ impl<B: Backend, S: Sink> World<B, S> {
             Pending::CloseDatabase(client) => self.receive_database_close(client),
             Pending::SlowClose(client) => self.end_database_session(client),
             Pending::DatabaseDeadline => self.drive_database(DatabaseAction::FireTimers),
+            Pending::EndOfWork(request) => {
+                self.end_work(&request);
+                Ok(())
+            }
             Pending::Replicate { replica, up_to, values } => self.replicate(replica, up_to, values),
             Pending::ServerDeadline(node) => {
                 self.node(node).deadline = None;

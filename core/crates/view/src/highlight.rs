@@ -2,7 +2,7 @@
 //!
 //! The timeline is a [`Scene`], in which bars are intervals such as critical sections, and exchanges are requests.
 
-use locklab_checker::{Manner, Property, Report, Violation, effect_name};
+use locklab_checker::{Manner, Property, Report, Violation, effect_name, work_name};
 use locklab_explain::names;
 use locklab_history::time::{Rounded, Short, Time};
 use locklab_history::wire::ClientId;
@@ -30,7 +30,7 @@ impl Highlight {
     /// An instantaneous violation, or a client in the critical section that should not be there, is evident at the
     /// start. Any other violation, such as a wait that is too long, is evident only at its end.
     pub fn evident_at(&self, scene: &Scene) -> Point {
-        if is_time_in_section(self.property) || self.from == self.until {
+        if is_time_in_section(self.property) || self.property == Property::NoOverlap || self.from == self.until {
             return self.start(scene);
         }
         let time = self.until_in(scene);
@@ -211,8 +211,20 @@ fn describe(violation: &Violation, report: &Report, header: &Header, clients: &[
             _ => tr!("{effect} is applied again", effect = effect()),
         },
         Property::AllOrNothing => tr!("{effect} will be missing in the end", effect = effect()),
-        Property::NoWastedWork if first == second => tr!("{first} does its work again", first),
-        Property::NoWastedWork => tr!("{first} has done the same work as {second}", first, second),
+        Property::NoWastedWork if !violation.is_work_overlap() && first == second => {
+            tr!("{first} does its work again", first)
+        }
+        Property::NoWastedWork if !violation.is_work_overlap() => {
+            tr!("{first} has done the same work as {second}", first, second)
+        }
+        Property::NoOverlap | Property::NoWastedWork => {
+            let work = work_name(header, violation.cell.unwrap_or_default());
+            if first == second {
+                tr!("{first} runs {work} twice at once", first, work)
+            } else {
+                tr!("{clients} both run {work}", clients, work)
+            }
+        }
         Property::Fairness => tr!("{first} overtakes {second}", first, second),
     }
 }

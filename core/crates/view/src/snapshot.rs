@@ -296,6 +296,7 @@ impl Snapshot {
             ClientEvent::Finished { .. } => (client.step, client.location) = (None, None),
             ClientEvent::ResourceRequest { .. }
             | ClientEvent::ResourceReply { .. }
+            | ClientEvent::Work(_)
             | ClientEvent::Requeued { .. }
             | ClientEvent::AlreadyDone { .. }
             | ClientEvent::Refused { .. }

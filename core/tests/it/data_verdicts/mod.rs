@@ -11,3 +11,4 @@ mod retries;
 mod transactions;
 mod visibility;
 mod waste;
+mod work;

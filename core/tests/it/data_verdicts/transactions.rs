@@ -73,3 +73,16 @@ fn result(steps: &str, settings: &[&str], store: &str) -> &'static str {
         other => panic!("{other:?}\n{text}"),
     }
 }
+
+#[test]
+fn a_transaction_ends_with_the_connection_of_its_advisory_lock() {
+    let text = "
+        title = 'One connection'
+        lock.kind = 'advisory-lock'
+        resource = { kind = 'ledger', stored_in = 'postgresql' }
+        client = [{ name = 'C', count = 2, steps = ['lock', 'begin', 'read', '2s', 'write', 'commit', 'unlock'] }]
+        fault = [{ reset = 'C-1', at = '1s' }]";
+    let report = check(&support::run(&support::scenario("test", text), "advisory-lock").history);
+    assert_eq!(report.corrupting_properties, []);
+    assert_eq!(report.accounting.cells[0].stored.as_deref(), Some("1"));
+}

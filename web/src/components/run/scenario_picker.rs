@@ -69,6 +69,7 @@ fn entry(built_in: &'static library::BuiltIn) -> Entry {
             ResourceKind::Job => tr!("keywords" => "cron scheduled job"),
             ResourceKind::Rows => tr!("keywords" => "booking sign-up insert unique index"),
             ResourceKind::Status => tr!("keywords" => "order status pay cancel state machine"),
+            ResourceKind::Work => tr!("keywords" => "backup import migration overlap"),
             ResourceKind::Register => Text::default(),
         });
     }

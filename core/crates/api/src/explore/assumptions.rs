@@ -50,6 +50,9 @@ impl ExploreReport {
     pub fn contradiction(&self) -> Option<Text> {
         let run = self.scripted_run.as_ref()?;
         if run.verdict == RunVerdict::DataCorrupted && self.run_verdict != RunVerdict::DataCorrupted {
+            if run.violated.contains(&Property::NoOverlap) {
+                return Some(tr!("the scenario as written lets the work overlap"));
+            }
             return Some(tr!("the scenario as written corrupts the data"));
         }
         if run.verdict == RunVerdict::HalfDone && self.run_verdict > RunVerdict::HalfDone {

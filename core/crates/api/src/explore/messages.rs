@@ -34,7 +34,8 @@ impl ExploreReport {
 
     /// Returns the conclusion of the search alone, without regard to what `locklab run` finds.
     fn conclusion(&self) -> Text {
-        let title = self.run_verdict.title();
+        let damage = self.counterexamples().filter(|(_, example)| example.corrupts_data).map(|(property, _)| property);
+        let title = self.run_verdict.title_for(&Vec::from_iter(damage));
         let detail = match (self.verdict, self.stopped) {
             (SearchVerdict::Holds, _) if self.coverage.not_reached.contains(&Situation::Contention) => {
                 return tr!("{title} within the search bounds (clients never contended)", title);

@@ -6,7 +6,7 @@
 
 use std::sync::Arc;
 
-use locklab_checker::{Completion, Report, RunVerdict, Verdict, check};
+use locklab_checker::{Completion, Property, Report, RunVerdict, Verdict, check};
 use locklab_explain::{CauseKind, RootCause, root_causes};
 use locklab_history::time::Time;
 use locklab_history::{EndReason, Environment, Header, OperationOutcome};
@@ -132,7 +132,8 @@ fn has_done_the_work(rerun: &Report, original: &Report) -> bool {
 }
 
 fn is_data_right(report: &Report) -> bool {
-    let mut verdicts = report.verdicts.iter().filter(|(property, _)| property.is_accounted());
+    let mut verdicts =
+        report.verdicts.iter().filter(|(property, _)| property.is_accounted() || *property == Property::NoOverlap);
     verdicts.all(|(_, verdict)| !verdict.is_violated() && *verdict != Verdict::Unknown)
 }
 

@@ -40,7 +40,10 @@ impl Journal {
                 client.awaited != Awaited::Nothing
             }
             ClientEvent::Lock { event, .. } => *event == LockEvent::Released && client.transaction.is_committed,
-            ClientEvent::Step { .. } | ClientEvent::Left { .. } | ClientEvent::AlreadyDone { .. } => false,
+            ClientEvent::Step { .. }
+            | ClientEvent::Work(_)
+            | ClientEvent::Left { .. }
+            | ClientEvent::AlreadyDone { .. } => false,
         }
     }
 
@@ -99,7 +102,10 @@ impl Journal {
             ClientEvent::ResourceTimeout { .. } => self.give_up_request(client),
             // Of the lock events, only the release that has committed a transaction is recorded.
             ClientEvent::Lock { .. } => self.acknowledge_commit(client),
-            ClientEvent::Step { .. } | ClientEvent::Left { .. } | ClientEvent::AlreadyDone { .. } => {}
+            ClientEvent::Step { .. }
+            | ClientEvent::Work(_)
+            | ClientEvent::Left { .. }
+            | ClientEvent::AlreadyDone { .. } => {}
         }
     }
 

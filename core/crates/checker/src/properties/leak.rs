@@ -170,7 +170,7 @@ impl LeakMonitor {
                     let is_disowned = self.unused.extract_if(.., |known| known.is(lock, lease.grant)).count() > 0;
                     let stage = if is_disowned {
                         Stage::Disowned
-                    } else if is_releasing {
+                    } else if is_releasing && !state.is_kept_by_statement(lease) {
                         RELEASING
                     } else {
                         EXPIRING

@@ -11,6 +11,7 @@ pub mod foreign_release;
 pub mod leak;
 pub mod mutual_exclusion;
 pub mod no_deadlock;
+pub mod overlap;
 pub mod overrun;
 pub mod progress;
 pub mod stale_write;

@@ -106,6 +106,8 @@ impl PropertyMonitor for NoDeadlockMonitor {
                 match reason {
                     // No client sent the command, so an operator deleted the lock.
                     GrantEnd::Removed if by.is_none() => self.check_abandoned(before, lease, event.at),
+                    // The lock has ended with a statement that its holder had left running, as it was bound to.
+                    GrantEnd::Lost if before.client(lease.holder).is_some_and(|holder| holder.has_left_statement) => {}
                     // The end of a lease can resolve a cycle, so check now. A holder that still awaits the reply to its
                     // acquire is skipped, because it only appears to wait for itself.
                     GrantEnd::Expired | GrantEnd::Lost if !before.is_reply_pending(lease) => {

@@ -152,7 +152,7 @@ fn requests(design: &System, worker: &WorkerPlan, names: Vec<String>) -> Vec<Req
             | Access::CheckedInsert
             | Access::Claim => update_answers(rejectable, template),
             Access::Begin => begin_answers(worker),
-            Access::Commit | Access::Rollback | Access::Call => Text::default(),
+            Access::Commit | Access::Rollback | Access::Call | Access::Work => Text::default(),
         };
         requests.push(RequestCode { step, code: template.code().listing(), answers });
     }

@@ -179,6 +179,7 @@ impl Describer<'_> {
             ResourceKind::Job => tr!("a job that must run once"),
             ResourceKind::Rows => tr!("rows in a table"),
             ResourceKind::Status => tr!("a status"),
+            ResourceKind::Work => tr!("work that must not overlap"),
         };
         let store = match resource.stored_in {
             ResourceStore::Separate => tr!("on its own server"),

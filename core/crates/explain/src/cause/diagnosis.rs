@@ -45,7 +45,8 @@ impl<'a> Analysis<'_, 'a> {
                 None => self.explain_cycle(violation),
             },
             Property::Progress | Property::Available => self.explain_stall(violation),
-            Property::NoWastedWork => self.explain_waste(violation),
+            Property::NoWastedWork if !violation.is_work_overlap() => self.explain_waste(violation),
+            Property::NoOverlap | Property::NoWastedWork => self.explain_work_overlap(violation),
             Property::Fairness => liveness::overtaking(self.trace, violation),
         }
     }

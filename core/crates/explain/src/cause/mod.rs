@@ -23,6 +23,7 @@ mod stale_read;
 mod store_loss;
 mod visibility;
 mod waste;
+mod work;
 
 mod selection;
 pub(super) use selection::{all_causes, notable_causes};

@@ -411,6 +411,16 @@ impl Definition {
         self.sends(Section::Release, |part| matches!(part, Part::Text(text) if **text == *"COMMIT"))
     }
 
+    /// Returns whether the lock lives in a database session: its SQL neither writes a row nor begins a transaction.
+    pub fn is_session_scoped(&self) -> bool {
+        self.is_sql() && !["BEGIN", "INSERT", "UPDATE", "DELETE"].iter().any(|verb| self.may_send(verb))
+    }
+
+    /// Returns whether any command renews the lock.
+    pub fn has_renew_section(&self) -> bool {
+        self.sends(Section::Renew, |_| true)
+    }
+
     /// Returns whether the lock issues fencing tokens, by assigning a reply to [`FENCE`].
     pub fn issues_fencing_tokens(&self) -> bool {
         self.variables.iter().any(|name| name == FENCE)

@@ -15,6 +15,7 @@ use super::key::{Key, ValueType, key_names, keywords};
 use super::lock::{KeyScheme, ParsedLock, wait};
 use super::steps::{self, Steps};
 use crate::config::{Diagnostics, Fields};
+use crate::resources::has_work;
 use crate::rules::{self, limits};
 use crate::{ClientSettings, ResourceSettings};
 
@@ -200,6 +201,10 @@ fn client(fields: &Fields, context: &Context, diagnostics: &mut Diagnostics) -> 
 /// Parses `cell`. With only one resource, the default is its first cell.
 fn cells<'a>(fields: &Fields, resources: &'a [ResourceSettings], diagnostics: &mut Diagnostics) -> Cells<'a> {
     let cells = Cells { resources, own: (resources.len() == 1).then_some(CellId(0)) };
+    // A duration names no cell, so only `cell` can tell whether it is the work.
+    if cells.own.is_none() && has_work(resources) && fields.value("cell").is_none() {
+        fields.report_missing("cell", &format!("cell = \"{}\"", resources[0].cells[0]), diagnostics);
+    }
     let Some(input) = fields.string("cell", diagnostics) else { return cells };
     Cells { own: Some(cells.find(&input, diagnostics).unwrap_or_default()), ..cells }
 }

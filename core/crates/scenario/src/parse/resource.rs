@@ -60,13 +60,14 @@ const IDEMPOTENCY_KEY: Key = Key::optional("idempotency_key", ValueType::Boolean
     tr!("Whether a repeated request is recognized by its key, changes nothing, and counts as a success.")
 });
 
-pub(crate) const KINDS: [(&str, ResourceKind); 6] = [
+pub(crate) const KINDS: [(&str, ResourceKind); 7] = [
     (ResourceKind::Register.name(), ResourceKind::Register),
     (ResourceKind::Stock.name(), ResourceKind::Stock),
     (ResourceKind::Ledger.name(), ResourceKind::Ledger),
     (ResourceKind::Job.name(), ResourceKind::Job),
     (ResourceKind::Rows.name(), ResourceKind::Rows),
     (ResourceKind::Status.name(), ResourceKind::Status),
+    (ResourceKind::Work.name(), ResourceKind::Work),
 ];
 
 pub(crate) const STORES: [(&str, (ResourceStore, Engine)); 5] = [
@@ -147,7 +148,7 @@ fn resource(fields: &Fields, diagnostics: &mut Diagnostics) -> ResourceSettings 
 fn read_keys_of_kind(settings: &mut ResourceSettings, fields: &Fields, diagnostics: &mut Diagnostics) {
     fields.report(fields.keys().into_iter().filter_map(|key| rules::kind::key_suits(key, settings.kind)), diagnostics);
     match settings.kind {
-        ResourceKind::Register | ResourceKind::Stock => {}
+        ResourceKind::Register | ResourceKind::Stock | ResourceKind::Work => {}
         ResourceKind::Ledger => settings.bound = bound(settings.kind, fields, diagnostics),
         ResourceKind::Job => {
             settings.catches_up = fields.one_of("skipped_run", &SKIPPED_RUNS, diagnostics).unwrap_or(false)

@@ -10,6 +10,7 @@ use locklab_i18n::{Text, nearest, tr};
 use super::data_steps::Cells;
 use super::lock::{KeyScheme, ParsedLock};
 use crate::config::{Diagnostics, Fields, SpannedStr, excerpt, span, words};
+use crate::resources::is_work;
 use crate::rules::{self, limits};
 
 pub(crate) const MODES: [(&str, Mode); 2] = [("exclusive", Mode::Exclusive), ("shared", Mode::Shared)];
@@ -46,8 +47,12 @@ pub(super) fn steps(
             None
         }
         (None, Some(_)) => {
-            cells.require_own(fields.key_range("work"), diagnostics)?;
-            shorthand(fields, lock, mode, diagnostics)
+            let own = cells.require_own(fields.key_range("work"), diagnostics)?;
+            let mut steps = shorthand(fields, lock, mode, diagnostics)?;
+            if is_work(cells.resources, own) {
+                steps.steps.retain(|step| !step.is_request());
+            }
+            Some(steps)
         }
         (Some(_), None) => explicit_steps(fields, lock, mode, cells, diagnostics),
     }

@@ -7,7 +7,7 @@ use locklab_i18n::tr;
 
 use super::limits::{COUNT, MAX_CLIENTS};
 use super::name::{self, NAME_RULE, RESOURCE, is_valid_name};
-use super::{steps, update};
+use super::{steps, update, work};
 use crate::config::{Place, Problem, excerpt};
 use crate::resources::cells;
 use crate::{ClientSettings, ResourceSettings};
@@ -89,6 +89,7 @@ pub(crate) fn settings(client: &ClientSettings, states_amount: bool, resources: 
         let hint = tr!("add \"read\" where the client checks whether the job is done, usually right after \"lock\"");
         problems.push(problem.hint(hint));
     }
+    problems.extend(work::client(client, resources));
     problems.extend(steps::ends_outside_transaction(&client.steps));
     problems
 }

@@ -4,7 +4,7 @@ use locklab_history::{Guard, ResourceKind};
 use locklab_i18n::tr;
 
 use super::limits::{self, MAX_STATES};
-use super::name;
+use super::{name, work};
 use crate::config::{Place, Problem};
 use crate::{ResourceSettings, ResourceStore};
 
@@ -39,6 +39,7 @@ pub(crate) fn settings(resource: &ResourceSettings) -> Vec<Problem> {
         ResourceKind::Ledger => problems.extend(minimum(resource)),
         ResourceKind::Rows => problems.extend(row_store(resource).into_iter().chain(row_limit(resource))),
         ResourceKind::Status => problems.extend(states(resource)),
+        ResourceKind::Work => problems.extend(work::resource(resource)),
     }
     problems
 }

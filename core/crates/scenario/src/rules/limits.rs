@@ -71,7 +71,9 @@ pub(crate) fn initial(kind: ResourceKind) -> Option<Limit<i64>> {
     match kind {
         ResourceKind::Stock => Some(Limit::new("initial", 0..=MAX_INITIAL)),
         ResourceKind::Ledger => Some(Limit::new("initial", -MAX_INITIAL..=MAX_INITIAL)),
-        ResourceKind::Register | ResourceKind::Job | ResourceKind::Rows | ResourceKind::Status => None,
+        ResourceKind::Register | ResourceKind::Job | ResourceKind::Rows | ResourceKind::Status | ResourceKind::Work => {
+            None
+        }
     }
 }
 

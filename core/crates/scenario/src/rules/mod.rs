@@ -19,3 +19,4 @@ pub(crate) mod servers;
 pub(crate) mod sql;
 pub(crate) mod steps;
 mod update;
+mod work;

@@ -4,6 +4,7 @@ use locklab_history::{CellId, ClientStep, ResourceKind};
 use locklab_i18n::{Text, tr};
 use locklab_servers::database::Engine;
 
+use super::work;
 use crate::ResourceSettings;
 use crate::config::Problem;
 
@@ -25,6 +26,7 @@ impl DataStep<'_> {
             ResourceKind::Job => self.on_job(),
             ResourceKind::Rows => self.on_rows(),
             ResourceKind::Status => self.on_status(),
+            ResourceKind::Work => Some(work::data_step()),
         })
     }
 

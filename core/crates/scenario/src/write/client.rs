@@ -8,6 +8,7 @@ use super::lock::{KeySyntax, time_limit};
 use super::table::{Table, ToToml, keyword};
 use crate::parse::client::{ACQUIRE_REACTIONS, WRITE_REACTIONS};
 use crate::parse::steps::MODES;
+use crate::resources::has_work;
 use crate::{ClientSettings, Scenario};
 
 /// Returns a table for each group of clients, with its name.
@@ -32,7 +33,8 @@ fn add_settings(table: &mut Table, client: &ClientSettings, scenario: &Scenario,
     table.add_entry("runs", client.runs, omits_runs);
     table.add_with_default("every", client.every, default.every);
     // With several resources, a step that names no cell needs the client's.
-    let uses_own_cell = client.steps.iter().any(|step| step.named_cell() != step.cell(client.cell));
+    let uses_own_cell =
+        has_work(&scenario.resources) || client.steps.iter().any(|step| step.named_cell() != step.cell(client.cell));
     let omits_cell = client.cell == default.cell && (scenario.resources.len() == 1 || !uses_own_cell);
     table.add_entry("cell", cell_name(scenario, client.cell), omits_cell);
     table.add_with_default("amount", client.amount, default.amount);

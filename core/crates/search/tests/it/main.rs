@@ -199,6 +199,7 @@ fn pause_gives_replayable_counterexamples() {
         no-missed-run: not applicable
         no-wasted-work: not applicable
         fairness: not applicable
+        no-overlap: not applicable
     "#]]
     .assert_eq(&summary(&search));
     for (property, answer) in search.answers() {
@@ -230,6 +231,7 @@ fn lease_tolerates_a_crash() {
         no-missed-run: not applicable
         no-wasted-work: not applicable
         fairness: not applicable
+        no-overlap: not applicable
     "#]]
     .assert_eq(&summary(&search("token-lua", "crash=1", &Property::ALL)));
 }

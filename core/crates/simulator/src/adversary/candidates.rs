@@ -81,6 +81,7 @@ impl<B: Backend, S: Sink> World<B, S> {
             | Pending::SlowRequest { .. }
             | Pending::SlowClose(_)
             | Pending::DatabaseDeadline
+            | Pending::EndOfWork(_)
             | Pending::Inject(_)
             | Pending::Recovery(_) => false,
         }

@@ -33,7 +33,7 @@ impl TimingProfile {
                 finished = true;
                 break;
             }
-            let timers: Vec<(ClientId, Time)> = world.timers().collect();
+            let timers: Vec<(ClientId, Time)> = world.timers().chain(world.ends_of_work()).collect();
             let new = timers.iter().filter(|timer| !previous.contains(*timer));
             waits.extend(new.map(|(client, at)| (*client, at.since(world.now))).filter(|(_, wait)| *wait > Span::ZERO));
             previous = timers;
@@ -93,6 +93,7 @@ impl<B: Backend, S: Sink> World<B, S> {
             Pending::Client { client, item: ClientItem::Timer { .. }, .. } => {
                 (self.is_running(*client) && !self.is_polling(*client)).then_some((*client, at))
             }
+            Pending::EndOfWork(request) => Some((request.client, at)),
             Pending::Recovery(Recovery::Restart(client)) => Some((*client, at)),
             Pending::SlowRequest { request, .. } => Some((request.client, at)),
             _ => None,

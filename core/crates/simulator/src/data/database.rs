@@ -62,6 +62,9 @@ impl<B: Backend, S: Sink> World<B, S> {
         let position = self.data.blocked.iter().position(|(request, _)| request.client == client);
         let Some(position) = position.filter(|_| self.plan.data.database == Some(host)) else { return Ok(None) };
         let (request, procedure) = self.data.blocked.remove(position);
+        if request.body.work.is_some() {
+            self.end_answered_work(&request);
+        }
         let result = self.run_procedure(host, &request, procedure, Some(reply.clone()))?;
         Ok(Some((request, result)))
     }
@@ -151,6 +154,9 @@ impl<B: Backend, S: Sink> World<B, S> {
                 None => self.execute_statement(host, request.client, &Arc::new(statement.command()), &mut executed)?,
             };
             let ServerResponse::Reply(reply) = response else {
+                if let Some(part) = request.body.work {
+                    self.start_work(host, request, part);
+                }
                 self.data.blocked.push((request.clone(), procedure));
                 return Ok(DataResult { executed: Executed { response, ..executed }, response: None });
             };

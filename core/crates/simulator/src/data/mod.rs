@@ -8,6 +8,7 @@ mod plan;
 mod requests;
 mod slowdown;
 mod stored;
+mod work;
 
 use std::sync::Arc;
 
@@ -27,7 +28,7 @@ use crate::{Executed, Plan};
 pub(crate) struct DataState {
     pub standalone: Arc<Standalone>,
     pub versions: Arc<Versions>,
-    /// The requests that are waiting for a row lock.
+    /// The requests that are waiting for a row lock, or for the end of their work.
     pub blocked: Vec<(DataRequest, Procedure)>,
     pub slowdowns: Vec<Slowdown>,
 }

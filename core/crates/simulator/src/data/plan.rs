@@ -25,7 +25,7 @@ pub struct DataPlan {
     /// The kind of that database.
     pub engine: Engine,
     pub(crate) colocated: Vec<ColocatedCell>,
-    /// Whether a statement may have to wait for a row lock.
+    /// Whether a statement may take time, because it does work or waits for a row lock.
     pub(crate) may_block: bool,
     pub(crate) calls_are_idempotent: bool,
     /// In a search, the `by` of each of the scenario's `slow` faults, which it tries too.
@@ -66,6 +66,7 @@ impl DataPlan {
             database: in_database.map(|_| if shares_database { Machine::Node(NodeId(0)) } else { Machine::Resource }),
             engine: in_database.map(|resource| resource.engine).unwrap_or_default(),
             may_block: scenario.has_step(ClientStep::Begin)
+                || scenario.has_work_in_database()
                 || (shares_database && (lock.may_send("BEGIN") || has_operator)),
             calls_are_idempotent: scenario.third_party.idempotency_key,
             stated_slowdowns: Vec::new(),

@@ -7,6 +7,7 @@ use locklab_history::{ClientEvent, EventKind, Machine, Outcome, Phase};
 use locklab_resource::{Answer, Procedure, ResourceRequest, ResourceResponse, ResourceStore, redis};
 
 use super::{DataRequest, DataResult};
+use crate::adversary::InjectionPoint;
 use crate::state::{ClientItem, Message, Pending};
 use crate::{Backend, ServerCall, ServerResponse, Sink, World};
 
@@ -32,7 +33,8 @@ impl<B: Backend, S: Sink> World<B, S> {
         }
         self.emit_data_request(client, id, &body);
         self.client(client).sending_to = Some(peer);
-        self.inject_triggered()?;
+        // A search injects the faults of other requests before their step. Only work can also outlive its client.
+        self.inject_at(if body.work.is_some() { InjectionPoint::Sent(client) } else { InjectionPoint::None })?;
         self.client(client).sending_to = None;
         let incarnation = self.client(client).incarnation;
         self.transmit_data_request(peer, DataRequest { client, incarnation, id, body });

@@ -14,6 +14,9 @@ impl<B: Backend, S: Sink> World<B, S> {
         for index in 0..self.plan.data.colocated.len() {
             let colocated = &self.plan.data.colocated[index];
             let (cell, node) = (colocated.cell, self.shard(colocated.first_master).authority);
+            if self.plan.data.spec(cell).kind == ResourceKind::Work {
+                continue;
+            }
             if self.node(node).up {
                 self.check_value_on(node, cell);
             }
@@ -27,6 +30,9 @@ impl<B: Backend, S: Sink> World<B, S> {
         self.report_stored_values();
         let plan = self.plan.clone();
         for (cell, spec) in (0..=u8::MAX).map(CellId).zip(&*plan.data.cells) {
+            if spec.kind == ResourceKind::Work {
+                continue;
+            }
             let found = match plan.data.colocated_cell(cell) {
                 Some(colocated) => self.read_record(self.shard(colocated.first_master).authority, cell)?,
                 None if spec.store == ResourceStore::Database => self.read_row(cell)?,

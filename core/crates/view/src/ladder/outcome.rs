@@ -71,7 +71,9 @@ pub(super) fn describe(history: &History, report: &Report, scene: &Scene) -> Tex
         Ending::IntactByLuck | Ending::GuardedInDoubt => vec![tr!("Data intact in this run"), report.violation_names()],
         Ending::LockFailed => vec![tr!("Lock failed: {names}", names = report.violation_names())],
         Ending::InDoubt(Doubt::StillWaiting) => vec![tr!("No verdict")],
-        Ending::Clean if report.data_outcome(history) == DataOutcome::Intact => vec![tr!("Data intact")],
+        Ending::Clean if !history.header.has_only_work() && report.data_outcome(history) == DataOutcome::Intact => {
+            vec![tr!("Data intact")]
+        }
         Ending::Clean | Ending::Uncontended | Ending::InDoubt(_) | Ending::Undecided | Ending::NotTested => {
             vec![report.headline()]
         }

@@ -52,6 +52,7 @@ impl Builder<'_> {
                     tr!("{name}: {step}", name, step = messages::step_text(self.header, *step)),
                 )
             }
+            ClientEvent::Work(event) => self.on_work(point, client, *event),
             ClientEvent::Entered { lock, hold, .. } => self.on_enter(point, client, *lock, *hold),
             ClientEvent::Left { lock, hold, reason } => {
                 self.close(BarKey::Section(client, *lock, *hold), point);

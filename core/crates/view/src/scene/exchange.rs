@@ -354,6 +354,6 @@ fn target(access: Access) -> ExchangeTarget {
         | Access::Claim
         | Access::Replace
         | Access::Call => ExchangeTarget::Write(None),
-        Access::Begin | Access::Commit | Access::Rollback => ExchangeTarget::Transaction,
+        Access::Begin | Access::Commit | Access::Rollback | Access::Work => ExchangeTarget::Transaction,
     }
 }

@@ -62,7 +62,11 @@ pub(super) fn lanes(history: &History) -> Vec<Lane> {
         } else {
             Text::same(resource.cells.join(", "))
         };
-        lanes.push(lane(LaneOwner::Resource(index), name, resource.guard.wording().lane.text()));
+        let description = match resource.kind {
+            ResourceKind::Work => tr!("Work that must not overlap."),
+            _ => resource.guard.wording().lane.text(),
+        };
+        lanes.push(lane(LaneOwner::Resource(index), name, description));
     }
     if calls_third_party(history) {
         let description = tr!("An outside service, such as a payment provider. It knows nothing of the lock.");
@@ -131,5 +135,6 @@ fn resource_name(kind: ResourceKind) -> Text {
         ResourceKind::Job => tr!("job"),
         ResourceKind::Rows => tr!("resource" => "rows"),
         ResourceKind::Status => tr!("resource" => "status"),
+        ResourceKind::Work => tr!("lane" => "work"),
     }
 }

@@ -36,6 +36,7 @@ pub(crate) fn verb(access: Access) -> Text {
         Access::Insert | Access::CheckedInsert => tr!("insert"),
         Access::Claim => tr!("claim"),
         Access::Call => tr!("call"),
+        Access::Work => tr!("work in the database"),
         Access::Begin => tr!("begin"),
         Access::Commit => tr!("commit"),
         Access::Rollback => tr!("rollback"),
@@ -69,7 +70,7 @@ pub(super) fn outcome(resource: &ResourceInfo, effect: &Effect) -> Text {
             match access {
                 Access::Read => tr!("{value} (version {version})", value, version = version.to_string()),
                 Access::Call => tr!("accepted by the third party"),
-                Access::Begin | Access::Commit | Access::Rollback => Text::same("OK"),
+                Access::Begin | Access::Commit | Access::Rollback | Access::Work => Text::same("OK"),
                 Access::Claim => tr!("claimed"),
                 Access::Insert | Access::CheckedInsert => tr!("inserted as row {value}", value),
                 Access::Write | Access::Atomic | Access::Increment | Access::Replace => {
@@ -98,6 +99,7 @@ pub(super) fn effect_label(resource: &ResourceInfo, effect: &Effect, token: Opti
             };
         }
         Outcome::Accepted(_) if effect.access == Access::Call => return tr!("calls the third party"),
+        Outcome::Accepted(_) if effect.access == Access::Work => return verb(Access::Work),
         Outcome::Accepted(_) if effect.access == Access::Begin => return tr!("begin"),
         Outcome::Accepted(_) if effect.access == Access::Commit => return tr!("commit"),
         Outcome::Accepted(_) if effect.access == Access::Rollback => return tr!("rollback"),

@@ -22,6 +22,7 @@ mod outline;
 mod replication;
 mod signature;
 mod store;
+mod work;
 
 pub use build::scene;
 pub use fan::Fan;
@@ -441,7 +442,7 @@ pub enum ExchangeTarget {
     Write(Option<bool>),
     /// A write or call that changed nothing, because its idempotency key was already recorded.
     Deduplicated,
-    /// A begin, commit or rollback.
+    /// A begin, commit or rollback, or work in the database. None of them reads or writes a cell.
     Transaction,
 }
 

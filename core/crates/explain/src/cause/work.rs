@@ -1,0 +1,115 @@
+//! Traces overlapping work back to a run that no lease covered.
+
+use locklab_checker::{Violation, work_name};
+use locklab_history::wire::ClientId;
+use locklab_history::{ClientEvent, ClientStep, Mode, WorkEvent, WorkPlace};
+use locklab_i18n::{Text, tr};
+
+use super::analysis::Analysis;
+use crate::CauseKind;
+use crate::finding::TracedCause;
+use crate::trace::{Hold, Trace};
+
+/// The part of the work that a client had last begun at the time of an overlap.
+struct Part<'t, 'a> {
+    client: ClientId,
+    started: usize,
+    is_running_in_database: bool,
+    /// The critical sections in which the client took this step.
+    holds: Vec<&'t Hold<'a>>,
+}
+
+impl<'a> Analysis<'_, 'a> {
+    /// Explains why two runs of the work overlapped.
+    pub fn explain_work_overlap(&self, violation: &Violation) -> Option<TracedCause<'a>> {
+        let (trace, position) = (self.trace, violation.event);
+        let work = work_name(trace.header, violation.cell?);
+        let [one, other] = violation.clients[..] else { return None };
+        if one == other {
+            let claim = tr!(
+                "{name} started {work} again while the database was still executing its earlier statement.",
+                name = trace.name(one),
+                work
+            );
+            return Some(CauseKind::OrphanedStatement.at(position, claim));
+        }
+        let mut parts = [Part::last(trace, one, position)?, Part::last(trace, other, position)?];
+        parts.sort_by_key(|part| part.started);
+        if let Some(reason) = why_not_excluded(trace, &parts) {
+            let (first, second) = (trace.name(parts[0].client), trace.name(parts[1].client));
+            let claim =
+                tr!("{second} ran {work} before {first} had finished, and {reason}.", first, second, work, reason);
+            return Some(CauseKind::UnprotectedWork.at(position, claim));
+        }
+        let holds = exclusive_holds(trace, &parts)?;
+        let uncovered = parts.iter().zip(holds).find_map(|(part, hold)| {
+            self.explain_missing_lease(hold, position).or_else(|| explain_early_exit(trace, part, hold, position))
+        });
+        uncovered.or_else(|| self.explain_overlap(&violation.clone().with_lock(holds[0].lock)))
+    }
+}
+
+impl<'t, 'a> Part<'t, 'a> {
+    fn last(trace: &'t Trace<'a>, client: ClientId, position: usize) -> Option<Part<'t, 'a>> {
+        let (mut step, mut last) = (0, None);
+        for (started, event) in trace.client_events(client, 0..position + 1) {
+            match event {
+                ClientEvent::Step { step: ClientStep::Work(_) } => step = started,
+                ClientEvent::Work(WorkEvent::Started { place, .. }) => {
+                    let holds =
+                        trace.holds.iter().filter(|hold| hold.client == client && hold.contains(step)).collect();
+                    last = Some(Part { client, started, is_running_in_database: *place != WorkPlace::Client, holds });
+                }
+                ClientEvent::Work(WorkEvent::Stopped { .. }) => last.as_mut()?.is_running_in_database = false,
+                _ => {}
+            }
+        }
+        last
+    }
+}
+
+/// Says why even a perfect lock would not have kept the two parts apart, if that is so.
+fn why_not_excluded(trace: &Trace, parts: &[Part; 2]) -> Option<Text> {
+    if !trace.header.guarantees.exclusion {
+        Some(tr!("no lock kept them apart"))
+    } else if let Some(part) = parts.iter().find(|part| part.holds.is_empty()) {
+        Some(tr!("{name} worked without holding the lock", name = trace.name(part.client)))
+    } else if common_holds(parts).next().is_none() {
+        Some(tr!("they held different locks"))
+    } else if exclusive_holds(trace, parts).is_none() {
+        Some(tr!("the lock admits both at once"))
+    } else {
+        None
+    }
+}
+
+/// Returns the two holds of each lock that both parts had.
+fn common_holds<'t, 'a>([first, second]: &[Part<'t, 'a>; 2]) -> impl Iterator<Item = [&'t Hold<'a>; 2]> {
+    first.holds.iter().filter_map(|own| Some([*own, *second.holds.iter().find(|other| other.lock == own.lock)?]))
+}
+
+/// Returns two holds that should have excluded each other.
+fn exclusive_holds<'t, 'a>(trace: &Trace, parts: &[Part<'t, 'a>; 2]) -> Option<[&'t Hold<'a>; 2]> {
+    common_holds(parts).find(|holds| {
+        let permits = trace.header.locks[usize::from(holds[0].lock.0)].permits.unwrap_or(1);
+        permits == 1 && holds.iter().any(|hold| hold.mode == Mode::Exclusive)
+    })
+}
+
+/// Explains a run that was still going on at `position`, although its client had left the critical section.
+fn explain_early_exit<'a>(trace: &Trace<'a>, part: &Part, hold: &Hold, position: usize) -> Option<TracedCause<'a>> {
+    if hold.left > position {
+        return None;
+    }
+    let (name, at) = (trace.name(part.client), trace.time(hold.left));
+    if !part.is_running_in_database {
+        let claim = tr!("{name} gave up the lock at {at}, in the middle of its work.", name, at);
+        return Some(CauseKind::UnprotectedWork.at(hold.left, claim));
+    }
+    let claim = if trace.has_crashed(part.client, hold.entered..hold.left + 1) {
+        tr!("{name} crashed at {at}, but the database went on executing its statement.", name, at)
+    } else {
+        tr!("{name} gave up the lock at {at}, before the database had finished its statement.", name, at)
+    };
+    Some(CauseKind::OrphanedStatement.at(hold.left, claim))
+}
