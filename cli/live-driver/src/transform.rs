@@ -57,6 +57,7 @@ fn scale_durations(scenario: &mut Scenario, scale: u64) {
             scale_span(length);
         }
     }
+    scenario.resources.iter_mut().flat_map(|resource| &mut resource.expires_after).for_each(scale_span);
     for client in &mut scenario.clients {
         scale_time(&mut client.starts);
         scale_span(&mut client.every);

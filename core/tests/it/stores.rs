@@ -138,6 +138,7 @@ fn cell(guard: Guard) -> impl Strategy<Value = CellSpec> {
 
 fn stock(guard: Guard) -> CellSpec {
     CellSpec {
+        expires_after: None,
         name: "item".into(),
         table: "items".into(),
         kind: ResourceKind::Stock,
@@ -227,7 +228,7 @@ impl Store {
         ];
         if !spec.guard.needs_database() {
             let mut server = Redis::new(RedisConfig::default(), Scripting::default());
-            server.execute(LocalTime::default(), None, &redis::setup_command(spec));
+            server.execute(LocalTime::default(), None, &redis::setup_command(spec).unwrap());
             stores.push(("Redis", Store::Redis(Box::new(server))));
         }
         stores

@@ -48,6 +48,7 @@ impl Task {
             ResourceKind::Stock => Task::Stock,
             ResourceKind::Ledger => Task::Balance,
             ResourceKind::Register | ResourceKind::Rows | ResourceKind::Status | ResourceKind::Work => Task::Other,
+            ResourceKind::Cache => Task::Cache,
             ResourceKind::Job if resource.duplicate == DuplicateCost::WastesWork => Task::Cache,
             ResourceKind::Job if scenario.has_step(ClientStep::Call) => Task::Payment,
             ResourceKind::Job => Task::Job,

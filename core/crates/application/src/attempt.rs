@@ -43,7 +43,7 @@ pub(super) enum Course {
 /// A reason to skip the remaining steps.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) enum Abort {
-    /// A read showed that this run of the job is done.
+    /// A read showed that the job is done, or that the cache has the entry.
     AlreadyDone,
     /// The operation has failed for good, as when the stock is sold out.
     Failed,

@@ -71,6 +71,10 @@ impl<L: LockClient> Worker<L> {
                 self.emit(ClientEvent::AlreadyDone { run: self.progress.run });
                 return self.abort(Abort::AlreadyDone);
             }
+            Access::Read if self.plan.requests.is_for_cache(&sent) && !known.value.is_empty() => {
+                self.emit(ClientEvent::CacheHit);
+                return self.abort(Abort::AlreadyDone);
+            }
             Access::Read | Access::Write | Access::Atomic | Access::Increment | Access::Replace => {
                 self.attempt.known.insert(sent.cell, known);
             }

@@ -52,9 +52,10 @@ impl Requests {
         requests
     }
 
-    /// Returns the effects of each operation, in order.
+    /// Returns the effects of each operation, in order. Filling a cache is none: it may be lost or left undone.
     pub fn effects(&self) -> Vec<PlannedEffect> {
-        let effects = self.by_step.iter().flatten().filter(|request| request.access.is_effect());
+        let owed = (0..self.by_step.len()).filter(|step| !self.is_part_of_fill(*step));
+        let effects = owed.flat_map(|step| &self.by_step[step]).filter(|request| request.access.is_effect());
         effects
             .map(|&StepRequest { access, effect, amount, to, .. }| PlannedEffect { step: effect, access, amount, to })
             .collect()
@@ -92,6 +93,24 @@ impl Requests {
         self.spec(cell).is_work_in_database().then(|| StepRequest { cell, ..self.transaction_control(Access::Work) })
     }
 
+    /// Returns whether a step writes a cache, or is a call that fetches the entry, as in `read, call, write`. A client
+    /// that also updates other data may have other reasons to call.
+    fn is_part_of_fill(&self, step: usize) -> bool {
+        let Some(request) = &self.by_step[step] else { return false };
+        if request.access != Access::Call {
+            return self.is_for_cache(request);
+        }
+        let (before, after) = self.by_step.split_at(step);
+        let mut updates = self.by_step.iter().flatten().filter(|other| other.access.is_update());
+        before.iter().flatten().any(|other| other.access == Access::Read && self.is_for_cache(other))
+            && after.iter().flatten().any(|other| other.access == Access::Write)
+            && updates.all(|update| self.is_for_cache(update))
+    }
+
+    pub(crate) fn is_for_cache(&self, request: &StepRequest) -> bool {
+        self.spec(request.cell).kind == ResourceKind::Cache
+    }
+
     /// Resolves the step that follows those in `by_step`.
     fn resolve(&self, step: ClientStep, cell: CellId, amount: i64) -> Option<StepRequest> {
         let earlier = self.by_step.iter().flatten();
@@ -125,7 +144,7 @@ impl Requests {
         let ordinal = effects.filter(|effect| (effect.cell, effect.is_claim) == (target, is_claim)).count() as u16;
         let amount = match spec.kind {
             _ if !access.is_update() || is_claim => 0,
-            ResourceKind::Register | ResourceKind::Status | ResourceKind::Work => 0,
+            ResourceKind::Register | ResourceKind::Status | ResourceKind::Work | ResourceKind::Cache => 0,
             ResourceKind::Stock => -1,
             ResourceKind::Ledger => step.amount().unwrap_or(amount),
             ResourceKind::Job | ResourceKind::Rows => 1,

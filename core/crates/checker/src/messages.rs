@@ -184,10 +184,13 @@ impl Report {
     /// Says which work was wasted.
     fn waste(&self, header: &Header) -> Text {
         let violations = self.verdict(Property::NoWastedWork).violations();
-        let manners: BTreeSet<Manner> = violations.iter().filter_map(|violation| violation.manner).collect();
+        let mut manners: BTreeSet<Manner> = violations.iter().filter_map(|violation| violation.manner).collect();
+        let worst_miss = manners.iter().copied().rfind(|manner| matches!(manner, Manner::Recomputed(_)));
+        manners.retain(|manner| !matches!(manner, Manner::Recomputed(_)) || Some(*manner) == worst_miss);
         Text::join_clauses(manners.into_iter().map(|manner| match manner {
             Manner::Overlapped => work_wording::describe_work_overlaps(header, violations),
             Manner::JobRepeated => tr!("a job ran more than once"),
+            Manner::Recomputed(times) => tr!("the entry was computed {n} times for one miss", n = u32::from(times)),
             _ => Property::NoWastedWork.violation(),
         }))
     }

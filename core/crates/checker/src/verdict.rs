@@ -102,6 +102,8 @@ pub enum Manner {
     JobRepeated,
     /// Two runs of the same work went on at once.
     Overlapped,
+    /// A cache entry was computed again, and so this many times for one miss.
+    Recomputed(u16),
 }
 
 impl Violation {

@@ -15,6 +15,7 @@ fn in_resource(resource: &ResourceSettings) -> Option<&'static str> {
         ResourceKind::Job => resource.catches_up.then_some("skipped_run"),
         ResourceKind::Work => Some("kind = \"work\""),
         ResourceKind::Rows => Some("kind = \"rows\""),
+        ResourceKind::Cache => Some("kind = \"cache\""),
         ResourceKind::Status => Some("kind = \"status\""),
     }
 }

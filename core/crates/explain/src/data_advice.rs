@@ -82,7 +82,9 @@ pub fn protection(trace: &Trace, report: &Report, kind: CauseKind, properties: &
         kind,
         CauseKind::CutOff | CauseKind::Delay | CauseKind::LongWork | CauseKind::Pause | CauseKind::ServerClock
     );
-    if !is_unnoticed_end || trace.header.is_all_repeatable() || trace.header.has_only_work() {
+    let only_fills_caches = trace.header.has_kind(ResourceKind::Cache)
+        && trace.header.clients.iter().all(|client| client.effects.is_empty());
+    if !is_unnoticed_end || only_fills_caches || trace.header.is_all_repeatable() || trace.header.has_only_work() {
         return Vec::new();
     }
     let violations = || report.violations.iter().filter(|violation| properties.contains(&violation.property));

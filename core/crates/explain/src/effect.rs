@@ -2,7 +2,7 @@
 
 use locklab_checker::{Property, Violation, effect_name, refusal};
 use locklab_history::time::Time;
-use locklab_history::{Access, CellId, Effect, Guard, Outcome, StoredValue, Token, VersionedValue};
+use locklab_history::{Access, CellId, Effect, Guard, Outcome, ResourceKind, StoredValue, Token, VersionedValue};
 use locklab_i18n::{Text, tr};
 
 use super::explainer::{Explainer, HolderBelief};
@@ -42,6 +42,9 @@ pub fn describe(explainer: &mut Explainer, position: usize, at: Time, effect: &E
 
 /// Describes what a store holds after a change that no client made.
 pub fn describe_stored(explainer: &Explainer, at: Time, cell: CellId, stored: &StoredValue) -> Text {
+    if explainer.header.resource_of(cell).kind == ResourceKind::Cache && stored.value.is_empty() {
+        return tr!("At {at}, the entry \"{cell}\" was no longer cached.", at, cell = explainer.header.cell_name(cell));
+    }
     let (cell, value) = (explainer.header.cell_name(cell), names::shorten(&stored.value));
     tr!("At {at}, the stored value of {cell} was \"{value}\".", at, cell, value)
 }
@@ -49,7 +52,7 @@ pub fn describe_stored(explainer: &Explainer, at: Time, cell: CellId, stored: &S
 /// Names a cell, unless it is the only one.
 fn target(explainer: &Explainer, cell: CellId) -> Text {
     if explainer.header.cells().count() == 1 {
-        tr!("the resource")
+        if explainer.header.has_kind(ResourceKind::Cache) { tr!("the cache") } else { tr!("the resource") }
     } else {
         Text::same(explainer.header.cell_name(cell))
     }

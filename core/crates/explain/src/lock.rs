@@ -113,6 +113,7 @@ pub fn describe(explainer: &mut Explainer, position: usize, client: ClientId, ev
             };
             Action { clause, phase: None }
         }
+        ClientEvent::CacheHit => Action { clause: tr!("{name} found the entry in the cache", name), phase: None },
         ClientEvent::AlreadyDone { .. } => {
             Action { clause: tr!("{name} read that the job was already done, and skipped it", name), phase: None }
         }

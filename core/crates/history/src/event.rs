@@ -191,6 +191,8 @@ pub enum ClientEvent {
     ResourceTimeout { request: RequestId },
     /// The resource is a job, and a read showed that iteration `run` is done, so the client skips its remaining steps.
     AlreadyDone { run: u32 },
+    /// A read found the entry of a cache, so the client skips its remaining steps.
+    CacheHit,
     /// What the client knows of `cell` shows that its [`Limit`](crate::Limit) leaves no room for the operation.
     Refused { cell: CellId },
     /// The client finished. `done` is false if it gave up (lock not acquired, write rejected, or refused).

@@ -137,6 +137,13 @@ impl Header {
         }
     }
 
+    /// Returns whether a client's update or call belongs to the fill of a [cache](ResourceKind::Cache). Nobody is owed
+    /// a fill, so these are the requests that are not among its [effects](ClientInfo::effects).
+    pub fn is_part_of_fill(&self, client: ClientId, step: EffectStep) -> bool {
+        let Some(client) = self.clients.get(usize::from(client.0)) else { return false };
+        self.has_kind(ResourceKind::Cache) && client.effects.iter().all(|effect| effect.step != step)
+    }
+
     /// Returns whether all resources and calls are repeatable, so that the run has no data to damage.
     pub fn is_all_repeatable(&self) -> bool {
         let mut clients = (0..=u16::MAX).map(ClientId).zip(&self.clients);

@@ -47,7 +47,8 @@ impl ResourceInfo {
     ///
     /// A resource with data never does: a lost deposit is damage, whatever a duplicate costs.
     pub fn is_repeatable(&self) -> bool {
-        self.duplicate == DuplicateCost::WastesWork && matches!(self.kind, ResourceKind::Job | ResourceKind::Work)
+        self.duplicate == DuplicateCost::WastesWork
+            && matches!(self.kind, ResourceKind::Job | ResourceKind::Work | ResourceKind::Cache)
     }
 
     /// Returns the value of each cell before its first update.
@@ -62,7 +63,7 @@ impl ResourceInfo {
     /// Returns the limit of each cell, if there is one.
     pub fn limit(&self) -> Option<Limit> {
         match self.kind {
-            ResourceKind::Register | ResourceKind::Job | ResourceKind::Work => None,
+            ResourceKind::Register | ResourceKind::Job | ResourceKind::Work | ResourceKind::Cache => None,
             ResourceKind::Stock => Some(Limit::Minimum(0)),
             ResourceKind::Ledger => self.bound.map(Limit::Minimum),
             ResourceKind::Rows => self.bound.map(Limit::Rows),
@@ -90,6 +91,9 @@ pub enum ResourceKind {
     Status,
     /// Work that must not overlap. It has no data: the duration steps of the cell's clients are the work.
     Work,
+    /// An entry that starts empty and may vanish at any time. A read is a *hit* or a *miss*. After a miss, a client
+    /// computes the entry and writes it, which is a *fill*. The value is that client's name.
+    Cache,
 }
 
 impl ResourceKind {
@@ -103,12 +107,13 @@ impl ResourceKind {
             ResourceKind::Rows => "rows",
             ResourceKind::Status => "status",
             ResourceKind::Work => "work",
+            ResourceKind::Cache => "cache",
         }
     }
 
     /// Returns whether the value is a text and not a number. That of work stays empty.
     pub fn is_text(self) -> bool {
-        matches!(self, ResourceKind::Register | ResourceKind::Status | ResourceKind::Work)
+        matches!(self, ResourceKind::Register | ResourceKind::Status | ResourceKind::Work | ResourceKind::Cache)
     }
 
     /// Returns whether each operation stores a record of its own, so that none can overwrite another's.

@@ -48,6 +48,7 @@ impl Ids<'_> {
             | ClientEvent::ResourceReply { .. }
             | ClientEvent::ResourceTimeout { .. }
             | ClientEvent::AlreadyDone { .. }
+            | ClientEvent::CacheHit
             | ClientEvent::Finished { .. } => Ok(()),
         }
     }

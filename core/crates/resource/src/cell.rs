@@ -27,6 +27,8 @@ pub struct CellSpec {
     pub has_unique_index: bool,
     /// The states of a status.
     pub states: Vec<Arc<str>>,
+    /// How long the entry of a cache lasts after a write.
+    pub expires_after: Option<Span>,
     /// The kind of server.
     pub store: ResourceStore,
     /// Whether the plain reads of a transaction all see the snapshot of the first one, as in MySQL.

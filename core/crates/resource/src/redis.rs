@@ -16,9 +16,9 @@ use locklab_history::{Access, Guard, Limit, ResourceKind};
 use crate::redis_command::{Argument, RedisCommand, Verb};
 use crate::{Answer, CellSpec, KeyUse, Reading, ResourceRequest};
 
-/// Returns the command that stores the cell's initial value.
-pub fn setup_command(spec: &CellSpec) -> Command {
-    Command::new(["SET", &spec.name, &spec.initial])
+/// Returns the command that stores the cell's initial value. A cache has none.
+pub fn setup_command(spec: &CellSpec) -> Option<Command> {
+    (spec.kind != ResourceKind::Cache).then(|| Command::new(["SET", &spec.name, &spec.initial]))
 }
 
 /// Returns the command for a read or an update.
@@ -39,6 +39,10 @@ pub fn command_for(spec: &CellSpec, request: &ResourceRequest) -> RedisCommand {
         Verb::Plain(if key_count == 1 { "GET" } else { "MGET" })
     } else if spec.keys == KeyUse::Ignored {
         arguments.push(value_argument(spec, request));
+        if let Some(lifetime) = spec.expires_after {
+            // A sped-up live run can have less than a millisecond, which Redis rejects.
+            arguments.extend(["PX".to_owned(), lifetime.as_millis().max(1).to_string()].map(Argument::Word));
+        }
         Verb::Plain("SET")
     } else {
         // MSET stock 4 {stock}:A-1 done
@@ -164,7 +168,7 @@ fn compute_value(spec: &CellSpec, request: &ResourceRequest) -> &'static str {
     match spec.kind {
         _ if !request.access.is_atomic() => "value = ARGV[1]\n",
         ResourceKind::Work => unreachable!("work has no data"),
-        ResourceKind::Status => "value = ARGV[1]\n",
+        ResourceKind::Status | ResourceKind::Cache => "value = ARGV[1]\n",
         ResourceKind::Register => "value = value == '' and ARGV[1] or value .. ' ' .. ARGV[1]\n",
         ResourceKind::Stock | ResourceKind::Ledger | ResourceKind::Job | ResourceKind::Rows => {
             "value = string.format('%d', value + ARGV[1])\n"

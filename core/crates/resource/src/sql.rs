@@ -124,7 +124,7 @@ fn new_value(spec: &CellSpec, request: &ResourceRequest) -> Expression {
     match spec.kind {
         ResourceKind::Register => Expression::AppendWord(VALUE, Box::new(value.into())),
         ResourceKind::Stock => Expression::Minus(VALUE, Box::new(Value::Integer(1).into())),
-        ResourceKind::Status => value.into(),
+        ResourceKind::Status | ResourceKind::Cache => value.into(),
         ResourceKind::Work => unreachable!("work has no data"),
         ResourceKind::Rows => unreachable!("rows are only inserted"),
         ResourceKind::Job => Expression::increment(VALUE),

@@ -35,6 +35,11 @@ impl Standalone {
         self.cells[usize::from(cell.0)].value.clone()
     }
 
+    /// Removes the entry of a cache.
+    pub fn expire(&mut self, cell: CellId) {
+        self.cells[usize::from(cell.0)].value = Arc::default();
+    }
+
     /// Executes a call, or a read or an update of the cell that `spec` describes.
     pub fn execute(&mut self, spec: &CellSpec, request: &ResourceRequest) -> Answer {
         let cell = &mut self.cells[usize::from(request.cell.0)];

@@ -1,5 +1,5 @@
 //! The values of each resource kind. A register is a list of the clients that wrote to it, such as `A B A`. A status is
-//! the name of a state. The other kinds are numbers.
+//! the name of a state, and a cache entry that of its writer. The other kinds are numbers.
 
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -19,7 +19,7 @@ pub fn next_value(kind: ResourceKind, value: &str, word: &str, amount: i64) -> A
         ResourceKind::Stock => Arc::from(number().saturating_sub(1).to_string()),
         ResourceKind::Work => unreachable!("work has no data"),
         ResourceKind::Ledger => Arc::from(number().saturating_add(amount).to_string()),
-        ResourceKind::Status => Arc::from(word),
+        ResourceKind::Status | ResourceKind::Cache => Arc::from(word),
         ResourceKind::Job | ResourceKind::Rows => Arc::from(number().saturating_add(1).to_string()),
     }
 }

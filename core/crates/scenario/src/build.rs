@@ -121,13 +121,14 @@ impl ResourceSettings {
             unique_index: false,
             states: Vec::new(),
             catches_up: false,
+            expires_after: None,
             cells: vec![Arc::from(kind.name())],
             stored_in: ResourceStore::Separate,
             engine: Engine::default(),
             fence_reads: true,
             idempotency_key: false,
             resolution: Span::from_millis(1),
-            duplicate: DuplicateCost::default(),
+            duplicate: if kind == ResourceKind::Cache { DuplicateCost::WastesWork } else { DuplicateCost::default() },
             possible_guards: None,
         }
     }

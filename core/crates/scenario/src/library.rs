@@ -248,6 +248,8 @@ const SCENARIOS: &[BuiltIn] = library! {
     "tasks/run-alone-cured"
     "tasks/edit-value"
     "tasks/edit-value-cured"
+    "tasks/cache"
+    "tasks/cache-cured"
     "pitfalls/one-global-lock"
     "pitfalls/lock-per-order"
     "pitfalls/self-deadlock"

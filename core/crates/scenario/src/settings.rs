@@ -292,6 +292,8 @@ pub struct ResourceSettings {
     pub states: Vec<Arc<str>>,
     /// Whether a run of a job also does the work of the runs that were skipped before it.
     pub catches_up: bool,
+    /// How long the entry of a cache lasts after a write, or `None` if it does not expire.
+    pub expires_after: Option<Span>,
     /// The cell names. Never empty.
     pub cells: Vec<Arc<str>>,
     /// The server that stores the resource.
@@ -326,7 +328,7 @@ impl ResourceSettings {
 
     /// Returns the guard in a run with `lock`.
     pub fn guard_for(&self, lock: &LockSpec) -> Guard {
-        let can_fence = !matches!(self.kind, ResourceKind::Rows | ResourceKind::Work)
+        let can_fence = !matches!(self.kind, ResourceKind::Rows | ResourceKind::Work | ResourceKind::Cache)
             && self.can_have(EditKind::Guard(Guard::Fencing));
         self.guard.unwrap_or(if lock.guarantees.fencing && can_fence { Guard::Fencing } else { Guard::None })
     }

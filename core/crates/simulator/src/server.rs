@@ -323,10 +323,10 @@ impl<B: Backend, S: Sink> World<B, S> {
     }
 
     /// Must be called after every change to a grant or record.
-    fn update_next_expiry(&mut self) {
+    pub(super) fn update_next_expiry(&mut self) {
         let record_expiry = self.nodes.iter().map(|node| node.next_expiry).min().unwrap_or(Time::NEVER);
         let lease_expiry = self.grants.iter().filter_map(|grants| grants.next_expiry()).min().unwrap_or(Time::NEVER);
-        self.next_expiry = record_expiry.min(lease_expiry);
+        self.next_expiry = self.entry_expiries().fold(record_expiry.min(lease_expiry), Time::min);
     }
 
     fn emit_grant_events(&mut self, lock: usize, events: &mut Vec<GrantEvent>) {
@@ -363,6 +363,7 @@ impl<B: Backend, S: Sink> World<B, S> {
                     self.expire(NodeId(index as u8))?;
                 }
             }
+            self.expire_entries();
             // The expiry may have unblocked a client, whose reply comes first.
             to = self.queue.next_time().map_or(to, |queued| to.min(queued).max(self.now));
         }

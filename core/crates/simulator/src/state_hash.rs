@@ -66,8 +66,8 @@ impl<S: Sink> World<Model, S> {
             shards,
             partitions,
             grants,
-            next_expiry: _, // Derived from grants and records.
-            data: DataState { standalone, versions, blocked, slowdowns },
+            next_expiry: _, // Derived from grants, records and `expiries`.
+            data: DataState { standalone, versions, expiries, blocked, slowdowns },
             armed,
             matcher,
             triggered: _,     // Empty between steps.
@@ -105,6 +105,8 @@ impl<S: Sink> World<Model, S> {
             hasher.write_u8(END_OF_GRANTS);
         }
         (is_replicated.then_some(shards), partitions, standalone, versions, blocked.len(), slowdowns).hash(hasher);
+        // `standalone` shows which cells have an entry.
+        expiries.iter().for_each(|(_, at)| at.since(*now).hash(hasher));
         for (request, procedure) in blocked {
             self.hash_data_request(request, hasher);
             procedure.hash(hasher);

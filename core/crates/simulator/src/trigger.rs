@@ -174,6 +174,7 @@ pub(super) fn is_milestone(event: &ClientEvent) -> bool {
         | ClientEvent::Work(_)
         | ClientEvent::ResourceTimeout { .. }
         | ClientEvent::AlreadyDone { .. }
+        | ClientEvent::CacheHit
         | ClientEvent::Refused { .. }
         | ClientEvent::Requeued { .. } => false,
     }

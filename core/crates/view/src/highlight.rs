@@ -211,6 +211,9 @@ fn describe(violation: &Violation, report: &Report, header: &Header, clients: &[
             _ => tr!("{effect} is applied again", effect = effect()),
         },
         Property::AllOrNothing => tr!("{effect} will be missing in the end", effect = effect()),
+        Property::NoWastedWork if matches!(violation.manner, Some(Manner::Recomputed(_))) => {
+            tr!("{first} has computed the entry again for the same miss", first)
+        }
         Property::NoWastedWork if !violation.is_work_overlap() && first == second => {
             tr!("{first} does its work again", first)
         }

@@ -299,6 +299,7 @@ impl Snapshot {
             | ClientEvent::Work(_)
             | ClientEvent::Requeued { .. }
             | ClientEvent::AlreadyDone { .. }
+            | ClientEvent::CacheHit
             | ClientEvent::Refused { .. }
             | ClientEvent::ResourceTimeout { .. } => {}
         }

@@ -2,6 +2,8 @@
 
 mod accounting;
 mod arithmetic;
+mod cache;
+mod cache_model;
 mod designs;
 mod explanations;
 mod model;

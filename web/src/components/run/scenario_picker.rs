@@ -68,6 +68,7 @@ fn entry(built_in: &'static library::BuiltIn) -> Entry {
             ResourceKind::Ledger => tr!("keywords" => "balance account wallet"),
             ResourceKind::Job => tr!("keywords" => "cron scheduled job"),
             ResourceKind::Rows => tr!("keywords" => "booking sign-up insert unique index"),
+            ResourceKind::Cache => tr!("keywords" => "cache miss stampede"),
             ResourceKind::Status => tr!("keywords" => "order status pay cancel state machine"),
             ResourceKind::Work => tr!("keywords" => "backup import migration overlap"),
             ResourceKind::Register => Text::default(),

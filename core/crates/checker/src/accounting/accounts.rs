@@ -18,7 +18,7 @@ pub struct Accounting {
 }
 
 /// The sum for one cell.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CellAccount {
     /// The cell.
     pub cell: CellId,

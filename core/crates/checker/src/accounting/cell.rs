@@ -45,6 +45,11 @@ pub(super) fn settle(journal: &Journal, id: CellId, present: &mut Presence, find
     let history = &journal.cells[usize::from(id.0)].history;
     let resource = journal.header.resource_of(id);
     let cell = Cell { journal, id, kind: resource.kind, initial: resource.initial, lineage: Lineage::new(history) };
+    if resource.kind == ResourceKind::Cache {
+        // Any value is right, and so is none.
+        let stored = history.is_readable.then(|| cell.lineage.value.clone());
+        return CellAccount { cell: id, stored, ..CellAccount::default() };
+    }
     let mut counted = cell.settle_updates(present, findings);
     cell.check_initial_value(findings);
     let beyond_limit = cell.check_limit(&mut counted, findings);

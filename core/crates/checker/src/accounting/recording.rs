@@ -3,7 +3,7 @@
 use locklab_history::wire::ClientId;
 use locklab_history::{
     Access, CellId, ClientEvent, Effect, EffectId, EffectStep, Event, EventKind, FaultEvent, LockEvent, OperationId,
-    Outcome, ResourceKind, VersionedValue,
+    Outcome, ResourceKind, StoredValue, VersionedValue,
 };
 use smallvec::SmallVec;
 
@@ -18,6 +18,11 @@ impl Journal {
     /// An imported history may name clients and cells that do not exist. Such events do not matter either.
     pub(super) fn is_changed_by(&self, event: &EventKind) -> bool {
         match event {
+            EventKind::Client { client, event: ClientEvent::ResourceRequest { id: Some(id), .. } }
+                if self.header.is_part_of_fill(*client, id.step) =>
+            {
+                false
+            }
             EventKind::Client { client, event } => self.is_changed_by_client(*client, event),
             EventKind::Fault(FaultEvent::Crashed { client }) => self.has_client(*client),
             EventKind::Effect(request) if self.has_client(request.client) && self.has_cell(request.cell) => {
@@ -43,7 +48,8 @@ impl Journal {
             ClientEvent::Step { .. }
             | ClientEvent::Work(_)
             | ClientEvent::Left { .. }
-            | ClientEvent::AlreadyDone { .. } => false,
+            | ClientEvent::AlreadyDone { .. }
+            | ClientEvent::CacheHit => false,
         }
     }
 
@@ -61,6 +67,11 @@ impl Journal {
         match &event.kind {
             EventKind::Client { client, event } => self.on_client_event(*client, event, moment.by(*client)),
             EventKind::Fault(FaultEvent::Crashed { client }) => self.on_crash(*client),
+            EventKind::Effect(request)
+                if request.id.is_some_and(|id| self.header.is_part_of_fill(request.client, id.step)) =>
+            {
+                self.on_fill(request, moment)
+            }
             EventKind::Effect(request) => {
                 self.note_demand(request);
                 if request.access.is_effect() {
@@ -76,6 +87,14 @@ impl Journal {
             }
             EventKind::End(reason) => self.end = Some(End { reason: *reason, event: moment.event }),
             _ => {}
+        }
+    }
+
+    /// Notes the value of a cache. No operation has to account for it.
+    fn on_fill(&mut self, request: &Effect, moment: Moment) {
+        if let Some(result) = request.outcome.result().filter(|_| request.access.is_update()) {
+            let value = StoredValue { version: result.version, value: result.value.clone() };
+            self.cells[usize::from(request.cell.0)].history.store_found(&value, moment);
         }
     }
 
@@ -105,7 +124,8 @@ impl Journal {
             ClientEvent::Step { .. }
             | ClientEvent::Work(_)
             | ClientEvent::Left { .. }
-            | ClientEvent::AlreadyDone { .. } => {}
+            | ClientEvent::AlreadyDone { .. }
+            | ClientEvent::CacheHit => {}
         }
     }
 

@@ -74,7 +74,9 @@ fn update_noun(header: &Header, id: EffectId, cell: CellId) -> Text {
         ResourceKind::Stock => tr!("effect" => "sale"),
         ResourceKind::Ledger if amount > 0 => tr!("effect" => "deposit"),
         ResourceKind::Ledger if amount < 0 => tr!("effect" => "withdrawal"),
-        ResourceKind::Ledger | ResourceKind::Register | ResourceKind::Work => tr!("effect" => "update"),
+        ResourceKind::Ledger | ResourceKind::Register | ResourceKind::Work | ResourceKind::Cache => {
+            tr!("effect" => "update")
+        }
     }
 }
 
@@ -103,7 +105,11 @@ fn cell_sum(header: &Header, account: &CellAccount) -> Option<Text> {
     let has_only_deposits = is_only_cell && resource.initial == 0 && effects.all(|effect| effect.amount >= 0);
     let (initial, expected, n) = (resource.initial.to_string(), expected.to_string(), account.updates);
     Some(match resource.kind {
-        ResourceKind::Register | ResourceKind::Job | ResourceKind::Status | ResourceKind::Work => return None,
+        ResourceKind::Register
+        | ResourceKind::Job
+        | ResourceKind::Status
+        | ResourceKind::Work
+        | ResourceKind::Cache => return None,
         ResourceKind::Rows => tr!("{name}: {n} row." | "{name}: {n} rows.", n = stored.parse::<u64>().ok()?, name),
         ResourceKind::Stock if is_right => {
             tr!("{name}: {stored} of {initial} left, and {n} sold.", name, stored, initial, n)

@@ -178,6 +178,7 @@ impl Describer<'_> {
             ResourceKind::Ledger => tr!("a balance"),
             ResourceKind::Job => tr!("a job that must run once"),
             ResourceKind::Rows => tr!("rows in a table"),
+            ResourceKind::Cache => tr!("a cache entry"),
             ResourceKind::Status => tr!("a status"),
             ResourceKind::Work => tr!("work that must not overlap"),
         };

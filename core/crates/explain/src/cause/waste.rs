@@ -32,6 +32,10 @@ impl<'a> Analysis<'_, 'a> {
                 "Hold one exclusive lock until the job is recorded, read that record under the lock, and skip a job \
                  that is done (`skip_if_done = true`)."
             )),
+            Some(Manner::Recomputed(_)) => cause.with_fix(tr!(
+                "After a miss, take one exclusive lock for the entry, `read` the cache again, and hold the lock until \
+                 the entry is written."
+            )),
             _ => cause,
         })
     }
@@ -53,7 +57,7 @@ fn first_result<'a>(trace: &Trace<'a>, violation: &Violation, repeat: Request) -
     let first = *violation.clients.get(1)?;
     trace
         .requests(0..repeat.position)
-        .find(|Request { effect, .. }| effect.client == first && effect.id == repeat.effect.id)
+        .find(|Request { effect, .. }| effect.client == first && effect.id == violation.effect)
 }
 
 /// Says why a lock that did not fail was of no help.
@@ -72,7 +76,10 @@ fn why_repeated(trace: &Trace, first: Request, repeat: Request) -> Text {
     let later = if one.entered < other.entered { other } else { one };
     let name = trace.name(later.client);
     let mut requests = trace.requests(later.entered..later.left);
-    if requests.any(|Request { effect, .. }| effect.client == later.client && effect.access == Access::Read) {
+    let looks_for_result = requests.any(|Request { effect, .. }| {
+        (effect.client, effect.access, effect.cell) == (later.client, Access::Read, repeat.effect.cell)
+    });
+    if looks_for_result {
         tr!("what {name} read under the lock did not make it skip the work", name)
     } else {
         tr!("{name} did not look for the result after it had acquired the lock", name)

@@ -37,6 +37,7 @@ pub(super) const KEYS: &[Key] = &[
     Key::optional("skipped_run", ValueType::Keyword(|| keywords(&SKIPPED_RUNS)), || {
         tr!("What becomes of the work of a job's run that has no effect.")
     }),
+    Key::optional("expires_after", ValueType::Duration, || tr!("How long a cache entry lasts after it is written.")),
     Key::optional("cells", ValueType::OneOrMore(&ValueType::String), || {
         tr!("The names of the separate values, such as one per order.")
     }),
@@ -60,7 +61,7 @@ const IDEMPOTENCY_KEY: Key = Key::optional("idempotency_key", ValueType::Boolean
     tr!("Whether a repeated request is recognized by its key, changes nothing, and counts as a success.")
 });
 
-pub(crate) const KINDS: [(&str, ResourceKind); 7] = [
+pub(crate) const KINDS: [(&str, ResourceKind); 8] = [
     (ResourceKind::Register.name(), ResourceKind::Register),
     (ResourceKind::Stock.name(), ResourceKind::Stock),
     (ResourceKind::Ledger.name(), ResourceKind::Ledger),
@@ -68,6 +69,7 @@ pub(crate) const KINDS: [(&str, ResourceKind); 7] = [
     (ResourceKind::Rows.name(), ResourceKind::Rows),
     (ResourceKind::Status.name(), ResourceKind::Status),
     (ResourceKind::Work.name(), ResourceKind::Work),
+    (ResourceKind::Cache.name(), ResourceKind::Cache),
 ];
 
 pub(crate) const STORES: [(&str, (ResourceStore, Engine)); 5] = [
@@ -136,7 +138,7 @@ fn resource(fields: &Fields, diagnostics: &mut Diagnostics) -> ResourceSettings 
     settings.resolution = limits::RESOLUTION.read(fields, diagnostics).unwrap_or(settings.resolution);
     settings.fence_reads = fields.boolean("fence_reads", diagnostics).unwrap_or(settings.fence_reads);
     settings.idempotency_key = fields.boolean("idempotency_key", diagnostics).unwrap_or(settings.idempotency_key);
-    settings.duplicate = fields.one_of("duplicate", &DUPLICATE_COSTS, diagnostics).unwrap_or_default();
+    settings.duplicate = fields.one_of("duplicate", &DUPLICATE_COSTS, diagnostics).unwrap_or(settings.duplicate);
     settings.possible_guards = edit_kinds("possible_guards", fields, diagnostics);
     if fields.value("resolution").is_some() {
         fields.report(rules::resource::stated_resolution(&settings), diagnostics);
@@ -158,6 +160,7 @@ fn read_keys_of_kind(settings: &mut ResourceSettings, fields: &Fields, diagnosti
             settings.unit = fields.text("unit", diagnostics);
             settings.unique_index = fields.boolean("unique_index", diagnostics).unwrap_or(false);
         }
+        ResourceKind::Cache => settings.expires_after = limits::EXPIRES_AFTER.read(fields, diagnostics),
         ResourceKind::Status => {
             let states = fields.strings("states", diagnostics).unwrap_or_default();
             settings.states = states.iter().map(|state| Arc::from(state.text)).collect();

@@ -1,20 +1,21 @@
 //! The rules of the `[resource]` keys that belong to one kind of resource.
 
-use locklab_history::{Guard, ResourceKind};
-use locklab_i18n::tr;
+use locklab_history::{DuplicateCost, Guard, ResourceKind};
+use locklab_i18n::{Text, tr};
 
 use super::limits::{self, MAX_STATES};
 use super::{name, work};
 use crate::config::{Place, Problem};
 use crate::{ResourceSettings, ResourceStore};
 
-const OWNERS: [(&str, ResourceKind); 6] = [
+const OWNERS: [(&str, ResourceKind); 7] = [
     ("minimum", ResourceKind::Ledger),
     ("limit", ResourceKind::Rows),
     ("unit", ResourceKind::Rows),
     ("unique_index", ResourceKind::Rows),
     ("states", ResourceKind::Status),
     ("skipped_run", ResourceKind::Job),
+    ("expires_after", ResourceKind::Cache),
 ];
 
 /// Checks that a stated key does not belong to another kind.
@@ -31,6 +32,7 @@ pub(crate) fn settings(resource: &ResourceSettings) -> Vec<Problem> {
         ("unique_index", resource.unique_index),
         ("states", !resource.states.is_empty()),
         ("skipped_run", resource.catches_up),
+        ("expires_after", resource.expires_after.is_some()),
     ];
     let stated = keys.into_iter().filter(|(_, is_stated)| *is_stated);
     let mut problems: Vec<Problem> = stated.filter_map(|(key, _)| key_suits(key, resource.kind)).collect();
@@ -40,6 +42,7 @@ pub(crate) fn settings(resource: &ResourceSettings) -> Vec<Problem> {
         ResourceKind::Rows => problems.extend(row_store(resource).into_iter().chain(row_limit(resource))),
         ResourceKind::Status => problems.extend(states(resource)),
         ResourceKind::Work => problems.extend(work::resource(resource)),
+        ResourceKind::Cache => problems.extend(cache(resource)),
     }
     problems
 }
@@ -90,4 +93,24 @@ fn states(status: &ResourceSettings) -> Option<Problem> {
             .then(|| Problem::new(tr!("`{key}` has the same entry twice", key = "states")));
         Some(name::check("states", state).or(repeated)?.at(Place::Item("states", index)))
     })
+}
+
+fn cache(cache: &ResourceSettings) -> Vec<Problem> {
+    let mut problems = Vec::new();
+    if cache.stored_in == ResourceStore::Database {
+        let problem = Problem::at_value("stored_in", tr!("a cache cannot be in a SQL database"));
+        problems.push(problem.allowed(Text::list(["redis", "separate"])));
+    }
+    if cache.duplicate != DuplicateCost::WastesWork {
+        let problem = Problem::at_value("duplicate", tr!("filling a cache twice only wastes work"));
+        problems.push(problem.hint(tr!("for work that must happen only once, set `kind = \"job\"`")));
+    }
+    let checks =
+        [("guard", cache.guard.is_some_and(|guard| guard != Guard::None)), ("idempotency_key", cache.idempotency_key)];
+    for (key, _) in checks.into_iter().filter(|(_, is_set)| *is_set) {
+        let problem =
+            Problem::at_key(key, tr!("a cache has no `{key}`, because a check of the write saves no work", key));
+        problems.push(problem.hint(tr!("read again under a lock, as in `tasks/cache-cured`")));
+    }
+    problems
 }

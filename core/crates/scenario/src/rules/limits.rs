@@ -64,6 +64,7 @@ pub(crate) const MAX_INITIAL: i64 = 1_000_000_000;
 pub(crate) const MINIMUM: Limit<i64> = Limit::new("minimum", -MAX_INITIAL..=MAX_INITIAL);
 pub(crate) const ROWS: Limit<i64> = Limit::new("limit", 1..=MAX_INITIAL);
 pub(crate) const MAX_STATES: usize = 10;
+pub(crate) const EXPIRES_AFTER: Limit<Span> = Limit::new("expires_after", MILLISECOND..=YEAR);
 pub(crate) const RESOLUTION: Limit<Span> = Limit::new("resolution", MILLISECOND..=HOUR);
 
 /// Returns the limit on the initial value, or `None` for a kind of resource that has none.
@@ -71,9 +72,12 @@ pub(crate) fn initial(kind: ResourceKind) -> Option<Limit<i64>> {
     match kind {
         ResourceKind::Stock => Some(Limit::new("initial", 0..=MAX_INITIAL)),
         ResourceKind::Ledger => Some(Limit::new("initial", -MAX_INITIAL..=MAX_INITIAL)),
-        ResourceKind::Register | ResourceKind::Job | ResourceKind::Rows | ResourceKind::Status | ResourceKind::Work => {
-            None
-        }
+        ResourceKind::Register
+        | ResourceKind::Job
+        | ResourceKind::Rows
+        | ResourceKind::Status
+        | ResourceKind::Work
+        | ResourceKind::Cache => None,
     }
 }
 

@@ -27,6 +27,7 @@ impl DataStep<'_> {
             ResourceKind::Rows => self.on_rows(),
             ResourceKind::Status => self.on_status(),
             ResourceKind::Work => Some(work::data_step()),
+            ResourceKind::Cache => self.on_cache(),
         })
     }
 
@@ -118,6 +119,35 @@ impl DataStep<'_> {
             Problem::new(tr!("a status changes only once"))
                 .hint(tr!("for \"in progress\" and then \"done\", use a job with \"claim\" and \"write\""))
         })
+    }
+
+    fn on_cache(&self) -> Option<Problem> {
+        match self.step {
+            ClientStep::Read { .. } => {
+                let mut since_begin = self.earlier.iter().rev().take_while(|step| **step != ClientStep::Begin);
+                (self.is_in_transaction && since_begin.any(|step| step.is_update())).then(|| {
+                    Problem::new(tr!("a hit would skip the \"commit\" of the updates before this \"read\""))
+                        .hint(tr!("read the cache before those updates, or after \"commit\""))
+                })
+            }
+            ClientStep::Write { .. } => self.computes_before_last_read().then(|| {
+                Problem::new(tr!("the entry is computed before the last \"read\", so a hit there saves no work"))
+                    .hint(tr!("put the work between that \"read\" and this \"write\""))
+            }),
+            _ => {
+                Some(Problem::new(tr!("a cache entry is only read and written")).allowed(Text::list(["read", "write"])))
+            }
+        }
+    }
+
+    /// Waste is counted by the fills, so that of `read, 1s, lock, read, write` would go unnoticed.
+    fn computes_before_last_read(&self) -> bool {
+        let cache = self.step.cell(self.own);
+        let stretches = self.earlier.rsplit(|step| step.is_read() && step.cell(self.own) == cache);
+        let mut computes = stretches.map(|steps| {
+            steps.iter().any(|step| matches!(step, ClientStep::Work(_) | ClientStep::Call | ClientStep::Read { .. }))
+        });
+        computes.next() == Some(false) && computes.any(|does| does)
     }
 
     fn earlier_on_cell(&self) -> impl Iterator<Item = ClientStep> {

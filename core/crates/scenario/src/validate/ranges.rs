@@ -23,6 +23,7 @@ pub(super) fn check(scenario: &Scenario) -> Result<(), InvalidScenario> {
         let section = Section::Resource(index);
         section.check(limits::initial(resource.kind).and_then(|limit| limit.check(resource.initial)))?;
         section.check(limits::bound(resource.kind).check(resource.bound_value()))?;
+        section.check(limits::EXPIRES_AFTER.check(resource.expires_after))?;
         section.check(limits::RESOLUTION.check(resource.resolution))?;
     }
     check_link(Section::Network, &scenario.network.default)?;

@@ -177,6 +177,7 @@ impl<B: Backend, S: Sink> World<B, S> {
         queued
             .chain(self.lease_expiries())
             .chain(records)
+            .chain(self.entry_expiries())
             .chain(self.busy_until())
             .filter(|at| *at != Time::NEVER)
             .max()

@@ -4,6 +4,7 @@
 //! [colocated](locklab_scenario::Scenario::is_colocated), and otherwise [`Machine::Resource`].
 
 mod database;
+mod expiry;
 mod plan;
 mod requests;
 mod slowdown;
@@ -12,9 +13,10 @@ mod work;
 
 use std::sync::Arc;
 
-use locklab_history::Machine;
 use locklab_history::time::Span;
+use locklab_history::time::Time;
 use locklab_history::wire::{ClientId, NodeId, RequestId};
+use locklab_history::{CellId, Machine};
 use locklab_resource::{Procedure, ResourceRequest, ResourceResponse, Standalone, Versions};
 use locklab_servers::database::Engine;
 
@@ -28,6 +30,8 @@ use crate::{Executed, Plan};
 pub(crate) struct DataState {
     pub standalone: Arc<Standalone>,
     pub versions: Arc<Versions>,
+    /// When each cache entry in the separate store expires, ordered by cell.
+    pub expiries: Vec<(CellId, Time)>,
     /// The requests that are waiting for a row lock, or for the end of their work.
     pub blocked: Vec<(DataRequest, Procedure)>,
     pub slowdowns: Vec<Slowdown>,
@@ -75,6 +79,7 @@ impl DataState {
         DataState {
             standalone: Arc::new(Standalone::new(&data.cells, data.calls_are_idempotent)),
             versions: Arc::new(Versions::new(&data.cells, hosts, data.engine == Engine::Mysql)),
+            expiries: Vec::new(),
             blocked: Vec::new(),
             slowdowns: Vec::new(),
         }

@@ -142,9 +142,12 @@ impl DataPlan {
     pub(crate) fn setup_commands(&self) -> Vec<Command> {
         match self.database {
             Some(Machine::Node(_)) => self.setup_statements(),
-            _ => {
-                self.cells.iter().filter(|spec| spec.store == ResourceStore::Redis).map(redis::setup_command).collect()
-            }
+            _ => self
+                .cells
+                .iter()
+                .filter(|spec| spec.store == ResourceStore::Redis)
+                .filter_map(redis::setup_command)
+                .collect(),
         }
     }
 
@@ -200,6 +203,7 @@ fn cell_specs(scenario: &Scenario, lock: &LockSpec, index: usize) -> impl Iterat
     let names = resource.cells.iter().cloned();
     names.map(move |name| CellSpec {
         name,
+        expires_after: resource.expires_after,
         table: table.clone(),
         kind,
         initial: info.initial_value(),

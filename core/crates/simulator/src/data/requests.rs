@@ -70,6 +70,9 @@ impl<B: Backend, S: Sink> World<B, S> {
             return self.handle_database_request(request);
         }
         let answer = Arc::make_mut(&mut self.data.standalone).execute(spec, &request.body);
+        if request.body.access.is_update() {
+            self.restart_lifetime(request.body.cell);
+        }
         let response = self.record_answer(at, request, answer);
         self.send_data_reply(at, request, response);
         Ok(())

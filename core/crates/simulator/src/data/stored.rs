@@ -83,14 +83,14 @@ impl<B: Backend, S: Sink> World<B, S> {
         })
     }
 
-    fn note_value(&mut self, host: Machine, cell: CellId, value: Arc<str>) {
+    pub(super) fn note_value(&mut self, host: Machine, cell: CellId, value: Arc<str>) {
         if self.known_value(host, cell).value != value {
             self.data.versions_mut().record_foreign_value(host, cell, value);
         }
     }
 
     /// Emits the value on `host` unless the history already shows it. Without a host, the cell is unreadable.
-    fn report_value(&mut self, cell: CellId, host: Option<Machine>) {
+    pub(super) fn report_value(&mut self, cell: CellId, host: Option<Machine>) {
         let version = host.map(|host| self.known_value(host, cell).version);
         if self.data.versions.reported(cell) != version {
             self.data.versions_mut().set_reported(cell, version);

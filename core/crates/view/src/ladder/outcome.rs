@@ -1,6 +1,6 @@
 //! Sums up a run in a mark and a few words.
 
-use locklab_checker::{DataOutcome, Doubt, Ending, Report};
+use locklab_checker::{DataOutcome, Doubt, Ending, Property, Report, Verdict};
 use locklab_history::time::{Rounded, Span};
 use locklab_history::{History, Phase};
 use locklab_i18n::{Text, tr};
@@ -71,6 +71,7 @@ pub(super) fn describe(history: &History, report: &Report, scene: &Scene) -> Tex
         Ending::IntactByLuck | Ending::GuardedInDoubt => vec![tr!("Data intact in this run"), report.violation_names()],
         Ending::LockFailed => vec![tr!("Lock failed: {names}", names = report.violation_names())],
         Ending::InDoubt(Doubt::StillWaiting) => vec![tr!("No verdict")],
+        Ending::Clean if *report.verdict(Property::NoWastedWork) == Verdict::Holds => vec![tr!("No work was wasted")],
         Ending::Clean if !history.header.has_only_work() && report.data_outcome(history) == DataOutcome::Intact => {
             vec![tr!("Data intact")]
         }

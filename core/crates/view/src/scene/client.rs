@@ -74,6 +74,10 @@ impl Builder<'_> {
             }
             ClientEvent::ResourceReply { request, .. } => self.on_resource_reply(point, client, *request, true),
             ClientEvent::ResourceTimeout { request } => self.on_resource_reply(point, client, *request, false),
+            ClientEvent::CacheHit => {
+                let description = tr!("{name} uses the cached entry", name);
+                self.add_mark(owner, point, MarkKind::Note, tone, Prominence::Normal, Text::default(), description)
+            }
             ClientEvent::AlreadyDone { run } => {
                 let description = tr!("{name} skips run {run}: the job is already done", name, run);
                 self.add_mark(owner, point, MarkKind::Note, tone, Prominence::High, tr!("already done"), description)

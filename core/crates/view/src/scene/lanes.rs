@@ -134,6 +134,7 @@ fn resource_name(kind: ResourceKind) -> Text {
         ResourceKind::Ledger => tr!("ledger"),
         ResourceKind::Job => tr!("job"),
         ResourceKind::Rows => tr!("resource" => "rows"),
+        ResourceKind::Cache => tr!("resource" => "cache"),
         ResourceKind::Status => tr!("resource" => "status"),
         ResourceKind::Work => tr!("lane" => "work"),
     }

@@ -5,7 +5,7 @@ use locklab_explain::names::{rejection, shorten};
 use locklab_history::time::Time;
 use locklab_history::{
     Access, CellId, ClientStep, Effect, EndReason, GrantEnd, Header, KeyChange, LeaveReason, LossReason, Outcome,
-    ResourceInfo, Token,
+    ResourceInfo, ResourceKind, Token,
 };
 use locklab_i18n::{Text, tr};
 
@@ -62,6 +62,9 @@ pub(crate) fn value(text: &str) -> Text {
 
 /// Describes the resource's reply.
 pub(super) fn outcome(resource: &ResourceInfo, effect: &Effect) -> Text {
+    if let Some(result) = cache_result(resource, effect) {
+        return result;
+    }
     let access = effect.access;
     match &effect.outcome {
         Outcome::Accepted(result) => {
@@ -90,6 +93,9 @@ pub(super) fn outcome(resource: &ResourceInfo, effect: &Effect) -> Text {
 
 /// Returns a short label for the resource's reply. `token` is the request's token, if that is worth showing.
 pub(super) fn effect_label(resource: &ResourceInfo, effect: &Effect, token: Option<String>) -> Text {
+    if let Some(result) = cache_result(resource, effect) {
+        return result;
+    }
     let label = match &effect.outcome {
         Outcome::Accepted(result) if effect.access == Access::Read => {
             return if result.value.is_empty() {
@@ -123,6 +129,16 @@ pub(super) fn effect_label(resource: &ResourceInfo, effect: &Effect, token: Opti
     match token {
         Some(token) => tr!("{label} (token {token})", label, token),
         None => label,
+    }
+}
+
+/// Describes a successful request to a cache, whose value does not matter.
+fn cache_result(resource: &ResourceInfo, effect: &Effect) -> Option<Text> {
+    let result = effect.outcome.result().filter(|_| resource.kind == ResourceKind::Cache)?;
+    match effect.access {
+        Access::Read if result.value.is_empty() => Some(tr!("cache" => "miss")),
+        Access::Read => Some(tr!("cache" => "hit")),
+        access => access.is_update().then(|| tr!("cache" => "filled")),
     }
 }
 

@@ -1,12 +1,14 @@
 //! `no-wasted-work`: work that may be repeated is still done only once.
 
+mod fills;
 mod repeats;
 
 use std::hash::{Hash, Hasher};
 
 use locklab_history::time::Time;
-use locklab_history::{Event, Header};
+use locklab_history::{Event, Header, ResourceKind};
 
+use self::fills::Fills;
 use self::repeats::Repeats;
 use super::overlap::OverlapMonitor;
 use crate::evidence::ViolationLog;
@@ -23,6 +25,8 @@ use crate::{Property, Violation};
 pub struct WastedWorkMonitor {
     /// `None` if the property does not apply, so that other runs and searches pay nothing for it.
     repeats: Option<Box<Repeats>>,
+    /// Likewise `None` without a cache.
+    fills: Option<Box<Fills>>,
     overlaps: OverlapMonitor,
     is_violated: bool,
     evidence: ViolationLog,
@@ -31,8 +35,10 @@ pub struct WastedWorkMonitor {
 impl WastedWorkMonitor {
     pub fn new(header: &Header) -> WastedWorkMonitor {
         let repeats = Property::NoWastedWork.applies_to(header).then(|| Box::new(Repeats::new(header)));
+        let fills = header.has_kind(ResourceKind::Cache).then(|| Box::new(Fills::new(header)));
         WastedWorkMonitor {
             repeats,
+            fills,
             overlaps: OverlapMonitor::new(Property::NoWastedWork, header),
             is_violated: false,
             evidence: ViolationLog::default(),
@@ -47,9 +53,9 @@ impl PropertyMonitor for WastedWorkMonitor {
 
     fn step(&mut self, before: &RunState, event: &Event) {
         self.overlaps.step(before, event);
-        if let Some(repeats) = &mut self.repeats
-            && let Some(violation) = repeats.step(before, event)
-        {
+        let Some(repeats) = &mut self.repeats else { return };
+        let fill = self.fills.as_mut().and_then(|fills| fills.step(before, event));
+        if let Some(violation) = repeats.step(before, event).or(fill) {
             self.is_violated = true;
             self.evidence.add(violation);
         }
@@ -59,7 +65,9 @@ impl PropertyMonitor for WastedWorkMonitor {
         let overlaps = self.overlaps.status();
         status(
             self.is_violated || overlaps == MonitorStatus::Violated,
-            overlaps == MonitorStatus::Holds || self.repeats.as_ref().is_some_and(|repeats| repeats.has_seen_work()),
+            overlaps == MonitorStatus::Holds
+                || self.repeats.as_ref().is_some_and(|repeats| repeats.has_seen_work())
+                || self.fills.as_ref().is_some_and(|fills| fills.has_seen_work()),
         )
     }
 
@@ -72,7 +80,7 @@ impl PropertyMonitor for WastedWorkMonitor {
     fn hash_state<H: Hasher>(&self, state: &RunState, hasher: &mut H) {
         self.overlaps.hash_state(state, hasher);
         if let Some(repeats) = &self.repeats {
-            self.is_violated.hash(hasher);
+            (self.is_violated, &self.fills).hash(hasher);
             repeats.hash_state(hasher);
         }
     }

@@ -1,4 +1,4 @@
-//! Finds repeated work by its results: two that reach a store or the third party, where one was needed.
+//! Finds a repeated job by its results: two that reach a store or the third party, where one was needed.
 //!
 //! | A and B, on one run of a job | Waste? |
 //! | --- | --- |
@@ -62,7 +62,7 @@ impl Repeats {
 
     fn on_effect(&mut self, before: &RunState, effect: &Effect) -> Option<Violation> {
         let id = effect.id.filter(|id| !id.step.is_claim && self.header.is_repeatable(effect.client, id.step))?;
-        if !self.is_result_of_work(effect) {
+        if self.header.is_part_of_fill(effect.client, id.step) || !self.is_result_of_work(effect) {
             return None;
         }
         let is_resent = !self.delivered.insert((effect.client, id));
