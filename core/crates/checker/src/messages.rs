@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use locklab_history::{Access, CellId, EventKind, Guard, Header, History, Outcome};
+use locklab_history::{Access, CellId, EventKind, Guard, Header, History, Outcome, ResourceKind};
 use locklab_i18n::{Language, Text, tr};
 
 use super::{
@@ -169,7 +169,7 @@ impl Report {
             Property::NoLostUpdate => tr!("{n} update lost" | "{n} updates lost", n = metrics.lost_updates),
             Property::NoOversell => tr!("{n} item oversold" | "{n} items oversold", n = metrics.oversold),
             Property::ExactlyOnce if effects.by_ref().flatten().all(|id| id.operation.job().is_some()) => {
-                tr!("a job ran more than once")
+                self.repeated_job(header)
             }
             Property::ExactlyOnce => tr!("{n} duplicate effect" | "{n} duplicate effects", n = metrics.duplicates),
             Property::AllOrNothing => self.half_done(),
@@ -193,6 +193,18 @@ impl Report {
             Manner::Recomputed(times) => tr!("the entry was computed {n} times for one miss", n = u32::from(times)),
             _ => Property::NoWastedWork.violation(),
         }))
+    }
+
+    /// Names the job that ran again, if there is only one and the file has given it a name.
+    fn repeated_job(&self, header: &Header) -> Text {
+        let duplicates = self.verdict(Property::ExactlyOnce).violations().iter();
+        let jobs = BTreeSet::from_iter(duplicates.filter_map(|duplicate| duplicate.effect?.operation.job()));
+        match jobs.first().map(|job| header.cell_name(*job)) {
+            Some(name) if jobs.len() == 1 && name != ResourceKind::Job.name() => {
+                tr!("{name} was done more than once", name)
+            }
+            _ => tr!("a job ran more than once"),
+        }
     }
 
     fn half_done(&self) -> Text {

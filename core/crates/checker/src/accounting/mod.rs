@@ -24,7 +24,7 @@
 //! | `no-oversell`, `no-overdraft`, `row-limit`, `one-winner` | The updates go beyond a limit. | [`limit`] |
 //! | `exactly-once` | An effect is there twice, or two clients have both done the same step of a job. | [`operation`] |
 //! | `all-or-nothing` | An operation has ended with some of its effects and not the others. | [`operation`] |
-//! | `no-missed-run` | A scheduled run of a job had no effect, and was neither refused nor made up for. | [`operation`] |
+//! | `no-missed-run` | A run of a job had no effect, and was neither refused nor made up for. | [`operation`] |
 
 mod accountant;
 mod accounts;
