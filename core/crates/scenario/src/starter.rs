@@ -39,6 +39,9 @@ impl Starter {
         let mut document: DocumentMut = self.harmful.text.parse().expect("built-in scenarios are valid");
         document.retain(|key, _| !LIBRARY_KEYS.contains(&key));
         document["title"] = toml_edit::value(self.harmful.scenario().title.in_language(language));
+        if let Some(unit) = &self.harmful.scenario().resources[0].unit {
+            document["resource"]["unit"] = toml_edit::value(unit.in_language(language));
+        }
         // The title was aligned with the keys that are gone.
         document.key_mut("title").expect("a scenario has a title").leaf_decor_mut().set_suffix(" ");
         let heading = tr!("This design goes wrong. For the cure: locklab explain {cured}", cured = self.cured.name);
