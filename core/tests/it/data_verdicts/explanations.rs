@@ -208,7 +208,7 @@ fn a_half_done_job_must_call_first() {
 fn a_half_done_purchase_must_update_first() {
     for (steps, fault, reason) in [
         ("lock, read, 1s, call, write, unlock", PAUSE, "rejected A's request"),
-        ("lock, 1s, call, atomic, unlock", "fault=[]", "B found the stock sold out"),
+        ("lock, 1s, call, atomic, unlock", "fault=[]", "B's update was refused (sold out)"),
         ("lock, atomic, 1s, call, unlock", CRASH, "A crashed"),
         ("lock, atomic, call, unlock", "fault=[{ drop = 'request', at = 'A.call-sent' }]", "A stopped waiting"),
     ] {
