@@ -10,6 +10,8 @@ mod model;
 mod random;
 mod reports;
 mod retries;
+mod task_errors;
+mod tasks;
 mod transactions;
 mod visibility;
 mod waste;

@@ -1,5 +1,6 @@
 //! Tests of the exhaustive search: known verdicts, replayable counterexamples and state counts.
 
+mod claims;
 mod lease_margins;
 mod naive;
 mod node_symmetry;
@@ -194,6 +195,9 @@ fn pause_gives_replayable_counterexamples() {
         available: not applicable
         fencing-monotonic: not applicable
         no-oversell: not applicable
+        no-overdraft: not applicable
+        row-limit: not applicable
+        one-winner: not applicable
         exactly-once: not applicable
         all-or-nothing: not applicable
         no-missed-run: not applicable
@@ -226,6 +230,9 @@ fn lease_tolerates_a_crash() {
         available: not applicable
         fencing-monotonic: not applicable
         no-oversell: not applicable
+        no-overdraft: not applicable
+        row-limit: not applicable
+        one-winner: not applicable
         exactly-once: not applicable
         all-or-nothing: not applicable
         no-missed-run: not applicable

@@ -3,6 +3,8 @@
 //! Three clients each deposit once into two accounts. Their amounts are 1, 100 and 10,000, and the initial balance is
 //! 1,000,000, so each pair of digits in a balance tells how often one deposit is there. An auditor reads the balances.
 
+mod tasks;
+
 use std::cell::RefCell;
 use std::collections::BTreeSet;
 
@@ -116,14 +118,16 @@ fn damage(history: &History, system: System) -> [bool; 3] {
 }
 
 fn balances(history: &History) -> [i64; 2] {
-    let reads = history.events.iter().filter_map(|event| match &event.kind {
-        EventKind::Effect(effect) if effect.client == AUDITOR => match &effect.outcome {
-            Outcome::Accepted(result) => result.value.parse().ok(),
-            _ => None,
-        },
+    let balances = Vec::from_iter(audited(history).map(|value| value.parse().unwrap()));
+    balances.try_into().expect("the auditor reads both accounts")
+}
+
+/// Iterates over the values that the auditor has read.
+fn audited(history: &History) -> impl Iterator<Item = &str> {
+    history.events.iter().filter_map(|event| match &event.kind {
+        EventKind::Effect(effect) if effect.client == AUDITOR => Some(&*effect.outcome.result()?.value),
         _ => None,
-    });
-    reads.collect::<Vec<i64>>().try_into().expect("the auditor reads both accounts")
+    })
 }
 
 /// Returns for each account whether the client was told that its deposit was made. Uses only what the client saw.
@@ -155,10 +159,12 @@ fn acknowledged(history: &History, client: ClientId, system: System) -> [bool; 2
                 ((Access::Commit, _), Some(accounts)) => {
                     accounts.iter().for_each(|account| acknowledged[*account] = true)
                 }
-                ((Access::Write | Access::Atomic, account), Some(accounts)) if system.stores[account] != "redis" => {
+                ((Access::Write | Access::Atomic | Access::Increment, account), Some(accounts))
+                    if system.stores[account] != "redis" =>
+                {
                     accounts.push(account)
                 }
-                ((Access::Write | Access::Atomic, account), _) => acknowledged[account] = true,
+                ((Access::Write | Access::Atomic | Access::Increment, account), _) => acknowledged[account] = true,
                 _ => {}
             },
             _ => {}
@@ -169,30 +175,38 @@ fn acknowledged(history: &History, client: ClientId, system: System) -> [bool; 2
 
 fn scenario_text(system: System) -> impl Strategy<Value = String> {
     let resource = (select(&["none", "none", "version", "unique-key"][..]), any::<bool>());
-    let failure = proptest::option::of((select(system.failures), 0..4_000));
-    let latency = select(&["0s", "1ms"][..]);
-    let parts = (vec(resource, 2), vec(client(system), 3), vec(client_fault(), 0..4), failure, latency);
-    parts.prop_map(move |(resources, clients, faults, failure, latency)| {
-        let System { servers, lock, stores, .. } = system;
+    let programs = if system.stores[1].ends_with("sql") { &PROGRAMS[..] } else { &PROGRAMS[..3] };
+    (surroundings(system, 0), vec(resource, 2), vec(client(programs), 3)).prop_map(
+        move |(mut text, resources, clients)| {
+            for ((name, store), (guard, has_key)) in ["x", "y"].into_iter().zip(system.stores).zip(resources) {
+                text +=
+                    &format!("[[resource]]\nname = '{name}'\nkind = 'ledger'\ninitial = 1000000\nminimum = 'none'\n");
+                text += &format!("stored_in = '{store}'\nguard = '{guard}'\nidempotency_key = {has_key}\n");
+            }
+            for (id, client) in (0..).zip(clients) {
+                text += &format!("[[client]]\nname = 'C{id}'\namount = {}\n{client}\n", 100_i64.pow(id));
+            }
+            text + "[[client]]\nname = 'auditor'\nstarts = '10m'\nsteps = ['read x', 'read y']\n"
+        },
+    )
+}
+
+/// Returns the start of a file: its servers, lock and faults. No server fails before `calm_ms`.
+fn surroundings(system: System, calm_ms: u32) -> impl Strategy<Value = String> {
+    let failure = proptest::option::of((select(system.failures), calm_ms..4_000));
+    (vec(client_fault(), 0..4), failure, select(&["0s", "1ms"][..])).prop_map(move |(faults, failure, latency)| {
+        let System { servers, lock, .. } = system;
         let mut text = format!("title = 'random'\nservers = {{ {servers} }}\nnetwork.latency = '{latency}'\n");
         text += &format!("lock = {{ kind = '{lock}', ttl = '2s', timeout = '1500ms', retry = '300ms' }}\n");
         // Each fault has its own client, so that no two contradict each other.
         let faults = faults.iter().enumerate().map(|(id, fault)| fault.replace("WHO", &format!("C{id}")));
         let faults = faults.chain(failure.map(|(failure, at)| format!("{failure}, at = '{at}ms'")));
         text += &format!("fault = [{}]\n", faults.map(|fault| format!("{{ {fault} }}")).collect::<Vec<_>>().join(", "));
-        for ((name, store), (guard, has_key)) in ["x", "y"].into_iter().zip(stores).zip(resources) {
-            text += &format!("[[resource]]\nname = '{name}'\nkind = 'ledger'\ninitial = 1000000\nminimum = 'none'\n");
-            text += &format!("stored_in = '{store}'\nguard = '{guard}'\nidempotency_key = {has_key}\n");
-        }
-        for (id, client) in (0..).zip(clients) {
-            text += &format!("[[client]]\nname = 'C{id}'\namount = {}\n{client}\n", 100_i64.pow(id));
-        }
-        text + "[[client]]\nname = 'auditor'\nstarts = '10m'\nsteps = ['read x', 'read y']\n"
+        text
     })
 }
 
-fn client(system: System) -> impl Strategy<Value = String> {
-    let programs = if system.stores[1].ends_with("sql") { &PROGRAMS[..] } else { &PROGRAMS[..3] };
+fn client(programs: &'static [&'static str]) -> impl Strategy<Value = String> {
     let on_timeout = select(&["stop", "continue", "retry"][..]);
     let on_rejection = select(&["'stop'", "'continue'", "'retry'\nwrite_attempts = 3"][..]);
     let redelivery = select(&["", "redeliver_after = '3s'", "visibility_timeout = '1200ms'"][..]);
