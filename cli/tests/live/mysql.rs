@@ -20,6 +20,30 @@ const ROWS: [&str; 2] = [
     "INSERT INTO ledger (id, value, version, fence) VALUES (2, 0, 0, 0)",
 ];
 
+/// `accounts` stands for a table with a unique index.
+const ROW_TABLES: [&str; 2] = [
+    "CREATE TABLE bookings (id bigserial PRIMARY KEY, parent bigint)",
+    "CREATE TABLE accounts (parent bigint PRIMARY KEY)",
+];
+
+/// A and B each insert a row if they count none. Each case has its name, its steps and the rows in the end.
+const INSERT_CASES: [(&str, &str, &str); 6] = [
+    ("both look, both insert", "A begin count; B begin count; A insert; B insert; A commit; B commit", "2"),
+    ("a unique index", "A begin count; B begin count; A insert-unique; B insert-unique; A commit; B commit", "1"),
+    ("unlock, then commit", "A begin count insert; B begin count insert; A commit; B commit", "2"),
+    ("commit, then unlock", "B begin; A begin count insert commit; B count insert commit", "1"),
+    (
+        "the parent row is locked",
+        "A begin read-for-update count; B begin read-for-update; A insert commit; B count insert commit",
+        "1",
+    ),
+    (
+        "the same, after a plain read",
+        "A begin read-for-update count; B begin read-other read-for-update; A insert commit; B count insert commit",
+        "2",
+    ),
+];
+
 /// The name, the steps and the result of each case.
 const CASES: [(&str, &str, &str); 11] = [
     ("commit, then unlock", "A begin read write commit; B begin read write commit", "both kept"),
@@ -56,14 +80,22 @@ fn transactions_beside_a_lock_end_as_on_mariadb() {
     let port = free_port().unwrap();
     let client = format!("mariadb --no-defaults -h127.0.0.1 -P{port} -uann shop --skip-column-names --unbuffered");
     let server = TestDatabase::start("mariadb", port, format!("{client} -e"), SCHEMA);
+    server.query(&in_mysql(&ROW_TABLES.join("; ")));
     for (name, steps, expected) in CASES {
-        println!("{name}:");
-        let mut comparison = Comparison::new(&server, &client);
-        for (client, steps) in steps.split("; ").map(|turn| turn.split_once(' ').unwrap()) {
-            steps.split(' ').for_each(|step| comparison.run(ClientId((client == "B").into()), step));
-        }
-        assert_eq!(comparison.result(), expected, "{name}");
+        assert_eq!(Comparison::new(&server, &client).run_all(name, steps).result(), expected, "{name}");
     }
+    for (name, steps, expected) in INSERT_CASES {
+        Comparison::new(&server, &client).run_all(name, steps);
+        let rows = server.query("SELECT (SELECT count(*) FROM bookings) + (SELECT count(*) FROM accounts)");
+        assert_eq!(rows.trim(), expected, "{name}");
+    }
+}
+
+/// Translates the two forms that the model knows only in PostgreSQL's dialect.
+fn in_mysql(statement: &str) -> String {
+    statement
+        .replace("bigserial", "serial")
+        .replace("ON CONFLICT DO NOTHING", "ON DUPLICATE KEY UPDATE parent = parent")
 }
 
 /// Runs each statement on both the model and the server.
@@ -75,19 +107,30 @@ struct Comparison<'a> {
 
 impl<'a> Comparison<'a> {
     fn new(server: &'a TestDatabase, client: &str) -> Comparison<'a> {
-        server.query(&format!("DELETE FROM ledger; {}", ROWS.join("; ")));
+        server.query(&format!("DELETE FROM bookings; DELETE FROM accounts; DELETE FROM ledger; {}", ROWS.join("; ")));
         let mut model = Database::new(DatabaseConfig { engine: Engine::Mysql, ..DatabaseConfig::default() });
-        for statement in [SCHEMA].into_iter().chain(ROWS) {
+        for statement in [SCHEMA].into_iter().chain(ROWS).chain(ROW_TABLES) {
             model.execute(LocalTime::default(), None, &Command::sql(statement));
         }
         Comparison { server, model, sessions: [Session::open(client, 1, 33), Session::open(client, 100, 34)] }
     }
 
+    fn run_all(mut self, name: &str, steps: &str) -> Comparison<'a> {
+        println!("{name}:");
+        for (client, steps) in steps.split("; ").map(|turn| turn.split_once(' ').unwrap()) {
+            steps.split(' ').for_each(|step| self.run(ClientId((client == "B").into()), step));
+        }
+        self
+    }
+
     fn run(&mut self, client: ClientId, step: &str) {
         let session = &mut self.sessions[usize::from(client.0)];
+        if step == "insert" && session.count != Some(0) {
+            return;
+        }
         let statement = session.statement(step);
         println!("  {client:?}: {statement}");
-        session.send(&statement);
+        session.send(&in_mysql(&statement));
         let execution = self.model.execute(LocalTime::default(), Some(client), &Command::sql(&statement));
         match execution.reply() {
             Some(reply) => session.expect(reply),
@@ -103,7 +146,7 @@ impl<'a> Comparison<'a> {
     fn result(mut self) -> &'static str {
         self.run(ClientId(0), "read");
         let [a, b] = &self.sessions;
-        match (a.value, a.is_rejected, b.is_rejected) {
+        match (a.value, a.count == Some(0), b.count == Some(0)) {
             (101, false, false) => "both kept",
             (1 | 100, false, false) => "lost update",
             (100, true, false) => "A rejected",
@@ -121,8 +164,8 @@ struct Session {
     token: u64,
     value: i64,
     version: i64,
-    /// Whether the last update changed no row.
-    is_rejected: bool,
+    /// The rows that it last changed or counted.
+    count: Option<i64>,
 }
 
 impl Session {
@@ -130,7 +173,7 @@ impl Session {
         let mut command = shell_command(&format!("exec {client}"));
         let mut process = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
         let output = BufReader::new(process.stdout.take().unwrap()).lines();
-        Session { process, output, amount, token, value: 0, version: 0, is_rejected: false }
+        Session { process, output, amount, token, value: 0, version: 0, count: None }
     }
 
     fn statement(&self, step: &str) -> String {
@@ -141,6 +184,9 @@ impl Session {
             "read" => "SELECT value, version FROM ledger WHERE id = 1".into(),
             "read-other" => "SELECT value, version FROM ledger WHERE id = 2".into(),
             "read-for-update" => "SELECT value, version FROM ledger WHERE id = 1 FOR UPDATE".into(),
+            "count" => "SELECT count(*) FROM bookings WHERE parent = 1".into(),
+            "insert" => "INSERT INTO bookings (parent) VALUES (1)".into(),
+            "insert-unique" => "INSERT INTO accounts (parent) VALUES (1) ON CONFLICT DO NOTHING".into(),
             "atomic" => format!("UPDATE ledger SET value = value + {amount} WHERE id = 1"),
             "fence" => format!("UPDATE ledger SET fence = {token} WHERE id = 1 AND fence <= {token}"),
             "write" => format!("{write} WHERE id = 1"),
@@ -162,7 +208,7 @@ impl Session {
         let real: Vec<i64> = line.split('\t').map(|number| number.parse().unwrap()).collect();
         assert_eq!(real, numbers(modelled));
         match (modelled, &real[..]) {
-            (Reply::Integer(count), _) => self.is_rejected = *count == 0,
+            (Reply::Integer(count), _) => self.count = Some(*count),
             (_, &[value, version]) => (self.value, self.version) = (value, version),
             _ => {}
         }

@@ -27,6 +27,25 @@ fn guards_and_keys_in_redis_work_as_in_the_simulation() {
 }
 
 #[test]
+fn look_then_insert_ends_on_postgresql_as_in_the_simulation() {
+    let programs = include_str!("../../../../core/tests/it/data/look_then_insert.txt");
+    for line in programs.lines().filter(|line| !line.starts_with('#')) {
+        let [steps, is_unique, rows, _] = Vec::from_iter(line.split(" | "))[..] else { panic!("{line}") };
+        let [a, b] = ["A", "B"].map(|client| format!("{client}.steps=[{steps}]"));
+        let index = format!("resource.bookings.unique_index={is_unique}");
+        assert_same_events("core/tests/it/data/look_then_insert.toml", &[&a, &b, &index], rows);
+    }
+}
+
+#[test]
+fn limits_and_claims_in_redis_work_as_in_the_simulation() {
+    let spend = "buyer.steps=['read', '1s', 'atomic amount=-80']";
+    assert_same_events("tasks/spend", &["stored_in=redis", spend], "20");
+    assert_same_events("tasks/order-status-cured", &["stored_in=redis"], "paid");
+    assert_same_events("jobs/claim-first", &["stored_in=redis"], "0");
+}
+
+#[test]
 fn owner_tokens_are_compared_as_in_the_simulation() {
     for store in ["stored_in=redis", "stored_in=postgresql"] {
         let run = ["run", "fencing/unordered-token", "--lock", "token-lua", "--set", store];
