@@ -68,6 +68,24 @@ pub fn limit(resource: &ResourceInfo) -> Text {
     }
 }
 
+/// Replaces the usual remedies that rely on a row that exists, such as a version check or `read for-update`, if the
+/// cause has violated `properties` at [rows](ResourceKind::Rows).
+pub fn for_absent_rows(header: &Header, report: &Report, kind: CauseKind, properties: &[Property]) -> Option<Text> {
+    let violations = report.violations.iter().filter(|violation| properties.contains(&violation.property));
+    let mut resources = violations.filter_map(|violation| Some(header.resource_of(violation.cell?)));
+    let rows = resources.find(|resource| resource.kind == ResourceKind::Rows && resource.bound.is_some())?;
+    match kind {
+        CauseKind::EarlySnapshot => {
+            Some(tr!("Take the lock, or lock the parent row, before the transaction reads anything else."))
+        }
+        CauseKind::UnlockBeforeCommit | CauseKind::Unprotected | CauseKind::Failover if rows.has_unique_index => {
+            Some(tr!("Keep the resource's check on every write."))
+        }
+        CauseKind::UnlockBeforeCommit | CauseKind::Unprotected | CauseKind::Failover => Some(limit(rows)),
+        _ => None,
+    }
+}
+
 fn keys(for_updates: bool, for_calls: bool) -> Text {
     let tables = [(for_updates, "[resource]"), (for_calls, "[third_party]")];
     let tables: Vec<String> =

@@ -191,6 +191,7 @@ impl<'a> TracedCause<'a> {
         let TracedCause { kind, rule, operation, class, is_negligible, event, claim, calls, fix, .. } = self;
         let scripts = calls.iter().filter_map(|call| trace.script_lines(call)).flatten();
         let lines: BTreeSet<u16> = calls.iter().filter_map(|call| Some(call.location?.line)).chain(scripts).collect();
+        let fix = fix.or_else(|| data_advice::for_absent_rows(trace.header, report, kind, &properties));
         let mut fix = fix.unwrap_or_else(|| advice::fix(kind, trace.header, &calls));
         for advice in data_advice::protection(trace, report, kind, &properties) {
             fix = join(&fix, &advice);

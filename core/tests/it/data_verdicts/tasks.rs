@@ -1,6 +1,7 @@
 //! Rows, statuses, claims and the identity of operations, each against results that are known from elsewhere.
 
 use locklab_core::checker::{Property, Report, RunVerdict, Verdict, check};
+use locklab_core::explain::root_causes;
 use locklab_core::scenario::{Scenario, library};
 
 use crate::support;
@@ -24,7 +25,11 @@ fn look_then_insert_ends_as_measured_on_real_databases() {
                 continue;
             }
             let lock = if steps.contains("'lock'") { "token-lua" } else { "none" };
-            let report = check(&support::run(&support::scenario("rows", &text), lock).history);
+            let history = support::run(&support::scenario("rows", &text), lock).history;
+            let report = check(&history);
+            for cause in root_causes(&history, &report) {
+                assert!(cause.fix.english().contains("lock the parent row"), "{line}: {}", cause.fix.english());
+            }
             assert_eq!(report.accounting.cells[0].stored.as_deref(), Some(expected), "{engine}: {line}");
             assert_eq!(report.corrupting_properties == [Property::RowLimit], expected == "2", "{engine}: {line}");
             assert_eq!(report.ending().passes(), expected == "1", "{engine}: {line}");
