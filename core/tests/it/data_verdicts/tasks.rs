@@ -55,6 +55,15 @@ fn verdicts_use_the_words_of_the_task() {
 }
 
 #[test]
+fn one_mishap_gets_one_cause() {
+    for name in ["tasks/token-refresh", "jobs/claim-first"] {
+        let scenario = library::find(name).unwrap().scenario();
+        let history = support::run(&scenario, &scenario.lock.kind).history;
+        assert_eq!(root_causes(&history, &check(&history)).len(), 1, "{name}");
+    }
+}
+
+#[test]
 fn a_later_deposit_does_not_excuse_an_overdraft() {
     for (starts, is_overdrawn) in [("0s", false), ("5s", true)] {
         let report = report(&format!(

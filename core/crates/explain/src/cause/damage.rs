@@ -61,7 +61,8 @@ impl<'a> Analysis<'_, 'a> {
             }
             let overlaps = self.report.verdict(Property::MutualExclusion).violations();
             let together = overlaps.iter().rfind(|overlap| {
-                overlap.event <= violation.event
+                // An overlap is recorded when time passes, and so after a request at its first instant.
+                overlap.from <= violation.from
                     && overlap.clients.contains(&write.effect.client)
                     && overlap.clients.contains(&rival.effect.client)
             });

@@ -1,7 +1,7 @@
 //! Where the search for a cause starts, for each property.
 
 use locklab_checker::{Property, Violation};
-use locklab_history::Phase;
+use locklab_history::{Access, Phase};
 use locklab_i18n::tr;
 
 use super::analysis::Analysis;
@@ -16,6 +16,14 @@ impl<'a> Analysis<'_, 'a> {
         self.trace_back(violation).unwrap_or_else(|| unexplained(self.trace, violation))
     }
 
+    /// Explains a run that nobody could do because its claim was left behind.
+    fn explain_left_claim(&self) -> Option<TracedCause<'a>> {
+        let mut half_done = self.report.verdict(Property::AllOrNothing).violations().iter();
+        let only_claimed = half_done
+            .find(|it| self.trace.request_at(it.event).is_some_and(|last| last.effect.access == Access::Claim))?;
+        half_done::explain(self.trace, only_claimed)
+    }
+
     fn trace_back(&self, violation: &Violation) -> Option<TracedCause<'a>> {
         let lease = self.trace.lease_of(violation);
         match violation.property {
@@ -28,7 +36,7 @@ impl<'a> Analysis<'_, 'a> {
             Property::NoForeignRelease => {
                 self.breach_at(violation.event).or_else(|| circumstance::blame_operator(self.trace, violation.event))
             }
-            Property::NoMissedRun => self.explain_missed_job(),
+            Property::NoMissedRun => self.explain_left_claim().or_else(|| self.explain_missed_job()),
             Property::NoStaleWrite
             | Property::NoLostUpdate
             | Property::NoOversell
