@@ -13,7 +13,7 @@ pub struct Accounting {
     pub cells: Vec<CellAccount>,
     /// The operations that were started, ordered by id.
     pub operations: Vec<OperationAccount>,
-    /// The skipped runs of a job that catches up, after which no run took effect.
+    /// The skipped runs of a job that catches up, after which there were more runs, but none with an effect.
     pub deferred_runs: u32,
 }
 

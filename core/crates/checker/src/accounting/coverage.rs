@@ -6,7 +6,7 @@
 //! | That of a limit | Someone is refused, or asks for an item, a row or a transition when none is left. |
 //! | `exactly-once` | An operation is delivered again, an applied effect is requested again, or a job has an effect. |
 //! | `all-or-nothing` | One of an operation's several effects is applied or rolled back. |
-//! | `no-missed-run` | A run of a job starts. |
+//! | `no-missed-run` | A run of a job starts, unless that job catches up, and so cannot miss one. |
 //!
 //! Each function looks at the journal as it was before the event.
 
@@ -25,7 +25,7 @@ impl Journal {
         {
             self.exercise(Property::ExactlyOnce);
         }
-        if operation.job().is_some() {
+        if operation.job().is_some_and(|job| !self.header.resource_of(job).catches_up) {
             self.exercise(Property::NoMissedRun);
         }
     }

@@ -37,6 +37,10 @@ pub(super) fn settle(
 
 /// Reports all missed runs as one violation, from the start of the first to the start of the last.
 pub(super) fn report_missed_runs(journal: &Journal, findings: &mut Findings) {
+    // The next run after the last one is beyond the scenario, and the file says that it will do the work.
+    findings
+        .deferred_runs
+        .retain(|run| journal.operations.contains_key(&run.with_number(run.number().saturating_add(1))));
     if !findings.deferred_runs.is_empty() {
         findings.undecided.push(Property::NoMissedRun);
     }

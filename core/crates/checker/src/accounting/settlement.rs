@@ -28,8 +28,8 @@ impl Settlement {
         for (id, entry) in &journal.operations {
             accounting.operations.push(operation::settle(journal, *id, entry, &mut present, &mut findings));
         }
-        accounting.deferred_runs = findings.deferred_runs.len() as u32;
         operation::report_missed_runs(journal, &mut findings);
+        accounting.deferred_runs = findings.deferred_runs.len() as u32;
         findings.violations.retain(|violation| !is_only_waste(&journal.header, violation));
         findings.violations.sort_by_key(|violation| (violation.from, violation.event));
         Settlement { accounting, findings }
