@@ -87,7 +87,8 @@ impl<B: Backend, S: Sink> World<B, S> {
         }
     }
 
-    /// Resets a client process's connections to `node`, or to every server. Returns `false` if the client is down.
+    /// Resets a client process's connections to `node`, or to every server and the database of its data.
+    /// Returns `false` if the client is down.
     pub(super) fn reset(&mut self, client: ClientId, node: Option<NodeId>) -> Result<bool, B::Error> {
         if !self.client(client).up {
             return Ok(false);
@@ -96,6 +97,9 @@ impl<B: Backend, S: Sink> World<B, S> {
             self.emit(|| EventKind::Fault(FaultEvent::Reset { client, node }));
             for peer in (0..self.nodes.len() as u8).map(NodeId).filter(|peer| node.is_none_or(|node| node == *peer)) {
                 self.break_connection(client, Machine::Node(peer), DisconnectKind::Reset)?;
+            }
+            if node.is_none() && self.plan.data.separate_database().is_some() {
+                self.break_connection(client, Machine::Resource, DisconnectKind::Reset)?;
             }
         }
         Ok(true)

@@ -156,3 +156,10 @@ proptest! {
         prop_assert_eq!(lengths.sum::<u64>(), expected);
     }
 }
+
+#[test]
+fn a_broken_connection_to_the_database_leaves_the_statement_running() {
+    for fault in [RESET, "fault=[{ partition = 'A', from = 'resource', at = '1s' }]"] {
+        assert_cause(&[IN_DATABASE, fault], CauseKind::OrphanedStatement, "before the database had finished");
+    }
+}

@@ -174,6 +174,10 @@ impl<B: Backend, S: Sink> World<B, S> {
     }
 
     fn offer_link_faults(&self, client: ClientId, offer: &mut Offer<'_>) {
+        // Only a reset of all connections reaches a session with the separate database.
+        if self.allows(FaultClass::Reset) && self.plan.data.has_sessions() {
+            offer(FaultClass::Reset, FaultKind::Reset { client, node: None });
+        }
         let classes = [FaultClass::Partition, FaultClass::PartitionSilent, FaultClass::Reset];
         for class in classes.into_iter().filter(|class| self.allows(*class)) {
             for node in (0..self.nodes.len()).map(|node| NodeId(node as u8)) {

@@ -66,8 +66,9 @@ impl Plan {
     /// Returns whether a step of `client` sends a request to `dependency`.
     pub(crate) fn sends_to(&self, client: ClientId, dependency: Machine) -> bool {
         let client = &self.clients[usize::from(client.0)];
-        let mut requests = client.worker.steps.iter().filter(|step| step.is_request());
-        requests.any(|step| self.data.destination_of_step(*step, client.cell) == dependency)
+        let steps = client.worker.steps.iter().enumerate();
+        let mut requests = steps.filter(|(index, _)| client.worker.requests.of_step(*index).is_some());
+        requests.any(|(_, step)| self.data.destination_of_step(*step, client.cell) == dependency)
     }
 }
 
