@@ -18,10 +18,9 @@ impl Scenario {
         self.cells().nth(cell.0.into())
     }
 
-    /// Returns the job that a client runs, if any. A client whose steps use no cell runs its own, if that is a job.
+    /// Returns the job that a client runs, if any.
     pub fn job_of(&self, client: &ClientSettings) -> Option<CellId> {
-        let own = client.cells().next().is_none().then_some(client.cell);
-        client.cells().chain(own).find(|cell| self.cell(*cell).is_some_and(|(_, it)| it.kind == ResourceKind::Job))
+        client.cells_in_use().find(|cell| self.cell(*cell).is_some_and(|(_, it)| it.kind == ResourceKind::Job))
     }
 
     /// Returns whether any resource is in this kind of store.
@@ -76,6 +75,11 @@ impl Scenario {
 }
 
 impl ClientSettings {
+    /// Iterates over the cells of its steps or, if they use none, over its own.
+    pub(crate) fn cells_in_use(&self) -> impl Iterator<Item = CellId> {
+        self.cells().chain(self.cells().next().is_none().then_some(self.cell))
+    }
+
     /// Returns whether the client's cell is work that must not overlap, so that its duration steps are that work.
     pub fn does_work(&self, resources: &[ResourceSettings]) -> bool {
         is_work(resources, self.cell)

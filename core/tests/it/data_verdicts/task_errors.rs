@@ -60,3 +60,18 @@ fn rivals_cannot_be_one_operation() {
         ["paid", "cancelled"].map(|to| format!("{{ name = '{to}', operation = 'o', steps = ['write to={to}'] }}"));
     assert!(errors(STATUS, &clients.join(", ")).contains("rivals are different operations"));
 }
+
+#[test]
+fn a_resource_suits_its_clients() {
+    let orders = "{ name = 'A', count = 2, operation = '{client}', work = '1s' }";
+    for (resource, expected) in [
+        ("kind = 'job', skipped_run = 'done-by-next'", "no next run"),
+        ("kind = 'job', guard = 'version'", "would share the version"),
+    ] {
+        let errors = errors(resource, orders);
+        assert!(errors.contains(expected) && errors.contains(":3:"), "{errors}");
+    }
+    let text = "title = 't'\nlock.kind = 'none'\nresource = [{ kind = 'work' }, { name = 'x' }]\n\
+                client = [{ name = 'A', cell = 'x', work = '1s' }]";
+    assert!(Scenario::parse("file", text).unwrap_err().to_string().contains("no client does this work"));
+}

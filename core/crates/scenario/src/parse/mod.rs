@@ -214,6 +214,7 @@ fn scenario(
     let lock = lock(&root, &resources, diagnostics);
     let topology = servers.topology.clone().or(assumed);
     let (clients, names) = clients(&root, lock.as_ref(), &resources, topology.as_ref(), diagnostics);
+    resource::check_usage(&root, &resources, &clients, diagnostics);
     let network = network::network(network_table, &names, diagnostics);
     if let Some(value) = root.value("clocks")
         && let Some(table) = table(value, diagnostics)

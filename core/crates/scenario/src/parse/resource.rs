@@ -10,7 +10,9 @@ use super::key::{Key, NO_BOUND, ValueType, key_names, keywords};
 use crate::config::{Diagnostics, Fields, Problem, tables, unknown_name};
 use crate::rules::limits::{MAX_CELLS, MAX_INITIAL};
 use crate::rules::{self, limits};
-use crate::{Bound, DuplicateCost, EditKind, ResourceSettings, ResourceStore, ThirdPartySettings, Topology};
+use crate::{
+    Bound, ClientSettings, DuplicateCost, EditKind, ResourceSettings, ResourceStore, ThirdPartySettings, Topology,
+};
 
 pub(super) const KEYS: &[Key] = &[
     Key::optional("name", ValueType::String, || tr!("The name by which steps refer to the resource.")),
@@ -93,16 +95,8 @@ pub(super) fn resources(
     topology: Option<&Topology>,
     diagnostics: &mut Diagnostics,
 ) -> Vec<ResourceSettings> {
-    let keys = key_names(KEYS);
-    let sections: Vec<Fields> = match root.value("resource") {
-        Some(list) if list.get_ref().is_array() => {
-            let tables = tables(list, "resource", diagnostics).into_iter();
-            tables.map(|(table, at)| Fields::new(table, at, "[[resource]]", &keys, diagnostics)).collect()
-        }
-        _ => root.section("resource", &keys, diagnostics).into_iter().collect(),
-    };
     let mut resources = Vec::new();
-    for fields in &sections {
+    for fields in &sections(root, diagnostics) {
         let resource = resource(fields, diagnostics);
         let cell_count = crate::resources::cells(&resources).count() + resource.cells.len();
         if fields.report(rules::resource::cell_count(cell_count), diagnostics) {
@@ -112,6 +106,32 @@ pub(super) fn resources(
         resources.push(resource);
     }
     if resources.is_empty() { vec![ResourceSettings::default()] } else { resources }
+}
+
+/// Reports a resource that does not suit its `clients`. They are empty if one of them is invalid.
+pub(super) fn check_usage(
+    root: &Fields,
+    resources: &[ResourceSettings],
+    clients: &[ClientSettings],
+    diagnostics: &mut Diagnostics,
+) {
+    if !clients.is_empty()
+        && let Some((index, problem)) = rules::kind::usage(resources, clients)
+    {
+        // `resources` has reported the errors in these tables.
+        sections(root, &mut Diagnostics::new(""))[index].report([problem], diagnostics);
+    }
+}
+
+fn sections<'t>(root: &Fields<'t>, diagnostics: &mut Diagnostics) -> Vec<Fields<'t>> {
+    let keys = key_names(KEYS);
+    match root.value("resource") {
+        Some(list) if list.get_ref().is_array() => {
+            let tables = tables(list, "resource", diagnostics).into_iter();
+            tables.map(|(table, at)| Fields::new(table, at, "[[resource]]", &keys, diagnostics)).collect()
+        }
+        _ => root.section("resource", &keys, diagnostics).into_iter().collect(),
+    }
 }
 
 /// Parses `[third_party]`.

@@ -1,12 +1,12 @@
 //! The rules of the `[resource]` keys that belong to one kind of resource.
 
-use locklab_history::{DuplicateCost, Guard, ResourceKind};
+use locklab_history::{CellId, DuplicateCost, Guard, ResourceKind};
 use locklab_i18n::{Text, tr};
 
 use super::limits::{self, MAX_STATES};
 use super::{name, work};
 use crate::config::{Place, Problem};
-use crate::{ResourceSettings, ResourceStore};
+use crate::{ClientSettings, ResourceSettings, ResourceStore};
 
 const OWNERS: [(&str, ResourceKind); 7] = [
     ("minimum", ResourceKind::Ledger),
@@ -113,4 +113,35 @@ fn cache(cache: &ResourceSettings) -> Vec<Problem> {
         problems.push(problem.hint(tr!("read again under a lock, as in `tasks/cache-cured`")));
     }
     problems
+}
+
+/// Checks that the clients use each resource in a way that its settings make sense for.
+pub(crate) fn usage(resources: &[ResourceSettings], clients: &[ClientSettings]) -> Option<(usize, Problem)> {
+    let mut first_cell = 0;
+    resources.iter().enumerate().find_map(|(index, resource)| {
+        let mut cells = first_cell..first_cell + resource.cells.len() as u8;
+        first_cell = cells.end;
+        let problem = match resource.kind {
+            ResourceKind::Work if !clients.iter().any(|client| cells.contains(&client.cell.0)) => {
+                Some(work::unused(resource))
+            }
+            ResourceKind::Job => cells.find_map(|cell| job_usage(resource, CellId(cell), clients)),
+            _ => None,
+        };
+        Some((index, problem?))
+    })
+}
+
+fn job_usage(job: &ResourceSettings, cell: CellId, clients: &[ClientSettings]) -> Option<Problem> {
+    let users = Vec::from_iter(clients.iter().filter(|client| client.cells_in_use().any(|used| used == cell)));
+    let first = users.first()?;
+    if job.catches_up && users.iter().all(|client| client.runs == 1) {
+        let problem = Problem::at_value("skipped_run", tr!("this job has no next run"));
+        return Some(problem.hint(tr!("give its clients `every` and `runs`")));
+    }
+    let has_several_names = users.iter().any(|client| client.operation_name() != first.operation_name());
+    (has_several_names && job.guard?.detects_conflicts()).then(|| {
+        Problem::at_value("guard", tr!("different operations would share the version of this job"))
+            .hint(tr!("use `guard = \"unique-key\"`, or give each operation one of several `cells`"))
+    })
 }

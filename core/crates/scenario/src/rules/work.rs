@@ -41,3 +41,9 @@ pub(super) fn data_step() -> Problem {
     Problem::new(tr!("work has no data to read or update"))
         .hint(tr!("write the work as a duration, such as \"10s\", and add a [[resource]] for any data"))
 }
+
+/// Describes work that is nobody's cell, and so could never overlap.
+pub(super) fn unused(work: &ResourceSettings) -> Problem {
+    Problem::at_value("kind", tr!("no client does this work"))
+        .hint(tr!("give its clients `cell = \"{name}\"`", name = &work.cells[0]))
+}

@@ -36,6 +36,9 @@ impl Scenario {
         self.validate_resources()?;
         self.validate_links()?;
         self.validate_clients()?;
+        if let Some((index, problem)) = rules::kind::usage(&self.resources, &self.clients) {
+            return Err(Section::Resource(index).error(problem));
+        }
         self.validate_faults(&lock)?;
         self.validate_expectations()
     }
