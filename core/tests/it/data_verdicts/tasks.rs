@@ -176,3 +176,14 @@ fn only_a_unique_index_makes_an_insert_part_of_a_deadlock() {
         assert_eq!(report.verdict(Property::NoDeadlock).is_violated(), is_unique);
     }
 }
+
+#[test]
+fn a_dead_poller_has_no_next_run() {
+    let report = report(
+        "lock.kind = 'token-lua'
+        resource = { kind = 'job', skipped_run = 'done-by-next' }
+        client = [{ name = 'A', work = '1s', every = '10s', runs = 5 }]
+        fault = [{ crash = 'A', at = '10.5s' }]",
+    );
+    assert_eq!(report.run_verdict, RunVerdict::Unknown);
+}

@@ -37,10 +37,7 @@ pub(super) fn settle(
 
 /// Reports all missed runs as one violation, from the start of the first to the start of the last.
 pub(super) fn report_missed_runs(journal: &Journal, findings: &mut Findings) {
-    // The next run after the last one is beyond the scenario, and the file says that it will do the work.
-    findings
-        .deferred_runs
-        .retain(|run| journal.operations.contains_key(&run.with_number(run.number().saturating_add(1))));
+    findings.deferred_runs.retain(|run| !may_have_later_run(journal, *run));
     if !findings.deferred_runs.is_empty() {
         findings.undecided.push(Property::NoMissedRun);
     }
@@ -49,6 +46,12 @@ pub(super) fn report_missed_runs(journal: &Journal, findings: &mut Findings) {
     let event = journal.end.map_or(last.event, |end| end.event);
     let violation = Violation::at(Property::NoMissedRun, first.at, event, Vec::new());
     findings.violations.push(Violation { until: last.at, ..violation });
+}
+
+/// Returns whether `run` is the last of the scenario, and its clients are there for one beyond it.
+fn may_have_later_run(journal: &Journal, run: OperationId) -> bool {
+    let next = run.with_number(run.number().saturating_add(1));
+    !journal.operations.contains_key(&next) && !journal.operations[&run].has_crashed
 }
 
 struct Operation<'a> {
