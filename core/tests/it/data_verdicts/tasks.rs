@@ -187,3 +187,13 @@ fn a_dead_poller_has_no_next_run() {
     );
     assert_eq!(report.run_verdict, RunVerdict::Unknown);
 }
+
+#[test]
+fn a_balance_inside_a_transaction_is_no_overdraft() {
+    let report = report(
+        "lock.kind = 'none'
+        resource = { kind = 'ledger', minimum = 0, stored_in = 'mysql' }
+        client = [{ name = 'A', steps = ['begin', 'atomic amount=-5 unchecked', '1s', 'atomic amount=5', 'commit'] }]",
+    );
+    assert_eq!(report.corrupting_properties, []);
+}

@@ -76,6 +76,8 @@ pub(super) struct EffectEntry {
     pub is_unanswered: bool,
     /// Each time that a store or the third party applied it.
     pub applications: SmallVec<[Moment; 1]>,
+    /// The first update of the transaction in which it was last made, if it was made in one.
+    pub transaction: Option<EffectId>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -142,6 +144,12 @@ impl Journal {
         self.client_info(client).effects.iter().find(|effect| effect.step == id.step)
     }
 
+    /// Returns whether two applied updates were committed together.
+    pub fn is_one_commit(&self, one: EffectId, other: EffectId) -> bool {
+        let [one, other] = [one, other].map(|id| self.effects.get(&id)?.transaction);
+        one.is_some() && one == other
+    }
+
     /// Hashes all that can affect a verdict. Times, outcomes and coverage are only reported.
     pub fn hash_state<H: Hasher>(&self, state: &RunState, hasher: &mut H) {
         let Journal { header: _, clients, operations, effects, cells, end, entry_counter, exercised: _ } = self;
@@ -152,8 +160,9 @@ impl Journal {
                 (id, &operation.clients, operation.is_refused).hash(hasher);
             }
         }
-        for (id, EffectEntry { is_acknowledged, is_unanswered, applications }) in effects {
+        for (id, EffectEntry { is_acknowledged, is_unanswered, applications, transaction }) in effects {
             (id, is_acknowledged, *is_unanswered && !is_acknowledged, applications.len()).hash(hasher);
+            transaction.iter().for_each(|first| first.step.hash(hasher));
             applications.iter().for_each(|application| application.client.hash(hasher));
         }
         for cell in cells {

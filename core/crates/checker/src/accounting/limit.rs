@@ -31,7 +31,7 @@ pub(super) fn excesses(
     limit: &Limit,
     updates: impl Iterator<Item = (EffectId, Moment)>,
 ) -> Option<Vec<Excess>> {
-    let (mut total, mut excesses) = (resource.initial, Vec::new());
+    let (mut total, mut excesses) = (resource.initial, Vec::<Excess>::new());
     for (id, moment) in updates {
         let amount = match resource.kind {
             ResourceKind::Stock => -1,
@@ -42,6 +42,9 @@ pub(super) fn excesses(
         total = total.saturating_add(amount);
         if is_crossed {
             excesses.push(Excess { id, moment, total });
+        } else if matches!(*limit, Limit::Minimum(minimum) if total >= minimum) {
+            // Nobody sees a balance that the same commit has brought back.
+            while excesses.pop_if(|last| journal.is_one_commit(last.id, id)).is_some() {}
         }
     }
     Some(excesses)

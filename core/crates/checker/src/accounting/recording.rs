@@ -220,6 +220,8 @@ impl Journal {
             }
         }
         entry.applications.push(moment);
+        let updates = &self.clients[usize::from(effect.client.0)].transaction.updates;
+        entry.transaction = updates.first().copied().filter(|_| updates.contains(&update.id));
         // A history without ids cannot show which replies arrived.
         entry.is_acknowledged |= effect.id.is_none();
         let transaction = &mut self.client_mut(effect.client).transaction;
