@@ -4,8 +4,7 @@ use locklab_history::time::LocalTime;
 use locklab_history::{ClientEvent, ClientStep};
 use locklab_locks::{Input, LockClient};
 
-use super::attempt::Course;
-use super::slot::Slot;
+use super::attempt::{Abort, Course};
 use super::worker::{State, Worker};
 
 impl<L: LockClient> Worker<L> {
@@ -63,9 +62,16 @@ impl<L: LockClient> Worker<L> {
         if self.attempt.transaction.is_some() {
             return self.roll_back(now);
         }
-        match self.slots.iter().rposition(Slot::needs_release) {
+        match (0..self.slots.len()).rfind(|slot| self.slots[*slot].needs_release() && !self.keeps_lock(*slot)) {
             Some(slot) => self.release(slot, now, None),
             None => self.finish(now),
         }
+    }
+
+    /// A client that finds its work done skips to its `unlock`. If its steps have none, it keeps the lock, as always.
+    fn keeps_lock(&self, slot: usize) -> bool {
+        let mut steps = self.plan.steps.iter();
+        self.attempt.course == Course::Aborting(Abort::AlreadyDone)
+            && !steps.any(|step| matches!(*step, ClientStep::Unlock { slot: other, .. } if usize::from(other) == slot))
     }
 }

@@ -197,3 +197,13 @@ fn a_balance_inside_a_transaction_is_no_overdraft() {
     );
     assert_eq!(report.corrupting_properties, []);
 }
+
+#[test]
+fn a_hit_invents_no_unlock() {
+    let report = report(
+        "lock.kind = 'setnx'
+        resource.kind = 'cache'
+        client = [{ name = 'A', work = '1s' }, { name = 'B', count = 2, starts = '1ms', steps = ['lock', 'read'] }]",
+    );
+    assert!(report.verdict(Property::NoDeadlock).is_violated());
+}
