@@ -207,3 +207,24 @@ fn a_hit_invents_no_unlock() {
     );
     assert!(report.verdict(Property::NoDeadlock).is_violated());
 }
+
+#[test]
+fn the_cause_says_what_became_of_the_claim() {
+    for (store, steps, fault, words) in [
+        ("redis", "'claim', 'call'", "failover = 'replica-1'", "did not have job #1's claim"),
+        ("mysql", "'begin', 'claim', 'call', '2s', 'commit'", "crash = 'A'", "claim was rolled back"),
+        ("mysql", "'claim', '2s', 'call'", "pause = 'A'", "never went on"),
+    ] {
+        let text = format!(
+            "title = 'Claims'
+            servers = {{ redis = 'replicated', lag = '5s' }}
+            lock.kind = 'none'
+            resource = {{ kind = 'job', stored_in = '{store}' }}
+            client = [{{ name = 'A', steps = [{steps}] }}, {{ name = 'B', starts = '3s', steps = [{steps}] }}]
+            fault = [{{ {fault}, at = '1s' }}]"
+        );
+        let history = support::run(&support::scenario("claims", &text), "none").history;
+        let cause = &root_causes(&history, &check(&history))[0];
+        assert!(cause.summary.english().contains(words), "{cause:?}");
+    }
+}

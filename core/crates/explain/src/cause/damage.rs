@@ -4,11 +4,11 @@
 //! An [`Effect`] is a request to the resource with its outcome.
 
 use locklab_checker::{Property, Report, Violation, effect_name};
-use locklab_history::{Access, Effect, EffectId, EventKind, Mode, NEVER, ResourceKind};
+use locklab_history::{Access, ClientEvent, Effect, EffectId, EventKind, Mode, NEVER, ResourceKind};
 use locklab_i18n::{Text, tr};
 
 use super::analysis::Analysis;
-use super::{limit, repetition, slow_request, stale_read, store_loss, visibility};
+use super::{claim, limit, repetition, slow_request, stale_read, store_loss, visibility};
 use crate::finding::TracedCause;
 use crate::trace::{Request, Trace};
 use crate::{CauseKind, data_advice};
@@ -30,6 +30,12 @@ impl<'a> Analysis<'_, 'a> {
         }
         let Some(write) = trace.request_at(violation.event) else { return store_loss::explain(trace, violation) };
         let rival = trace.rival_of(write, violation)?;
+        if violation.property == Property::ExactlyOnce
+            && let Some(cause) =
+                explain_lost_record(trace, write, rival).or_else(|| claim::rolled_back(trace, write, rival))
+        {
+            return Some(cause);
+        }
         if violation.property == Property::ExactlyOnce
             && write.effect.client == rival.effect.client
             && write.effect.id.is_some()
@@ -161,9 +167,7 @@ fn explain_unserialized<'a>(
         );
         let is_record = rival.effect.access != Access::Call
             && trace.header.resource_of(rival.effect.cell).kind == ResourceKind::Job;
-        if let Some(loss) = explain_lost_record(trace, write, rival) {
-            return Some(loss);
-        }
+
         // After a fault, an effect may have happened without the job being recorded as done. Checking that record would
         // then not help.
         let is_recorded = is_record || trace.faults(0..NEVER).next().is_none();
@@ -191,16 +195,24 @@ fn explain_unserialized<'a>(
     Some(CauseKind::Unprotected.at(violation.event, claim))
 }
 
-/// Blames the store if it lost the record of a job between the job's two executions.
+/// Blames the store if it lost the record or the claim of a job between its two executions.
 fn explain_lost_record<'a>(trace: &Trace<'a>, write: Request, rival: Request) -> Option<TracedCause<'a>> {
     let operation = rival.effect.id?.operation;
     let job = operation.job()?;
     let is_record = |id: EffectId| id.operation == operation && id.step.cell == Some(job);
-    let record = trace.accepted_before(write.position).find(|request| request.effect.id.is_some_and(is_record))?;
+    let started = trace
+        .client_events(write.effect.client, 0..write.position)
+        .rfind(|(_, it)| matches!(it, ClientEvent::Started { .. }))?
+        .0;
+    let mut earlier = trace
+        .accepted_before(write.position)
+        .filter(|it| it.effect.client != write.effect.client || it.position < started);
+    let record = earlier.find(|request| request.effect.id.is_some_and(is_record))?;
     let recorded = record.effect.outcome.result()?.version;
-    // Only a client that has read the job without that record can have been misled by its loss.
-    let read = trace.requests(record.position..write.position).find(|Request { effect, .. }| {
-        (effect.client, effect.access, effect.cell) == (write.effect.client, Access::Read, job)
+    // Only a client that has read or claimed the job without that record can have been misled by its loss.
+    let read = trace.requests(record.position + 1..write.position).find(|Request { effect, .. }| {
+        (effect.client, effect.cell) == (write.effect.client, job)
+            && matches!(effect.access, Access::Read | Access::Claim)
             && effect.outcome.result().is_some_and(|result| result.version != recorded)
     })?;
     let is_change = |kind: &EventKind| matches!(kind, EventKind::Stored { cell, .. } if *cell == job);

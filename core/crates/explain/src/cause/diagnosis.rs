@@ -1,11 +1,11 @@
 //! Where the search for a cause starts, for each property.
 
 use locklab_checker::{Property, Violation};
-use locklab_history::{Access, Phase};
+use locklab_history::Phase;
 use locklab_i18n::tr;
 
 use super::analysis::Analysis;
-use super::{circumstance, half_done, liveness};
+use super::{circumstance, claim, half_done, liveness};
 use crate::finding::TracedCause;
 use crate::trace::Trace;
 use crate::{CauseKind, Rule};
@@ -14,14 +14,6 @@ impl<'a> Analysis<'_, 'a> {
     /// Returns the root cause of a violation.
     pub fn diagnose(&self, violation: &Violation) -> TracedCause<'a> {
         self.trace_back(violation).unwrap_or_else(|| unexplained(self.trace, violation))
-    }
-
-    /// Explains a run that nobody could do because its claim was left behind.
-    fn explain_left_claim(&self) -> Option<TracedCause<'a>> {
-        let mut half_done = self.report.verdict(Property::AllOrNothing).violations().iter();
-        let only_claimed = half_done
-            .find(|it| self.trace.request_at(it.event).is_some_and(|last| last.effect.access == Access::Claim))?;
-        half_done::explain(self.trace, only_claimed)
     }
 
     fn trace_back(&self, violation: &Violation) -> Option<TracedCause<'a>> {
@@ -36,7 +28,7 @@ impl<'a> Analysis<'_, 'a> {
             Property::NoForeignRelease => {
                 self.breach_at(violation.event).or_else(|| circumstance::blame_operator(self.trace, violation.event))
             }
-            Property::NoMissedRun => self.explain_left_claim().or_else(|| self.explain_missed_job()),
+            Property::NoMissedRun => claim::left_behind(self.trace, self.report).or_else(|| self.explain_missed_job()),
             Property::NoStaleWrite
             | Property::NoLostUpdate
             | Property::NoOversell

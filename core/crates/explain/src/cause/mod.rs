@@ -11,6 +11,7 @@
 mod abandoned;
 mod analysis;
 mod circumstance;
+mod claim;
 mod damage;
 mod diagnosis;
 mod half_done;

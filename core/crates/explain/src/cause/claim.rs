@@ -1,0 +1,43 @@
+//! Explains the two ways in which a claim goes wrong: it is left behind, or it is taken back after the act.
+
+use locklab_checker::{Property, Report};
+use locklab_history::{Access, NEVER, Outcome};
+use locklab_i18n::tr;
+
+use super::half_done;
+use crate::finding::TracedCause;
+use crate::trace::{Request, Trace};
+use crate::{CauseKind, data_advice};
+
+/// Explains a run of a job that has its claim and nothing else.
+pub fn left_behind<'a>(trace: &Trace<'a>, report: &Report) -> Option<TracedCause<'a>> {
+    let mut claimed = report.accounting.operations.iter().filter(|operation| operation.is_claimed());
+    let run = claimed.find(|it| it.effects.iter().all(|effect| effect.step.is_claim || !effect.was_applied))?.id;
+    let mut half_done = report.verdict(Property::AllOrNothing).violations().iter();
+    if let Some(violation) = half_done.find(|violation| violation.effect.is_some_and(|id| id.operation == run)) {
+        return half_done::explain(trace, violation);
+    }
+    let request =
+        trace.accepted_before(NEVER).find(|request| request.effect.id.is_some_and(|id| id.operation == run))?;
+    let summary = tr!(
+        "{name} claimed the job at {at} and never went on, and the claim keeps all others out.",
+        name = trace.name(request.effect.client),
+        at = trace.time(request.position)
+    );
+    Some(CauseKind::HalfDone.at(request.position, summary).with_fix(data_advice::abandoned_claim()))
+}
+
+/// Explains the `repeat` of an effect whose claim was rolled back after the `first` time.
+pub fn rolled_back<'a>(trace: &Trace<'a>, repeat: Request, first: Request) -> Option<TracedCause<'a>> {
+    let operation = first.effect.id?.operation;
+    let rollback = trace.requests(first.position..repeat.position).find(|Request { effect, .. }| {
+        (effect.client, effect.access, &effect.outcome) == (first.effect.client, Access::Claim, &Outcome::RolledBack)
+            && effect.id.is_some_and(|id| id.operation == operation)
+    })?;
+    let summary = tr!(
+        "{name} acted before its claim was committed. The claim was rolled back at {at}, so the job could be claimed again.",
+        name = trace.name(first.effect.client),
+        at = trace.time(rollback.position)
+    );
+    Some(CauseKind::RepeatedRequest.at(rollback.position, summary).with_fix(tr!("Commit the claim before the call.")))
+}
