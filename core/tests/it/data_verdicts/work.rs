@@ -163,3 +163,8 @@ fn a_broken_connection_to_the_database_leaves_the_statement_running() {
         assert_cause(&[IN_DATABASE, fault], CauseKind::OrphanedStatement, "before the database had finished");
     }
 }
+
+#[test]
+fn a_long_statement_is_work_and_not_a_wait() {
+    assert_cause(&[IN_DATABASE, "lock.kind=token-lua", "ttl=5s"], CauseKind::LongWork, "took longer than its lease");
+}

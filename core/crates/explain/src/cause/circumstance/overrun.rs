@@ -133,7 +133,7 @@ fn waiting_time(trace: &Trace, lease: &Lease, since: usize, section: &Range<usiz
     let working = section.start.max(since)..section.end;
     head_start
         + acquiring
-        + resource_time(trace, holder, working.clone(), |_| true)
+        + resource_time(trace, holder, working.clone(), |access| access != Access::Work)
         + trace.delayed_time(holder, working)
 }
 
