@@ -2,7 +2,9 @@
 
 use locklab_checker::{Property, Report, Violation};
 use locklab_history::wire::ClientId;
-use locklab_history::{Access, Guard, Header, Limit, NEVER, OperationId, Outcome, ResourceInfo, ResourceKind};
+use locklab_history::{
+    Access, Guard, Header, Limit, NEVER, OperationId, Outcome, PlannedEffect, ResourceInfo, ResourceKind,
+};
 use locklab_i18n::{Text, tr};
 
 use super::CauseKind;
@@ -37,13 +39,19 @@ pub fn completion(header: &Header, client: ClientId, operation: OperationId) -> 
             "Keep the data in one SQL database (`stored_in`), and put all updates between `begin` and `commit`. Across stores, start with the update that can be refused, {redelivery}.",
             redelivery
         )
-    } else if updates == 0 {
+    } else if updates == 0 || (!is_job && !has_update_after_call(effects)) {
         tr!("A call cannot be rolled back, so {redelivery}.", redelivery)
     } else if is_job {
         tr!("Record the job last (`call` before `write`), {redelivery}.", redelivery)
     } else {
         tr!("A call cannot be rolled back, so update first (`atomic` before `call`), {redelivery}.", redelivery)
     }
+}
+
+/// Returns whether a write or an atomic update follows a call, and so could be moved before it.
+fn has_update_after_call(effects: &[PlannedEffect]) -> bool {
+    let mut later = effects.iter().skip_while(|effect| effect.access != Access::Call);
+    later.any(|effect| effect.access.is_update() && !effect.access.is_insert())
 }
 
 /// Says what a claim that was left behind asks of the user.
@@ -56,14 +64,14 @@ pub fn abandoned_claim() -> Text {
 /// Says how the store itself can keep a resource within its limit.
 pub fn limit(resource: &ResourceInfo) -> Text {
     match resource.limit() {
-        Some(Limit::Rows(1)) => {
-            tr!("Add a unique index (`unique_index = true`), or lock the parent row first (`tasks/booking-cured`).")
-        }
+        Some(Limit::Rows(1)) => tr!(
+            "Add a unique index (`unique_index = true` in [resource]) and insert before any call, or lock the parent row first (`tasks/booking-cured`)."
+        ),
         Some(Limit::Rows(_)) => {
             tr!("Lock the parent row, then count and insert in that transaction (`tasks/booking-cured`).")
         }
         Some(Limit::Minimum(_) | Limit::From(_)) | None => tr!(
-            "Make the check part of the update in every writer (a plain `atomic` step), and go on only if it succeeds."
+            "Make the check part of the update in every writer (`atomic`, without `unchecked`), and go on only if it succeeds."
         ),
     }
 }

@@ -38,6 +38,9 @@ pub fn explain<'a>(trace: &Trace<'a>, violation: &Violation) -> Option<TracedCau
             missing = lacking
         )
     };
+    if let Some(fix) = fix_for_refusal(trace, last, missing) {
+        return Some(CauseKind::HalfDone.at(position, claim).with_fix(fix));
+    }
     let claim_id =
         EffectId { step: EffectStep { cell: missing.operation.job(), ordinal: 0, is_claim: true }, ..missing };
     if outcomes(trace, claim_id).any(|(_, outcome)| matches!(outcome, Outcome::Accepted(_))) {
@@ -56,6 +59,17 @@ pub fn explain<'a>(trace: &Trace<'a>, violation: &Violation) -> Option<TracedCau
         fix = join(&fix, &tr!("Allow enough `deliveries` to outlast a fault."));
     }
     Some(CauseKind::HalfDone.at(position, claim).with_fix(fix))
+}
+
+/// Returns the remedy if the store refused the `missing` effect, which no redelivery changes.
+fn fix_for_refusal(trace: &Trace, last: Request, missing: EffectId) -> Option<Text> {
+    let (refused, _) = outcomes(trace, missing).find(|(_, outcome)| **outcome == Outcome::Refused)?;
+    let request = trace.request_at(refused)?.effect;
+    let mut rest = trace.client_events(request.client, rest_of_attempt(trace, request.client, refused)?);
+    if rest.any(|(_, event)| *event == ClientEvent::Finished { done: true }) {
+        return Some(tr!("Stop if an update changes no row, instead of `\"continue\"`."));
+    }
+    (request.access.is_insert() && last.effect.access == Access::Call).then(|| tr!("Find out before the call whether there is room: insert first or, if the row needs the result, lock the parent row."))
 }
 
 /// Finds the refusal that ended the operation's last delivery, or else what ended the one with the `last` effect.
