@@ -120,7 +120,8 @@ fn has_done_the_work(rerun: &Report, original: &Report) -> bool {
     };
     let has_effects =
         original.accounting.operations.iter().any(|operation| operation.completion != Completion::Nothing);
-    let damaged = original.metrics.lost_updates.max(original.metrics.oversold);
+    let beyond_limits = original.violations.iter().filter(|violation| violation.property.is_limit()).count() as u64;
+    let damaged = original.metrics.lost_updates.max(beyond_limits);
     let required = completed(original).saturating_sub(damaged).max(has_effects.into());
     // A client that hangs for lack of a timeout has not done its work, even if its effects are there.
     let in_doubt = |report: &Report| {
@@ -132,8 +133,9 @@ fn has_done_the_work(rerun: &Report, original: &Report) -> bool {
 }
 
 fn is_data_right(report: &Report) -> bool {
-    let mut verdicts =
-        report.verdicts.iter().filter(|(property, _)| property.is_accounted() || *property == Property::NoOverlap);
+    let mut verdicts = report.verdicts.iter().filter(|(property, _)| {
+        property.is_accounted() || matches!(property, Property::NoOverlap | Property::NoWastedWork)
+    });
     verdicts.all(|(_, verdict)| !verdict.is_violated() && *verdict != Verdict::Unknown)
 }
 
