@@ -11,7 +11,7 @@ use locklab_history::time::Span;
 use locklab_history::wire::{Command, Reply};
 use locklab_history::{
     CellId, ClientEvent, ClientStep, CodeLocation, EventKind, Header, History, LockEvent, LockFailure, LossReason,
-    Outcome, Phase, ResourceKind,
+    Outcome, Phase, ResourceKind, WorkEvent,
 };
 
 use super::command::CommandKind;
@@ -36,6 +36,7 @@ pub(super) struct Content {
     outcome: Option<Discriminant<Outcome>>,
     client_event: Option<Discriminant<ClientEvent>>,
     step: Option<Discriminant<ClientStep>>,
+    work: Option<Discriminant<WorkEvent>>,
     lock_event: Option<Discriminant<LockEvent>>,
     failure: Option<LockFailure>,
 }
@@ -120,6 +121,7 @@ impl Content {
         self.client_event.get_or_insert(discriminant(event));
         match event {
             ClientEvent::ResourceRequest { cell, .. } => self.cell = Some(*cell),
+            ClientEvent::Work(event) => self.work = Some(discriminant(event)),
             ClientEvent::Step { step } => self.step = Some(discriminant(step)),
             ClientEvent::Lock { event, .. } => {
                 self.lock_event = Some(discriminant(event));
