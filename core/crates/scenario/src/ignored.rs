@@ -3,8 +3,9 @@
 //! A job is a run or a search. A setting is ignored if it cannot affect the job, such as `backoff` with a lock that
 //! never polls. A setting that just was not needed, such as `on_lock_lost` in a run that loses no lock, does not count.
 
+use locklab_application::Reaction;
 use locklab_history::time::Span;
-use locklab_history::{ClientStep, Guard, Machine};
+use locklab_history::{ClientStep, Guard, Machine, ResourceKind};
 use locklab_i18n::{Text, tr};
 use locklab_locks::{LockParameter, LockSpec};
 use serde::{Deserialize, Serialize};
@@ -241,9 +242,31 @@ impl IgnoreRules<'_> {
             "amount" | "on_write_rejected" | "write_attempts" | "on_resource_timeout" if !uses_resource(client) => {
                 Some(IgnoreReason::NotUsedBySteps)
             }
+            "on_write_rejected" if client.on_write_rejected == Reaction::Continue && self.may_be_refused(client) => {
+                None
+            }
             "on_write_rejected" | "write_attempts" if never_rejects => Some(IgnoreReason::FeatureOff),
             _ => None,
         }
+    }
+
+    /// Returns whether a store may refuse one of the client's steps.
+    fn may_be_refused(&self, client: &ClientSettings) -> bool {
+        client.steps.iter().any(|step| {
+            let Some((_, resource)) = step.cell(client.cell).and_then(|cell| self.scenario.cell(cell)) else {
+                return false;
+            };
+            match *step {
+                ClientStep::Claim { .. } => true,
+                ClientStep::Insert { is_checked, .. } => is_checked || resource.unique_index,
+                ClientStep::Atomic { is_checked, .. } => {
+                    is_checked
+                        && (matches!(resource.kind, ResourceKind::Stock | ResourceKind::Status)
+                            || resource.bound_value().is_some())
+                }
+                _ => false,
+            }
+        })
     }
 
     fn uses_no_server(&self) -> bool {
