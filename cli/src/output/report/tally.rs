@@ -33,8 +33,8 @@ pub struct Batch {
     pub runs: usize,
     /// The flags to append to each replay command.
     pub replay_flags: String,
-    /// The command that reviews the scenario, if it is the user's own.
-    pub review_command: Option<String>,
+    /// The command that tries other faults on the scenario, if it is the user's own.
+    pub next_command: Option<String>,
     /// The width of the longest scenario name, in terminal columns.
     pub scenario_width: usize,
     /// The width of the longest lock name, in terminal columns.

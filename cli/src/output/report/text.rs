@@ -79,7 +79,7 @@ impl TextReport {
             }
         }
         let has_clean_run = self.main.iter().chain(&self.runs).any(|run| run.mark() == ResultMark::Passed);
-        if let Some(command) = self.batch.review_command.as_ref().filter(|_| has_clean_run) {
+        if let Some(command) = self.batch.next_command.as_ref().filter(|_| has_clean_run) {
             doc.gap();
             doc.paragraph(tr!("This tested only the faults and start times in the file. To try the others:"));
             doc.code(command);

@@ -152,6 +152,6 @@ fn missing_update_hint(system: &System) -> Text {
     if system.scenario.has_step(ClientStep::Call) {
         tr!("if the clients must make one `call` between them, set `kind = \"job\"` in [resource]")
     } else {
-        tr!("add `read` and `write` to a client's steps, or replace its `steps` with `work = \"2s\"`")
+        tr!("add `read` and `write` to a client's steps; for work without data, see `locklab init run-alone`")
     }
 }

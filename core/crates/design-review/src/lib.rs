@@ -69,5 +69,6 @@ pub use throughput::Throughput;
 mod triggers;
 
 mod unsupported;
+pub use unsupported::unsupported_form;
 
 locklab_i18n::translations!();

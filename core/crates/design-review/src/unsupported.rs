@@ -3,8 +3,8 @@
 use locklab_history::{ClientStep, ResourceKind};
 use locklab_scenario::{ClientSettings, ResourceSettings, Scenario};
 
-/// Returns the first such form, as a file has it.
-pub(crate) fn unsupported_form(scenario: &Scenario) -> Option<&'static str> {
+/// Returns the first form in a scenario that a review refuses, as a file has it.
+pub fn unsupported_form(scenario: &Scenario) -> Option<&'static str> {
     scenario.resources.iter().find_map(in_resource).or_else(|| scenario.clients.iter().find_map(in_client))
 }
 
