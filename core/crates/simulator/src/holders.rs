@@ -24,6 +24,9 @@ impl Plan {
         self.check_shared_mode(scenario)?;
         for index in 0..self.params.len() {
             let rule = match (self.lock.holder_rule(&self.params[index]), self.lock.implementation.clone()) {
+                (Some(HolderRule::Session { key }), _) if !names_key(&self.lock.source, &key) => Err(tr!(
+                    "a SQL lock is found by its key, so write {{key}} in its statements, or set `key` to the id that they use"
+                )),
                 (None, Implementation::Interpreted(definition)) => self.infer_rule(scenario, &definition, index),
                 (known, _) => Ok(known.unwrap_or(HolderRule::NoHolder)),
             };
@@ -159,4 +162,9 @@ fn advice(mismatch: RuleMismatch, section: &str, declared: &DeclaredLayout, evid
         section,
         declaration
     )
+}
+
+/// Returns whether the SQL of a lock has its `key`: as a placeholder, a string or the id of an advisory lock.
+fn names_key(definition: &str, key: &str) -> bool {
+    ["{key}", &format!("'{key}'"), &format!("({key})")].iter().any(|form| definition.contains(form))
 }

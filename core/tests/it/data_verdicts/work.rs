@@ -168,3 +168,13 @@ fn a_broken_connection_to_the_database_leaves_the_statement_running() {
 fn a_long_statement_is_work_and_not_a_wait() {
     assert_cause(&[IN_DATABASE, "lock.kind=token-lua", "ttl=5s"], CauseKind::LongWork, "took longer than its lease");
 }
+
+#[test]
+fn an_advisory_lock_with_a_fixed_id_is_not_called_broken() {
+    for (key, expected) in [("lock", Verdict::Unknown), ("7", Verdict::Holds)] {
+        let definition = "acquire:\n SELECT pg_advisory_lock(7)\nrelease:\n SELECT pg_advisory_unlock(7)";
+        let lock = format!("lock = {{ kind = 'own', key = '{key}', definition = {definition:?} }}");
+        let scenario = support::scenario("test", &BACKUP.replace("lock.kind = 'watchdog'", &lock));
+        assert_eq!(*check(&support::run(&scenario, "own").history).verdict(Property::NoOverrun), expected);
+    }
+}
