@@ -16,8 +16,8 @@ use crate::{Manner, Property, Violation};
 /// Violated if one run of the work is busy, for a nonzero time, between the start and the end of another on the same
 /// cell. Locks play no part in this.
 ///
-/// A run lasts from its first part to the last one that it gets to. For example, A has the steps `5s, check, 5s`, and is
-/// paused at `check` while B works. That is an overlap if A then goes on, but not if the check stops it. A pause
+/// A run lasts from its first part to the last one that it gets to. For example, A has the steps `5s, check, 5s`, and
+/// is paused at `check` while B works. That is an overlap if A then goes on, but not if the check stops it. A pause
 /// within a part does not end the part. A client can overlap with itself, if it has left a statement running.
 ///
 /// Tested once a client has worked, and has been running at the same time as another client of its cell.
