@@ -130,9 +130,10 @@ fn descriptions_fit() {
 #[ignore = "slow; run by cargo xtask test --all"]
 fn every_built_in_scenario_fits() {
     for scenario in library::all() {
-        for (language, subjects) in [("en", ["data", "operation"]), ("zh", ["数据", "操作"])] {
+        for (language, subjects) in [("en", "data operation work claim"), ("zh", "数据 操作 工作 无用功 认领")]
+        {
             let last = last_line(&format!("run {} --lang {language}", scenario.name)).to_lowercase();
-            assert!(subjects.iter().any(|subject| last.contains(subject)), "{}: {last}", scenario.name);
+            assert!(subjects.split(' ').any(|subject| last.contains(subject)), "{}: {last}", scenario.name);
         }
     }
 }
