@@ -107,14 +107,19 @@ fn damage(history: &History, system: System) -> [bool; 3] {
     let (mut is_repeated, mut is_half_done) = (false, false);
     for client in 0..3 {
         let counts = balances.map(|balance| balance / 100_i64.pow(client.into()) % 100);
-        let workers = [ClientId(client)].into_iter().chain(history.header.standbys(ClientId(client)));
-        let told: Vec<[bool; 2]> = workers.map(|worker| acknowledged(history, worker, system)).collect();
-        let acknowledged = [0, 1].map(|account| told.iter().any(|worker| worker[account]));
+        let acknowledged = acknowledged_to_any_worker(history, ClientId(client), system);
         is_lost |= (0..2).any(|account| acknowledged[account] && counts[account] == 0);
         is_repeated |= counts.iter().any(|count| *count > 1);
         is_half_done |= (acknowledged[0] || counts[0] > 0) != (acknowledged[1] || counts[1] > 0);
     }
     [is_lost, is_repeated, is_half_done]
+}
+
+/// Returns, for each account, whether the client or a worker that got its message again was told of a success.
+fn acknowledged_to_any_worker(history: &History, client: ClientId, system: System) -> [bool; 2] {
+    let workers = [client].into_iter().chain(history.header.standbys(client));
+    let told: Vec<[bool; 2]> = workers.map(|worker| acknowledged(history, worker, system)).collect();
+    [0, 1].map(|account| told.iter().any(|worker| worker[account]))
 }
 
 fn balances(history: &History) -> [i64; 2] {

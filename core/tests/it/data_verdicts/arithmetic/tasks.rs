@@ -11,7 +11,7 @@ use proptest::prelude::{Just, Strategy, prop_assert_eq, prop_assert_ne};
 use proptest::sample::select;
 use proptest::test_runner::{Config, RngAlgorithm, TestRng, TestRunner};
 
-use super::{DATABASE, REDIS, System, acknowledged, audited, client, surroundings};
+use super::{DATABASE, REDIS, System, acknowledged_to_any_worker, audited, client, surroundings};
 use crate::support;
 
 struct Task {
@@ -182,5 +182,5 @@ fn final_number(history: &History) -> i64 {
 }
 
 fn was_told(history: &History, client: u16, system: System) -> bool {
-    acknowledged(history, ClientId(client), system)[0]
+    acknowledged_to_any_worker(history, ClientId(client), system)[0]
 }
