@@ -113,7 +113,8 @@ pub fn execute(system: System, clients: &[Client]) -> Ending {
     let executed = BTreeSet::from_iter(world.accepted.iter().chain(&world.calls).map(|(_, (_, run, _))| *run));
     Ending {
         value: world.value(&world.data),
-        is_update_lost: visible.any(|(_, key)| !kept.contains(key)),
+        // Each run of a job has its own record, which no other run can overwrite.
+        is_update_lost: system.kind != "job" && visible.any(|(_, key)| !kept.contains(key)),
         is_oversold: system.kind == "stock" && world.accepted.len() as i64 > system.initial,
         has_job_run_twice: [&world.accepted, &world.calls].iter().any(|effects| keys(effects).len() < effects.len()),
         missed_runs: started.difference(&executed).count() as u64,
@@ -192,16 +193,15 @@ impl World<'_> {
             "unique-key" => !self.is_recorded(key),
             _ => true,
         };
-        if passes && is_sold_out {
-            attempt.has_stopped = true;
-        } else if passes {
+        let is_accepted = passes && !is_sold_out;
+        if is_accepted {
             new.updates.push(self.accepted.len());
             self.accepted.push((client, key));
             new.revision = self.accepted.len();
             attempt.copy = Some(new.clone());
             self.data = new;
         }
-        passes
+        is_accepted
     }
 
     fn passes_fence(&mut self, attempt: &Attempt) -> bool {

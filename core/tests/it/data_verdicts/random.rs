@@ -113,6 +113,9 @@ fn scenario_text(location: Location, system: System, clients: &[Client]) -> Stri
     let System { kind, guard, initial, .. } = system;
     let mut text = format!("title = 'random'\nservers.{servers}\nlock = {{ kind = '{lock}', ttl = '50ms' }}\n");
     writeln!(text, "[resource]\nkind = '{kind}'\nguard = '{guard}'\nstored_in = '{stored_in}'").unwrap();
+    if kind == "ledger" {
+        text += "minimum = 'none'\n";
+    }
     if initial != 0 {
         writeln!(text, "initial = {initial}").unwrap();
     }
