@@ -6,8 +6,9 @@ use locklab_core::scenario::{Adaptation, ExecutionMode, file_keys, library};
 const SETTINGS: &str = include_str!("data/settings.txt");
 
 /// The keys that describe a scenario or its result, that only a design review reads, or that only group other keys.
-const OTHER_KEYS: &str = "title question takeaway source skip_live name between servers clocks lock resource client \
-    third_party network expect violated unknown events ineffective_faults metrics duplicate possible_guards ruled_out";
+const OTHER_KEYS: &str = "title question takeaway source skip_live name unit between servers clocks lock resource \
+    client third_party network expect violated unknown events ineffective_faults metrics duplicate possible_guards \
+    ruled_out";
 
 /// Its lock is replaced in each run, as with `--lock`.
 const SCENARIO: &str = "title = 'T'\ntime_limit = '60s'\nlock = { kind = 'watchdog', renew_every = '1s' }\n\
@@ -49,6 +50,13 @@ fn key(setting: &str) -> &str {
     setting.split('=').next().and_then(|path| path.rsplit('.').next()).unwrap()
 }
 
+/// Drops a later value of the first key. A required key needs one for the run without the first setting.
+fn without_base_value(settings: &[String]) -> Vec<String> {
+    let path = settings[0].split('=').next();
+    let others = settings[1..].iter().filter(|setting| setting.split('=').next() != path);
+    settings[..1].iter().chain(others).cloned().collect()
+}
+
 /// Returns `None` if the settings are rejected.
 fn run(lock: &str, settings: &[String]) -> Option<CheckedRun> {
     let (scenario, overrides) = (ScenarioSource::new("base", SCENARIO), api::parse_overrides(settings).unwrap());
@@ -68,7 +76,7 @@ fn a_setting_is_rejected_or_changes_the_run_or_else_is_reported() {
     let mut wrong = Vec::new();
     for Line { settings, skipped, rejecting } in lines() {
         for lock in LOCKS.into_iter().filter(|lock| !skipped.contains(lock)) {
-            let changed = run(lock, &settings);
+            let changed = run(lock, &without_base_value(&settings));
             if changed.is_none() != rejecting.contains(&lock) {
                 wrong.push(format!("{lock}, rejected: {}, {}", changed.is_none(), settings.join(" ; ")));
             }
