@@ -228,3 +228,11 @@ fn the_cause_says_what_became_of_the_claim() {
         assert!(cause.summary.english().contains(words), "{cause:?}");
     }
 }
+
+#[test]
+fn the_work_shorthand_obeys_the_rules_of_its_steps() {
+    let text = "title = 'T'\nlock.kind = 'none'\nclient = [{ name = 'A', work = '1s' }]\n\
+        resource = { kind = 'rows', limit = 1, stored_in = 'postgresql' }";
+    let error = Scenario::parse("rows", text).unwrap_err().to_string();
+    assert!(error.contains("rows are inserted, not updated"), "{error}");
+}

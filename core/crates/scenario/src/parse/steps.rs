@@ -37,9 +37,9 @@ pub(super) fn steps(
 ) -> Option<Steps> {
     match (fields.value("steps"), fields.value("work")) {
         (Some(_), Some(_)) => {
-            diagnostics.add(fields.key_range("work"), tr!("`work` and `steps` cannot be used together")).hint(tr!(
-                "`work = \"3s\"` is short for `steps = [\"lock\", \"read\", \"3s\", \"write\", \"unlock\"]`"
-            ));
+            diagnostics
+                .add(fields.key_range("work"), tr!("`work` and `steps` cannot be used together"))
+                .hint(shorthand_hint());
             None
         }
         (None, None) => {
@@ -52,10 +52,21 @@ pub(super) fn steps(
             if is_work(cells.resources, own) {
                 steps.steps.retain(|step| !step.is_request());
             }
+            let problem = steps
+                .steps
+                .iter()
+                .enumerate()
+                .find_map(|(index, step)| rules::steps::step(&steps.steps[..index], *step, own, cells.resources));
+            let problem = problem.map(|problem| problem.hint(shorthand_hint()));
+            diagnostics.report(&fields.key_range("work"), problem);
             Some(steps)
         }
         (Some(_), None) => explicit_steps(fields, lock, mode, cells, diagnostics),
     }
+}
+
+fn shorthand_hint() -> Text {
+    tr!("`work = \"3s\"` is short for `steps = [\"lock\", \"read\", \"3s\", \"write\", \"unlock\"]`")
 }
 
 fn shorthand(fields: &Fields, lock: Option<&ParsedLock>, mode: Mode, diagnostics: &mut Diagnostics) -> Option<Steps> {
