@@ -20,6 +20,11 @@ pub fn explain<'a>(trace: &Trace<'a>, first: Request, second: Request) -> Option
         // A delayed request can arrive after its own repetition.
         why_sent_again(trace, second.effect.client, one.min(other)..one.max(other))?
     };
+    unrecognized(trace, reason, first, second)
+}
+
+/// Says that an effect was applied twice. `reason` is a clause that says why it was requested again.
+pub fn unrecognized<'a>(trace: &Trace<'a>, reason: Text, first: Request, second: Request) -> Option<TracedCause<'a>> {
     let claim = tr!(
         "{reason}. Nothing recognized the repeat, so {effect} took effect at {first} and again at {second}.",
         reason,

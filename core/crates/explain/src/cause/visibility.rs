@@ -1,12 +1,13 @@
 //! An effect that was applied twice because a queue gave its operation to a second worker.
 
-use locklab_checker::{Report, effect_name};
+use locklab_checker::Report;
 use locklab_history::ClientEvent;
 use locklab_i18n::tr;
 
+use super::repetition;
+use crate::data_advice;
 use crate::finding::{TracedCause, join};
 use crate::trace::{Request, Trace};
-use crate::{CauseKind, data_advice};
 
 /// Explains two accepted requests for one effect, if they come from two deliveries of one message.
 pub fn explain<'a>(trace: &Trace<'a>, report: &Report, first: Request, second: Request) -> Option<TracedCause<'a>> {
@@ -26,17 +27,9 @@ pub fn explain<'a>(trace: &Trace<'a>, report: &Report, first: Request, second: R
         later = trace.name(later),
         at = trace.time(delivered)
     );
-    let claim = tr!(
-        "{reason}. Nothing recognized the repeat, so {effect} took effect at {first} and again at {second}.",
-        reason,
-        effect = effect_name(trace.header, second.effect.id?),
-        first = trace.time(first.position),
-        second = trace.time(second.position)
-    );
     let caveat = tr!("A lock only makes the deliveries take turns, and a longer timeout only makes this rarer.");
     Some(
-        CauseKind::RepeatedRequest
-            .at(second.position, claim)
+        repetition::unrecognized(trace, reason, first, second)?
             .with_fix(join(&data_advice::deduplication(report), &caveat)),
     )
 }
