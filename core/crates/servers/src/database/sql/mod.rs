@@ -3,9 +3,10 @@
 //! ```text
 //! BEGIN | COMMIT | ROLLBACK
 //! SET lock_timeout | statement_timeout | idle_in_transaction_session_timeout = MILLISECONDS
-//! CREATE TABLE t (c bigint | text | timestamptz
+//! CREATE TABLE t (c bigint | bigserial | text | timestamptz
 //!                 [PRIMARY KEY] [NOT NULL] [DEFAULT literal] [CHECK (c op literal)], ...)
 //! INSERT INTO t (c, ...) VALUES (e, ...) [ON CONFLICT DO NOTHING] [RETURNING c, ...]
+//! INSERT INTO t (c, ...) SELECT e, ... WHERE (SELECT count(*) ...) < n [ON CONFLICT DO NOTHING] [RETURNING c, ...]
 //! UPDATE t SET c = e, ... WHERE c op e AND ... [RETURNING c, ...]
 //! DELETE FROM t WHERE c op e AND ... [RETURNING c, ...]
 //! SELECT c, ... | count(*) FROM t WHERE c op e AND ... [FOR UPDATE [NOWAIT | SKIP LOCKED]]
