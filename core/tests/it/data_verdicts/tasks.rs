@@ -236,3 +236,14 @@ fn the_work_shorthand_obeys_the_rules_of_its_steps() {
     let error = Scenario::parse("rows", text).unwrap_err().to_string();
     assert!(error.contains("rows are inserted, not updated"), "{error}");
 }
+
+#[test]
+fn a_poller_that_dies_between_runs_does_not_catch_up() {
+    let report = report(
+        "lock = { kind = 'token-lua', wait = '0s' }
+        resource = { kind = 'job', skipped_run = 'done-by-next' }
+        client = [{ name = 'A', work = '1s', every = '10s', runs = 5 }]
+        fault = [{ crash = 'redis', at = '9s', restart_after = '2s' }, { crash = 'A', at = '15s' }]",
+    );
+    assert_eq!(report.run_verdict, RunVerdict::Unknown);
+}

@@ -32,6 +32,8 @@ pub(super) struct ClientEntry {
     pub operation: Option<OperationId>,
     pub is_running: bool,
     pub is_requeued: bool,
+    /// Whether it runs a job that catches up, and has crashed since it started its last run.
+    pub has_stopped_polling: bool,
     pub awaited: Awaited,
     pub transaction: Transaction,
     /// Its latest [`Turn::entry`].

@@ -48,10 +48,11 @@ pub(super) fn report_missed_runs(journal: &Journal, findings: &mut Findings) {
     findings.violations.push(Violation { until: last.at, ..violation });
 }
 
-/// Returns whether `run` is the last of the scenario, and its clients are there for one beyond it.
+/// Returns whether `run` is the last of the scenario, and one of its clients is there for one beyond it.
 fn may_have_later_run(journal: &Journal, run: OperationId) -> bool {
     let next = run.with_number(run.number().saturating_add(1));
-    !journal.operations.contains_key(&next) && !journal.operations[&run].has_crashed
+    let mut clients = journal.operations[&run].clients.iter().map(|client| &journal.clients[usize::from(client.0)]);
+    !journal.operations.contains_key(&next) && clients.any(|client| !client.has_stopped_polling)
 }
 
 struct Operation<'a> {

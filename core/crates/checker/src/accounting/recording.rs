@@ -136,6 +136,7 @@ impl Journal {
         client.operation = Some(operation);
         client.is_running = true;
         client.is_requeued = false;
+        client.has_stopped_polling = false;
         client.entry = entry;
         self.join(id, operation, started);
     }
@@ -171,6 +172,9 @@ impl Journal {
     }
 
     fn on_crash(&mut self, client: ClientId) {
+        let job =
+            self.client_mut(client).operation.and_then(|operation| operation.job()).filter(|job| self.has_cell(*job));
+        self.client_mut(client).has_stopped_polling = job.is_some_and(|job| self.header.resource_of(job).catches_up);
         let was_running = std::mem::take(&mut self.client_mut(client).is_running);
         if let Some(operation) = self.last_operation(client) {
             operation.has_crashed |= was_running;
