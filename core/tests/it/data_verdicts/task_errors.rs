@@ -75,3 +75,9 @@ fn a_resource_suits_its_clients() {
                 client = [{ name = 'A', cell = 'x', work = '1s' }]";
     assert!(Scenario::parse("file", text).unwrap_err().to_string().contains("no client does this work"));
 }
+
+#[test]
+fn each_operation_that_catches_up_needs_a_next_run() {
+    let clients = "{ name = 'A', work = '1s', every = '9s', runs = 2 }, { name = 'B', operation = 'y', work = '1s' }";
+    assert!(errors("kind = 'job', skipped_run = 'done-by-next'", clients).contains("no next run"));
+}

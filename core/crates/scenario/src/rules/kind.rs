@@ -135,7 +135,8 @@ pub(crate) fn usage(resources: &[ResourceSettings], clients: &[ClientSettings]) 
 fn job_usage(job: &ResourceSettings, cell: CellId, clients: &[ClientSettings]) -> Option<Problem> {
     let users = Vec::from_iter(clients.iter().filter(|client| client.cells_in_use().any(|used| used == cell)));
     let first = users.first()?;
-    if job.catches_up && users.iter().all(|client| client.runs == 1) {
+    let recurs = |name| users.iter().any(|client| client.operation_name() == name && client.runs > 1);
+    if job.catches_up && !users.iter().all(|client| recurs(client.operation_name())) {
         let problem = Problem::at_value("skipped_run", tr!("this job has no next run"));
         return Some(problem.hint(tr!("give its clients `every` and `runs`")));
     }
