@@ -164,7 +164,8 @@ fn advice(mismatch: RuleMismatch, section: &str, declared: &DeclaredLayout, evid
     )
 }
 
-/// Returns whether the SQL of a lock has its `key`: as a placeholder, a string or the id of an advisory lock.
+/// Returns whether the SQL of a lock has its `key`, or the placeholder for it, as a whole string or argument.
 fn names_key(definition: &str, key: &str) -> bool {
-    ["{key}", &format!("'{key}'"), &format!("({key})")].iter().any(|form| definition.contains(form))
+    let statements = definition.lines().filter(|line| !line.trim_start().starts_with('#'));
+    statements.flat_map(|line| line.split(['\'', '(', ')'])).any(|value| ["{key}", key].contains(&value.trim()))
 }

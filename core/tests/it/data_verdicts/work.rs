@@ -2,9 +2,11 @@
 
 use locklab_core::api::explore::SearchVerdict;
 use locklab_core::checker::{Property, Verdict, check};
+use locklab_core::choices::Choices;
 use locklab_core::explain::{CauseKind, root_causes};
 use locklab_core::history::History;
 use locklab_core::scenario::{ExecutionMode, Scenario};
+use locklab_core::simulator;
 use proptest::prelude::*;
 
 use super::reports::{edited, explore};
@@ -171,10 +173,18 @@ fn a_long_statement_is_work_and_not_a_wait() {
 
 #[test]
 fn an_advisory_lock_with_a_fixed_id_is_not_called_broken() {
-    for (key, expected) in [("lock", Verdict::Unknown), ("7", Verdict::Holds)] {
-        let definition = "acquire:\n SELECT pg_advisory_lock(7)\nrelease:\n SELECT pg_advisory_unlock(7)";
+    for (key, id, expected) in [
+        ("lock", "7", Verdict::Unknown),
+        ("7", " 7 ", Verdict::Holds),
+        ("lock", "hashtext('app:{key}')", Verdict::Unknown),
+        ("lock", "hashtext('{key}')", Verdict::Holds),
+    ] {
+        let definition = format!(
+            "# '{{key}}'\nacquire:\n SELECT pg_advisory_lock({id})\nrelease:\n SELECT pg_advisory_unlock({id})"
+        );
         let lock = format!("lock = {{ kind = 'own', key = '{key}', definition = {definition:?} }}");
         let scenario = support::scenario("test", &BACKUP.replace("lock.kind = 'watchdog'", &lock));
-        assert_eq!(*check(&support::run(&scenario, "own").history).verdict(Property::NoOverrun), expected);
+        let run = simulator::run(&scenario, &scenario.lock.spec().unwrap(), Choices::defaults()).unwrap();
+        assert_eq!(*check(&run.history).verdict(Property::NoOverrun), expected, "{id}");
     }
 }
