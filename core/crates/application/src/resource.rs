@@ -58,10 +58,19 @@ impl<L: LockClient> Worker<L> {
 
     fn lacks_room_for(&self, update: StepRequest) -> bool {
         let Some(known) = self.attempt.known.get(&update.cell) else { return false };
+        // Code that only sends `DECRBY` has no check, although the last reply told it the value.
+        if update.access == Access::Increment && !self.has_read(update.cell) {
+            return false;
+        }
         let spec = self.plan.requests.spec(update.cell);
         // An earlier delivery of this very operation may have taken the last item.
         let is_repeat = known.is_recorded && spec.keys == KeyUse::Idempotent;
         !spec.allows(&known.value, update.amount) && !is_repeat
+    }
+
+    fn has_read(&self, cell: CellId) -> bool {
+        let mut earlier = self.plan.requests.by_step[..self.step_index].iter().flatten();
+        earlier.any(|request| request.cell == cell && request.access == Access::Read)
     }
 
     pub(super) fn send_request(&mut self, sent: StepRequest, now: LocalTime) {

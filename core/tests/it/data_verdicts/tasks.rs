@@ -247,3 +247,13 @@ fn a_poller_that_dies_between_runs_does_not_catch_up() {
     );
     assert_eq!(report.run_verdict, RunVerdict::Unknown);
 }
+
+#[test]
+fn a_client_that_never_reads_checks_nothing() {
+    let report = report(
+        "lock.kind = 'none'
+        resource = { kind = 'ledger', initial = 100, minimum = 0, stored_in = 'postgresql' }
+        client = [{ name = 'A', amount = -60, steps = ['atomic unchecked', 'atomic unchecked'] }]",
+    );
+    assert_eq!(report.corrupting_properties, [Property::NoOverdraft]);
+}
