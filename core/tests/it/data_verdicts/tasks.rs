@@ -257,3 +257,13 @@ fn a_client_that_never_reads_checks_nothing() {
     );
     assert_eq!(report.corrupting_properties, [Property::NoOverdraft]);
 }
+
+#[test]
+fn an_overdraft_is_measured_at_the_commit() {
+    let report = report(
+        "lock.kind = 'none'
+        resource = { kind = 'ledger', initial = 100, minimum = 0, stored_in = 'postgresql' }
+        client = [{ name = 'A', steps = ['begin', 'atomic amount=-180 unchecked', 'atomic amount=20', 'commit'] }]",
+    );
+    assert_eq!(report.accounting.cells[0].beyond_limit, Some(-60));
+}

@@ -11,6 +11,8 @@
 //!
 //! So the rule is applied to the updates that [count](super::cell) and, if those pass, to the stored ones.
 
+use std::iter;
+
 use locklab_history::{EffectId, Limit, ResourceInfo, ResourceKind};
 
 use super::journal::Journal;
@@ -42,9 +44,10 @@ pub(super) fn excesses(
         total = total.saturating_add(amount);
         if is_crossed {
             excesses.push(Excess { id, moment, total });
-        } else if matches!(*limit, Limit::Minimum(minimum) if total >= minimum) {
-            // Nobody sees a balance that the same commit has brought back.
-            while excesses.pop_if(|last| journal.is_one_commit(last.id, id)).is_some() {}
+        } else if let Limit::Minimum(minimum) = *limit {
+            // Nobody sees a balance that the same commit has raised again.
+            let raised = iter::from_fn(|| excesses.pop_if(|last| journal.is_one_commit(last.id, id))).last();
+            excesses.extend(raised.filter(|_| total < minimum).map(|first| Excess { total, ..first }));
         }
     }
     Some(excesses)
