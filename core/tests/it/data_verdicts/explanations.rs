@@ -212,8 +212,9 @@ fn a_half_done_purchase_must_update_first() {
         ("lock, atomic, 1s, call, unlock", CRASH, "A crashed"),
         ("lock, atomic, call, unlock", "fault=[{ drop = 'request', at = 'A.call-sent' }]", "A stopped waiting"),
     ] {
+        let advice = if steps.starts_with("lock, atomic") { "redeliver" } else { "`atomic` before `call`" };
         Case::new(steps, &[LAST_ITEM, fault]).has_cause(CauseKind::HalfDone, reason).is_fixed_by_steps(
-            "`atomic` before `call`",
+            advice,
             "lock, atomic, 1s, call, unlock",
             &[WRITE_KEY, CALL_KEY, REDELIVERY],
         );
@@ -276,4 +277,11 @@ fn a_job_whose_record_was_lost_is_blamed_on_the_store() {
         "B.skip_if_done=true",
     ];
     Case::new("lock, read, write, unlock", &settings).has_cause(CauseKind::DataLoss, "did not have job #1's record");
+}
+
+#[test]
+fn stopping_at_a_refusal_is_advised_only_if_an_effect_follows() {
+    let settings = [LAST_ITEM, "B.on_write_rejected=continue"];
+    Case::new("lock, 1s, atomic, call, unlock", &settings).is_fixed_by("Stop if", &["B.on_write_rejected=stop"]);
+    assert!(!Case::new("lock, 1s, call, atomic, unlock", &settings).explanation().contains("Stop if"));
 }

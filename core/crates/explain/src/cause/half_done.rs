@@ -66,7 +66,7 @@ fn fix_for_refusal(trace: &Trace, last: Request, missing: EffectId) -> Option<Te
     let (refused, _) = outcomes(trace, missing).find(|(_, outcome)| **outcome == Outcome::Refused)?;
     let request = trace.request_at(refused)?.effect;
     let mut rest = trace.client_events(request.client, rest_of_attempt(trace, request.client, refused)?);
-    if rest.any(|(_, event)| *event == ClientEvent::Finished { done: true }) {
+    if refused < last.position && rest.any(|(_, event)| *event == ClientEvent::Finished { done: true }) {
         return Some(tr!("Stop if an update changes no row, instead of `\"continue\"`."));
     }
     (request.access.is_insert() && last.effect.access == Access::Call).then(|| tr!("Find out before the call whether there is room: insert first or, if the row needs the result, lock the parent row."))
