@@ -213,6 +213,7 @@ fn the_cause_says_what_became_of_the_claim() {
     for (store, steps, fault, words) in [
         ("redis", "'claim', 'call'", "failover = 'replica-1'", "did not have job #1's claim"),
         ("mysql", "'begin', 'claim', 'call', '2s', 'commit'", "crash = 'A'", "claim was rolled back"),
+        ("mysql", "'begin', 'claim', '2s', 'call', 'commit'", "reset = 'A'", "claim was rolled back"),
         ("mysql", "'claim', '2s', 'call'", "pause = 'A'", "never went on"),
     ] {
         let text = format!(

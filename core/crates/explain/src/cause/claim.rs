@@ -1,4 +1,4 @@
-//! Explains the two ways in which a claim goes wrong: it is left behind, or it is taken back after the act.
+//! Explains the two ways in which a claim goes wrong: it is left behind, or it is taken back despite the act.
 
 use locklab_checker::{Property, Report};
 use locklab_history::{Access, NEVER, Outcome};
@@ -27,13 +27,18 @@ pub fn left_behind<'a>(trace: &Trace<'a>, report: &Report) -> Option<TracedCause
     Some(CauseKind::HalfDone.at(request.position, summary).with_fix(data_advice::abandoned_claim()))
 }
 
-/// Explains the `repeat` of an effect whose claim was rolled back after the `first` time.
+/// Explains the `repeat` of an effect whose `first` time was under a claim that was rolled back.
 pub fn rolled_back<'a>(trace: &Trace<'a>, repeat: Request, first: Request) -> Option<TracedCause<'a>> {
     let operation = first.effect.id?.operation;
-    let rollback = trace.requests(first.position..repeat.position).find(|Request { effect, .. }| {
-        (effect.client, effect.access, &effect.outcome) == (first.effect.client, Access::Claim, &Outcome::RolledBack)
-            && effect.id.is_some_and(|id| id.operation == operation)
-    })?;
+    let claims = |range| {
+        trace.requests(range).filter(|Request { effect, .. }| {
+            (effect.client, effect.access) == (first.effect.client, Access::Claim)
+                && effect.id.is_some_and(|id| id.operation == operation)
+        })
+    };
+    // The rollback may precede the act, if the client has not noticed that its connection broke.
+    let latest = claims(0..first.position).next_back()?;
+    let rollback = claims(latest.position..repeat.position).find(|it| it.effect.outcome == Outcome::RolledBack)?;
     let summary = tr!(
         "{name} acted before its claim was committed. The claim was rolled back at {at}, so the job could be claimed again.",
         name = trace.name(first.effect.client),
