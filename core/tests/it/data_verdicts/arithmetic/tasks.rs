@@ -34,12 +34,12 @@ const IN_SQL: &[System] = &[POSTGRESQL, MYSQL, DATABASE];
 const ANYWHERE: &[System] =
     &[LOSSY_REDIS, System { stores: ["separate"; 2], ..LOSSY_REDIS }, POSTGRESQL, MYSQL, DATABASE];
 
-/// The funds are enough for two of the withdrawals of 100,001, 100,020 and 100,400.
+/// The funds are enough for any two withdrawals of 100,001, 100,020 or 100,400, also for the last one twice.
 const SPEND: Task = Task {
     property: Property::NoOverdraft,
     resources: &[
-        "kind = 'ledger'\ninitial = 200420\nminimum = -1",
-        "kind = 'ledger'\ninitial = 200420\nminimum = 0\nidempotency_key = true",
+        "kind = 'ledger'\ninitial = 200800\nminimum = -1",
+        "kind = 'ledger'\ninitial = 200800\nminimum = 0\nidempotency_key = true",
     ],
     programs: &[
         "'lock', 'read', '500ms', 'write', 'unlock'",
@@ -51,7 +51,7 @@ const SPEND: Task = Task {
     settings: |client| format!("amount = -{}", 100_000 + 20_i64.pow(client)),
     systems: ANYWHERE,
     is_harmed: |history, system| {
-        let spent = 200_420 - final_number(history);
+        let spent = 200_800 - final_number(history);
         let is_stored = |client: u16| spent % 100_000 / 20_i64.pow(client.into()) % 20 > 0;
         spent > 300_000 || (0..3).all(|client| is_stored(client) || was_told(history, client, system))
     },
