@@ -25,7 +25,7 @@ impl Plan {
         for index in 0..self.params.len() {
             let rule = match (self.lock.holder_rule(&self.params[index]), self.lock.implementation.clone()) {
                 (Some(HolderRule::Session { key }), _) if !names_key(&self.lock.source, &key) => Err(tr!(
-                    "a SQL lock is found by its key, so write {{key}} in its statements, or set `key` to the id that they use"
+                    "a SQL lock is found by its key, so write {{key}} as a whole value in its statements, or set `key` to the id that they use"
                 )),
                 (None, Implementation::Interpreted(definition)) => self.infer_rule(scenario, &definition, index),
                 (known, _) => Ok(known.unwrap_or(HolderRule::NoHolder)),
@@ -166,6 +166,6 @@ fn advice(mismatch: RuleMismatch, section: &str, declared: &DeclaredLayout, evid
 
 /// Returns whether the SQL of a lock has its `key`, or the placeholder for it, as a whole string or argument.
 fn names_key(definition: &str, key: &str) -> bool {
-    let statements = definition.lines().filter(|line| !line.trim_start().starts_with('#'));
+    let statements = definition.lines().filter_map(|line| line.split('#').next());
     statements.flat_map(|line| line.split(['\'', '(', ')'])).any(|value| ["{key}", key].contains(&value.trim()))
 }

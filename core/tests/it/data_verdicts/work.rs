@@ -179,9 +179,8 @@ fn an_advisory_lock_with_a_fixed_id_is_not_called_broken() {
         ("lock", "hashtext('app:{key}')", Verdict::Unknown),
         ("lock", "hashtext('{key}')", Verdict::Holds),
     ] {
-        let definition = format!(
-            "# '{{key}}'\nacquire:\n SELECT pg_advisory_lock({id})\nrelease:\n SELECT pg_advisory_unlock({id})"
-        );
+        let definition =
+            format!("acquire:\n SELECT pg_advisory_lock({id}) # '{{key}}'\nrelease:\n SELECT pg_advisory_unlock({id})");
         let lock = format!("lock = {{ kind = 'own', key = '{key}', definition = {definition:?} }}");
         let scenario = support::scenario("test", &BACKUP.replace("lock.kind = 'watchdog'", &lock));
         let run = simulator::run(&scenario, &scenario.lock.spec().unwrap(), Choices::defaults()).unwrap();
