@@ -1,6 +1,8 @@
-//! Every duration that Locklab prints is accepted wherever a scenario takes one.
+//! Every duration that Locklab prints is accepted wherever a scenario takes one, and messages round theirs.
 
-use locklab_core::i18n::{Language, Localize};
+use std::sync::LazyLock;
+
+use locklab_core::i18n::{Catalog, Language, Localize, Message, Text};
 use locklab_core::scenario::set;
 use locklab_core::time::{Rounded, Short, Span, Time};
 use proptest::prelude::*;
@@ -52,6 +54,46 @@ proptest! {
         let expected = parse(&format!("{}us", span.micros()));
         for text in printed_forms(span) {
             prop_assert_eq!(&parse(&text), &expected, "{}", text);
+        }
+    }
+}
+
+/// Returns a message with two arguments.
+fn pair(first: &dyn Localize, second: &dyn Localize) -> Text {
+    static CATALOG: LazyLock<Catalog> = LazyLock::new(|| Catalog::parse("msgid \"\"\nmsgstr \"Language: zh_CN\\n\"\n"));
+    Message::new(|| &CATALOG, None, "{first}, {second}").format(&[("first", first), ("second", second)])
+}
+
+#[test]
+fn a_message_rounds_durations_as_far_as_they_stay_apart() {
+    for (first, second, expected) in [
+        (15_002_310, 10_018_960, "15 s, 10 s"),
+        (10_002_310, 10_000_000, "10.002 s, 10 s"),
+        (9_999_000, 10_000_000, "9.999 s, 10 s"),
+        (7_666_666, 7_666_666, "7.67 s, 7.67 s"),
+        (3_661_001_000, 1_000, "1 h 1 min 1 s, 1 ms"),
+    ] {
+        assert_eq!(pair(&Span(first), &Span(second)).english(), expected);
+    }
+    assert_eq!(pair(&Time(10_021_378), &Span(10_018_960)).chinese(), "10.021 秒, 10 秒");
+    assert_eq!(pair(&Time(250), &Short(Span(6_999_000))).english(), "0.0003s, 6.999s");
+}
+
+#[test]
+fn a_clause_gets_its_digits_back_beside_a_near_miss() {
+    let clause = pair(&"paused", &Span(10_001_000));
+    assert_eq!(clause.english(), "paused, 10 s");
+    assert_eq!(pair(&clause, &Span::from_secs(10)).english(), "paused, 10.001 s, 10 s");
+}
+
+proptest! {
+    #[test]
+    fn rounding_keeps_the_order_of_durations(base in spans(), offsets in [0..200_000_u64, 0..2_000, 0..200_000]) {
+        let exact = offsets.map(|offset| base + Span(offset) - Span(1_000));
+        let message = pair(&pair(&exact[0], &exact[1]), &exact[2]);
+        let shown: Vec<Span> = message.english().split(", ").map(|text| text.parse().unwrap()).collect();
+        for (first, second) in [(0, 1), (0, 2), (1, 2)] {
+            prop_assert_eq!(shown[first].cmp(&shown[second]), exact[first].cmp(&exact[second]), "{:?}", message);
         }
     }
 }

@@ -5,6 +5,7 @@
 //! rejects a missing, unused or mismatched translation.
 
 mod catalog;
+mod draft;
 mod language;
 mod localize;
 mod message;
@@ -12,6 +13,7 @@ mod nearest;
 mod text;
 
 pub use catalog::Catalog;
+pub use draft::{Draft, Measurement};
 pub use language::Language;
 pub use localize::Localize;
 pub use message::Message;

@@ -2,24 +2,37 @@
 
 use std::sync::Arc;
 
-use super::{Language, Text};
+use super::{Draft, Language, Text};
 use crate::msg;
 
 /// A value that can be interpolated into a localized message.
 pub trait Localize {
     /// Formats the value in `language`.
     fn localize(&self, language: Language) -> String;
+
+    /// Adds the value to a message. Unlike [`localize`](Self::localize), this may [round](crate::Measurement) it.
+    fn add_to(&self, draft: &mut Draft, language: Language) {
+        draft.push_str(&self.localize(language));
+    }
 }
 
 impl<T: Localize + ?Sized> Localize for &T {
     fn localize(&self, language: Language) -> String {
         (**self).localize(language)
     }
+
+    fn add_to(&self, draft: &mut Draft, language: Language) {
+        (**self).add_to(draft, language);
+    }
 }
 
 impl<T: Localize + ?Sized> Localize for Arc<T> {
     fn localize(&self, language: Language) -> String {
         (**self).localize(language)
+    }
+
+    fn add_to(&self, draft: &mut Draft, language: Language) {
+        (**self).add_to(draft, language);
     }
 }
 
@@ -38,6 +51,13 @@ impl Localize for String {
 impl Localize for Text {
     fn localize(&self, language: Language) -> String {
         self.in_language(language).to_owned()
+    }
+
+    fn add_to(&self, draft: &mut Draft, language: Language) {
+        match self.draft(language) {
+            Some(own) => draft.append(own),
+            None => draft.push_str(self.in_language(language)),
+        }
     }
 }
 

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use super::{Catalog, Language, Localize, Text};
+use super::{Catalog, Draft, Language, Localize, Text};
 
 /// Declares a fixed [`Message`], also in a constant: `msg!("Timeline")`. Braces have no special meaning.
 ///
@@ -76,14 +76,14 @@ impl Message {
 
     #[doc(hidden)]
     pub fn format(self, arguments: &[Argument]) -> Text {
-        Text::from_fn(|language| fill(self.in_language(language), arguments, language))
+        Text::from_drafts(|language| fill(self.in_language(language), arguments, language))
     }
 
     #[doc(hidden)]
     pub fn format_plural(self, plural: &'static str, (name, count): (&str, u64), others: &[Argument]) -> Text {
         let arguments = [&[(name, &count as &dyn Localize)], others].concat();
         let english = if count == 1 { self.english } else { plural };
-        Text::from_fn(|language| {
+        Text::from_drafts(|language| {
             let template = match language {
                 Language::English => english,
                 Language::Chinese => (self.catalog)().translate_plural(self.english, plural).unwrap_or(english),
@@ -120,8 +120,8 @@ impl fmt::Debug for Message {
 }
 
 /// Replaces each `{name}` with its argument, and each doubled brace with a single one.
-fn fill(template: &str, arguments: &[Argument], language: Language) -> String {
-    let mut filled = String::with_capacity(template.len());
+fn fill(template: &str, arguments: &[Argument], language: Language) -> Draft {
+    let mut filled = Draft::default();
     let mut rest = template;
     while let Some(at) = rest.find(['{', '}']) {
         let (brace, after) = rest[at..].split_at(1);
@@ -131,7 +131,7 @@ fn fill(template: &str, arguments: &[Argument], language: Language) -> String {
         });
         rest = match placeholder {
             Some((value, after)) => {
-                filled.push_str(&value.localize(language));
+                value.add_to(&mut filled, language);
                 after
             }
             None => {
@@ -140,7 +140,8 @@ fn fill(template: &str, arguments: &[Argument], language: Language) -> String {
             }
         };
     }
-    filled + rest
+    filled.push_str(rest);
+    filled
 }
 
 #[cfg(test)]
@@ -205,6 +206,6 @@ msgstr ""
     #[test]
     fn doubled_braces_and_braces_in_values_are_literal() {
         let arguments: &[Argument] = &[("key", &"{name}"), ("name", &"x")];
-        assert_eq!(fill("{{key}} {key} {{{name}}}", arguments, Language::English), "{key} {name} {x}");
+        assert_eq!(message(None, "{{key}} {key} {{{name}}}").format(arguments).english(), "{key} {name} {x}");
     }
 }

@@ -34,7 +34,7 @@ fn pause_longer_than_lease() {
             At 17s, A resumed and wrote to the resource, still believing that it held the lock. The write was based on a value read at 0s, before B's write. The resource has no fencing check, so it accepted this stale write after serving the newer holder, B. B's update was lost: the value is now "A".
             At 17s, A's release failed (not the holder).
             Critical sections overlapped for 2 s in total: A and B from 10.1s until 12.1s.
-            A was in the critical section without a lease from 10.001s (total overrun: 6.999 s).
+            A was in the critical section without a lease from 10.001s (total overrun: 7 s).
         "#]],
         expect![[r#"
             根本原因：A 暂停了 15 秒，因此 10 秒的租约在 10.001 秒过期，此时它仍在临界区内。
@@ -47,7 +47,7 @@ fn pause_longer_than_lease() {
             17 秒时，A 恢复运行，仍以为自己持有锁，并写入了资源。这次写入基于 0 秒时读到的值，当时 B 尚未写入。资源不校验防护令牌，因此在处理过新持有者 B 的请求后，仍接受了这次过期写入。B 的更新因此丢失：现在的值是“A”。
             17 秒时，A 释放失败（不是持有者）。
             临界区重叠总计 2 秒：A 和 B（从 10.1 秒起，直到 12.1 秒）。
-            A 从 10.001 秒起在没有租约的情况下处于临界区（无租约运行总计 6.999 秒）。
+            A 从 10.001 秒起在没有租约的情况下处于临界区（无租约运行总计 7 秒）。
         "#]],
     );
 }
@@ -77,7 +77,7 @@ fn pause_with_fencing() {
             At 17s, A resumed and tried to write with fencing token 33, still believing that it held the lock. The resource rejected the request: fencing token 33 is older than 34, the highest it had seen.
             At 17s, A's release failed (not the holder).
             Critical sections overlapped for 2 s in total: A and B from 10.1s until 12.1s.
-            A was in the critical section without a lease from 10.001s (total overrun: 6.999 s).
+            A was in the critical section without a lease from 10.001s (total overrun: 7 s).
         "#]],
         expect![[r#"
             根本原因：A 暂停了 15 秒，因此 10 秒的租约在 10.001 秒过期，此时它仍在临界区内。
@@ -90,7 +90,7 @@ fn pause_with_fencing() {
             17 秒时，A 恢复运行，仍以为自己持有锁，并携带防护令牌 33 尝试写入，但被资源拒绝：防护令牌 33 比已见过的最大令牌 34 旧。
             17 秒时，A 释放失败（不是持有者）。
             临界区重叠总计 2 秒：A 和 B（从 10.1 秒起，直到 12.1 秒）。
-            A 从 10.001 秒起在没有租约的情况下处于临界区（无租约运行总计 6.999 秒）。
+            A 从 10.001 秒起在没有租约的情况下处于临界区（无租约运行总计 7 秒）。
         "#]],
     );
 }
@@ -118,8 +118,8 @@ fn slow_holder_releases_next_holders_lock() {
             At 12s, A's release removed B's lock while B was still in the critical section: `PING` → no reply.
             At 12s, C acquired the lock with a lease of 10 s, while B remained in the critical section.
             At 14s, C's lock was removed.
-            Critical sections overlapped for 3.999 s in total: A and B from 10.001s until 12s; B and C from 12s until 14s.
-            A was in the critical section without a lease for 1.999 s, starting at 10.001s (total overrun across clients: 4.999 s).
+            Critical sections overlapped for 4 s in total: A and B from 10.001s until 12s; B and C from 12s until 14s.
+            A was in the critical section without a lease for 2 s, starting at 10.001s (total overrun across clients: 5 s).
         "#]],
         expect![[r#"
             根本原因：A 释放时没有正确校验持有者，删除了 B 的锁。A 在 12 秒执行 `PING` → 无回复。
@@ -132,8 +132,8 @@ fn slow_holder_releases_next_holders_lock() {
             12 秒时，A 的释放操作删除了 B 的锁，而 B 仍在临界区内：`PING` → 无回复。
             12 秒时，C 获得锁，租约 10 秒，而 B 仍在临界区内。
             14 秒时，C 的锁被删除。
-            临界区重叠总计 3.999 秒：A 和 B（从 10.001 秒起，直到 12 秒）；B 和 C（从 12 秒起，直到 14 秒）。
-            A 从 10.001 秒起在没有租约的情况下处于临界区，共 1.999 秒（所有客户端无租约运行总计 4.999 秒）。
+            临界区重叠总计 4 秒：A 和 B（从 10.001 秒起，直到 12 秒）；B 和 C（从 12 秒起，直到 14 秒）。
+            A 从 10.001 秒起在没有租约的情况下处于临界区，共 2 秒（所有客户端无租约运行总计 5 秒）。
         "#]],
     );
 }
@@ -230,7 +230,7 @@ fn partitioned_watchdog() {
             At 12s, B's lock was removed.
             At 13s, A's release failed (not the holder).
             Critical sections overlapped for 1.9 s in total: A and B from 10.1s until 12s.
-            A was in the critical section without a lease from 10.001s (total overrun: 2.999 s).
+            A was in the critical section without a lease from 10.001s (total overrun: 3 s).
         "#]],
         expect![[r#"
             根本原因：A 的续期未能完成，租约在 10.001 秒过期，而它仍在执行业务。A 在 0.5 秒执行 `PING` → 无回复。
@@ -244,7 +244,7 @@ fn partitioned_watchdog() {
             12 秒时，B 的锁被删除。
             13 秒时，A 释放失败（不是持有者）。
             临界区重叠总计 1.9 秒：A 和 B（从 10.1 秒起，直到 12 秒）。
-            A 从 10.001 秒起在没有租约的情况下处于临界区（无租约运行总计 2.999 秒）。
+            A 从 10.001 秒起在没有租约的情况下处于临界区（无租约运行总计 3 秒）。
         "#]],
     );
 }

@@ -1,8 +1,11 @@
-//! Prints durations and times. Every form is exact, except [`Rounded`], and can be parsed as a [`Span`].
+//! Prints durations and times. Every form can be parsed as a [`Span`].
+//!
+//! As the argument of a message, a [`Span`] or a [`Time`] is a [`Measurement`], which is rounded. By itself, as in a
+//! table, it is exact. [`Short`] is never rounded, and [`Rounded`] always is.
 
 use std::fmt;
 
-use locklab_i18n::{Language, Localize};
+use locklab_i18n::{Draft, Language, Localize, Measurement};
 
 use super::unit::{DAY, HOUR, MICROSECOND, MILLISECOND, MINUTE, SECOND, Unit};
 use super::{Span, Time};
@@ -57,6 +60,16 @@ impl Localize for Span {
         let parts: Vec<_> =
             parts.map(|(number, unit)| format!("{number} {}", unit.name.in_language(language))).collect();
         parts.join(" ")
+    }
+
+    /// Rounds to three significant digits, but keeps whole seconds: `1 h 1 min 1 s`.
+    fn add_to(&self, draft: &mut Draft, _: Language) {
+        draft.push_measurement(Measurement {
+            dimension: "duration",
+            value: self.0,
+            step: self.third_digit_place().min(SECOND.micros),
+            print: |micros, language| Span(micros).localize(language),
+        });
     }
 }
 
@@ -115,6 +128,16 @@ impl Localize for Time {
             (Language::Chinese, span) if span >= LONG => span.localize(language),
             (Language::Chinese, _) => format!("{} {}", self.decimal_seconds(), SECOND.name.in_language(language)),
         }
+    }
+
+    /// Rounds to milliseconds, which are enough to find the event in a timeline.
+    fn add_to(&self, draft: &mut Draft, _: Language) {
+        draft.push_measurement(Measurement {
+            dimension: "instant",
+            value: self.0,
+            step: MILLISECOND.micros,
+            print: |micros, language| Time(micros).localize(language),
+        });
     }
 }
 
