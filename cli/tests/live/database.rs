@@ -6,12 +6,11 @@ use std::path::Path;
 use std::process::Stdio;
 
 use crate::cleanup::wait_until;
-use crate::support::{command, locklab, locklab_with};
+use crate::support::{command, locklab_with, run_each_lock};
 
 /// Asserts that a live run meets its expectation and uses PostgreSQL.
 fn assert_runs(arguments: &[&str]) {
-    let output = locklab(&[&["run", "--live", "-v"][..], arguments].concat());
-    assert_eq!(output.code, Some(0), "{arguments:?}: {}{}", output.stdout, output.stderr);
+    let output = &run_each_lock(arguments, &[])[0];
     assert!(output.stdout.contains("Ran on PostgreSQL "), "{arguments:?}: {}", output.stdout);
 }
 
@@ -46,9 +45,7 @@ fn client_clock_lease_runs_on_postgresql() {
 #[test]
 fn pooler_shares_session_locks_but_not_transaction_locks() {
     for scenario in ["scenarios/database/pooler-shares-lock.toml", "scenarios/database/pooler-leaks-lock.toml"] {
-        let output = locklab(&["run", scenario, "--live", "-v"]);
-        assert_eq!(output.code, Some(0), "{scenario}: {}{}", output.stdout, output.stderr);
-        let text = output.stdout.split_whitespace().collect::<Vec<_>>().join(" ");
+        let text = run_each_lock(&[scenario], &[])[0].unwrapped();
         assert!(
             text.contains(" behind PgBouncer ") && text.contains("The scenario predicts this result."),
             "{scenario}: {text}"

@@ -8,12 +8,12 @@ use std::time::Duration;
 use rustix::process::{Pid, Signal, kill_process};
 
 use crate::cleanup::{assert_nothing_left, wait_until};
-use crate::support::{command, locklab, locklab_with};
+use crate::support::{command, locklab, locklab_with, run_each_lock};
 
 /// Asserts that a live run meets its expectation and reports its server and clock.
 fn assert_as_expected(arguments: &[&str], server: &str) {
-    let output = locklab(&[&["run", "--live"], arguments].concat());
-    assert_eq!(output.code, Some(0), "{arguments:?}: {}{}", output.stdout, output.stderr);
+    let (scenario, options) = arguments.split_at(1);
+    let output = &run_each_lock(scenario, options)[0];
     assert!(output.stdout.contains("The scenario predicts this result."), "{}", output.stdout);
     assert!(output.stdout.contains(&format!("Ran on {server} ")), "{}", output.stdout);
     let clock = match arguments {

@@ -14,6 +14,34 @@ pub struct Output {
     pub stderr: String,
 }
 
+impl Output {
+    /// Returns the report as one line, so that a test does not depend on where it wraps.
+    pub fn unwrapped(&self) -> String {
+        self.stdout.split_whitespace().collect::<Vec<_>>().join(" ")
+    }
+}
+
+/// Returns the locks that `locklab run` uses with these arguments.
+pub fn locks_of(arguments: &[&str]) -> Vec<String> {
+    let output = locklab(&[&["run", "--format", "json"], arguments].concat());
+    let report: serde_json::Value = output.stdout.parse().expect(&output.stderr);
+    report["runs"].as_array().unwrap().iter().map(|run| run["lock"].as_str().unwrap().to_owned()).collect()
+}
+
+/// Runs a scenario live with each lock that its simulation has, and checks the exit codes.
+pub fn run_each_lock(scenario: &[&str], options: &[&str]) -> Vec<Output> {
+    let mut outputs = Vec::new();
+    for lock in locks_of(scenario) {
+        let output = locklab(&[&["run", "--live", "-v", "--lock", &lock], scenario, options].concat());
+        // A further lock may need servers that cannot run with these options.
+        if outputs.is_empty() || !output.stdout.starts_with("Not applicable") {
+            assert_eq!(output.code, Some(0), "{scenario:?} with {lock}: {}{}", output.stdout, output.stderr);
+            outputs.push(output);
+        }
+    }
+    outputs
+}
+
 /// Runs `locklab` and captures its output.
 pub fn locklab(args: &[&str]) -> Output {
     locklab_with(args, &[], b"")

@@ -10,7 +10,7 @@ use locklab_core::scenario::{Scenario, library};
 use locklab_core::time::{Span, Time};
 use locklab_core::wire::NodeId;
 
-use crate::support::locklab;
+use crate::support::{locklab, locks_of};
 
 /// The longest time between a real role change and the poll at which the driver records it.
 const POLL_INTERVAL: Span = Span::from_millis(100);
@@ -33,7 +33,13 @@ pub fn compare_failovers(binary: &str) -> usize {
     let _guard = ONE_BINARY.lock().unwrap_or_else(PoisonError::into_inner);
     thread::scope(|scope| {
         for name in &names {
-            scope.spawn(move || assert_eq!(compare(&[name], &["--server-binary", binary]).code, Some(0), "{name}"));
+            scope.spawn(move || {
+                assert_eq!(compare(&[name], &["--server-binary", binary]).code, Some(0), "{name}");
+                for lock in &locks_of(&[name])[1..] {
+                    let live = outline(&[name, "--lock", lock, "--server-binary", binary]);
+                    assert_eq!(live.code, Some(0), "{name} with {lock}");
+                }
+            });
         }
     });
     names.len()

@@ -2,12 +2,12 @@
 
 use std::time::{Duration, Instant};
 
-use crate::support::{GC_PAUSE, locklab};
+use crate::support::{GC_PAUSE, locklab, locks_of};
 
 #[test]
 fn wall_clock_run_takes_real_time_and_matches_the_simulation() {
     let start = Instant::now();
-    let output = locklab(&["run", GC_PAUSE, "--live", "--time-scale", "5"]);
+    let output = locklab(&["run", GC_PAUSE, "--lock", "token-lua,fenced", "--live", "--time-scale", "5"]);
     assert_eq!(output.code, Some(0), "{}{}", output.stdout, output.stderr);
     assert!(start.elapsed() >= Duration::from_secs(2 * 17 / 5), "two runs of 17 s, five times faster");
 }
@@ -49,8 +49,8 @@ fn inapplicable_runs_are_skipped_and_counted() {
         let lines_for = |file: &str| lines.iter().filter(|line| line.contains(file)).copied().collect::<Vec<_>>();
         assert!(lines_for(files[0]).iter().any(|line| line.contains("Not applicable: ")), "{}", output.stdout);
         let marks: String = lines_for(files[1]).iter().filter_map(|line| line.chars().next()).collect();
-        assert_eq!(marks, "✗✓", "{}", output.stdout);
-        assert!(output.stdout.contains("not applicable). Expectations: all "), "{}", output.stdout);
+        assert_eq!(marks, "✗", "{}", output.stdout);
+        assert!(output.stdout.contains("not applicable). Expectations: "), "{}", output.stdout);
     }
 }
 
@@ -73,4 +73,11 @@ fn replay_code_works_live_with_either_clock() {
         // The printed replay command must keep the live flags.
         assert!(output.stdout.contains(&format!("\n  locklab {command}\n")), "{}", output.stdout);
     }
+}
+
+#[test]
+fn only_the_first_lock_runs_unless_several_are_named() {
+    assert_eq!(locks_of(&[GC_PAUSE]), ["token-lua", "fenced"]);
+    assert_eq!(locks_of(&[GC_PAUSE, "--live"]), ["token-lua"]);
+    assert_eq!(locks_of(&[GC_PAUSE, "--live", "--lock", "fenced,token-lua"]), ["fenced", "token-lua"]);
 }

@@ -34,7 +34,11 @@ pub fn load(selection: &Selection, args: &RunArgs) -> Result<Vec<Case>, CliError
 fn with_own_locks(source: &ScenarioSource, overrides: &[Override], args: &RunArgs) -> Result<Vec<Case>, CliError> {
     let loaded = LoadedScenario::new(source, overrides.to_vec(), &[""; 0])?;
     // The user's program has no lock definition, so a placeholder (one node, no fencing) stands for it.
-    let locks = if args.exec.is_some() { vec![LockSpec::program(1, false)] } else { loaded.locks(&[])? };
+    let mut locks = if args.exec.is_some() { vec![LockSpec::program(1, false)] } else { loaded.locks(&[])? };
+    // A report is about the first lock. The others cost nothing in a simulation, but real time in a live run.
+    if args.live.is_live() {
+        locks.truncate(1);
+    }
     Ok(locks.into_iter().map(|lock| Case { loaded: loaded.clone(), label: lock.name.to_string(), lock }).collect())
 }
 

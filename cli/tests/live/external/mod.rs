@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 
 use redis::FromRedisValue;
 
-use crate::support::{GC_PAUSE, Output, command, locklab, locklab_with};
+use crate::support::{GC_PAUSE, Output, command, locklab, locklab_with, locks_of};
 
 /// The password of every protected server. No output may contain it.
 const SECRET: &str = "s3cr3t";
@@ -67,7 +67,8 @@ fn assert_isolated(ports: &[u16], run: impl FnOnce()) {
 
 /// Checks that `run` gives the simulator's verdicts on the servers that `options` select, whose masters are `ports`.
 fn assert_matches_simulation(run: &[&str], options: &[&str], env: &[(&str, &str)], ports: &[u16]) {
-    let run = [&["run", "--format", "json"], run].concat();
+    let locks = locks_of(run).join(",");
+    let run = [&["run", "--format", "json", "--lock", &locks], run].concat();
     let simulated = locklab(&run);
     assert_isolated(ports, || {
         let live = locklab_with(&[&run, options].concat(), env, b"");
@@ -103,7 +104,7 @@ fn assert_rejected(options: &[&str], code: i32, message: &str, hint: &str) {
 
 /// Starts two runs of ten minutes in which nothing is sent for a long time, and waits for the first key.
 fn start_long_run(options: &[&str], ports: &[u16]) -> Child {
-    let run = ["run", GC_PAUSE, "--set", "ttl=600s", "--set", "B.starts=600s"];
+    let run = ["run", GC_PAUSE, "--lock", "token-lua,fenced", "--set", "ttl=600s", "--set", "B.starts=600s"];
     let before = keys(ports);
     let child = command(&[&run, options].concat()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
     wait_until("the lock is acquired", || keys(ports) != before);
