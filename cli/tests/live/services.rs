@@ -17,10 +17,10 @@ fn assert_as_expected(arguments: &[&str], server: &str) {
     assert!(output.stdout.contains("The scenario predicts this result."), "{}", output.stdout);
     assert!(output.stdout.contains(&format!("Ran on {server} ")), "{}", output.stdout);
     let clock = match arguments {
-        [_, "--time-scale", scale] => format!(", wall clock at {scale}x speed."),
-        _ => ", wall clock.".to_owned(),
+        [_, "--time-scale", scale] => format!("this run) at {scale}x speed."),
+        _ => "this run).".to_owned(),
     };
-    assert!(output.stdout.contains(&clock), "{}", output.stdout);
+    assert!(output.unwrapped().contains(&clock), "{}", output.stdout);
 }
 
 #[test]

@@ -65,11 +65,11 @@ fn timing_sensitive_scenario_is_rejected_on_the_wall_clock() {
 fn replay_code_works_live_with_either_clock() {
     let simulated = locklab(&["run", GC_PAUSE, "--lock", "token-lua"]).stdout;
     let code = simulated.split_once("locklab replay ").unwrap().1.split_whitespace().next().unwrap();
-    for (flags, clock) in [("", "virtual clock"), (" --time-scale 5", "wall clock")] {
+    for (flags, clock) in [("", "data store and clock."), (" --time-scale 5", "at 5x speed.")] {
         let command = format!("replay {code} --live{flags}");
         let output = locklab(&command.split(' ').chain(["-v"]).collect::<Vec<_>>());
         assert_eq!((output.code, output.stderr.as_str()), (Some(0), ""), "{}", output.stdout);
-        assert!(output.stdout.contains(clock), "{}", output.stdout);
+        assert!(output.unwrapped().contains(clock), "{}", output.stdout);
         // The printed replay command must keep the live flags.
         assert!(output.stdout.contains(&format!("\n  locklab {command}\n")), "{}", output.stdout);
     }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use locklab_core::choices::Choices;
-use locklab_core::history::{Environment, History};
+use locklab_core::history::{Environment, History, RealServers, ServerTopology};
 use locklab_core::i18n::Text;
 use locklab_core::scenario::FailoverMode;
 use locklab_core::simulator::{Plan, Run, run_with};
@@ -14,7 +14,7 @@ use locklab_core::time::EPOCH;
 use super::lateness::{Lateness, repeat_while_late};
 use super::servers::Servers;
 use super::start_limiter::StartLimiter;
-use super::{simulate, unsupported};
+use super::{setup, simulate, unsupported};
 use crate::adapter::{AdapterGroup, AdapterSpec, Transcript};
 use crate::backend::{Clients, LiveContext, RedisBackend, SeparateDatabase, ServiceBackend};
 use crate::client::{WorkerGroup, WorkerSpec};
@@ -26,7 +26,7 @@ use crate::postgres::LivePostgres;
 use crate::proxy::Proxy;
 use crate::redis::access::ServerAccess;
 use crate::redis::deployment::sentinel;
-use crate::redis::external::{ExternalRedis, mismatch, versions};
+use crate::redis::external::{self, ExternalRedis, mismatch, planned_topology, versions};
 use crate::redis::server::RedisProgram;
 use crate::redis::server_group::ServerGroup;
 use crate::service::LiveService;
@@ -74,7 +74,7 @@ pub struct LiveRun {
 /// Servers that are ready for a run.
 #[expect(clippy::large_enum_variant, reason = "there is only one value per attempt")]
 enum RunningServers {
-    Redis { group: ServerGroup, name: String, other_deployment: Option<Text> },
+    Redis { group: ServerGroup, servers: RealServers, other_deployment: Option<Text> },
     Service(Box<dyn LiveService>),
 }
 
@@ -96,25 +96,30 @@ impl Launch<'_> {
         })?;
         let (plan, choices) = (self.plan.clone(), self.choices.clone());
         Ok(match servers {
-            RunningServers::Redis { group, name, other_deployment } => {
+            RunningServers::Redis { group, servers, other_deployment } => {
                 let (run, backend) = run_with(plan, RedisBackend::new(group, context), choices)?;
-                LiveRun { other_deployment, ..self.finish(run, name, &backend.context) }
+                LiveRun { other_deployment, ..self.finish(run, servers, &backend.context) }
             }
             RunningServers::Service(service) => {
-                let name = service.name();
+                let servers = setup::temporary(service.name(), ServerTopology::Standalone);
                 let (run, backend) = run_with(plan, ServiceBackend::new(service, context), choices)?;
-                self.finish(run, name, &backend.context)
+                self.finish(run, servers, &backend.context)
             }
         })
     }
 
-    fn finish(&self, Run { mut history, .. }: Run, mut servers: String, context: &LiveContext) -> LiveRun {
+    fn finish(&self, Run { mut history, .. }: Run, lock_servers: RealServers, context: &LiveContext) -> LiveRun {
+        let mut real = vec![lock_servers];
         let mut simulated = None;
         match &context.database {
-            Some(SeparateDatabase::Postgres(server)) => servers += &format!(" + {}", server.name()),
+            Some(SeparateDatabase::Postgres(server)) => {
+                real.push(setup::temporary(server.name(), ServerTopology::Standalone))
+            }
             Some(SeparateDatabase::SimulatedMysql(_)) => simulated = Some("MySQL".to_owned()),
             None => {}
         }
+        let servers = Vec::from_iter(real.iter().map(|servers| servers.software.as_str())).join(" + ");
+        history.header.live = Some(Box::new(setup::describe(real, &self.plan, self.clock, &history)));
         history.header.environment = Environment::Servers { servers, simulated, clock: self.clock };
         // The header omits the simulator's default epoch.
         history.header.epoch = Some(context.epoch()).filter(|epoch| *epoch != EPOCH);
@@ -184,7 +189,8 @@ impl Launch<'_> {
         };
         let group = ServerGroup::launch(&redis, &dir, &self.plan, clock, access)?;
         supervisor.register_processes(group.process_ids())?;
-        Ok(RunningServers::Redis { group, name: redis.version().to_owned(), other_deployment: None })
+        let servers = setup::temporary(redis.version().to_owned(), planned_topology(&self.plan));
+        Ok(RunningServers::Redis { group, servers, other_deployment: None })
     }
 
     /// Checks the run's commands, then connects to the external Redis servers. `original` is the plan with the
@@ -197,12 +203,14 @@ impl Launch<'_> {
     ) -> Result<RunningServers, LiveError> {
         let needs_cluster = original.replication.failover == FailoverMode::Cluster;
         let (keyspaces, keys) = servers.open(&self.plan, &simulate(original, self.choices).history, needs_cluster)?;
-        let versions = Vec::from_iter(versions(&keyspaces));
-        versions.iter().try_for_each(|version| unsupported::check_external(original, self.choices, version))?;
+        versions(&keyspaces)
+            .iter()
+            .try_for_each(|version| unsupported::check_external(original, self.choices, version))?;
         supervisor.register(&CleanupItem::Keys(keys))?;
         let other_deployment = keyspaces.iter().find_map(|keyspace| mismatch(original, &keyspace.deployment));
+        let servers = external::describe(&keyspaces);
         let group = ServerGroup::external(keyspaces)?;
-        Ok(RunningServers::Redis { group, name: versions.join(", "), other_deployment })
+        Ok(RunningServers::Redis { group, servers, other_deployment })
     }
 
     fn start_postgres(&self, dir: &Path) -> Result<LivePostgres, LiveError> {

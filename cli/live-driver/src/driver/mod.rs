@@ -8,6 +8,7 @@ mod launch;
 mod margin;
 mod program;
 mod servers;
+mod setup;
 mod start_limiter;
 mod unsupported;
 

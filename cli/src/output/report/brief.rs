@@ -48,7 +48,8 @@ pub fn test_case(result: &RunResult, replay_flags: &str) -> JunitCase {
     if let Some(run) = result.checked() {
         let command = Text::same(run.replay_command(replay_flags).unwrap_or_default());
         let warnings = run.cut_off_warning().into_iter().chain(run.other_deployment.clone());
-        let lines: Vec<Text> = [case.message.clone()].into_iter().chain(warnings).chain([command]).collect();
+        let notes = run.history.header.what_was_real().into_iter().chain(warnings);
+        let lines: Vec<Text> = [case.message.clone()].into_iter().chain(notes).chain([command]).collect();
         case.output = Some(join(&lines, "\n"));
         case.details = run.explanation.texts();
         // Only a failure shows its details.

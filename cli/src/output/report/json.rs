@@ -3,7 +3,7 @@
 use locklab_core::api::{CheckedRun, CoverageReport, RunFix, RunResult, RunStatus};
 use locklab_core::checker::{Amount, IneffectiveFault, METRICS, RunVerdict, Violation};
 use locklab_core::explain::RootCause;
-use locklab_core::history::{Header, VERSION as HISTORY_VERSION};
+use locklab_core::history::{Header, LiveSetup, VERSION as HISTORY_VERSION};
 use locklab_core::i18n::Text;
 use locklab_core::time::Time;
 use serde::Serialize;
@@ -61,6 +61,9 @@ pub struct JsonRun {
     #[serde(skip_serializing_if = "Option::is_none")]
     implied_guard: Option<String>,
     environment: Option<String>,
+    /// What was real in a live run, and what was simulated.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    live: Option<Box<LiveSetup>>,
     digest: Option<String>,
     replay_code: Option<String>,
 }
@@ -95,6 +98,7 @@ impl JsonRun {
                 fix: run.fix.get().cloned(),
                 explanation: run.explanation.texts(),
                 environment: Some(run.history.header.environment.to_string()),
+                live: run.history.header.live.clone(),
                 digest: Some(run.history.digest().to_string()),
                 replay_code: run.replay_code.as_ref().map(ToString::to_string),
                 ..base

@@ -78,9 +78,10 @@ fn a_time_scale_divides_the_delay_of_a_redelivery() {
 
 #[test]
 fn a_report_says_that_mysql_was_simulated() {
-    for (format, phrase) in [("text", " beside a simulated MySQL, "), ("json", " + simulated MySQL, ")] {
+    for (format, phrase) in [("text", "simulated the client library, data in MySQL"), ("json", " + simulated MySQL, ")]
+    {
         let output = locklab(&["run", DEPOSITS, "--set", "stored_in=mysql", "--live", "--format", format]);
-        assert!(output.stdout.contains(phrase), "{}{}", output.stdout, output.stderr);
+        assert!(output.unwrapped().contains(phrase), "{}{}", output.stdout, output.stderr);
     }
 }
 

@@ -2,6 +2,7 @@
 
 mod doctor;
 mod failures;
+mod reports;
 mod safeguards;
 mod tls;
 mod topologies;

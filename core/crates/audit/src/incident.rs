@@ -102,6 +102,7 @@ fn header(holds: &[&Hold], ending: Ending) -> Header {
         locks: vec![LockInfo::new(late_hold.entry().key.to_string_lossy())],
         resources: vec![ResourceInfo { cells, ..ResourceInfo::default() }],
         environment: Environment::Log,
+        live: None,
         scripts: Vec::new(),
         timing_margin: EXPIRY_ERROR,
         epoch: None,

@@ -21,7 +21,7 @@ impl History {
 
     /// Returns a digest that ignores the environment, for comparing a live run with its simulation.
     pub fn portable_digest(&self) -> Digest {
-        let header = Header { environment: Environment::Other(String::new()), ..self.header.clone() };
+        let header = Header { environment: Environment::Other(String::new()), live: None, ..self.header.clone() };
         History { header, events: self.events.clone() }.digest()
     }
 }

@@ -1,9 +1,12 @@
 //! The header of a history: the participants of the run and the lock's guarantees.
 
-use locklab_i18n::Text;
+use locklab_i18n::{Text, tr};
 use serde::{Deserialize, Deserializer, Serialize};
 
-use super::{Access, CellId, EffectStep, Environment, Machine, OperationId, PlannedEffect, ResourceInfo, ResourceKind};
+use super::{
+    Access, CellId, EffectStep, Environment, EnvironmentClock, LiveSetup, Machine, OperationId, PlannedEffect,
+    ResourceInfo, ResourceKind,
+};
 use crate::time::Span;
 use crate::wire::{ClientId, NodeId};
 
@@ -42,6 +45,9 @@ pub struct Header {
     pub resources: Vec<ResourceInfo>,
     /// The environment in which the run executed.
     pub environment: Environment,
+    /// What was real in a live run, and what was simulated.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub live: Option<Box<LiveSetup>>,
     /// The Lua scripts of a *real program*: the user's own code, which runs in place of a lock definition.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub scripts: Vec<Script>,
@@ -84,6 +90,18 @@ fn one_or_more<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<Resourc
 }
 
 impl Header {
+    /// Says where the run took place, what was real and what was simulated. Returns `None` for a simulation.
+    pub fn what_was_real(&self) -> Option<Text> {
+        match (&self.environment, &self.live) {
+            (Environment::Simulator, _) => None,
+            (Environment::Servers { clock: EnvironmentClock::Wall { scale }, .. }, Some(live)) => {
+                Some(live.description(*scale))
+            }
+            (_, Some(live)) => Some(live.description(1)),
+            (environment, None) => Some(tr!("Ran on {servers}.", servers = environment.description())),
+        }
+    }
+
     /// Iterates over the name and the resource of each cell, in the order of their ids.
     pub fn cells(&self) -> impl Iterator<Item = (&str, &ResourceInfo)> {
         self.resources.iter().flat_map(|resource| resource.cells.iter().map(move |name| (name.as_str(), resource)))

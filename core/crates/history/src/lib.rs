@@ -36,6 +36,8 @@ pub use digest::Digest;
 pub use duplicate_cost::DuplicateCost;
 pub use effect::{Access, CellId, Effect, Outcome, StoredValue, Token, VersionedValue};
 pub use environment::{Environment, EnvironmentClock};
+
+mod live_setup;
 pub use event::{
     ClientEvent, CodeLocation, EndReason, Event, EventKind, KeyChange, LeaveReason, LossReason, Phase, Section,
 };
@@ -45,6 +47,7 @@ pub use header::{ClientInfo, Guarantees, Header, LockInfo, NodeInfo, NodeRole, S
 pub use jsonl::{HistoryError, HistoryErrorKind};
 pub use lease::{ActiveLease, ActiveLeases};
 pub use lease_index::{Lease, LeaseIndex, NEVER, Term};
+pub use live_setup::{LiveSetup, RealServers, RunPart, ServerTopology};
 pub use lock::{InvalidValue, LockEvent, LockFailure, Mode, ValueUse};
 pub use locklab_guards::{Guard, Rejects};
 pub use margins::{Margins, RenewalMargin};

@@ -481,6 +481,7 @@ fn header(
         locks: params.iter().map(|params| spec.lock_info(params)).collect(),
         resources: scenario.resources.iter().map(|resource| data::resource_info(scenario, resource, spec)).collect(),
         environment: Environment::Simulator,
+        live: None,
         scripts: Vec::new(),
         timing_margin: Span::ZERO,
         epoch: None,

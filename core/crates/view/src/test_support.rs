@@ -43,6 +43,7 @@ impl HistoryBuilder {
             locks: vec![LockInfo::new("lock")],
             resources: vec![ResourceInfo { cells: vec!["register".into()], ..ResourceInfo::default() }],
             environment: "sim".into(),
+live: None,
             scripts: Vec::new(),
             timing_margin: Span::ZERO,
             epoch: None,

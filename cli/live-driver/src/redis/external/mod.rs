@@ -10,14 +10,14 @@ pub mod cleanup;
 mod deployment;
 pub mod diagnosis;
 pub mod keyspace;
-mod mismatch;
 pub mod namespace;
+mod topology;
 
-pub use mismatch::mismatch;
+pub use topology::{mismatch, planned_topology};
 
 use std::collections::BTreeSet;
 
-use locklab_core::history::{Event, EventKind, History, Machine};
+use locklab_core::history::{Event, EventKind, History, Machine, RealServers, ServerTopology};
 use locklab_core::scenario::{Fault, FaultKind, Trigger};
 use locklab_core::servers::redis::{self, MemoryUsage};
 use locklab_core::simulator::Plan;
@@ -158,6 +158,18 @@ impl ExternalRedis {
             deployments.push(deployment);
         }
         Ok(deployments)
+    }
+}
+
+/// Describes the deployments that a run uses.
+pub fn describe(keyspaces: &[Keyspace]) -> RealServers {
+    RealServers {
+        software: Vec::from_iter(versions(keyspaces)).join(", "),
+        topology: match keyspaces {
+            [only] => topology::actual_topology(&only.deployment),
+            several => ServerTopology::Independent(several.len() as u32),
+        },
+        addresses: keyspaces.iter().map(|keyspace| keyspace.deployment.seed.endpoint.to_string()).collect(),
     }
 }
 

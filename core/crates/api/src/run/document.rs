@@ -5,7 +5,6 @@
 
 use locklab_checker::{Property, RunVerdict, Verdict};
 use locklab_explain::{Explanation, RootCause};
-use locklab_history::Environment;
 use locklab_i18n::{Language, Text, tr};
 use locklab_view::document::{Document, Inline, Priority, Table, TextTone};
 
@@ -218,11 +217,19 @@ pub(super) fn write_setup(doc: &mut Document, run: &CheckedRun, others: &[&Check
     } else {
         doc.paragraph(Override::note(&Text::same(overrides.join(", "))));
     }
-    if header.environment != Environment::Simulator {
-        doc.paragraph(tr!(
-            "Ran on {environment}. Each client was a separate process.",
-            environment = header.environment.description()
-        ));
+    write_what_was_real(doc, &[&[run], others].concat());
+}
+
+/// Says what was real in live runs. If that depends on the lock, each statement names its locks.
+fn write_what_was_real(doc: &mut Document, runs: &[&CheckedRun]) {
+    let headers: Vec<_> = runs.iter().map(|run| &run.history.header).collect();
+    for group in headers.chunk_by(|one, other| one.live == other.live) {
+        let Some(statement) = group[0].what_was_real() else { continue };
+        if group.len() == headers.len() {
+            doc.paragraph(statement);
+        } else {
+            doc.field(Text::list(group.iter().map(|header| &header.lock)), statement);
+        }
     }
 }
 
