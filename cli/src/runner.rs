@@ -1,14 +1,12 @@
 //! Executes a run in the simulator or against real servers.
 
 use locklab_core::api::{LoadedScenario, RunResult};
-use locklab_core::i18n::Language;
 use locklab_core::locks::LockSpec;
 use locklab_core::replay::ChoiceSpec;
-use locklab_core::tr;
+use locklab_core::time::Span;
 
 use crate::error::CliError;
 use crate::input::options::LiveArgs;
-use crate::output::progress::ProgressLine;
 use crate::platform::LiveRunner;
 
 /// The backend that executes runs.
@@ -32,20 +30,19 @@ impl RunMode {
     }
 
     /// Executes and checks one run. Returns [`CliError::Server`] if a server cannot be reached or started.
-    pub fn run(
-        &self,
-        loaded: &LoadedScenario,
-        lock: &LockSpec,
-        choices: ChoiceSpec,
-        language: Language,
-    ) -> Result<RunResult, CliError> {
-        let RunMode::Live(runner) = self else { return Ok(loaded.run(lock, choices)?) };
-        // This keeps the timer on the screen until the run returns.
-        let mut progress = None;
-        runner.run(loaded, lock, choices, |duration| {
-            let label = tr!("of {duration} (wall clock)", duration);
-            progress = Some(ProgressLine::with_timer(&label, language));
-        })
+    pub fn run(&self, loaded: &LoadedScenario, lock: &LockSpec, choices: ChoiceSpec) -> Result<RunResult, CliError> {
+        match self {
+            RunMode::Simulated => Ok(loaded.run(lock, choices)?),
+            RunMode::Live(runner) => runner.run(loaded, lock, choices),
+        }
+    }
+
+    /// Estimates how long a live run takes. A simulation, or a run that will be skipped, counts as zero.
+    pub fn expected_time(&self, loaded: &LoadedScenario, lock: &LockSpec, choices: &ChoiceSpec) -> Span {
+        match self {
+            RunMode::Simulated => Span::ZERO,
+            RunMode::Live(runner) => runner.expected_time(loaded, lock, choices).unwrap_or_default(),
+        }
     }
 
     /// Returns the flags that select this backend in `locklab replay`, each preceded by a space.

@@ -62,7 +62,7 @@ use std::io;
 use std::process::ExitCode;
 
 pub use clock::source::Clock;
-pub use driver::{Adapter, External, Lateness, LiveOptions, LiveRequest, LiveRun, run};
+pub use driver::{Adapter, External, Lateness, LiveOptions, LiveRequest, LiveRun, expected_time, run};
 pub use error::{LiveError, LiveErrorKind};
 pub use monitor::{CaptureEnd, LogSink, capture, capture_program};
 pub use net::tls::TlsOptions;

@@ -12,6 +12,7 @@ use crate::input;
 use crate::input::kind::ArgumentKind;
 use crate::input::options::LiveArgs;
 use crate::output::destination::OutputArgs;
+use crate::output::live_progress::LiveProgress;
 use crate::output::note::note;
 use crate::output::report::{self, Batch, Reporter};
 use crate::output::{command_line, format, write_new};
@@ -48,7 +49,10 @@ pub fn replay(args: &ReplayArgs, language: Language) -> Result<Exit, CliError> {
     let mode = RunMode::new(&args.live)?;
     let batch = Batch { scenarios: 1, runs: 1, replay_flags: mode.replay_flags(), ..Batch::default() };
     let mut reporter = Reporter::new(&args.output, batch, language)?;
-    let result = mode.run(&loaded, &lock, spec.resolve_choices(&loaded), language)?;
+    let choices = spec.resolve_choices(&loaded);
+    let progress = LiveProgress::start(mode.expected_time(&loaded, &lock, &choices), 1, language);
+    let result = mode.run(&loaded, &lock, choices)?;
+    drop(progress);
     if let Some(warning) = result.verify_replay(&code) {
         note(&warning.message(), language);
     }

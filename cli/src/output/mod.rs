@@ -8,6 +8,7 @@ mod error;
 pub mod format;
 pub mod help;
 pub mod junit;
+pub mod live_progress;
 pub mod note;
 pub mod overwrite;
 pub mod page;

@@ -64,8 +64,8 @@ impl ProgressLine {
     }
 
     /// Hides the line while `print` writes to the terminal.
-    pub fn suspend(&self, print: impl FnOnce()) {
-        self.bar.suspend(print);
+    pub fn suspend<T>(&self, print: impl FnOnce() -> T) -> T {
+        self.bar.suspend(print)
     }
 
     /// Returns the time since creation.

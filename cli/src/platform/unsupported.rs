@@ -30,13 +30,11 @@ impl LiveRunner {
         Err(unsupported())
     }
 
-    pub fn run(
-        &self,
-        _loaded: &LoadedScenario,
-        _lock: &LockSpec,
-        _choices: ChoiceSpec,
-        _on_wall_clock: impl FnOnce(Span),
-    ) -> Result<RunResult, CliError> {
+    pub fn expected_time(&self, _loaded: &LoadedScenario, _lock: &LockSpec, _choices: &ChoiceSpec) -> Option<Span> {
+        match *self {}
+    }
+
+    pub fn run(&self, _loaded: &LoadedScenario, _lock: &LockSpec, _choices: ChoiceSpec) -> Result<RunResult, CliError> {
         match *self {}
     }
 

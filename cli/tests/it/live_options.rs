@@ -6,7 +6,7 @@ use crate::command::{GC_PAUSE, locklab, locklab_with};
 fn unreachable_redis_exits_with_3() {
     let result = locklab(&["run", GC_PAUSE, "--redis", "redis://127.0.0.1:1"]);
     assert_eq!((result.code, result.stdout.as_str()), (Some(3), ""));
-    assert!(result.stderr.starts_with("error: cannot reach the server redis://127.0.0.1:1: "), "{}", result.stderr);
+    assert!(result.stderr.contains("\nerror: cannot reach the server redis://127.0.0.1:1: "), "{}", result.stderr);
     assert!(result.stderr.contains("\nhint: "), "{}", result.stderr);
 }
 
@@ -27,5 +27,21 @@ fn doctor_checks_every_supported_server() {
     assert_eq!(result.code, Some(0));
     for program in ["redis-server", "--clock virtual", "etcd", "ZooKeeper", "PostgreSQL"] {
         assert!(result.stdout.contains(program), "{program}: {}", result.stdout);
+    }
+}
+
+#[test]
+fn a_long_command_announces_its_whole_time_in_a_pipe() {
+    for (arguments, notice) in [
+        ("gc-pause --clock wall", "note: 1 live run will take about 17 s\n"),
+        ("gc-pause --clock wall --lock token-lua,fenced", "note: 2 live runs will take about 35 s\n"),
+        ("gc-pause --clock wall --runs 200", "note: 200 live runs will take about 58 min\n"),
+        ("sentinel/split-brain --runs 2", "note: 2 live runs will take about "),
+        ("gc-pause --time-scale 5", "error: "),
+        ("gc-pause", "error: "),
+    ] {
+        let line = format!("run {arguments} --server-binary /nowhere");
+        let result = locklab(&Vec::from_iter(line.split(' ')));
+        assert!(result.stderr.starts_with(notice), "{arguments}: {}", result.stderr);
     }
 }

@@ -22,7 +22,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use locklab_core::choices::Choices;
-use locklab_core::history::EndReason;
+use locklab_core::history::{EndReason, History};
 use locklab_core::locks::dsl::RenewalInterval;
 use locklab_core::locks::{Implementation, LockSpec};
 use locklab_core::scenario::Scenario;
@@ -36,7 +36,11 @@ use crate::client::WorkerSpec;
 use crate::clock::source::Clock;
 use crate::error::{FirstFailure, LiveError};
 use crate::net::endpoint::shell_word;
+use crate::redis::deployment::paced_time;
 use crate::transform::Transform;
+
+/// About how long the processes of a run take to start and to stop.
+const STARTUP_TIME: Span = Span::from_millis(400);
 
 /// The scenario and lock to run.
 #[derive(Clone, Copy, Debug)]
@@ -97,17 +101,46 @@ impl LiveOptions {
 
 /// Runs a scenario against real servers. All processes, files and keys are cleaned up, even if this process is killed.
 ///
-/// Before a wall-clock run, calls `on_wall_clock` with its expected duration. Whatever could not be removed from an
-/// external server is recorded for [`take_leftovers`](crate::take_leftovers).
+/// Whatever could not be removed from an external server is recorded for [`take_leftovers`](crate::take_leftovers).
 ///
 /// # Errors
 /// Fails if the scenario cannot run with these options, or if a server cannot be started or reached.
-pub fn run(
+pub fn run(request: LiveRequest<'_>, options: &LiveOptions, choices: Choices) -> Result<LiveRun, LiveError> {
+    let ValidRun { plan, servers, clock, transform, tolerance, .. } = validate(request, options, &choices)?;
+    let clients = ClientCode::Lock(WorkerSpec::new(&request.scenario.name, request.source, request.lock, transform));
+    let own_failure = FirstFailure::default();
+    let failure = servers.shared_failure().unwrap_or(&own_failure);
+    let run = Launch { plan, choices: &choices, clock, tolerance, servers: &servers, clients, failure }.run()?;
+    unsupported::check_history(&run.history)?;
+    Ok(run)
+}
+
+/// Estimates how long [`run`] takes, without contacting a server. A run that it would reject takes no time.
+pub fn expected_time(request: LiveRequest<'_>, options: &LiveOptions, choices: &Choices) -> Span {
+    let Ok(ValidRun { plan, clock, simulated, .. }) = validate(request, options, choices) else { return Span::ZERO };
+    let waiting = match clock {
+        Clock::Virtual => paced_time(plan.replication, &simulated),
+        Clock::Wall { .. } => simulated.events.last().map_or(Span::ZERO, |event| event.at.since(Time::START)),
+    };
+    STARTUP_TIME + waiting
+}
+
+/// A request that the servers and the clock can execute.
+struct ValidRun<'a> {
+    plan: Arc<Plan>,
+    servers: Servers<'a>,
+    clock: Clock,
+    transform: Transform,
+    tolerance: Duration,
+    /// The same run on the models.
+    simulated: History,
+}
+
+fn validate<'a>(
     request: LiveRequest<'_>,
-    options: &LiveOptions,
-    choices: Choices,
-    on_wall_clock: impl FnOnce(Span),
-) -> Result<LiveRun, LiveError> {
+    options: &'a LiveOptions,
+    choices: &Choices,
+) -> Result<ValidRun<'a>, LiveError> {
     if let Some(reason) = request.scenario.skip_live(&request.lock.name) {
         return Err(LiveError::not_applicable(reason.clone()));
     }
@@ -129,19 +162,13 @@ pub fn run(
         check_time_scale(&scenario, request.lock, scale)?;
     }
     let plan = Arc::new(request.plan(&scenario)?);
-    let duration = expected_duration(&plan, &choices)?;
+    let simulated = simulate_to_end(&plan, choices)?;
     let mut tolerance = Duration::ZERO;
     if clock != Clock::Virtual {
-        tolerance = margin::tolerance(request.scenario, scale, request.lock, &choices)?;
+        tolerance = margin::tolerance(request.scenario, scale, request.lock, choices)?;
         servers.check_tolerance(tolerance)?;
-        on_wall_clock(duration);
     }
-    let clients = ClientCode::Lock(WorkerSpec::new(&request.scenario.name, request.source, request.lock, transform));
-    let own_failure = FirstFailure::default();
-    let failure = servers.shared_failure().unwrap_or(&own_failure);
-    let run = Launch { plan, choices: &choices, clock, tolerance, servers: &servers, clients, failure }.run()?;
-    unsupported::check_history(&run.history)?;
-    Ok(run)
+    Ok(ValidRun { plan, servers, clock, transform, tolerance, simulated })
 }
 
 /// Rejects a time scale that would require rounding a duration in a command, or changing the lock definition.
@@ -169,8 +196,8 @@ fn simulate(plan: &Arc<Plan>, choices: &Choices) -> Run {
     run
 }
 
-/// Returns the simulated duration of a run. Rejects a run that does not terminate or has too many steps.
-fn expected_duration(plan: &Arc<Plan>, choices: &Choices) -> Result<Span, LiveError> {
+/// Returns the simulated history of a run. Rejects a run that does not terminate or has too many steps.
+fn simulate_to_end(plan: &Arc<Plan>, choices: &Choices) -> Result<History, LiveError> {
     let simulated = simulate(plan, choices);
     if simulated.end == EndReason::EventLimit {
         // To tell an endless run from a long one, repeat it with `simulator::simulate`, which adds a time limit if a
@@ -183,5 +210,5 @@ fn expected_duration(plan: &Arc<Plan>, choices: &Choices) -> Result<Span, LiveEr
             tr!("this run exceeds the limit of {steps} steps for a live run. {advice}", steps = MAX_STEPS, advice)
         }));
     }
-    Ok(simulated.history.events.last().map_or(Span::ZERO, |event| event.at.since(Time::START)))
+    Ok(simulated.history)
 }

@@ -6,12 +6,14 @@ use std::time::{Duration, Instant};
 
 use locklab_core::api::{RunResult, StopReason};
 use locklab_core::i18n::Language;
+use locklab_core::time::Span;
 
 use super::RunArgs;
 use super::cases::Case;
 use crate::error::CliError;
 use crate::execution::STACK_BYTES;
 use crate::execution::interrupt::Interrupt;
+use crate::output::live_progress::LiveProgress;
 use crate::runner::RunMode;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
@@ -28,12 +30,14 @@ pub fn run_all(
 ) -> Result<Option<(StopReason, String)>, CliError> {
     let &RunArgs { runs, seed, .. } = args;
     let names: Vec<_> = cases.iter().map(|case| format!("{} ({})", case.loaded.scenario.name, case.label)).collect();
+    let progress =
+        LiveProgress::start(expected_time(&cases, &mode, args), cases.len() as u64 * u64::from(runs), language);
     let (sender, receiver) = mpsc::sync_channel(0);
     let execute = move || {
         for Case { loaded, lock, label } in &cases {
             for repetition in 0..u64::from(runs) {
                 let seed = seed.or(loaded.scenario.seed).map(|seed| seed.wrapping_add(repetition));
-                let result = mode.run(loaded, lock, loaded.choices(seed), language);
+                let result = mode.run(loaded, lock, loaded.choices(seed));
                 let is_fatal = result.as_ref().is_err_and(|error| !matches!(error, CliError::Server { .. }));
                 let result = result.map(|result| RunResult { lock: label.clone(), ..result });
                 if sender.send(result).is_err() || is_fatal {
@@ -61,11 +65,21 @@ pub fn run_all(
             Ok(result) => {
                 // Until there is something to report, and while the page is served, a signal just ends the process.
                 interrupt = interrupt.or_else(|| (!args.open).then(Interrupt::install));
-                report(name, result)?;
+                progress.suspend(|| report(name, result))?;
                 finished += 1;
+                progress.set_finished(finished as u64);
             }
         }
     }
     worker.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic));
     Ok(None)
+}
+
+/// Estimates how long all the runs take. The first seed stands for the others.
+fn expected_time(cases: &[Case], mode: &RunMode, args: &RunArgs) -> Span {
+    let mut once = Span::ZERO;
+    for Case { loaded, lock, .. } in cases {
+        once += mode.expected_time(loaded, lock, &loaded.choices(args.seed));
+    }
+    Span(once.micros().saturating_mul(args.runs.into()))
 }

@@ -16,8 +16,8 @@ use locklab_core::i18n::Text;
 use locklab_core::locks::LockSpec;
 use locklab_core::replay::ChoiceSpec;
 use locklab_core::scenario::{Scenario, Topology};
-use locklab_core::time::Span;
-use locklab_core::tr;
+use locklab_core::time::{Span, Time};
+use locklab_core::{simulator, tr};
 pub use locklab_live_driver::run_helper_process;
 use locklab_live_driver::{Adapter, Clock, External, LiveError, LiveErrorKind, LiveOptions, LiveRequest, LiveRun};
 
@@ -62,16 +62,28 @@ impl LiveRunner {
         Ok(LiveRunner::Program { adapter, nodes, scale: args.time_scale.unwrap_or(1) })
     }
 
-    /// Executes and checks one run. If the run is known to take real time, calls `on_wall_clock` with its duration.
-    pub fn run(
-        &self,
-        loaded: &LoadedScenario,
-        lock: &LockSpec,
-        choices: ChoiceSpec,
-        on_wall_clock: impl FnOnce(Span),
-    ) -> Result<RunResult, CliError> {
+    /// Estimates how long a run takes. Returns `None` if it cannot be simulated.
+    pub fn expected_time(&self, loaded: &LoadedScenario, lock: &LockSpec, choices: &ChoiceSpec) -> Option<Span> {
         match self {
-            LiveRunner::Lock(options) => run_lock(options, loaded, lock, choices, on_wall_clock),
+            LiveRunner::Lock(options) => {
+                let prepared = PreparedRun::new(loaded, lock, choices.clone()).ok()?;
+                Some(with_request(loaded, lock, &prepared, |request| {
+                    locklab_live_driver::expected_time(request, options, &choices.choices())
+                }))
+            }
+            LiveRunner::Program { scale, .. } => {
+                // A program cannot be simulated, so the scenario's own lock stands in for it.
+                let own_lock = loaded.lock(&loaded.scenario.lock.kind).ok()?;
+                let history = simulator::run(&loaded.scenario, &own_lock, choices.choices()).ok()?.history;
+                Some(Span(history.events.last()?.at.since(Time::START).micros() / u64::from(*scale)))
+            }
+        }
+    }
+
+    /// Executes and checks one run.
+    pub fn run(&self, loaded: &LoadedScenario, lock: &LockSpec, choices: ChoiceSpec) -> Result<RunResult, CliError> {
+        match self {
+            LiveRunner::Lock(options) => run_lock(options, loaded, lock, choices),
             LiveRunner::Program { adapter, nodes, scale } => {
                 let mut scenario = loaded.scenario.clone();
                 if let Some(nodes) = *nodes {
@@ -132,28 +144,36 @@ fn run_lock(
     loaded: &LoadedScenario,
     lock: &LockSpec,
     choices: ChoiceSpec,
-    on_wall_clock: impl FnOnce(Span),
 ) -> Result<RunResult, CliError> {
     let prepared = match PreparedRun::new(loaded, lock, choices.clone()) {
         Ok(prepared) => prepared,
         Err(error) => return Ok(loaded.not_applicable(lock, error.reason)),
     };
-    let plan = prepared.plan();
-    let timing = match options.clock(plan) {
+    let timing = match options.clock(prepared.plan()) {
         Clock::Virtual => Reproducibility::Deterministic,
         Clock::Wall { .. } => Reproducibility::WallClock,
     };
-    let source = loaded.text();
-    // The driver needs the lock's expectation, which a change of lock removes, for its `skip_live` and its timing.
-    let mut scenario = prepared.scenario().clone();
-    scenario.expectations.clone_from(&loaded.scenario.expectations);
-    let request = LiveRequest { source: &source, scenario: &scenario, lock, reorders_events: plan.reorders_events };
-    let run = locklab_live_driver::run(request, options, choices.choices(), on_wall_clock)
-        .map_err(|error| refusal::suggest_live(error, loaded, lock, &choices));
+    let run =
+        with_request(loaded, lock, &prepared, |request| locklab_live_driver::run(request, options, choices.choices()))
+            .map_err(|error| refusal::suggest_live(error, loaded, lock, &choices));
     into_result(run, |history| match history {
         Ok(history) => prepared.finish(history, timing),
         Err(reason) => prepared.skip(reason),
     })
+}
+
+/// Calls `action` with the driver's request for a run.
+fn with_request<T>(
+    loaded: &LoadedScenario,
+    lock: &LockSpec,
+    prepared: &PreparedRun,
+    action: impl FnOnce(LiveRequest<'_>) -> T,
+) -> T {
+    // The driver needs the lock's expectation, which a change of lock removes, for its `skip_live` and its timing.
+    let mut scenario = prepared.scenario().clone();
+    scenario.expectations.clone_from(&loaded.scenario.expectations);
+    let reorders_events = prepared.plan().reorders_events;
+    action(LiveRequest { source: &loaded.text(), scenario: &scenario, lock, reorders_events })
 }
 
 /// Builds a result with `check`, which gets the history or the reason why the run is not applicable. The result also

@@ -13,6 +13,7 @@ use std::path::Path;
 use std::thread;
 use std::time::{Duration, Instant};
 
+use locklab_core::history::{EventKind, FaultEvent, History, Machine};
 use locklab_core::scenario::Replication;
 use locklab_core::simulator::{FailoverStep, NodeContext, Plan};
 use locklab_core::time::{EPOCH, LocalClock, Span, Time};
@@ -197,7 +198,7 @@ impl LiveDeployment {
     /// failures. Call this before a server or a link fails, and when it recovers.
     pub fn start_pacing_clock(&mut self, nodes: &mut [Node]) -> Result<(), LiveError> {
         let down_after = self.replication.down_after;
-        self.settled_at = self.now + down_after + down_after + SETTLING_TIME;
+        self.settled_at = self.now + reaction_time(self.replication);
         self.sync_clocks(nodes);
         for node in nodes.iter_mut().filter(|node| self.replication.is_cluster() && node.process_id().is_some()) {
             let timeout = down_after.as_millis().to_string();
@@ -301,4 +302,37 @@ impl LiveDeployment {
 /// Returns the address from which a server connects: 127.0.0.2 and up. The Sentinels connect from 127.0.0.1.
 fn source_address(node: NodeId) -> IpAddr {
     Ipv4Addr::new(127, 0, 0, 2 + node.0).into()
+}
+
+/// Estimates from a run's simulation how long its virtual clock will be paced.
+pub fn paced_time(replication: Replication, simulated: &History) -> Span {
+    if !replication.is_automatic() {
+        return Span::ZERO;
+    }
+    let end = simulated.events.last().map_or(Time::START, |event| event.at);
+    if replication.min_replicas_to_write > 0 {
+        return end.since(Time::START);
+    }
+    let (mut paced, mut settled_at) = (Span::ZERO, Time::START);
+    for event in simulated.events.iter().filter(|event| starts_pacing(&event.kind)) {
+        let start = event.at.max(settled_at);
+        settled_at = (event.at + reaction_time(replication)).min(end);
+        paced += settled_at.since(start);
+    }
+    paced
+}
+
+fn starts_pacing(event: &EventKind) -> bool {
+    match event {
+        EventKind::Fault(FaultEvent::Down { .. } | FaultEvent::Up { .. }) => true,
+        EventKind::Fault(FaultEvent::Partitioned { from, to, .. } | FaultEvent::Healed { from, to }) => {
+            matches!((from, to), (Machine::Node(_), Machine::Node(_)))
+        }
+        _ => false,
+    }
+}
+
+/// Returns how long the servers get to react to a fault or a recovery.
+fn reaction_time(replication: Replication) -> Span {
+    replication.down_after + replication.down_after + SETTLING_TIME
 }
