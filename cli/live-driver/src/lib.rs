@@ -69,7 +69,7 @@ pub use net::tls::TlsOptions;
 pub use probe::{Capabilities, probe};
 use process::tree;
 pub use redis::external::diagnosis::{Diagnosis, Risk};
-pub use redis::external::{ExternalRedis, RedisOptions};
+pub use redis::external::{ExternalRedis, KeyPrefix, RedisOptions};
 pub use supervisor::{Leftover, take_leftovers};
 
 locklab_core::translations!();

@@ -148,6 +148,9 @@ pub struct LiveArgs {
     pub time_scale: Option<u32>,
     #[command(flatten)]
     pub external: ExternalArgs,
+    /// The prefix of the temporary keys and channels on --redis, for a restricted user [default: locklab:].
+    #[arg(long, value_name = "PREFIX", requires = "redis")]
+    pub key_prefix: Option<String>,
 }
 
 impl LiveArgs {

@@ -11,6 +11,7 @@ use locklab_core::scenario::FailoverMode;
 use locklab_core::simulator::{Plan, Run, run_with};
 use locklab_core::time::EPOCH;
 
+use super::external::External;
 use super::lateness::{Lateness, repeat_while_late};
 use super::servers::Servers;
 use super::start_limiter::StartLimiter;
@@ -26,7 +27,7 @@ use crate::postgres::LivePostgres;
 use crate::proxy::Proxy;
 use crate::redis::access::ServerAccess;
 use crate::redis::deployment::sentinel;
-use crate::redis::external::{self, ExternalRedis, mismatch, planned_topology, versions};
+use crate::redis::external::{self, mismatch, planned_topology, versions};
 use crate::redis::server::RedisProgram;
 use crate::redis::server_group::ServerGroup;
 use crate::service::LiveService;
@@ -163,7 +164,7 @@ impl Launch<'_> {
         let service: Box<dyn LiveService> = match self.servers {
             Servers::Redis { binary } => return self.start_redis(*binary, clock, supervisor),
             Servers::ExternalRedis { server, original } => {
-                return self.connect_redis(&server.endpoint, original, supervisor);
+                return self.connect_redis(server, original, supervisor);
             }
             Servers::Postgres => Box::new(self.start_postgres(&supervisor.create_temp_dir()?)?),
             Servers::Etcd => Box::new(LiveEtcd::start(&supervisor.create_temp_dir()?)?),
@@ -197,12 +198,13 @@ impl Launch<'_> {
     /// scenario's own masters and replicas, which `self.plan` has merged into one server.
     fn connect_redis(
         &self,
-        servers: &ExternalRedis,
+        redis: &External,
         original: &Arc<Plan>,
         supervisor: &mut Supervisor,
     ) -> Result<RunningServers, LiveError> {
         let needs_cluster = original.replication.failover == FailoverMode::Cluster;
-        let (keyspaces, keys) = servers.open(&self.plan, &simulate(original, self.choices).history, needs_cluster)?;
+        let simulated = simulate(original, self.choices).history;
+        let (keyspaces, keys) = redis.endpoint.open(&self.plan, &simulated, needs_cluster, &redis.prefix)?;
         versions(&keyspaces)
             .iter()
             .try_for_each(|version| unsupported::check_external(original, self.choices, version))?;

@@ -94,6 +94,7 @@ impl LiveOptions {
         }
         if let Some(redis) = &self.external {
             flags += &redis.endpoint.cli_flags();
+            flags += &redis.prefix.cli_flags();
         }
         flags
     }

@@ -111,7 +111,8 @@ fn reply_hint(reply: &str) -> Option<Text> {
             tr!("check the password and user: redis://[USER]:PASSWORD@HOST, or set REDISCLI_AUTH; \
              if a Sentinel has its own password, set LOCKLAB_SENTINEL_AUTH")
         }
-        "NOPERM" => tr!("these ACL rules are enough for a run: ~locklab:* &locklab:* +@all -@dangerous +info"),
+        "NOPERM" => tr!("the ACL rules `~locklab:* &locklab:* +@all -@dangerous` are enough for a run; \
+             if this user has `~team:* &team:*` instead, run with `--key-prefix team:`"),
         "READONLY" | "MASTERDOWN" | "UNBLOCKED" => master_hint(),
         "CLUSTERDOWN" => cluster_down_hint(),
         "MOVED" | "ASK" | "TRYAGAIN" => {

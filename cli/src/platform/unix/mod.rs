@@ -19,7 +19,9 @@ use locklab_core::scenario::{Scenario, Topology};
 use locklab_core::time::{Span, Time};
 use locklab_core::{simulator, tr};
 pub use locklab_live_driver::run_helper_process;
-use locklab_live_driver::{Adapter, Clock, External, LiveError, LiveErrorKind, LiveOptions, LiveRequest, LiveRun};
+use locklab_live_driver::{
+    Adapter, Clock, External, KeyPrefix, LiveError, LiveErrorKind, LiveOptions, LiveRequest, LiveRun,
+};
 
 use self::external::external_redis;
 use crate::error::CliError;
@@ -37,7 +39,8 @@ pub enum LiveRunner {
 impl LiveRunner {
     /// Selects the servers and the clock. Fails on an invalid URL or on conflicting clock options.
     pub fn new(args: &LiveArgs) -> Result<LiveRunner, CliError> {
-        let external = external_redis(&args.external)?.map(External::new);
+        let prefix = args.key_prefix.as_deref().map(KeyPrefix::parse).transpose()?.unwrap_or_default();
+        let external = external_redis(&args.external)?.map(|redis| External::new(redis, prefix));
         let needs_wall_clock = external.is_some() || args.time_scale.is_some();
         let clock = match (args.clock, needs_wall_clock) {
             // The live driver chooses: the virtual clock for Redis, and the wall clock for other servers.

@@ -2,6 +2,7 @@
 
 mod doctor;
 mod failures;
+mod key_prefix;
 mod reports;
 mod safeguards;
 mod tls;

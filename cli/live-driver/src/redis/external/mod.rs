@@ -11,8 +11,10 @@ mod deployment;
 pub mod diagnosis;
 pub mod keyspace;
 pub mod namespace;
+mod prefix;
 mod topology;
 
+pub use prefix::KeyPrefix;
 pub use topology::{mismatch, planned_topology};
 
 use std::collections::BTreeSet;
@@ -27,7 +29,7 @@ use self::cleanup::RunKeys;
 use self::deployment::{ExternalDeployment, Seed};
 use self::diagnosis::Diagnosis;
 use self::keyspace::Keyspace;
-use self::namespace::{Namespace, is_plain_key_command, unique_prefix};
+use self::namespace::{Namespace, is_plain_key_command};
 use super::connection::RedisConnection;
 use super::endpoint::RedisEndpoint;
 use super::messages;
@@ -123,6 +125,7 @@ impl ExternalRedis {
         plan: &Plan,
         simulated: &History,
         needs_cluster: bool,
+        prefix: &KeyPrefix,
     ) -> Result<(Vec<Keyspace>, RunKeys), LiveError> {
         let is_wait =
             |event: &Event| matches!(&event.kind, EventKind::Sent { command, .. } if command.name() == "WAIT");
@@ -131,7 +134,7 @@ impl ExternalRedis {
         if plan.is_replicated || waits_for_replicas {
             return Err(needs_replication_control());
         }
-        let prefix = unique_prefix();
+        let prefix = prefix.for_new_run();
         let mut namespace = Namespace::new(&prefix);
         namespace.keys = expected_keys(namespace.clone(), simulated)?;
         let mut deployments = self.discover()?;

@@ -4,7 +4,6 @@
 //! and its history matches the simulation. Scripts are wrapped in `sandbox.lua`, which does the same for `redis.call`.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::hash::{BuildHasher, RandomState};
 
 use locklab_core::tr;
 use locklab_core::wire::{Bytes, Command, CommandSpec, KeySpec, Reply, key_positions, script_digest};
@@ -16,17 +15,6 @@ const KEYLESS_COMMANDS: [&str; 11] =
     ["DISCARD", "ECHO", "EXEC", "INFO", "MULTI", "PING", "ROLE", "TIME", "UNWATCH", "WAIT", "WAITAOF"];
 
 const SHA1_HEX_DIGITS: usize = 40;
-
-/// Generates a prefix with 48 random bits. Adding it does not change the hash slot of any key.
-///
-/// The prefix has no braces, so it does not affect hash tags. Its CRC16 is zero, which is also the initial state of
-/// the checksum, so it does not affect the slot of a key without a tag either.
-pub fn unique_prefix() -> String {
-    let random = RandomState::new();
-    let mut candidates = (0..u64::MAX).map(|attempt| format!("locklab:{:012x}:", random.hash_one(attempt) >> 16));
-    let has_zero_crc = |prefix: &String| crc16::State::<crc16::XMODEM>::calculate(prefix.as_bytes()) == 0;
-    candidates.find(has_zero_crc).expect("one in 65,536 candidates has the checksum zero")
-}
 
 /// Adds the prefix to the key and channel names in commands, and removes it from replies.
 #[derive(Clone, Debug)]
@@ -185,14 +173,16 @@ mod tests {
     use locklab_core::wire::hash_slot;
 
     use super::*;
+    use crate::redis::external::prefix::KeyPrefix;
 
     #[test]
     fn prefix_keeps_every_key_in_its_hash_slot() {
-        let namespace = Namespace::new(&unique_prefix());
+        let prefix = KeyPrefix::parse("team:").unwrap();
+        let namespace = Namespace::new(&prefix.for_new_run());
         for key in ["lock", "{lock}:fence", "lock:fence", "mutex:{a}{b}", "{}lock", "a}b", "{open", "", "锁"] {
             assert_eq!(hash_slot(&namespace.qualify(key.as_bytes())), hash_slot(key.as_bytes()), "{key}");
         }
-        assert_ne!(unique_prefix(), namespace.prefix);
+        assert_ne!(prefix.for_new_run(), namespace.prefix);
     }
 
     #[test]
