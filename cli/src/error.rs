@@ -109,17 +109,19 @@ impl CliError {
     }
 }
 
-/// Masks the password in a server URL, which is either in `user:password@host` or after `pass=`.
+/// Masks the password in a server URL, which is in `[user:]password@host`, or after `pass=` or `password=`.
 ///
 /// An error may quote such a URL, for example if it was given without `--redis`.
 pub fn hide_password(argument: &str) -> String {
     let Some((scheme, rest)) = argument.split_once("://") else { return argument.into() };
-    let login = rest.rsplit_once('@').and_then(|(login, address)| Some((login.split_once(':')?.0, address)));
-    match (login, rest.split_once("pass=")) {
-        (Some((user, address)), None) => format!("{scheme}://{user}:PASSWORD@{address}"),
+    let lowercase = rest.to_ascii_lowercase();
+    let parameter = ["pass=", "password="].iter().filter_map(|name| Some(lowercase.find(name)? + name.len())).min();
+    let login = rest.rsplit_once('@').map(|(login, address)| (login.find(':').map_or(0, |colon| colon + 1), address));
+    match (login, parameter) {
+        (Some((start, address)), None) => format!("{scheme}://{}PASSWORD@{address}", &rest[..start]),
         // `a:b?pass=c@d` can be read both ways, so everything that may be a password is masked.
-        (Some((user, _)), Some(_)) if !user.contains("pass=") => format!("{scheme}://{user}:PASSWORD"),
-        (_, Some((start, _))) => format!("{scheme}://{start}pass=PASSWORD"),
+        (Some((start, _)), Some(other)) => format!("{scheme}://{}PASSWORD", &rest[..start.min(other)]),
+        (None, Some(start)) => format!("{scheme}://{}PASSWORD", &rest[..start]),
         (None, None) => argument.into(),
     }
 }

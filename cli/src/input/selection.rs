@@ -116,8 +116,8 @@ fn scenario_named_after(lock: &str) -> Option<&'static str> {
     library::with_stem(lock).first().filter(|_| !has_classic_case).map(|scenario| scenario.name)
 }
 
-/// Splits `v3,v4`, unless it is the name of a file.
+/// Splits `v3,v4`, unless it is the name of a file, or a URL, whose password an error could then no longer mask.
 fn split_list(text: &str) -> Vec<&str> {
     let names: Vec<&str> = text.split(LIST_SEPARATORS).filter(|name| !name.is_empty()).collect();
-    if names.is_empty() || Path::new(text).exists() { vec![text] } else { names }
+    if names.is_empty() || text.contains("://") || Path::new(text).exists() { vec![text] } else { names }
 }

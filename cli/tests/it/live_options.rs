@@ -45,3 +45,20 @@ fn a_long_command_announces_its_whole_time_in_a_pipe() {
         assert!(result.stderr.starts_with(notice), "{arguments}: {}", result.stderr);
     }
 }
+
+#[test]
+fn no_error_shows_a_password_in_any_form_of_url() {
+    for url in [
+        "redis://s3cr3t@127.0.0.1:1",
+        "redis://me:s3cr3t,s3cr3t@127.0.0.1:1",
+        "redis://127.0.0.1:1?password=s3cr3t",
+        "redis://localhost,Password=s3cr3t",
+        "unix:///nowhere?pass=s3cr3t",
+        "unix:///nowhere&pass=s3cr3t",
+    ] {
+        for argument in [url, &format!("--redis={url}")] {
+            let result = locklab(&["run", GC_PAUSE, argument]);
+            assert!(result.stderr.contains("error: ") && !result.stderr.contains("s3cr3t"), "{}", result.stderr);
+        }
+    }
+}

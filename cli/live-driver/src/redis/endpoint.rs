@@ -53,6 +53,10 @@ impl RedisEndpoint {
             }
             path => (ListenAddress::Unix(path.to_string()), None),
         };
+        // Messages show the address, so it must not end in the settings of another syntax: `host,password=secret`.
+        if address.to_string().split([',', ';', '&']).skip(1).any(|setting| setting.contains('=')) {
+            return Err(invalid_url(UrlError::Unescaped));
+        }
         // Reject the parameters that the `redis` crate ignores, or `?db=1` and `?ssl=true` would silently do nothing.
         let is_known = |name: &str| {
             name == "protocol" || matches!((&address, name), (ListenAddress::Unix(_), "db" | "user" | "pass"))
