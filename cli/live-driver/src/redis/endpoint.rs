@@ -154,15 +154,15 @@ impl RedisEndpoint {
             ListenAddress::Unix(path) => format!("-s {} -n {}", shell_word(path), self.database),
         };
         let user = self.user.as_ref().map(|user| format!(" --user {}", shell_word(user))).unwrap_or_default();
-        let tls = self.server.tls.as_ref().map(|tls| tls.options.cli_flags()).unwrap_or_default();
+        let tls = self.server.tls.as_ref().map(|tls| tls.options.cli_flags("key")).unwrap_or_default();
         format!("{password}redis-cli {address}{user}{tls}")
     }
 }
 
 impl TlsOptions {
-    /// Returns the flags for `locklab` or `redis-cli`, each with a leading space.
-    pub(crate) fn cli_flags(&self) -> String {
-        let files = [("cacert", &self.cacert), ("cert", &self.cert), ("key", &self.key)];
+    /// Returns the flags for `locklab` or `redis-cli`, each with a leading space. They differ in their `key_flag`.
+    pub(crate) fn cli_flags(&self, key_flag: &str) -> String {
+        let files = [("cacert", &self.cacert), ("cert", &self.cert), (key_flag, &self.key)];
         let files = files.iter().filter_map(|(flag, path)| Some(format!(" --{flag} {}", shell_word(path.as_ref()?))));
         files.chain(self.insecure.then(|| " --insecure".into())).collect()
     }

@@ -8,7 +8,7 @@ use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, 
 use tempfile::TempDir;
 
 use super::{assert_cleans_up_after_sigkill, assert_gc_pause_matches, assert_rejected, keys, url};
-use crate::support::{locklab, locklab_with};
+use crate::support::{GC_PAUSE, locklab, locklab_with};
 
 /// The files `ca`, `valid` and `expired` (certificates for `localhost`), their `key`, and `other-key`.
 struct Certificates(TempDir);
@@ -58,6 +58,8 @@ fn run_with_a_client_certificate_matches_the_simulation() {
     let (server, url) = files.start_redis("valid", "yes");
     let [ca, cert, key] = ["ca", "valid", "key"].map(|name| files.path(name));
     let options = ["--redis", &url, "--cacert", &ca, "--cert", &cert, "--tls-key", &key];
+    let report = locklab(&[&["run", GC_PAUSE, "-v", "--time-scale", "5"][..], &options].concat()).stdout;
+    assert!(report.contains(" --tls-key "), "the replay command needs the key: {report}");
     assert_gc_pause_matches(&options, &[], &[server.port()]);
     assert_cleans_up_after_sigkill(&options, &[server.port()]);
 }

@@ -97,7 +97,7 @@ impl ExternalRedis {
         let master = self.seeds.iter().find_map(|seed| seed.master_name.as_ref());
         let master = master.map(|name| format!(" --sentinel-master {}", shell_word(name)));
         let tls = self.seeds.iter().find_map(|seed| seed.endpoint.server.tls.as_ref());
-        urls.chain(master).chain(tls.map(|tls| tls.options.cli_flags())).collect()
+        urls.chain(master).chain(tls.map(|tls| tls.options.cli_flags("tls-key"))).collect()
     }
 
     /// Rejects plans that inject faults into a server, or need servers that the URLs do not provide.
