@@ -28,17 +28,17 @@ pub fn locks_of(arguments: &[&str]) -> Vec<String> {
     report["runs"].as_array().unwrap().iter().map(|run| run["lock"].as_str().unwrap().to_owned()).collect()
 }
 
-/// Runs a scenario live with each lock that its simulation has, and checks the exit codes.
+/// Runs a scenario live with each lock that its simulation has, and checks the exit codes of those that apply.
 pub fn run_each_lock(scenario: &[&str], options: &[&str]) -> Vec<Output> {
     let mut outputs = Vec::new();
     for lock in locks_of(scenario) {
         let output = locklab(&[&["run", "--live", "-v", "--lock", &lock], scenario, options].concat());
-        // A further lock may need servers that cannot run with these options.
-        if outputs.is_empty() || !output.stdout.starts_with("Not applicable") {
+        if !output.stdout.starts_with("Not applicable") {
             assert_eq!(output.code, Some(0), "{scenario:?} with {lock}: {}{}", output.stdout, output.stderr);
             outputs.push(output);
         }
     }
+    assert!(!outputs.is_empty(), "{scenario:?} cannot run live");
     outputs
 }
 

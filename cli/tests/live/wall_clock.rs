@@ -80,4 +80,5 @@ fn only_the_first_lock_runs_unless_several_are_named() {
     assert_eq!(locks_of(&[GC_PAUSE]), ["token-lua", "fenced"]);
     assert_eq!(locks_of(&[GC_PAUSE, "--live"]), ["token-lua"]);
     assert_eq!(locks_of(&[GC_PAUSE, "--live", "--lock", "fenced,token-lua"]), ["fenced", "token-lua"]);
+    assert_eq!(locks_of(&["database/pooler-leaks-lock", "--live"]).len(), 2, "the first is marked skip_live");
 }

@@ -35,9 +35,10 @@ fn with_own_locks(source: &ScenarioSource, overrides: &[Override], args: &RunArg
     let loaded = LoadedScenario::new(source, overrides.to_vec(), &[""; 0])?;
     // The user's program has no lock definition, so a placeholder (one node, no fencing) stands for it.
     let mut locks = if args.exec.is_some() { vec![LockSpec::program(1, false)] } else { loaded.locks(&[])? };
-    // A report is about the first lock. The others cost nothing in a simulation, but real time in a live run.
+    // A report is about the first lock that can run. The others cost nothing in a simulation, but real time live.
     if args.live.is_live() {
-        locks.truncate(1);
+        let skipped = locks.iter().take_while(|lock| loaded.scenario.skip_live(&lock.name).is_some()).count();
+        locks.truncate(skipped + 1);
     }
     Ok(locks.into_iter().map(|lock| Case { loaded: loaded.clone(), label: lock.name.to_string(), lock }).collect())
 }
