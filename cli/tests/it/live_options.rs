@@ -35,7 +35,7 @@ fn a_long_command_announces_its_whole_time_in_a_pipe() {
     for (arguments, notice) in [
         ("gc-pause --clock wall", "note: 1 live run will take about 17 s\n"),
         ("gc-pause --clock wall --lock token-lua,fenced", "note: 2 live runs will take about 35 s\n"),
-        ("gc-pause --clock wall --runs 200", "note: 200 live runs will take about 58 min\n"),
+        ("gc-pause --clock wall --runs 2 --set pause=1h --lock v4", "note: 2 live runs will take about 2 h\n"),
         ("sentinel/split-brain --runs 2", "note: 2 live runs will take about "),
         ("gc-pause --time-scale 5", "error: "),
         ("gc-pause", "error: "),
