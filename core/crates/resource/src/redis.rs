@@ -143,7 +143,7 @@ fn script(spec: &CellSpec, request: &ResourceRequest, guard: &Lua, key_count: us
         &check_guard,
         &check_limit(spec, request),
         compute_value(spec, request),
-        "redis.call('SET', KEYS[1], value)\n",
+        "redis.call('SET', KEYS[1], value, 'KEEPTTL')\n",
         store_stamp,
         if spec.keys == KeyUse::Ignored { "" } else { &store_key },
         &format!("return {{'ok', {result}}}\n"),
