@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 use std::fmt::{self, Display};
 
+use locklab_i18n::{Language, Text};
+
 use crate::markup::Markup;
 
 /// The length of the longest bar of a histogram, in characters. It fits a phone.
@@ -15,7 +17,7 @@ const LIMIT_LINE_WIDTH: usize = 36;
 #[derive(Clone, Debug)]
 pub(super) enum Figure {
     Characters(String),
-    Diff(String),
+    Diff(Text),
     Excerpt(Excerpt),
     Histogram(Histogram),
 }
@@ -50,18 +52,19 @@ pub struct Bucket {
 }
 
 impl Figure {
-    pub fn text(&self) -> String {
+    pub fn text(&self, language: Language) -> String {
         match self {
-            Figure::Characters(text) | Figure::Diff(text) => text.trim_end().to_owned(),
+            Figure::Characters(text) => text.trim_end().to_owned(),
+            Figure::Diff(diff) => diff.in_language(language).trim_end().to_owned(),
             Figure::Excerpt(excerpt) => excerpt.to_string(),
             Figure::Histogram(histogram) => histogram.text(),
         }
     }
 
-    pub fn write_html(&self, page: &mut Markup) {
+    pub fn write_html(&self, page: &mut Markup, language: Language) {
         match self {
             Figure::Characters(text) => page.text("pre", &[], text.trim_end()),
-            Figure::Diff(diff) => write_diff(page, diff),
+            Figure::Diff(diff) => write_diff(page, diff.in_language(language)),
             Figure::Excerpt(excerpt) => {
                 page.open("div", &[("class", &"source-lines"), ("title", &excerpt.file)]);
                 excerpt.lines.iter().for_each(|(number, text)| page.text("div", &[("data-margin", number)], text));

@@ -100,7 +100,7 @@ impl Writer<'_> {
                 Block::List { kind, items } => self.list(*kind, items),
                 Block::Table(table) => self.table(table),
                 Block::Code(text) | Block::Command(text) => self.page.text("pre", &[], text),
-                Block::Figure(figure) => figure.write_html(&mut self.page),
+                Block::Figure(figure) => figure.write_html(&mut self.page, self.language),
                 Block::Player(scene, history) => self.run(scene, Some(history)),
                 Block::Timeline(scene) | Block::Picture(scene) => self.run(scene, None),
                 Block::Ladder(ladder) => self.ladder(ladder),

@@ -43,7 +43,7 @@ fn render(block: &Block, language: Language) -> Option<String> {
         Block::List { kind, items } => items.iter().map(|entry| item(*kind, entry, language)).collect(),
         Block::Table(content) => table(content, language),
         Block::Code(text) => fenced("text", text),
-        Block::Figure(figure) => fenced("text", &figure.text()),
+        Block::Figure(figure) => fenced("text", &figure.text(language)),
         Block::Ladder(ladder) => fenced("text", ladder.text(language, TIMELINE_WIDTH).to_string().trim_end()),
         Block::Command(command) => fenced("sh", command),
         Block::Timeline(scene) | Block::Player(scene, _) => fenced(

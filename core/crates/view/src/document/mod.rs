@@ -38,6 +38,7 @@ pub use table::Table;
 pub use terminal::escape_controls;
 
 use locklab_history::History;
+use locklab_i18n::{Localize, Text};
 
 use self::figure::Figure;
 use super::{Ladder, Scene};
@@ -279,8 +280,8 @@ impl Document {
     }
 
     /// Adds a unified diff without file names.
-    pub fn diff(&mut self, diff: &str) {
-        self.blocks.push(Block::Figure(Figure::Diff(diff.to_owned())));
+    pub fn diff(&mut self, diff: impl Localize) {
+        self.blocks.push(Block::Figure(Figure::Diff(Text::from_fn(|language| diff.localize(language)))));
     }
 
     /// Adds numbered lines of a source file.

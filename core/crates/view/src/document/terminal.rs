@@ -94,7 +94,7 @@ impl Writer {
                     self.nested(&INDENT.repeat(levels), |writer| writer.verbatim(code));
                 }
                 Block::Command(text) => self.verbatim(text),
-                Block::Figure(figure) => self.verbatim(&figure.text()),
+                Block::Figure(figure) => self.verbatim(&figure.text(self.language)),
                 Block::Timeline(scene) | Block::Player(scene, _) => self.timeline(scene),
                 Block::Only(Medium::CommandLine, body) => self.document(body),
                 Block::Only(Medium::Web, _) | Block::Picture(_) | Block::Anchor(_) => {}
