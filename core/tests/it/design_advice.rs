@@ -146,7 +146,7 @@ fn a_guard_does_not_hide_the_defect_of_a_users_own_lock() {
 fn the_printed_debit_has_its_condition() {
     let overdraft = Scenario::parse("overdraft", &file("overdraft")).unwrap();
     let report = review_design(&request(&overdraft, FailureMode::CommandDelete)).unwrap();
-    let update = &report.code.programs[0].requests[1].code;
+    let update = report.code.programs[0].diff.english();
     assert!(update.contains("value - :amount WHERE id = :id AND value >= :amount"), "{update}");
 }
 

@@ -149,8 +149,8 @@ fn the_file_limits_the_edits() {
 fn the_fixed_file_keeps_its_comments_and_needs_no_further_change() {
     let report = review(&file("read-before-lock").replace("[lock]", "# Ours\n[lock]"));
     assert!(report.recommendation.edits.iter().all(|edit| edit.without.english().starts_with("Otherwise")));
-    let update = &report.code.programs[0].requests[1].code;
-    assert_eq!(update, "UPDATE stock SET value = value - 1 WHERE id = :id AND value >= 1 RETURNING value;\n");
+    let update = report.code.programs[0].diff.english();
+    assert!(update.contains("+ UPDATE stock SET value = value - 1 WHERE id = :id AND value >= 1\n"), "{update}");
     assert!(report.fixed_scenario.contains("# Ours\n[lock]"));
     let again = review(&report.fixed_scenario);
     assert!(again.passed() && again.recommendation.action == RecommendationKind::Stay);
@@ -225,8 +225,8 @@ fn the_printed_retry_is_the_simulated_one() {
     let text = file("retry-in-transaction");
     let restarts = text.replace("steps ", "on_write_rejected = 'restart'\nsteps ");
     for (text, expected) in [
-        (text, "came first: read again, and redo the work. Stay in the same transaction."),
-        (restarts, "came first: roll back, go back to `begin`, and redo the work."),
+        (text, "if no row matched: go back to the SELECT"),
+        (restarts, "if no row matched: ROLLBACK, go back to the BEGIN"),
     ] {
         let said = format!("{:?}", review(&text));
         assert!(said.contains(expected), "{said}");

@@ -11,6 +11,7 @@ mod data_verdicts;
 mod dependency_faults;
 mod design;
 mod design_advice;
+mod design_listing;
 mod design_random;
 mod design_search;
 mod drawing;

@@ -8,8 +8,7 @@ use std::sync::Arc;
 use locklab_core::guards::{Guard, TokenType};
 use locklab_core::history::{Access, CellId, Limit, Rejects, ResourceInfo, ResourceKind, Token};
 use locklab_core::resource::{
-    Answer, CellSpec, KeyUse, KnownCell, Procedure, ResourceRequest, ResourceStore, Standalone, Template, next_value,
-    redis, sql,
+    Answer, CellSpec, KeyUse, KnownCell, Procedure, ResourceRequest, ResourceStore, Standalone, next_value, redis, sql,
 };
 use locklab_core::servers::Service;
 use locklab_core::servers::database::{Database, DatabaseConfig, Engine};
@@ -58,14 +57,6 @@ fn owner_tokens_are_compared_as_text_in_every_store() {
             assert_eq!(report.accounting.cells[0].stored.as_deref(), Some(balance), "{first} before B in {store}");
         }
     }
-}
-
-#[test]
-fn printed_code_keeps_a_name_that_has_digits() {
-    let spec = CellSpec { name: "sku-17000021".into(), store: ResourceStore::Redis, ..stock(Guard::None) };
-    let code =
-        Template { spec: &spec, access: Access::Write, amount: 1, for_update: false, in_transaction: false }.code();
-    assert_eq!(code.listing(), "SET sku-17000021 :value");
 }
 
 /// A request, apart from what its client has learned from earlier answers.

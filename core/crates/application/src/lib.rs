@@ -37,7 +37,7 @@ mod worker;
 pub use io::{WorkerInput, WorkerOutput};
 pub use plan::{Reaction, Redelivery, RedeliveryTiming, WorkerPlan};
 pub use progress::Progress;
-pub use requests::{Requests, Series};
+pub use requests::{Requests, Series, StepRequest};
 pub use retry::{Retry, RetryLimit, Undo};
 pub use state_hash::RequestAge;
 pub use worker::Worker;

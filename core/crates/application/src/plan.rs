@@ -74,6 +74,25 @@ impl WorkerPlan {
         self.redelivery.filter(|redelivery| redelivery.timing == RedeliveryTiming::VisibilityTimeout)
     }
 
+    /// Returns the lowest reentrancy depth to which the steps take a lock, from the step `first` on. An abort
+    /// at that step unlocks down to this depth.
+    pub fn lowest_depth_from(&self, first: usize, slot: usize) -> u32 {
+        let (mut depth, mut lowest) = (0_u32, u32::MAX);
+        for (index, step) in self.steps.iter().enumerate() {
+            depth = match *step {
+                ClientStep::Lock { slot: other, .. } if usize::from(other) == slot => depth + 1,
+                ClientStep::Unlock { slot: other, .. } if usize::from(other) == slot => depth.saturating_sub(1),
+                ClientStep::Commit if self.transaction_holds_lock => 0,
+                _ => depth,
+            };
+            if index >= first {
+                lowest = lowest.min(depth);
+            }
+        }
+        // The abort may come after the last step.
+        lowest.min(depth)
+    }
+
     /// Returns the part of the work that the step with this index does, if it does one.
     pub(crate) fn work_part(&self, index: usize) -> Option<WorkPart> {
         let ClientStep::Work(duration) = self.steps[index] else { return None };

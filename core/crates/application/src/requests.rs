@@ -28,13 +28,28 @@ pub struct Series {
 
 /// The part of a request that is the same in every operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(crate) struct StepRequest {
+pub struct StepRequest {
+    /// The kind of request.
     pub access: Access,
+    /// Its target.
     pub cell: CellId,
     /// The step's own effect or, for a read, that of the next update of the cell.
     pub effect: EffectStep,
+    /// What it adds to the cell.
     pub amount: i64,
+    /// The new state of a status, as an index into its states.
     pub to: Option<u8>,
+}
+
+impl StepRequest {
+    /// Returns what follows the operation in the request's key. The second update of a cell in `A-1` has `A-1.2`.
+    pub fn key_suffix(self) -> String {
+        match self.effect.ordinal {
+            _ if self.effect.is_claim => ".claim".to_owned(),
+            0 => String::new(),
+            ordinal => format!(".{}", ordinal + 1),
+        }
+    }
 }
 
 impl Requests {
@@ -61,14 +76,9 @@ impl Requests {
             .collect()
     }
 
-    /// Returns the kind and the target of the request that the step with this index sends, if it sends one.
-    pub fn of_step(&self, index: usize) -> Option<(Access, &CellSpec)> {
-        self.by_step[index].map(|request| (request.access, self.spec(request.cell)))
-    }
-
-    /// Returns what the step with this index adds to its cell.
-    pub fn amount_of(&self, index: usize) -> i64 {
-        self.by_step[index].map_or(0, |request| request.amount)
+    /// Returns the request that the step with this index sends, if it sends one.
+    pub fn of_step(&self, index: usize) -> Option<StepRequest> {
+        self.by_step[index]
     }
 
     pub(crate) fn spec(&self, cell: CellId) -> &CellSpec {

@@ -106,7 +106,7 @@ impl<L: LockClient> Worker<L> {
             cell,
             access,
             id: access.is_effect().then_some(id),
-            key: if spec.keys == KeyUse::Ignored { Arc::default() } else { self.key(id) },
+            key: if spec.keys == KeyUse::Ignored { Arc::default() } else { self.key(id, request) },
             token: token.filter(|_| access.is_effect() || (access == Access::Read && spec.fence_reads)),
             base: base.cloned(),
             value,
@@ -126,15 +126,10 @@ impl<L: LockClient> Worker<L> {
         innermost.or_else(|| self.slots.iter().rfind(|slot| slot.token.is_some()))
     }
 
-    /// Returns a key such as `A-1`, `job-3` or `order:1`. The second update of a cell in `A-1` has `A-1.2`.
-    fn key(&self, id: EffectId) -> Arc<str> {
+    /// Returns a key such as `A-1`, `job-3` or `order:1`.
+    fn key(&self, id: EffectId, request: StepRequest) -> Arc<str> {
         // An operation may have the name of a client, and must not share its keys.
         let separator = if let OperationId::Named { .. } = id.operation { ':' } else { '-' };
-        let operation = format!("{}{separator}{}", self.plan.requests.series.name, id.operation.number());
-        match id.step.ordinal {
-            _ if id.step.is_claim => format!("{operation}.claim").into(),
-            0 => operation.into(),
-            ordinal => format!("{operation}.{}", ordinal + 1).into(),
-        }
+        format!("{}{separator}{}{}", self.plan.requests.series.name, id.operation.number(), request.key_suffix()).into()
     }
 }

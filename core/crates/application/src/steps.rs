@@ -81,24 +81,6 @@ impl<L: LockClient> Worker<L> {
     fn keeps_lock(&self, slot: usize) -> bool {
         self.attempt.course != Course::Aborting(Abort::Restart)
             && self.slots[slot].standing != Standing::OwesUnlock
-            && (1..=self.lowest_depth_ahead(slot)).contains(&self.slots[slot].depth)
-    }
-
-    /// Returns the lowest reentrancy depth to which the steps take a lock, from the current one on.
-    fn lowest_depth_ahead(&self, slot: usize) -> u32 {
-        let (mut depth, mut lowest) = (0_u32, u32::MAX);
-        for (index, step) in self.plan.steps.iter().enumerate() {
-            depth = match *step {
-                ClientStep::Lock { slot: other, .. } if usize::from(other) == slot => depth + 1,
-                ClientStep::Unlock { slot: other, .. } if usize::from(other) == slot => depth.saturating_sub(1),
-                ClientStep::Commit if self.plan.transaction_holds_lock => 0,
-                _ => depth,
-            };
-            if index >= self.step_index {
-                lowest = lowest.min(depth);
-            }
-        }
-        // The abort may come after the last step.
-        lowest.min(depth)
+            && (1..=self.plan.lowest_depth_from(self.step_index, slot)).contains(&self.slots[slot].depth)
     }
 }

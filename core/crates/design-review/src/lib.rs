@@ -47,7 +47,7 @@ pub use rank::Criteria;
 mod report;
 pub use report::{
     Contrast, DesignCell, DesignCode, DesignReport, ListSentence, Program, Recommendation, RecommendationKind,
-    RecommendedEdit, RequestCode, SystemReport,
+    RecommendedEdit, SystemReport,
 };
 
 mod review;

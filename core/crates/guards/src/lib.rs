@@ -16,13 +16,16 @@
 mod definition;
 pub use definition::{Decision, Definition, Lua, Rejects, Request, Stamp, Stored, TokenType};
 
+mod dialect;
+pub use dialect::Dialect;
+
 mod guard;
 pub use guard::Guard;
 
 pub mod sql;
 
 mod value;
-pub use value::{Parameter, Rendering, Value};
+pub use value::{Parameter, Rendering, Scope, Style, Value};
 
 mod wording;
 pub use wording::{Page, Rejection, RejectionWording, Wording};

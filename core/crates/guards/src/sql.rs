@@ -2,11 +2,11 @@
 //!
 //! ```
 //! use locklab_guards::sql::{Comparison, Condition};
-//! use locklab_guards::{Parameter, Rendering, Value};
+//! use locklab_guards::{Parameter, Rendering, Style, Value};
 //!
 //! let condition = Condition::new("fence", Comparison::AtMost, Parameter::new("token", Value::Integer(34)));
 //! assert_eq!(condition.render(Rendering::Values), "fence <= 34");
-//! assert_eq!(condition.render(Rendering::Placeholders), "fence <= :token");
+//! assert_eq!(condition.render(Rendering::Placeholders(Style::default())), "fence <= :token");
 //! ```
 
 use crate::value::{Parameter, Rendering, Value};
@@ -106,17 +106,6 @@ impl Expression {
         Expression::Plus(column, Box::new(Value::Integer(1).into()))
     }
 
-    /// Returns the parameter in the expression, if it has one.
-    pub fn parameter(&self) -> Option<&Parameter> {
-        match self {
-            Expression::Column(_) | Expression::Constant(_) => None,
-            Expression::Parameter(parameter) => Some(parameter),
-            Expression::Plus(_, right) | Expression::Minus(_, right) | Expression::AppendWord(_, right) => {
-                right.parameter()
-            }
-        }
-    }
-
     /// Returns the SQL.
     pub fn render(&self, rendering: Rendering) -> String {
         match self {
@@ -124,11 +113,13 @@ impl Expression {
             Expression::Constant(value) => literal(value),
             Expression::Parameter(parameter) => match rendering {
                 Rendering::Values => literal(&parameter.value),
-                Rendering::Placeholders => parameter.placeholder(),
+                Rendering::Placeholders(style) => parameter.placeholder(style),
             },
             Expression::Plus(column, right) => format!("{column} + {}", right.render(rendering)),
             Expression::Minus(column, right) => format!("{column} - {}", right.render(rendering)),
-            Expression::AppendWord(column, word) => format!("trim({column} || ' ' || {})", word.render(rendering)),
+            Expression::AppendWord(column, word) => {
+                format!("trim({})", rendering.dialect().concatenate(&[column, "' '", &word.render(rendering)]))
+            }
         }
     }
 }

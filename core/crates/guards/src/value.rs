@@ -1,9 +1,10 @@
 //! The values that a store holds, and those that a client sends as parameters.
 
+use std::borrow::Cow;
 use std::fmt;
 use std::sync::Arc;
 
-use locklab_i18n::Message;
+use crate::dialect::Dialect;
 
 /// A value in a column or a Redis key. Numbers compare as numbers, and texts byte by byte.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -46,32 +47,79 @@ pub struct Parameter {
     pub name: &'static str,
     /// Its value in this request.
     pub value: Value,
-    /// The sentence that explains the placeholder below printed code, if its name is not enough.
-    pub note: Option<Message>,
+    /// What it belongs to.
+    pub scope: Scope,
+}
+
+/// What a [`Parameter`] belongs to, which decides how [`Style`] tells it from others of the same name.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Scope {
+    /// One cell, as a version does.
+    Cell,
+    /// The client, as a fencing token does.
+    Client,
+    /// One update, as its idempotency key does.
+    Update,
 }
 
 impl Parameter {
-    /// Creates a parameter without a note.
+    /// Creates a parameter that belongs to a cell. Printed code has no legend, so the name must explain it.
     pub fn new(name: &'static str, value: Value) -> Parameter {
-        Parameter { name, value, note: None }
+        Parameter { name, value, scope: Scope::Cell }
     }
 
-    /// Adds a [note](Parameter::note).
-    pub fn with_note(self, note: Message) -> Parameter {
-        Parameter { note: Some(note), ..self }
+    /// Changes what it belongs to.
+    pub fn with_scope(self, scope: Scope) -> Parameter {
+        Parameter { scope, ..self }
     }
 
     /// Returns what stands for the value in printed code, such as `:version`.
-    pub fn placeholder(&self) -> String {
-        format!(":{}", self.name)
+    pub fn placeholder(&self, style: Style) -> String {
+        let name = self.name;
+        match (self.scope, style.cell) {
+            (Scope::Cell, Some(cell)) => format!(":{}_{name}", cell.replace('-', "_")),
+            (Scope::Update, _) if !style.key_suffix.is_empty() => {
+                style.dialect.concatenate(&[&format!(":{name}"), &format!("'{}'", style.key_suffix)])
+            }
+            (Scope::Cell | Scope::Client | Scope::Update, _) => format!(":{name}"),
+        }
     }
 }
 
-/// How the [`Parameter`]s of a statement or a command become text.
+/// How a statement or a command becomes text.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Rendering {
-    /// `version = 3`, for a server.
+pub enum Rendering<'a> {
+    /// `version = 3`, for the server of a run.
     Values,
     /// `version = :version`, for a reader.
-    Placeholders,
+    Placeholders(Style<'a>),
+}
+
+impl Rendering<'_> {
+    /// Returns the dialect. The SQL model reads PostgreSQL's, also when it behaves like MySQL.
+    pub fn dialect(self) -> Dialect {
+        match self {
+            Rendering::Values => Dialect::Postgres,
+            Rendering::Placeholders(style) => style.dialect,
+        }
+    }
+
+    /// Returns the name of a table. Those of a run never need quotes.
+    pub fn table(self, name: &str) -> Cow<'_, str> {
+        match self {
+            Rendering::Values => name.into(),
+            Rendering::Placeholders(style) => style.dialect.identifier(name).into(),
+        }
+    }
+}
+
+/// How one request is printed.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Style<'a> {
+    /// The reader's database.
+    pub dialect: Dialect,
+    /// The name of the cell, if the program uses several. `:version` then becomes `:stock_version`.
+    pub cell: Option<&'a str>,
+    /// What tells the request's key from the other keys of its operation, such as `.claim`.
+    pub key_suffix: &'a str,
 }

@@ -7,10 +7,12 @@
 //! Nothing here knows about locks or about a particular guard. Each store asks the cell's guard for its part.
 
 mod cell;
+mod exchange;
 mod procedure;
 pub mod redis;
 mod redis_command;
 mod request;
+pub mod schema;
 pub mod sql;
 mod standalone;
 mod statement;
@@ -19,11 +21,12 @@ mod value;
 mod versions;
 
 pub use cell::{CellSpec, KeyUse, ResourceStore};
+pub use exchange::{Exchange, Exit, Meaning, Signal};
 pub use procedure::Procedure;
 pub use redis_command::RedisCommand;
 pub use request::{Answer, KnownCell, Reading, ResourceRequest, ResourceResponse};
 pub use standalone::Standalone;
 pub use statement::{Column, Row, Rows, Statement};
-pub use template::{Code, Template};
+pub use template::Template;
 pub use value::next_value;
 pub use versions::{CellValues, Versions};

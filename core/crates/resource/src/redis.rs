@@ -21,19 +21,41 @@ pub fn setup_command(spec: &CellSpec) -> Option<Command> {
     (spec.kind != ResourceKind::Cache).then(|| Command::new(["SET", &spec.name, &spec.initial]))
 }
 
-/// Returns the command for a read or an update.
+/// Returns the command for a read or an update. The key that it records lasts for the whole run.
 pub fn command_for(spec: &CellSpec, request: &ResourceRequest) -> RedisCommand {
+    command(spec, request, None)
+}
+
+/// Returns the same for an application, in which a recorded key must expire, after `seconds`.
+pub(crate) fn expiring_commands(spec: &CellSpec, request: &ResourceRequest, seconds: Argument) -> Vec<RedisCommand> {
+    if !request.access.is_update() || spec.keys == KeyUse::Ignored {
+        return vec![command_for(spec, request)];
+    }
+    if request.access == Access::Claim || needs_script(spec, request) {
+        return vec![command(spec, request, Some(seconds))];
+    }
+    // MSET takes no expiry.
+    let arguments = vec![Argument::Word(side_key(spec, &request.key)), seconds];
+    vec![command_for(spec, request), RedisCommand { verb: Verb::Plain("EXPIRE"), arguments }]
+}
+
+fn command(spec: &CellSpec, request: &ResourceRequest, key_expiry: Option<Argument>) -> RedisCommand {
     if request.access == Access::Claim {
         let words = [side_key(spec, &request.key), "claimed".to_owned(), "NX".to_owned()];
-        return RedisCommand { verb: Verb::Plain("SET"), arguments: words.map(Argument::Word).into() };
+        let mut arguments = Vec::from(words.map(Argument::Word));
+        if let Some(seconds) = key_expiry {
+            arguments.extend([Argument::Word("EX".to_owned()), seconds]);
+        }
+        return RedisCommand { verb: Verb::Plain("SET"), arguments };
     }
     let mut arguments = Vec::from_iter(keys(spec, request).into_iter().map(Argument::Word));
     let key_count = arguments.len();
     let verb = if needs_script(spec, request) {
         let guard = spec.guard.lua(&spec.guard_request(request));
-        let script = script(spec, request, &guard, key_count);
+        let script = script(spec, request, &guard, key_count, key_expiry.is_some());
         arguments.push(value_argument(spec, request));
         arguments.extend(guard.arguments.into_iter().map(Argument::Parameter));
+        arguments.extend(key_expiry);
         Verb::Eval { script, key_count }
     } else if request.access == Access::Read {
         Verb::Plain(if key_count == 1 { "GET" } else { "MGET" })
@@ -81,7 +103,7 @@ fn keys(spec: &CellSpec, request: &ResourceRequest) -> Vec<String> {
     [spec.name.to_string()].into_iter().chain(suffixes.map(|suffix| side_key(spec, suffix))).collect()
 }
 
-fn side_key(spec: &CellSpec, suffix: &str) -> String {
+pub(crate) fn side_key(spec: &CellSpec, suffix: &str) -> String {
     format!("{{{}}}:{suffix}", spec.name)
 }
 
@@ -108,14 +130,16 @@ fn value_argument(spec: &CellSpec, request: &ResourceRequest) -> Argument {
         (Access::Atomic | Access::Increment, ResourceKind::Stock) => Argument::Word("-1".to_owned()),
         (Access::Atomic | Access::Increment, ResourceKind::Job) => Argument::Word("1".to_owned()),
         (Access::Atomic | Access::Increment, ResourceKind::Ledger) => {
-            Argument::Parameter(Parameter::new("amount", Value::Integer(request.amount)))
+            let amount = Parameter::new("amount", Value::Integer(request.amount.saturating_abs()));
+            if request.amount < 0 { Argument::Negated(amount) } else { Argument::Parameter(amount) }
         }
+        (Access::Read, _) | (_, ResourceKind::Status) => Argument::Word(request.value.to_string()),
         _ => Argument::Parameter(Parameter::new("value", Value::Text(request.value.clone()))),
     }
 }
 
 /// Returns a script that reads the cell, makes every check, and only then stores anything.
-fn script(spec: &CellSpec, request: &ResourceRequest, guard: &Lua, key_count: usize) -> String {
+fn script(spec: &CellSpec, request: &ResourceRequest, guard: &Lua, key_count: usize, key_expires: bool) -> String {
     let (read_stamp, store_stamp, result) = match spec.stamp() {
         Some(stamp) => (
             format!("local stamp = redis.call('GET', KEYS[2]) or '{}'\n", stamp.initial),
@@ -135,7 +159,8 @@ fn script(spec: &CellSpec, request: &ResourceRequest, guard: &Lua, key_count: us
         KeyUse::Unique => format!("if redis.call('GET', {key}) then return {{'rejected'}} end\n"),
         KeyUse::Ignored | KeyUse::Recorded => String::new(),
     };
-    let store_key = format!("redis.call('SET', {key}, 'done')\n");
+    let expiry = if key_expires { ", 'EX', ARGV[#ARGV]" } else { "" };
+    let store_key = format!("redis.call('SET', {key}, 'done'{expiry})\n");
     let lines: [&str; _] = [
         &format!("local value = redis.call('GET', KEYS[1]) or '{}'\n", spec.empty_value()),
         &read_stamp,

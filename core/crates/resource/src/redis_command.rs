@@ -1,6 +1,6 @@
 //! Redis commands as values. One becomes text only when it is sent or printed.
 
-use locklab_guards::{Parameter, Rendering};
+use locklab_guards::{Parameter, Rendering, Style};
 use locklab_history::wire::Command;
 
 /// A command that an application sends.
@@ -23,6 +23,8 @@ pub(crate) enum Argument {
     /// A key or a constant, which is printed as it is sent.
     Word(String),
     Parameter(Parameter),
+    /// A parameter after a minus sign.
+    Negated(Parameter),
 }
 
 impl RedisCommand {
@@ -38,29 +40,34 @@ impl RedisCommand {
         }
     }
 
-    /// Returns the command for a reader, with placeholders. A script follows a comment that says how to call it.
-    pub fn listing(&self) -> String {
-        let arguments = self.render_arguments(Rendering::Placeholders).join(" ");
-        match &self.verb {
-            Verb::Plain(name) => format!("{name} {arguments}"),
-            Verb::Eval { script, key_count } => format!("-- EVAL script {key_count} {arguments}\n{script}"),
+    pub(crate) fn name(&self) -> &'static str {
+        match self.verb {
+            Verb::Plain(name) => name,
+            Verb::Eval { .. } => "EVAL",
         }
     }
 
-    /// Returns the parameters.
-    pub fn parameters(&self) -> Vec<&Parameter> {
-        let parameters = self.arguments.iter().filter_map(|argument| match argument {
-            Argument::Word(_) => None,
-            Argument::Parameter(parameter) => Some(parameter),
-        });
-        parameters.collect()
+    /// Returns the command for a reader, with placeholders. A script follows its `EVAL`, indented.
+    pub(crate) fn listing(&self, style: Style) -> String {
+        let arguments = self.render_arguments(Rendering::Placeholders(style)).join(" ");
+        match &self.verb {
+            Verb::Plain(name) => format!("{name} {arguments}"),
+            Verb::Eval { script, key_count } => {
+                let script: String = script.lines().flat_map(|line| ["\n    ", line]).collect();
+                format!("EVAL script {key_count} {arguments}{script}")
+            }
+        }
     }
 
     fn render_arguments(&self, rendering: Rendering) -> Vec<String> {
         let words = self.arguments.iter().map(|argument| match (argument, rendering) {
             (Argument::Word(word), _) => word.clone(),
             (Argument::Parameter(parameter), Rendering::Values) => parameter.value.to_string(),
-            (Argument::Parameter(parameter), Rendering::Placeholders) => parameter.placeholder(),
+            (Argument::Parameter(parameter), Rendering::Placeholders(style)) => parameter.placeholder(style),
+            (Argument::Negated(parameter), Rendering::Values) => format!("-{}", parameter.value),
+            (Argument::Negated(parameter), Rendering::Placeholders(style)) => {
+                format!("-{}", parameter.placeholder(style))
+            }
         });
         words.collect()
     }

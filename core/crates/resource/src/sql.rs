@@ -8,7 +8,7 @@
 use std::sync::Arc;
 
 use locklab_guards::sql::{Assignment, Clauses, Comparison, Condition, Expression};
-use locklab_guards::{Parameter, Value};
+use locklab_guards::{Parameter, Scope, Value};
 use locklab_history::wire::Command;
 use locklab_history::{Access, Limit, ResourceKind};
 
@@ -75,10 +75,10 @@ pub(crate) fn select(spec: &CellSpec, for_update: bool) -> Statement {
 /// Returns the row that records the key of a request.
 pub(crate) fn key_row(spec: &CellSpec, request: &ResourceRequest) -> Row {
     let key = Value::Text(format!("{}:{}", spec.name, request.key).into());
-    Row { table: key_table(spec), id: Parameter::new("key", key).into() }
+    Row { table: key_table(spec), id: Parameter::new("operation_id", key).with_scope(Scope::Update).into() }
 }
 
-pub(crate) fn create_tables(spec: &CellSpec) -> Vec<Statement> {
+fn create_tables(spec: &CellSpec) -> Vec<Statement> {
     let mut columns = vec![Column { name: VALUE, initial: spec.initial_state().value, has_default: false }];
     columns.extend(spec.stamp().map(|stamp| Column { name: stamp.name, initial: stamp.initial, has_default: true }));
     let mut statements = vec![match spec.kind {
@@ -102,7 +102,7 @@ fn update(spec: &CellSpec, request: &ResourceRequest) -> Statement {
 }
 
 /// Returns the condition under which an update stays within a limit.
-fn within(limit: &Limit, spec: &CellSpec, request: &ResourceRequest) -> Condition {
+pub(crate) fn within(limit: &Limit, spec: &CellSpec, request: &ResourceRequest) -> Condition {
     match limit {
         _ if spec.kind == ResourceKind::Stock => Condition::new(VALUE, Comparison::AtLeast, Value::Integer(1)),
         Limit::Minimum(minimum) => {
@@ -117,14 +117,15 @@ fn within(limit: &Limit, spec: &CellSpec, request: &ResourceRequest) -> Conditio
 
 fn new_value(spec: &CellSpec, request: &ResourceRequest) -> Expression {
     let value = Parameter::new("value", spec.typed(&request.value));
-    if !request.access.is_atomic() {
+    if !request.access.is_atomic() && spec.kind != ResourceKind::Status {
         return value.into();
     }
     let amount = Parameter::new("amount", Value::Integer(request.amount.saturating_abs()));
     match spec.kind {
         ResourceKind::Register => Expression::AppendWord(VALUE, Box::new(value.into())),
         ResourceKind::Stock => Expression::Minus(VALUE, Box::new(Value::Integer(1).into())),
-        ResourceKind::Status | ResourceKind::Cache => value.into(),
+        ResourceKind::Status => Expression::Constant(value.value),
+        ResourceKind::Cache => value.into(),
         ResourceKind::Work => unreachable!("work has no data"),
         ResourceKind::Rows => unreachable!("rows are only inserted"),
         ResourceKind::Job => Expression::increment(VALUE),
@@ -138,11 +139,11 @@ fn row(spec: &CellSpec) -> Row {
 }
 
 fn rows(spec: &CellSpec) -> Rows {
-    let parent = Parameter::new("parent", Value::Text(spec.name.clone())).into();
+    let parent = Parameter::new("parent", Value::Text(spec.name.clone())).with_scope(Scope::Client).into();
     Rows { table: spec.table.clone(), parent, is_unique: spec.has_unique_index }
 }
 
-fn key_table(spec: &CellSpec) -> Arc<str> {
+pub(crate) fn key_table(spec: &CellSpec) -> Arc<str> {
     format!("{}_keys", spec.table).into()
 }
 

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use locklab_guards::sql::{Assignment, Condition, Expression, literal};
-use locklab_guards::{Parameter, Rendering, Value};
+use locklab_guards::{Dialect, Rendering, Value};
 use locklab_history::time::Span;
 use locklab_history::wire::Command;
 
@@ -111,7 +111,7 @@ impl Statement {
         Command::sql(&self.render(Rendering::Values))
     }
 
-    /// Returns the SQL, in PostgreSQL's dialect and without a semicolon.
+    /// Returns the SQL, without a semicolon. MySQL has no `RETURNING`, and other types: see [`crate::schema`].
     pub fn render(&self, rendering: Rendering) -> String {
         match self {
             Statement::Begin => "BEGIN".to_owned(),
@@ -126,16 +126,20 @@ impl Statement {
                 format!("CREATE TABLE {table} (id text PRIMARY KEY{columns})")
             }
             Statement::Select { row: Row { table, id }, columns, for_update } => {
+                let table = rendering.table(table);
                 let locking = if *for_update { " FOR UPDATE" } else { "" };
                 format!("SELECT {} FROM {table} WHERE id = {}{locking}", columns.join(", "), id.render(rendering))
             }
             Statement::Insert { row: Row { table, id }, value } => {
+                let table = rendering.table(table);
                 format!("INSERT INTO {table} (id, value) VALUES ({}, {})", id.render(rendering), literal(value))
             }
             Statement::InsertIfAbsent(Row { table, id }) => {
-                format!("INSERT INTO {table} (id) VALUES ({}) ON CONFLICT DO NOTHING", id.render(rendering))
+                let table = rendering.table(table);
+                format!("INSERT INTO {table} (id) VALUES ({}){}", id.render(rendering), on_conflict(rendering))
             }
             Statement::Update { row: Row { table, id }, assignments, conditions, returning } => {
+                let table = rendering.table(table);
                 let assignments = Vec::from_iter(assignments.iter().map(|assignment| assignment.render(rendering)));
                 let mut sql =
                     format!("UPDATE {table} SET {} WHERE id = {}", assignments.join(", "), id.render(rendering));
@@ -156,35 +160,37 @@ impl Statement {
             Statement::CountRows(rows) => rows.select("count(*)", rendering),
             Statement::LockRows(rows) => rows.select(PARENT, rendering) + " FOR UPDATE",
             Statement::InsertRow { rows, limit } => rows.insert(*limit, rendering),
-            Statement::Delete(Row { table, id }) => format!("DELETE FROM {table} WHERE id = {}", id.render(rendering)),
+            Statement::Delete(Row { table, id }) => {
+                format!("DELETE FROM {} WHERE id = {}", rendering.table(table), id.render(rendering))
+            }
         }
     }
 
-    /// Returns the parameters, once for each use.
-    pub fn parameters(&self) -> Vec<&Parameter> {
-        let mut expressions = Vec::new();
+    /// Returns the first keyword.
+    pub(crate) fn verb(&self) -> &'static str {
         match self {
-            Statement::Begin
-            | Statement::Commit
-            | Statement::Rollback
-            | Statement::Sleep(_)
-            | Statement::CreateTable { .. }
-            | Statement::CreateRows(_) => {}
-            Statement::CountRows(rows) | Statement::LockRows(rows) | Statement::InsertRow { rows, limit: None } => {
-                expressions.push(&rows.parent)
+            Statement::Begin => "BEGIN",
+            Statement::Commit => "COMMIT",
+            Statement::Rollback => "ROLLBACK",
+            Statement::CreateTable { .. } | Statement::CreateRows(_) => "CREATE",
+            Statement::Select { .. } | Statement::Sleep(_) | Statement::CountRows(_) | Statement::LockRows(_) => {
+                "SELECT"
             }
-            Statement::InsertRow { rows, limit: Some(_) } => expressions.extend([&rows.parent; 2]),
-            Statement::Select { row, .. }
-            | Statement::Insert { row, .. }
-            | Statement::InsertIfAbsent(row)
-            | Statement::Delete(row) => expressions.push(&row.id),
-            Statement::Update { row, assignments, conditions, .. } => {
-                expressions.extend(assignments.iter().map(|assignment| &assignment.expression));
-                expressions.push(&row.id);
-                expressions.extend(conditions.iter().map(|condition| &condition.expression));
-            }
+            Statement::Insert { .. } | Statement::InsertIfAbsent(_) | Statement::InsertRow { .. } => "INSERT",
+            Statement::Update { .. } => "UPDATE",
+            Statement::Delete(_) => "DELETE",
         }
-        expressions.into_iter().filter_map(Expression::parameter).collect()
+    }
+
+    /// Returns whether this is an UPDATE that can match a row and leave it as it is. `version + 1` cannot.
+    pub(crate) fn may_change_nothing(&self) -> bool {
+        let Statement::Update { assignments, conditions, .. } = self else { return false };
+        assignments.iter().all(|Assignment { column, expression }| match expression {
+            Expression::Plus(..) | Expression::Minus(..) | Expression::AppendWord(..) => false,
+            // The new state of a status differs from the one that its condition asks for.
+            Expression::Constant(_) => conditions.iter().all(|condition| condition.column != *column),
+            Expression::Column(_) | Expression::Parameter(_) => true,
+        })
     }
 
     /// Returns whether this is a *plain read*: a SELECT that locks nothing, and so can see a transaction's snapshot.
@@ -195,7 +201,11 @@ impl Statement {
 
 impl Rows {
     fn select(&self, output: &str, rendering: Rendering) -> String {
-        format!("SELECT {output} FROM {} WHERE {PARENT} = {}", self.table, self.parent.render(rendering))
+        format!(
+            "SELECT {output} FROM {} WHERE {PARENT} = {}",
+            rendering.table(&self.table),
+            self.parent.render(rendering)
+        )
     }
 
     fn insert(&self, limit: Option<i64>, rendering: Rendering) -> String {
@@ -204,8 +214,8 @@ impl Rows {
             Some(limit) => format!("SELECT {parent} WHERE ({}) < {limit}", self.select("count(*)", rendering)),
             None => format!("VALUES ({parent})"),
         };
-        let conflict = if self.is_unique { " ON CONFLICT DO NOTHING" } else { "" };
-        format!("INSERT INTO {} ({PARENT}) {source}{conflict}", self.table)
+        let conflict = if self.is_unique { on_conflict(rendering) } else { "" };
+        format!("INSERT INTO {} ({PARENT}) {source}{conflict}", rendering.table(&self.table))
     }
 }
 
@@ -217,5 +227,16 @@ impl Column {
         };
         let default = if self.has_default { format!(" DEFAULT {}", literal(&self.initial)) } else { String::new() };
         format!("{} {sql_type}{default}", self.name)
+    }
+}
+
+/// Returns the clause that lets a transaction go on after a duplicate key.
+///
+/// MySQL needs none, and its error is the only reliable sign: `INSERT IGNORE` hides other errors too, and the row count
+/// of `ON DUPLICATE KEY UPDATE` depends on the driver.
+fn on_conflict(rendering: Rendering) -> &'static str {
+    match rendering.dialect() {
+        Dialect::Postgres => " ON CONFLICT DO NOTHING",
+        Dialect::Mysql => "",
     }
 }

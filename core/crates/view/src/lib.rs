@@ -40,7 +40,7 @@ pub use diagram::{Card, Diagram, Row as CardRow};
 pub use difference::{TimelineDifference, differences};
 pub use focus::{Focus, decisive_events};
 pub use ladder::{Ladder, LadderRow, ResultMark};
-pub use line_diff::{line_diff, unified_diff, whole_diff};
+pub use line_diff::{line_diff, unified_diff};
 pub use markup::escape;
 pub use moment::{Moment, key_moments};
 pub use scene::{

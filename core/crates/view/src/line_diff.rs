@@ -27,12 +27,6 @@ pub fn unified_diff(old: &str, new: &str) -> String {
     diff
 }
 
-/// Returns every line of both versions, each after `+`, `-` or a space.
-pub fn whole_diff(old: &str, new: &str) -> String {
-    let [old, new] = [old, new].map(|text| Vec::from_iter(text.lines()));
-    tagged_lines(&line_diff(&old, &new), &old, &new)
-}
-
 fn tagged_lines(operations: &[DiffOp], old: &[&str], new: &[&str]) -> String {
     let changes = operations.iter().flat_map(|operation| operation.iter_changes(old, new));
     changes.map(|change| format!("{}{}\n", change.tag(), change.value())).collect()

@@ -42,7 +42,6 @@ impl DesignReport {
         let has_edits = !self.recommendation.edits.is_empty();
         if has_edits {
             doc.section(tr!("What to change"), |doc| self.write_edits(doc));
-            doc.section(tr!("The code of the recommended design"), |doc| self.write_code(doc));
         }
         self.write_contrast(doc);
         doc.section(tr!("The designs, and in how many failure modes they fail"), |doc| self.write_designs(doc));
@@ -53,7 +52,7 @@ impl DesignReport {
         doc.section(heading, |doc| self.write_limits(doc));
         doc.in_full(|doc| {
             if !has_edits {
-                doc.details(tr!("The code of your system, as it was tested"), false, |doc| self.write_code(doc));
+                doc.details(tr!("The code of your system, as it was tested"), false, |doc| self.code.write(doc));
             }
         });
         doc.conclude(self.headline());
@@ -72,33 +71,7 @@ impl DesignReport {
             let advice = capitalized(&edit.advice);
             doc.step(|doc| doc.paragraph(paragraph([tr!("{result}.", result = advice), edit.without.clone()])));
         }
-        for program in &self.code.programs {
-            if program.is_changed() {
-                doc.paragraph(tr!("The steps of {names}:", names = program.clients));
-                doc.diff(&program.diff);
-            }
-        }
-    }
-
-    fn write_code(&self, doc: &mut Document) {
-        if !self.code.schema.is_empty() {
-            doc.field_with(tr!("tables"), |doc| doc.figure(&self.code.schema));
-        }
-        for program in &self.code.programs {
-            if self.code.programs.len() > 1 {
-                doc.paragraph(TextTone::Strong.text(tr!("The steps of {names}:", names = program.clients)));
-            }
-            for request in &program.requests {
-                doc.field_with(&request.step, |doc| {
-                    if !request.code.is_empty() {
-                        doc.figure(&request.code);
-                    }
-                    doc.paragraph(&request.answers);
-                });
-            }
-            doc.field(tr!("timeout"), &program.on_timeout);
-        }
-        doc.paragraph(TextTone::Muted.text(&self.code.notes));
+        self.code.write(doc);
     }
 
     fn write_contrast(&self, doc: &mut Document) {

@@ -10,7 +10,7 @@ use locklab_i18n::{msg, tr};
 
 use crate::definition::{Decision, Definition, Lua, Rejects, Request, Stamp, Stored, TokenType};
 use crate::sql::{Assignment, Clauses, Comparison, Condition, Expression};
-use crate::value::{Parameter, Value};
+use crate::value::{Parameter, Scope, Value};
 use crate::wording::{Page, Rejection, RejectionWording, Wording};
 
 const COLUMN: &str = "fence";
@@ -102,5 +102,5 @@ impl Definition for Fencing {
 }
 
 fn token(request: &Request) -> Option<Parameter> {
-    Some(Parameter::new("token", request.token.clone()?).with_note(msg!("`:token` is the lock's fencing token.")))
+    Some(Parameter::new("fencing_token", request.token.clone()?).with_scope(Scope::Client))
 }

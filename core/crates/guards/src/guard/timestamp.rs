@@ -8,7 +8,7 @@ use locklab_i18n::{msg, tr};
 
 use crate::definition::{Decision, Definition, Rejects, Request, Stamp, Stored, TokenType};
 use crate::sql::{Assignment, Clauses, Comparison, Condition};
-use crate::value::{Parameter, Value};
+use crate::value::{Parameter, Scope, Value};
 use crate::wording::{Page, Rejection, RejectionWording, Wording};
 
 const COLUMN: &str = "changed_ms";
@@ -36,11 +36,9 @@ impl Definition for Timestamp {
     }
 
     fn sql(&self, request: &Request) -> Clauses {
+        let now = Parameter::new("now_ms", Value::Integer(request.now_ms)).with_scope(Scope::Client);
         let is_unchanged = time_read(request).map(|time| Condition::new(COLUMN, Comparison::AtMost, time));
-        Clauses {
-            assignments: vec![Assignment::new(COLUMN, Parameter::new("now_ms", Value::Integer(request.now_ms)))],
-            conditions: Vec::from_iter(is_unchanged),
-        }
+        Clauses { assignments: vec![Assignment::new(COLUMN, now)], conditions: Vec::from_iter(is_unchanged) }
     }
 
     fn needs_database(&self) -> bool {

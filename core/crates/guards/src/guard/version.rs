@@ -85,5 +85,5 @@ impl Definition for Version {
 
 fn version_read(request: &Request) -> Option<Parameter> {
     let version = request.base.as_ref()?.stamp.clone();
-    Some(Parameter::new("version", version).with_note(msg!("`:version` is the one that was read.")))
+    Some(Parameter::new("version", version))
 }

@@ -1,0 +1,120 @@
+//! What a client holds at each of its steps, and so what it must undo to stop or to retry there.
+
+use locklab_application::{Retry, RetryLimit, Undo, WorkerPlan};
+use locklab_history::{ClientStep, Mode};
+use locklab_i18n::{Text, tr};
+use locklab_scenario::ClientSettings;
+
+use super::line::{Action, Limit, Lines};
+use super::side::Side;
+
+/// One client on one side of the diff. A *step* is an index into its steps.
+#[derive(Clone, Copy)]
+pub(super) struct Client<'a> {
+    pub side: &'a Side<'a>,
+    pub other: &'a Side<'a>,
+    pub index: usize,
+}
+
+impl<'a> Client<'a> {
+    pub fn worker(self) -> &'a WorkerPlan {
+        &self.side.plan.clients[self.index].worker
+    }
+
+    pub fn settings(self) -> &'a ClientSettings {
+        &self.side.system.scenario.clients[self.index]
+    }
+
+    /// Returns the same client on the other side.
+    pub fn counterpart(self) -> Client<'a> {
+        Client { side: self.other, other: self.side, ..self }
+    }
+
+    pub fn takes_lock(self) -> bool {
+        self.has_locked(self.worker().steps.len())
+    }
+
+    /// Returns whether the client has taken a lock before a step.
+    pub fn has_locked(self, step: usize) -> bool {
+        let mut earlier = self.worker().steps[..step].iter();
+        !self.side.system.lock.is_no_op() && earlier.any(|step| matches!(step, ClientStep::Lock { .. }))
+    }
+
+    /// Returns whether a transaction is open before a step.
+    pub fn is_in_transaction(self, step: usize) -> bool {
+        let worker = self.worker();
+        worker.steps[..step].iter().fold(false, |is_open, step| match step {
+            ClientStep::Begin => true,
+            ClientStep::Commit => false,
+            ClientStep::Lock { .. } if worker.transaction_holds_lock => true,
+            ClientStep::Unlock { .. } if worker.transaction_holds_lock => false,
+            _ => is_open,
+        })
+    }
+
+    /// Returns a word such as `unlock`, followed by the lock's key if the client has several.
+    pub fn on_slot(self, verb: Text, slot: u8) -> Text {
+        let locks = &self.worker().locks;
+        let (lock, mode) = locks[usize::from(slot)];
+        let key = &*self.side.system.scenario.lock.keys[usize::from(lock.0)];
+        match mode {
+            _ if locks.len() == 1 => verb,
+            Mode::Shared => tr!("{verb} {key} as a reader", verb, key),
+            Mode::Exclusive => tr!("listing" => "{verb} {key}", verb, key),
+        }
+    }
+
+    pub fn unlock(self, slot: u8) -> Text {
+        self.on_slot(tr!("listing" => "unlock"), slot)
+    }
+
+    /// Returns the actions of a client that stops at a step, the last of which is `end`.
+    pub fn stop(self, step: usize, end: Action) -> Vec<Action> {
+        let mut actions = Vec::from_iter(self.is_in_transaction(step).then(Action::roll_back));
+        for slot in (0..self.worker().locks.len() as u8).rev().filter(|_| self.needs_unlock()) {
+            let kept = self.worker().lowest_depth_from(step, slot.into());
+            actions.extend((kept..self.depth(step, slot)).map(|_| Action::Do(self.unlock(slot))));
+        }
+        actions.push(end);
+        actions
+    }
+
+    /// Returns the actions of the retry of a step.
+    pub fn retry(self, step: usize, retry: &Retry, lines: &Lines) -> Vec<Action> {
+        let mut actions = Vec::from_iter(retry.undo.iter().filter_map(|undo| match *undo {
+            Undo::RollBack { .. } => Some(Action::roll_back()),
+            Undo::Unlock { slot, .. } => self.needs_unlock().then(|| Action::Do(self.unlock(slot))),
+        }));
+        let mut end = self.stop(step, Action::GiveUp);
+        for done in &actions {
+            if let Some(position) = end.iter().position(|action| action == done) {
+                end.remove(position);
+            }
+        }
+        actions.push(Action::GoBack {
+            target: lines.start_of(retry.resume_at),
+            not_repeated: retry.skipped.iter().flat_map(|step| lines.all_of(*step)).collect(),
+            limit: match retry.limit {
+                RetryLimit::Unlimited => Limit::None,
+                RetryLimit::Attempts(attempts) => Limit::Attempts(attempts, end),
+                RetryLimit::SameVersionTwice => Limit::SameDataTwice(end),
+            },
+        });
+        actions
+    }
+
+    /// Returns how many times the client holds a lock before a step.
+    pub fn depth(self, step: usize, slot: u8) -> u32 {
+        let on_slot = self.worker().steps[..step].iter().filter(|step| step.slot() == Some(slot));
+        on_slot.fold(0, |depth, step| match step {
+            ClientStep::Lock { .. } => depth + 1,
+            ClientStep::Unlock { .. } => depth.saturating_sub(1),
+            _ => depth,
+        })
+    }
+
+    /// Returns whether there is a lock that a rollback does not release.
+    fn needs_unlock(self) -> bool {
+        self.takes_lock() && !self.worker().transaction_holds_lock
+    }
+}

@@ -1,0 +1,83 @@
+//! The last lines of a program: what it does about events that can come at any step.
+
+use std::collections::BTreeSet;
+
+use locklab_application::{Reaction, Redelivery, RedeliveryTiming};
+use locklab_history::ClientStep;
+use locklab_i18n::{Text, tr};
+
+use super::client::Client;
+
+/// Iterates over the handlers that matter for a client.
+pub(super) fn all(client: Client) -> impl Iterator<Item = Text> {
+    let redelivery = client.worker().redelivery.map(on_failure);
+    [on_lost_lock(client), on_deadlock(client), on_timeout(client), redelivery].into_iter().flatten()
+}
+
+fn on_lost_lock(client: Client) -> Option<Text> {
+    let stops = client.takes_lock() && client.worker().on_lock_lost != Reaction::Continue;
+    stops.then(|| tr!("on losing the lock: return an error"))
+}
+
+/// A deadlock takes a transaction that locks two rows. Without a retry, it is an error like any other.
+fn on_deadlock(client: Client) -> Option<Text> {
+    let worker = client.worker();
+    let enclosed = (0..worker.steps.len()).filter(|step| client.is_in_transaction(*step)).map(|it| worker.steps[it]);
+    let locking = enclosed.filter(|step| step.is_update() || matches!(step, ClientStep::Read { for_update: true, .. }));
+    let rows = BTreeSet::from_iter(locking.map(|step| step.cell(client.settings().cell)));
+    (rows.len() > 1 && worker.on_write_rejected.is_retry())
+        .then(|| tr!("on a deadlock: {restart}", restart = restart(client)))
+}
+
+fn on_timeout(client: Client) -> Option<Text> {
+    let (worker, other) = (client.worker(), client.counterpart().worker());
+    let has_transaction = (0..worker.steps.len()).any(|step| client.is_in_transaction(step));
+    match (worker.on_resource_timeout, has_transaction) {
+        (Reaction::Retry | Reaction::Restart, false) => Some(tr!("on a timeout: send the same request again")),
+        (Reaction::Retry | Reaction::Restart, true) => Some(tr!(
+            "on a timeout: send the same request again (in a transaction: {restart})",
+            restart = restart(client)
+        )),
+        (Reaction::Continue, false) => Some(tr!("on a timeout: go on")),
+        (Reaction::Continue, true) => Some(tr!("on a timeout: go on (in a transaction: return an error)")),
+        (Reaction::Stop | Reaction::Unlock, _) => {
+            // Whoever writes a retry loop is tempted to use it for timeouts too.
+            let has_loop = worker.on_write_rejected.is_retry() || other.on_write_rejected.is_retry();
+            let matters = has_loop || other.on_resource_timeout != worker.on_resource_timeout;
+            (matters && worker.redelivery.is_none() && other.redelivery.is_none())
+                .then(|| tr!("on a timeout: do not retry, because the request may have taken effect"))
+        }
+    }
+}
+
+fn restart(client: Client) -> Text {
+    let worker = client.worker();
+    let last = (0..worker.steps.len()).rfind(|step| worker.steps[*step] == ClientStep::Begin).unwrap_or(0);
+    let mut actions = vec![Text::same("ROLLBACK")];
+    actions.extend((client.takes_lock() && !worker.transaction_holds_lock).then(|| tr!("listing" => "unlock")));
+    actions.push(if worker.steps[..last].iter().any(|step| step.is_effect()) {
+        tr!("start again without repeating what took effect before the BEGIN")
+    } else {
+        tr!("start again")
+    });
+    Text::join_clauses(actions)
+}
+
+fn on_failure(Redelivery { timing, after, deliveries }: Redelivery) -> Text {
+    match timing {
+        RedeliveryTiming::AfterFailure => {
+            tr!(
+                "on a crash, error or timeout: a durable queue redelivers after {after} ({deliveries} deliveries at most)",
+                after,
+                deliveries
+            )
+        }
+        RedeliveryTiming::VisibilityTimeout => {
+            tr!(
+                "on no acknowledgement within {after}: the queue redelivers ({deliveries} deliveries at most)",
+                after,
+                deliveries
+            )
+        }
+    }
+}

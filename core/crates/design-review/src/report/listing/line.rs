@@ -1,0 +1,223 @@
+//! The lines of a listing, and the small vocabulary of its branches.
+
+use locklab_history::time::Span;
+use locklab_i18n::{Language, Text, tr};
+use locklab_resource::Signal;
+
+/// One line of a program.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Line {
+    /// A step or a statement. A branch refers to it by its `verb`, such as `lock` or `SELECT`.
+    Step { verb: Text, text: Text },
+    /// What to do if the step before it does not simply succeed.
+    Branch(Branch),
+    /// What to do if something happens at any step, such as a timeout.
+    Handler(Text),
+}
+
+/// `if no row matched: unlock, fail`
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Branch {
+    pub condition: Condition,
+    pub actions: Vec<Action>,
+    /// See [`locklab_resource::Exchange::needs_found_rows`].
+    pub needs_found_rows: bool,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Condition {
+    Reply(Signal),
+    KeyFound,
+    CacheHit,
+    /// This Redis key does not exist.
+    Missing(String),
+    /// A test of the value that was read.
+    Test(String),
+    /// The same, unless an earlier delivery of the operation has made its update.
+    TestWithoutKey(String),
+    /// The lock was not acquired, by a client that waits this long, or without a limit.
+    NotLocked(Option<Span>),
+    LockLost,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Action {
+    /// Executes a statement, or a step such as `unlock`.
+    Do(Text),
+    /// Executes the statement that deletes a key, unless the key was there before.
+    DeleteOwnKey(String),
+    /// Takes this for the value that is missing.
+    Use(String),
+    GoOn,
+    /// Goes on without the next statements, which have these verbs.
+    Skip(Vec<&'static str>),
+    GoBack {
+        target: Text,
+        not_repeated: Vec<Text>,
+        limit: Limit,
+    },
+    WaitAndRepeat,
+    Succeed,
+    Refuse,
+    /// Ends the operation for good, because another client came first.
+    GiveUp,
+    /// Gives up in the first delivery. A later one fails, because an earlier one may have left work undone.
+    GiveUpUnlessRedelivered,
+    /// Ends with an error, after which a queue delivers the operation again.
+    Fail,
+}
+
+/// When a client stops going back, and what it does instead.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Limit {
+    None,
+    Attempts(u32, Vec<Action>),
+    SameDataTwice(Vec<Action>),
+}
+
+/// A line, or a command with its script, in a diff.
+pub(super) enum Row {
+    Kept(Text),
+    Removed(Text),
+    Added(Text),
+}
+
+impl Line {
+    pub fn statement(verb: &str, text: &str) -> Line {
+        Line::Step { verb: Text::same(verb), text: Text::same(text) }
+    }
+
+    pub fn step(text: Text) -> Line {
+        Line::Step { verb: text.clone(), text }
+    }
+
+    pub fn branch(condition: Condition, actions: Vec<Action>) -> Line {
+        Line::Branch(Branch { condition, actions, needs_found_rows: false })
+    }
+
+    pub fn is_for_missing_row(&self) -> bool {
+        let Line::Branch(Branch { condition: Condition::Reply(_), actions, .. }) = self else { return false };
+        actions.last() == Some(&Action::Fail)
+    }
+
+    pub fn text(&self) -> Text {
+        match self {
+            Line::Step { text, .. } | Line::Handler(text) => text.clone(),
+            Line::Branch(Branch { condition, actions, .. }) => {
+                tr!("listing" => "{condition}: {actions}", condition = condition.text(), actions = sequence(actions))
+            }
+        }
+    }
+}
+
+impl Condition {
+    fn text(&self) -> Text {
+        match self {
+            Condition::Reply(Signal::NoRow) => tr!("if there is no row"),
+            Condition::Reply(Signal::NoMatch) => tr!("if no row matched"),
+            Condition::Reply(Signal::NoInsert) => tr!("if no row was inserted"),
+            Condition::Reply(Signal::DuplicateKey) => tr!("if it is a duplicate (error 1062)"),
+            Condition::Reply(Signal::Reply(word)) => tr!("if the reply is {word}", word),
+            Condition::KeyFound => tr!("if the operation's key was found"),
+            Condition::CacheHit => tr!("if the entry was found"),
+            Condition::Missing(key) => tr!("if {key} is missing", key),
+            Condition::Test(test) => tr!("if {test}", test),
+            Condition::TestWithoutKey(test) => tr!("if {test} and the operation's key was not found", test),
+            Condition::NotLocked(None) => tr!("if locking fails"),
+            Condition::NotLocked(Some(Span::ZERO)) => tr!("if the lock is taken"),
+            Condition::NotLocked(Some(wait)) => tr!("if the lock is still taken after {wait}", wait),
+            Condition::LockLost => tr!("if the lock is lost"),
+        }
+    }
+}
+
+impl Action {
+    pub fn roll_back() -> Action {
+        Action::Do(Text::same("ROLLBACK"))
+    }
+
+    fn text(&self) -> Text {
+        match self {
+            Action::Do(text) => text.clone(),
+            Action::DeleteOwnKey(statement) => tr!("{statement} (only if you inserted it)", statement),
+            Action::Use(value) => tr!("listing" => "use {value}", value),
+            Action::GoOn => tr!("listing" => "go on"),
+            Action::Skip(verbs) => tr!("skip the next {verbs}", verbs),
+            Action::GoBack { target, not_repeated, limit } => limit.apply_to(match &not_repeated[..] {
+                [] => tr!("go back to {target}", target),
+                _ => tr!("go back to {target} but do not repeat {not_repeated}", target, not_repeated),
+            }),
+            Action::WaitAndRepeat => tr!("wait and try again"),
+            Action::Succeed => tr!("return success"),
+            Action::Refuse => tr!("refuse the request"),
+            Action::GiveUp => tr!("listing" => "give up"),
+            Action::GiveUpUnlessRedelivered => tr!("give up (in a redelivery, return an error)"),
+            Action::Fail => tr!("return an error"),
+        }
+    }
+}
+
+impl Limit {
+    fn apply_to(&self, retry: Text) -> Text {
+        match self {
+            Limit::None => retry,
+            Limit::Attempts(n, end) => tr!("{retry} (after attempt {n}: {end})", retry, n, end = sequence(end)),
+            Limit::SameDataTwice(end) => {
+                tr!("{retry} (if the same data fails twice: {end})", retry, end = sequence(end))
+            }
+        }
+    }
+}
+
+impl Row {
+    pub fn render(&self, language: Language) -> String {
+        let (sign, text) = match self {
+            Row::Kept(text) => ("  ", text),
+            Row::Removed(text) => ("- ", text),
+            Row::Added(text) => ("+ ", text),
+        };
+        text.in_language(language).lines().flat_map(|line| [sign, line, "\n"]).collect()
+    }
+}
+
+fn sequence(actions: &[Action]) -> Text {
+    Text::join_clauses(actions.iter().map(Action::text))
+}
+
+/// The lines of a program so far, each with the index of the client's step that it belongs to.
+#[derive(Default)]
+pub(super) struct Lines(pub Vec<(usize, Line)>);
+
+impl Lines {
+    pub fn push(&mut self, step: usize, line: Line) {
+        self.0.push((step, line));
+    }
+
+    /// Names the line with which a step begins, such as "the first SELECT". A step without lines stands for the next.
+    pub fn start_of(&self, step: usize) -> Text {
+        self.name(self.verbs().take_while(|(owner, _)| *owner < step).count())
+    }
+
+    /// Names all lines of a step.
+    pub fn all_of(&self, step: usize) -> impl Iterator<Item = Text> {
+        self.verbs().enumerate().filter(move |(_, (owner, _))| *owner == step).map(|(position, _)| self.name(position))
+    }
+
+    fn name(&self, position: usize) -> Text {
+        let (_, verb) = self.verbs().nth(position).expect("a branch refers to a line above it");
+        let number = self.verbs().take(position + 1).filter(|(_, other)| *other == verb).count();
+        match number {
+            _ if self.verbs().filter(|(_, other)| *other == verb).count() == 1 => tr!("listing" => "the {verb}", verb),
+            1 => tr!("the first {verb}", verb),
+            2 => tr!("the second {verb}", verb),
+            _ => tr!("{verb} number {number}", verb, number = number as u64),
+        }
+    }
+
+    fn verbs(&self) -> impl Iterator<Item = (usize, &Text)> {
+        self.0.iter().filter_map(|(step, line)| match line {
+            Line::Step { verb, .. } => Some((*step, verb)),
+            Line::Branch(_) | Line::Handler(_) => None,
+        })
+    }
+}

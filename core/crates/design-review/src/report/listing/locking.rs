@@ -1,0 +1,162 @@
+//! The lines of the steps that use a lock.
+
+use locklab_application::Reaction;
+use locklab_history::time::Span;
+use locklab_history::{ClientStep, Mode};
+use locklab_i18n::{Text, tr};
+use locklab_locks::{LockParameter, LockSpec, TokenFormat};
+use locklab_resource::Signal;
+
+use super::client::Client;
+use super::database_lock::{DatabaseLock, Failure};
+use super::line::{Action, Condition, Line};
+
+/// Returns the lines of a step.
+pub(super) fn lines(client: Client, step: usize) -> Vec<Line> {
+    let worker = client.worker();
+    match (worker.steps[step], &client.side.database_lock) {
+        _ if client.side.system.lock.is_no_op() => Vec::new(),
+        (ClientStep::Lock { slot, .. }, Some(lock)) => lock_in_database(client, step, slot, lock),
+        (ClientStep::Lock { slot, ttl, .. }, None) => {
+            let mut lines = vec![Line::Step { verb: tr!("listing" => "lock"), text: title(client, slot, ttl) }];
+            if shows_failure(client) {
+                lines.push(Line::branch(Condition::NotLocked(wait(client)), on_failure(client, step, slot)));
+            }
+            lines
+        }
+        (ClientStep::Unlock { .. }, _) if worker.transaction_holds_lock && !client.is_in_transaction(step) => {
+            Vec::new()
+        }
+        (ClientStep::Unlock { slot, .. }, Some(lock)) => {
+            vec![labelled(&lock.release_verb, &lock.release, &client.unlock(slot))]
+        }
+        (ClientStep::Unlock { slot, .. }, None) => vec![Line::step(client.unlock(slot))],
+        (ClientStep::Extend { slot, ttl }, _) => {
+            let lease = ttl.map(|ttl| tr!("listing" => "lease {ttl}", ttl));
+            vec![Line::step(with_details(client.on_slot(tr!("renew the lock"), slot), Vec::from_iter(lease)))]
+        }
+        (ClientStep::Check { slot }, _) => {
+            let mut actions = client.stop(step, Action::Fail);
+            actions.retain(|action| *action != Action::Do(client.unlock(slot)));
+            vec![Line::step(client.on_slot(tr!("check the lock"), slot)), Line::branch(Condition::LockLost, actions)]
+        }
+        _ => unreachable!("the step uses a lock"),
+    }
+}
+
+/// Returns the line that says so if the client does not release a lock that expires.
+pub(super) fn kept_lock(client: Client) -> Option<Line> {
+    let (worker, side) = (client.worker(), client.side);
+    let is_held = (0..worker.locks.len() as u8).any(|slot| client.depth(worker.steps.len(), slot) > 0);
+    let expires = client.takes_lock() && side.system.lock.has_lease && !side.plan.header.has_watchdog;
+    (is_held && expires).then(|| Line::step(tr!("leave the lock to expire")))
+}
+
+fn lock_in_database(client: Client, step: usize, slot: u8, lock: &DatabaseLock) -> Vec<Line> {
+    let wait = wait(client);
+    let begins = client.worker().transaction_holds_lock && !client.is_in_transaction(step);
+    let undo = Vec::from_iter(begins.then(Action::roll_back));
+    let mut lines = Vec::from_iter(begins.then(|| Line::statement("BEGIN", "BEGIN")));
+    lines.push(labelled(&lock.acquire_verb, &lock.acquire, &title(client, slot, None)));
+    let not_locked = [undo.clone(), on_failure(client, step, slot)].concat();
+    if lock.failure == Failure::NoMatch && wait == Some(Span::ZERO) {
+        lines.push(Line::branch(Condition::Reply(Signal::NoMatch), not_locked));
+        return lines;
+    }
+    if shows_failure(client) {
+        lines.push(Line::branch(Condition::NotLocked(wait), not_locked));
+    }
+    match lock.failure {
+        Failure::NoRow => {
+            lines.push(Line::branch(Condition::Reply(Signal::NoRow), [undo, client.stop(step, Action::Fail)].concat()))
+        }
+        Failure::NoMatch => lines.push(Line::branch(Condition::Reply(Signal::NoMatch), vec![Action::WaitAndRepeat])),
+        Failure::Error => {}
+    }
+    lines
+}
+
+fn labelled(verb: &str, statement: &str, label: &Text) -> Line {
+    let text = Text::from_fn(|language| format!("{statement}  -- {}", label.in_language(language)));
+    Line::Step { verb: Text::same(verb), text }
+}
+
+/// Returns how long the client waits for the lock. A statement that blocks in the database ignores the file's `wait`.
+fn wait(client: Client) -> Option<Span> {
+    let blocks = client.side.database_lock.as_ref().is_some_and(|lock| lock.failure != Failure::NoMatch);
+    client.worker().wait.filter(|_| !blocks)
+}
+
+/// A client that waits for ever and stops on an error needs no branch, unless that is the change.
+fn shows_failure(client: Client) -> bool {
+    let reactions = [client, client.counterpart()].map(|client| client.worker().on_acquire_failure);
+    wait(client).is_some() || reactions != [Reaction::Stop; 2]
+}
+
+fn on_failure(client: Client, step: usize, slot: u8) -> Vec<Action> {
+    let worker = client.worker();
+    let end = match (wait(client), worker.redelivery) {
+        (Some(Span::ZERO), None) => Action::GiveUp,
+        (Some(Span::ZERO), Some(_)) => Action::GiveUpUnlessRedelivered,
+        _ => Action::Fail,
+    };
+    match worker.on_acquire_failure {
+        Reaction::Continue => vec![Action::GoOn],
+        Reaction::Retry | Reaction::Restart => vec![Action::WaitAndRepeat],
+        Reaction::Stop => client.stop(step, end),
+        Reaction::Unlock => [vec![Action::Do(client.unlock(slot))], client.stop(step, end)].concat(),
+    }
+}
+
+/// Returns `lock`, with the settings in which the two sides differ. `ttl` is the step's own.
+fn title(client: Client, slot: u8, ttl: Option<Span>) -> Text {
+    let other = client.counterpart();
+    let mut details = settings(client, ttl);
+    for step in other.worker().steps.iter().filter(|it| other.takes_lock() && matches!(it, ClientStep::Lock { .. })) {
+        let shared = settings(other, step.ttl());
+        details.retain(|detail| !shared.contains(detail));
+    }
+    if wait(client).is_none() && wait(other).is_some() {
+        details.push(tr!("wait until it is free"));
+    }
+    with_details(client.on_slot(tr!("listing" => "lock"), slot), details)
+}
+
+fn settings(client: Client, ttl: Option<Span>) -> Vec<Text> {
+    let system = client.side.system;
+    let (lock, ttl) = (&system.scenario.lock, ttl.unwrap_or(system.ttl()));
+    let mut settings = vec![Text::same(&*system.lock.name)];
+    if let [(key, mode)] = client.worker().locks[..] {
+        let key = &*lock.keys[usize::from(key.0)];
+        settings.extend((lock.keys.len() > 1).then(|| tr!("listing" => "key {key}", key)));
+        settings.extend((mode == Mode::Shared).then(|| tr!("as a reader")));
+    }
+    if client.side.plan.header.has_watchdog && system.lock.has_lease {
+        settings.push(tr!("lease {ttl}, renewed while held", ttl));
+    } else if system.lock.has_lease {
+        settings.push(tr!("listing" => "lease {ttl}", ttl));
+    }
+    settings.extend((system.checks_tokens() && system.lock.guarantees.fencing).then(|| tr!("returns :fencing_token")));
+    settings.extend(client.worker().shares_token.then(|| tr!("one lock object for all threads")));
+    match lock.token {
+        TokenFormat::Unique => {}
+        TokenFormat::PerClient => settings.push(tr!("the same owner token each time")),
+        TokenFormat::Fixed => settings.push(tr!("the same owner token for all clients")),
+    }
+    for (name, value) in lock.extra.iter().filter(|(name, _)| *name != LockSpec::EXPLICIT_LEASE) {
+        settings.push(Text::same(match value {
+            LockParameter::Bool(value) => format!("{name} = {value}"),
+            LockParameter::Integer(value) => format!("{name} = {value}"),
+            LockParameter::Span(value) => format!("{name} = {value}"),
+            LockParameter::Keyword(value) => format!("{name} = {value}"),
+        }));
+    }
+    settings
+}
+
+fn with_details(step: Text, details: Vec<Text>) -> Text {
+    if details.is_empty() {
+        return step;
+    }
+    tr!("listing" => "{step} ({details})", step, details = Text::join_clauses(details))
+}

@@ -1,0 +1,115 @@
+//! The *listing*: what a colleague has to write, as a diff from the program in the file to the recommended one.
+//!
+//! ```text
+//! - UPDATE orders SET value = :value WHERE id = :id
+//! + UPDATE orders SET value = :value, version = version + 1 WHERE id = :id AND version = :version
+//! + if no row matched: go back to the SELECT
+//!   unlock
+//! ```
+//!
+//! Each `side` of the diff is the plan of a run. `program` walks a client's steps in it, and gets their lines from
+//! `locking` and `requests`. `line` has the vocabulary. The live test `listing` executes the printed text.
+
+mod client;
+mod database_lock;
+mod handlers;
+mod line;
+mod locking;
+mod preamble;
+mod program;
+mod requests;
+mod side;
+
+use locklab_edits::System;
+use locklab_i18n::{Text, tr};
+use locklab_view::document::Document;
+use locklab_view::line_diff;
+use serde::Serialize;
+
+use self::client::Client;
+use self::line::{Line, Row};
+use self::side::Side;
+
+/// The listing of a design. Each line of a diff starts with `+`, `-` or a space.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+pub struct DesignCode {
+    /// The stores for which it is written, such as `MySQL`. Empty if it has no statement.
+    pub stores: Vec<&'static str>,
+    /// What to do once, such as adding a column, as a diff. May be empty.
+    pub schema: Text,
+    /// The program of each kind of client that updates the data or has to change.
+    pub programs: Vec<Program>,
+}
+
+/// What some clients do.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct Program {
+    /// Their names.
+    pub clients: Vec<String>,
+    /// Their steps, statements and branches, as a diff from those in the file.
+    pub diff: Text,
+}
+
+impl DesignCode {
+    /// Returns the listing of `design`, which is `current` with some edits, or `None` if either cannot run.
+    pub fn new(current: &System, design: &System) -> Option<DesignCode> {
+        let (old, new) = (Side::new(current, None)?, Side::new(design, Some(current))?);
+        let mut programs: Vec<Program> = Vec::new();
+        let mut new_lines = Vec::new();
+        for (name, members) in design.scenario.client_groups() {
+            let index = members.start;
+            let before = program::lines(Client { side: &old, other: &new, index });
+            let after = program::lines(Client { side: &new, other: &old, index });
+            let is_writer = design.writers().any(|writer| writer.name == design.scenario.clients[index].name);
+            if before == after && !is_writer {
+                continue;
+            }
+            let diff = diff(&before, &after);
+            match programs.iter_mut().find(|known| known.diff == diff) {
+                Some(known) => known.clients.push(name.to_owned()),
+                None => programs.push(Program { clients: vec![name.to_owned()], diff }),
+            }
+            new_lines.extend(after);
+        }
+        Some(DesignCode { stores: new.stores(), schema: join(&preamble::rows(&old, &new, &new_lines)), programs })
+    }
+
+    /// Adds the listing to `doc`, without a heading.
+    pub fn write(&self, doc: &mut Document) {
+        let has_schema = self.schema != Text::default();
+        if has_schema {
+            doc.diff(&self.schema);
+        }
+        for (index, program) in self.programs.iter().enumerate() {
+            if has_schema || index > 0 {
+                doc.gap();
+            }
+            if self.programs.len() > 1 {
+                doc.paragraph(tr!("The steps of {names}:", names = program.clients));
+            }
+            doc.diff(&program.diff);
+        }
+    }
+}
+
+fn diff(old: &[Line], new: &[Line]) -> Text {
+    let old_texts = Vec::from_iter(old.iter().map(Line::text));
+    let new_texts = Vec::from_iter(new.iter().map(Line::text));
+    let [old_keys, new_keys] = [&old_texts, &new_texts].map(|texts| Vec::from_iter(texts.iter().map(Text::english)));
+    let mut rows = Vec::new();
+    for operation in line_diff(&old_keys, &new_keys) {
+        let (removed, added) = (&old[operation.old_range()], &new_texts[operation.new_range()]);
+        if old_texts[operation.old_range()] == *added {
+            rows.extend(added.iter().cloned().map(Row::Kept));
+            continue;
+        }
+        // The file does not say how its program handles a missing row, so there is no such line to remove.
+        rows.extend(removed.iter().filter(|line| !line.is_for_missing_row()).map(|line| Row::Removed(line.text())));
+        rows.extend(added.iter().cloned().map(Row::Added));
+    }
+    join(&rows)
+}
+
+fn join(rows: &[Row]) -> Text {
+    Text::from_fn(|language| rows.iter().map(|row| row.render(language)).collect())
+}

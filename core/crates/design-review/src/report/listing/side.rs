@@ -1,0 +1,116 @@
+//! One side of the diff: a system, with the names that its reader would use.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use locklab_edits::System;
+use locklab_guards::Dialect;
+use locklab_history::{CellId, ResourceKind};
+use locklab_resource::{CellSpec, ResourceStore};
+use locklab_scenario::{ResourceSettings, Scenario};
+use locklab_servers::database::Engine;
+use locklab_simulator::Plan;
+
+use super::database_lock::DatabaseLock;
+
+/// The system in the file, or the recommended one.
+pub(super) struct Side<'a> {
+    pub system: &'a System,
+    pub plan: Plan,
+    pub dialect: Dialect,
+    /// The plan's cells, as they are printed.
+    pub cells: Vec<CellSpec>,
+    /// The lock, if its statements are shown: because it is new, or because it is the transaction of the other steps.
+    pub database_lock: Option<DatabaseLock>,
+}
+
+impl<'a> Side<'a> {
+    /// Plans a system. `previous` is the one that it replaces.
+    pub fn new(system: &'a System, previous: Option<&System>) -> Option<Side<'a>> {
+        let plan = Plan::new(&system.scenario, &system.lock).ok()?;
+        let dialect = match plan.data.engine {
+            Engine::Postgres => Dialect::Postgres,
+            Engine::Mysql => Dialect::Mysql,
+        };
+        let shows_lock = if system.lock.is_transaction_scoped() {
+            plan.clients.iter().any(|client| client.worker.transaction_holds_lock)
+        } else {
+            previous.is_some_and(|previous| previous.lock.name != system.lock.name)
+        };
+        let database_lock = DatabaseLock::new(&system.lock, system.ttl(), dialect).filter(|_| shows_lock);
+        let cells = plan.data.cells.iter().zip(system.scenario.cells());
+        let cells = cells.map(|(spec, (_, resource))| printed(spec, resource, &system.scenario)).collect();
+        Some(Side { system, plan, dialect, cells, database_lock })
+    }
+
+    pub fn spec(&self, cell: CellId) -> &CellSpec {
+        &self.cells[usize::from(cell.0)]
+    }
+
+    /// Iterates over the cells that a step reads or updates.
+    pub fn used_cells(&self) -> impl Iterator<Item = CellId> {
+        BTreeSet::from_iter(self.system.scenario.clients.iter().flat_map(|client| client.cells())).into_iter()
+    }
+
+    /// Returns the names of the stores that get statements or commands.
+    pub fn stores(&self) -> Vec<&'static str> {
+        let of_data = self.used_cells().map(|cell| match self.spec(cell).store {
+            ResourceStore::Redis => "Redis",
+            ResourceStore::Database | ResourceStore::Separate => self.dialect.name(),
+        });
+        let of_lock = self.database_lock.iter().map(|_| self.dialect.name());
+        BTreeSet::from_iter(of_data.chain(of_lock)).into_iter().collect()
+    }
+
+    /// Returns whether an operation can record keys for other cells in the same table as for this one.
+    pub fn shares_key_table(&self, cell: CellId) -> bool {
+        let scenario = &self.system.scenario;
+        self.spec(cell).store != ResourceStore::Redis
+            && scenario.cell(cell).is_some_and(|(_, resource)| has_cells_used_together(resource, scenario))
+    }
+}
+
+fn printed(spec: &CellSpec, resource: &ResourceSettings, scenario: &Scenario) -> CellSpec {
+    let mut spec = CellSpec { table: table(spec, resource, scenario), ..spec.clone() };
+    // An entry that is absent or expires is not a row.
+    if spec.kind == ResourceKind::Cache {
+        spec.store = ResourceStore::Redis;
+    }
+    // Clients that each have a cell of their own still run one program.
+    if resource.cells.len() > 1 && !has_cells_used_together(resource, scenario) {
+        spec.name = format!("{}:<id>", spec.table).into();
+    }
+    spec
+}
+
+/// Names a table after its resource. The cells `order-1` and `order-2` are rows of `order`. The file has no name for
+/// `alice` and `bob` together, so their table is named after their kind, as in a run.
+fn table(spec: &CellSpec, resource: &ResourceSettings, scenario: &Scenario) -> Arc<str> {
+    if let [name] = &resource.cells[..] {
+        return name.clone();
+    }
+    let first = stem(&resource.cells[0]);
+    let others = scenario.cells().filter(|(_, owner)| *owner != resource);
+    let taken = Vec::from_iter(others.map(|(name, _)| stem(name)));
+    if resource.cells.iter().all(|name| stem(name) == first) && !taken.contains(&first) {
+        first.into()
+    } else if taken.contains(&stem(&spec.table)) {
+        format!("{}_{}", resource.cells[0], spec.table).into()
+    } else {
+        spec.table.clone()
+    }
+}
+
+fn stem(name: &str) -> &str {
+    match name.rsplit_once(['-', '_']) {
+        Some((stem, _)) => stem,
+        None => name.trim_end_matches(|letter: char| letter.is_ascii_digit()),
+    }
+}
+
+fn has_cells_used_together(resource: &ResourceSettings, scenario: &Scenario) -> bool {
+    scenario.clients.iter().any(|client| {
+        let own = client.cells().filter(|cell| scenario.cell(*cell).is_some_and(|(_, owner)| owner == resource));
+        BTreeSet::from_iter(own).len() > 1
+    })
+}

@@ -1,0 +1,53 @@
+//! The statements that take a user's database from one design to another.
+//!
+//! Unlike the tables of a run, these have rows already, and last for years.
+
+use locklab_guards::sql::literal;
+use locklab_guards::{Dialect, Stamp, Value};
+
+use crate::statement::PARENT;
+use crate::{CellSpec, KeyUse, ResourceStore, sql};
+
+/// Returns the statements that give the tables of `old` what `new` needs. A column that is no longer used stays.
+pub fn migration(old: &CellSpec, new: &CellSpec, dialect: Dialect) -> Vec<String> {
+    if new.store == ResourceStore::Redis {
+        return Vec::new();
+    }
+    let is_moved = old.store == ResourceStore::Redis;
+    let mut statements = if is_moved { vec![create_table(new, dialect)] } else { alter_table(old, new, dialect) };
+    if new.keys != KeyUse::Ignored && (is_moved || old.keys == KeyUse::Ignored) {
+        let (table, created_at) = (dialect.identifier(&sql::key_table(new)), dialect.time_column("created_at"));
+        statements.push(format!("CREATE TABLE {table} (id {} PRIMARY KEY, {created_at})", dialect.key_type()));
+    }
+    statements
+}
+
+fn create_table(spec: &CellSpec, dialect: Dialect) -> String {
+    let value_type = if spec.kind.is_text() { "text" } else { "bigint" };
+    let mut columns = vec![format!("id {} PRIMARY KEY", dialect.key_type()), format!("value {value_type} NOT NULL")];
+    columns.extend(spec.stamp().map(|stamp| stamp_column(&stamp, dialect)));
+    format!("CREATE TABLE {} ({})", dialect.identifier(&spec.table), columns.join(", "))
+}
+
+fn alter_table(old: &CellSpec, new: &CellSpec, dialect: Dialect) -> Vec<String> {
+    let mut changes = Vec::new();
+    if let Some(stamp) = new.stamp().filter(|_| new.stamp() != old.stamp()) {
+        // The tokens of the old lock have another type, and mean nothing to the new one.
+        if old.stamp().is_some_and(|old| old.name == stamp.name) {
+            changes.push(format!("DROP {}", stamp.name));
+        }
+        changes.push(format!("ADD {}", stamp_column(&stamp, dialect)));
+    }
+    if new.has_unique_index && !old.has_unique_index {
+        changes.push(format!("ADD UNIQUE ({PARENT})"));
+    }
+    changes.iter().map(|change| format!("ALTER TABLE {} {change}", dialect.identifier(&new.table))).collect()
+}
+
+fn stamp_column(Stamp { name, initial }: &Stamp, dialect: Dialect) -> String {
+    let sql_type = match initial {
+        Value::Integer(_) => "bigint",
+        Value::Text(_) => dialect.key_type(),
+    };
+    format!("{name} {sql_type} NOT NULL DEFAULT {}", literal(initial))
+}

@@ -1,0 +1,84 @@
+//! The listing of a design review, for given edits. The live test `listing` runs such text on real servers.
+
+use expect_test::expect_file;
+use locklab_core::Language;
+use locklab_core::compare::Protection;
+use locklab_core::design_review::DesignCode;
+use locklab_core::edits::{DesignChange, Options, System};
+use locklab_core::guards::Guard;
+use locklab_core::scenario::{Scenario, library};
+use locklab_core::view::document::Document;
+
+use crate::design::scenario;
+
+fn system(scenario: Scenario) -> System {
+    let lock = scenario.lock.spec().unwrap();
+    System::new(scenario, lock)
+}
+
+#[test]
+fn listings_have_the_names_and_the_dialect_of_the_file() {
+    use DesignChange::{CallKey, Claim, DurableStore, LookAgain, Redelivery, Transaction, Watchdog, WriteKey};
+    const ATOMIC: DesignChange = DesignChange::Guard(Protection::Atomic);
+    const VERSION: DesignChange = DesignChange::Guard(Protection::Guard(Guard::Version));
+    const FENCING: DesignChange = DesignChange::Guard(Protection::Guard(Guard::Fencing));
+    let mut printed = String::new();
+    for (settings, steps, edits) in [
+        ("stored_in=mysql ; resource.name=order", "lock, read, 1s, write, unlock", vec![VERSION]),
+        ("stored_in=mysql", "lock, read, 1s, write, unlock", vec![DesignChange::switch_to("etcd"), FENCING]),
+        ("stored_in=mysql", "lock, read, 1s, write, unlock", vec![DesignChange::switch_to("for-update")]),
+        (
+            "stored_in=mysql ; resource.kind=job ; wait=0s",
+            "lock, call, write, unlock",
+            vec![Claim, LookAgain, Watchdog],
+        ),
+        (
+            "stored_in=redis ; resource.kind=stock ; resource.name=sku-17000021",
+            "lock, read, write, unlock",
+            vec![VERSION, WriteKey],
+        ),
+        (
+            "stored_in=redis ; resource.kind=stock",
+            "lock, read, call, write, unlock",
+            vec![DurableStore, ATOMIC, WriteKey, CallKey, Redelivery],
+        ),
+        (
+            "stored_in=postgresql ; resource.kind=ledger ; resource.minimum=0 ; resource.cells=['alice', 'bob']",
+            "lock, read alice, read bob, write alice amount=-30, write bob amount=30, unlock",
+            vec![ATOMIC, Transaction, WriteKey],
+        ),
+    ] {
+        let steps = Vec::from_iter(steps.split(", "));
+        let current = system(scenario(&format!("{settings} ; A.steps={steps:?} ; B.steps={steps:?}")));
+        let code = DesignCode::new(&current, &current.with(&edits)).unwrap();
+        let text = Document::build(|doc| code.write(doc)).unshortened(Language::English, 100);
+        printed += &format!("# {settings}\n{text}\n");
+    }
+    expect_file!["data/listings.txt"].assert_eq(&printed);
+}
+
+#[test]
+#[ignore = "slow; run by cargo xtask test --all"]
+fn every_edit_shows_in_the_listing() {
+    let mut hidden = Vec::new();
+    for built_in in library::all() {
+        let current = system(built_in.scenario().clone());
+        if current.writers().next().is_none() {
+            continue;
+        }
+        let Options { repairs, guards, dimensions, locks, .. } = Options::new(&current);
+        // A guard changes nothing until a step updates the data.
+        let guards = if current.steps().any(|step| step.is_update()) { guards.concat() } else { Vec::new() };
+        for edit in [repairs, guards, dimensions.concat(), locks].concat() {
+            let design = current.with([&edit]);
+            let Some(code) = DesignCode::new(&current, &design).filter(|_| !design.changes.is_empty()) else {
+                continue;
+            };
+            let mut lines = code.programs.iter().flat_map(|program| program.diff.english().lines());
+            if lines.all(|line| line.starts_with(' ')) {
+                hidden.push(format!("{} with {}", built_in.name, edit.id()));
+            }
+        }
+    }
+    assert!(hidden.is_empty(), "{hidden:#?}");
+}
