@@ -30,7 +30,7 @@ fn main() -> Result<(), Box<dyn Error>> {
 
     let result = api::run(&spec)?;
     let run = result.checked().ok_or("the lock does not fit the scenario")?;
-    println!("Without faults: {}", run.report.headline().english());
+    println!("Without faults: {}", run.report.headline(&run.history).text().english());
 
     let search = api::explore(&ExploreRequest {
         faults: Some(FaultBudget::default().with(FaultClass::Pause, 1)),

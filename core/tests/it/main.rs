@@ -21,6 +21,7 @@ mod fail_open;
 mod fault_names;
 mod fuzz;
 mod game;
+mod headlines;
 mod history_builder;
 mod history_jsonl;
 mod holders;

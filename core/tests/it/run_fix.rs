@@ -84,7 +84,7 @@ fn a_longer_lease_is_the_last_resort_for_a_pause() {
     assert_eq!(edits(&without("'atomic'")), "version");
     assert_eq!(edits(&without("'atomic', 'guard', 'lease'")), "none found");
     let run = run(&without("'atomic', 'guard'"));
-    expect!["Raise the lease to 40 s. The same run then does no damage. Balance: 2, the sum of the deposits. A longer lease only makes the problem rarer; see `locklab review`."].assert_eq(run.fix.get().expect("the run has harm").text.english());
+    expect!["Raise the lease to 40 s. The same run then ends with a balance of 2. A longer lease only makes the problem rarer; see `locklab review`."].assert_eq(run.fix.get().expect("the run has harm").text.english());
 }
 
 #[test]

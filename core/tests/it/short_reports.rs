@@ -30,11 +30,11 @@ fn assert_keeps_answer(name: &str, events: &[&str]) {
     let result = run(name);
     let mut doc = Document::new(Extent::Screen);
     result.write(&mut doc, "");
-    let causes = &result.checked().expect("a scenario runs with its own lock").explanation.causes;
-    let fields: Vec<_> = causes.iter().flat_map(|cause| cause.labelled()).collect();
+    let run = result.checked().expect("a scenario runs with its own lock");
+    let mut texts = run.explanation.stories();
+    texts.extend(run.fix.advice(&run.explanation.causes));
     let mut answer = vec![result.takeaway.english()];
-    answer.extend(fields.iter().map(|(_, text)| text.english()));
-    answer.extend(result.checked().and_then(|run| run.fix.get()).map(|fix| fix.text.english()));
+    answer.extend(texts.iter().map(|text| text.english()));
     answer.extend(events);
     for width in [50, 80] {
         let report = doc.terminal(Language::English, width);

@@ -38,15 +38,8 @@ pub fn summary(loaded: &LoadedRun, language: Language) -> String {
         Ok(run) => run,
         Err(reason) => return reason.localize(language),
     };
-    let sum = run.report.sum(&run.history.header).unwrap_or_default().localize(language);
-    if run.report.ending() == Ending::Corrupted && !sum.is_empty() && run.report.violated().any(Property::is_accounted)
-    {
-        return sum;
-    }
-    let events = match run.report.data_summary(&run.history) {
-        Some(summary) => summary.localize(language),
-        None => violation_list(run.report.violated(), language),
-    };
+    let sum = run.report.totals(&run.history.header).unwrap_or_default().localize(language);
+    let events = run.headline.event.clone().unwrap_or_default().localize(language);
     [events, sum].into_iter().filter(|part| !part.is_empty()).collect::<Vec<_>>().join(" · ")
 }
 
@@ -86,16 +79,10 @@ pub fn headline(loaded: &LoadedRun, language: Language) -> String {
     match loaded.run() {
         Ok(run) => {
             let (symbol, _) = verdict_style(run.report.ending());
-            format!("{symbol} {}", run.report.headline().in_language(language))
+            format!("{symbol} {}", run.headline.verdict().in_language(language))
         }
         Err(_) => format!("– {}", messages(language).not_applicable),
     }
-}
-
-/// Joins the names of these properties' violations into one line.
-fn violation_list(properties: impl Iterator<Item = Property>, language: Language) -> String {
-    let names: Vec<String> = properties.map(|property| property.violation().in_language(language).to_owned()).collect();
-    names.join(" · ")
 }
 
 /// Renders a labelled list of properties, unless it is empty.

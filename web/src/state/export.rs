@@ -52,10 +52,7 @@ impl State {
         let mut parts = vec![tr!("Lock: {lock}", lock = loaded.lock.as_str())];
         match loaded.run() {
             Ok(_) if self.hides_future() => {}
-            Ok(run) => {
-                parts.push(run.report.headline());
-                parts.extend(run.report.data_summary(&run.history));
-            }
+            Ok(run) => parts.push(run.headline.text()),
             Err(reason) => parts.push(reason.clone()),
         }
         parts.iter().map(|part| part.in_language(self.language)).collect::<Vec<_>>().join(" · ")

@@ -6,7 +6,7 @@
 use std::rc::Rc;
 
 use locklab_core::api::{CheckedRun, CoverageReport, Error, LazyFix, LoadedScenario, RunResult, RunSpec, RunStatus};
-use locklab_core::checker::{Property, Report};
+use locklab_core::checker::{Headline, Property, Report};
 use locklab_core::explain::Explanation;
 use locklab_core::history::{EndReason, EventKind, History};
 use locklab_core::i18n::{Language, Text};
@@ -48,6 +48,8 @@ pub struct ShownRun {
     pub history: Rc<History>,
     /// The verdicts and metrics.
     pub report: Report,
+    /// What happened, in one line.
+    pub headline: Headline,
     /// What the run reached, and the settings that it ignored.
     pub coverage: CoverageReport,
     /// The root causes, and the events that led to the verdict.
@@ -215,6 +217,7 @@ impl ShownRun {
         let CheckedRun { history, report, explanation, fix, replay_code, .. } = run;
         let history = Rc::new(history);
         ShownRun {
+            headline: report.headline(&history),
             steps: view::steps(&scene),
             snapshots: Snapshots::new(history.clone()),
             track: Axis::new(&scene, AxisMode::Adaptive, TRACK_LENGTH),

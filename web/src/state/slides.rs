@@ -279,8 +279,7 @@ fn conclusion(loaded: &LoadedRun, run: &ShownRun) -> Text {
     if is_as_written && !takeaway.english().is_empty() {
         return takeaway.clone();
     }
-    let violations = || Text::join_clauses(run.report.violated().map(Property::violation));
-    run.report.data_summary(&run.history).unwrap_or_else(violations)
+    run.headline.event.clone().unwrap_or_default()
 }
 
 /// Returns the answers to "How will this run end?", each with whether it is correct. Empty if there is no verdict.
@@ -350,6 +349,6 @@ fn graded_answers(chapter: &Chapter, run: &ShownRun) -> Result<Vec<(Text, bool)>
         |property: &Property| options.iter().any(|option| option.claim.properties().any(|named| named == *property));
     let verdicts = run.report.verdicts.iter().filter(|(property, verdict)| verdict.is_violated() || claimed(property));
     let verdicts = verdicts.map(|(property, verdict)| Text::same(format!("`{} {}`", verdict.name(), property.name())));
-    let hint = Some(Text::join_clauses([run.report.headline()].into_iter().chain(verdicts)));
+    let hint = Some(Text::join_clauses([run.headline.verdict()].into_iter().chain(verdicts)));
     Err(LessonError { line: options[0].claim.line, message: tr!("no answer is true of the run"), hint })
 }

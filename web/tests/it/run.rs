@@ -58,17 +58,17 @@ fn fencing_rejects_the_stale_write() {
 fn the_three_verdicts_have_distinct_headlines_and_colors() {
     for (scenario, lock, class, headline) in [
         ("expiry/gc-pause", "token-lua", "verdict-error", "Data corrupted"),
-        ("expiry/gc-pause", "fenced", "verdict-warning", "Lock property violated, data safe"),
+        ("expiry/gc-pause", "fenced", "verdict-warning", "Data intact"),
         ("basics/contended", "token-lua", "verdict-ok", "No violations"),
     ] {
         let html = render(with_run(scenario, lock));
         assert!(html.contains(&format!("class=\"verdict {class}\"")) && html.contains(headline), "{headline}");
     }
-    assert!(render(with_run("expiry/gc-pause", "fenced")).contains("1 stale write rejected"));
+    assert!(render(with_run("expiry/gc-pause", "fenced")).contains("late write was rejected"));
     let corrupted = with_run("expiry/gc-pause", "token-lua");
     let html = render(corrupted.clone());
     assert!(html.contains("deposit was lost") && html.contains("<strong>stale write</strong>"));
-    assert!(render(corrupted.apply(Action::ToggleComparison("fenced".into()))).contains("1 stale write rejected"));
+    assert!(render(corrupted.apply(Action::ToggleComparison("fenced".into()))).contains("late write was rejected"));
 }
 
 #[test]

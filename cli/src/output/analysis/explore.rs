@@ -8,6 +8,7 @@ use locklab_core::api::{CheckedRun, RunResult, ScenarioSource, Verdicts, subject
 use locklab_core::checker::Ending;
 use locklab_core::checker::Property;
 use locklab_core::i18n::Text;
+use locklab_core::locks::display_name;
 use locklab_core::search::Bound;
 use locklab_core::tr;
 use locklab_core::view::document::{Document, Extent, Inline, TextTone};
@@ -68,12 +69,16 @@ fn conclusion(report: &ExploreReport) -> Inline {
 
 fn write_search(doc: &mut Document, report: &ExploreReport, source: &ScenarioSource) -> Result<(), CliError> {
     doc.title(headline(report));
-    doc.line(subject(&report.title, &report.scenario, &report.lock));
+
     let example = report.counterexamples().next();
     let replayed = example.map(|(_, counterexample)| counterexample.replay(source)).transpose()?;
     let run = replayed.as_ref().and_then(RunResult::checked);
-    if let Some(sum) = run.and_then(CheckedRun::sum) {
-        doc.paragraph(tr!("In the run below: {sum}", sum));
+    doc.paragraph(run.and_then(CheckedRun::totals).unwrap_or_default());
+    doc.line(subject(&report.title, &report.scenario, &report.lock));
+    if let Some(((_, counterexample), run)) = example.zip(run) {
+        doc.paragraph(counterexample.conditions());
+        run.write_cause_and_timeline(doc);
+        doc.gap();
     }
     let how_far_explored = report.extent();
     doc.paragraph(how_far_explored);
@@ -84,6 +89,7 @@ fn write_search(doc: &mut Document, report: &ExploreReport, source: &ScenarioSou
         );
     }
     let verdicts = Verdicts {
+        overall: report.run_verdict,
         violated: report.counterexamples().map(|(property, _)| property).collect(),
         unknown: report.properties_with(SearchVerdict::Unknown),
         unknown_reasons: report.unknown_reasons(),
@@ -91,22 +97,18 @@ fn write_search(doc: &mut Document, report: &ExploreReport, source: &ScenarioSou
         untested: report.properties_with(SearchVerdict::NotTested),
         coverage: &report.coverage,
     };
+    doc.gap();
     verdicts.write(doc);
     doc.field(tr!("Data"), report.why_harmless().unwrap_or_default());
     doc.section(tr!("Assumptions that other commands do not share"), |doc| doc.bullets(report.assumptions()));
-    if let Some((property, counterexample)) = example {
-        let heading = tr!("{heading}: {name}", heading = report.counterexample_heading(), name = property.violation());
-        doc.section(heading, |doc| {
+    if let Some((_, counterexample)) = example {
+        doc.section(report.counterexample_heading(), |doc| {
             doc.paragraph(counterexample.summary());
             // The full report has the reproduction below, with those of the other counterexamples.
             if !doc.is_full() {
                 write_reproduction(doc, counterexample);
             }
         });
-        doc.gap();
-        if let Some(run) = run {
-            run.write_cause_and_timeline(doc);
-        }
         doc.in_full(|doc| {
             doc.section(tr!("Counterexample for each violation"), |doc| write_counterexamples(doc, report));
             write_bounds(doc, report);
@@ -125,8 +127,12 @@ fn write_bounds(doc: &mut Document, report: &ExploreReport) {
 
 /// Lists each distinct counterexample once, with all the violations that it shows.
 fn write_counterexamples(doc: &mut Document, report: &ExploreReport) {
-    let by_run = report.counterexamples().map(|(property, counterexample)| (counterexample, property.violation()));
-    for (counterexample, names) in group_by_key(by_run) {
+    let by_run = report.counterexamples().map(|(property, counterexample)| {
+        ((&counterexample.replay_code, counterexample.cost), (property, counterexample))
+    });
+    for (_, group) in group_by_key(by_run) {
+        let (_, counterexample) = group[0];
+        let names = group.iter().map(|(property, _)| property.violation());
         let (names, summary) = (Text::join_clauses(names), counterexample.summary());
         doc.paragraph(tr!("{names}: {summary}", names, summary));
         write_reproduction(doc, counterexample);
@@ -144,14 +150,13 @@ fn write_locks(doc: &mut Document, reports: &[ExploreReport]) {
         return;
     }
     let worst = reports.iter().min_by_key(|report| report.run_verdict).expect("there are several reports");
-    let result = |report: &ExploreReport| Inline::from(tr!("{lock}: ", lock = report.lock)) + conclusion(report);
     doc.in_full(|doc| compare_locks(doc, reports));
     doc.section(tr!("Other locks"), |doc| {
         for report in reports.iter().filter(|report| report.lock != worst.lock) {
-            doc.paragraph(result(report));
+            doc.paragraph(Inline::from(format!("{}  ", display_name(&report.lock))) + conclusion(report));
         }
     });
-    doc.conclude(result(worst));
+    doc.conclude(conclusion(worst) + tr!(" (the worst of {count} locks)", count = reports.len() as u64));
 }
 
 /// Lists the violations that all locks share and those that are specific to one lock.

@@ -5,10 +5,11 @@ pub mod explore;
 use locklab_core::api::CounterexampleReport;
 use locklab_core::view::document::Document;
 
-/// Adds the start times and faults of a counterexample and the command that replays it.
+/// Adds the start times and faults of a counterexample and, in a full report, the command that replays it.
 fn write_reproduction(doc: &mut Document, counterexample: &CounterexampleReport) {
     let starts: String = counterexample.starts.iter().map(|(name, at)| format!("{name}.starts = \"{at}\"\n")).collect();
-    doc.code(&format!("{starts}fault = {}\nlocklab replay {}", counterexample.faults, counterexample.replay_code));
+    let replay = if doc.is_full() { format!("locklab replay {}", counterexample.replay_code) } else { String::new() };
+    doc.code(&format!("{starts}fault = {}\n{replay}", counterexample.faults));
 }
 
 /// Groups values by key, in order of first appearance.

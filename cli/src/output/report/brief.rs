@@ -63,13 +63,10 @@ pub fn test_case(result: &RunResult, replay_flags: &str) -> JunitCase {
     case
 }
 
-/// Returns the suffix of a one-line headline: the violations and the implied guard, or why the run was skipped.
+/// Returns the suffix of a one-line headline: the implied guard, or why the run was skipped.
 fn headline_details(result: &RunResult) -> Text {
     match &result.outcome {
         RunStatus::NotApplicable { reason, .. } => tr!(": {details}", details = reason),
-        RunStatus::Checked(run) if run.report.run_verdict.is_violation() => {
-            with_guard(tr!(": {details}", details = run.report.violation_names()), run)
-        }
         RunStatus::Checked(run) => with_guard(Text::default(), run),
     }
 }

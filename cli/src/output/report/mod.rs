@@ -118,7 +118,7 @@ impl Reporter {
             }
             Format::Svg => {
                 let run = require_checked(main()?)?;
-                let headline = Some(brief::with_guard(run.report.headline(), run));
+                let headline = Some(brief::with_guard(run.report.headline(&run.history).text(), run));
                 svg::svg(&run.scene(), &svg::Options { language, headline, ..svg::Options::default() })
             }
             Format::Mermaid => {

@@ -32,7 +32,7 @@ fn a_harmless_stale_write_is_explained() {
 fn a_guard_that_the_lock_implies_is_named_in_every_format() {
     let run = |options: &[&str]| on_input("run", "hidden-guard", options).stdout;
     let both = run(&["--lock", "token-lua,etcd"]);
-    assert!(both.contains("✗ Data corrupted: 1 update lost etcd+fencing "), "{both}");
+    assert!(both.contains("✗ Data corrupted: B's update was lost etcd+fencing "), "{both}");
     for (format, text) in [
         ("text", "fencing, implied by etcd"),
         ("html", "fencing, implied by etcd"),

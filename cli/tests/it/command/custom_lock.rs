@@ -15,8 +15,8 @@ fn first_line(result: &CommandOutput) -> &str {
 fn lock_file_runs_in_a_built_in_scenario() {
     let result = locklab(&["run", "expiry/gc-pause", "--lock", CUSTOM_LOCK]);
     assert_eq!((result.code, result.stderr.as_str()), (Some(1), ""), "{}", result.stdout);
-    assert_eq!(first_line(&result), "Data corrupted: 1 stale write accepted, 1 update lost");
-    assert!(result.stdout.contains("lock: our-lock"), "{}", result.stdout);
+    assert_eq!(first_line(&result), "Data corrupted: B's deposit was lost");
+    assert!(result.stdout.contains("with our-lock"), "{}", result.stdout);
     assert!(result.stdout.contains("A: SET lock A-1 NX EX 10 → OK"), "{}", result.stdout);
 }
 
@@ -58,7 +58,7 @@ fn comparison_cell_has_a_replay_code() {
     assert!(result.stdout.starts_with("our-lock: client pauses (GC)\n  data corrupted in "), "{}", result.stdout);
     let replayed = locklab(&["replay", &replay_code(&result)]);
     assert_eq!((replayed.code, replayed.stderr.as_str()), (Some(1), ""));
-    assert!(replayed.stdout.contains("lock: our-lock\n"), "{}", replayed.stdout);
+    assert!(replayed.stdout.contains("with our-lock\n"), "{}", replayed.stdout);
 }
 
 #[test]

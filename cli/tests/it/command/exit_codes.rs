@@ -55,13 +55,18 @@ fn a_run_passes_only_if_it_tested_something_and_was_clean_or_as_expected() {
         ("-", &[TAKEN_KEY, GIVES_UP, "metrics = { grants = 0 }"], "Not tested (no client acquired the lock)", 0),
         ("- --lock none --set B.starts=5s", &[], "Not tested (nothing in the run could have violated", 1),
         ("- --set time_limit=2s --set wait=forever", &[TAKEN_KEY], "Unknown (the run ended too early)", 1),
-        ("-", &[PAUSE], "Lock property violated: lease overrun", 1),
-        ("expiry/gc-pause --lock fenced", &[], "Lock property violated, data safe", 0),
-        ("expiry/gc-pause --lock fenced --set ttl=9s", &[], "Lock property violated, data safe", 1),
-        ("expiry/gc-pause --lock token-lua", &[], "Data corrupted: 1 stale write accepted, 1 update lost", 0),
+        ("-", &[PAUSE], "Lock failed: A worked without a valid lease", 1),
+        ("expiry/gc-pause --lock fenced", &[], "Data intact", 0),
+        ("expiry/gc-pause --lock fenced --set ttl=9s", &[], "Data intact", 1),
+        ("expiry/gc-pause --lock token-lua", &[], "Data corrupted: B's deposit was lost", 0),
         ("expiry/gc-pause --lock redis-py", &[], "Data corrupted", 1),
-        ("expiry/gc-pause --lock redis-py --set ttl=60s", &[], "No violations", 0),
-        ("- --lock redisson --set resource.guard=fencing", &[], "Lock property violated: non-increasing token", 1),
+        ("expiry/gc-pause --lock redis-py --set ttl=60s", &[], "Data intact, but B waited 15 s", 0),
+        (
+            "- --lock redisson --set resource.guard=fencing",
+            &[],
+            "Lock failed: B came after A, but got no higher fencing token",
+            1,
+        ),
         ("- --set servers.redis=independent", &["[[fault]]\ncrash = 'node-2'\nat = '0s'"], "Not applicable", 2),
         ("-", &[NO_SUCH_COMMAND], "Not applicable", 2),
         ("-", &[NO_SUCH_COMMAND, ACQUIRES], "Not applicable", 1),
@@ -76,7 +81,7 @@ fn a_history_passes_only_if_it_is_complete_and_clean() {
     let history = |ttl| locklab(&["run", GC_PAUSE, "--lock", "token-lua", "--set", ttl, "--format", "history"]).stdout;
     let clean = history("ttl=60s");
     let (header, end) = (clean.lines().next().unwrap(), clean.lines().last().unwrap());
-    assert_result("run -", &clean, "No violations", 0);
+    assert_result("run -", &clean, "Data intact, but B waited 15 s", 0);
     assert_result("run -", &history("ttl=9s"), "Data corrupted", 1);
     assert_result("run -", header, "Unknown", 1);
     assert_result("run -", &format!("{header}\n{end}"), "Not tested", 1);
@@ -104,7 +109,7 @@ fn a_search_passes_only_if_it_tested_what_was_asked() {
         ("", alone, "No violations within the search bounds (clients never contended)", 0),
         (" --property mutual-exclusion", alone, "Not tested: no run could have violated mutual-exclusion", 1),
         (" --property no-overrun --property no-oversell", PLAIN, "Not tested: no run could have violated no-overs", 1),
-        (" --faults pause=1", alone, "Lock property violated: ", 1),
+        (" --faults pause=1", alone, "Lock failed: ", 1),
     ] {
         assert_result(&format!("explore -{args}"), scenario, headline, code);
     }

@@ -11,9 +11,10 @@ fn explore(extra: &[&str]) -> super::CommandOutput {
 
 #[test]
 fn counterexample_is_reproduced_by_its_replay_code_and_its_faults() {
-    let output = explore(&["--lock", "token-lua", "--property", "mutual-exclusion"]);
+    let output = explore(&["--lock", "token-lua", "--property", "mutual-exclusion", "-v"]);
     assert_eq!(output.code, Some(1), "{}", output.stderr);
-    assert!(output.stdout.starts_with("Lock property violated: concurrent holders\n"), "{}", output.stdout);
+    assert!(output.stdout.starts_with("Lock failed: A and B both held the lock\n"), "{}", output.stdout);
+    assert!(output.stdout.contains("This can happen if A is paused for "), "{}", output.stdout);
     let code = output
         .stdout
         .lines()
@@ -169,11 +170,7 @@ fn searches_a_custom_lock_definition() {
     };
     let racy = search(CUSTOM_LOCK);
     assert_eq!(racy.code, Some(1), "{}", racy.stderr);
-    assert!(
-        racy.stdout.starts_with("Lock property violated") && racy.stdout.contains("A deletes B's lease"),
-        "{}",
-        racy.stdout
-    );
+    assert!(racy.stdout.starts_with("Lock failed") && racy.stdout.contains("A deletes B's lease"), "{}", racy.stdout);
     let script = "EVAL @release 1 {key} {token}        -> 1: next, 0: lost\n\nscript release:\n    \
                   if redis.call('GET', KEYS[1]) == ARGV[1] then return redis.call('DEL', KEYS[1]) end\n    return 0";
     let release = CUSTOM_LOCK

@@ -47,8 +47,8 @@ fn help_is_a_command() {
 #[test]
 fn every_verb_takes_a_lock() {
     let folder = Folder::new();
-    folder.assert_works("run v3", "(release/deletes-next-holder), lock: set-nx-ex");
-    folder.assert_works("explore v3 --property mutual-exclusion", "lock: set-nx-ex");
+    folder.assert_works("run v3", "(release/deletes-next-holder), with v3 (set-nx-ex)");
+    folder.assert_works("explore v3 --property mutual-exclusion", "with v3 (set-nx-ex)");
     folder.assert_works("compare v3 --only pause", "data corrupted");
     folder.assert_works("compare v3 v4 --only pause", "SET NX EX  token+Lua");
     folder.assert_works("compare redlock etcd --only long-work", "etcd");
@@ -87,7 +87,7 @@ fn a_starter_leads_to_its_command() {
     folder.assert_hints("init race --lock redisson", "edit the file");
     folder.assert_hints("race http://127.0.0.1:1/checkout", "locklab init race");
     folder.assert_works("init scenario etcd.toml --lock etcd", "Wrote etcd.toml");
-    folder.assert_works("run etcd.toml", "lock: etcd");
+    folder.assert_works("run etcd.toml", "with etcd");
     folder.assert_works("init lock", "locklab review my.lock");
     folder.assert_works("init python ours", "adapter.py");
     folder.assert_hints("review ours/adapter.py", "locklab review --exec 'python3 ours/adapter.py'");
@@ -108,9 +108,9 @@ fn explain_knows_the_glossary() {
 #[test]
 fn a_file_has_the_run_that_the_text_shows_in_the_format_of_its_name() {
     let folder = Folder::new();
-    folder.assert_works("run gc-pause -o x.html", "lock: token-lua");
+    folder.assert_works("run gc-pause -o x.html", "with v4 (token-lua)");
     let html = std::fs::read_to_string(folder.0.path().join("x.html")).unwrap();
-    assert!(html.contains("<svg") && html.contains("lock: token-lua"), "{html}");
+    assert!(html.contains("<svg") && html.contains("with v4 (token-lua)"), "{html}");
     for name in ["x.png", "x.pdf"] {
         folder.assert_hints(&format!("run gc-pause -o {name}"), "use -o x.");
         assert!(!folder.0.path().join(name).exists());

@@ -28,7 +28,7 @@ fn a_lock_without_a_ttl_makes_the_other_client_wait_for_the_whole_pause() {
 #[test]
 fn a_lock_without_a_ttl_stays_blocked_after_a_crash() {
     let rows = rows("holder-crash", "v1,v3");
-    assert!(rows[0].ends_with("✗ Lock blocked; B is still waiting") && !rows[0].contains("BB"), "{rows:#?}");
+    assert!(rows[0].ends_with("✗ Lock stuck; B is still waiting") && !rows[0].contains("BB"), "{rows:#?}");
     assert!(rows[1].contains("BB") && rows[1].contains('✓'), "{rows:#?}");
 }
 

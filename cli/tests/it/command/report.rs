@@ -76,7 +76,10 @@ fn stale_write_based_on_the_latest_value_does_not_corrupt_data() {
     ];
     let result = locklab(&args).stdout;
     let unwrapped = result.split_whitespace().collect::<Vec<_>>().join(" ");
-    assert!(unwrapped.contains("; 1 write rejected, 1 stale write accepted but based on the latest value"), "{result}");
+    assert!(
+        unwrapped.contains("Data: 1 write rejected, 1 stale write accepted but based on the latest value"),
+        "{result}"
+    );
     assert!(unwrapped.contains("Violation: stale write [no-stale-write]"), "{result}");
 }
 
@@ -94,7 +97,7 @@ fn unmet_expectation_exits_with_1_and_lists_the_mismatch() {
     let result = locklab_with(&["run", "-", "--lock", "token-lua"], &[], text.as_bytes());
     assert_eq!(result.code, Some(1), "{}", result.stderr);
     assert!(
-        result.stdout.starts_with("Data corrupted: 1 stale write accepted, 1 update lost\n")
+        result.stdout.starts_with("Data corrupted: B's deposit was lost. The scenario expects")
             && result.stdout.ends_with("The scenario expects a different result\n"),
         "{}",
         result.stdout
@@ -118,7 +121,7 @@ fn ineffective_fault_is_reported_in_every_format() {
     };
     let text = run(&[]);
     assert!(text.starts_with("No violations (fault 1 had no effect)\n"), "{text}");
-    assert!(text.contains("\nWarning:    fault 1 was not injected: \"A.renewed\" was never reached\n"), "{text}");
+    assert!(text.contains("\nWarning:   fault 1 was not injected: \"A.renewed\" was never reached\n"), "{text}");
     assert!(run(&["--lang", "zh"]).contains("故障 1 未注入"));
     assert!(run(&["--format", "junit"]).contains("<failure "));
     let json: Value = serde_json::from_str(&run(&["--format", "json"])).unwrap();
@@ -159,7 +162,7 @@ fn check_history_matches_the_original_run() {
     let result = locklab_with(&["run", "-", "-v"], &[], history.as_bytes());
     assert_eq!(result.code, Some(1), "{}", result.stderr);
     let run = locklab(&["run", GC_PAUSE, "--lock", "token-lua", "-v"]).stdout;
-    let timeline = |text: &str| text[text.find("\nTimeline").unwrap()..text.find("\nMetrics").unwrap()].to_owned();
+    let timeline = |text: &str| text[text.find("\nTimeline").unwrap()..text.find("\nViolation:").unwrap()].to_owned();
     assert_eq!(timeline(&result.stdout), timeline(&run));
 }
 
@@ -224,19 +227,20 @@ fn colors_are_disabled_without_a_terminal() {
 fn lang_flag_overrides_the_environment() {
     let environment = [("LOCKLAB_LANG", "zh")];
     let result = locklab_with(&["run", GC_PAUSE, "--lang", "en"], &environment, b"");
-    assert!(result.stdout.starts_with("Data corrupted: 1 stale write accepted, 1 update lost\n"));
+    assert!(result.stdout.starts_with("Data corrupted: B's deposit was lost\n"));
     let result = locklab_with(&["run", GC_PAUSE], &environment, b"");
-    assert!(result.stdout.starts_with("数据已损坏：接受了 1 次过期写入，丢失了 1 次更新\n"));
+    assert!(result.stdout.starts_with("数据已损坏：B 的存款丢失了\n"));
 }
 
 #[test]
 fn report_leads_with_one_of_three_conclusions() {
     let report = |extra: &[&str]| locklab(&[&["run", GC_PAUSE], extra].concat()).stdout;
-    let data_safe = "Lock property violated, data safe: concurrent holders, lease overrun; 1 stale write rejected";
+    let data_safe = "Data intact: A and B both held the lock, but A's late write was rejected";
     assert!(report(&["--lock", "fenced"]).starts_with(data_safe));
-    assert!(report(&["--set", "ttl=60s"]).starts_with("No violations\n"));
+    assert!(report(&["--set", "ttl=60s", "--set", "pause=1s"]).starts_with("No violations\n"));
     let text = report(&["-v"]);
-    let sections = ["Data corrupted", "\nViolation:", "\nCause\n", "\nTimeline\n", "\nMetrics\n", "\nKey point\n"];
+    let sections =
+        ["Data corrupted", "\nWhy:", "\nFix:", "\nTimeline\n", "\nViolation:", "\nMetrics\n", "\nKey point\n"];
     assert!(sections.map(|section| text.find(section).expect(section)).is_sorted(), "{text}");
 }
 
@@ -272,7 +276,7 @@ fn without_expectations_any_violation_fails_the_run() {
 #[test]
 fn headline_names_the_violations() {
     let report = locklab(&["run", "crash/holder-crash"]).stdout;
-    assert!(report.starts_with("Lock property violated: deadlock, stalled waiter"), "{report}");
+    assert!(report.starts_with("Lock stuck: A's lock will never be released"), "{report}");
 }
 
 #[test]

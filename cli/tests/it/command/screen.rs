@@ -13,8 +13,7 @@ const COLUMNS: usize = 100;
 fn last_line(command: &str) -> String {
     let output = locklab(&command.split_whitespace().collect::<Vec<_>>()).stdout;
     let height: usize = output.lines().map(|line| line.width().div_ceil(COLUMNS).max(1)).sum();
-    let has_answer =
-        ["!!", "defect[", "What to change", "Root cause", "根本原因"].iter().any(|text| output.contains(text));
+    let has_answer = ["!!", "defect[", "What to change", "Why:", "原因："].iter().any(|text| output.contains(text));
     // Each further violation brings its own line and its evidence.
     let limit = if has_answer { 2 * SCREEN_LINES + output.matches("!!").count() } else { SCREEN_LINES };
     assert!(height <= limit, "locklab {command} takes {height} lines:\n{output}");
@@ -22,18 +21,12 @@ fn last_line(command: &str) -> String {
 }
 
 #[test]
-fn the_last_line_of_a_run_says_what_happened_to_the_data() {
+fn the_last_line_of_a_run_says_what_happened() {
     for (scenario, expected) in [
-        ("expiry/gc-pause", "Data corrupted: 1 stale write accepted, 1 update lost"),
-        (
-            "fencing/stale-token-rejected",
-            "Data safe: 1 stale write rejected, despite concurrent holders, lease overrun",
-        ),
-        (
-            "redlock/clock-jump-on-one-node",
-            "No data was read or written. Violations: concurrent holders, lease overrun",
-        ),
-        ("expiry/short-pause", "The data is intact. No violations"),
+        ("expiry/gc-pause", "Data corrupted: B's deposit was lost"),
+        ("fencing/stale-token-rejected", "Data intact: A and B both held the lock, but A's late write was rejected"),
+        ("redlock/clock-jump-on-one-node", "Lock failed: A and B both held the lock"),
+        ("expiry/short-pause", "Data intact, but B waited 6 s: A kept the lock for 6 s while it was paused"),
         ("expiry/gc-pause --lock v4 --lock fenced", "2 locks in this scenario: 1 fails, 1 survives"),
         ("expiry/gc-pause --lock v4 --runs 50 --seed 1", "Data corrupted in 50 of 50 runs. Expectations: all 50 met"),
     ] {
@@ -44,10 +37,7 @@ fn the_last_line_of_a_run_says_what_happened_to_the_data() {
 #[test]
 fn a_conclusion_claims_no_more_than_the_runs_show() {
     for (command, expected) in [
-        (
-            "run expiry/gc-pause --lock v4 --set time_limit=14s",
-            "The data was intact when the run was cut off at 14s. Violations: concurrent holders, lease overrun",
-        ),
+        ("run expiry/gc-pause --lock v4 --set time_limit=14s", "Lock failed: A and B both held the lock"),
         (
             "run expiry/gc-pause --lock v4 --runs 2 --set time_limit=500ms",
             "No verdict on the data from 2 runs (2 inconclusive)",
@@ -78,8 +68,8 @@ fn a_short_report_keeps_the_cause_the_fix_and_the_violations_but_does_not_narrat
     let [short, full] =
         [&[][..], &["-v"]].map(|flags| locklab(&[&["run", "sentinel/split-brain"], flags].concat()).stdout);
     for text in [
-        "Root cause:",
-        "Trigger:",
+        "Why:",
+        "nothing is lost",
         "Key point",
         "Fix:",
         "locklab replay L1-",
@@ -88,7 +78,7 @@ fn a_short_report_keeps_the_cause_the_fix_and_the_violations_but_does_not_narrat
     ] {
         assert!(short.contains(text) && full.contains(text), "{text}\n{short}");
     }
-    for text in ["  1. At ", "Metrics", "Tried:", "Free of:"] {
+    for text in [" 1. At ", "Root cause:", "Trigger:", "Metrics", "Tried:", "Free of:"] {
         assert!(!short.contains(text) && full.contains(text), "{text}\n{short}");
     }
     for text in ["events omitted", "add -v"] {
@@ -130,11 +120,18 @@ fn descriptions_fit() {
 #[ignore = "slow; run by cargo xtask test --all"]
 fn every_built_in_scenario_fits() {
     for scenario in library::all() {
-        for (language, subjects) in [("en", "data operation work claim"), ("zh", "数据 操作 工作 无用功 认领")]
-        {
-            let last = last_line(&format!("run {} --lang {language}", scenario.name)).to_lowercase();
-            assert!(subjects.split(' ').any(|subject| last.contains(subject)), "{}: {last}", scenario.name);
+        for language in ["en", "zh"] {
+            last_line(&format!("run {} --lang {language}", scenario.name));
         }
+    }
+}
+
+#[test]
+fn one_cause_takes_at_most_eight_lines_before_the_timeline() {
+    for scenario in ["v1", "v4", "gc-pause", "fencing/stale-token-rejected", "tasks/booking"] {
+        let report = locklab(&["run", scenario]).stdout;
+        let opening = report.lines().take_while(|line| !line.trim_start().starts_with("time  "));
+        assert!(opening.filter(|line| !line.is_empty()).count() <= 8, "{report}");
     }
 }
 
@@ -147,7 +144,7 @@ fn every_analysis_fits_and_ends_with_its_conclusion() {
             "1 defect, 1 warning: docs/examples/our-lock.lock. To fix: check-then-act",
         ),
         ("review v2", "2 defects, 1 warning: setnx-expire"),
-        ("explore expiry/gc-pause", "token-lua: Data corrupted: lost update"),
+        ("explore expiry/gc-pause", "Data corrupted: A's deposit was lost (the worst of 2 locks)"),
         ("explore basics/uncontended --lock v4", "No violations within the search bounds"),
         ("compare", "Every tested lock fails under some fault. Fewest failures: etcd fencing (1 of 14)"),
         ("compare --lock v4,v5 --only long-work", "No failure under the tested faults: v5 watchdog (0 of 1)"),

@@ -4,10 +4,11 @@
 
 use locklab_checker::Property;
 use locklab_explain::RootCause;
+use locklab_history::Header;
 use locklab_history::choices::Choice;
-use locklab_history::time::{Span, Time};
+use locklab_history::time::{Rounded, Span, Time};
 use locklab_i18n::Text;
-use locklab_scenario::format_faults;
+use locklab_scenario::{FaultKind, format_faults};
 use locklab_search::{Cost, Counterexample};
 use locklab_simulator::Plan;
 use serde::{Deserialize, Serialize};
@@ -20,6 +21,10 @@ use crate::replay::{ChoiceSpec, ReplayCode};
 pub struct CounterexampleReport {
     /// The faults as a TOML array, suitable for `--set fault=...`.
     pub faults: String,
+    /// The faults in words, such as "A is paused for 8s".
+    pub fault_clauses: Vec<Text>,
+    /// The violation in words, such as "B's deposit was lost".
+    pub what_happened: Text,
     /// The name and start time of each client, or nothing if the run has the scenario's start times.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub starts: Vec<(String, Span)>,
@@ -76,6 +81,13 @@ impl StoredCounterexample {
         match loaded.run(&lock, self.spec.resolve_choices(&loaded))?.outcome {
             RunStatus::Checked(run) => Ok(CounterexampleReport {
                 faults: format_faults(&loaded.scenario.faults, &run.history.header),
+                fault_clauses: loaded
+                    .scenario
+                    .faults
+                    .iter()
+                    .map(|fault| rounded_clause(&fault.kind, &run.history.header))
+                    .collect(),
+                what_happened: run.report.describe(property, &run.history).unwrap_or_else(|| property.violation()),
                 starts: moved_clients.iter().map(|it| (it.name.to_string(), it.starts.since(Time::START))).collect(),
                 cost: self.cost,
                 corrupts_data: run.report.corrupting_properties.contains(&property),
@@ -93,6 +105,15 @@ impl AsRef<Cost> for StoredCounterexample {
     fn as_ref(&self) -> &Cost {
         &self.cost
     }
+}
+
+/// A search ends its faults a microsecond after a timer, which prose need not show.
+fn rounded_clause(fault: &FaultKind, header: &Header) -> Text {
+    let mut fault = fault.clone();
+    if let Some(duration) = fault.duration_mut() {
+        *duration = Rounded(*duration).span();
+    }
+    crate::fault_clause(&fault, header)
 }
 
 /// Normalizes an empty list of non-default choices to the default choices.

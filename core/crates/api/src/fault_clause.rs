@@ -4,7 +4,7 @@ use locklab_explain::fault_wording::{FaultWording, message_fault};
 use locklab_explain::names;
 use locklab_history::{FaultEvent, Header};
 use locklab_i18n::{Text, tr};
-use locklab_scenario::{FaultKind, MessageDirection};
+use locklab_scenario::{FaultKind, FaultType, MessageDirection};
 
 /// Returns a clause such as "A is paused for 15s".
 pub fn fault_clause(kind: &FaultKind, header: &Header) -> Text {
@@ -38,4 +38,27 @@ pub fn fault_clause(kind: &FaultKind, header: &Header) -> Text {
         FaultKind::Operator { node, command } => FaultEvent::Operator { node, command },
     };
     FaultWording::new(header, &event).present
+}
+
+/// Returns a noun such as "the pause".
+pub(crate) fn fault_noun(fault: &FaultKind) -> Text {
+    match fault.fault_type() {
+        FaultType::Pause => tr!("the pause"),
+        FaultType::Crash if matches!(fault, FaultKind::Down { .. }) => tr!("the server's crash"),
+        FaultType::Crash => tr!("the crash"),
+        FaultType::Failover => tr!("the failover"),
+        FaultType::Promote => tr!("the promotion"),
+        FaultType::Partition => tr!("the partition"),
+        FaultType::Reset => tr!("the connection reset"),
+        FaultType::RefuseWrites => tr!("the refused writes"),
+        FaultType::Drop => tr!("the lost message"),
+        FaultType::Delay => tr!("the delay"),
+        FaultType::Duplicate => tr!("the duplicated message"),
+        FaultType::Clock if matches!(fault, FaultKind::ClockJump { .. }) => tr!("the clock jump"),
+        FaultType::Clock => tr!("the clock drift"),
+        FaultType::Slow => tr!("the slowdown"),
+        FaultType::Evict => tr!("the eviction"),
+        FaultType::FlushScripts => tr!("the script flush"),
+        FaultType::Command => tr!("the operator's command"),
+    }
 }

@@ -1,232 +1,14 @@
 //! User-visible text for properties, verdicts and reports.
 
-use std::collections::BTreeSet;
-
-use locklab_history::{Access, CellId, EventKind, Guard, Header, History, Outcome, ResourceKind};
+use locklab_history::{Access, EventKind, Guard, History, Outcome};
 use locklab_i18n::{Language, Text, tr};
 
-use super::{
-    Completion, DataOutcome, Doubt, Ending, IneffectiveFault, Manner, OperationAccount, Property, Report, RunVerdict,
-    Situation, Verdict, Violation, work_wording,
-};
+use super::{IneffectiveFault, Property, Report, RunVerdict, Situation, Verdict, Violation};
 
 impl Report {
-    /// Returns the one-line conclusion that every output format starts with.
-    pub fn headline(&self) -> Text {
-        let title = self.run_verdict.title_for(&self.corrupting_properties);
-        let is_exclusion_untested = *self.verdict(Property::MutualExclusion) == Verdict::NotTested;
-        match self.ending() {
-            Ending::Corrupted
-            | Ending::HalfDone
-            | Ending::RunsMissed
-            | Ending::Blocked
-            | Ending::LockFailed
-            | Ending::WorkWasted
-            | Ending::IntactByLuck
-            | Ending::GuardedInDoubt
-            | Ending::Guarded
-            | Ending::InDoubt(Doubt::Late)
-            | Ending::Clean => title,
-            Ending::Undecided if self.untracked.is_some() => {
-                tr!("{title} (cannot tell who holds the lock)", title)
-            }
-            Ending::Undecided if self.accounting.cells.iter().any(|cell| cell.stored.is_none()) => {
-                tr!("{title} (the data could not be read at the end)", title)
-            }
-            Ending::Undecided
-                if self
-                    .accounting
-                    .operations
-                    .iter()
-                    .any(|operation| operation.completion == Completion::Unfinished) =>
-            {
-                tr!("{title} (an operation was still unfinished at the end)", title)
-            }
-            Ending::Undecided if self.accounting.deferred_runs > 0 => {
-                tr!("{title} (work was skipped, and no later run did it before the end)", title)
-            }
-            Ending::Undecided => tr!("{title} (the run ended too early)", title),
-            Ending::NotTested if is_exclusion_untested && !self.coverage.has_reached(Situation::Acquisition) => {
-                tr!("{title} (no client acquired the lock)", title)
-            }
-            Ending::NotTested => tr!("{title} (nothing in the run could have violated a property)", title),
-            Ending::InDoubt(Doubt::IneffectiveFault) => {
-                let faults = Text::list(self.ineffective_faults.iter().map(|fault| fault.fault.to_string()));
-                match self.ineffective_faults.len() {
-                    1 => tr!("{title} (fault {faults} had no effect)", title, faults),
-                    _ => tr!("{title} (faults {faults} had no effect)", title, faults),
-                }
-            }
-            Ending::InDoubt(Doubt::StillWaiting) => tr!("{title} (a client is still waiting)", title),
-            Ending::InDoubt(Doubt::PendingEffect) => tr!("{title} (an update or a call may still take effect)", title),
-            Ending::Uncontended => tr!("{title} (clients never contended)", title),
-        }
-    }
-
-    /// Says in one line what happened to the data, and then what the run shows about the lock.
-    pub fn conclusion(&self, history: &History) -> Text {
-        let names = self.violation_names();
-        let summary = self.data_summary(history);
-        let data = match self.data_outcome(history) {
-            DataOutcome::Corrupted | DataOutcome::HalfDone => {
-                return tr!(
-                    "{title}: {details}",
-                    title = self.run_verdict.title_for(&self.corrupting_properties),
-                    details = summary.unwrap_or(names)
-                );
-            }
-            _ if self.run_verdict == RunVerdict::RunsMissed => {
-                tr!("{missed}, but no data was corrupted", missed = self.missed_runs())
-            }
-            DataOutcome::Unknown(_) => tr!("Whether the data survived is unknown"),
-            _ if self.run_verdict == RunVerdict::WorkWasted => {
-                return tr!(
-                    "{title}: {details}",
-                    title = self.run_verdict.title(),
-                    details = self.waste(&history.header)
-                );
-            }
-            _ if history.header.is_all_repeatable() => match self.verdict(Property::NoWastedWork) {
-                Verdict::Holds => tr!("No work was wasted"),
-                _ => tr!("There is no data to damage"),
-            },
-            outcome if history.header.has_only_work() => work_wording::describe_outcome(outcome),
-            DataOutcome::Intact if self.run_verdict == RunVerdict::DataSafe => match summary {
-                Some(summary) => return tr!("Data safe: {summary}, despite {names}", summary, names),
-                None => return tr!("Data safe in this run, despite {names}", names),
-            },
-            DataOutcome::Intact if self.run_verdict.is_violation() => {
-                tr!("The data is intact, but no write put it at risk")
-            }
-            DataOutcome::Intact => tr!("The data is intact"),
-            DataOutcome::IntactUntil(at) => tr!("The data was intact when the run was cut off at {at}", at),
-            DataOutcome::Unused => tr!("No data was read or written"),
-            DataOutcome::NotTested => tr!("The data was not tested"),
-        };
-        if self.run_verdict.is_violation() {
-            tr!("{data}. Violations: {names}", data, names)
-        } else {
-            tr!("{data}. {headline}", data, headline = self.headline())
-        }
-    }
-
     /// Lists the kinds of violation in this run, such as "lease overrun, stale write". Empty if there are none.
     pub fn violation_names(&self) -> Text {
         Text::join_clauses(self.violated().map(Property::violation))
-    }
-
-    /// Summarizes how the data was corrupted ("1 update lost") or protected ("1 stale write rejected").
-    ///
-    /// Returns `None` if there is nothing to add to the headline.
-    pub fn data_summary(&self, history: &History) -> Option<Text> {
-        let parts = match self.run_verdict {
-            RunVerdict::DataCorrupted => self.all_damage(self.violated(), &history.header),
-            RunVerdict::HalfDone => [self.half_done()]
-                .into_iter()
-                .chain(self.violated().any(|property| property == Property::NoMissedRun).then(|| self.missed_runs()))
-                .collect(),
-            RunVerdict::RunsMissed => [self.missed_runs()].into_iter().chain(self.protection(history)).collect(),
-            RunVerdict::WorkWasted => vec![self.waste(&history.header)],
-            RunVerdict::DataSafe => self.protection(history),
-            RunVerdict::LockViolated | RunVerdict::Unknown | RunVerdict::NotTested | RunVerdict::NoViolations => {
-                Vec::new()
-            }
-        };
-        (!parts.is_empty()).then(|| Text::join_clauses(parts))
-    }
-
-    /// Says what is wrong with the data, without the stale writes that led to it.
-    pub fn brief_damage(&self, header: &Header) -> Text {
-        let consequences = self.violated().filter(|property| *property != Property::NoStaleWrite);
-        let damage = self.all_damage(consequences, header);
-        if damage.is_empty() { self.violation_names() } else { Text::join_clauses(damage) }
-    }
-
-    /// Describes the damage of several properties. What can be said in the task's words comes first, and stands for the
-    /// stale writes and lost updates that led to it.
-    fn all_damage(&self, properties: impl Iterator<Item = Property>, header: &Header) -> Vec<Text> {
-        let (cells, mut damage): (Vec<CellId>, Vec<Text>) = self.excesses(header).into_iter().unzip();
-        for property in properties {
-            let mut violations = self.verdict(property).violations().iter();
-            let is_told = matches!(property, Property::NoStaleWrite | Property::NoLostUpdate)
-                && violations.all(|violation| violation.cell.is_some_and(|cell| cells.contains(&cell)));
-            damage.extend(self.damage(property, header).filter(|_| !is_told));
-        }
-        damage
-    }
-
-    /// Describes the damage that the violations of `property` did, such as "1 update lost", or `None` to omit it.
-    fn damage(&self, property: Property, header: &Header) -> Option<Text> {
-        let metrics = &self.metrics;
-        let mut effects = self.verdict(property).violations().iter().map(|violation| violation.effect);
-        Some(match property {
-            Property::NoStaleWrite => {
-                tr!("{n} stale write accepted" | "{n} stale writes accepted", n = metrics.stale_writes)
-            }
-            Property::NoLostUpdate if self.accounting.cells.iter().any(|cell| cell.outside_value.is_some()) => {
-                tr!("changed from outside")
-            }
-            Property::NoLostUpdate if effects.any(|effect| effect.is_none()) => tr!("stored data lost"),
-            Property::NoLostUpdate => tr!("{n} update lost" | "{n} updates lost", n = metrics.lost_updates),
-            Property::NoOversell => tr!("{n} item oversold" | "{n} items oversold", n = metrics.oversold),
-            Property::ExactlyOnce if effects.by_ref().flatten().all(|id| id.operation.job().is_some()) => {
-                self.repeated_job(header)
-            }
-            Property::ExactlyOnce => tr!("{n} duplicate effect" | "{n} duplicate effects", n = metrics.duplicates),
-            Property::AllOrNothing => self.half_done(),
-            Property::NoMissedRun => self.missed_runs(),
-            Property::NoWastedWork => self.waste(header),
-            Property::NoOverlap => work_wording::describe_work_overlaps(header, self.verdict(property).violations()),
-            Property::NoLeak => property.violation(),
-            _ => return None,
-        })
-    }
-
-    /// Says which work was wasted.
-    fn waste(&self, header: &Header) -> Text {
-        let violations = self.verdict(Property::NoWastedWork).violations();
-        let mut manners: BTreeSet<Manner> = violations.iter().filter_map(|violation| violation.manner).collect();
-        let worst_miss = manners.iter().copied().rfind(|manner| matches!(manner, Manner::Recomputed(_)));
-        manners.retain(|manner| !matches!(manner, Manner::Recomputed(_)) || Some(*manner) == worst_miss);
-        Text::join_clauses(manners.into_iter().map(|manner| match manner {
-            Manner::Overlapped => work_wording::describe_work_overlaps(header, violations),
-            Manner::JobRepeated => tr!("a job ran more than once"),
-            Manner::Recomputed(times) => tr!("the entry was computed {n} times for one miss", n = u32::from(times)),
-            _ => Property::NoWastedWork.violation(),
-        }))
-    }
-
-    /// Names the job that ran again, if there is only one and the file has given it a name.
-    fn repeated_job(&self, header: &Header) -> Text {
-        let duplicates = self.verdict(Property::ExactlyOnce).violations().iter();
-        let jobs = BTreeSet::from_iter(duplicates.filter_map(|duplicate| duplicate.effect?.operation.job()));
-        match jobs.first().map(|job| header.cell_name(*job)) {
-            Some(name) if jobs.len() == 1 && name != ResourceKind::Job.name() => {
-                tr!("{name} was done more than once", name)
-            }
-            _ => tr!("a job ran more than once"),
-        }
-    }
-
-    fn half_done(&self) -> Text {
-        let mut half_done = self.accounting.operations.iter().filter(|it| it.completion == Completion::HalfDone);
-        if half_done.all(OperationAccount::is_claimed) {
-            return tr!(
-                "{n} claim was left unfinished" | "{n} claims were left unfinished",
-                n = self.metrics.half_done
-            );
-        }
-        tr!(
-            "{n} operation took effect only in part" | "{n} operations took effect only in part",
-            n = self.metrics.half_done
-        )
-    }
-
-    fn missed_runs(&self) -> Text {
-        tr!(
-            "{n} scheduled run never took effect" | "{n} scheduled runs never took effect",
-            n = self.metrics.missed_runs
-        )
     }
 
     /// Says what the guard rejected, and why the stale writes that got through were harmless.
@@ -306,10 +88,10 @@ impl RunVerdict {
         match self {
             RunVerdict::DataCorrupted => tr!("Data corrupted"),
             RunVerdict::HalfDone => tr!("Half done"),
-            RunVerdict::RunsMissed => tr!("Job runs missed"),
+            RunVerdict::RunsMissed => tr!("Job missed"),
             RunVerdict::WorkWasted => tr!("Work wasted"),
-            RunVerdict::DataSafe => tr!("Lock property violated, data safe"),
-            RunVerdict::LockViolated => tr!("Lock property violated"),
+            RunVerdict::DataSafe => tr!("Lock failed, data intact"),
+            RunVerdict::LockViolated => tr!("Lock failed"),
             RunVerdict::Unknown => tr!("Unknown"),
             RunVerdict::NotTested => tr!("Not tested"),
             RunVerdict::NoViolations => tr!("No violations"),

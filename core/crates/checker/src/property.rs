@@ -253,6 +253,27 @@ impl Property {
             Property::NoOverlap => "no-overlap",
         }
     }
+
+    /// Returns the place of its violation when a report leads with the worst, which has rank 0.
+    pub fn rank(self) -> u8 {
+        match self {
+            Property::NoOversell | Property::NoOverdraft | Property::RowLimit | Property::OneWinner => 0,
+            Property::ExactlyOnce => 1,
+            Property::NoLostUpdate => 2,
+            Property::NoOverlap => 3,
+            Property::AllOrNothing => 4,
+            Property::NoMissedRun => 5,
+            Property::NoDeadlock => 6,
+            Property::NoWastedWork => 7,
+            Property::MutualExclusion => 8,
+            Property::NoForeignRelease => 9,
+            Property::NoStaleWrite => 10,
+            Property::NoFalseSuccess | Property::Continuity | Property::FencingMonotonic => 11,
+            Property::NoOverrun => 12,
+            Property::NoLeak => 13,
+            Property::Progress | Property::Available | Property::Fairness => 14,
+        }
+    }
 }
 
 impl fmt::Display for Property {

@@ -4,7 +4,7 @@ use locklab_history::time::{Rounded, Span, Time};
 use locklab_history::{CellId, Header, ResourceKind};
 use locklab_i18n::{Text, tr};
 
-use crate::{DataOutcome, Violation};
+use crate::Violation;
 
 /// Names the work of a cell: "backup", or "the work" if it has no name of its own.
 pub fn work_name(header: &Header, cell: CellId) -> Text {
@@ -20,15 +20,6 @@ pub fn describe_work_overlaps(header: &Header, overlaps: &[Violation]) -> Text {
     overlaps.retain(Violation::is_work_overlap);
     overlaps.sort_by_key(|overlap| overlap.cell);
     Text::join_clauses(overlaps.chunk_by(|a, b| a.cell == b.cell).map(|of_cell| describe_cell(header, of_cell)))
-}
-
-/// Says what a run without data shows about its work, if it found no overlap.
-pub(crate) fn describe_outcome(outcome: DataOutcome) -> Text {
-    match outcome {
-        DataOutcome::Intact => tr!("The work did not overlap"),
-        DataOutcome::IntactUntil(at) => tr!("The work had not overlapped when the run was cut off at {at}", at),
-        _ => tr!("Whether the work can overlap was not tested"),
-    }
 }
 
 fn describe_cell(header: &Header, overlaps: &[Violation]) -> Text {

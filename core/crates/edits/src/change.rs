@@ -42,7 +42,7 @@ pub enum DesignChange {
     Renewal(String),
     /// The lock gets a watchdog that renews its lease.
     Watchdog,
-    /// The lease is longer.
+    /// The lease has another length.
     Ttl(Span),
     /// A client whose update changed nothing skips its further effects.
     StopIfRejected,

@@ -8,9 +8,6 @@ use locklab_scenario::{EditKind, ResourceSettings};
 
 use crate::{DesignChange, LockRepair, MisplacedStep, System};
 
-/// The products whose names are those of built-in locks.
-const PROPER_NAMES: [&str; 5] = ["Redisson", "Redlock", "ZooKeeper", "Kubernetes", "ShedLock"];
-
 /// Returns a name such as "Redisson with a version check" or "no lock".
 pub fn design_name(system: &System) -> Text {
     let lock = if system.takes_lock() { lock_name(&system.lock) } else { tr!("no lock") };
@@ -65,6 +62,7 @@ pub fn edit(current: &System, design: &System, change: &DesignChange) -> Text {
         DesignChange::LookAgain => tr!("skip a job that is already done"),
         DesignChange::MinimumHold => tr!("keep the key for at least {ttl}", ttl = design.ttl()),
         DesignChange::Renewal(parameter) => tr!("remove `{parameter}` so that the watchdog renews", parameter),
+        DesignChange::Ttl(ttl) if *ttl < current.ttl() => tr!("shorten the TTL to {ttl}", ttl),
         DesignChange::Ttl(ttl) => tr!("raise the lease to {ttl}", ttl),
         DesignChange::Guard(guard) => guard_edit(current, design, *guard),
         DesignChange::Transaction if updated_cells(current) != updated_cells(&current.with([change])) => {
@@ -177,5 +175,5 @@ fn updated_cells(system: &System) -> Vec<Option<CellId>> {
 }
 
 fn lock_name(lock: &LockSpec) -> Text {
-    Text::same(PROPER_NAMES.into_iter().find(|name| name.eq_ignore_ascii_case(&lock.name)).unwrap_or(&lock.name))
+    Text::same(locklab_locks::display_name(&lock.name))
 }

@@ -13,6 +13,7 @@ use serde::{Deserialize, Serialize};
 
 use super::trace::{Call, LockOperation, Trace};
 use super::{CauseClass, CauseKind, Rule, advice};
+use crate::statement::Statement;
 
 /// A broken rule of the contract, or a circumstance that explains violations.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -34,6 +35,8 @@ pub struct RootCause {
     pub properties: Vec<Property>,
     /// One sentence that states the cause.
     pub summary: Text,
+    /// The cause and what came of it, in a few short sentences that need no timeline.
+    pub story: Text,
     /// One sentence that cites the commands involved, if there are any.
     pub evidence: Option<Text>,
     /// The repair, if the cause is in the lock's code.
@@ -51,6 +54,8 @@ pub struct RootCause {
     pub lines: Vec<u16>,
     /// The faults and settings that re-runs showed to be necessary, if the run could be repeated.
     pub trigger: Option<Text>,
+    /// The gist of `trigger`, such as "Without the pause, nothing is lost."
+    pub short_trigger: Option<Text>,
 }
 
 impl RootCause {
@@ -62,8 +67,13 @@ impl RootCause {
         }
     }
 
-    /// Returns the description, the rule, the trigger and the fix, each after its label.
+    /// Returns the [details](RootCause::details) and the repair, each after its label.
     pub fn labelled(&self) -> Vec<(Text, Text)> {
+        self.details().into_iter().chain(self.fix.clone().map(|fix| (tr!("Lock fix"), fix))).collect()
+    }
+
+    /// Returns the description, the rule and the trigger, each after its label.
+    pub fn details(&self) -> Vec<(Text, Text)> {
         let label = if self.properties.is_empty() { tr!("Warning") } else { tr!("Root cause") };
         let mut parts = vec![(label, self.description())];
         if let Some(rule) = self.rule {
@@ -72,9 +82,7 @@ impl RootCause {
         if let Some(trigger) = &self.trigger {
             parts.push((tr!("Trigger"), trigger.clone()));
         }
-        if let Some(fix) = &self.fix {
-            parts.push((tr!("Lock fix"), fix.clone()));
-        }
+
         parts
     }
 }
@@ -93,7 +101,7 @@ pub struct TracedCause<'a> {
     /// The affected lease, identified by the position of its grant in the history.
     pub lease: Option<usize>,
     /// One sentence that states the cause.
-    pub claim: Text,
+    pub claim: Statement,
     /// The cited commands, in order.
     pub calls: Vec<Call<'a>>,
     /// A remedy that replaces the usual one for the kind.
@@ -102,7 +110,7 @@ pub struct TracedCause<'a> {
 
 impl CauseKind {
     /// Returns a finding that takes effect at the position `event`.
-    pub(super) fn at<'a>(self, event: usize, claim: Text) -> TracedCause<'a> {
+    pub(super) fn at<'a>(self, event: usize, claim: impl Into<Statement>) -> TracedCause<'a> {
         TracedCause {
             kind: self,
             rule: None,
@@ -112,14 +120,14 @@ impl CauseKind {
             event,
             client: None,
             lease: None,
-            claim,
+            claim: claim.into(),
             calls: Vec::new(),
             fix: None,
         }
     }
 
     /// Returns a finding about one command.
-    pub(super) fn at_call(self, call: Call<'_>, claim: Text) -> TracedCause<'_> {
+    pub(super) fn at_call(self, call: Call<'_>, claim: impl Into<Statement>) -> TracedCause<'_> {
         self.at(call.position(), claim).by(call.client, call.phase).citing([call])
     }
 }
@@ -145,7 +153,7 @@ impl<'a> TracedCause<'a> {
 
     /// Adds a sentence to the claim.
     pub fn adding(self, sentence: Text) -> TracedCause<'a> {
-        TracedCause { claim: join(&self.claim, &sentence), ..self }
+        TracedCause { claim: self.claim.map(|claim| join(claim, &sentence)), ..self }
     }
 
     /// Makes this a defect if `is_serious`, and otherwise a warning.
@@ -202,7 +210,9 @@ impl<'a> TracedCause<'a> {
             is_negligible,
             is_consequence: false,
             properties,
-            summary: claim,
+            summary: claim.exact,
+            story: claim.plain,
+            short_trigger: None,
             evidence: evidence(trace, &calls),
             fix,
             at: trace.time(event),

@@ -35,6 +35,8 @@ mod scope;
 mod sentence;
 pub use sentence::Sentence;
 
+mod setback;
+mod statement;
 mod tolerance;
 mod trace;
 
@@ -56,11 +58,34 @@ const MAX_SENTENCES: usize = 24;
 pub struct Explanation {
     /// See [`root_causes`].
     pub causes: Vec<RootCause>,
+    /// What led to the run's [setback](Report::setback), if the history shows more than the headline.
+    pub setback: Option<Text>,
     /// The relevant events in order, followed by a summary of each violation or of the run.
     pub steps: Vec<Sentence>,
 }
 
 impl Explanation {
+    /// Returns a paragraph for each cause of a violation, in the order of the events, or else the setback's.
+    pub fn stories(&self) -> Vec<Text> {
+        let mut causes: Vec<&RootCause> = self.causes.iter().filter(|cause| !cause.properties.is_empty()).collect();
+        if causes.is_empty() {
+            return Vec::from_iter(self.setback.clone());
+        }
+        causes.sort_by_key(|cause| cause.event);
+        let main = self.main_cause();
+        let stories = causes.into_iter().map(|cause| match &cause.short_trigger {
+            Some(trigger) if Some(cause) == main => finding::join(&cause.story, trigger),
+            _ => cause.story.clone(),
+        });
+        stories.collect()
+    }
+
+    /// Returns the cause of the worst violation.
+    pub fn main_cause(&self) -> Option<&RootCause> {
+        let ranked = self.causes.iter().flat_map(|cause| cause.properties.iter().map(move |it| (it.rank(), cause)));
+        ranked.min_by_key(|(rank, _)| *rank).map(|(_, cause)| cause)
+    }
+
     /// Returns the whole explanation as plain paragraphs, root causes first.
     pub fn texts(&self) -> Vec<Text> {
         let causes = self.causes.iter().flat_map(RootCause::labelled);
@@ -85,7 +110,8 @@ pub fn explain(history: &History, report: &Report) -> Explanation {
             tr!("Note: {reason}. This run does not show whether the lock tolerates that fault.", reason = fault.reason);
         Sentence::new(history, history.events.len(), note)
     }));
-    Explanation { causes, steps }
+    let setback = report.setback(history).and_then(|setback| setback::explain(&trace, setback));
+    Explanation { causes, setback, steps }
 }
 
 /// Returns the causes of the violations in `report`: one per kind and operation. The causes of damage to the data

@@ -107,6 +107,11 @@ impl Header {
         self.resources.iter().flat_map(|resource| resource.cells.iter().map(move |name| (name.as_str(), resource)))
     }
 
+    /// Returns the name of a client, which is empty if there is no such client.
+    pub fn client_name(&self, client: ClientId) -> &str {
+        self.clients.get(usize::from(client.0)).map_or("", |client| &client.name)
+    }
+
     /// Returns the name of a cell, which is empty if there is no such cell.
     pub fn cell_name(&self, cell: CellId) -> &str {
         self.cells().nth(cell.0.into()).map_or("", |(name, _)| name)

@@ -20,6 +20,7 @@ mod connection;
 #[cfg(test)]
 mod contract_tests;
 mod dispatch;
+mod display_name;
 pub mod dsl;
 mod etcd;
 mod holder;
@@ -42,6 +43,7 @@ mod zookeeper;
 pub use client::{Capability, Input, LockClient, LockRequestId, Output};
 pub use connection::ConnectionPolicy;
 pub use dispatch::AnyLockClient;
+pub use display_name::{display_name, version};
 pub use dsl::interpreter::{MAX_RENEWALS, RENEW_EVERY};
 pub use holder::{
     Acquisition, ChangeCause, DeclaredLayout, EntryRule, ExpiryClock, GrantTracker, HolderRule, InferenceTrial,

@@ -150,7 +150,10 @@ fn public_reports_get_their_root_cause_first() {
 #[test]
 fn the_headline_mentions_a_client_that_never_got_the_lock() {
     let run = field(include_str!("../../field/hung-work-under-watchdog.toml"));
-    assert_eq!(run.report.headline().english(), "No violations (a client is still waiting)");
+    assert_eq!(
+        run.report.headline(&run.history).text().english(),
+        "No violations, but B waited 1 min: A hangs, and still has the lock (a client is still waiting)"
+    );
 }
 
 #[test]

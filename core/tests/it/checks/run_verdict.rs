@@ -7,9 +7,7 @@ use locklab_core::i18n::Language;
 use crate::history_builder::{A, B, HistoryBuilder, gc_pause};
 
 fn summary(history: &History) -> String {
-    let report = check(history);
-    let parts = [Some(report.headline()), report.data_summary(history)];
-    parts.iter().flatten().map(|text| text.in_language(Language::English)).collect::<Vec<_>>().join(": ")
+    check(history).headline(history).text().in_language(Language::English).to_owned()
 }
 
 /// Returns a run in which B has entered the critical section after A's lease expired.
@@ -22,19 +20,19 @@ fn overlapping_holders(guard: Guard) -> HistoryBuilder {
 
 #[test]
 fn lost_update_corrupts_data() {
-    assert_eq!(summary(&gc_pause().finish()), "Data corrupted: 1 stale write accepted, 1 update lost");
+    assert_eq!(summary(&gc_pause().finish()), "Data corrupted: B's update was lost");
 }
 
 #[test]
 fn rejected_stale_write_leaves_data_safe() {
-    let history = overlapping_holders(Guard::Fencing).write_rejected(A, "34").finish();
-    assert_eq!(summary(&history), "Lock property violated, data safe: 1 stale write rejected");
+    let history = overlapping_holders(Guard::Version).write_rejected(A, "34").finish();
+    assert_eq!(summary(&history), "Data intact: A and B both held the lock, but A's late write was rejected");
 }
 
 #[test]
 fn stale_write_that_loses_no_update_leaves_data_safe_with_any_guard() {
     for guard in [Guard::Version, Guard::None] {
-        let expected = "Lock property violated, data safe: 1 stale write accepted but based on the latest value";
+        let expected = "Lock failed, data intact: A and B both held the lock";
         assert_eq!(summary(&overlapping_holders(guard).writes(A).finish()), expected);
     }
 }
@@ -42,13 +40,13 @@ fn stale_write_that_loses_no_update_leaves_data_safe_with_any_guard() {
 #[test]
 fn data_is_not_called_safe_without_evidence() {
     let no_writes = overlapping_holders(Guard::None).finish();
-    assert_eq!(summary(&no_writes), "Lock property violated");
+    assert_eq!(summary(&no_writes), "Lock failed: A and B both held the lock");
     let mut alone = HistoryBuilder::new();
     alone.at(0).acquires(A, Some(10_001)).reads(A).at(10_001).expires(1).at(11_000).writes(A).fails_to_release(A);
     alone.at(12_000).acquires(B, Some(22_001)).reads(B).writes(B).releases(B, 2);
-    assert_eq!(summary(&alone.finish()), "Lock property violated", "the data was never at risk");
+    assert_eq!(summary(&alone.finish()), "Lock failed: A worked without a valid lease", "the data was never at risk");
     let truncated = overlapping_holders(Guard::Fencing).write_rejected(A, "34").end(EndReason::EventLimit);
-    assert_eq!(summary(&truncated), "Lock property violated");
+    assert_eq!(summary(&truncated), "Lock failed: A and B both held the lock");
 }
 
 #[test]

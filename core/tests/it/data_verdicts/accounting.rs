@@ -47,9 +47,14 @@ fn assert_result(text: &str, settings: &[&str], verdict: RunVerdict, sum: &str) 
 
 #[test]
 fn a_resent_write_is_harmless_unless_it_starts_from_a_new_read() {
-    assert_result(DEPOSITS, &[LOST_REPLY, RESEND], RunVerdict::NoViolations, "Balance: 101, the sum of the deposits.");
+    assert_result(
+        DEPOSITS,
+        &[LOST_REPLY, RESEND],
+        RunVerdict::NoViolations,
+        "The balance is 101, the sum of the deposits.",
+    );
     let rereads = [LOST_REPLY, RESEND, "ttl=9s", "resource.guard=version", "A.on_write_rejected=retry"];
-    let sum = "Balance: 201, but the deposits add up to 101. A's deposit was applied twice.";
+    let sum = "The balance is 201, but the deposits add up to 101. A's deposit was applied twice.";
     assert_result(DEPOSITS, &rereads, RunVerdict::DataCorrupted, sum);
 }
 
@@ -57,7 +62,7 @@ fn a_resent_write_is_harmless_unless_it_starts_from_a_new_read() {
 fn an_operation_succeeds_fails_or_stays_unknown() {
     let outcomes =
         |report: Report| Vec::from_iter(report.accounting.operations.iter().map(|operation| operation.outcome));
-    let sum = "Stock: 0 of 1 left, and 1 sold.";
+    let sum = "The stock went from 1 to 0, and 1 was sold.";
     let sold = assert_result(DEPOSITS, &STOCK, RunVerdict::NoViolations, sum);
     assert_eq!(outcomes(sold), [OperationOutcome::Success, OperationOutcome::Failure]);
     let unanswered = assert_result(DEPOSITS, &[&STOCK[..], &[LOST_REPLY]].concat(), RunVerdict::NoViolations, sum);
@@ -67,8 +72,8 @@ fn an_operation_succeeds_fails_or_stays_unknown() {
 #[test]
 fn a_restart_begins_a_new_operation_unless_the_old_one_is_redelivered() {
     let restart = "fault=[{ crash = 'A', at = 'A.wrote', restart_after = '9s' }]";
-    assert_result(DEPOSITS, &[restart], RunVerdict::NoViolations, "Balance: 201, the sum of the deposits.");
-    let sum = "Balance: 201, but the deposits add up to 101. A's deposit was applied twice.";
+    assert_result(DEPOSITS, &[restart], RunVerdict::NoViolations, "The balance is 201, the sum of the deposits.");
+    let sum = "The balance is 201, but the deposits add up to 101. A's deposit was applied twice.";
     assert_result(DEPOSITS, &[restart, "A.redeliver_after=1m"], RunVerdict::DataCorrupted, sum);
 }
 
@@ -80,40 +85,45 @@ fn redelivery_is_bounded() {
         "B.starts=5s",
         "network.link=[{ between = ['A', 'resource'], latency = '1s' }]",
     ];
-    let sum = "Balance: 301, but the deposits add up to 101. A's deposit was applied 3 times.";
+    let sum = "The balance is 301, but the deposits add up to 101. A's deposit was applied 3 times.";
     assert_result(DEPOSITS, &settings, RunVerdict::DataCorrupted, sum);
 }
 
 #[test]
 fn a_failover_after_the_last_write_loses_it() {
     let settings = [&REPLICATED[..], &["fault=[{ failover = 'replica-1', at = 'B.released' }]"]].concat();
-    let sum = "Balance: 100, but the deposits add up to 101. B's deposit was lost.";
+    let sum = "The balance is 100, but the deposits add up to 101. B's deposit was lost.";
     assert_result(DEPOSITS, &settings, RunVerdict::DataCorrupted, sum);
 }
 
 #[test]
 fn replicas_start_with_the_initial_data() {
     let settings = [&REPLICATED[..], &STOCK, &["fault=[{ failover = 'replica-1', at = '100ms' }]"]].concat();
-    assert_result(DEPOSITS, &settings, RunVerdict::DataCorrupted, "Stock: 0 of 1 left, but 2 sold. A's sale was lost.");
+    assert_result(
+        DEPOSITS,
+        &settings,
+        RunVerdict::DataCorrupted,
+        "The stock went from 1 to 0, but 2 were sold. A's sale was lost.",
+    );
 }
 
 #[test]
 fn a_store_that_stays_down_leaves_the_data_unknown() {
     let settings = ["resource.stored_in=redis", "fault=[{ crash = 'redis', at = '9s' }]"];
-    let sum = "Balance: unknown, because its store could not be read at the end.";
+    let sum = "The final value of ledger is unknown, because its store could not be read.";
     assert_result(DEPOSITS, &settings, RunVerdict::Unknown, sum);
 }
 
 #[test]
 fn a_partial_operation_is_half_done_only_once_nobody_can_finish_it() {
-    let sum = "alice: 70 (initially 100). bob: 0 (initially 0). \
+    let sum = "The value of alice went from 100 to 70. The value of bob is still 0. \
                A's update of alice took effect, but its update of bob did not.";
     assert_result(TRANSFER, &[CRASH], RunVerdict::HalfDone, sum);
-    let sum = "alice: 70 (initially 100). When the run ended, A's update of alice had taken effect; whether its update \
-               of bob will follow is unknown.";
+    let sum = "The value of alice went from 100 to 70. A's update of alice took effect, but the run ended before \
+               its update of bob.";
     assert_result(TRANSFER, &["fault=[{ pause = 'A', at = 'A.wrote' }]"], RunVerdict::Unknown, sum);
     assert_result(TRANSFER, &[CRASH, "A.redeliver_after=9s", "time_limit=5s"], RunVerdict::Unknown, sum);
-    let sum = "alice: 70 (initially 100). bob: 30 (initially 0).";
+    let sum = "The value of alice went from 100 to 70. The value of bob went from 0 to 30.";
     assert_result(TRANSFER, &[CRASH, "A.redeliver_after=9s"], RunVerdict::NoViolations, sum);
 }
 
@@ -121,7 +131,12 @@ fn a_partial_operation_is_half_done_only_once_nobody_can_finish_it() {
 fn a_crash_rolls_back_a_transaction_unless_its_commit_is_on_the_way() {
     assert_result(TRANSFER, &[IN_TRANSACTION, CRASH], RunVerdict::NoViolations, "");
     let late = [IN_TRANSACTION, "network.latency=1ms", "fault=[{ crash = 'A', at = 'A.commit-sent' }]"];
-    assert_result(TRANSFER, &late, RunVerdict::NoViolations, "alice: 70 (initially 100). bob: 30 (initially 0).");
+    assert_result(
+        TRANSFER,
+        &late,
+        RunVerdict::NoViolations,
+        "The value of alice went from 100 to 70. The value of bob went from 0 to 30.",
+    );
 }
 
 #[test]
@@ -146,15 +161,14 @@ fn a_write_from_many_critical_sections_ago_is_still_stale() {
 
 #[test]
 fn an_unacknowledged_update_may_be_overwritten() {
-    let sum =
-        "Balance: 1, the sum of the deposits. A's deposit was applied and is gone, but it had never been acknowledged.";
+    let sum = "The balance is 1, the sum of the deposits. A's deposit was applied and is gone, but it had never been acknowledged.";
     assert_result(DEPOSITS, &["lock.kind=none", LOST_REPLY], RunVerdict::NoViolations, sum);
 }
 
 #[test]
 fn a_change_from_outside_is_not_blamed_on_an_operation() {
     let settings = ["resource.stored_in=redis", "fault=[{ command = 'INCRBY ledger 7', at = '9s' }]"];
-    let sum = "Balance: 108, but the deposits add up to 101. Something other than a client set ledger to 108.";
+    let sum = "The balance is 108, but the deposits add up to 101. ledger was set to 108 from outside.";
     assert_result(DEPOSITS, &settings, RunVerdict::DataCorrupted, sum);
 }
 
@@ -213,7 +227,7 @@ fn a_retry_waits_for_the_store_and_ends_if_it_cannot_succeed() {
         "A.steps=['1s', 'atomic']",
         "B.starts=9s",
     ];
-    let sum = "Balance: 101, the sum of the deposits.";
+    let sum = "The balance is 101, the sum of the deposits.";
     assert_result(DEPOSITS, &[&retries[..], &full].concat(), RunVerdict::NoViolations, sum);
     let done = ["A.amount=", "resource.kind=job", "resource.guard=unique-key"];
     assert_result(DEPOSITS, &[&retries[..], &done].concat(), RunVerdict::NoViolations, "");

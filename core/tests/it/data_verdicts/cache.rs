@@ -48,7 +48,7 @@ fn a_computation_counts_although_its_fill_is_lost() {
     for (lock, client) in [("none", "A"), ("none", "B"), ("token-lua", "A")] {
         let fault = format!("fault=[{{ drop = 'request', at = '{client}.called' }}]");
         let history = history(&[&format!("lock.kind={lock}"), &fault]);
-        let conclusion = check(&history).conclusion(&history);
+        let conclusion = check(&history).headline(&history).text();
         assert_eq!(conclusion.english(), "Work wasted: the entry was computed 2 times for one miss", "{lock}, {fault}");
     }
 }
@@ -64,7 +64,7 @@ fn a_fill_that_arrives_twice_was_computed_once() {
 #[test]
 fn a_late_fill_is_waste_although_the_first_has_expired() {
     let history = history(&["fault=[{ pause = 'A', at = 'A.called', for = '20s' }]"]);
-    let conclusion = check(&history).conclusion(&history);
+    let conclusion = check(&history).headline(&history).text();
     assert_eq!(conclusion.english(), "Work wasted: the entry was computed 2 times for one miss");
 }
 

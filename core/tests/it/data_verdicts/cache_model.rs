@@ -116,7 +116,7 @@ proptest! {
             prop_assert!(report.run_verdict > RunVerdict::WorkWasted);
         } else {
             let expected = format!("computed {} times", fills.iter().max().unwrap());
-            prop_assert!(report.conclusion(&history).english().contains(&expected));
+            prop_assert!(report.headline(&history).text().english().contains(&expected));
         }
     }
 }

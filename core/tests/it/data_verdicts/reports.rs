@@ -42,7 +42,9 @@ fn built_in(name: &str) -> &'static str {
 fn report(text: &str, settings: &[&str]) -> String {
     let result = api::run(&spec(text, settings)).unwrap();
     let run = result.checked().unwrap();
-    let texts = [run.report.conclusion(&run.history)].into_iter().chain(run.explanation.texts());
+    let protection =
+        if run.report.corrupting_properties.is_empty() { run.report.protection(&run.history) } else { Vec::new() };
+    let texts = [run.report.headline(&run.history).text()].into_iter().chain(run.explanation.texts()).chain(protection);
     let lines: String = texts.map(|text| format!("{}\n", text.english())).collect();
     lines + &view::timeline(&run.scene(), Language::English, 200).to_string()
 }
@@ -67,9 +69,9 @@ fn a_call_between_a_read_and_a_write_hides_no_lost_update() {
         ["kind=none", "A.steps=['read', 'call', '3s', 'write']", "B.steps=['read', '1s', 'write']", "B.amount=10"];
     for location in LOCATIONS {
         let settings = [&steps, location].concat();
-        assert_says(&report(LEDGER, &settings), "Data corrupted: 1 update lost", &["the value is now \"1\""]);
+        assert_says(&report(LEDGER, &settings), "Data corrupted: B's deposit was lost", &["the value is now \"1\""]);
     }
-    assert_eq!(explore(LEDGER, &steps, "none").headline().english(), "Data corrupted: lost update");
+    assert_eq!(explore(LEDGER, &steps, "none").headline().english(), "Data corrupted: B's deposit was lost");
 }
 
 #[test]
@@ -78,7 +80,7 @@ fn a_second_write_builds_on_the_first() {
         ["kind=none", "A.steps=['read', 'write', '3s', 'write']", "B.steps=['read', '1s', 'write']", "B.amount=10"];
     for location in LOCATIONS {
         let details = ["the value is now \"2\"", "its own update at 0s"];
-        assert_says(&report(LEDGER, &[&steps, location].concat()), "Data corrupted: 1 update lost", &details);
+        assert_says(&report(LEDGER, &[&steps, location].concat()), "Data corrupted: B's deposit was lost", &details);
     }
 }
 
@@ -93,23 +95,23 @@ fn a_read_whose_reply_is_lost_is_not_the_base_of_the_next_write() {
         "fault=[{ drop = 'reply', client = 'A', at = '2s' }]",
     ];
     for location in LOCATIONS {
-        assert_says(&report(LEDGER, &[&settings, location].concat()), "Data corrupted: 1 update lost", &[]);
+        assert_says(&report(LEDGER, &[&settings, location].concat()), "Data corrupted: B's deposit was lost", &[]);
     }
 }
 
 #[test]
 fn a_stale_write_that_harms_nothing_is_a_violation_with_the_data_intact() {
     let report = report(LEDGER, &["B.steps=['lock', 'read', '2s', 'atomic', 'unlock']"]);
-    let conclusion = "Data safe: 1 stale write accepted but based on the latest value, despite";
-    assert_says(&report, conclusion, &["so it overwrote no update"]);
+    let conclusion = "Lock failed, data intact";
+    assert_says(&report, conclusion, &["accepted but based on the latest value", "so it overwrote no update"]);
 }
 
 #[test]
 fn a_guard_is_credited_only_if_it_rejected_something() {
     let rejecting = report(LEDGER, &["resource.kind=job", "resource.guard=unique-key"]);
-    assert_says(&rejecting, "Data safe: 1 write rejected, 1 stale write accepted but", &[]);
+    assert_says(&rejecting, "Lock failed, data intact", &["1 write rejected"]);
     let idle = report(LEDGER, &["resource.guard=version", "B.steps=['lock', 'read', '2s', 'atomic', 'unlock']"]);
-    assert!(idle.starts_with("Data safe") && !idle.contains("rejected"), "{idle}");
+    assert!(idle.starts_with("Lock failed, data intact") && !idle.contains("rejected"), "{idle}");
 }
 
 #[test]
@@ -150,10 +152,14 @@ fn a_cheaper_missed_run_does_not_hide_a_duplicate_from_a_search() {
 #[test]
 fn skipping_a_finished_job_helps_until_the_lease_runs_out() {
     let job = built_in("jobs/already-done");
-    assert_says(&report(job, &[]), "The data is intact. No violations", &["B skips run 1: the job is already done"]);
-    assert_says(&report(job, &["B.skip_if_done=false"]), "Data corrupted: a job ran", &["nothing stopped B"]);
+    assert_says(&report(job, &[]), "No violations: B found the job", &["B skips run 1: the job is already done"]);
+    assert_says(
+        &report(job, &["B.skip_if_done=false"]),
+        "Data corrupted: the job was done twice",
+        &["nothing stopped B"],
+    );
     let paused = report(job, &["fault=[{ pause = 'A', at = 'A.read', for = '20s' }]"]);
-    assert_says(&paused, "Data corrupted", &["a job ran more than once"]);
+    assert_says(&paused, "Data corrupted", &["the job was done twice"]);
 }
 
 #[test]

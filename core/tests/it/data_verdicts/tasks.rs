@@ -37,16 +37,16 @@ fn look_then_insert_ends_as_measured_on_real_databases() {
 #[test]
 fn verdicts_use_the_words_of_the_task() {
     for (name, words) in [
-        ("tasks/booking", "2 bookings for 1 place"),
-        ("tasks/sign-up", "2 accounts for 1 email address"),
+        ("tasks/booking", "there are 2 bookings for 1 place"),
+        ("tasks/sign-up", "there are 2 accounts for 1 email address"),
         ("tasks/order-status", "the order was paid and cancelled"),
         ("tasks/spend", "wallet was overdrawn by 60"),
-        ("tasks/pending-item", "charge was done more than once"),
-        ("jobs/claim-first", "1 claim was left unfinished"),
+        ("tasks/pending-item", "the job \"charge\" was done twice"),
+        ("jobs/claim-first", "mail #1 was claimed but never finished"),
     ] {
         let scenario = library::find(name).unwrap().scenario();
         let history = support::run(&scenario, &scenario.lock.kind).history;
-        let summary = check(&history).data_summary(&history).unwrap();
+        let summary = check(&history).headline(&history).event.unwrap();
         assert!(summary.english().starts_with(words), "{name}: {}", summary.english());
     }
 }

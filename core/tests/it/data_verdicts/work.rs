@@ -46,7 +46,7 @@ fn an_overlap_is_damage_or_only_waste() {
     for (cost, title) in [("corrupts-data", "Work not protected"), ("wastes-work", "Work wasted")] {
         let history = run(&["lock.kind=none", &format!("resource.duplicate={cost}")]);
         assert_eq!(
-            check(&history).conclusion(&history).english(),
+            check(&history).headline(&history).text().english(),
             format!("{title}: two runs of backup overlapped for 8s")
         );
     }

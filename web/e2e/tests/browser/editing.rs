@@ -284,7 +284,7 @@ fn safe_data_is_distinguished_from_corrupted_data() -> anyhow::Result<()> {
         assert!(page.text_of(".verdict-error .data-summary").await?.contains("deposit was lost"));
         page.choose("compare", "fenced").await?;
         let summary = page.text_of("[data-compared=fenced] .data-summary").await?;
-        assert!(summary.contains("1 stale write rejected"));
+        assert!(summary.contains("late write was rejected"));
         page.choose("lock", "fenced").await?;
         page.query(By::Css(".verdict.verdict-warning")).first().await?;
         page.ensure_clean_console().await

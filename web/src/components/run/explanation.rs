@@ -6,6 +6,7 @@ use std::rc::Rc;
 
 use locklab_core::explain::RootCause;
 use locklab_core::i18n::{Language, Text};
+use locklab_core::tr;
 use yew::{Callback, Html, Properties, component, html};
 
 use crate::browser;
@@ -33,13 +34,16 @@ pub fn Explanation(properties: &ExplanationProperties) -> Html {
         });
         html! { <button type="button" class="sentence" {onclick}>{ with_code(text.in_language(*language)) }</button> }
     };
-    let root_cause = |cause: &RootCause| definitions(cause.labelled(), *language, |text| sentence(text, cause.event));
+    let root_cause = |cause: &RootCause| definitions(cause.details(), *language, |text| sentence(text, cause.event));
+    let stories = run.explanation.stories().into_iter().map(|story| (tr!("Why"), story));
+    let fix = run.fix.advice(&run.explanation.causes).map(|fix| (tr!("Fix"), fix));
+    let answer: Vec<(Text, Text)> = stories.chain(fix).collect();
     html! {
         <section class="card explanation">
-            { for run.explanation.causes.iter().map(root_cause) }
-            if let Some(fix) = run.fix.get() {
-                { definitions(vec![fix.labelled()], *language, |text| with_code(text.in_language(*language))) }
+            if !answer.is_empty() {
+                { definitions(answer, *language, |text| with_code(text.in_language(*language))) }
             }
+            { for run.explanation.causes.iter().map(root_cause) }
             <h3>{ messages.what_happened }</h3>
             <p class="muted small">{ messages.sentence_hint }</p>
             <ol class="cause">

@@ -28,7 +28,7 @@ pub fn verdict_line(loaded: &LoadedRun, language: Language, dispatch: &Callback<
             <p role="status">
                 <span class="outcome">
                     <span class="symbol" aria-hidden="true">{ symbol }</span>
-                    { run.report.headline().in_language(language) }
+                    { run.headline.verdict().in_language(language) }
                 </span>
                 <span class="data-summary">{ summary(loaded, language) }</span>
             </p>

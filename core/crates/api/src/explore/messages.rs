@@ -2,7 +2,7 @@
 //!
 //! A [`Bound`] is a limit on the runs that the search covered, and a [`Situation`] is something that a run can reach.
 
-use locklab_checker::{Property, RunVerdict, Situation};
+use locklab_checker::{Property, Situation};
 use locklab_i18n::{Text, tr};
 use locklab_search::Bound;
 
@@ -10,7 +10,7 @@ use super::{ExploreReport, SearchVerdict};
 use crate::{CounterexampleReport, Error};
 
 impl ExploreReport {
-    /// Returns the one-line conclusion, such as "Data corrupted: lost update".
+    /// Returns the one-line conclusion, such as "Data corrupted: B's deposit was lost".
     pub fn headline(&self) -> Text {
         match self.contradiction() {
             Some(contradiction) => tr!("{finding}, but {contradiction}", finding = self.conclusion(), contradiction),
@@ -48,13 +48,11 @@ impl ExploreReport {
                 );
             }
             (SearchVerdict::Holds, _) => return tr!("{title} within the search bounds", title),
-            (SearchVerdict::Violated, _) => {
-                // If any counterexample corrupts data, name only those that do.
-                let is_corrupted = self.run_verdict == RunVerdict::DataCorrupted;
-                let most_severe =
-                    self.counterexamples().filter(|(_, counterexample)| counterexample.corrupts_data == is_corrupted);
-                Text::join_clauses(most_severe.map(|(property, _)| property.violation()))
-            }
+            (SearchVerdict::Violated, _) => match self.counterexamples().next() {
+                Some((Property::NoDeadlock, worst)) => return tr!("Lock stuck: {event}", event = worst.what_happened),
+                Some((_, worst)) => worst.what_happened.clone(),
+                None => return title,
+            },
             (SearchVerdict::Unknown, Some(reason)) => {
                 tr!("{reason}; no violations so far", reason = reason.description())
             }
@@ -146,6 +144,19 @@ impl CounterexampleReport {
         // The cost also counts changed start times as one choice, but a scenario file can express those.
         let start_time_choices = u32::from(!self.starts.is_empty());
         self.cost.choices().saturating_sub(start_time_choices)
+    }
+
+    /// Says in a sentence or two under which faults and start times the violation happens.
+    pub fn conditions(&self) -> Text {
+        let faults = match &self.fault_clauses[..] {
+            [] => tr!("The search found this without injecting a fault."),
+            faults => tr!("This can happen if {faults}.", faults),
+        };
+        if self.starts.is_empty() {
+            faults
+        } else {
+            tr!("{faults} The clients start at other times than in the file.", faults)
+        }
     }
 
     /// Describes the number of faults and scheduling changes, and the time of the violation.

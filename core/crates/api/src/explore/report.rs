@@ -51,7 +51,7 @@ pub struct ExploreReport {
     pub longer_retry: Option<LongerRetry>,
     /// The limits on the runs that the search covered, such as the number of faults.
     pub bounds: Vec<Bound>,
-    /// Corrupted data, half-done operations and other violations, each by increasing cost, then the other properties.
+    /// The violated properties, [worst](Property::rank) first, and then the other properties.
     pub properties: Vec<PropertyResult>,
 }
 
@@ -106,16 +106,8 @@ impl ExploreReport {
             let counterexample = stored.map(|stored| stored.report(property)).transpose()?;
             properties.push(PropertyResult { property, verdict, counterexample });
         }
-        // `false` sorts first: corrupted data, half-done operations, waste, other counterexamples, then the rest.
         properties.sort_by_key(|result| {
-            let rank = result.counterexample.as_ref().map(|example| {
-                (
-                    !example.corrupts_data,
-                    result.property != Property::AllOrNothing,
-                    result.property != Property::NoWastedWork,
-                    example.cost,
-                )
-            });
+            let rank = result.counterexample.as_ref().map(|example| (result.property.rank(), example.cost));
             (rank.is_none(), rank)
         });
         let bounds = Bound::union(job.bounds(), summary.caps);

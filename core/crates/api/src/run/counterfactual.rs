@@ -15,7 +15,7 @@ use locklab_scenario::Scenario;
 use locklab_simulator::Plan;
 
 use super::CheckedRun;
-use crate::fault_clause;
+use crate::fault_clause::{fault_clause, fault_noun};
 use crate::replay::ChoiceSpec;
 
 /// The limit on the faults and settings that are tested for one run, so that explaining it stays quick.
@@ -27,6 +27,8 @@ const MAX_EVENTS: u64 = 400_000;
 struct Variant {
     /// The fault in words, or the setting in scenario syntax.
     removed: Text,
+    /// A name such as "the pause", for the only fault of its type.
+    noun: Option<Text>,
     removal: Removal,
     scenario: Scenario,
 }
@@ -102,6 +104,7 @@ pub(super) fn add_triggers(run: &mut CheckedRun, scenario: &Scenario, plan: &Pla
         if !is_live || is_simulated_too {
             let corrupts = cause.properties.iter().any(|property| corrupted.contains(property));
             experiment.annotate(cause, corrupts);
+            cause.short_trigger = experiment.gist(cause);
         }
     }
 }
@@ -204,18 +207,53 @@ impl Experiment {
         cause.trigger = [needs, damage, others, caveat].into_iter().flatten().reduce(join);
     }
 
+    /// Says in one short sentence which fault or setting makes the difference.
+    fn gist(&self, cause: &RootCause) -> Option<Text> {
+        let worst = cause.properties.iter().copied().min_by_key(|property| property.rank())?;
+        let cures = self.variants.iter().filter(|(variant, rerun)| match variant.removal {
+            Removal::Fault => {
+                rerun.is_complete
+                    && *rerun.report.verdict(worst) != Verdict::Unknown
+                    && !rerun.report.verdict(worst).is_violated()
+            }
+            Removal::Setting => rerun.is_cured_of(cause) && !rerun.report.verdict(worst).is_violated(),
+        });
+        // The last fault is the closest to the harm. Earlier ones tend to set the stage.
+        let Some((variant, rerun)) = cures.max_by_key(|(it, _)| (it.removal == Removal::Fault, it.noun.is_some()))
+        else {
+            let needs_no_fault = !self.has_faults
+                || self.without_faults().is_some_and(|rerun| {
+                    rerun.has_cause(cause) == Some(true) && rerun.report.verdict(worst).is_violated()
+                });
+            return needs_no_fault.then(|| tr!("No fault is needed for this."));
+        };
+        let fault = variant.noun.as_ref().unwrap_or(&variant.removed);
+        Some(match (variant.removal, worst) {
+            (Removal::Setting, _) => tr!("Without {setting}, this does not happen.", setting = variant.removed),
+            (Removal::Fault, Property::NoLostUpdate) if rerun.is_success => {
+                tr!("Without {fault}, nothing is lost.", fault)
+            }
+            (Removal::Fault, Property::MutualExclusion) => tr!("Without {fault}, the holders do not overlap.", fault),
+            (Removal::Fault, _) => tr!("Without {fault}, this does not happen.", fault),
+        })
+    }
+
+    /// Returns the re-run that has no fault.
+    fn without_faults(&self) -> Option<&Rerun> {
+        let without_only_fault = self
+            .variants
+            .iter()
+            .find(|(variant, _)| variant.removal == Removal::Fault && variant.scenario.faults.is_empty());
+        self.fault_free.as_ref().or(without_only_fault.map(|(_, rerun)| rerun))
+    }
+
     /// Says what the re-runs show about the faults that are not necessary. `needs_a_fault` is whether any one fault is.
     fn other_faults(&self, cause: &RootCause, needs_a_fault: bool) -> Option<Text> {
         let unnecessary = self.removals(Removal::Fault, |rerun| rerun.has_cause(cause) == Some(true));
         if needs_a_fault {
             return (!unnecessary.is_empty()).then(|| tr!("No other single fault is necessary."));
         }
-        let without_only_fault = self
-            .variants
-            .iter()
-            .find(|(variant, _)| variant.removal == Removal::Fault && variant.scenario.faults.is_empty());
-        let fault_free = self.fault_free.as_ref().or(without_only_fault.map(|(_, rerun)| rerun));
-        let happens_without_faults = if self.has_faults { fault_free?.has_cause(cause)? } else { true };
+        let happens_without_faults = if self.has_faults { self.without_faults()?.has_cause(cause)? } else { true };
         Some(match happens_without_faults {
             true => tr!("It happens without any injected fault."),
             false => tr!("Requires some of the faults, but no particular one."),
@@ -226,9 +264,12 @@ impl Experiment {
 fn without_each_fault(scenario: &Scenario, header: &Header) -> impl Iterator<Item = Variant> {
     (0..scenario.faults.len()).map(|index| {
         let mut scenario = scenario.clone();
-        let clause = fault_clause(&scenario.faults.remove(index).kind, header);
+        let kind = scenario.faults.remove(index).kind;
+        let is_unique = scenario.faults.iter().all(|other| other.kind.fault_type() != kind.fault_type());
+        let noun = is_unique.then(|| fault_noun(&kind));
+        let clause = fault_clause(&kind, header);
         let removed = tr!("fault {number} ({clause})", number = index as u64 + 1, clause);
-        Variant { removed, removal: Removal::Fault, scenario }
+        Variant { removed, noun, removal: Removal::Fault, scenario }
     })
 }
 
@@ -236,6 +277,6 @@ fn without_each_setting(base: &Scenario) -> impl Iterator<Item = Variant> {
     base.without_each_setting().into_iter().filter_map(|scenario| {
         let setting = base.setting_missing_from(&scenario)?;
         let removed = Text::same(format!("`{setting}`"));
-        Some(Variant { removed, removal: Removal::Setting, scenario })
+        Some(Variant { removed, noun: None, removal: Removal::Setting, scenario })
     })
 }

@@ -1,38 +1,35 @@
-//! A run as a document: the conclusion and its cause, then the evidence, then the scenario's key point.
+//! A run as a document: what happened, why, and the fix; then the timeline and the verdicts.
 //!
 //! A *full* document (`-v`, Markdown or HTML) has everything. A short one leaves out background, but no cause.
 //! The *key point* is the lesson that the scenario's author wrote, and the *expectation* is its `[expect]` table.
 
-use locklab_checker::{Property, RunVerdict, Verdict};
-use locklab_explain::{Explanation, RootCause};
+use locklab_checker::{Absence, Ending, Property, RunVerdict, Setback, Verdict};
+use locklab_explain::{CauseKind, RootCause};
 use locklab_i18n::{Language, Text, tr};
-use locklab_view::document::{Document, Inline, Priority, Table, TextTone};
+use locklab_view::document::{Document, Inline, Table, TextTone};
 
-use super::{CheckedRun, ExpectationResult, Reproducibility, RunFix, RunResult, RunStatus};
+use super::{CheckedRun, ExpectationResult, LazyFix, Reproducibility, RunResult, RunStatus};
 use crate::CoverageReport;
 use crate::replay::Override;
 
-/// A longer replay command, such as one that contains a user's file, is shown only if the screen has room.
-const MAX_REPLAY_LEN: usize = 200;
+/// A longer replay command, such as one that contains a user's file, is only in the full report.
+const MAX_REPLAY_LEN: usize = 110;
 
 impl RunResult {
-    /// Returns the conclusion in a few words, and its tone.
+    /// Returns what happened in one line, and its tone.
     pub fn headline(&self) -> (Text, TextTone) {
         let Some(run) = self.checked() else { return (tr!("Not applicable"), TextTone::Muted) };
-        let text = run.report.headline();
+        let text = run.report.headline(&run.history).text();
         let text = if run.lateness.is_some() { tr!("{text} (the run was late)", text) } else { text };
         (text, run.ending().into())
     }
 
-    /// Returns the report's last line: what happened to the data, and to the lock.
+    /// Returns the report's first and last line: the headline, and whether it contradicts the expectation.
     pub fn conclusion(&self) -> Inline {
         let (headline, tone) = self.headline();
-        let conclusion = tone.text(self.checked().map_or(headline, |run| run.report.conclusion(&run.history)));
-        let is_late = self.checked().is_some_and(|run| run.lateness.is_some());
         match self.as_expected() {
-            Some(false) => conclusion + TextTone::Plain.text(tr!(". The scenario expects a different result")),
-            None if is_late => conclusion + TextTone::Warning.text(tr!(" (the run was late)")),
-            Some(true) | None => conclusion,
+            Some(false) => tone.text(headline) + TextTone::Plain.text(tr!(". The scenario expects a different result")),
+            Some(true) | None => tone.text(headline),
         }
     }
 
@@ -40,15 +37,18 @@ impl RunResult {
     ///
     /// Only a full report narrates the run, and has the metrics and the definitions of the violated properties.
     pub fn write(&self, doc: &mut Document, replay_flags: &str) {
-        doc.title(title(self));
+        doc.title(self.conclusion());
+        doc.paragraph(self.checked().and_then(CheckedRun::totals).unwrap_or_default());
         doc.line(subject(&self.title, &self.scenario, &self.lock));
         match &self.outcome {
             RunStatus::NotApplicable { reason, .. } => doc.paragraph(reason),
             RunStatus::Checked(run) => {
-                doc.paragraph(run.sum().unwrap_or_default());
-                write_setup(doc, run, &[]);
+                // Without a story, the scenario's question tells the reader what the timeline is about.
+                let has_question = doc.is_full() || run.explanation.stories().is_empty();
+                write_setup(doc, run, &[], has_question);
+                run.write_explanation(doc, run.fix.advice(&run.explanation.causes).or_else(|| run.untested_advice()));
                 write_findings(doc, run);
-                run.write_explanation(doc, run.fix.get());
+                doc.gap();
                 doc.in_full(|doc| write_metrics(doc, run));
                 // The text is about the servers and faults in the file.
                 if run.adaptations.is_empty() {
@@ -72,49 +72,77 @@ impl CheckedRun {
         self.report.sum(&self.history.header)
     }
 
-    /// Adds the part of a report that explains the run, without a search for its fix.
-    pub fn write_cause_and_timeline(&self, doc: &mut Document) {
-        self.write_explanation(doc, None);
+    /// Gives the final values, without the problems that the headline names.
+    pub fn totals(&self) -> Option<Text> {
+        self.report.totals(&self.history.header)
     }
 
-    fn write_explanation(&self, doc: &mut Document, fix: Option<&RunFix>) {
-        let fix = fix.map(RunFix::labelled);
-        let Explanation { causes, steps } = &self.explanation;
-        if doc.is_full() {
-            let heading = if self.report.run_verdict.is_violation() { tr!("Cause") } else { tr!("Summary") };
-            doc.section(heading, |doc| {
+    /// Returns the headline's clause without its label, such as "B's deposit was lost". Empty if it has none.
+    pub fn what_happened(&self) -> Text {
+        self.report.headline(&self.history).event.unwrap_or_default()
+    }
+
+    /// Returns the story of the worst violation's cause, or else of the setback. Empty if no cause is certain.
+    pub fn why(&self) -> Text {
+        let main = self.explanation.main_cause().filter(|cause| cause.kind != CauseKind::Unexplained);
+        main.map(|cause| cause.story.clone()).or_else(|| self.explanation.setback.clone()).unwrap_or_default()
+    }
+
+    /// Adds the part of a report that explains the run, without a search for its fix.
+    pub fn write_cause_and_timeline(&self, doc: &mut Document) {
+        self.write_explanation(doc, LazyFix::default().advice(&self.explanation.causes));
+    }
+
+    /// Says what to do about a bad run for which nothing could be simulated.
+    fn untested_advice(&self) -> Option<Text> {
+        let idle = self.report.setback(&self.history).and_then(Setback::idle_lease);
+        if idle.is_some_and(|lease| lease.absence == Absence::Stalled && lease.length.is_none()) {
+            return Some(tr!("Give the work a time limit. This was not simulated."));
+        }
+        let is_unsafe =
+            self.ending() == Ending::LockFailed && self.report.verdict(Property::MutualExclusion).is_violated();
+        (is_unsafe && self.replay_code.is_some())
+            .then(|| tr!("No fix was tested, because this run did no damage. Try `locklab review`."))
+    }
+
+    fn write_explanation(&self, doc: &mut Document, fix: Option<Text>) {
+        let causes = &self.explanation.causes;
+        let harmless = causes.iter().filter(|cause| cause.properties.is_empty());
+        doc.gap();
+        doc.compact_field(tr!("Why"), self.explanation.stories());
+        doc.compact_field(tr!("Warning"), harmless.map(|cause| &cause.story));
+        doc.compact_field(tr!("Fix"), fix);
+        doc.gap();
+        doc.in_full(|doc| {
+            doc.section(tr!("Step by step"), |doc| {
                 write_full_causes(doc, causes);
-                write_fields(doc, fix.as_slice());
                 if !causes.is_empty() {
                     doc.gap();
                 }
-                steps.iter().for_each(|step| doc.step(|doc| doc.paragraph(&step.text)));
+                self.explanation.steps.iter().for_each(|step| doc.step(|doc| doc.paragraph(&step.text)));
+                doc.paragraph(self.sum().unwrap_or_default());
             });
             doc.heading(tr!("Timeline"));
-        } else {
-            causes.iter().for_each(|cause| write_fields(doc, &cause.labelled()));
-            write_fields(doc, fix.as_slice());
-            doc.gap();
-        }
+        });
         doc.player(self.scene(), self.history.clone());
         doc.gap();
+        // The repair of a lock needs the lines at fault. A full report has cited them above.
+        if !doc.is_full() {
+            let evidence =
+                causes.iter().filter(|cause| cause.rule.is_some()).filter_map(|cause| cause.evidence.as_ref());
+            doc.field_with(tr!("Evidence"), |doc| evidence.for_each(|text| doc.paragraph(text)));
+        }
     }
 }
 
 fn write_full_causes(doc: &mut Document, causes: &[RootCause]) {
     for cause in causes {
-        write_fields(doc, &cause.labelled());
+        cause.details().into_iter().for_each(|(label, text)| doc.field(label, text));
         if causes.len() > 1 {
             let names = Text::join_clauses(cause.properties.iter().map(|property| property.violation()));
             doc.field(tr!("Explains"), names);
             doc.gap();
         }
-    }
-}
-
-fn write_fields(doc: &mut Document, labelled: &[(Text, Text)]) {
-    for (label, text) in labelled {
-        doc.field(label, text);
     }
 }
 
@@ -131,6 +159,8 @@ pub struct Verdicts<'a> {
     pub holding: Vec<Property>,
     /// The properties that apply, but whose precondition no run reached.
     pub untested: Vec<Property>,
+    /// The overall verdict.
+    pub overall: RunVerdict,
     /// The coverage of the runs.
     pub coverage: &'a CoverageReport,
 }
@@ -138,22 +168,17 @@ pub struct Verdicts<'a> {
 impl Verdicts<'_> {
     /// Adds the violations, the undecided properties and the ignored settings.
     ///
-    /// A full report adds the other verdicts and the coverage. A short report adds them only if nothing was violated,
-    /// to show how much the pass is worth. If only lock properties were violated, a short report lists the untested
-    /// data properties, so that the reader does not assume that the data is safe.
+    /// The other verdicts and the coverage are in a full report, and in a short one if nothing was tested.
     pub fn write(&self, doc: &mut Document) {
-        doc.gap();
         self.write_violations(doc);
         doc.field_with(TextTone::Warning.text(tr!("Unknown")), |doc| {
             doc.paragraph(property_list(&self.unknown));
             self.unknown_reasons.iter().for_each(|reason| doc.paragraph(reason));
         });
-        if self.violated.is_empty() || doc.is_full() {
+        if self.overall == RunVerdict::NotTested {
             self.write_coverage(doc);
-        } else if !self.violated.iter().any(|property| property.is_data_property()) {
-            let untested: Vec<Property> =
-                self.untested.iter().copied().filter(|property| property.is_data_property()).collect();
-            doc.field(TextTone::Muted.text(tr!("Not tested")), property_list(&untested));
+        } else {
+            doc.in_full(|doc| self.write_coverage(doc));
         }
         self.coverage.write_ignored(doc);
     }
@@ -179,31 +204,13 @@ impl Verdicts<'_> {
 
 /// Returns the line that identifies a report's scenario and lock.
 pub fn subject(title: &Text, scenario: &str, lock: &str) -> Text {
-    tr!("Scenario: {title} ({scenario}), lock: {lock}", title, scenario, lock)
-}
-
-fn title(result: &RunResult) -> Inline {
-    let (mut text, tone) = result.headline();
-    if let Some(details) = result.checked().and_then(title_details) {
-        text = tr!("{text}: {details}", text, details);
+    if locklab_locks::lookup(lock).is_some_and(|lock| lock.is_no_op()) {
+        return tr!("Scenario: {title} ({scenario}), without a distributed lock", title, scenario);
     }
-    tone.text(text)
+    tr!("Scenario: {title} ({scenario}), with {lock}", title, scenario, lock = locklab_locks::display_name(lock))
 }
 
-/// Returns the damage to the data or, if there is none, the violations and what protected the data.
-fn title_details(run: &CheckedRun) -> Option<Text> {
-    let data = run.report.data_summary(&run.history);
-    if !matches!(run.report.run_verdict, RunVerdict::DataSafe | RunVerdict::LockViolated) {
-        return data;
-    }
-    let names = run.report.violation_names();
-    Some(match data {
-        Some(data) => tr!("{names}; {data}", names, data),
-        None => names,
-    })
-}
-
-pub(super) fn write_setup(doc: &mut Document, run: &CheckedRun, others: &[&CheckedRun]) {
+pub(super) fn write_setup(doc: &mut Document, run: &CheckedRun, others: &[&CheckedRun], has_question: bool) {
     let header = &run.history.header;
     let overrides_of = |run: &CheckedRun| -> Vec<String> {
         run.replay_code.iter().flat_map(|code| &code.overrides).map(Override::to_string).collect()
@@ -212,10 +219,10 @@ pub(super) fn write_setup(doc: &mut Document, run: &CheckedRun, others: &[&Check
     let mut overrides = overrides_of(run);
     overrides.retain(|each| others.iter().all(|other| overrides_of(other).contains(each)));
     // The scenario's question quotes its original values, so if there are overrides, show those instead.
-    if overrides.is_empty() {
-        doc.paragraph(&header.question);
-    } else {
+    if !overrides.is_empty() {
         doc.paragraph(Override::note(&Text::same(overrides.join(", "))));
+    } else if has_question {
+        doc.paragraph(&header.question);
     }
     write_what_was_real(doc, &[&[run], others].concat());
 }
@@ -236,6 +243,7 @@ fn write_what_was_real(doc: &mut Document, runs: &[&CheckedRun]) {
 /// Lists the verdicts of the applicable properties, ineffective faults, and differences from the expectation.
 fn write_findings(doc: &mut Document, run: &CheckedRun) {
     let verdicts = Verdicts {
+        overall: run.report.run_verdict,
         violated: run.report.violated().collect(),
         unknown: run.report.properties_with(&Verdict::Unknown),
         unknown_reasons: run.report.untracked.iter().cloned().collect(),
@@ -244,6 +252,7 @@ fn write_findings(doc: &mut Document, run: &CheckedRun) {
         coverage: &run.coverage(),
     };
     verdicts.write(doc);
+    doc.field(tr!("Data"), data_note(run).unwrap_or_default());
     if let Some(note) = run.implied_guard_note() {
         doc.field(tr!("Guard"), note);
     }
@@ -254,11 +263,20 @@ fn write_findings(doc: &mut Document, run: &CheckedRun) {
     for warning in cut_off.iter().chain(ineffective).chain(caveats) {
         doc.field(TextTone::Warning.text(tr!("Warning")), warning);
     }
-    if run.expectation == ExpectationResult::Met {
+    if run.expectation == ExpectationResult::Met && doc.is_full() {
         doc.field(tr!("expectation" => "Expected"), tr!("The scenario predicts this result."));
     }
     for difference in run.expectation.differences() {
         doc.field(tr!("Mismatch"), difference);
+    }
+}
+
+/// Says what a failure of the lock meant for the data, where the headline leaves that open.
+fn data_note(run: &CheckedRun) -> Option<Text> {
+    match run.ending() {
+        Ending::IntactByLuck => Some(Text::join_clauses(run.report.protection(&run.history))),
+        Ending::LockFailed => Some(tr!("This run does not show whether the data is safe.")),
+        _ => None,
     }
 }
 
@@ -291,8 +309,10 @@ fn write_key_point(doc: &mut Document, result: &RunResult) {
 fn write_replay(doc: &mut Document, run: &CheckedRun, flags: &str) {
     let Some(command) = run.replay_command(flags) else { return };
     if !doc.is_full() {
-        let write = |doc: &mut Document| doc.field_with(tr!("Replay"), |doc| doc.command(&command));
-        return if command.len() > MAX_REPLAY_LEN { doc.if_room(Priority::Low, write) } else { write(doc) };
+        if command.len() - flags.len() <= MAX_REPLAY_LEN {
+            doc.field_with(tr!("Replay"), |doc| doc.command(&command));
+        }
+        return;
     }
     let digest = match run.timing {
         Reproducibility::Deterministic => tr!(" (digest {digest})", digest = run.history.digest().short()),

@@ -3,10 +3,12 @@
 use std::collections::BTreeSet;
 use std::sync::{Arc, OnceLock};
 
-use locklab_checker::Harm;
-use locklab_edits::fix::{Cure, NoCure, Weakness};
+use locklab_checker::{Harm, Report, Setback, Target};
+use locklab_edits::fix::{Cure, NoCure, TrialRun, Weakness};
 use locklab_edits::{DesignChange, System, wording};
-use locklab_history::{Environment, Header};
+use locklab_explain::{CauseKind, RootCause};
+use locklab_history::time::Rounded;
+use locklab_history::{Environment, Header, History, ResourceKind};
 use locklab_i18n::{Text, tr};
 use locklab_locks::LockSpec;
 use locklab_scenario::Scenario;
@@ -23,13 +25,10 @@ pub struct RunFix {
     pub edits: Vec<String>,
     /// The edited scenario that was simulated, as TOML.
     pub scenario: Option<String>,
-}
-
-impl RunFix {
-    /// Returns the text after its label.
-    pub fn labelled(&self) -> (Text, Text) {
-        (tr!("Fix"), self.text.clone())
-    }
+    /// The kinds of root cause that the edited run still has.
+    pub remaining_causes: Vec<CauseKind>,
+    /// Whether the edits give up a lock that the user has written.
+    pub replaces_own_lock: bool,
 }
 
 /// A [`RunFix`] that is searched for when it is first read, so that a report which prints none does not pay for it.
@@ -43,28 +42,58 @@ pub struct LazyFix {
 }
 
 impl LazyFix {
-    /// Prepares the search for a run of `scenario` that had these `harms`.
+    /// Prepares the search for a checked run of `scenario`.
     pub(super) fn new(
         scenario: &Scenario,
         lock: &LockSpec,
         choices: &ChoiceSpec,
-        header: &Header,
-        harms: BTreeSet<Harm>,
+        history: &History,
+        report: &Report,
     ) -> LazyFix {
-        let Some(&worst) = harms.first() else { return LazyFix::default() };
+        let header = &history.header;
+        let harms = report.harms(header);
+        let Some(goal) = harms.first().copied().map(Goal::Cure).or_else(|| report.setback(history).map(Goal::Relieve))
+        else {
+            return LazyFix::default();
+        };
         let seed = match choices {
             ChoiceSpec::Seed(seed) => Some(*seed),
             // The choices of a search would mean something else in an edited scenario.
             ChoiceSpec::Defaults | ChoiceSpec::Recorded(_) => None,
         };
         let system = System::new(Scenario { seed, ..scenario.clone() }, lock.clone());
-        let problem = Problem { system, harms, worst, is_live: header.environment != Environment::Simulator };
+        let problem = Problem { system, harms, goal, is_live: header.environment != Environment::Simulator };
         LazyFix { problem: Some(Arc::new(problem)), found: Arc::default() }
     }
 
-    /// Returns the fix, or `None` if the run has no harm, or no scenario that could be simulated.
+    /// Returns the fix, or `None` if the run has no scenario, or neither harm nor a setback that an edit relieves.
     pub fn get(&self) -> Option<&RunFix> {
-        self.found.get_or_init(|| self.problem.as_deref().map(Problem::solve)).as_ref()
+        self.found.get_or_init(|| self.problem.as_deref().and_then(Problem::solve)).as_ref()
+    }
+
+    /// Returns the one fix that a report prints: the simulated edits, and the repair of each broken rule among `causes`
+    /// that they leave.
+    pub fn advice(&self, causes: &[RootCause]) -> Option<Text> {
+        let cure = self.get().filter(|fix| !fix.edits.is_empty());
+        let left = causes.iter().filter(|cause| {
+            cure.is_none_or(|cure| cure.replaces_own_lock || cure.remaining_causes.contains(&cause.kind))
+        });
+        let mut repairs: Vec<Text> = left.filter_map(|cause| cause.fix.clone()).collect();
+        repairs.dedup();
+        let repairs = repairs.into_iter().reduce(|left, right| tr!("{left} {right}", left, right));
+        match (cure, repairs) {
+            (Some(cure), Some(repairs)) if cure.replaces_own_lock => {
+                Some(tr!("{cure} If you keep your lock, it needs a repair. {repairs}", cure = cure.text, repairs))
+            }
+            (Some(cure), Some(repairs)) => {
+                Some(tr!("{cure} The lock itself needs a repair too. {repairs}", cure = cure.text, repairs))
+            }
+            (None, Some(repairs)) if self.get().is_some() => {
+                Some(tr!("{repairs} This was not simulated; check it with `locklab review`.", repairs))
+            }
+            (None, Some(repairs)) => Some(repairs),
+            (_, None) => self.get().map(|fix| fix.text.clone()),
+        }
     }
 }
 
@@ -86,25 +115,45 @@ impl From<LazyFix> for Option<RunFix> {
     }
 }
 
-/// A run with harm.
+/// What a fix is for.
+#[derive(Clone, Copy, Debug)]
+enum Goal {
+    /// To remove all harm, of which this is the worst.
+    Cure(Harm),
+    Relieve(Setback),
+}
+
+/// A run that needs a fix.
 #[derive(Debug)]
 struct Problem {
     system: System,
     harms: BTreeSet<Harm>,
-    worst: Harm,
+    goal: Goal,
     is_live: bool,
 }
 
 impl Problem {
-    fn solve(&self) -> RunFix {
-        match locklab_edits::fix::find(&self.system, &self.harms) {
+    fn solve(&self) -> Option<RunFix> {
+        let found = match self.goal {
+            Goal::Cure(_) => locklab_edits::fix::find(&self.system, &self.harms),
+            Goal::Relieve(setback) => Ok(locklab_edits::fix::relieve(&self.system, setback)?),
+        };
+        Some(match found {
             Ok(cure) => RunFix {
                 text: self.describe(&cure),
                 edits: cure.design.edit_ids(),
                 scenario: Some(cure.design.scenario.to_toml()),
+                remaining_causes: Vec::from_iter(cure.run.causes()),
+                replaces_own_lock: !self.system.lock.is_built_in() && cure.design.changes_lock(),
             },
-            Err(reason) => RunFix { text: describe_failure(reason), edits: Vec::new(), scenario: None },
-        }
+            Err(reason) => RunFix {
+                text: describe_failure(reason),
+                edits: Vec::new(),
+                scenario: None,
+                remaining_causes: Vec::new(),
+                replaces_own_lock: false,
+            },
+        })
     }
 
     fn describe(&self, cure: &Cure) -> Text {
@@ -113,13 +162,49 @@ impl Problem {
         let edits = tr!("{edits}.", edits = wording::capitalized(&wording::join_with_and(edits.collect())));
         let adds_claim = design.changes.iter().any(|change| matches!(change, DesignChange::Claim));
         let sentences = [
-            Some(describe_absence(self.worst, &run.history.header)),
-            run.report.sum(&run.history.header).filter(|_| matches!(self.worst, Harm::Damage(_))),
+            Some(match self.goal {
+                Goal::Cure(harm) => {
+                    describe_balance(harm, run).unwrap_or_else(|| describe_absence(harm, &run.history.header))
+                }
+                Goal::Relieve(setback) => describe_relief(setback, run),
+            }),
+            (matches!(self.goal, Goal::Relieve(_)) && design.ttl() < self.system.ttl())
+                .then(|| tr!("A long pause can outlast the shorter lease.")),
             weakness.map(describe_weakness),
             adds_claim.then(|| tr!("A crash can then lose the job, and somebody must clear its claim.")),
             self.is_live.then(|| tr!("The fix was simulated, not run live.")),
         ];
         sentences.into_iter().flatten().fold(edits, |left, right| tr!("{left} {right}", left, right))
+    }
+}
+
+/// Gives the right figure for damaged data that is one number.
+fn describe_balance(harm: Harm, run: &TrialRun) -> Option<Text> {
+    let (Harm::Damage(Target::Resource(_)), [account]) = (harm, &run.report.accounting.cells[..]) else { return None };
+    let value = account.stored.as_deref()?;
+    match run.history.header.resource_of(account.cell).kind {
+        ResourceKind::Ledger if account.expected.is_some() => {
+            Some(tr!("The same run then ends with a balance of {value}.", value))
+        }
+        ResourceKind::Stock => {
+            Some(tr!("The same run then sells {n} and has {value} left.", n = account.updates, value))
+        }
+        _ => None,
+    }
+}
+
+fn describe_relief(before: Setback, run: &TrialRun) -> Text {
+    match (before, run.report.setback(&run.history)) {
+        (_, Some(Setback::Skipped { skipped, total, .. })) => {
+            tr!("The same schedule then skips only {skipped} of {total} runs.", skipped, total)
+        }
+        (_, Some(Setback::LongWait { waited, .. })) => {
+            tr!("The same run then has a wait of {time}.", time = Rounded(waited).span())
+        }
+        (Setback::Skipped { .. }, _) => tr!("No run is then skipped because of the crash."),
+        (Setback::LongWait { .. }, _) => tr!("The same run then has no long wait."),
+        (Setback::Failed { .. }, _) => tr!("In the same run, no update then fails."),
+        (Setback::NearMiss { .. }, _) => tr!("The same run then has time to spare."),
     }
 }
 

@@ -16,11 +16,9 @@ impl RunResult {
 
     /// Returns the lock's label, after its version in the articles if it has one: `v4 token-lua`.
     fn versioned_label(&self) -> String {
-        let is_version = |alias: &&&str| alias.strip_prefix('v').is_some_and(|number| number.parse::<u8>().is_ok());
-        let lock = self.lock.split('+').next().and_then(locklab_locks::lookup);
         let suffix = if self.has_unchecked_tokens() && !self.lock.contains('+') { "+none" } else { "" };
         let label = self.lock_label() + suffix;
-        match lock.and_then(|lock| lock.aliases.iter().find(is_version)) {
+        match self.lock.split('+').next().and_then(locklab_locks::version) {
             Some(version) => format!("{version} {label}"),
             None => label,
         }
@@ -68,7 +66,7 @@ pub fn write_ladder(doc: &mut Document, results: &[RunResult], replay_flags: &st
     doc.paragraph(tr!("Scenario: {title} ({scenario})", title = first.title, scenario = first.scenario));
     let runs: Vec<_> = results.iter().filter_map(RunResult::checked).collect();
     if let Some((run, others)) = runs.split_first() {
-        super::document::write_setup(doc, run, others);
+        super::document::write_setup(doc, run, others, true);
     }
     doc.gap();
     doc.ladder(ladder(results));

@@ -71,8 +71,8 @@ impl<'a> PreparedRun<'a> {
         let mut run = CheckedRun { timing, ..CheckedRun::adapted(history, self.adapted.adaptations.clone()) };
         // Rerun without each fault and setting, to tell which of them each root cause needs.
         counterfactual::add_triggers(&mut run, self.scenario(), &self.plan, &self.choices);
-        let header = &run.history.header;
-        run.fix = LazyFix::new(self.scenario(), self.lock, &self.choices, header, run.report.harms(header));
+
+        run.fix = LazyFix::new(self.scenario(), self.lock, &self.choices, &run.history, &run.report);
         let execution = match self.choices {
             ChoiceSpec::Defaults => ExecutionMode::Unseeded,
             ChoiceSpec::Seed(_) => ExecutionMode::Seeded,

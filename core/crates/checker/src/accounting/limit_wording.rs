@@ -19,7 +19,7 @@ pub fn refusal(resource: &ResourceInfo) -> Text {
 }
 
 impl Report {
-    /// Describes each cell that went beyond its limit, such as "2 bookings for 1 place". A stock has a metric for that.
+    /// Describes each cell that went beyond its limit, such as "wallet was overdrawn by 60". A stock has a metric.
     pub fn excesses(&self, header: &Header) -> Vec<(CellId, Text)> {
         let accounts = self.accounting.cells.iter();
         accounts.filter_map(|account| Some((account.cell, self.excess(header, account)?))).collect()
@@ -34,10 +34,22 @@ impl Report {
                 tr!("{name} was overdrawn by {amount}", name, amount = minimum.abs_diff(total))
             }
             (Limit::Rows(limit), Some(unit)) => {
-                tr!("{n} {name} for {limit} {unit}", n = total.unsigned_abs(), name, limit = limit.unsigned_abs(), unit)
+                let unit = Text::from_fn(|language| form_for(limit, unit.in_language(language)).to_owned());
+                tr!(
+                    "there are {n} {name} for {limit} {unit}",
+                    n = total.unsigned_abs(),
+                    name,
+                    limit = limit.unsigned_abs(),
+                    unit
+                )
             }
             (Limit::Rows(limit), None) => {
-                tr!("{n} {name} for a limit of {limit}", n = total.unsigned_abs(), name, limit = limit.unsigned_abs())
+                tr!(
+                    "there are {n} {name} for a limit of {limit}",
+                    n = total.unsigned_abs(),
+                    name,
+                    limit = limit.unsigned_abs()
+                )
             }
             (Limit::From(_), _) => {
                 let states = self.states_reached(header, account.cell);
@@ -63,4 +75,10 @@ impl Report {
         let states = (0..=u8::MAX).zip(&header.resource_of(cell).states);
         states.filter(|(index, _)| reached.contains(index)).map(|(_, state)| state.to_string()).collect()
     }
+}
+
+/// Picks the singular or the plural from a unit such as "place|places". A unit with one form has it for any count.
+fn form_for(count: i64, unit: &str) -> &str {
+    let (singular, plural) = unit.split_once('|').unwrap_or((unit, unit));
+    if count == 1 { singular.trim() } else { plural.trim() }
 }

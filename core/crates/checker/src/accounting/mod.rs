@@ -47,3 +47,4 @@ pub(crate) use accountant::Accountant;
 pub use accounts::{Accounting, CellAccount, Completion, EffectAccount, OperationAccount};
 pub use limit_wording::refusal;
 pub use wording::effect_name;
+pub(crate) use wording::job_name;

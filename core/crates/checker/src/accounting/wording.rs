@@ -10,25 +10,66 @@ use crate::{Property, Report};
 const MAX_LISTED: usize = 3;
 
 impl Report {
-    /// Returns the sums and what is wrong with them, such as "Balance: 201, but the deposits add up to 101. A's deposit
-    /// was applied twice." Returns `None` if there is nothing to count.
-    pub fn sum(&self, header: &Header) -> Option<Text> {
+    /// Returns the final values, such as "The balance is 1, but the deposits add up to 2.", if there are any.
+    pub fn totals(&self, header: &Header) -> Option<Text> {
         let mut cells: Vec<&CellAccount> = self.accounting.cells.iter().collect();
         cells.retain(|account| account.updates > 0 || self.is_affected(account));
         if cells.len() > MAX_LISTED {
             cells.sort_by_cached_key(|account| !self.is_affected(account));
         }
         let sums = cells.into_iter().filter_map(|account| cell_sum(header, account)).take(MAX_LISTED);
+        sums.reduce(|text, next| tr!("{text} {next}", text, next))
+    }
+
+    /// Returns the [totals](Report::totals), and then what is wrong with each operation.
+    pub fn sum(&self, header: &Header) -> Option<Text> {
         let losses = self.verdict(Property::NoLostUpdate).violations().iter();
         let erased = losses.filter(|loss| loss.effect.is_none()).filter_map(|loss| loss.cell);
         let mut problems = erased
             .map(|cell| erasure(header, &self.accounting.cells[usize::from(cell.0)]))
-            .chain(self.accounting.operations.iter().flat_map(|operation| problems(header, operation)));
-        let mut sentences: Vec<Text> = sums.chain(problems.by_ref().take(MAX_LISTED)).collect();
+            .chain(self.accounting.operations.iter().flat_map(|operation| problems(header, operation)))
+            .map(|problem| tr!("{problem}.", problem));
+        let mut sentences: Vec<Text> =
+            self.totals(header).into_iter().chain(problems.by_ref().take(MAX_LISTED)).collect();
         if let n @ 1.. = problems.count() as u64 {
             sentences.push(tr!("There is {n} more problem." | "There are {n} more problems.", n));
         }
         sentences.into_iter().reduce(|text, next| tr!("{text} {next}", text, next))
+    }
+
+    /// Says which updates are lost, as a clause.
+    pub(crate) fn describe_losses(&self, header: &Header) -> Option<Text> {
+        let losses = self.verdict(Property::NoLostUpdate).violations();
+        let mut cells =
+            losses.iter().filter_map(|loss| Some((loss, self.accounting.cells.get(usize::from(loss.cell?.0))?)));
+        if let Some((_, cell)) = cells.find(|(loss, cell)| loss.effect.is_none() || cell.outside_value.is_some()) {
+            return Some(erasure(header, cell));
+        }
+        Some(match losses {
+            [only] => tr!("{effect} was lost", effect = effect_name(header, only.effect?)),
+            _ => tr!("{n} updates were lost", n = losses.len() as u64),
+        })
+    }
+
+    /// Says what happened more than once, as a clause.
+    pub(crate) fn describe_duplicates(&self, header: &Header) -> Option<Text> {
+        let operations = &self.accounting.operations;
+        first_of_several(operations.iter().filter_map(|operation| {
+            // A call comes first, because it is the hardest to take back.
+            let effect = operation.effects.iter().filter(|it| it.count > 1).min_by_key(|it| it.step.cell)?;
+            let OperationId::Job { cell, run } = operation.id else { return miscount(header, operation, effect) };
+            let (job, times) = (job_name(header, cell), times(effect.count));
+            Some(match operations.iter().filter(|other| other.id.job() == Some(cell)).count() {
+                1 => tr!("{job} was done {times}", job, times),
+                _ => tr!("run {run} of {job} was done {times}", run, job, times),
+            })
+        }))
+    }
+
+    /// Says what is half done, as a clause.
+    pub(crate) fn describe_half_done(&self, header: &Header) -> Option<Text> {
+        let half_done = self.accounting.operations.iter().filter(|it| it.completion == Completion::HalfDone);
+        first_of_several(half_done.filter_map(|operation| incompleteness(header, operation)))
     }
 
     /// Returns whether a cell is damaged or unreadable.
@@ -36,6 +77,18 @@ impl Report {
         let mut damage = self.violations.iter().filter(|violation| violation.property.is_accounted());
         account.stored.is_none() || damage.any(|violation| violation.cell == Some(account.cell))
     }
+}
+
+fn first_of_several(mut problems: impl Iterator<Item = Text>) -> Option<Text> {
+    let first = problems.next()?;
+    Some(match problems.count() as u64 {
+        0 => first,
+        n => tr!("{first} (and {n} more like it)", first, n),
+    })
+}
+
+fn times(count: u32) -> Text {
+    if count == 2 { tr!("twice") } else { tr!("{n} times", n = count) }
 }
 
 /// Names an effect, such as "A's deposit" or "job #2's call".
@@ -53,6 +106,8 @@ fn noun(header: &Header, id: EffectId) -> Text {
     let noun = id.step.cell.map_or_else(|| tr!("effect" => "call"), |cell| update_noun(header, id, cell));
     match id.step.ordinal {
         0 => noun,
+        // In an imported history without steps, the ordinal only tells the requests apart.
+        _ if header.clients.iter().all(|client| client.effects.is_empty()) => noun,
         earlier => tr!("{noun} (part {number})", noun, number = u32::from(earlier) + 1),
     }
 }
@@ -83,17 +138,13 @@ fn update_noun(header: &Header, id: EffectId, cell: CellId) -> Text {
 fn cell_sum(header: &Header, account: &CellAccount) -> Option<Text> {
     let resource = header.resource_of(account.cell);
     let is_only_cell = header.cells().count() == 1;
-    let name = match resource.kind {
-        ResourceKind::Stock if is_only_cell => tr!("Stock"),
-        ResourceKind::Ledger if is_only_cell => tr!("Balance"),
-        _ => Text::same(header.cell_name(account.cell)),
-    };
+    let name = header.cell_name(account.cell);
     let Some(stored) = account.stored.as_deref() else {
-        return Some(tr!("{name}: unknown, because its store could not be read at the end.", name));
+        return Some(tr!("The final value of {name} is unknown, because its store could not be read.", name));
     };
     if resource.kind == ResourceKind::Status && !stored.is_empty() {
         return Some(tr!(
-            "{name}: {stored} (initially {initial}).",
+            "The status of {name} went from {initial} to {stored}.",
             name,
             stored,
             initial = &*resource.initial_value()
@@ -104,33 +155,54 @@ fn cell_sum(header: &Header, account: &CellAccount) -> Option<Text> {
     let mut effects = header.clients.iter().flat_map(|client| &client.effects);
     let has_only_deposits = is_only_cell && resource.initial == 0 && effects.all(|effect| effect.amount >= 0);
     let (initial, expected, n) = (resource.initial.to_string(), expected.to_string(), account.updates);
+    let subject = match resource.kind {
+        ResourceKind::Stock if is_only_cell || name == resource.kind.name() => tr!("The stock"),
+        ResourceKind::Stock => tr!("The stock of {name}", name),
+        _ if is_only_cell => tr!("The balance"),
+        _ => tr!("The value of {name}", name),
+    };
     Some(match resource.kind {
         ResourceKind::Register
         | ResourceKind::Job
         | ResourceKind::Status
         | ResourceKind::Work
         | ResourceKind::Cache => return None,
-        ResourceKind::Rows => tr!("{name}: {n} row." | "{name}: {n} rows.", n = stored.parse::<u64>().ok()?, name),
-        ResourceKind::Stock if is_right => {
-            tr!("{name}: {stored} of {initial} left, and {n} sold.", name, stored, initial, n)
-        }
-        ResourceKind::Stock => tr!("{name}: {stored} of {initial} left, but {n} sold.", name, stored, initial, n),
+        ResourceKind::Rows => tr!(
+            "The table {name} has {n} row." | "The table {name} has {n} rows.",
+            n = stored.parse::<u64>().ok()?,
+            name
+        ),
+        ResourceKind::Stock if is_right => tr!(
+            "{subject} went from {initial} to {stored}, and {n} was sold."
+                | "{subject} went from {initial} to {stored}, and {n} were sold.",
+            n,
+            subject,
+            initial,
+            stored
+        ),
+        ResourceKind::Stock => tr!(
+            "{subject} went from {initial} to {stored}, but {n} was sold."
+                | "{subject} went from {initial} to {stored}, but {n} were sold.",
+            n,
+            subject,
+            initial,
+            stored
+        ),
         ResourceKind::Ledger if is_right && has_only_deposits => {
-            tr!("{name}: {stored}, the sum of the deposits.", name, stored)
+            tr!("{subject} is {stored}, the sum of the deposits.", subject, stored)
         }
-        ResourceKind::Ledger if is_right => tr!("{name}: {stored} (initially {initial}).", name, stored, initial),
+        ResourceKind::Ledger if is_right && stored == initial => tr!("{subject} is still {stored}.", subject, stored),
+        ResourceKind::Ledger if is_right => tr!("{subject} went from {initial} to {stored}.", subject, initial, stored),
         ResourceKind::Ledger if has_only_deposits => {
-            tr!("{name}: {stored}, but the deposits add up to {expected}.", name, stored, expected)
+            tr!("{subject} is {stored}, but the deposits add up to {expected}.", subject, stored, expected)
         }
-        ResourceKind::Ledger => {
-            tr!(
-                "{name}: {stored}, but the initial {initial} and the updates add up to {expected}.",
-                name,
-                stored,
-                initial,
-                expected
-            )
-        }
+        ResourceKind::Ledger => tr!(
+            "{subject} went from {initial} to {stored}, but should be {expected}.",
+            subject,
+            initial,
+            stored,
+            expected
+        ),
     })
 }
 
@@ -138,8 +210,8 @@ fn cell_sum(header: &Header, account: &CellAccount) -> Option<Text> {
 fn erasure(header: &Header, account: &CellAccount) -> Text {
     let cell = header.cell_name(account.cell);
     match account.outside_value.as_deref() {
-        Some(value) => tr!("Something other than a client set {cell} to {value}.", cell, value),
-        None => tr!("The store lost the initial value of {cell}.", cell),
+        Some(value) => tr!("{cell} was set to {value} from outside", cell, value),
+        None => tr!("{cell} lost its initial value", cell),
     }
 }
 
@@ -155,24 +227,22 @@ fn miscount(header: &Header, operation: &OperationAccount, account: &EffectAccou
     let id = EffectId { operation: operation.id, step: account.step };
     let times = match account.count {
         _ if account.step.is_claim => return None,
-        0 if account.is_acknowledged => return Some(tr!("{effect} was lost.", effect = effect_name(header, id))),
+        0 if account.is_acknowledged => return Some(tr!("{effect} was lost", effect = effect_name(header, id))),
         0 if account.was_applied => {
             return Some(tr!(
-                "{effect} was applied and is gone, but it had never been acknowledged.",
+                "{effect} was applied and is gone, but it had never been acknowledged",
                 effect = effect_name(header, id)
             ));
         }
         0 | 1 => return None,
-        2 => tr!("twice"),
-        n => tr!("{n} times", n),
+        count => times(count),
     };
-    Some(match (operation.id, account.step.cell, buyer(header, operation)) {
-        (_, None, Some(name)) => tr!("{name} was charged {times}.", name, times),
-        (_, None, None) => tr!("The third party accepted {effect} {times}.", effect = effect_name(header, id), times),
-        (OperationId::Job { cell, run }, Some(target), _) if cell == target => {
-            tr!("Run {run} of {job} was done {times}.", run, job = job_name(header, cell), times)
+    Some(match (account.step.cell, buyer(header, operation)) {
+        (None, Some(name)) => tr!("{name} was charged {times}", name, times),
+        (None, None) => {
+            tr!("{effect} was accepted {times} by the third party", effect = effect_name(header, id), times)
         }
-        _ => tr!("{effect} was applied {times}.", effect = effect_name(header, id), times),
+        _ => tr!("{effect} was applied {times}", effect = effect_name(header, id), times),
     })
 }
 
@@ -186,31 +256,35 @@ fn incompleteness(header: &Header, operation: &OperationAccount) -> Option<Text>
     Some(match (operation.completion, buyer(header, operation), operation.id) {
         (Completion::Nothing | Completion::Complete, ..) => return None,
         (Completion::Unfinished, ..) => {
-            tr!(
-                "When the run ended, {done} had taken effect; whether its {missing} will follow is unknown.",
-                done,
-                missing
-            )
+            tr!("{done} took effect, but the run ended before its {missing}", done, missing)
         }
         (Completion::HalfDone, ..) if done_step.is_claim => {
-            tr!("{done} is left without its {missing}, so somebody must look and clear it.", done, missing)
+            tr!(
+                "{job} #{run} was claimed but never finished, so somebody must clear its claim",
+                job = header.operation_name(operation.id),
+                run = operation.id.number()
+            )
         }
         (Completion::HalfDone, Some(name), _) if done_step.cell.is_none() => {
-            tr!("{name} was charged, but got no item.", name)
+            tr!("{name} was charged, but got no item", name)
         }
-        (Completion::HalfDone, Some(name), _) => tr!("{name} got an item, but was not charged.", name),
+        (Completion::HalfDone, Some(name), _) => tr!("{name} got an item, but was not charged", name),
         (Completion::HalfDone, None, OperationId::Job { cell, run }) if done_step.cell == Some(cell) => tr!(
-            "Run {run} of {job} is recorded as done, but its {missing} never took effect.",
+            "{job} #{run} is recorded as done, but its {missing} never took effect",
             run,
-            job = job_name(header, cell),
+            job = header.cell_name(cell),
             missing
         ),
-        (Completion::HalfDone, None, _) => tr!("{done} took effect, but its {missing} did not.", done, missing),
+        (Completion::HalfDone, None, _) => tr!("{done} took effect, but its {missing} did not", done, missing),
     })
 }
 
-fn job_name(header: &Header, cell: CellId) -> Text {
-    if header.cells().count() == 1 { tr!("the job") } else { Text::same(header.cell_name(cell)) }
+/// Names a job: `the job "charge"`, or "the job" if it has no name of its own.
+pub(crate) fn job_name(header: &Header, cell: CellId) -> Text {
+    match header.cell_name(cell) {
+        name if name == ResourceKind::Job.name() => tr!("the job"),
+        name => tr!("the job \"{name}\"", name),
+    }
 }
 
 /// Returns the client's name if the operation is a purchase: one sale and one call, which is taken to be its charge.

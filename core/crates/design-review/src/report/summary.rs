@@ -141,7 +141,7 @@ impl DesignReport {
         let recommended = &review.entries[review.best()];
         let system = |index: usize| SystemReport::new(index, review, &faults);
         let scripted_run = current.system.simulate(scenario).ok();
-        let run_conclusion = scripted_run.map(|history| locklab_checker::check(&history).conclusion(&history));
+        let run_conclusion = scripted_run.map(|history| locklab_checker::check(&history).headline(&history).text());
         let mut report = DesignReport {
             scenario: scenario.name.to_string(),
             title: scenario.title.clone(),

@@ -7,6 +7,7 @@
 //! A design review tries other faults and other rivals too, and may ask for more.
 
 mod candidates;
+mod relief;
 mod trial;
 mod variations;
 
@@ -15,6 +16,7 @@ use std::collections::BTreeSet;
 use locklab_checker::Harm;
 use locklab_explain::CauseKind;
 
+pub use self::relief::relieve;
 use self::trial::Trials;
 pub use self::trial::{Cure, TrialRun, Weakness};
 use crate::{DesignChange, Options, System};

@@ -153,7 +153,8 @@ impl TrialRun {
         self.report.harms(&self.history.header)
     }
 
-    pub(super) fn causes(&self) -> BTreeSet<CauseKind> {
+    /// Returns the kinds of its root causes.
+    pub fn causes(&self) -> BTreeSet<CauseKind> {
         locklab_explain::root_causes(&self.history, &self.report).iter().map(|cause| cause.kind).collect()
     }
 

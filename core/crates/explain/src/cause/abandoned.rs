@@ -3,10 +3,11 @@
 //! The *last term* of a lease is the last expiry that it was given.
 
 use locklab_history::{ClientEvent, EventKind, FaultEvent, Lease, LeaveReason, LockEvent, NEVER};
-use locklab_i18n::{Text, tr};
+use locklab_i18n::tr;
 
 use super::analysis::Analysis;
 use crate::finding::TracedCause;
+use crate::statement::Statement;
 use crate::trace::Trace;
 use crate::{CauseKind, Rule};
 
@@ -15,7 +16,7 @@ struct Departure {
     /// The cause, if no rule was broken.
     kind: CauseKind,
     /// A clause such as "A crashed at 2s".
-    clause: Text,
+    clause: Statement,
 }
 
 impl<'a> Analysis<'_, 'a> {
@@ -63,10 +64,11 @@ fn describe<'a>(trace: &Trace<'a>, lease: &Lease, departure: &Departure) -> Trac
     // If a watchdog kept moving the expiry, its last value says little, so the sentence leaves it out.
     let was_kept_alive = departure.kind == CauseKind::NoUnlock && lease.terms.len() > 1;
     let claim = match term.expires_at {
-        Some(at) if !was_kept_alive => {
-            tr!("{ending}, and its lease, valid until {at}, kept other attempts out.", ending, at)
-        }
-        _ => tr!("{ending}, and its lease stayed in place.", ending),
+        Some(at) if !was_kept_alive => Statement::new(
+            tr!("{ending}, and its lease, valid until {at}, kept other attempts out.", ending = ending.exact, at),
+            tr!("{ending}, and its lease kept the others out.", ending = ending.plain),
+        ),
+        _ => ending.map(|ending| tr!("{ending}, and its lease stayed in place.", ending)),
     };
     departure.kind.at(term.position, claim).citing(trace.call_behind(term.position))
 }
@@ -86,20 +88,29 @@ fn departure(trace: &Trace, lease: &Lease) -> Departure {
             EventKind::Fault(FaultEvent::Crashed { client }) if client == lease.holder => {
                 let is_endless = lease.end == NEVER && lease.last_term().expires_at.is_none();
                 let kind = if is_endless { CauseKind::NoExpiry } else { CauseKind::Abandoned };
-                return Departure { kind, clause: tr!("{name} crashed at {at}", name, at) };
+                return Departure {
+                    kind,
+                    clause: Statement::new(tr!("{name} crashed at {at}", name, at), tr!("{name} crashed", name)),
+                };
             }
             EventKind::Client { client, event: ClientEvent::Left { lock, reason, .. } }
                 if client == lease.holder && lock == lease.lock && reason != LeaveReason::Crashed =>
             {
                 if reason == LeaveReason::Aborted {
-                    let clause = tr!("{name} ended its work at {at} without unlocking", name, at);
+                    let clause = Statement::new(
+                        tr!("{name} ended its work at {at} without unlocking", name, at),
+                        tr!("{name} ended its work without unlocking", name),
+                    );
                     return Departure { kind: CauseKind::NoUnlock, clause };
                 }
-                let clause = tr!("{name}'s release at {at} did not free the lock", name, at);
+                let clause = Statement::new(
+                    tr!("{name}'s release at {at} did not free the lock", name, at),
+                    tr!("{name}'s release did not free the lock", name),
+                );
                 return Departure { kind: CauseKind::Abandoned, clause };
             }
             _ => {}
         }
     }
-    Departure { kind: CauseKind::Abandoned, clause: tr!("{name} never released the lock", name) }
+    Departure { kind: CauseKind::Abandoned, clause: tr!("{name} never released the lock", name).into() }
 }

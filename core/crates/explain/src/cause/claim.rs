@@ -7,6 +7,7 @@ use locklab_i18n::tr;
 use super::half_done;
 use crate::CauseKind;
 use crate::finding::TracedCause;
+use crate::statement::Statement;
 use crate::trace::{Request, Trace};
 
 /// Explains a run of a job that has its claim and nothing else.
@@ -19,10 +20,16 @@ pub fn left_behind<'a>(trace: &Trace<'a>, report: &Report) -> Option<TracedCause
     }
     let request =
         trace.accepted_before(NEVER).find(|request| request.effect.id.is_some_and(|id| id.operation == run))?;
-    let summary = tr!(
-        "{name} claimed the job at {at} and never went on, and the claim keeps all others out.",
-        name = trace.name(request.effect.client),
-        at = trace.time(request.position)
+    let summary = Statement::new(
+        tr!(
+            "{name} claimed the job at {at} and never went on, and the claim keeps all others out.",
+            name = trace.name(request.effect.client),
+            at = trace.time(request.position)
+        ),
+        tr!(
+            "{name} claimed the job and never went on. Its claim keeps all others out.",
+            name = trace.name(request.effect.client)
+        ),
     );
     Some(CauseKind::HalfDone.at(request.position, summary))
 }
@@ -39,10 +46,16 @@ pub fn rolled_back<'a>(trace: &Trace<'a>, repeat: Request, first: Request) -> Op
     // The rollback may precede the act, if the client has not noticed that its connection broke.
     let latest = claims(0..first.position).next_back()?;
     let rollback = claims(latest.position..repeat.position).find(|it| it.effect.outcome == Outcome::RolledBack)?;
-    let summary = tr!(
-        "{name} acted before its claim was committed. The claim was rolled back at {at}, so the job could be claimed again.",
-        name = trace.name(first.effect.client),
-        at = trace.time(rollback.position)
+    let summary = Statement::new(
+        tr!(
+            "{name} acted before its claim was committed. The claim was rolled back at {at}, so the job could be claimed again.",
+            name = trace.name(first.effect.client),
+            at = trace.time(rollback.position)
+        ),
+        tr!(
+            "{name} acted before its claim was committed. A rollback then let the job be claimed again.",
+            name = trace.name(first.effect.client)
+        ),
     );
     Some(CauseKind::RepeatedRequest.at(rollback.position, summary))
 }

@@ -11,6 +11,7 @@ use super::analysis::Analysis;
 use super::{claim, limit, lock_gap, repetition, slow_request, stale_read, store_loss, visibility};
 use crate::CauseKind;
 use crate::finding::TracedCause;
+use crate::statement::Statement;
 use crate::trace::{Request, Trace};
 
 impl<'a> Analysis<'_, 'a> {
@@ -86,7 +87,10 @@ impl<'a> Analysis<'_, 'a> {
         let name = trace.name(effect.client);
         let at = trace.time(trace.executed(request));
         let Some(hold) = trace.hold_of(effect) else {
-            let claim = tr!("{name} used the resource at {at} without holding the lock.", name, at);
+            let claim = Statement::new(
+                tr!("{name} used the resource at {at} without holding the lock.", name, at),
+                tr!("{name} used the data without taking the lock.", name),
+            );
             return Some(CauseKind::Unprotected.at(position, claim));
         };
         let mut own =
@@ -107,23 +111,30 @@ impl<'a> Analysis<'_, 'a> {
                 return Some(cause);
             }
             let at = trace.time(arrived);
-            let claim = tr!(
-                "A request from {name} reached the resource at {at}, after {name} had left the critical section.",
-                name,
-                at
+            let claim = Statement::new(
+                tr!(
+                    "A request from {name} reached the resource at {at}, after {name} had left the critical section.",
+                    name,
+                    at
+                ),
+                tr!("{name}'s request was delayed, and arrived after {name} had given up the lock.", name),
             );
             return Some(CauseKind::Delay.at(position, claim));
         }
         let base = trace.base_of(request).filter(|base| base.position < hold.entered)?;
         let at = trace.time(base.position);
         let claim = match base.effect.access {
-            Access::Read => {
-                tr!("{name} wrote a value based on its read at {at}, which was before it acquired the lock.", name, at)
-            }
-            _ => tr!(
-                "{name} wrote a value based on its own update at {at}, which was before it acquired the lock.",
-                name,
-                at
+            Access::Read => Statement::new(
+                tr!("{name} wrote a value based on its read at {at}, which was before it acquired the lock.", name, at),
+                tr!("{name} read the value before it took the lock, and relied on it afterwards.", name),
+            ),
+            _ => Statement::new(
+                tr!(
+                    "{name} wrote a value based on its own update at {at}, which was before it acquired the lock.",
+                    name,
+                    at
+                ),
+                tr!("{name} relied on a value that it had written before it took the lock.", name),
             ),
         };
         Some(CauseKind::Unprotected.at(base.position, claim))
@@ -146,36 +157,53 @@ fn explain_unserialized<'a>(
     if let (Property::ExactlyOnce, Some(id)) = (violation.property, violation.effect)
         && id.operation.job().is_none()
     {
-        let claim = tr!(
-            "{other} had already made {effect} at {at}, and nothing recognized {name}'s request as the same operation.",
-            other,
-            effect = effect_name(trace.header, id),
-            at,
-            name
+        let claim = Statement::new(
+            tr!(
+                "{other} had already made {effect} at {at}, and nothing recognized {name}'s request as the same operation.",
+                other,
+                effect = effect_name(trace.header, id),
+                at,
+                name
+            ),
+            tr!(
+                "{other} had already made {effect}, and nothing recognized {name}'s request as a repeat.",
+                other,
+                effect = effect_name(trace.header, id),
+                name
+            ),
         );
         return Some(CauseKind::RepeatedRequest.at(violation.event, claim));
     }
     if violation.property == Property::ExactlyOnce {
-        let claim = tr!(
-            "{other} had already done the job at {at}, and nothing stopped {name}'s request from doing it again.",
-            name,
-            other,
-            at
+        let claim = Statement::new(
+            tr!(
+                "{other} had already done the job at {at}, and nothing stopped {name}'s request from doing it again.",
+                name,
+                other,
+                at
+            ),
+            tr!("{other} had already done the job, and nothing stopped {name} from doing it again.", name, other),
         );
         return Some(lock_gap::add_to(CauseKind::Unprotected.at(violation.event, claim), trace, write, rival));
     }
     if write.effect.client == rival.effect.client && trace.sent(write)? < trace.sent(rival)? {
         let arrival = trace.time(write.position);
-        let claim = tr!(
-            "A request from {name} reached the resource at {arrival}, after a later one had at {at}.",
-            name,
-            arrival,
-            at
+        let claim = Statement::new(
+            tr!(
+                "A request from {name} reached the resource at {arrival}, after a later one had at {at}.",
+                name,
+                arrival,
+                at
+            ),
+            tr!("An old request from {name} arrived after its newer one.", name),
         );
         return Some(CauseKind::Delay.at(violation.event, claim));
     }
     let reason = why_unserialized(trace, write.effect, rival.effect)?;
-    let claim = tr!("{name}'s write conflicted with {other}'s request at {at}, and {reason}.", name, other, at, reason);
+    let claim = Statement::new(
+        tr!("{name}'s write conflicted with {other}'s request at {at}, and {reason}.", name, other, at, reason),
+        tr!("{other} and {name} used the same data, and {reason}.", name, other, reason),
+    );
     Some(CauseKind::Unprotected.at(violation.event, claim))
 }
 

@@ -12,6 +12,7 @@ use locklab_i18n::{Text, tr};
 
 use crate::CauseKind;
 use crate::finding::{TracedCause, join};
+use crate::statement::Statement;
 use crate::trace::{Request, Trace};
 
 /// Finds what kept an operation from its missing effect.
@@ -22,20 +23,30 @@ pub fn explain<'a>(trace: &Trace<'a>, violation: &Violation) -> Option<TracedCau
     let at = trace.time(position);
     let (done, lacking) = (effect_name(trace.header, last.effect.id?), effect_name(trace.header, missing));
     let mut claim = if outcomes(trace, missing).any(|(_, outcome)| matches!(outcome, Outcome::Accepted(_))) {
-        tr!(
-            "At {at}, {reason}. {done} took effect, and so did {missing}, but the store no longer has it.",
-            at,
-            reason,
-            done,
-            missing = lacking
+        Statement::new(
+            tr!(
+                "At {at}, {reason}. {done} took effect, and so did {missing}, but the store no longer has it.",
+                at,
+                reason,
+                done,
+                missing = lacking
+            ),
+            tr!(
+                "The operation stopped because {reason}, and the store no longer has {missing}.",
+                reason,
+                missing = lacking
+            ),
         )
     } else {
-        tr!(
-            "At {at}, {reason}. As a result, {done} took effect, but {missing} is missing.",
-            at,
-            reason,
-            done,
-            missing = lacking
+        Statement::new(
+            tr!(
+                "At {at}, {reason}. As a result, {done} took effect, but {missing} is missing.",
+                at,
+                reason,
+                done,
+                missing = lacking
+            ),
+            tr!("The operation stopped halfway, because {reason}.", reason),
         )
     };
     let claim_id =
@@ -45,9 +56,11 @@ pub fn explain<'a>(trace: &Trace<'a>, violation: &Violation) -> Option<TracedCau
         return Some(CauseKind::HalfDone.at(position, claim));
     }
     if let Some(other) = skipping_client(trace, missing.operation, last.position) {
-        claim = join(&claim, &tr!("{name} found the job recorded as done, and skipped it.", name = trace.name(other)));
+        claim = claim.map(|claim| {
+            join(claim, &tr!("{name} found the job recorded as done, and skipped it.", name = trace.name(other)))
+        });
     } else if is_delivered_again(trace, client, missing.operation, position) {
-        claim = join(&claim, &tr!("No other delivery completed the operation."));
+        claim = claim.map(|claim| join(claim, &tr!("No other delivery completed the operation.")));
     }
     Some(CauseKind::HalfDone.at(position, claim))
 }

@@ -6,6 +6,7 @@ use locklab_i18n::tr;
 use super::lock_gap;
 use crate::CauseKind;
 use crate::finding::TracedCause;
+use crate::statement::Statement;
 use crate::trace::{Request, Trace};
 
 /// Explains an update that neither its client nor the store checked. No lock would have helped.
@@ -14,11 +15,18 @@ pub fn unchecked<'a>(trace: &Trace<'a>, update: Request) -> Option<TracedCause<'
     if effect.access.checks_limit() || effect.access == Access::Write || trace.base_of(update).is_some() {
         return None;
     }
-    let claim = tr!(
-        "{name} changed {cell} at {at} without having read it, and the update had no condition.",
-        name = trace.name(effect.client),
-        cell = trace.header.cell_name(effect.cell),
-        at = trace.time(trace.executed(update))
+    let claim = Statement::new(
+        tr!(
+            "{name} changed {cell} at {at} without having read it, and the update had no condition.",
+            name = trace.name(effect.client),
+            cell = trace.header.cell_name(effect.cell),
+            at = trace.time(trace.executed(update))
+        ),
+        tr!(
+            "{name} changed {cell} without checking it first.",
+            name = trace.name(effect.client),
+            cell = trace.header.cell_name(effect.cell)
+        ),
     );
     Some(CauseKind::Unprotected.at(position, claim))
 }
@@ -33,24 +41,35 @@ pub fn outdated_check<'a>(trace: &Trace<'a>, update: Request, rival: Request) ->
     let cell = trace.header.cell_name(update.effect.cell);
     let (checked, changed) = (trace.time(check.position), trace.time(rival.position));
     if check.position < rival.position {
-        let claim = tr!(
-            "{name} checked {cell} at {checked}, before {other}'s update took effect at {changed}, and nothing checked again.",
+        let claim = Statement::new(
+            tr!(
+                "{name} checked {cell} at {checked}, before {other}'s update took effect at {changed}, and nothing checked again.",
+                name,
+                cell,
+                checked,
+                other,
+                changed
+            ),
+            tr!(
+                "{name} checked {cell} before {other}'s update took effect, and nothing checked again.",
+                name,
+                cell,
+                other
+            ),
+        );
+        return Some(lock_gap::add_to(CauseKind::Unprotected.at(update.position, claim), trace, update, rival));
+    }
+    let snapshot = trace.snapshot_before(check, rival)?;
+    let claim = Statement::new(
+        tr!(
+            "{name}'s transaction took its snapshot with an earlier read. So its check of {cell}, at {checked}, did not see the update that {other} had committed at {changed}.",
             name,
             cell,
             checked,
             other,
             changed
-        );
-        return Some(lock_gap::add_to(CauseKind::Unprotected.at(update.position, claim), trace, update, rival));
-    }
-    let snapshot = trace.snapshot_before(check, rival)?;
-    let claim = tr!(
-        "{name}'s transaction took its snapshot with an earlier read. So its check of {cell}, at {checked}, did not see the update that {other} had committed at {changed}.",
-        name,
-        cell,
-        checked,
-        other,
-        changed
+        ),
+        tr!("{name} checked {cell} in an old snapshot, which lacked {other}'s update.", name, cell, other),
     );
     Some(CauseKind::EarlySnapshot.at(snapshot.position, claim))
 }

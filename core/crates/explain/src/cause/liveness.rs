@@ -13,6 +13,7 @@ use locklab_i18n::{Text, tr};
 use super::analysis::Analysis;
 use super::circumstance;
 use crate::finding::TracedCause;
+use crate::statement::Statement;
 use crate::tolerance::is_most_of;
 use crate::trace::{Call, LockOperation, Trace};
 use crate::{CauseKind, Rule, names};
@@ -188,11 +189,14 @@ fn unsuccessful_acquire<'t, 'a>(trace: &'t Trace<'a>) -> Option<&'t LockOperatio
 
 /// Describes a client that ended at `position` with the job not done. `stopped` is the verb for how it ended.
 fn gave_up<'a>(trace: &Trace, client: ClientId, position: usize, stopped: &Text) -> TracedCause<'a> {
-    let claim = tr!(
-        "A run of the job had not taken effect when {name} {stopped} at {at}, and no client repeated it.",
-        name = trace.name(client),
-        stopped,
-        at = trace.time(position)
+    let claim = Statement::new(
+        tr!(
+            "A run of the job had not taken effect when {name} {stopped} at {at}, and no client repeated it.",
+            name = trace.name(client),
+            stopped,
+            at = trace.time(position)
+        ),
+        tr!("{name} {stopped} before the job was done, and nobody tried it again.", name = trace.name(client), stopped),
     );
     CauseKind::GaveUp.at(position, claim)
 }

@@ -20,6 +20,7 @@ mod liveness;
 mod lock_gap;
 mod repetition;
 mod safety;
+mod sequel;
 mod slow_request;
 mod stale_read;
 mod store_loss;

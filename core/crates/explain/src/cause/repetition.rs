@@ -5,10 +5,11 @@ use std::ops::Range;
 use locklab_checker::effect_name;
 use locklab_history::wire::ClientId;
 use locklab_history::{ClientEvent, FaultEvent, LockEvent, MessageFault, Outcome};
-use locklab_i18n::{Text, tr};
+use locklab_i18n::tr;
 
 use crate::CauseKind;
 use crate::finding::TracedCause;
+use crate::statement::Statement;
 use crate::trace::{Request, Trace};
 
 /// Explains two accepted requests of one client for the same effect.
@@ -24,46 +25,54 @@ pub fn explain<'a>(trace: &Trace<'a>, first: Request, second: Request) -> Option
 }
 
 /// Says that an effect was applied twice. `reason` is a clause that says why it was requested again.
-pub fn unrecognized<'a>(trace: &Trace<'a>, reason: Text, first: Request, second: Request) -> Option<TracedCause<'a>> {
-    let claim = tr!(
-        "{reason}. Nothing recognized the repeat, so {effect} took effect at {first} and again at {second}.",
-        reason,
-        effect = effect_name(trace.header, second.effect.id?),
-        first = trace.time(first.position),
-        second = trace.time(second.position)
+pub fn unrecognized<'a>(
+    trace: &Trace<'a>,
+    reason: Statement,
+    first: Request,
+    second: Request,
+) -> Option<TracedCause<'a>> {
+    let claim = Statement::new(
+        tr!(
+            "{reason}. Nothing recognized the repeat, so {effect} took effect at {first} and again at {second}.",
+            reason = reason.exact,
+            effect = effect_name(trace.header, second.effect.id?),
+            first = trace.time(first.position),
+            second = trace.time(second.position)
+        ),
+        tr!("{reason}. Nothing recognized the repeat.", reason = reason.plain),
     );
     Some(CauseKind::RepeatedRequest.at(second.position, claim))
 }
 
-fn network_duplicate(trace: &Trace, sent: usize, Request { position, effect }: Request) -> Option<Text> {
+fn network_duplicate(trace: &Trace, sent: usize, Request { position, effect }: Request) -> Option<Statement> {
     let is_duplicated = trace.faults(sent..position).any(|fault| match *fault.event {
         FaultEvent::Request { client, request, fault: MessageFault::Duplicated, .. } => {
             (client, request) == (effect.client, effect.request)
         }
         _ => false,
     });
-    is_duplicated.then(|| tr!("The network delivered {name}'s request twice", name = trace.name(effect.client)))
+    is_duplicated.then(|| tr!("The network delivered {name}'s request twice", name = trace.name(effect.client)).into())
 }
 
 /// Says what happened `between` two transmissions that made the client repeat a step.
-fn why_sent_again(trace: &Trace, client: ClientId, between: Range<usize>) -> Option<Text> {
+fn why_sent_again(trace: &Trace, client: ClientId, between: Range<usize>) -> Option<Statement> {
     let name = trace.name(client);
     let events = || trace.client_events(client, between.clone()).map(|(_, event)| event);
     let is_requeued = events().any(|event| matches!(event, ClientEvent::Requeued { .. }));
     match (trace.has_crashed(client, between.clone()), is_requeued) {
-        (true, true) => Some(tr!(
-            "{name} crashed before it reported its operation as finished, and the operation was redelivered",
-            name
-        )),
+        (true, true) => Some(
+            tr!("{name} crashed before it reported its operation as finished, and the operation was redelivered", name)
+                .into(),
+        ),
         (false, true) => {
-            Some(tr!("{name} did not report its operation as finished, and the operation was redelivered", name))
+            Some(tr!("{name} did not report its operation as finished, and the operation was redelivered", name).into())
         }
-        (true, false) => Some(tr!("{name} crashed, and started the same work again after its restart", name)),
+        (true, false) => Some(tr!("{name} crashed, and started the same work again after its restart", name).into()),
         (false, false) => why_retried(trace, client, between),
     }
 }
 
-fn why_retried(trace: &Trace, client: ClientId, between: Range<usize>) -> Option<Text> {
+fn why_retried(trace: &Trace, client: ClientId, between: Range<usize>) -> Option<Statement> {
     let name = trace.name(client);
     let mut results = trace.client_events(client, between.clone()).filter_map(|(_, event)| match event {
         ClientEvent::ResourceReply { .. } => Some(true),
@@ -75,20 +84,19 @@ fn why_retried(trace: &Trace, client: ClientId, between: Range<usize>) -> Option
     });
     let is_answered = results.next()?;
     if !is_answered {
-        return Some(tr!("{name} got no answer to its request, and tried again", name));
+        return Some(tr!("{name} got no answer to its request, and tried again", name).into());
     }
     let mut own = trace.requests(between).filter(|request| request.effect.client == client);
     if let Some(refused) =
         own.rfind(|request| matches!(request.effect.outcome, Outcome::Rejected { .. } | Outcome::Failed { .. }))
     {
         let at = trace.time(refused.position);
-        return Some(tr!(
-            "The resource rejected {name}'s request at {at}, and the retry repeated the steps before it",
-            name,
-            at
+        return Some(Statement::new(
+            tr!("The resource rejected {name}'s request at {at}, and the retry repeated the steps before it", name, at),
+            tr!("The store rejected {name}'s request, and the retry repeated the steps before it", name),
         ));
     }
     results
         .any(|is_answered| !is_answered)
-        .then(|| tr!("{name} got no answer in its transaction, and repeated all of it", name))
+        .then(|| tr!("{name} got no answer in its transaction, and repeated all of it", name).into())
 }

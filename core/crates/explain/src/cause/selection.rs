@@ -2,13 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use locklab_checker::{Property, Report};
+use locklab_checker::{Property, Report, Violation};
 use locklab_history::Phase;
+use locklab_i18n::Text;
 
 use super::analysis::Analysis;
-use super::circumstance;
+use super::{circumstance, sequel};
 use crate::contract::follows_from;
-use crate::finding::{RootCause, TracedCause};
+use crate::finding::{RootCause, TracedCause, join};
 use crate::trace::Trace;
 use crate::{CauseClass, CauseKind};
 
@@ -18,8 +19,8 @@ const MAX_TRACED: usize = 8;
 /// A finding that can become a root cause.
 struct Candidate<'a> {
     finding: TracedCause<'a>,
-    /// The property whose violation leads back to the finding, if it did any harm.
-    property: Option<Property>,
+    /// The violation that leads back to the finding, if it did any harm.
+    violation: Option<Violation>,
 }
 
 /// Orders the candidates of one kind and operation, field by field. Only the lowest is reported.
@@ -34,7 +35,7 @@ struct Preference {
 impl Preference {
     fn new(candidate: &Candidate) -> Preference {
         let TracedCause { class, is_negligible, event, .. } = candidate.finding;
-        Preference { class, is_negligible, is_harmless: candidate.property.is_none(), event }
+        Preference { class, is_negligible, is_harmless: candidate.violation.is_none(), event }
     }
 }
 
@@ -84,13 +85,13 @@ pub fn all_causes(trace: &Trace, report: &Report) -> Vec<RootCause> {
 /// Returns the causes of the violations, followed by all findings that need no violation.
 fn candidates<'a>(analysis: &Analysis<'_, 'a>) -> Vec<Candidate<'a>> {
     let mut candidates = Vec::new();
-    for (property, verdict) in &analysis.report.verdicts {
+    for (_, verdict) in &analysis.report.verdicts {
         for violation in verdict.violations().iter().take(MAX_TRACED) {
-            candidates.push(Candidate { finding: analysis.diagnose(violation), property: Some(*property) });
+            candidates.push(Candidate { finding: analysis.diagnose(violation), violation: Some(violation.clone()) });
         }
     }
     for finding in analysis.breaches.iter().cloned().chain(circumstance::hung_holder(analysis.trace)) {
-        candidates.push(Candidate { finding, property: None });
+        candidates.push(Candidate { finding, violation: None });
     }
     candidates
 }
@@ -101,8 +102,36 @@ fn merge(analysis: &Analysis, group: Vec<Candidate>) -> Option<RootCause> {
     // The cause is a mere consequence if each of its first findings follows from some breach.
     let mut traced = group.iter().take(MAX_TRACED);
     let is_consequence = traced.all(|effect| breaches.iter().any(|cause| follows_from(trace, &effect.finding, cause)));
-    let properties: BTreeSet<Property> = group.iter().filter_map(|candidate| candidate.property).collect();
+    let properties: BTreeSet<Property> =
+        group.iter().filter_map(|candidate| Some(candidate.violation.as_ref()?.property)).collect();
     let first_event = group.iter().map(|candidate| candidate.finding.event).min()?;
+    let story = tell(trace, &group)?;
     let best = group.into_iter().min_by_key(Preference::new)?;
-    Some(RootCause { is_consequence, first_event, ..best.finding.into_cause(trace, Vec::from_iter(properties)) })
+    Some(RootCause { is_consequence, first_event, story, ..best.finding.into_cause(trace, Vec::from_iter(properties)) })
+}
+
+/// Tells the story of the group's worst violation that has one, or else just states the cause.
+fn tell(trace: &Trace, group: &[Candidate]) -> Option<Text> {
+    let mut ranked: Vec<&Candidate> = group.iter().collect();
+    ranked.sort_by_key(|it| it.violation.as_ref().map_or(u8::MAX, |violation| violation.property.rank()));
+    let story = ranked.iter().find_map(|candidate| {
+        let violation = candidate.violation.as_ref()?;
+        let cause = &overlap_behind(trace, violation, group).unwrap_or(candidate).finding;
+        Some(join(&cause.claim.plain, &sequel::describe(trace, cause, violation)?))
+    });
+    story.or_else(|| Some(ranked.first()?.finding.claim.plain.clone()))
+}
+
+/// Finds what let in the client that did the `damage`, or its rival.
+///
+/// Say that A deletes B's lock, C enters, B deletes C's lock, and C overwrites B's update. The write leads back to the
+/// second deletion, but the story starts with the first.
+fn overlap_behind<'g, 'a>(trace: &Trace, damage: &Violation, group: &'g [Candidate<'a>]) -> Option<&'g Candidate<'a>> {
+    group.iter().rfind(|candidate| {
+        candidate.violation.as_ref().is_some_and(|overlap| {
+            overlap.property == Property::MutualExclusion
+                && overlap.from <= damage.from
+                && sequel::has_same_clients(trace, overlap, damage)
+        })
+    })
 }

@@ -4,6 +4,7 @@ use locklab_history::ActiveFault;
 use locklab_i18n::tr;
 
 use crate::finding::TracedCause;
+use crate::statement::Statement;
 use crate::trace::{Request, Trace};
 use crate::{CauseKind, names};
 
@@ -13,11 +14,18 @@ pub fn explain<'a>(trace: &Trace<'a>, request: Request, executed: usize) -> Opti
     if !trace.was_ever(trace.sent(request)?..executed, |faults| faults.contains(ActiveFault::Slow(receiver))) {
         return None;
     }
-    let claim = tr!(
-        "{name} had already left the critical section when {receiver}, which was slow, carried out its request at {at}.",
-        name = trace.name(request.effect.client),
-        receiver = names::machine(trace.header, receiver),
-        at = trace.time(executed)
+    let claim = Statement::new(
+        tr!(
+            "{name} had already left the critical section when {receiver}, which was slow, carried out its request at {at}.",
+            name = trace.name(request.effect.client),
+            receiver = names::machine(trace.header, receiver),
+            at = trace.time(executed)
+        ),
+        tr!(
+            "{name} had already given up the lock when {receiver}, which was slow, carried out its request.",
+            name = trace.name(request.effect.client),
+            receiver = names::machine(trace.header, receiver)
+        ),
     );
     Some(CauseKind::Delay.at(request.position, claim))
 }

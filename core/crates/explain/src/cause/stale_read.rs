@@ -5,6 +5,7 @@ use locklab_i18n::tr;
 
 use crate::CauseKind;
 use crate::finding::TracedCause;
+use crate::statement::Statement;
 use crate::trace::{Request, Trace};
 
 /// Explains why the read behind `write` did not include the `lost` update.
@@ -28,12 +29,19 @@ pub fn unlock_before_commit<'a>(trace: &Trace<'a>, update: Request, next: Reques
     if !is_handover || trace.commit_sent(update)? < earlier.left {
         return None;
     }
-    let claim = tr!(
-        "{name} unlocked at {unlocked}, but committed only at {committed}. In between, {other} acquired the lock and could not see {name}'s update.",
-        name = trace.name(earlier.client),
-        other = trace.name(later.client),
-        unlocked = trace.time(earlier.left),
-        committed = trace.time(update.position)
+    let claim = Statement::new(
+        tr!(
+            "{name} unlocked at {unlocked}, but committed only at {committed}. In between, {other} acquired the lock and could not see {name}'s update.",
+            name = trace.name(earlier.client),
+            other = trace.name(later.client),
+            unlocked = trace.time(earlier.left),
+            committed = trace.time(update.position)
+        ),
+        tr!(
+            "{name} unlocked before it committed. In between, {other} took the lock and could not see {name}'s update.",
+            name = trace.name(earlier.client),
+            other = trace.name(later.client)
+        ),
     );
     Some(CauseKind::UnlockBeforeCommit.at(earlier.left, claim))
 }
@@ -44,12 +52,19 @@ fn old_snapshot<'a>(trace: &Trace<'a>, read: Request, lost: Request) -> Option<T
     if snapshot.position > trace.hold_of(read.effect)?.entered {
         return unlock_before_commit(trace, lost, snapshot);
     }
-    let claim = tr!(
-        "{name}'s transaction took its snapshot with a read before the lock. So its read under the lock, at {at}, did not see the update that {other} had committed at {committed}.",
-        name = trace.name(read.effect.client),
-        other = trace.name(lost.effect.client),
-        at = trace.time(read.position),
-        committed = trace.time(lost.position)
+    let claim = Statement::new(
+        tr!(
+            "{name}'s transaction took its snapshot with a read before the lock. So its read under the lock, at {at}, did not see the update that {other} had committed at {committed}.",
+            name = trace.name(read.effect.client),
+            other = trace.name(lost.effect.client),
+            at = trace.time(read.position),
+            committed = trace.time(lost.position)
+        ),
+        tr!(
+            "{name}'s transaction took its snapshot before the lock, so its read under the lock missed {other}'s update.",
+            name = trace.name(read.effect.client),
+            other = trace.name(lost.effect.client)
+        ),
     );
     Some(CauseKind::EarlySnapshot.at(snapshot.position, claim))
 }
@@ -62,14 +77,14 @@ fn unfenced_read<'a>(trace: &Trace<'a>, read: Request, write: Request, lost: Req
     };
     let is_unfenced = trace.header.resource_of(write.effect.cell).guard.checks_tokens() && old < new;
     is_unfenced.then(|| {
-        let claim = tr!(
+        let claim = Statement::new(tr!(
             "{name}'s read at {at} did not store its fencing token, {new}, so {other}'s write with the older token {old} still took effect after it.",
             name = trace.name(read.effect.client),
             other = trace.name(lost.effect.client),
             at = trace.time(read.position),
             new,
             old
-        );
+        ), tr!("{name}'s read did not store its fencing token, so {other}'s write with an older token was still accepted.", name = trace.name(read.effect.client), other = trace.name(lost.effect.client)));
         CauseKind::UnfencedRead.at(read.position, claim)
     })
 }

@@ -5,6 +5,7 @@ use locklab_history::{CellId, EventKind, FaultEvent, NEVER};
 use locklab_i18n::{Text, tr};
 
 use crate::finding::TracedCause;
+use crate::statement::Statement;
 use crate::trace::{Request, Trace, TracedFault, is_expire};
 use crate::{CauseKind, names};
 
@@ -41,27 +42,40 @@ fn blame_fault<'a>(trace: &Trace<'a>, fault: TracedFault, lost: &Text) -> Option
     let at = trace.time(fault.position);
     let node = names::machine(trace.header, fault.event.machines().0);
     let claim = match fault.event {
-        FaultEvent::Promoted { .. } => {
-            tr!("The failover at {at} promoted {node}, and that server did not have {lost}.", at, node, lost)
-        }
+        FaultEvent::Promoted { .. } => Statement::new(
+            tr!("The failover at {at} promoted {node}, and that server did not have {lost}.", at, node, lost),
+            tr!("The failover promoted {node}, and that server did not have {lost}.", node, lost),
+        ),
         // In a scripted failover, the replica's data counts from the moment that the master goes down.
         FaultEvent::Down { .. } => {
             let promotion =
                 trace.faults(fault.position..NEVER).find(|later| matches!(later.event, FaultEvent::Promoted { .. }))?;
             return blame_fault(trace, promotion, lost);
         }
-        FaultEvent::Up { .. } => tr!("{node} restarted at {at} without {lost}.", node, at, lost),
-        FaultEvent::Evicted { key, .. } => tr!(
-            "{node} evicted the key \"{key}\" at {at}, and with it {lost}.",
-            node,
-            key = names::shorten(key),
-            at,
-            lost
+        FaultEvent::Up { .. } => Statement::new(
+            tr!("{node} restarted at {at} without {lost}.", node, at, lost),
+            tr!("{node} restarted without {lost}.", node, lost),
         ),
-        FaultEvent::Operator { command, .. } => tr!(
-            "An operator's `{command}` at {at} changed the data.",
-            command = names::command(trace.header, command, None),
-            at
+        FaultEvent::Evicted { key, .. } => Statement::new(
+            tr!(
+                "{node} evicted the key \"{key}\" at {at}, and with it {lost}.",
+                node,
+                key = names::shorten(key),
+                at,
+                lost
+            ),
+            tr!("{node} evicted a key, and with it {lost}.", node, lost),
+        ),
+        FaultEvent::Operator { command, .. } => Statement::new(
+            tr!(
+                "An operator's `{command}` at {at} changed the data.",
+                command = names::command(trace.header, command, None),
+                at
+            ),
+            tr!(
+                "An operator changed the data with `{command}`.",
+                command = names::command(trace.header, command, None)
+            ),
         ),
         _ => return None,
     };
@@ -76,12 +90,12 @@ fn split_brain<'a>(trace: &Trace<'a>, update: Request, lost: &Text) -> Option<Tr
         _ => None,
     })?;
     trace.was_replaced(node, update.position).then(|| {
-        let claim = tr!(
+        let claim = Statement::new(tr!(
             "{node} still accepted a write at {at}, after it had been replaced as the master (split brain). The new master did not have {lost}.",
             node = names::node(trace.header, node),
             at = trace.time(update.position),
             lost
-        );
+        ), tr!("{node} still accepted a write after a failover (split brain). The new master did not have {lost}.", node = names::node(trace.header, node), lost));
         CauseKind::DataLoss.at(update.position, claim)
     })
 }

@@ -5,6 +5,7 @@ use locklab_i18n::tr;
 
 use super::repetition;
 use crate::finding::TracedCause;
+use crate::statement::Statement;
 use crate::trace::{Request, Trace};
 
 /// Explains two accepted requests for one effect, if they come from two deliveries of one message.
@@ -18,12 +19,19 @@ pub fn explain<'a>(trace: &Trace<'a>, first: Request, second: Request) -> Option
     let (delivered, _) = trace
         .client_events(later, 0..second.position)
         .find(|(_, event)| matches!(event, ClientEvent::Started { .. }))?;
-    let reason = tr!(
-        "{earlier} had not reported its operation as finished when the visibility timeout ended at {at}, so the queue \
+    let reason = Statement::new(
+        tr!(
+            "{earlier} had not reported its operation as finished when the visibility timeout ended at {at}, so the queue \
          gave it to {later}",
-        earlier = trace.name(earlier),
-        later = trace.name(later),
-        at = trace.time(delivered)
+            earlier = trace.name(earlier),
+            later = trace.name(later),
+            at = trace.time(delivered)
+        ),
+        tr!(
+            "{earlier} was not done when the visibility timeout ended, so the queue gave its work to {later}",
+            earlier = trace.name(earlier),
+            later = trace.name(later)
+        ),
     );
     repetition::unrecognized(trace, reason, first, second)
 }

@@ -9,6 +9,7 @@ use super::analysis::Analysis;
 use super::lock_gap;
 use crate::CauseKind;
 use crate::finding::TracedCause;
+use crate::statement::Statement;
 use crate::trace::{Hold, Trace};
 
 /// The part of the work that a client had last begun at the time of an overlap.
@@ -104,13 +105,22 @@ fn explain_early_exit<'a>(trace: &Trace<'a>, part: &Part, hold: &Hold, position:
     }
     let (name, at) = (trace.name(part.client), trace.time(hold.left));
     if !part.is_running_in_database {
-        let claim = tr!("{name} gave up the lock at {at}, in the middle of its work.", name, at);
+        let claim = Statement::new(
+            tr!("{name} gave up the lock at {at}, in the middle of its work.", name, at),
+            tr!("{name} gave up the lock in the middle of its work.", name),
+        );
         return Some(CauseKind::UnprotectedWork.at(hold.left, claim));
     }
     let claim = if trace.has_crashed(part.client, hold.entered..hold.left + 1) {
-        tr!("{name} crashed at {at}, but the database went on executing its statement.", name, at)
+        Statement::new(
+            tr!("{name} crashed at {at}, but the database went on executing its statement.", name, at),
+            tr!("{name} crashed, but the database went on executing its statement.", name),
+        )
     } else {
-        tr!("{name} gave up the lock at {at}, before the database had finished its statement.", name, at)
+        Statement::new(
+            tr!("{name} gave up the lock at {at}, before the database had finished its statement.", name, at),
+            tr!("{name} gave up the lock before the database had finished its statement.", name),
+        )
     };
     Some(CauseKind::OrphanedStatement.at(hold.left, claim))
 }

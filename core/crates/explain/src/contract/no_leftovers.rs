@@ -7,10 +7,11 @@
 use locklab_checker::{Manner, Property, Report, Violation};
 use locklab_history::time::Span;
 use locklab_history::{FaultEvent, Lease, LockEvent, LockFailure, NEVER, Phase, ServiceKind};
-use locklab_i18n::{Text, tr};
+use locklab_i18n::tr;
 
 use super::flow;
 use crate::finding::TracedCause;
+use crate::statement::Statement;
 use crate::tolerance::BRIEF_PERCENT;
 use crate::trace::{Call, Influence, LockOperation, Trace};
 use crate::{CauseKind, names};
@@ -61,7 +62,10 @@ impl<'a> Leak<'_, 'a> {
     fn ineffective_release(&self) -> TracedCause<'a> {
         let Leak { trace, violation, lease, operation: release } = *self;
         let (name, until) = (trace.name(lease.holder), names::until(violation));
-        let claim = tr!("{name} held the lock, but its release left the lease in place {until}.", name, until);
+        let claim = Statement::new(
+            tr!("{name} held the lock, but its release left the lease in place {until}.", name, until),
+            tr!("{name}'s release left the lock in place.", name),
+        );
         let attempt = self.last_attempt(Phase::Release);
         // A real program that cannot connect sends nothing and may report no error, so an empty attempt is excused.
         let could_not_connect = attempt.is_empty() && was_cut_off(trace, release);
@@ -107,11 +111,17 @@ impl<'a> Leak<'_, 'a> {
     /// Describes an acquire that was refused because its own earlier attempt had taken the lock.
     fn own_key(&self) -> TracedCause<'a> {
         let Leak { trace, violation, lease, operation: acquire } = *self;
-        let claim = tr!(
-            "{name} was refused by its own key: its earlier attempt had taken the lock, \
+        let claim = Statement::new(
+            tr!(
+                "{name} was refused by its own key: its earlier attempt had taken the lock, \
              which then stayed unused {until}.",
-            name = trace.name(lease.holder),
-            until = names::until(violation)
+                name = trace.name(lease.holder),
+                until = names::until(violation)
+            ),
+            tr!(
+                "{name}'s first attempt had taken the lock, so its own key refused its next one.",
+                name = trace.name(lease.holder)
+            ),
         );
         let finding = self.finding(CauseKind::OwnKey, Phase::Acquire, claim);
         let Some(creator) = trace.creator(lease) else { return finding };
@@ -133,13 +143,19 @@ impl<'a> Leak<'_, 'a> {
         let Leak { trace, violation, lease, operation: acquire } = *self;
         let (name, until) = (trace.name(lease.holder), names::until(violation));
         let claim = if lease.start > acquire.end {
-            tr!("{name}'s acquire reported failure, but its late request took the lock {until}.", name, until)
+            Statement::new(
+                tr!("{name}'s acquire reported failure, but its late request took the lock {until}.", name, until),
+                tr!("{name}'s acquire reported failure, but its late request took the lock.", name),
+            )
         } else {
-            tr!(
-                "{name}'s acquire reported failure after it had taken the lock, \
+            Statement::new(
+                tr!(
+                    "{name}'s acquire reported failure after it had taken the lock, \
                  and left the lease in place {until}.",
-                name,
-                until
+                    name,
+                    until
+                ),
+                tr!("{name}'s acquire took the lock, but reported failure and did not undo it.", name),
             )
         };
         let finding = self.finding(CauseKind::NoRollback, Phase::Acquire, claim);
@@ -156,17 +172,23 @@ impl<'a> Leak<'_, 'a> {
         if self.operation.phase != Phase::Release && self.operation.has_succeeded() {
             return None;
         }
-        let claim = tr!(
-            "{name} gave up the lock at {at}, but its renewals kept the lease alive {until}.",
-            name = self.trace.name(self.lease.holder),
-            at = self.violation.from,
-            until = names::until(self.violation)
+        let claim = Statement::new(
+            tr!(
+                "{name} gave up the lock at {at}, but its renewals kept the lease alive {until}.",
+                name = self.trace.name(self.lease.holder),
+                at = self.violation.from,
+                until = names::until(self.violation)
+            ),
+            tr!(
+                "{name} gave up the lock, but its watchdog went on renewing it.",
+                name = self.trace.name(self.lease.holder)
+            ),
         );
         Some(self.finding(CauseKind::RenewedAfterRelease, Phase::Renew, claim))
     }
 
     /// Builds a finding that blames the holder's commands of `phase`, rated by how long the lease stayed unused.
-    fn finding(&self, kind: CauseKind, phase: Phase, claim: Text) -> TracedCause<'a> {
+    fn finding(&self, kind: CauseKind, phase: Phase, claim: impl Into<Statement>) -> TracedCause<'a> {
         let Leak { trace, violation, lease, operation } = *self;
         let unused_since = match violation.manner {
             Some(Manner::OwnKey) => violation.from,

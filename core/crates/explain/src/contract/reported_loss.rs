@@ -11,6 +11,7 @@ use super::flow;
 use super::rule::Rule;
 use crate::CauseKind;
 use crate::finding::TracedCause;
+use crate::statement::Statement;
 use crate::tolerance::{BRIEF_PERCENT, JITTER_PERCENT, WATCHDOG_DUE_PERCENT};
 use crate::trace::{Call, Hold, Trace};
 
@@ -51,10 +52,16 @@ fn recreation<'a>(trace: &Trace<'a>, gap: &Violation, earlier: &[TracedCause]) -
     if !is_own_renewal || breaks_owner_only(&call, earlier) {
         return None;
     }
-    let claim = tr!(
-        "{name}'s renewal gave it the lock again, which hid that its lease had ended at {at}.",
-        name = trace.name(call.client),
-        at = gap.from
+    let claim = Statement::new(
+        tr!(
+            "{name}'s renewal gave it the lock again, which hid that its lease had ended at {at}.",
+            name = trace.name(call.client),
+            at = gap.from
+        ),
+        tr!(
+            "{name}'s renewal gave it the lock again, which hid that its lease had ended.",
+            name = trace.name(call.client)
+        ),
     );
     // This is a defect only if another client held the lock during the gap.
     let mut between = trace.leases.during(gap.lock?, trace.position(gap.from)..gap.event);
@@ -77,10 +84,13 @@ fn silent_renewal<'a>(trace: &Trace<'a>, hold: &Hold, lease: &Lease) -> Option<T
     if !had_time || was_interrupted || was_returned {
         return None;
     }
-    let claim = tr!(
-        "{name}'s lease had ended at {at}, but its next renewal did not report the loss, so it went on working.",
-        name = trace.name(client),
-        at = trace.time(lease.end)
+    let claim = Statement::new(
+        tr!(
+            "{name}'s lease had ended at {at}, but its next renewal did not report the loss, so it went on working.",
+            name = trace.name(client),
+            at = trace.time(lease.end)
+        ),
+        tr!("{name} had lost the lock, but its next renewal did not say so.", name = trace.name(client)),
     );
     let attempt = trace.last_attempt(client, Phase::Renew, renewal.sent..left);
     Some(CauseKind::UnreportedLoss.at(renewal.executed, claim).by(client, Phase::Renew).citing(attempt))
@@ -100,10 +110,13 @@ fn silent_stop<'a>(trace: &Trace<'a>, hold: &Hold, lease: &Lease) -> Option<Trac
     if due >= hold.left || trace.minus_margin(healthy_time) < trace.percent_of_ttl(JITTER_PERCENT) {
         return None;
     }
-    let claim = tr!(
-        "{name}'s lease had ended at {at}, but its renewal stopped without reporting the loss, so it went on working.",
-        name = trace.name(hold.client),
-        at = trace.time(lease.end)
+    let claim = Statement::new(
+        tr!(
+            "{name}'s lease had ended at {at}, but its renewal stopped without reporting the loss, so it went on working.",
+            name = trace.name(hold.client),
+            at = trace.time(lease.end)
+        ),
+        tr!("{name} had lost the lock, but its watchdog stopped without saying so.", name = trace.name(hold.client)),
     );
     Some(CauseKind::UnreportedLoss.at(lease.end, claim).by(hold.client, Phase::Renew))
 }

@@ -31,7 +31,7 @@ pub(super) const KEYS: &[Key] = &[
     Key::optional("limit", ValueType::IntegerOrNone(limits::ROWS.range), || {
         tr!("How many rows there may be. Use 1 for \"only if absent\".")
     }),
-    Key::optional("unit", ValueType::Text, || tr!("What the limit counts, such as \"places\".")),
+    Key::optional("unit", ValueType::Text, || tr!("What the limit counts, such as \"place|places\".")),
     Key::optional("unique_index", ValueType::Boolean, || tr!("Whether a unique index refuses a second row.")),
     Key::optional("states", ValueType::Array(&ValueType::String), || {
         tr!("The initial state of a status, followed by the rival states to which it can change.")

@@ -144,7 +144,7 @@ impl Writer<'_> {
         let (list_tag, item_tag) = match kind {
             ListKind::Bullets => ("ul", "li"),
             ListKind::Steps => ("ol", "li"),
-            ListKind::Fields => ("dl", "dd"),
+            ListKind::Fields { .. } => ("dl", "dd"),
         };
         self.page.open(list_tag, &[]);
         for Item { label, body } in items {
@@ -152,7 +152,7 @@ impl Writer<'_> {
             if blocks.is_empty() {
                 continue;
             }
-            if kind == ListKind::Fields {
+            if matches!(kind, ListKind::Fields { .. }) {
                 self.element("dt", label);
             }
             self.page.open(item_tag, &[]);

@@ -59,7 +59,7 @@ fn render(block: &Block, language: Language) -> Option<String> {
 fn item(kind: ListKind, Item { label, body }: &Item, language: Language) -> String {
     let marker = if kind == ListKind::Steps { "1. " } else { "- " };
     let mut text = body.markdown(language);
-    if kind == ListKind::Fields {
+    if matches!(kind, ListKind::Fields { .. }) {
         let label = tr!("**{label}**: ", label = escape(&label.plain(language))).localize(language);
         text = match body.blocks.first() {
             Some(Block::Paragraph(_)) => label + &text,

@@ -119,7 +119,10 @@ enum Block {
 enum ListKind {
     Bullets,
     Steps,
-    Fields,
+    Fields {
+        /// Whether a terminal indents the texts as far as those of other lists.
+        is_aligned: bool,
+    },
 }
 
 #[derive(Clone, Debug)]
@@ -254,7 +257,14 @@ impl Document {
 
     /// Adds a field that holds any blocks.
     pub fn field_with(&mut self, label: impl Into<Inline>, body: impl FnOnce(&mut Document)) {
-        self.item(ListKind::Fields, label.into(), body);
+        self.item(ListKind::Fields { is_aligned: true }, label.into(), body);
+    }
+
+    /// Adds a field of paragraphs, for a list of short labels that need not line up with other lists.
+    pub fn compact_field(&mut self, label: impl Into<Inline>, texts: impl IntoIterator<Item = impl Into<Inline>>) {
+        self.item(ListKind::Fields { is_aligned: false }, label.into(), |doc| {
+            texts.into_iter().for_each(|text| doc.paragraph(text))
+        });
     }
 
     /// Adds a table.

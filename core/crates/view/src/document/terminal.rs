@@ -127,7 +127,8 @@ impl Writer {
         let colon = tr!(":");
         let label = |item: &Item| self.paint(&(item.label.clone() + &colon), TextTone::Strong);
         let labels: Vec<String> = items.iter().map(label).collect();
-        let label_width = labels.iter().map(|label| visible_width(label) + 1).fold(MIN_LABEL_WIDTH, usize::max);
+        let min_width = if kind == (ListKind::Fields { is_aligned: true }) { MIN_LABEL_WIDTH } else { 0 };
+        let label_width = labels.iter().map(|label| visible_width(label) + 1).fold(min_width, usize::max);
         for ((number, item), label) in (1_u32..).zip(items).zip(labels) {
             let marker = match kind {
                 ListKind::Bullets => "- ".to_owned(),
@@ -136,7 +137,7 @@ impl Writer {
                     (0..number.ilog10()).for_each(|_| _ = self.margin.pop());
                     format!("{number}. ")
                 }
-                ListKind::Fields => pad(&label, label_width),
+                ListKind::Fields { .. } => pad(&label, label_width),
             };
             self.nested(&marker, |writer| writer.document(&item.body));
         }

@@ -1,6 +1,6 @@
 //! Sums up a run in a mark and a few words.
 
-use locklab_checker::{DataOutcome, Doubt, Ending, Property, Report, Verdict};
+use locklab_checker::{DataOutcome, Doubt, Ending, Headline, Property, Report, Setback, Verdict};
 use locklab_history::time::{Rounded, Span};
 use locklab_history::{History, Phase};
 use locklab_i18n::{Text, tr};
@@ -62,21 +62,27 @@ impl ResultMark {
 pub(super) fn describe(history: &History, report: &Report, scene: &Scene) -> Text {
     let mut parts = match report.ending() {
         Ending::Corrupted | Ending::HalfDone | Ending::RunsMissed | Ending::WorkWasted => {
-            return tr!("{title}: {damage}", title = report.headline(), damage = report.brief_damage(&history.header));
+            return report.headline(history).text();
         }
         Ending::Guarded => {
             return tr!("Data intact: {reason}", reason = Text::join_clauses(report.protection(history)));
         }
-        Ending::Blocked => vec![tr!("Lock blocked")],
+        Ending::Blocked => vec![report.headline(history).label],
         Ending::IntactByLuck | Ending::GuardedInDoubt => vec![tr!("Data intact in this run"), report.violation_names()],
         Ending::LockFailed => vec![tr!("Lock failed: {names}", names = report.violation_names())],
         Ending::InDoubt(Doubt::StillWaiting | Doubt::PendingEffect) => vec![tr!("No verdict")],
+        // Every row says how long its clients waited, but no other setback.
+        Ending::Clean | Ending::Uncontended
+            if report.setback(history).is_some_and(|it| !matches!(it, Setback::LongWait { .. })) =>
+        {
+            return report.headline(history).verdict();
+        }
         Ending::Clean if *report.verdict(Property::NoWastedWork) == Verdict::Holds => vec![tr!("No work was wasted")],
         Ending::Clean if !history.header.has_only_work() && report.data_outcome(history) == DataOutcome::Intact => {
             vec![tr!("Data intact")]
         }
         Ending::Clean | Ending::Uncontended | Ending::InDoubt(_) | Ending::Undecided | Ending::NotTested => {
-            vec![report.headline()]
+            vec![Headline { label: report.run_verdict.title(), ..report.headline(history) }.verdict()]
         }
     };
     parts.extend(worst_wait(scene));

@@ -10,6 +10,7 @@ use locklab_i18n::tr;
 use super::loss::{blame_data_loss, blame_operator};
 use super::overrun::explain_overrun;
 use crate::finding::TracedCause;
+use crate::statement::Statement;
 use crate::tolerance::{RENEWAL_INTERVAL_PERCENT, is_most_of};
 use crate::trace::{Hold, Influence, Trace, TracedFault};
 use crate::{CauseKind, names};
@@ -81,12 +82,20 @@ fn blame_server_clock<'a>(trace: &Trace<'a>, lease: &Lease, own: &Term) -> Optio
         }
         _ => None,
     })?;
-    let claim = tr!(
-        "{node}'s clock {error}, so {name}'s lease expired early, at {at}.",
-        node = names::node(trace.header, node),
-        error,
-        name = trace.name(lease.holder),
-        at = trace.time(lease.end)
+    let claim = Statement::new(
+        tr!(
+            "{node}'s clock {error}, so {name}'s lease expired early, at {at}.",
+            node = names::node(trace.header, node),
+            error,
+            name = trace.name(lease.holder),
+            at = trace.time(lease.end)
+        ),
+        tr!(
+            "{node}'s clock {error}, so {name}'s lease expired early.",
+            node = names::node(trace.header, node),
+            error,
+            name = trace.name(lease.holder)
+        ),
     );
     Some(CauseKind::ServerClock.at(lease.end, claim))
 }
@@ -99,11 +108,14 @@ fn blame_shorter_term<'a>(trace: &Trace<'a>, lease: &Lease, own: &Term) -> Optio
     let Some(failure) = blame_data_loss(trace, lease.holder, own.position..lease.end) else {
         return blame_operator(trace, lease.last_term().position);
     };
-    let claim = tr!(
-        "After a server failure, the remaining copy of {name}'s lock had an earlier expiry, \
+    let claim = Statement::new(
+        tr!(
+            "After a server failure, the remaining copy of {name}'s lock had an earlier expiry, \
          so the lease ended at {at}.",
-        name = trace.name(lease.holder),
-        at = trace.time(lease.end)
+            name = trace.name(lease.holder),
+            at = trace.time(lease.end)
+        ),
+        tr!("A server failed, and the remaining copy of {name}'s lock expired early.", name = trace.name(lease.holder)),
     );
     Some(failure.kind.at(lease.end, claim))
 }
@@ -131,10 +143,13 @@ fn blame_failed_renewals<'a>(trace: &Trace<'a>, lease: &Lease, since: usize) -> 
     if was_mostly_stopped || is_reply_waiting {
         return None;
     }
-    let claim = tr!(
-        "{name} could not get a renewal through, so its lease expired at {at} while it was still working.",
-        name = trace.name(holder),
-        at = trace.time(lease.end)
+    let claim = Statement::new(
+        tr!(
+            "{name} could not get a renewal through, so its lease expired at {at} while it was still working.",
+            name = trace.name(holder),
+            at = trace.time(lease.end)
+        ),
+        tr!("{name} could not get a renewal through, and its lease expired.", name = trace.name(holder)),
     );
     Some(CauseKind::CutOff.at(lease.end, claim).citing(unanswered))
 }

@@ -5,6 +5,7 @@ use locklab_i18n::tr;
 
 use crate::CauseKind;
 use crate::finding::TracedCause;
+use crate::statement::Statement;
 use crate::trace::{Trace, TracedFault};
 
 /// Finds a lease that is renewed for work that never resumes. No property forbids this: the lock is still in use.
@@ -16,10 +17,13 @@ pub fn hung_holder<'a>(trace: &Trace<'a>) -> Option<TracedCause<'a>> {
         let lease = leases.find(|lease| lease.holder == client && lease.end == NEVER)?;
         let last_change = trace.call_behind(lease.last_term().position);
         let renewal = last_change.filter(|call| call.phase == Phase::Renew && call.sent > position)?;
-        let claim = tr!(
-            "{name}'s work hung at {at}, but its renewals kept the lock held until the run ended.",
-            name = trace.name(client),
-            at = trace.time(position)
+        let claim = Statement::new(
+            tr!(
+                "{name}'s work hung at {at}, but its renewals kept the lock held until the run ended.",
+                name = trace.name(client),
+                at = trace.time(position)
+            ),
+            tr!("{name}'s work hung, but its watchdog went on renewing the lock.", name = trace.name(client)),
         );
         Some(CauseKind::NoUnlock.at(position, claim).citing([renewal]))
     })

@@ -8,6 +8,7 @@ use locklab_history::{EventKind, FaultEvent, KeyChange, Lease, Machine, NEVER, P
 use locklab_i18n::{Text, tr};
 
 use crate::finding::TracedCause;
+use crate::statement::Statement;
 use crate::trace::{Trace, TracedFault};
 use crate::{CauseKind, names};
 
@@ -16,8 +17,10 @@ pub fn blame_operator<'a>(trace: &Trace<'a>, position: usize) -> Option<TracedCa
     let fault = trace.faults(0..position).rfind(|fault| trace.is_tampering(*fault))?;
     let FaultEvent::Operator { command, .. } = fault.event else { return None };
     let command = names::command(trace.header, command, None);
-    let claim =
-        tr!("An operator's `{command}` changed the lock's data at {at}.", command, at = trace.time(fault.position));
+    let claim = Statement::new(
+        tr!("An operator's `{command}` changed the lock's data at {at}.", command, at = trace.time(fault.position)),
+        tr!("An operator changed the lock with `{command}`.", command),
+    );
     Some(CauseKind::Operator.at(fault.position, claim))
 }
 
@@ -28,10 +31,13 @@ pub fn explain_loss<'a>(trace: &Trace<'a>, lease: &Lease) -> TracedCause<'a> {
     let end = trace.position(trace.time(lease.end) + Span(1));
     let start = creator.map_or(lease.start, |call| call.executed);
     let finding = blame_data_loss(trace, lease.holder, start..end).unwrap_or_else(|| {
-        let claim = tr!(
-            "{name}'s lock ended with its session at {at}, but {name} went on working.",
-            name = trace.name(lease.holder),
-            at = trace.time(lease.end)
+        let claim = Statement::new(
+            tr!(
+                "{name}'s lock ended with its session at {at}, but {name} went on working.",
+                name = trace.name(lease.holder),
+                at = trace.time(lease.end)
+            ),
+            tr!("{name} lost the lock with its session, but went on working.", name = trace.name(lease.holder)),
         );
         CauseKind::CutOff.at(lease.end, claim)
     });
@@ -45,10 +51,16 @@ pub fn explain_lost_write<'a>(trace: &Trace<'a>, client: ClientId, acquire: Rang
         return Some(finding.citing(write));
     }
     let write = write.filter(|write| trace.was_replaced(write.node, acquire.end))?;
-    let claim = tr!(
-        "{node} still accepted {name}'s write after it had been replaced as the master (split brain).",
-        node = names::node(trace.header, write.node),
-        name = trace.name(client)
+    let claim = Statement::new(
+        tr!(
+            "{node} still accepted {name}'s write after it had been replaced as the master (split brain).",
+            node = names::node(trace.header, write.node),
+            name = trace.name(client)
+        ),
+        tr!(
+            "After a failover, the old master still granted the lock to {name} (split brain).",
+            name = trace.name(client)
+        ),
     );
     Some(CauseKind::Failover.at(acquire.end, claim).citing([write]))
 }
@@ -64,13 +76,21 @@ pub fn blame_data_loss<'a>(trace: &Trace<'a>, client: ClientId, range: Range<usi
     let recovery = later.find(|fault| matches!(fault, FaultEvent::Promoted { .. } | FaultEvent::Up { .. }));
     Some(match (fault, recovery) {
         (FaultEvent::Evicted { node, key }, _) => {
-            let claim = tr!(
-                "{node} evicted the key \"{key}\" at {at}, while {name} was using the lock{consequence}.",
-                node = names::node(trace.header, *node),
-                key = names::shorten(key),
-                at,
-                name,
-                consequence
+            let claim = Statement::new(
+                tr!(
+                    "{node} evicted the key \"{key}\" at {at}, while {name} was using the lock{consequence}.",
+                    node = names::node(trace.header, *node),
+                    key = names::shorten(key),
+                    at,
+                    name,
+                    consequence
+                ),
+                tr!(
+                    "{node} evicted {name}'s lock{consequence}.",
+                    node = names::node(trace.header, *node),
+                    name,
+                    consequence
+                ),
             );
             CauseKind::Eviction.at(position, claim)
         }
@@ -79,12 +99,15 @@ pub fn blame_data_loss<'a>(trace: &Trace<'a>, client: ClientId, range: Range<usi
         _ => {
             let (machine, _) = fault.machines();
             let node = names::machine(trace.header, machine);
-            let claim = tr!(
-                "{node} went down at {at} and did not keep {name}'s lock{consequence}.",
-                node,
-                at,
-                name,
-                consequence
+            let claim = Statement::new(
+                tr!(
+                    "{node} went down at {at} and did not keep {name}'s lock{consequence}.",
+                    node,
+                    at,
+                    name,
+                    consequence
+                ),
+                tr!("{node} went down and lost {name}'s lock{consequence}.", node, name, consequence),
             );
             CauseKind::Restart.at(position, claim)
         }
@@ -101,12 +124,20 @@ fn describe_failover<'a>(trace: &Trace<'a>, client: ClientId, replica: NodeId, r
         ReplicaCopy::Arrived => tr!("had reached it but was no longer valid there"),
         ReplicaCopy::Missing => tr!("had not been replicated to it"),
     };
-    let claim = tr!(
-        "The failover at {at} promoted {node}, and {name}'s lock {state}.",
-        at = trace.time(range.end),
-        node = names::node(trace.header, replica),
-        name = trace.name(client),
-        state
+    let claim = Statement::new(
+        tr!(
+            "The failover at {at} promoted {node}, and {name}'s lock {state}.",
+            at = trace.time(range.end),
+            node = names::node(trace.header, replica),
+            name = trace.name(client),
+            state
+        ),
+        tr!(
+            "The failover promoted {node}, and {name}'s lock {state}.",
+            node = names::node(trace.header, replica),
+            name = trace.name(client),
+            state
+        ),
     );
     CauseKind::Failover.at(range.end, claim)
 }

@@ -11,6 +11,7 @@ use locklab_history::{Access, ActiveFault, ClientEvent, EventKind, FaultEvent, L
 use locklab_i18n::{Text, tr};
 
 use crate::finding::TracedCause;
+use crate::statement::Statement;
 use crate::tolerance::{SERVER_ROUNDING, is_most_of};
 use crate::trace::{Trace, TracedFault};
 use crate::{CauseKind, names};
@@ -61,9 +62,16 @@ pub fn explain_overrun<'a>(trace: &Trace<'a>, lease: &Lease, since: usize, secti
         moment,
         renewed
     );
+    let length = last_length(trace, lease);
+    let plain = match consumer {
+        Consumer::Work if section.start <= lease.end => {
+            tr!("{name}'s work took longer than its {length} lease.", name, length)
+        }
+        _ => tr!("{reason}, and its {length} lease expired.", reason, length),
+    };
     // Long work needs a renewal, so that is the operation to change.
     let operation = if kind == CauseKind::LongWork { Phase::Renew } else { Phase::Acquire };
-    kind.at(lease.end, claim).by(holder, operation)
+    kind.at(lease.end, Statement::new(claim, plain)).by(holder, operation)
 }
 
 /// Chooses a pause or a delay if the lease would otherwise have been enough, or else the work.

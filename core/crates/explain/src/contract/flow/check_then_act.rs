@@ -9,6 +9,7 @@ use locklab_i18n::tr;
 use super::preceding::preceding_calls;
 use super::token::reads_own_token;
 use crate::finding::TracedCause;
+use crate::statement::Statement;
 use crate::trace::{Call, Trace};
 use crate::{CauseKind, names};
 
@@ -72,14 +73,23 @@ fn may_derive_key(arg: &str, key: &str) -> bool {
 
 /// Describes a race in which the holder's `write` came between `call` and an earlier command of its attempt.
 fn describe<'a>(trace: &Trace<'a>, call: Call<'a>, write: &Call, attempt_start: usize) -> TracedCause<'a> {
-    let claim = tr!(
-        "{name}'s {operation} checks the lock and changes it in separate commands, \
+    let claim = Statement::new(
+        tr!(
+            "{name}'s {operation} checks the lock and changes it in separate commands, \
          and {holder} {wrote} it in between, at {at}.",
-        name = trace.name(call.client),
-        operation = names::phase(call.phase),
-        holder = trace.name(write.client),
-        wrote = if write.phase == Phase::Acquire { tr!("acquired") } else { tr!("updated") },
-        at = trace.time(write.executed)
+            name = trace.name(call.client),
+            operation = names::phase(call.phase),
+            holder = trace.name(write.client),
+            wrote = if write.phase == Phase::Acquire { tr!("acquired") } else { tr!("updated") },
+            at = trace.time(write.executed)
+        ),
+        tr!(
+            "{name}'s {operation} checks the lock and changes it in separate commands, and {holder} {wrote} it in between.",
+            name = trace.name(call.client),
+            operation = names::phase(call.phase),
+            holder = trace.name(write.client),
+            wrote = if write.phase == Phase::Acquire { tr!("acquired") } else { tr!("updated") }
+        ),
     );
     let finding = CauseKind::CheckThenAct.at_call(call, claim);
     let was_reset = trace

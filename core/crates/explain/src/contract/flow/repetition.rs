@@ -20,11 +20,13 @@ pub fn with_repetition<'a>(trace: &Trace<'a>, finding: TracedCause<'a>, range: R
     let Some(&[first, second]) = writes.windows(2).find(|pair| is_duplicate(trace, &pair[0], &pair[1])) else {
         return finding;
     };
-    let claim = tr!(
-        "{claim} One {operation} had reached the server twice, and was applied both times.",
-        claim = finding.claim,
-        operation = names::phase(first.phase)
-    );
+    let claim = finding.claim.map(|claim| {
+        tr!(
+            "{claim} One {operation} had reached the server twice, and was applied both times.",
+            claim,
+            operation = names::phase(first.phase)
+        )
+    });
     let fix = tr!("Make the command idempotent, for example with a request id, or do not send it again.");
     TracedCause { claim, ..finding }.citing([first, second]).with_fix(fix)
 }

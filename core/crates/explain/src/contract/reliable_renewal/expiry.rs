@@ -10,6 +10,7 @@ use locklab_i18n::tr;
 use crate::CauseKind;
 use crate::contract::flow;
 use crate::finding::TracedCause;
+use crate::statement::Statement;
 use crate::tolerance::{
     JITTER_PERCENT, RENEWAL_INTERVAL_PERCENT, RETRY_PERCENT, SAME_MOMENT_PERCENT, WATCHDOG_DUE_PERCENT,
 };
@@ -129,14 +130,24 @@ fn judge_failed_renewal<'a>(
     let name = trace.name(holder);
     let at = trace.time(lease.end);
     let claim = if has_stopped {
-        tr!(
-            "{name} never renewed again after one renewal failed, \
+        Statement::new(
+            tr!(
+                "{name} never renewed again after one renewal failed, \
              so its lease expired at {at} while it was still working.",
-            name,
-            at
+                name,
+                at
+            ),
+            tr!("{name} stopped renewing after one renewal failed, and its lease expired.", name),
         )
     } else {
-        tr!("One of {name}'s renewals failed, and no other got through before its lease expired at {at}.", name, at)
+        Statement::new(
+            tr!(
+                "One of {name}'s renewals failed, and no other got through before its lease expired at {at}.",
+                name,
+                at
+            ),
+            tr!("One of {name}'s renewals failed, and its lease expired before another got through.", name),
+        )
     };
     let finding = CauseKind::RenewalNotRetried.at_call(failed, claim).defect_if(has_stopped);
     if has_retried {
@@ -152,20 +163,26 @@ fn judge_unanswered<'a>(trace: &Trace<'a>, lease: &Lease, pending: Call<'a>) -> 
     if pending.received != NEVER || trace.span(pending.sent..lease.end) < trace.percent_of_ttl(RETRY_PERCENT) {
         return None;
     }
-    let claim = tr!(
-        "{name} kept waiting for the reply to a renewal, so its lease expired at {at}.",
-        name = trace.name(lease.holder),
-        at = trace.time(lease.end)
+    let claim = Statement::new(
+        tr!(
+            "{name} kept waiting for the reply to a renewal, so its lease expired at {at}.",
+            name = trace.name(lease.holder),
+            at = trace.time(lease.end)
+        ),
+        tr!("{name} kept waiting for the reply to a renewal, and its lease expired.", name = trace.name(lease.holder)),
     );
     Some(CauseKind::NoTimeout.at_call(pending, claim))
 }
 
 /// Describes renewals after the position `since` that were answered, but left the expiry as it was.
 fn describe_ineffective<'a>(trace: &Trace<'a>, lease: &Lease, since: usize) -> TracedCause<'a> {
-    let claim = tr!(
-        "{name}'s renewal did not extend its valid lease, which expired at {at}.",
-        name = trace.name(lease.holder),
-        at = trace.time(lease.end)
+    let claim = Statement::new(
+        tr!(
+            "{name}'s renewal did not extend its valid lease, which expired at {at}.",
+            name = trace.name(lease.holder),
+            at = trace.time(lease.end)
+        ),
+        tr!("{name}'s renewal did not extend its lease, which then expired.", name = trace.name(lease.holder)),
     );
     let mut attempt = trace.last_attempt(lease.holder, Phase::Renew, since..lease.end);
     if !attempt.iter().all(|call| flow::misses_lease(trace, lease, call)) {
@@ -185,10 +202,13 @@ fn judge_missing_renewal<'a>(trace: &Trace<'a>, lease: &Lease, hold: &Hold) -> O
     if !renews_automatically {
         return None;
     }
-    let claim = tr!(
-        "{name}'s next renewal did not come in time, so its lease expired at {at} while it was still working.",
-        name = trace.name(lease.holder),
-        at = trace.time(lease.end)
+    let claim = Statement::new(
+        tr!(
+            "{name}'s next renewal did not come in time, so its lease expired at {at} while it was still working.",
+            name = trace.name(lease.holder),
+            at = trace.time(lease.end)
+        ),
+        tr!("{name}'s lease expired before its next renewal.", name = trace.name(lease.holder)),
     );
     let fix = tr!("Send the next renewal well before the lease ends, for as long as the work runs.");
     Some(

@@ -11,6 +11,7 @@ use super::flow;
 use super::lease_end::{end_reason, was_removed_by_holder};
 use crate::CauseKind;
 use crate::finding::TracedCause;
+use crate::statement::Statement;
 use crate::trace::{Hold, Trace};
 
 /// Finds the critical sections (*holds*) whose lease expired, was removed by the holder itself, or was wrongly reported
@@ -54,7 +55,10 @@ fn wrong_key<'a>(trace: &Trace<'a>, lease: &Lease, hold: &Hold) -> Option<Traced
         return None;
     }
     let attempt = trace.last_attempt(hold.client, Phase::Renew, during);
-    let claim = tr!("{name}'s renewal did not extend its valid lease.", name = trace.name(hold.client));
+    let claim = Statement::new(
+        tr!("{name}'s renewal did not extend its valid lease.", name = trace.name(hold.client)),
+        tr!("{name}'s renewal did not extend its lease, which then expired.", name = trace.name(hold.client)),
+    );
     let finding = CauseKind::IneffectiveRenewal.at_call(*attempt.last()?, claim);
     Some(flow::with_no_effect_reason(trace, finding, lease, &attempt))
 }

@@ -1,0 +1,110 @@
+//! The violations of each property, in the words of the task.
+
+use std::collections::BTreeSet;
+
+use locklab_history::wire::ClientId;
+use locklab_history::{Header, History, OperationId};
+use locklab_i18n::{Text, tr};
+
+use crate::accounting::job_name;
+use crate::{Manner, Property, Report, RunState, Violation, work_wording};
+
+impl Report {
+    /// Says how `property` was violated, as a clause such as "B's deposit was lost". Returns `None` if it was not.
+    pub fn describe(&self, property: Property, history: &History) -> Option<Text> {
+        let header = &history.header;
+        let violations = self.verdict(property).violations();
+        let first = violations.first()?;
+        let names: Vec<&str> = first.clients.iter().map(|client| header.client_name(*client)).collect();
+        let (name, other) = (names.first().copied().unwrap_or_default(), names.last().copied().unwrap_or_default());
+        Some(match property {
+            Property::NoOversell => tr!("{n} item was oversold" | "{n} items were oversold", n = self.metrics.oversold),
+            Property::NoOverdraft | Property::RowLimit | Property::OneWinner => {
+                let cells: BTreeSet<_> = violations.iter().filter_map(|violation| violation.cell).collect();
+                let excesses = self.excesses(header).into_iter().filter(|(cell, _)| cells.contains(cell));
+                Text::join_clauses(excesses.map(|(_, excess)| excess))
+            }
+            Property::NoLostUpdate => self.describe_losses(header)?,
+            Property::ExactlyOnce => self.describe_duplicates(header).unwrap_or_else(|| property.violation()),
+            Property::AllOrNothing => self.describe_half_done(header).unwrap_or_else(|| property.violation()),
+            Property::NoMissedRun => self.missed_runs(header),
+            Property::NoWastedWork => self.waste(header),
+            Property::NoOverlap => work_wording::describe_work_overlaps(header, violations),
+            Property::NoDeadlock => deadlock(first, &names, history),
+            Property::MutualExclusion => {
+                match first.lock.and_then(|lock| header.locks.get(usize::from(lock.0))?.permits) {
+                    Some(permits @ 2..) => tr!("more than {permits} clients held the semaphore at once", permits),
+                    _ => tr!("{name} and {other} both held the lock", name, other),
+                }
+            }
+            Property::NoStaleWrite => tr!("{name}'s request took effect after {other} had taken over", name, other),
+            Property::NoForeignRelease => foreign_change(first, &names),
+            Property::NoOverrun => tr!("{name} worked without a valid lease", name),
+            Property::NoFalseSuccess => tr!("{name} was told that it had the lock, but did not", name),
+            Property::Continuity => tr!("{name} lost the lock and silently got it back", name),
+            Property::FencingMonotonic => {
+                tr!("{name} came after {other}, but got no higher fencing token", name, other)
+            }
+            Property::NoLeak => tr!("{name} left its lock behind", name),
+            Property::Progress => tr!("nobody was using the lock, but {names} could not get it", names),
+            Property::Available => tr!("nobody could get the lock during the outage"),
+            Property::Fairness => tr!("{name} got the lock before {other}, which had waited longer", name, other),
+        })
+    }
+
+    fn missed_runs(&self, header: &Header) -> Text {
+        let runs: Vec<OperationId> =
+            self.accounting.operations.iter().map(|it| it.id).filter(|id| id.job().is_some()).collect();
+        match runs[..] {
+            [OperationId::Job { cell, .. }] => tr!("{job} was never done", job = job_name(header, cell)),
+            _ => tr!(
+                "{n} of {total} runs was never done" | "{n} of {total} runs were never done",
+                n = self.metrics.missed_runs,
+                total = runs.len() as u64
+            ),
+        }
+    }
+
+    /// Says which work was wasted.
+    fn waste(&self, header: &Header) -> Text {
+        let violations = self.verdict(Property::NoWastedWork).violations();
+        let mut manners: BTreeSet<Manner> = violations.iter().filter_map(|violation| violation.manner).collect();
+        let worst_miss = manners.iter().copied().rfind(|manner| matches!(manner, Manner::Recomputed(_)));
+        manners.retain(|manner| !matches!(manner, Manner::Recomputed(_)) || Some(*manner) == worst_miss);
+        Text::join_clauses(manners.into_iter().map(|manner| match manner {
+            Manner::Overlapped => work_wording::describe_work_overlaps(header, violations),
+            Manner::JobRepeated => tr!("a job ran more than once"),
+            Manner::Recomputed(times) => tr!("the entry was computed {n} times for one miss", n = u32::from(times)),
+            _ => Property::NoWastedWork.violation(),
+        }))
+    }
+}
+
+/// A deadlock that names a grant is an abandoned lease. Otherwise clients hang, or wait in a cycle.
+fn deadlock(violation: &Violation, names: &[&str], history: &History) -> Text {
+    let is_endless = violation.duration().is_none();
+    match names {
+        [name] if violation.grant.is_some() && is_endless => tr!("{name}'s lock will never be released", name),
+        [name] if violation.grant.is_some() => tr!("{name}'s lock would never have been released by itself", name),
+        [name] if is_endless && ends_paused(violation.clients[0], history) => {
+            tr!("{name} hangs, and still has the lock", name)
+        }
+        [name] => tr!("{name} waited for its own lock", name),
+        _ => tr!("{names} waited for each other's locks", names),
+    }
+}
+
+fn ends_paused(client: ClientId, history: &History) -> bool {
+    let mut state = RunState::new(&history.header);
+    history.events.iter().for_each(|event| state.step(event));
+    state.is_paused(client)
+}
+
+fn foreign_change(violation: &Violation, names: &[&str]) -> Text {
+    match (names, violation.manner) {
+        ([name, other], Some(Manner::Extended)) => tr!("{name} extended {other}'s lock", name, other),
+        ([name, other], Some(Manner::Shortened)) => tr!("{name} shortened {other}'s lease", name, other),
+        ([name, other], _) => tr!("{name} deleted {other}'s lock", name, other),
+        _ => tr!("{names}'s lock was changed from outside", names),
+    }
+}

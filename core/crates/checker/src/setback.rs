@@ -1,0 +1,82 @@
+//! Setbacks: what a reader must hear about a run although no property forbids it. They never change a verdict.
+
+use locklab_history::EffectId;
+use locklab_history::time::Span;
+use locklab_history::wire::ClientId;
+
+/// Something that went badly, or nearly did, from worst to least.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Setback {
+    /// Nobody did some operations, because their clients could not get the lock. A client that tries just once and
+    /// finds the lock in use does not count: that is what a try-lock is for.
+    Skipped {
+        /// The number of such operations.
+        skipped: u64,
+        /// All operations of the clients that skipped any.
+        total: u64,
+        /// A client that skipped one.
+        client: ClientId,
+        /// The other client that held the lock each time, if one did.
+        holder: Option<ClientId>,
+        /// The lease that was in the way of most of them, if one was.
+        behind: Option<IdleLease>,
+    },
+    /// An operation had no effect, because its client gave up after the store had rejected it.
+    Failed {
+        /// The client.
+        client: ClientId,
+        /// What was rejected last.
+        effect: EffectId,
+        /// How often the operation was rejected.
+        rejections: u64,
+    },
+    /// A client waited for at least 5 s behind one lease that nobody was using.
+    LongWait {
+        /// The client.
+        client: ClientId,
+        /// How long it waited behind that lease.
+        waited: Span,
+        /// The lease.
+        behind: IdleLease,
+    },
+    /// Less than 5% of a lease was left while its holder relied on it.
+    NearMiss {
+        /// The holder.
+        client: ClientId,
+        /// The least time that was left.
+        left: Span,
+    },
+}
+
+/// A lease that stayed valid while its holder could not use it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct IdleLease {
+    /// The holder.
+    pub holder: ClientId,
+    /// What had become of the holder.
+    pub absence: Absence,
+    /// How long that lasted, or `None` if it was still so when the run ended.
+    pub length: Option<Span>,
+}
+
+/// Why a holder does not use its lease.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Absence {
+    /// It has crashed.
+    Crashed,
+    /// It is paused, or its work hangs.
+    Stalled,
+    /// It has moved on, and left the lease behind.
+    Left,
+}
+
+impl Setback {
+    /// Returns the unused lease that caused this, if one did.
+    pub fn idle_lease(self) -> Option<IdleLease> {
+        match self {
+            Setback::Skipped { behind, .. } => behind,
+            Setback::LongWait { behind, .. } => Some(behind),
+            Setback::Failed { .. } | Setback::NearMiss { .. } => None,
+        }
+    }
+}

@@ -1,0 +1,43 @@
+//! Explains a [`Setback`], which has no root cause because it violates nothing.
+
+use locklab_checker::{Absence, Setback};
+use locklab_history::wire::ClientId;
+use locklab_history::{Access, EffectId, NEVER, Outcome};
+use locklab_i18n::{Text, tr};
+
+use crate::trace::Trace;
+
+/// Returns what the headline does not say already.
+pub fn explain(trace: &Trace, setback: Setback) -> Option<Text> {
+    if let Setback::Failed { client, effect, .. } = setback {
+        return futile_retry(trace, client, effect);
+    }
+    let lease = setback.idle_lease()?;
+    let name = trace.name(lease.holder);
+    match lease.absence {
+        Absence::Crashed => Some(tr!(
+            "{name} crashed before it could unlock, so the lock stayed taken for the rest of its lease.",
+            name
+        )),
+        Absence::Stalled | Absence::Left => None,
+    }
+}
+
+/// Finds a retry that read the same version again, inside the transaction of the rejected write.
+fn futile_retry(trace: &Trace, client: ClientId, id: EffectId) -> Option<Text> {
+    let own: Vec<_> =
+        trace.requests(0..NEVER).map(|request| request.effect).filter(|effect| effect.client == client).collect();
+    let rejected = own.iter().position(|it| it.id == Some(id) && matches!(it.outcome, Outcome::Rejected { .. }))?;
+    let (before, after) = own.split_at(rejected);
+    let is_in_transaction = before.iter().rfind(|it| it.access.is_transaction_control())?.access == Access::Begin;
+    let read = (Access::Read, own[rejected].cell);
+    let first = before.iter().rfind(|it| (it.access, it.cell) == read)?;
+    let second =
+        after.iter().take_while(|it| !it.access.is_transaction_control()).find(|it| (it.access, it.cell) == read)?;
+    (is_in_transaction && first.outcome == second.outcome).then(|| {
+        tr!(
+            "{name} retried inside the same transaction, so it read the old value from its snapshot again.",
+            name = trace.name(client)
+        )
+    })
+}

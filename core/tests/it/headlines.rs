@@ -1,0 +1,168 @@
+//! The first lines of a run: what happened, why, and the fix.
+
+use expect_test::{expect, expect_file};
+use locklab_core::api::{self, CheckedRun, RunResult, RunSpec, ScenarioSource};
+use locklab_core::checker::{RunVerdict, Setback};
+use locklab_core::scenario::library;
+
+const ORPHAN: &str = r#"
+    lock = { kind = "token-lua", ttl = "4h", wait = "0s" }
+    resource = { kind = "register", stored_in = "postgresql" }
+    client = [{ name = "A", work = "60s" }, { name = "B", starts = "10m", work = "60s", every = "30m", runs = 10 }]
+    fault = [{ crash = "A", at = "A.acquired + 10s" }]"#;
+
+fn result(text: &str) -> RunResult {
+    api::run(&RunSpec::new(ScenarioSource::new("test", &format!("title = 'test'\n{text}")))).unwrap()
+}
+
+fn built_in(name: &str) -> CheckedRun {
+    api::run(&RunSpec::new(ScenarioSource::built_in(name).unwrap())).unwrap().checked().unwrap().clone()
+}
+
+fn setback(text: &str) -> Option<Setback> {
+    let result = result(text);
+    let run = result.checked().unwrap();
+    run.report.setback(&run.history)
+}
+
+/// Returns the headline, the stories and the fix, one to a line.
+fn answer(text: &str) -> String {
+    let result = result(text);
+    let run = result.checked().unwrap();
+    let lines = [result.headline().0]
+        .into_iter()
+        .chain(run.explanation.stories())
+        .chain(run.fix.advice(&run.explanation.causes));
+    lines.map(|line| line.english().to_owned()).collect::<Vec<_>>().join("\n")
+}
+
+/// A takes a 10 s lease at 0 s and works for 9 s, unless `fault` stops it.
+fn with_rival(lock: &str, rival: &str, fault: &str) -> String {
+    format!(
+        "lock = {{ ttl = '10s', {lock} }}
+         client = [{{ name = 'A', work = '9s' }}, {{ name = 'B', work = '1s', {rival} }}]
+         fault = [{fault}]"
+    )
+}
+
+#[test]
+fn skipped_runs_pass_but_get_a_headline_and_a_fix() {
+    expect![[r#"
+        Data intact, but 8 of 10 runs were skipped: A's lock outlived A by 4 h
+        A crashed before it could unlock, so the lock stayed taken for the rest of its lease.
+        Shorten the TTL to 30 s and renew the lease during the work (as `watchdog` does). No run is then skipped because of the crash. A long pause can outlast the shorter lease."#]].assert_eq(&answer(ORPHAN));
+    assert_eq!((result(ORPHAN).passed(), result(ORPHAN).verdict()), (Some(true), Some(RunVerdict::NoViolations)));
+    assert_eq!(result(&format!("ruled_out = ['lease']\n{ORPHAN}")).checked().unwrap().fix.get(), None);
+}
+
+#[test]
+fn a_single_try_is_a_skipped_run_only_behind_an_unused_lock() {
+    let lock = "kind = 'token-lua', wait = '0s'";
+    assert_eq!(setback(&with_rival(lock, "starts = '2s'", "")), None);
+    expect![[r#"
+        No violations, but B's run was skipped: A crashed, and its lock is still there
+        A crashed before it could unlock, so the lock stayed taken for the rest of its lease."#]]
+    .assert_eq(&answer(&with_rival(lock, "starts = '2s'", "{ crash = 'A', at = '1s' }")));
+    expect!["Data intact, but 2 of 3 runs were skipped: A had the lock"].assert_eq(&answer(&with_rival(
+        lock,
+        "starts = '2s', every = '5s', runs = 3",
+        "",
+    )));
+}
+
+#[test]
+fn a_wait_is_long_from_five_seconds_behind_a_dead_or_hung_holder() {
+    let (lock, crash) = ("kind = 'token-lua'", "{ crash = 'A', at = '1s' }");
+    expect![[r#"
+        Data intact, but B waited 5 s: A's lock outlived A by 9 s
+        A crashed before it could unlock, so the lock stayed taken for the rest of its lease."#]]
+    .assert_eq(&answer(&with_rival(lock, "starts = '5s'", crash)));
+    assert_eq!(setback(&with_rival(lock, "starts = '5.01s'", crash)), None);
+    assert_eq!(setback(&with_rival(lock, "starts = '1s'", "")), None, "the holder is at work");
+    expect!["Data intact, but B waited 20 s: A kept the lock for 20 s while it was paused"].assert_eq(&answer(
+        &with_rival("kind = 'setnx-del'", "starts = '1s'", "{ pause = 'A', at = '2s', for = '20s' }"),
+    ));
+}
+
+#[test]
+fn a_pass_is_narrow_with_less_than_five_percent_of_the_lease_left() {
+    let working = |time| with_rival("kind = 'token-lua'", "starts = '1s'", "").replace("9s", time);
+    expect![[r#"
+        No violations, but only just: A's lease had 1 ms left
+        Renew the lease during the work (as `watchdog` does). The same run then has time to spare."#]]
+    .assert_eq(&answer(&working("10s")));
+    assert!(matches!(setback(&working("9.51s")), Some(Setback::NearMiss { .. })));
+    assert_eq!(setback(&working("9.5s")), None);
+    assert_eq!(setback(&working("300s").replace("token-lua", "watchdog")), None);
+}
+
+#[test]
+fn a_futile_retry_is_in_the_headline() {
+    let text = r#"
+        lock.kind = "none"
+        resource = { kind = "ledger", stored_in = "mysql", guard = "version" }
+        client = [
+            { name = "A", on_write_rejected = "retry", steps = ["begin", "read", "2s", "write", "commit"] },
+            { name = "B", starts = "1s", steps = ["begin", "read", "write", "commit"] },
+        ]"#;
+    expect![[r#"
+        Data intact, but A's deposit failed: the store rejected it 2 times, and A gave up
+        A retried inside the same transaction, so it read the old value from its snapshot again.
+        Roll back before a retry. In the same run, no update then fails."#]]
+    .assert_eq(&answer(text));
+    assert_eq!(setback(&text.replace("mysql", "postgresql")), None);
+}
+
+#[test]
+fn a_pending_update_is_mentioned_beside_a_violation() {
+    let text = r#"
+        time_limit = "20s"
+        lock = { kind = "token-lua", ttl = "1s" }
+        client = [{ name = "A", work = "2s" }]
+        fault = [{ delay = "request", client = "A", by = "1m", at = "A.write-sent" }]"#;
+    expect!["Lock failed: A worked without a valid lease (an update or a call may still take effect)"]
+        .assert_eq(result(text).headline().0.english());
+}
+
+#[test]
+fn a_one_off_job_is_not_called_a_scheduled_run() {
+    let text = r#"
+        lock.kind = "token-lua"
+        resource.kind = "job"
+        client = [{ name = "A", work = "2s" }]
+        fault = [{ crash = "A", at = "1s" }]"#;
+    expect!["Job missed: the job was never done"].assert_eq(result(text).headline().0.english());
+}
+
+#[test]
+fn a_unit_can_have_a_plural() {
+    let text = r#"
+        lock.kind = "none"
+        resource = { kind = "rows", name = "bookings", stored_in = "mysql", limit = 2, unit = "place|places" }
+        client = [{ name = "A", steps = ["insert"], runs = 3 }]"#;
+    expect!["Data corrupted: there are 3 bookings for 2 places"].assert_eq(result(text).headline().0.english());
+}
+
+#[test]
+fn a_run_can_be_quoted_without_its_timeline() {
+    let run = built_in("expiry/gc-pause");
+    expect!["B's deposit was lost"].assert_eq(run.what_happened().english());
+    expect!["A was paused for 15 s, and its 10 s lease expired. B took the lock and wrote. Then A woke up and overwrote B's value."].assert_eq(run.why().english());
+}
+
+#[test]
+fn a_simulated_fix_replaces_the_repair_of_the_same_defect() {
+    let run = built_in("crash/holder-crash");
+    assert!(run.explanation.causes[0].fix.is_some());
+    assert_eq!(run.fix.advice(&run.explanation.causes), run.fix.get().map(|fix| fix.text.clone()));
+}
+
+#[test]
+#[ignore = "slow; run by cargo xtask test --all"]
+fn every_built_in_scenario_has_its_headline() {
+    let lines = library::all().iter().map(|built_in| {
+        let source = ScenarioSource::built_in(built_in.name).unwrap();
+        format!("{}: {}\n", built_in.name, api::run(&RunSpec::new(source)).unwrap().headline().0.english())
+    });
+    expect_file!["headlines.golden"].assert_eq(&String::from_iter(lines));
+}
