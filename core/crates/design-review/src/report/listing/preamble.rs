@@ -61,8 +61,9 @@ fn comments(old: &Side, new: &Side, lines: &[Line]) -> Vec<Text> {
             .push(tr!("-- parent stands for the column that you look rows up by, such as a user or an email address."));
     }
     if !key_stores.is_empty() || (scenario.third_party.idempotency_key && scenario.has_step(ClientStep::Call)) {
-        comments
-            .push(tr!("-- operation_id is the same in every retry, such as an order number or a job's name and date."));
+        comments.push(tr!(
+            "-- operation_id names one operation, such as pay-order-17, and is the same in all its retries."
+        ));
     }
     if key_stores.iter().any(|store| *store != ResourceStore::Redis) {
         comments.push(tr!("-- Keep each key until after the last possible retry, including a manual one."));

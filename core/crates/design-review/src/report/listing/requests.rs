@@ -128,7 +128,8 @@ impl<'a> Request<'a> {
     /// An update need not look for a row that the client has read, unless other effects depend on it.
     fn must_handle(&self, exit: &Exit) -> bool {
         let steps = &self.client.worker().steps;
-        let is_only_update = self.sent.access.is_update() && steps.iter().filter(|it| it.is_update()).count() == 1;
+        let updates = steps.iter().filter(|step| step.is_update() && !matches!(step, ClientStep::Claim { .. }));
+        let is_only_update = self.sent.access.is_update() && updates.count() == 1;
         let is_last_effect = !steps[self.step + 1..].iter().any(|step| step.is_effect());
         !(exit.meaning == Meaning::MissingRow && self.was_read() && is_only_update && is_last_effect)
     }
