@@ -11,6 +11,7 @@ mod database;
 mod exact;
 mod external;
 mod fixes;
+mod listing;
 mod metamorphic;
 mod mysql;
 mod program;

@@ -1,0 +1,196 @@
+//! One printed listing, and the promises that it must keep.
+
+use locklab_core::api::RunSpec;
+use locklab_core::checker::{Property, check};
+use locklab_core::compare::FailureMode;
+use locklab_core::design_review::{Budget, DesignCode, DesignRequest, review_design};
+use locklab_core::edits::{DesignChange, System};
+use locklab_core::history::{ClientInfo, History, ResourceKind};
+use locklab_core::scenario::Scenario;
+use locklab_core::view::document::{Document, Extent};
+use locklab_core::{Language, Text};
+
+use super::client::{Harm, Operation, State};
+use super::run::Run;
+use super::server::{Server, Store};
+use super::text::{Side, lines_of, parse};
+use super::world::World;
+
+/// The faults that an order of turns can stand for.
+const FAULTS: [FailureMode; 2] = [FailureMode::Pause, FailureMode::CrashHolding];
+
+#[derive(Clone)]
+pub struct Case {
+    code: DesignCode,
+    /// The run whose order is forced. If the listing changes anything, the old program fails in it.
+    order: History,
+    /// Whether the faults of that run also take the lock from a client of the new program.
+    still_loses_lock: bool,
+}
+
+impl Case {
+    /// Takes the listing and the failing run from a review.
+    pub fn reviewed(scenario: &Scenario) -> Case {
+        // The model checker would take most of the time, only to confirm the design.
+        let budget = Budget { states_per_fault: 1, ..Budget::default() };
+        let request = DesignRequest { only: FAULTS.into(), budget, ..DesignRequest::new(RunSpec::from(scenario)) };
+        let report = review_design(&request).unwrap();
+        let mut document = Document::new(Extent::from_verbose(true));
+        report.write(&mut document);
+        let printed = document.unshortened(Language::English, 100);
+        let case = match report.contrast.map(|contrast| (contrast.before, contrast.after)) {
+            Some((before, Some(after))) => Case::new(report.code, before.history, &after.history),
+            _ => Case { code: report.code, ..Case::edited(scenario, &[]) },
+        };
+        assert!(case.text().lines().all(|line| printed.contains(line)), "{printed}");
+        case
+    }
+
+    /// Takes the listing of given edits, and the scenario's own run.
+    pub fn edited(scenario: &Scenario, edits: &[DesignChange]) -> Case {
+        let current = System::new(scenario.clone(), scenario.lock.spec().unwrap());
+        let design = current.with(edits);
+        assert_eq!(design.changes.len(), edits.len());
+        let [before, after] = [&current, &design].map(|system| system.simulate(&system.scenario).unwrap());
+        Case::new(DesignCode::new(&current, &design).unwrap(), before, &after)
+    }
+
+    fn new(code: DesignCode, order: History, after: &History) -> Case {
+        Case { code, order, still_loses_lock: check(after).verdict(Property::MutualExclusion).is_violated() }
+    }
+
+    pub fn text(&self) -> String {
+        let diffs = self.code.programs.iter().map(|program| &program.diff);
+        [&self.code.schema].into_iter().chain(diffs).map(Text::english).collect()
+    }
+
+    /// Returns the case with a mistake in its text.
+    pub fn with_mistake(&self, right: &str, wrong: &str) -> Case {
+        assert!(self.text().contains(right), "{right} is not in\n{}", self.text());
+        let mut case = self.clone();
+        for diff in case.code.programs.iter_mut().map(|program| &mut program.diff).chain([&mut case.code.schema]) {
+            *diff = Text::same(diff.english().replace(right, wrong));
+        }
+        case
+    }
+
+    /// Asserts that the old program fails, and returns the first promise that the new one breaks.
+    pub fn verify(&self, server: &mut Server) -> Result<(), Harm> {
+        println!("\n{}", self.text());
+        if self.text().lines().any(|line| !line.starts_with(' ')) {
+            let mut old = self.start(server, Side::Old);
+            old.follow(&self.order, &self.operations(Side::Old), true).unwrap();
+            println!("old: {}", old.judge().expect_err("the old program fails"));
+        }
+        let operations = self.operations(Side::New);
+        let mut new = self.start(server, Side::New);
+        new.follow(&self.order, &operations, self.still_loses_lock)?;
+        new.judge()?;
+        self.check_expiries(server)?;
+        for (index, operation) in operations.iter().enumerate() {
+            if operations[..index].iter().all(|earlier| earlier.program != operation.program) {
+                self.try_keys(server, operation)?;
+                self.try_missing_rows(server, operation)?;
+                self.try_unchanged_value(server, operation)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// A script leaves the value's TTL alone, and the keys of operations expire.
+    fn check_expiries(&self, server: &mut Server) -> Result<(), Harm> {
+        let mut keys = Vec::from_iter(server.redis(&["KEYS", "*:op*"]).into_iter().flatten());
+        if self.text().contains("+ EVAL") {
+            keys.extend(self.order.header.resources[0].cells.clone());
+        }
+        let lasting = keys.iter().find(|key| server.redis(&["TTL", key])[0].as_deref() == Some("-1"));
+        lasting.map_or(Ok(()), |key| Err(format!("{key} never expires")))
+    }
+
+    /// A repeated request changes nothing, and keys that differ in case are as different as any others.
+    fn try_keys(&self, server: &mut Server, operation: &Operation) -> Result<(), Harm> {
+        if !self.text().contains("operation_id") {
+            return Ok(());
+        }
+        let mut results = Vec::new();
+        for second in ["Az3X", "other"] {
+            let mut run = self.start(server, Side::New);
+            let mut states = Vec::new();
+            for (id, word) in [("aZ3x", "first"), ("aZ3x", "first"), (second, "second")] {
+                states.push(run.alone(Operation { id: id.into(), word: word.into(), ..operation.clone() })?);
+                run.judge()?;
+            }
+            results.push((states, run.world.values()));
+        }
+        require(results[0] == results[1], "keys that differ in case are taken for one")
+    }
+
+    /// A request for a row that does not exist ends, without success and without any effect.
+    fn try_missing_rows(&self, server: &mut Server, operation: &Operation) -> Result<(), Harm> {
+        let resource = &self.order.header.resources[0];
+        let has_parent = self.text().contains(":parent_id");
+        if server.store == Store::Redis
+            || (matches!(resource.kind, ResourceKind::Rows | ResourceKind::Work) && !has_parent)
+        {
+            return Ok(());
+        }
+        for cell in &resource.cells {
+            let mut run = self.start(server, Side::New);
+            let row = if has_parent { "parent".into() } else { format!("{} WHERE id = '{cell}'", run.world.table("")) };
+            run.world.server.observe(&format!("DELETE FROM {row}"));
+            let before = run.world.values();
+            require(run.alone(operation.clone())? == State::Stopped, "a request for a missing row succeeds")?;
+            require(run.world.values() == before && run.world.calls.is_empty(), "it has an effect")?;
+        }
+        Ok(())
+    }
+
+    /// Saving the value that is there already succeeds.
+    fn try_unchanged_value(&self, server: &mut Server, operation: &Operation) -> Result<(), Harm> {
+        if self.order.header.resources[0].kind != ResourceKind::Register || !self.text().contains("value = :value") {
+            return Ok(());
+        }
+        let state = self.start(server, Side::New).alone(Operation { word: String::new(), ..operation.clone() })?;
+        require(state == State::Succeeded, "an unchanged value counts as a rejection")
+    }
+
+    /// Creates the user's data and, for the new program, applies the printed schema to it.
+    fn start<'a>(&'a self, server: &'a mut Server, side: Side) -> Run<'a> {
+        let [resource] = &self.order.header.resources[..] else { panic!("a case has one resource") };
+        let has_keys = lines_of(&self.text(), Side::Old).any(|line| line.contains("_keys"));
+        let mut world = World::new(server, resource, has_keys);
+        for line in lines_of(self.code.schema.english(), side) {
+            let (statement, comment) = line.split_once("-- ").unwrap_or((line, ""));
+            world.counts_found_rows |= comment.starts_with("Connect with CLIENT_FOUND_ROWS");
+            if !statement.is_empty() {
+                world.server.observe(&statement.replace(":lock_name", "'lock'"));
+            }
+        }
+        Run { world, clients: Vec::new() }
+    }
+
+    /// Returns an operation for each client of the order. A rival that the review made up is like the first client.
+    fn operations(&self, side: Side) -> Vec<Operation> {
+        let clients = &self.order.header.clients;
+        let operations = clients.iter().map(|client| {
+            let diff = self.diff_of(client).or(self.diff_of(&clients[0])).expect("the listing names the client");
+            Operation {
+                id: "op".into(),
+                word: "op".into(),
+                effects: client.effects.clone(),
+                program: parse(diff, side),
+            }
+        });
+        operations.collect()
+    }
+
+    fn diff_of(&self, client: &ClientInfo) -> Option<&str> {
+        let names = [client.name.as_str(), client.name.rsplit_once('-').map_or("", |(group, _)| group)];
+        let program = self.code.programs.iter().find(|it| it.clients.iter().any(|name| names.contains(&name.as_str())));
+        program.map(|program| program.diff.english())
+    }
+}
+
+fn require(is_kept: bool, harm: &str) -> Result<(), Harm> {
+    if is_kept { Ok(()) } else { Err(harm.into()) }
+}

@@ -1,0 +1,165 @@
+//! Runs the text that design reviews print on real PostgreSQL, MariaDB and Redis.
+//!
+//! `text` parses a listing, `client` executes it, and `run` forces the order of the report's failing run on the old
+//! and the new program. `case` has what each listing must withstand.
+
+mod case;
+mod client;
+mod run;
+mod server;
+mod text;
+mod world;
+
+use locklab_core::compare::Protection;
+use locklab_core::edits::DesignChange;
+use locklab_core::guards::{Guard, Rejects};
+use locklab_core::history::ResourceKind;
+use locklab_core::scenario::{self, Scenario, Starter};
+
+use self::case::Case;
+use self::server::{Server, Store};
+
+const ORDERS: &str = include_str!("../../../../docs/examples/orders.toml");
+const RETRY: &str = include_str!("../../../../core/tests/it/data/design/retry-in-transaction.toml");
+const ADVISORY_LOCK: &str = include_str!("inputs/advisory-lock.toml");
+const STOCK: &str = include_str!("inputs/digits-in-a-key.toml");
+const TRANSFER: &str = include_str!("inputs/transfer.toml");
+const TRY_LOCK: &str = include_str!("inputs/four-hour-orphan.toml");
+
+/// A loses its lock after its read. The name of the resource is a keyword of SQL.
+const PAUSE: &str = "
+    title = 'A pause'
+    lock = { kind = 'token-lua', ttl = '5s' }
+    resource = { name = 'order' }
+    client = [{ name = 'A', work = '1s' }, { name = 'B', starts = '500ms', work = '1s' }]
+    fault = [{ pause = 'A', at = 'A.read', for = '8s' }]";
+
+/// One request arrives twice.
+const REPEAT: &str = "
+    title = 'A repeat'
+    lock = { kind = 'token-lua' }
+    resource = { name = 'gift-cards', kind = 'ledger' }
+    client = [{ name = 'A', count = 2, operation = 'top-up', work = '1s' }]";
+
+/// A crashes between the halves of a transfer. Nobody reads, so only an UPDATE can notice a missing row.
+const HALF_DONE: &str = "
+    title = 'Half a transfer'
+    lock = { kind = 'none' }
+    resource = { kind = 'ledger', initial = 100, minimum = 0, cells = ['alice', 'bob'] }
+    client = [{ name = 'A', steps = ['atomic alice amount=-60', '1s', 'atomic bob amount=60'] }]
+    fault = [{ crash = 'A', at = '500ms' }]";
+
+#[test]
+fn listings_run_on_postgresql() {
+    verify_all(Store::Postgres);
+}
+
+#[test]
+fn listings_run_on_mariadb() {
+    verify_all(Store::Mysql);
+}
+
+#[test]
+fn listings_run_on_redis() {
+    verify_all(Store::Redis);
+}
+
+#[test]
+fn a_mistake_in_a_listing_is_noticed() {
+    for store in [Store::Mysql, Store::Redis] {
+        let (version, keys) = (guarded(Guard::Version, store), edited(REPEAT, store, &[], &[DesignChange::WriteKey]));
+        let mistakes = match store {
+            Store::Redis => vec![
+                version.with_mistake("+ if {order}:version is missing: use 0\n", ""),
+                version.with_mistake(", 'KEEPTTL'", ""),
+                keys.with_mistake(", 'EX', ARGV[#ARGV]", ""),
+            ],
+            Store::Postgres | Store::Mysql => vec![
+                version.with_mistake("+ if no row matched: go back to the SELECT\n", ""),
+                version.with_mistake("  if there is no row: unlock, return an error\n", ""),
+                version.with_mistake("unlock, return", "return"),
+                keys.with_mistake("ROLLBACK, skip the next UPDATE and COMMIT", "go on"),
+                keys.with_mistake("varbinary", "varchar"),
+                guarded(Guard::Fencing, store).with_mistake("CLIENT_FOUND_ROWS", "any flags"),
+                locked("for-update", store).with_mistake(" FOR UPDATE", ""),
+                whole_transfer(store).with_mistake("+ if no row matched: ROLLBACK, return an error\n", ""),
+            ],
+        };
+        let mut server = Server::start(store);
+        for case in mistakes {
+            println!("noticed: {}", case.verify(&mut server).expect_err("the mistake does harm"));
+        }
+    }
+}
+
+fn verify_all(store: Store) {
+    let mut server = Server::start(store);
+    for case in edited_cases(store).into_iter().chain(reviewed_cases(store)) {
+        case.verify(&mut server).unwrap();
+    }
+}
+
+fn reviewed_cases(store: Store) -> impl Iterator<Item = Case> {
+    let starters =
+        Starter::all().filter_map(move |starter| match (starter.harmful.scenario().resources[0].kind, store) {
+            (ResourceKind::Cache | ResourceKind::Work, Store::Redis) => Some(starter.harmful.scenario().clone()),
+            (ResourceKind::Cache | ResourceKind::Work, _) | (ResourceKind::Rows, Store::Redis) => None,
+            _ => Some(in_store(starter.harmful.text, store, &[])),
+        });
+    // In the other stores, these files would add no new statement.
+    let files: &[&str] = match store {
+        Store::Postgres => &[STOCK, TRANSFER, RETRY, TRY_LOCK, ADVISORY_LOCK],
+        Store::Mysql => &[STOCK, TRANSFER, RETRY, ORDERS],
+        Store::Redis => &[STOCK],
+    };
+    starters.chain(files.iter().map(move |text| in_store(text, store, &[]))).map(|scenario| Case::reviewed(&scenario))
+}
+
+/// Returns every guard, and the statements that no starter is advised to use.
+fn edited_cases(store: Store) -> Vec<Case> {
+    let guards =
+        Guard::ALL.into_iter().filter(|it| *it != Guard::None && (store != Store::Redis || !it.needs_database()));
+    let mut cases = Vec::from_iter(guards.map(|guard| guarded(guard, store)));
+    let job = ["resource.kind=job", "A.steps=['read', '1s', 'call', 'write']"];
+    cases.extend([
+        edited(REPEAT, store, &[], &[DesignChange::WriteKey]),
+        edited(REPEAT, store, &["resource.kind=register", "A.steps=['atomic']"], &[DesignChange::WriteKey]),
+        edited(REPEAT, store, &job, &[DesignChange::Claim]),
+    ]);
+    if store != Store::Redis {
+        cases.extend(["for-update", "advisory-lock", "lease-row"].map(|lock| locked(lock, store)));
+        cases.push(whole_transfer(store));
+    }
+    cases
+}
+
+fn guarded(guard: Guard, store: Store) -> Case {
+    let edit = DesignChange::Guard(Protection::Guard(guard));
+    match guard.rejects() {
+        Rejects::RepeatedKeys => edited(REPEAT, store, &[], &[edit]),
+        Rejects::StaleHolders => edited(PAUSE, store, &[], &[DesignChange::switch_to("fenced"), edit]),
+        Rejects::Conflicts | Rejects::Nothing => edited(PAUSE, store, &[], &[edit]),
+    }
+}
+
+/// The lease is long, because a database measures it in real time.
+fn locked(lock: &str, store: Store) -> Case {
+    let long = PAUSE.replace("'5s'", "'5m', retry = '1m'").replace("'8s'", "'8m'");
+    edited(&long, store, &[], &[DesignChange::switch_to(lock)])
+}
+
+fn whole_transfer(store: Store) -> Case {
+    edited(HALF_DONE, store, &[], &[DesignChange::Transaction, DesignChange::WriteKey, DesignChange::Redelivery])
+}
+
+fn edited(text: &str, store: Store, settings: &[&str], edits: &[DesignChange]) -> Case {
+    Case::edited(&in_store(text, store, settings), edits)
+}
+
+fn in_store(text: &str, store: Store, settings: &[&str]) -> Scenario {
+    let mut text = scenario::set(text, &format!("stored_in={}", store.name())).unwrap();
+    for setting in settings {
+        text = scenario::set(&text, setting).unwrap();
+    }
+    Scenario::parse("listing", &text).unwrap()
+}

@@ -1,0 +1,221 @@
+//! Reads the English text of a listing. It shares nothing with the code that prints it, and panics on unknown words.
+
+/// The program before or after the change.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Side {
+    Old,
+    New,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Line {
+    Lock,
+    Unlock,
+    Work,
+    Call {
+        key: Option<String>,
+    },
+    /// A statement, with the comment that says what it stands for, such as `unlock`.
+    Sql {
+        statement: String,
+        label: String,
+    },
+    Redis {
+        words: Vec<String>,
+        script: String,
+    },
+    Branch(Condition, Vec<Action>),
+    Redelivery,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Condition {
+    NoRow,
+    Duplicate,
+    Reply(String),
+    KeyFound,
+    EntryFound,
+    /// The Redis key of this variable is missing.
+    Missing(String),
+    LockTaken,
+    Test {
+        words: [String; 3],
+        unless_key_found: bool,
+    },
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Action {
+    Sql(String),
+    Unlock,
+    GoOn,
+    Use(String),
+    Skip(Vec<String>),
+    /// Goes back to the line with this verb and index. The actions replace that if the same data fails twice.
+    GoBack {
+        verb: String,
+        index: usize,
+        otherwise: Vec<Action>,
+    },
+    TryAgain,
+    Succeed,
+    Stop,
+}
+
+/// What a line does, in the terms of a history.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Step {
+    Lock,
+    Read,
+    Work,
+    Update,
+    Call,
+    Commit,
+    Unlock,
+}
+
+/// Iterates over the lines that one side of a diff has.
+pub fn lines_of(diff: &str, side: Side) -> impl Iterator<Item = &str> {
+    diff.lines().filter_map(move |line| match (line.split_at(2), side) {
+        (("  ", text), _) | (("- ", text), Side::Old) | (("+ ", text), Side::New) => Some(text),
+        (("- " | "+ ", _), _) => None,
+        _ => panic!("not a line of a diff: {line}"),
+    })
+}
+
+pub fn parse(diff: &str, side: Side) -> Vec<Line> {
+    let mut lines = Vec::new();
+    for text in lines_of(diff, side) {
+        match lines.last_mut() {
+            Some(Line::Redis { script, .. }) if text.starts_with(' ') => script.extend([text, "\n"]),
+            _ => lines.extend(line(text)),
+        }
+    }
+    lines
+}
+
+impl Line {
+    pub fn verb(&self) -> &str {
+        match self {
+            Line::Lock => "lock",
+            Line::Sql { statement, .. } => first_word(statement),
+            Line::Redis { words, .. } => &words[0],
+            _ => "",
+        }
+    }
+
+    pub fn step(&self) -> Option<Step> {
+        match self {
+            Line::Lock => Some(Step::Lock),
+            Line::Unlock => Some(Step::Unlock),
+            Line::Work => Some(Step::Work),
+            Line::Call { .. } => Some(Step::Call),
+            Line::Sql { label, .. } if label == "lock" => Some(Step::Lock),
+            Line::Sql { label, .. } if label == "unlock" => Some(Step::Unlock),
+            Line::Sql { statement, .. } => match self.verb() {
+                _ if statement.contains(":operation_id") || statement.contains(":parent_id") => None,
+                "SELECT" => Some(Step::Read),
+                "INSERT" => Some(Step::Update),
+                "UPDATE" if statement.contains("SET value") => Some(Step::Update),
+                "UPDATE" if statement.contains("RETURNING") => Some(Step::Read),
+                "COMMIT" => Some(Step::Commit),
+                _ => None,
+            },
+            Line::Redis { script, .. } => match self.verb() {
+                "EVAL" if script.contains("MGET") => Some(Step::Read),
+                "GET" | "MGET" => Some(Step::Read),
+                "EXPIRE" => None,
+                _ => Some(Step::Update),
+            },
+            Line::Branch(..) | Line::Redelivery => None,
+        }
+    }
+
+    /// Returns whether the line completes the step before it, so that no other client gets a turn in between.
+    pub fn is_follow_up(&self) -> bool {
+        match self {
+            Line::Sql { statement, .. } => statement.starts_with("SELECT id "),
+            Line::Branch(..) => true,
+            _ => self.verb() == "EXPIRE",
+        }
+    }
+}
+
+fn line(text: &str) -> Option<Line> {
+    Some(match first_word(text) {
+        "lock" if text == "lock" || text.starts_with("lock (") => Line::Lock,
+        _ if text == "unlock" => Line::Unlock,
+        _ if text == "work" => Line::Work,
+        _ if text == "call the third party" => Line::Call { key: None },
+        "call" => Line::Call { key: Some(after(text, "call the third party with the idempotency key ").into()) },
+        "BEGIN" | "COMMIT" | "SELECT" | "INSERT" | "UPDATE" => {
+            let (statement, comment) = text.split_once("  -- ").unwrap_or((text, ""));
+            Line::Sql { statement: statement.into(), label: first_word(comment).into() }
+        }
+        "GET" | "MGET" | "SET" | "MSET" | "EXPIRE" | "EVAL" => {
+            Line::Redis { words: text.split(' ').map(String::from).collect(), script: String::new() }
+        }
+        "if" => {
+            let (test, then) = after(text, "if ").split_once(": ").expect(text);
+            Line::Branch(condition(test), actions(then))
+        }
+        _ if text.starts_with("on a crash, error or timeout: a durable queue redelivers") => Line::Redelivery,
+        // The forced orders have neither of these.
+        _ if text.starts_with("on a timeout: ") || text.starts_with("on a deadlock: ") => return None,
+        _ => panic!("unknown line: {text}"),
+    })
+}
+
+fn condition(text: &str) -> Condition {
+    match text {
+        "there is no row" | "no row matched" | "no row was inserted" => Condition::NoRow,
+        "it is a duplicate (error 1062)" => Condition::Duplicate,
+        "the operation's key was found" => Condition::KeyFound,
+        "the entry was found" => Condition::EntryFound,
+        "the lock is taken" => Condition::LockTaken,
+        _ => {
+            let test = text.trim_end_matches(" and the operation's key was not found");
+            match Vec::from_iter(test.split(' '))[..] {
+                ["the", "reply", "is", word] => Condition::Reply(word.into()),
+                [key, "is", "missing"] => Condition::Missing(key.rsplit(':').next().unwrap().into()),
+                [left, operator @ ("<" | ">=" | "<>"), right] => {
+                    Condition::Test { words: [left, operator, right].map(String::from), unless_key_found: test != text }
+                }
+                _ => panic!("unknown condition: {text}"),
+            }
+        }
+    }
+}
+
+fn actions(text: &str) -> Vec<Action> {
+    let (text, otherwise) = match text.split_once(" (if the same data fails twice: ") {
+        Some((text, otherwise)) => (text, actions(otherwise.trim_end_matches(')'))),
+        None => (text, Vec::new()),
+    };
+    text.split(", ").map(|text| action(text, &otherwise)).collect()
+}
+
+fn action(text: &str, otherwise: &[Action]) -> Action {
+    match Vec::from_iter(text.split(' '))[..] {
+        ["ROLLBACK"] | ["DELETE", ..] => Action::Sql(text.into()),
+        ["unlock"] => Action::Unlock,
+        ["go", "on"] => Action::GoOn,
+        ["use", value] => Action::Use(value.into()),
+        ["skip", ..] => Action::Skip(after(text, "skip the next ").split(" and ").map(String::from).collect()),
+        ["go", "back", "to", "the", verb] | ["go", "back", "to", "the", "first" | "second", verb] => {
+            Action::GoBack { verb: verb.into(), index: text.contains("second").into(), otherwise: otherwise.to_vec() }
+        }
+        ["wait", "and", "try", "again"] => Action::TryAgain,
+        ["return", "success"] => Action::Succeed,
+        ["return", "an", "error"] | ["refuse", "the", "request"] | ["give", "up"] => Action::Stop,
+        _ => panic!("unknown action: {text}"),
+    }
+}
+
+fn first_word(text: &str) -> &str {
+    text.split(' ').next().unwrap()
+}
+
+fn after<'t>(text: &'t str, prefix: &str) -> &'t str {
+    text.strip_prefix(prefix).unwrap_or_else(|| panic!("unknown words: {text}"))
+}
