@@ -46,13 +46,17 @@ impl Draft {
     }
 
     pub(crate) fn push_str(&mut self, words: &str) {
+        self.separate_from(words);
         self.words.push_str(words);
     }
 
     pub(crate) fn append(&mut self, other: &Draft) {
+        if other.measurements.first().is_none_or(|(offset, _)| *offset > 0) {
+            self.separate_from(&other.words);
+        }
         let start = self.words.len();
         self.measurements.extend(other.measurements.iter().map(|(offset, each)| (start + offset, *each)));
-        self.push_str(&other.words);
+        self.words.push_str(&other.words);
     }
 
     pub(crate) fn has_measurements(&self) -> bool {
@@ -68,6 +72,18 @@ impl Draft {
         text
     }
 
+    /// Adds the space between a Han character and a Latin word. A translation cannot know which an argument will have.
+    fn separate_from(&mut self, next: &str) {
+        let (Some(left), Some(right)) = (self.words.chars().next_back(), next.chars().next()) else { return };
+        if (is_han(left) && is_latin(right)) || (is_latin(left) && is_han(right)) {
+            let is_in_code = self.words.matches('`').count() % 2 == 1;
+            let follows_number = self.measurements.last().is_some_and(|(offset, _)| *offset == self.words.len());
+            if !is_in_code && !follows_number {
+                self.words.push(' ');
+            }
+        }
+    }
+
     /// Returns the value with the fewest digits that tell it from zero and from the other measurements.
     fn shown_value(&self, measurement: &Measurement) -> u64 {
         for extra_digits in 0..measurement.step.ilog10() {
@@ -79,4 +95,13 @@ impl Draft {
         }
         measurement.value
     }
+}
+
+fn is_han(char: char) -> bool {
+    ('\u{4e00}'..='\u{9fff}').contains(&char)
+}
+
+/// Returns whether a character can end or begin a Latin word, a number or code in backticks.
+pub(crate) fn is_latin(char: char) -> bool {
+    char.is_ascii_alphanumeric() || char == '`'
 }

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use super::{Draft, Language, Text};
+use crate::draft::is_latin;
 use crate::msg;
 
 /// A value that can be interpolated into a localized message.
@@ -111,9 +112,8 @@ impl<T: Localize> Localize for Vec<T> {
 
 /// Trims the spaces around `和` unless it is next to a Latin letter, a digit or code in backticks.
 fn trim_conjunction<'a>(and: &'a str, leading: &[String], last: &str) -> &'a str {
-    let is_latin = |char: Option<char>| char.is_some_and(|char| char.is_ascii_alphanumeric() || char == '`');
     let before = leading.last().and_then(|word| word.chars().next_back());
-    if is_latin(before) || is_latin(last.chars().next()) { and } else { and.trim() }
+    if before.is_some_and(is_latin) || last.starts_with(is_latin) { and } else { and.trim() }
 }
 
 #[cfg(test)]

@@ -204,6 +204,15 @@ msgstr ""
     }
 
     #[test]
+    fn a_latin_argument_is_set_off_from_chinese() {
+        let filled =
+            |template, name: &str| fill(template, &[("name", &name)], Language::Chinese).finish(Language::Chinese);
+        assert_eq!(filled("导致{name}出错", "`orders`"), "导致 `orders` 出错");
+        assert_eq!(filled("导致{name}出错", "余额"), "导致余额出错");
+        assert_eq!(filled("未知的 `{name}`", "余额"), "未知的 `余额`");
+    }
+
+    #[test]
     fn doubled_braces_and_braces_in_values_are_literal() {
         let arguments: &[Argument] = &[("key", &"{name}"), ("name", &"x")];
         assert_eq!(message(None, "{{key}} {key} {{{name}}}").format(arguments).english(), "{key} {name} {x}");
