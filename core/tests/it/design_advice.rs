@@ -79,8 +79,11 @@ fn tasks_without_a_lock_get_their_usual_cures() {
 fn a_call_without_a_key_keeps_its_servers_and_is_a_choice() {
     let recommendation = review(&file("etcd-by-count")).recommendation;
     assert_eq!(Vec::from_iter(recommendation.edits.iter().map(|edit| &edit.id)), ["claim"]);
-    let said = format!("{:?}", recommendation.reasons);
-    assert!(!recommendation.passes && said.contains("choose between a repeat") && said.contains("clear it"), "{said}");
+    let said = format!("{:?}", recommendation.remaining);
+    assert!(
+        !recommendation.passes && said.contains("choose between a repeat") && said.contains("clear the claim"),
+        "{said}"
+    );
 }
 
 #[test]
@@ -107,7 +110,7 @@ fn a_search_that_is_cut_short_leaves_the_pass_standing_and_says_so() {
         request.budget.states_per_fault = states;
         let report = review_design(&request).unwrap();
         assert!(report.passed());
-        assert_eq!(format!("{:?}", report.recommendation.reasons).contains("cut short"), is_cut_short);
+        assert_eq!(format!("{:?}", report.recommendation.remaining).contains("cut short"), is_cut_short);
     }
 }
 
@@ -130,7 +133,7 @@ fn what_is_wrong_is_said_before_the_cure_is_known() {
         assert!(!batch.is_empty());
         batch.into_iter().for_each(|task| job.record(job.execute(task, &mut |_| None)));
     };
-    assert!(notice.english().contains("corrupt the data"), "{notice:?}");
+    assert!(notice.english().contains("can corrupt the"), "{notice:?}");
     assert_eq!(job.report().unwrap().recommendation.action, RecommendationKind::Undecided);
 }
 

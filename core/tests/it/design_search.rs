@@ -148,7 +148,7 @@ fn the_file_limits_the_edits() {
 #[ignore = "slow; run by cargo xtask test --all"]
 fn the_fixed_file_keeps_its_comments_and_needs_no_further_change() {
     let report = review(&file("read-before-lock").replace("[lock]", "# Ours\n[lock]"));
-    assert!(report.recommendation.edits.iter().all(|edit| edit.without.english().starts_with("Otherwise")));
+    assert!(report.recommendation.edits.iter().all(|edit| edit.without.english().starts_with("Without")));
     let update = report.code.programs[0].diff.english();
     assert!(update.contains("+ UPDATE stock SET value = value - 1 WHERE id = :id AND value >= 1\n"), "{update}");
     assert!(report.fixed_scenario.contains("# Ours\n[lock]"));
@@ -166,7 +166,7 @@ fn a_stopped_review_does_not_pass_and_says_what_it_did_not_try() {
     });
     let report = job.report().unwrap();
     assert!(!report.passed() && report.recommendation.action == RecommendationKind::Undecided);
-    assert!(report.recommendation.reasons.iter().any(|reason| reason.english().starts_with("Not tried")));
+    assert!(report.recommendation.remaining[0].english().starts_with("No other design was tried"));
 }
 
 #[test]

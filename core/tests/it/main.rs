@@ -13,6 +13,7 @@ mod design;
 mod design_advice;
 mod design_listing;
 mod design_random;
+mod design_report;
 mod design_search;
 mod drawing;
 mod durations;

@@ -102,7 +102,7 @@ fn a_design_review_gives_one_decision_in_every_format() {
         let output = locklab(
             &[&["review", "expiry/gc-pause", "--lock", "none+version", "--only", "pause"][..], extra_args].concat(),
         );
-        assert_eq!(output.stderr.contains("can corrupt the data. Looking for a cure."), output.code == Some(1));
+        assert_eq!(output.stderr.contains("can corrupt the balance. Looking for a cure."), output.code == Some(1));
         (output.code, output.stdout)
     };
     let (code, text) = review(&[]);

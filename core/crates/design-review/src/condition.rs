@@ -82,6 +82,11 @@ impl Condition {
         }
     }
 
+    /// Returns the failure mode, if this is one.
+    pub(super) fn mode(self) -> Option<FailureMode> {
+        if let Condition::Mode(mode) = self { Some(mode) } else { None }
+    }
+
     /// Returns whether this is the crash of a client.
     pub(super) fn is_crash(self) -> bool {
         matches!(self, Condition::Mode(FailureMode::CrashHolding | FailureMode::CrashMidCall))

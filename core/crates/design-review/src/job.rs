@@ -136,10 +136,10 @@ impl Job for DesignJob {
     fn report(&self) -> Result<DesignReport, Error> {
         let mut report = DesignReport::new(&self.review, &self.source, self.stopped)?;
         if !self.ignored.is_empty() {
-            report.understood.push(IgnoredSetting::labelled(&self.ignored));
+            report.notices.push(IgnoredSetting::labelled(&self.ignored));
         }
         if !self.adaptations.is_empty() {
-            report.understood.push(Adaptation::labelled(&self.adaptations));
+            report.notices.push(Adaptation::labelled(&self.adaptations));
         }
         Ok(report)
     }

@@ -136,7 +136,7 @@ fn repeat(system: &System, holder: &Role, rival: &Role) -> Option<Scenario> {
         return None;
     }
     let mut scenario = scenario_with(system, &[holder, rival]);
-    let name = name.cloned().or_else(|| (!is_job).then(|| Arc::from("request")));
+    let name = name.cloned().or_else(|| (!is_job).then(|| client.name.clone()));
     scenario.clients.iter_mut().for_each(|client| client.operation.clone_from(&name));
     Some(scenario)
 }

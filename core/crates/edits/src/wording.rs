@@ -8,31 +8,34 @@ use locklab_scenario::{EditKind, ResourceSettings};
 
 use crate::{DesignChange, LockRepair, MisplacedStep, System};
 
-/// Returns a name such as "Redisson with a version check" or "no lock".
+/// Returns a name such as "Redisson with a version check" or "no lock". It has a guard only if an edit added that.
 pub fn design_name(system: &System) -> Text {
     let lock = if system.takes_lock() { lock_name(&system.lock) } else { tr!("no lock") };
-    let is_named = |change: &&DesignChange| matches!(change, DesignChange::Lock(_) | DesignChange::Guard(_));
-    let count = system.changes.iter().filter(|change| !is_named(change)).count() as u64;
-    let protections = system.protections();
-    let guard = if protections == [Protection::Atomic] { tr!("an atomic update") } else { guard_title(system) };
-    match (matches!(protections[..], [Protection::NOTHING | Protection::Transaction]), count) {
-        (true, 0) => lock,
-        (true, _) => tr!("{lock} with {count} edit" | "{lock} with {count} edits", count, lock),
-        (false, 0) => tr!("{lock} with {guard}", lock, guard),
-        (false, _) => {
-            tr!("{lock} with {guard} and {count} edit" | "{lock} with {guard} and {count} edits", count, lock, guard)
+    let guard = system.changes.iter().find_map(|change| match change {
+        DesignChange::Guard(guard) if !matches!(*guard, Protection::NOTHING | Protection::Transaction) => {
+            Some(guard.title())
         }
+        _ => None,
+    });
+    match guard {
+        Some(guard) => tr!("{lock} with {guard}", lock, guard),
+        None => lock,
     }
 }
 
-/// Says how to get from `current` to `design`, as a clause.
+/// Says what becomes of the lock of `current`, and how to get to `design`, as a clause.
 pub fn advice(current: &System, design: &System) -> Text {
     if design.changes.is_empty() {
-        return tr!("stay with your design ({name})", name = design_name(current));
+        return tr!("stay with your design");
     }
     let kept = (current.takes_lock() && design.lock.name == current.lock.name)
         .then(|| tr!("keep {lock}", lock = lock_name(&current.lock)));
-    join_with_and(kept.into_iter().chain(design.changes.iter().map(|change| edit(current, design, change))).collect())
+    join_with_and(kept.into_iter().chain(clauses(current, design)).collect())
+}
+
+/// Says how to get from `current` to `design`, as a clause.
+pub fn edits(current: &System, design: &System) -> Text {
+    join_with_and(clauses(current, design))
 }
 
 /// Says how to make one of the edits of `design`, as a clause.
@@ -51,11 +54,11 @@ pub fn edit(current: &System, design: &System, change: &DesignChange) -> Text {
         DesignChange::RepairLock => LockRepair::of(&current.lock).map(|it| (it.advice)()).unwrap_or_default(),
         DesignChange::LockInTransaction => tr!("take the advisory lock for a transaction (`advisory-xact`)"),
         DesignChange::UnlockOnlyIfHeld => tr!("unlock only after a successful acquire"),
-        DesignChange::Watchdog => tr!("renew the lease during the work (as `{lock}` does)", lock = design.lock.name),
+        DesignChange::Watchdog => tr!("renew the lease with a watchdog"),
         DesignChange::StopIfRejected => tr!("stop if the update changes no row"),
         DesignChange::RetryInNewTransaction => tr!("roll back before a retry"),
         DesignChange::UniqueIndex => tr!("add a unique index"),
-        DesignChange::LockParent => tr!("lock the parent row in the transaction that counts and inserts"),
+        DesignChange::LockParent => tr!("lock the parent row before counting and inserting"),
         DesignChange::Claim => tr!("claim the job before acting on it"),
         DesignChange::LookAgain if design.has_kind(ResourceKind::Cache) => tr!("read the cache again under the lock"),
         DesignChange::LookAgain if design.takes_lock() => tr!("check under the lock whether the job is done"),
@@ -77,7 +80,7 @@ pub fn edit(current: &System, design: &System, change: &DesignChange) -> Text {
                 deliveries = new.deliveries,
                 after = new.after
             ),
-            _ => tr!("redeliver unfinished work"),
+            _ => tr!("retry unfinished work from a queue"),
         },
         DesignChange::CallFirst => tr!("make the call before the write"),
         DesignChange::CallLast if design.scenario.has_step(ClientStep::Commit) => tr!("call only after the commit"),
@@ -88,9 +91,9 @@ pub fn edit(current: &System, design: &System, change: &DesignChange) -> Text {
         DesignChange::Reset(key) if key == "on_resource_timeout" => tr!("stop if a request times out"),
         DesignChange::Reset(key) => tr!("remove `{key}`", key),
         DesignChange::Lock(new) if new.is_no_op() => tr!("remove the lock"),
-        DesignChange::Lock(new) if !current.takes_lock() => tr!("add the lock {new}", new = lock_name(new)),
+        DesignChange::Lock(new) if !current.takes_lock() => tr!("add the lock {new}", new = new_lock_name(new)),
         DesignChange::Lock(new) => {
-            tr!("replace {lock} with {new}", lock = lock_name(&current.lock), new = lock_name(new))
+            tr!("replace {lock} with {new}", lock = lock_name(&current.lock), new = new_lock_name(new))
         }
     }
 }
@@ -113,14 +116,21 @@ pub fn assumption(kind: EditKind) -> Text {
     }
 }
 
-/// Returns a noun phrase for a system's guard, such as "a version check".
-pub fn guard_title(system: &System) -> Text {
-    let mut guards = system.protections();
-    guards.retain(|guard| *guard != Protection::NOTHING);
-    match guards[..] {
-        [only] => only.title(),
-        [first, second] => join_with_and(vec![first.title(), second.title()]),
-        _ => tr!("several guards"),
+/// Says what would rule an edit out, as a clause. It is the opposite of [`assumption`].
+pub fn obstacle(kind: EditKind) -> Text {
+    match kind {
+        EditKind::CallKey => tr!("the third party accepts no idempotency key"),
+        EditKind::DurableStore => tr!("the data must stay in Redis"),
+        EditKind::Atomic => tr!("the check and the update do not fit in one statement"),
+        EditKind::Guard(guard) => tr!("you cannot add {guard}", guard = guard.wording().title),
+        EditKind::UniqueIndex => tr!("you cannot add a unique index"),
+        EditKind::LockParent => tr!("there is no parent row to lock"),
+        EditKind::Claim => tr!("you would rather repeat the job than lose it"),
+        EditKind::Transaction => tr!("the updates cannot share a transaction"),
+        EditKind::Exchange => tr!("the call and the write cannot change places"),
+        EditKind::WriteKey => tr!("you cannot store idempotency keys"),
+        EditKind::Redelivery => tr!("you cannot retry from a queue"),
+        other => tr!("the edit \"{name}\" is not allowed", name = other.name()),
     }
 }
 
@@ -141,6 +151,18 @@ pub fn capitalized(clause: &Text) -> Text {
         first.make_ascii_uppercase();
     }
     Text::new(english, clause.chinese())
+}
+
+/// Returns a clause for each edit. The two kinds of idempotency key share one.
+fn clauses(current: &System, design: &System) -> Vec<Text> {
+    let keys = design.changes.iter().filter(|change| matches!(change, DesignChange::WriteKey | DesignChange::CallKey));
+    let has_both_keys = keys.count() == 2;
+    let clauses = design.changes.iter().filter_map(|change| match change {
+        DesignChange::WriteKey if has_both_keys => Some(tr!("add idempotency keys")),
+        DesignChange::CallKey if has_both_keys => None,
+        other => Some(edit(current, design, other)),
+    });
+    clauses.collect()
 }
 
 fn guard_edit(current: &System, design: &System, guard: Protection) -> Text {
@@ -176,4 +198,10 @@ fn updated_cells(system: &System) -> Vec<Option<CellId>> {
 
 fn lock_name(lock: &LockSpec) -> Text {
     Text::same(locklab_locks::display_name(&lock.name))
+}
+
+/// The reader may not know our name for a lock that is not in the file. A row lock goes by its SQL.
+fn new_lock_name(lock: &LockSpec) -> Text {
+    let is_row_lock = lock.is_built_in() && lock.is_transaction_scoped() && lock.uses_lock_table();
+    if is_row_lock { Text::same("`SELECT ... FOR UPDATE`") } else { lock_name(lock) }
 }

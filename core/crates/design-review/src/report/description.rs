@@ -15,7 +15,7 @@ use locklab_scenario::{
 };
 use locklab_servers::database::Engine;
 
-use super::wording::list;
+use super::wording::{list, lock_server};
 use crate::MeasuredSystem;
 
 /// Writes the descriptions, and knows which values to mark.
@@ -92,9 +92,7 @@ impl Describer<'_> {
                 FailoverMode::Cluster => Text::same("Redis Cluster"),
             },
             Topology::Independent { .. } => tr!("independent Redis servers"),
-            Topology::ZooKeeper => Text::same("ZooKeeper"),
-            Topology::Etcd => Text::same("etcd"),
-            Topology::Kubernetes => Text::same("Kubernetes"),
+            Topology::ZooKeeper | Topology::Etcd | Topology::Kubernetes => lock_server(self.system),
             Topology::Database => tr!("a SQL database"),
         };
         let mut parts = vec![self.mark("servers", if topology.is_redis() { "redis" } else { "service" }, kind)];

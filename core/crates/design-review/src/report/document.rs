@@ -1,61 +1,52 @@
-//! Lays out a design review as a document: the recommendation, how to implement it, and then its evidence.
+//! Lays out a design review: the decision, what goes wrong, what to change, what remains, and the assumptions.
 //!
-//! A full document (`-v`, Markdown or HTML) has every part. A screen keeps the answer, and as much else as fits.
+//! None of that is ever shortened. A full document (`-v`, Markdown or HTML) adds the evidence, which HTML collapses.
 
 use locklab_edits::wording::capitalized;
 use locklab_history::time::Span;
 use locklab_i18n::{Text, tr};
-use locklab_scenario::DuplicateCost;
-use locklab_view::document::{Document, Inline, Priority, TextTone};
+use locklab_view::document::{Document, Table, TextTone};
 
-use super::example::outcome;
 use super::wording::{list, paragraph};
-use super::{DesignCell, DesignReport, ListSentence, RecommendationKind};
+use super::{DesignCell, DesignReport, RecommendationKind};
 
 impl DesignReport {
     /// Adds the report to `doc`.
     pub fn write(&self, doc: &mut Document) {
-        doc.title(self.headline());
-        let hint = self
-            .recommendation
-            .assumptions
-            .first()
-            .map(|(name, _)| tr!("To reject an assumption, write `ruled_out = [\"{name}\"]` in the file.", name));
-        doc.paragraph(paragraph(self.recommendation.reasons.iter().cloned().chain(hint)));
-        self.write_body(doc);
-        doc.in_full(|doc| self.write_evidence(doc));
+        self.write_answer(doc);
+        doc.in_full(|doc| {
+            self.write_evidence(doc, self.table());
+            self.write_runs(doc);
+        });
     }
 
     /// Adds the report for the web page, where each result is a link to its run.
     pub fn write_with_links(&self, doc: &mut Document) {
-        doc.title(self.headline());
-        doc.bullets(&self.recommendation.reasons);
-        doc.details(tr!("All results"), false, |doc| doc.table(self.results(true)));
-        self.write_body(doc);
+        self.write_answer(doc);
+        self.write_evidence(doc, self.results(true));
     }
 
-    fn headline(&self) -> Inline {
-        self.tone().text(&self.recommendation.summary)
-    }
-
-    fn write_body(&self, doc: &mut Document) {
-        let has_edits = !self.recommendation.edits.is_empty();
-        if has_edits {
-            doc.section(tr!("What to change"), |doc| self.write_edits(doc));
+    fn write_answer(&self, doc: &mut Document) {
+        let recommendation = &self.recommendation;
+        let headline = self.tone().text(&recommendation.summary);
+        doc.title(headline.clone());
+        let has_problem = self.contrast.is_some() || !recommendation.edits.is_empty();
+        let heading = if has_problem { tr!("What goes wrong") } else { tr!("What the tests show") };
+        doc.section(heading, |doc| self.write_problem(doc));
+        if !recommendation.edits.is_empty() {
+            let heading = match self.code.stores[..] {
+                [] => tr!("What to change"),
+                _ => tr!("What to change ({stores})", stores = self.code.stores),
+            };
+            doc.section(heading, |doc| self.write_change(doc));
         }
-        self.write_contrast(doc);
-        doc.section(tr!("The designs, and in how many failure modes they fail"), |doc| self.write_designs(doc));
-        doc.section(tr!("Your system as it is: {title} (* = assumed)", title = self.title), |doc| {
-            self.write_system(doc)
+        doc.section(tr!("What remains"), |doc| doc.bullets(&recommendation.remaining));
+        let assumptions = recommendation.relies_on.iter().map(|clause| tr!("{result}.", result = capitalized(clause)));
+        doc.section(tr!("What this assumes"), |doc| {
+            doc.paragraph(paragraph(assumptions));
+            self.notices.iter().for_each(|(label, text)| doc.field(label, text));
         });
-        let heading = if has_edits { tr!("After the change") } else { tr!("Limits of your system and of this review") };
-        doc.section(heading, |doc| self.write_limits(doc));
-        doc.in_full(|doc| {
-            if !has_edits {
-                doc.details(tr!("The code of your system, as it was tested"), false, |doc| self.code.write(doc));
-            }
-        });
-        doc.conclude(self.headline());
+        doc.conclude(headline);
     }
 
     fn tone(&self) -> TextTone {
@@ -66,47 +57,56 @@ impl DesignReport {
         }
     }
 
-    fn write_edits(&self, doc: &mut Document) {
-        for edit in &self.recommendation.edits {
-            let advice = capitalized(&edit.advice);
-            doc.step(|doc| doc.paragraph(paragraph([tr!("{result}.", result = advice), edit.without.clone()])));
+    fn write_problem(&self, doc: &mut Document) {
+        self.recommendation.reasons.iter().for_each(|reason| doc.paragraph(reason));
+        if self.recommendation.edits.is_empty() {
+            doc.paragraph(&self.recommendation.result);
         }
+        if let Some(contrast) = &self.contrast {
+            doc.in_full(|doc| doc.picture(contrast.before.scene()));
+        }
+    }
+
+    fn write_change(&self, doc: &mut Document) {
+        let recommendation = &self.recommendation;
         self.code.write(doc);
+        doc.gap();
+        doc.paragraph(&recommendation.result);
+        if let Some(after) = self.contrast.as_ref().and_then(|contrast| contrast.after.as_ref()) {
+            doc.in_full(|doc| doc.picture(after.scene()));
+        }
+        // The purpose of a single edit is the cure of what goes wrong.
+        if recommendation.edits.len() > 1 {
+            doc.bullets(recommendation.edits.iter().map(|edit| &edit.without));
+        }
+        recommendation.fallback.iter().for_each(|fallback| doc.paragraph(fallback));
     }
 
-    fn write_contrast(&self, doc: &mut Document) {
-        let Some(contrast) = &self.contrast else { return };
-        doc.section(tr!("An example: {faults}", faults = contrast.faults), |doc| {
-            let after = contrast.after.iter().map(|run| (tr!("Recommended"), run));
-            for (label, run) in [(tr!("Your system"), &contrast.before)].into_iter().chain(after) {
-                doc.field(label, outcome(run));
-                doc.in_full(|doc| doc.picture(run.scene()));
-            }
+    fn write_evidence(&self, doc: &mut Document, results: Table) {
+        doc.details(tr!("All results"), false, |doc| {
+            doc.table(results);
+            doc.field(tr!("Search cut short"), list(self.searches_cut_short()));
+            doc.field(tr!("Not modelled"), list(self.not_modelled.clone()));
         });
+        doc.details(tr!("The designs, and in how many failure modes they fail"), false, |doc| self.write_designs(doc));
+        doc.details(tr!("Your system as it is: {title} (* = assumed)", title = self.title), false, |doc| {
+            doc.paragraph(&self.question);
+            self.understood.iter().for_each(|(label, text)| doc.field(label, text));
+            doc.field(tr!("Margins"), paragraph(self.margins.clone()));
+            doc.field(tr!("Outages"), paragraph(self.outages.clone()));
+        });
+        if self.recommendation.edits.is_empty() {
+            doc.details(tr!("The code of your system, as it was tested"), false, |doc| self.code.write(doc));
+        }
     }
 
-    fn write_system(&self, doc: &mut Document) {
-        doc.in_full(|doc| doc.paragraph(&self.question));
-        self.understood.iter().for_each(|(label, text)| doc.field(label, text));
-        let label = match self.duplicate {
-            DuplicateCost::CorruptsData => tr!("Damage"),
-            DuplicateCost::WastesWork => tr!("Duplicates"),
-        };
-        write_field(doc, label, self.damage.clone());
-        doc.field(tr!("Margins"), paragraph(self.margins.clone()));
-        let brief = self.outages.first().map(|worst| worst.brief.clone()).unwrap_or_default();
-        write_field(doc, tr!("Outages"), ListSentence { brief, ..ListSentence::join(self.outages.clone()) });
+    /// Names the conditions under which the model checker did not finish with the recommended design.
+    fn searches_cut_short(&self) -> impl Iterator<Item = Text> {
+        let recommended = &self.systems[usize::from(!self.recommendation.edits.is_empty())];
+        recommended.cells.iter().filter(|cell| cell.is_search_cut_short).map(|cell| cell.title.clone())
     }
 
-    fn write_limits(&self, doc: &mut Document) {
-        doc.field(tr!("Still to do"), paragraph(self.duties.clone()));
-        let brief = list(self.not_modelled.iter().take(1).cloned());
-        write_field(doc, tr!("Not modelled"), ListSentence { text: list(self.not_modelled.clone()), brief });
-    }
-
-    /// Adds the collapsed parts: every result, and the commands that replay them.
-    fn write_evidence(&self, doc: &mut Document) {
-        doc.details(tr!("All results"), false, |doc| doc.table(self.table()));
+    fn write_runs(&self, doc: &mut Document) {
         for system in self.runnable() {
             doc.details(tr!("Runs of {name}, and how to replay them", name = system.name), false, |doc| {
                 system
@@ -129,8 +129,4 @@ impl DesignCell {
             self.replay_code.iter().for_each(|code| doc.command(&format!("locklab replay {code}")));
         });
     }
-}
-
-fn write_field(doc: &mut Document, label: Text, ListSentence { text, brief }: ListSentence) {
-    doc.shortenable(Priority::Low, |doc| doc.field(&label, brief), |doc| doc.field(&label, text));
 }

@@ -1,90 +1,127 @@
-//! The runs that a design review shows as evidence.
+//! The run that a design review shows as evidence.
 
 use locklab_api::{CheckedRun, LoadedScenario};
-use locklab_checker::Ending;
+use locklab_checker::Harm;
+use locklab_compare::FailureMode;
 use locklab_edits::System;
 use locklab_edits::wording::join_with_and;
 use locklab_i18n::{Text, tr};
-use locklab_view::LadderRow;
+use locklab_scenario::FaultKind;
 
-use super::wording::paragraph;
+use super::rounding::with_round_faults;
+use super::wording::{data_name, paragraph};
 use crate::rivals::Rival;
-use crate::{Review, ReviewedSystem, Trial};
+use crate::{Condition, Review, ReviewedSystem, Trial};
 
 /// The same faults and start times, in the user's system and in the recommended design.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Contrast {
-    /// A description of the faults.
-    pub faults: Text,
+    /// What happened in the user's system, and why.
+    pub story: Text,
     /// The run of the user's system, which does harm.
     pub before: CheckedRun,
     /// The run of the recommended design, if that is another.
     pub after: Option<CheckedRun>,
+    pub(super) condition: Condition,
+    pub(super) harm: Harm,
+    /// The faults of the run.
+    faults: Vec<FaultKind>,
+}
+
+/// A run that did a harm.
+#[derive(Clone, Copy)]
+pub(super) struct Failure<'e> {
+    pub condition: Condition,
+    pub harm: Harm,
+    pub trial: &'e Trial,
 }
 
 impl Contrast {
-    /// Picks the first harm that the `best` design cures, or else any harm.
+    /// Picks a harm that the `best` design cures, or else any. A run of the user's own scenario comes first.
     pub(super) fn new(review: &Review, best: &ReviewedSystem) -> Option<Contrast> {
         let current = &review.entries[0];
-        let any = || current.findings.iter().find_map(|finding| Some(&*finding.harms[&review.criteria.harm(finding)?]));
-        let trial = cured_harm(review, current, best).or_else(any)?;
+        let failures = Failure::all(review, current);
+        let Failure { condition, harm, trial } =
+            failures.min_by_key(|it| (!it.is_cured_in(review, best), it.trial.rival().is_some(), it.importance()))?;
+        let rounded = condition.mode().and_then(|_| with_round_faults(current.runnable()?, trial));
+        let trial = rounded.as_ref().unwrap_or(trial);
         let before = run(&current.system, trial)?;
         let repeated = best.runnable().filter(|_| !best.system.changes.is_empty()).and_then(|it| it.repeat(trial));
         let after = repeated.and_then(|repeated| run(&best.system, &repeated));
-        Some(Contrast { faults: faults(trial, &before), before, after })
+        let faults = trial.scenario.faults.iter().map(|fault| fault.kind.clone()).collect();
+        Some(Contrast { story: story(&current.system, trial, &before), before, after, condition, harm, faults })
+    }
+
+    /// Returns whether the example has a fault like that of `mode`.
+    pub(super) fn shows(&self, mode: FailureMode) -> bool {
+        self.condition == Condition::Mode(mode)
+            || self.faults.iter().any(|fault| match fault {
+                FaultKind::Crash { .. } => Condition::Mode(mode).is_crash(),
+                FaultKind::Down { .. } => false,
+                other => mode.case().is_some_and(|(fault_type, _)| fault_type == other.fault_type()),
+            })
     }
 }
 
-/// Returns a run with the worst harm that `worse` has and `better` has not, in the first group that has any.
-pub(super) fn cured_harm<'e>(review: &Review, worse: &'e ReviewedSystem, better: &ReviewedSystem) -> Option<&'e Trial> {
-    let harms =
-        worse.findings.iter().flat_map(|finding| review.criteria.ranked(finding).map(move |harm| (finding, harm)));
-    let cured = harms.filter(|(finding, harm)| !better.harms.contains(finding.condition, *harm));
-    let (finding, harm) = cured.min_by_key(|(finding, harm)| (harm.is_unfinished_work(), finding.condition.group()))?;
-    Some(&finding.harms[&harm])
+impl<'e> Failure<'e> {
+    /// Returns the most important harm that `worse` has and `better` has not.
+    pub fn cured(review: &Review, worse: &'e ReviewedSystem, better: &ReviewedSystem) -> Option<Failure<'e>> {
+        Failure::all(review, worse).filter(|it| it.is_cured_in(review, better)).min_by_key(|it| it.importance())
+    }
+
+    fn all(review: &Review, entry: &'e ReviewedSystem) -> impl Iterator<Item = Failure<'e>> {
+        let all = entry.findings.iter().flat_map(|finding| {
+            finding.harms.iter().map(|(&harm, trial)| Failure { condition: finding.condition, harm, trial })
+        });
+        all.filter(|failure| review.criteria.matters(failure.condition, failure.harm))
+    }
+
+    fn is_cured_in(self, review: &Review, better: &ReviewedSystem) -> bool {
+        review.criteria.is_ranked(self.condition, self.harm) && !better.harms.contains(self.condition, self.harm)
+    }
+
+    /// Damage sorts before unfinished work, and a likely fault before a rare one.
+    fn importance(self) -> impl Ord + use<> {
+        (self.harm.is_unfinished_work(), self.condition.group())
+    }
 }
 
-/// Says in a sentence or two what happens in a harmful run.
-pub(super) fn worst_case(system: &System, trial: &Trial) -> Option<Text> {
-    let run = run(system, trial)?;
-    let outcome = outcome(&run);
-    Some(match (&trial.scenario.faults[..], rival(trial)) {
-        ([], None) => tr!("Otherwise, even with no fault: {outcome}", outcome),
-        _ => tr!("Otherwise, if {faults}: {outcome}", faults = faults(trial, &run), outcome),
-    })
-}
-
-/// Returns the result of a run, with its sums.
-pub(super) fn outcome(run: &CheckedRun) -> Text {
-    let result = match (run.ending(), run.sum()) {
-        // The sum does not mention a limit.
-        _ if run.report.corrupting_properties.iter().any(|property| property.is_limit()) => {
-            return tr!("{result}.", result = LadderRow::new(String::new(), &run.history, &run.report).outcome);
+fn story(system: &System, trial: &Trial, run: &CheckedRun) -> Text {
+    let (result, why, faults) = (run.what_happened(), run.why(), &trial.scenario.faults);
+    let mut circumstances = differences_from_file(system, trial);
+    if why.english().is_empty() {
+        circumstances.extend(faults.iter().map(|fault| locklab_api::fault_clause(&fault.kind, &run.history.header)));
+    }
+    let opening = match trial.rival() {
+        _ if !circumstances.is_empty() => {
+            tr!("In a test where {circumstances}, {result}.", circumstances = join_with_and(circumstances), result)
         }
-        // The sum says what is wrong.
-        (Ending::Corrupted | Ending::HalfDone, Some(sum)) => return sum,
-        (Ending::IntactByLuck, _) => tr!("Data intact"),
-        _ => LadderRow::new(String::new(), &run.history, &run.report).outcome,
+        _ if faults.is_empty() => tr!("Even without a fault, {result}.", result),
+        None => tr!("In your scenario, {result}.", result),
+        Some(_) => tr!("In one test, {result}.", result),
     };
-    paragraph([tr!("{result}.", result), run.sum().unwrap_or_default()])
+    paragraph([opening, why])
 }
 
-/// Describes the faults of a run, and its rival if the file may not have it.
-fn faults(trial: &Trial, run: &CheckedRun) -> Text {
-    let faults = trial.scenario.faults.iter().map(|fault| locklab_api::fault_clause(&fault.kind, &run.history.header));
-    let clauses: Vec<Text> = faults.chain(rival(trial)).collect();
-    if clauses.is_empty() { tr!("no fault") } else { join_with_and(clauses) }
-}
-
-fn rival(trial: &Trial) -> Option<Text> {
-    let is_job = trial.scenario.job_of(&trial.scenario.clients[0]).is_some();
-    match trial.rival()? {
-        Rival::Different if is_job => Some(tr!("a different operation uses the same data")),
-        Rival::Repeat => Some(tr!("the same operation arrives twice")),
+/// Returns a clause for each amount and rival of a run that the reader will not find in the file.
+fn differences_from_file(system: &System, trial: &Trial) -> Vec<Text> {
+    let resources = system.scenario.resources.iter().zip(&trial.scenario.resources);
+    let amounts = resources.filter_map(|(stated, tested)| {
+        let name = data_name(stated);
+        if tested.initial != stated.initial {
+            return Some(tr!("{name} starts at {amount}", name, amount = tested.initial.to_string()));
+        }
+        let limit = tested.bound_value().filter(|_| tested.bound != stated.bound)?;
+        Some(tr!("{name} has room for {limit} more", name, limit = limit.to_string()))
+    });
+    let rival = trial.rival().and_then(|rival| match rival {
+        Rival::Different if system.is_job() => Some(tr!("a different operation uses the same data")),
+        Rival::Repeat => Some(tr!("the same request arrives twice")),
         Rival::Faster => Some(tr!("another request is much faster")),
-        Rival::Nobody if is_job => Some(tr!("no second request comes")),
+        Rival::Nobody if system.is_job() => Some(tr!("no second request comes")),
         Rival::Peer(_) | Rival::Different | Rival::Nobody => None,
-    }
+    });
+    amounts.chain(rival).collect()
 }
 
 fn run(system: &System, trial: &Trial) -> Option<CheckedRun> {

@@ -1,19 +1,23 @@
 //! The report of a design review: its data, its wording and the code that it recommends.
 
+mod assumptions;
 mod description;
 mod document;
-mod duties;
 mod example;
 pub use example::Contrast;
 mod listing;
 pub use listing::{DesignCode, Program};
+mod problem;
+pub(crate) use problem::diagnosis;
 mod recommendation;
-pub(crate) use recommendation::diagnosis;
 pub use recommendation::{Recommendation, RecommendationKind, RecommendedEdit};
-
 mod summary;
-pub use summary::{DesignCell, DesignReport, ListSentence, SystemReport};
-
-mod risks;
+pub use summary::{DesignCell, DesignReport, SystemReport};
+mod margins;
+mod outages;
+mod purpose;
+mod remaining;
+mod risk;
+mod rounding;
 mod tables;
 mod wording;

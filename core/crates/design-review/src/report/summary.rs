@@ -14,7 +14,7 @@ use locklab_scenario::{Adaptation, DuplicateCost, StatedKeys};
 use locklab_simulator::MAX_LONG_RUN_STEPS;
 use serde::Serialize;
 
-use super::{Contrast, DesignCode, Recommendation, description, duties, risks, wording};
+use super::{Contrast, DesignCode, Recommendation, description, margins, outages, remaining, wording};
 use crate::{Condition, Effort, Review, ReviewedSystem, Stage, Throughput, Trial};
 
 /// The result of a design review. See `docs/design-review.md` for its JSON form.
@@ -32,15 +32,13 @@ pub struct DesignReport {
     pub duplicate: DuplicateCost,
     /// A label and a description for each part of the current system. An asterisk marks a value that the file omits.
     pub understood: Vec<(Text, Text)>,
-    /// What corrupts the current system's data or, if a duplicate only wastes work, what causes duplicate work.
-    pub damage: ListSentence,
+    /// A label and a description for the settings of the file that were ignored, and for those that were adapted.
+    pub notices: Vec<(Text, Text)>,
     /// The pauses, work and clock jumps that the lease survives, compared with the faults in the file.
     pub margins: Vec<Text>,
     /// What keeps the current system's clients from working.
-    pub outages: Vec<ListSentence>,
-    /// What the team must still do after following the recommendation.
-    pub duties: Vec<Text>,
-    /// What the runs do not cover.
+    pub outages: Vec<Text>,
+    /// The finer limits of the tests, beyond those in [`Recommendation::remaining`].
     pub not_modelled: Vec<Text>,
     /// The current system, then the recommended system if that is a different one, and then the other alternatives.
     pub systems: Vec<SystemReport>,
@@ -59,17 +57,6 @@ pub struct DesignReport {
     /// A harmful run of the current system, and the same run after the edits.
     #[serde(skip)]
     pub contrast: Option<Box<Contrast>>,
-}
-
-/// A sentence that may have a long list in it.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
-pub struct ListSentence {
-    /// The sentence.
-    #[serde(flatten)]
-    pub text: Text,
-    /// The sentence with only the first items of its list.
-    #[serde(skip)]
-    pub brief: Text,
 }
 
 /// The results of one system.
@@ -142,18 +129,19 @@ impl DesignReport {
         let system = |index: usize| SystemReport::new(index, review, &faults);
         let scripted_run = current.system.simulate(scenario).ok();
         let run_conclusion = scripted_run.map(|history| locklab_checker::check(&history).headline(&history).text());
-        let mut report = DesignReport {
+        let contrast = Contrast::new(review, recommended);
+        Ok(DesignReport {
             scenario: scenario.name.to_string(),
             title: scenario.title.clone(),
             question: scenario.question.clone(),
-            recommendation: Recommendation::new(review, stated),
+            recommendation: Recommendation::new(review, contrast.as_ref(), stated),
             duplicate: current.system.duplicate_cost(),
             understood: description::describe(measured, &header, &faults, stated),
-            damage: risks::damage(current),
-            margins: if stopped.is_some() { Vec::new() } else { risks::margins(current, recommended) },
-            outages: risks::outages(current, run_conclusion),
-            duties: duties::duties(recommended),
-            not_modelled: duties::not_modelled(recommended),
+            notices: Vec::new(),
+            margins: if stopped.is_some() { Vec::new() } else { margins::margins(current, recommended) },
+            // Partial results would make the system look better than it is.
+            outages: if review.is_complete(current) { outages::outages(current, run_conclusion) } else { Vec::new() },
+            not_modelled: remaining::not_modelled(recommended),
             systems: review.reported().into_iter().map(system).collect(),
             effort: review.effort,
             is_complete: review.stage == Stage::Done,
@@ -164,14 +152,8 @@ impl DesignReport {
             } else {
                 recommended.system.scenario.rewrite(source)
             },
-            contrast: Contrast::new(review, recommended).map(Box::new),
-        };
-        // Partial results would make the system look better than it is.
-        if !review.is_complete(current) {
-            report.damage = ListSentence::default();
-            (report.outages, report.duties) = Default::default();
-        }
-        Ok(report)
+            contrast: contrast.map(Box::new),
+        })
     }
 
     /// Returns whether the system in the file passes as it is.

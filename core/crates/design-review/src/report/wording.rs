@@ -3,16 +3,14 @@
 //! An `entry` is one reviewed system: the user's lock and guard, or an alternative. A `finding` is its result under one
 //! [`Condition`]: no fault, the faults in the user's file, or a standard failure mode such as a failover.
 
-use locklab_checker::Harm;
 use locklab_compare::{CellResult, FailureMode};
+use locklab_edits::System;
+use locklab_history::ResourceKind;
 use locklab_i18n::{Text, tr};
-use locklab_scenario::DuplicateCost;
+use locklab_scenario::{ResourceSettings, Topology};
+use locklab_servers::database::Engine;
 
-use super::ListSentence;
 use crate::{Condition, ConditionResult, ReviewedSystem};
-
-/// The number of items that the brief form of a list keeps.
-const BRIEF_ITEMS: usize = 2;
 
 /// Returns a short label for a condition.
 pub(super) fn title(condition: Condition) -> Text {
@@ -29,24 +27,9 @@ pub(super) fn title(condition: Condition) -> Text {
     }
 }
 
-/// Returns a system's findings under the failure modes that applied to it and were tested.
-pub(super) fn tested_modes(entry: &ReviewedSystem) -> Vec<&ConditionResult> {
-    entry.findings.iter().filter(|finding| !finding.condition.is_expected() && finding.result.runs > 0).collect()
-}
-
-/// Returns whether data was corrupted or, if a duplicate only wastes work, whether work was done twice.
-pub(super) fn is_damaged(finding: &ConditionResult, cost: DuplicateCost) -> bool {
-    finding.has_damage() || (cost == DuplicateCost::WastesWork && finding.has(Harm::Waste))
-}
-
 /// Returns whether a count of runs, such as `rejected`, is above zero under any condition.
 pub(super) fn any_run(entry: &ReviewedSystem, runs: fn(&CellResult) -> u32) -> bool {
     entry.findings.iter().any(|finding| runs(&finding.result) > 0)
-}
-
-/// Counts the tested failure modes for which a count of runs, such as `half_done`, is not zero.
-pub(super) fn count_modes(entry: &ReviewedSystem, runs: fn(&CellResult) -> u32) -> u64 {
-    tested_modes(entry).iter().filter(|finding| runs(&finding.result) > 0).count() as u64
 }
 
 /// Returns the labels of the findings for which `is_wanted` holds.
@@ -65,28 +48,42 @@ pub(super) fn paragraph(sentences: impl IntoIterator<Item = Text>) -> Text {
     sentences.reduce(|first, second| tr!("sentences" => "{first} {second}", first, second)).unwrap_or_default()
 }
 
-impl ListSentence {
-    /// Builds a sentence around a list, or nothing if the list is empty.
-    pub(super) fn listing(items: &[Text], sentence: impl Fn(Text) -> Text) -> Option<ListSentence> {
-        let brief = match items.split_at_checked(BRIEF_ITEMS) {
-            // A single further item is shown rather than counted.
-            Some((first, rest @ [_, _, ..])) => {
-                tr!("{first}; and {count} more", first = list(first.to_vec()), count = rest.len() as u64)
-            }
-            _ => list(items.to_vec()),
-        };
-        (!items.is_empty()).then(|| ListSentence { text: sentence(list(items.to_vec())), brief: sentence(brief) })
-    }
-
-    /// Joins sentences into a paragraph, in both the full and the brief form.
-    pub(super) fn join(statements: impl IntoIterator<Item = ListSentence>) -> ListSentence {
-        let (texts, briefs): (Vec<Text>, Vec<Text>) = statements.into_iter().map(|it| (it.text, it.brief)).unzip();
-        ListSentence { text: paragraph(texts), brief: paragraph(briefs) }
+/// Joins noun phrases, the last with "or".
+pub(super) fn join_with_or(mut items: Vec<Text>) -> Text {
+    let last = items.pop().unwrap_or_default();
+    match items.into_iter().reduce(|left, right| tr!("nouns" => "{left}, {right}", left, right)) {
+        Some(earlier) => tr!("{earlier} or {last}", earlier, last),
+        None => last,
     }
 }
 
-impl From<Text> for ListSentence {
-    fn from(text: Text) -> ListSentence {
-        ListSentence { brief: text.clone(), text }
+/// Returns the file's name for a resource or, if it has none or several, what it is.
+pub(super) fn data_name(resource: &ResourceSettings) -> Text {
+    match (&resource.cells[..], resource.kind) {
+        ([name], kind) if **name != *kind.name() => Text::same(format!("`{name}`")),
+        (_, ResourceKind::Register) => tr!("the data"),
+        (_, ResourceKind::Stock) => tr!("the stock"),
+        (_, ResourceKind::Ledger) => tr!("the balance"),
+        (_, ResourceKind::Rows) => tr!("the table"),
+        (_, ResourceKind::Status) => tr!("the status"),
+        (_, ResourceKind::Cache) => tr!("the cache"),
+        (_, ResourceKind::Job | ResourceKind::Work) => tr!("the job"),
     }
+}
+
+/// Names the product that the lock's servers run.
+pub(super) fn lock_server(system: &System) -> Text {
+    match system.topology() {
+        Topology::Single | Topology::Replicated { .. } | Topology::Independent { .. } => Text::same("Redis"),
+        Topology::ZooKeeper => Text::same("ZooKeeper"),
+        Topology::Etcd => Text::same("etcd"),
+        Topology::Kubernetes => Text::same("Kubernetes"),
+        Topology::Database => database_name(system),
+    }
+}
+
+/// Names the database. A file that does not say MySQL may mean any.
+pub(super) fn database_name(system: &System) -> Text {
+    let is_mysql = system.scenario.resources.iter().any(|resource| resource.engine == Engine::Mysql);
+    if is_mysql { Text::same("MySQL") } else { tr!("the database") }
 }

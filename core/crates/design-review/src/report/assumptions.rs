@@ -1,0 +1,139 @@
+//! The assumptions that could change the answer of a design review, each as a clause.
+//!
+//! They follow from what a design has, and not only from its edits, so a design that stays has them too.
+
+use locklab_compare::Protection;
+use locklab_edits::System;
+use locklab_edits::wording::{assumption, join_with_and};
+use locklab_history::{ClientStep, Rejects, ResourceKind};
+use locklab_i18n::{Text, tr};
+use locklab_locks::LockSpec;
+use locklab_scenario::{DuplicateCost, EditKind, ResourceStore, StatedKeys, Topology};
+
+use super::wording::{data_name, lock_server};
+use crate::{MeasuredSystem, Review};
+
+/// Returns what the `best` design relies on, and the defaults that stood in for keys that the file omits.
+pub(super) fn assumptions(review: &Review, best: &MeasuredSystem, stated: &StatedKeys) -> Vec<Text> {
+    let mut edits = best.system.assumptions();
+    // The fallback has said what to do without its edit, and `of_requests` covers the others.
+    edits.retain(|kind| {
+        review.fallback.is_none_or(|(doubted, _)| doubted != *kind)
+            && !matches!(kind, EditKind::CallKey | EditKind::WriteKey | EditKind::Redelivery)
+    });
+    let of_edits = edits.into_iter().map(assumption).collect();
+    let defaults = defaults(&review.entries[0].system, stated);
+    [of_data(&best.system), of_edits, of_requests(&best.system), of_lock(best), defaults].concat()
+}
+
+fn of_data(system: &System) -> Vec<Text> {
+    let mut clauses = Vec::new();
+    let mut written = system.updated_resources();
+    // A unique index also stops a writer that knows nothing of it.
+    written.retain(|it| !it.unique_index && !matches!(it.kind, ResourceKind::Work | ResourceKind::Cache));
+    if !written.is_empty() {
+        let names = join_with_and(written.into_iter().map(data_name).collect());
+        clauses.push(tr!("all code that writes {names} follows this design", names));
+    }
+    if system.checks_tokens() {
+        clauses.push(match system.scenario.resources.iter().all(|resource| resource.fence_reads) {
+            true => tr!("the store checks and records the fencing token on reads and writes"),
+            false => tr!("the store checks the fencing token on writes"),
+        });
+    }
+    let locks_row = system.steps().any(|step| matches!(step, ClientStep::Read { for_update: true, .. }));
+    if locks_row || (system.lock.is_transaction_scoped() && system.lock.uses_lock_table()) {
+        clauses.push(tr!("the row that `FOR UPDATE` locks already exists"));
+    }
+    clauses
+}
+
+fn of_requests(system: &System) -> Vec<Text> {
+    let (scenario, mut clauses) = (&system.scenario, Vec::new());
+    let has_unique_key =
+        system.protections().into_iter().any(|it| Protection::guard(it).rejects() == Rejects::RepeatedKeys);
+    let stores_keys = has_unique_key || system.has_claim() || scenario.resources.iter().any(|it| it.idempotency_key);
+    let has_call_key = scenario.third_party.idempotency_key && scenario.has_step(ClientStep::Call);
+    if stores_keys || has_call_key {
+        clauses.push(tr!("a request keeps its id when it is retried"));
+    }
+    // After an edit, the listing says this.
+    if stores_keys && system.changes.is_empty() {
+        clauses.push(tr!("you keep each idempotency key until after the last retry"));
+    }
+    if has_call_key {
+        clauses.push(tr!("the third party remembers each key until after the last retry"));
+        clauses.push(tr!("you retry later if it answers \"still in progress\""));
+    }
+    if system.writers().any(|client| client.redelivery.is_some()) {
+        clauses.push(tr!("the queue never loses a request"));
+    }
+    clauses
+}
+
+fn of_lock(measured: &MeasuredSystem) -> Vec<Text> {
+    let (system, lock, mut clauses) = (&measured.system, &measured.system.lock, Vec::new());
+    if !system.takes_lock() {
+        return clauses;
+    }
+    if system.scenario.stores_in(ResourceStore::Database) {
+        clauses.extend(lock.is_session_scoped().then(|| tr!("the writes use the connection that holds the lock")));
+        clauses
+            .extend(lock.is_transaction_scoped().then(|| tr!("the writes run in the transaction that holds the lock")));
+    }
+    if lock.is_session_scoped() && system.scenario.servers.database.pool_lifetime.is_none() {
+        clauses.push(tr!("no pooler shares the lock's session"));
+    }
+    if measured.has_watchdog {
+        clauses.push(match lock.parameter(LockSpec::EXPLICIT_LEASE) {
+            Ok(_) => tr!("you pass no lease time, so the watchdog runs"),
+            Err(_) => tr!("the work never blocks the thread that renews the lease"),
+        });
+    }
+    match system.topology() {
+        Topology::Independent { .. } => clauses.push(tr!("the Redis servers fail independently")),
+        Topology::ZooKeeper | Topology::Etcd | Topology::Kubernetes => {
+            clauses.push(tr!("{server} never loses a committed write", server = lock_server(system)))
+        }
+        Topology::Single | Topology::Replicated { .. } | Topology::Database => {}
+    }
+    if let Some(latest) = measured.next_run().filter(|_| !system.scenario.has_step(ClientStep::unlock(0))) {
+        clauses.push(tr!("all requests for one run start within {latest}", latest));
+    }
+    clauses
+}
+
+/// The full report marks every default. These are the ones on which a recommendation most often turns.
+fn defaults(current: &System, stated: &StatedKeys) -> Vec<Text> {
+    let (scenario, mut clauses) = (&current.scenario, Vec::new());
+    if current.takes_lock() {
+        let has_ttl = stated.contains("lock", "ttl")
+            || stated.contains("lock", LockSpec::EXPLICIT_LEASE)
+            || current.has_ttl_in_steps();
+        clauses.extend((current.lock.has_lease && !has_ttl).then(|| tr!("your lease is {ttl}", ttl = current.ttl())));
+        let has_wait = stated.contains("lock", "wait") || stated.contains("client", "wait");
+        let waits = scenario.clients.iter().all(|client| client.wait.is_none());
+        clauses.extend((waits && !has_wait).then(|| tr!("clients wait for the lock")));
+    }
+    match current.topology() {
+        _ if !current.uses_servers() => {}
+        Topology::Single if !stated.contains("servers", "redis") => clauses.push(tr!("Redis is a single server")),
+        Topology::Replicated { replication, .. }
+            if replication.is_automatic() && !stated.contains("servers", "down_after") =>
+        {
+            clauses.push(tr!("Redis fails over after {time}", time = replication.down_after))
+        }
+        _ => {}
+    }
+    let resources = current.updated_resources();
+    if resources.iter().any(|it| {
+        it.stored_in == ResourceStore::Separate && !matches!(it.kind, ResourceKind::Work | ResourceKind::Cache)
+    }) {
+        clauses.push(tr!("the data store behaves like PostgreSQL"));
+    }
+    let is_work = current.is_job() || current.has_kind(ResourceKind::Work);
+    if is_work && current.duplicate_cost() == DuplicateCost::CorruptsData && !stated.contains("resource", "duplicate") {
+        clauses.push(tr!("a duplicate run does real harm"));
+    }
+    clauses
+}

@@ -1,0 +1,68 @@
+//! Describes the margins of a lease: the pauses, work and clock jumps that it survives.
+
+use locklab_compare::FailureMode;
+use locklab_history::time::Span;
+use locklab_history::{Machine, Margins, RenewalMargin};
+use locklab_i18n::{Text, tr};
+
+use super::wording::paragraph;
+use crate::expected::Expected;
+use crate::{Condition, MeasuredSystem, ReviewedSystem};
+
+/// Returns the longest pause that is safe. A margin is computed from the lease alone, so runs must confirm it.
+pub(super) fn safe_pause(entry: &ReviewedSystem) -> Option<Span> {
+    let measured = entry.runnable()?;
+    let fails_without_faults = entry.finding(Condition::NoFault).is_some_and(|finding| finding.result.has_wrong_data());
+    let pause = measured.margins.filter(|margins| !margins.ran_out && !fails_without_faults)?.longest_pause;
+    measured.survives(FailureMode::Pause, pause).then_some(pause)
+}
+
+/// Gives the margins of the current lease, and adds the recommended system's margin if it differs.
+pub(super) fn margins(current: &ReviewedSystem, recommended: &ReviewedSystem) -> Vec<Text> {
+    let Some(measured) = current.runnable() else { return Vec::new() };
+    let mut sentences = match measured.margins {
+        None if current.system.lock.is_no_op() => vec![tr!("There is no lock, and so no lease.")],
+        None => vec![tr!("The lock does not expire, so no pause outlasts it.")],
+        Some(margins) if margins.ran_out => {
+            let work = measured.longest_hold;
+            vec![tr!("None: the work takes {work}, and the lease runs out before it ends.", work)]
+        }
+        Some(_) if safe_pause(current).is_none() => {
+            vec![tr!("No pause is known to be safe: this system can fail while its lease is still valid.")]
+        }
+        Some(margins) => vec![
+            tr!("The lease survives pauses of {margin}.", margin = margins.longest_pause),
+            work_margin(margins),
+            clock_margin(measured, margins),
+        ],
+    };
+    if recommended.runnable().is_some_and(|other| other.margins != measured.margins)
+        && let Some(pause) = safe_pause(recommended)
+    {
+        sentences.push(tr!("After the change, the lease survives pauses of {pause}.", pause));
+    }
+    sentences.retain(|sentence| !sentence.english().is_empty());
+    sentences
+}
+
+fn work_margin(margins: Margins) -> Text {
+    match margins.renewal {
+        RenewalMargin::Kept => tr!("The watchdog renews it during the work."),
+        RenewalMargin::NotReached => tr!("If the work grows, the watchdog renews the lease, but this margin shrinks."),
+        RenewalMargin::Absent => tr!("Without a pause, it covers work of up to {limit}.", limit = margins.longest_work),
+    }
+}
+
+/// Gives the margin for the clock jumps that the file expects, if it expects any.
+fn clock_margin(measured: &MeasuredSystem, margins: Margins) -> Text {
+    let limits =
+        [(FailureMode::ClockServer, margins.server_clock_jump), (FailureMode::ClockClient, margins.client_clock_jump)];
+    paragraph(limits.into_iter().filter_map(|(mode, margin)| {
+        // `ClockClient` concerns the clocks of clients, and `ClockServer` those of all other machines.
+        let is_affected = |machine: Machine| machine.client().is_some() == (mode == FailureMode::ClockClient);
+        let (size, margin) = (Expected(&measured.system.scenario).clock_jump(is_affected)?, margin?);
+        measured
+            .survives(mode, margin)
+            .then(|| tr!("You expect clock jumps of {size}; the lease survives {margin}.", size, margin))
+    }))
+}

@@ -1,0 +1,118 @@
+//! The part "What goes wrong": the user's own numbers, one failing run, and what else can go wrong.
+
+use locklab_checker::Harm;
+use locklab_edits::wording::{capitalized, design_name};
+use locklab_i18n::{Text, tr};
+
+use super::Contrast;
+use super::margins::safe_pause;
+use super::purpose::purpose;
+use super::risk::{Risk, harm_phrase};
+use super::wording::{join_with_or, list, paragraph, titles};
+use crate::expected::Expected;
+use crate::{Condition, Review, ReviewedSystem};
+
+/// Returns the paragraphs on the user's design.
+pub(super) fn problem(review: &Review, contrast: Option<&Contrast>) -> Vec<Text> {
+    let (current, best) = (&review.entries[0], &review.entries[review.best()]);
+    let mut paragraphs = Vec::from_iter(short_lease(current).or_else(|| own_faults(review)));
+    match contrast {
+        Some(contrast) => {
+            paragraphs.push(contrast.story.clone());
+            paragraphs.push(paragraph(other_risks(review, contrast).into_iter().chain(other_locks(review))));
+        }
+        None if best.system.changes.is_empty() => {}
+        None => paragraphs.push(flaw(review)),
+    }
+    paragraphs.retain(|text| !text.english().is_empty());
+    paragraphs
+}
+
+/// Says what is wrong with the user's design, before a cure is known.
+pub(crate) fn diagnosis(review: &Review) -> Option<Text> {
+    let current = &review.entries[0];
+    let mut risk = Risk::all(current, |finding| review.criteria.harm(finding)).into_iter().next()?;
+    risk.conditions.truncate(1);
+    Some(paragraph([risk.sentence(&current.system), tr!("Looking for a cure.")]))
+}
+
+fn short_lease(current: &ReviewedSystem) -> Option<Text> {
+    let measured = current.runnable()?;
+    // A client that waits for itself outlasts any lease.
+    let margins =
+        measured.margins.filter(|it| it.ran_out && !current.harms.contains(Condition::NoFault, Harm::Stuck))?;
+    Some(tr!(
+        "Your lease of {lease} is too short for {work} of work.",
+        lease = margins.lease,
+        work = measured.longest_hold
+    ))
+}
+
+/// Says whether the faults in the file are safe, and compares its pauses with the lease.
+fn own_faults(review: &Review) -> Option<Text> {
+    let current = &review.entries[0];
+    if !review.is_decided() || current.finding(Condition::NoFault).is_some_and(|it| review.criteria.harm(it).is_some())
+    {
+        return None;
+    }
+    let are_safe = [Condition::AsWritten, Condition::WorstMoment].into_iter().all(|condition| {
+        current.finding(condition).is_some_and(|it| it.result.runs > 0 && it.harms.is_empty() && !it.result.is_open())
+    });
+    let pause = Expected(&current.system.scenario).pause();
+    match pause.and_then(|pause| Some((pause, safe_pause(current)?))) {
+        Some((pause, margin)) if pause > margin => Some(tr!(
+            "You expect pauses of {pause}, but one of more than {margin} can cost a client its lock.",
+            pause,
+            margin
+        )),
+        Some((pause, margin)) if are_safe => {
+            Some(tr!("Your pauses of {pause} are safe, because the lease survives up to {margin}.", pause, margin))
+        }
+        _ => (are_safe && !review.passes(current)).then(|| tr!("The faults in your file did no damage.")),
+    }
+}
+
+/// Names the risks that the example does not show. Those that the best design keeps are under "What remains".
+fn other_risks(review: &Review, contrast: &Contrast) -> Vec<Text> {
+    let (current, best) = (&review.entries[0], &review.entries[review.best()]);
+    let risks = Risk::all(current, |finding| {
+        let remains = |harm: &Harm| best.finding(finding.condition).is_some_and(|it| it.has(*harm));
+        review.criteria.harm(finding).filter(|harm| !remains(harm))
+    });
+    let sentences = risks.into_iter().filter_map(|risk| match risk.is_like(contrast.harm) {
+        true => other_causes(risk, current, contrast),
+        // With several edits, the purpose of each names its risk.
+        false => (best.system.changes.len() == 1).then(|| risk.sentence(&current.system)),
+    });
+    sentences.collect()
+}
+
+/// Names the other faults that do the harm of the example.
+fn other_causes(mut risk: Risk, current: &ReviewedSystem, contrast: &Contrast) -> Option<Text> {
+    if risk.needs_no_fault() {
+        return (contrast.condition != Condition::NoFault).then(|| tr!("This can also happen without any fault."));
+    }
+    risk.conditions.retain(|condition| condition.mode().is_some_and(|mode| !contrast.shows(mode)));
+    let (faults, harm) = (capitalized(&risk.faults(&current.system)), harm_phrase(risk.harm, &current.system));
+    (!risk.conditions.is_empty()).then(|| tr!("{faults} can also {harm}.", faults, harm))
+}
+
+fn other_locks(review: &Review) -> Option<Text> {
+    let others = review.alternatives.iter().filter(|it| **it != review.best()).map(|index| &review.entries[*index]);
+    let failing = others
+        .filter(|other| other.system.changes_lock() && other.system.takes_lock())
+        .filter(|other| other.findings.iter().any(|finding| review.criteria.harm(finding).is_some()));
+    let names = Vec::from_iter(failing.map(|other| design_name(&other.system)));
+    (!names.is_empty()).then(|| tr!("Moving to {names} is not enough.", names = join_with_or(names)))
+}
+
+/// Says why a design that did no harm gets an edit.
+fn flaw(review: &Review) -> Text {
+    let (current, best) = (&review.entries[0], &review.entries[review.best()]);
+    let open = titles(current, |finding| review.criteria.is_open(finding));
+    if !open.is_empty() {
+        return tr!("Some tests of your design gave no verdict ({list}).", list = list(open));
+    }
+    let only_edit = (best.system.changes.len() == 1 && !current.has_short_lease()).then(|| purpose(review, best, 0));
+    paragraph([tr!("No test damaged the data, but the design has a flaw.")].into_iter().chain(only_edit.flatten()))
+}

@@ -1,0 +1,93 @@
+//! Says why the recommended design needs each of its edits.
+
+use locklab_checker::Harm;
+use locklab_edits::{DesignChange, MisplacedStep};
+use locklab_i18n::{Text, tr};
+
+use super::example::Failure;
+use super::risk::{Risk, harm_phrase};
+use crate::rivals::Rival;
+use crate::{Review, ReviewedSystem};
+
+/// Says how `best` gets worse without the edit that has this index. Returns `None` if the review did not get to that.
+pub(super) fn purpose(review: &Review, best: &ReviewedSystem, index: usize) -> Option<Text> {
+    let (change, lesser) = (&best.system.changes[index], review.without(&best.system, index)?);
+    let consequence = match (Failure::cured(review, lesser, best), mistake(change, lesser, best)) {
+        (Some(failure @ Failure { harm: Harm::Stuck, .. }), _) | (Some(failure), None) => harm(failure, lesser),
+        (_, Some(mistake)) => mistake,
+        _ if matches!(change, DesignChange::LookAgain) => tr!("a client that has waited for the lock repeats the work"),
+        _ if review.does_less(lesser) => tr!("fewer requests are completed"),
+        _ => tr!("the design cannot run ({reason})", reason = lesser.unsupported()?),
+    };
+    Some(tr!("Without {edit}, {consequence}.", edit = name(change), consequence))
+}
+
+fn harm(Failure { condition, harm, trial }: Failure, lesser: &ReviewedSystem) -> Text {
+    let risk = Risk { harm, conditions: vec![condition] };
+    let cause = match trial.rival() {
+        _ if !risk.needs_no_fault() => risk.faults(&lesser.system),
+        Some(Rival::Repeat) => tr!("a duplicate request"),
+        _ => tr!("ordinary requests"),
+    };
+    tr!("{cause} can {harm}", cause, harm = harm_phrase(harm, &lesser.system))
+}
+
+/// Describes a mistake that gets its edit even if another edit hides the harm.
+fn mistake(change: &DesignChange, lesser: &ReviewedSystem, best: &ReviewedSystem) -> Option<Text> {
+    Some(match change {
+        DesignChange::RepairLock => {
+            tr!("it keeps the defects that `locklab review {lock}` shows", lock = lesser.system.lock.name)
+        }
+        DesignChange::UnlockOnlyIfHeld => tr!("a client tries to release a lock that another one holds"),
+        DesignChange::RowOrder => tr!("two transactions can deadlock, and the database aborts one"),
+        DesignChange::RetryInNewTransaction => tr!("the retry reads the old version again, and fails"),
+        DesignChange::LockInTransaction => tr!("the pooler gives the lock's session to other clients"),
+        DesignChange::Unlock => tr!("the lock stays held when nobody needs it"),
+        DesignChange::Exclusive | DesignChange::MoveInside(MisplacedStep::Work) => {
+            tr!("the lock does not keep the clients apart")
+        }
+        DesignChange::MoveInside(MisplacedStep::Begin) => {
+            tr!("the transaction has its snapshot or its rows while it still waits for the lock")
+        }
+        DesignChange::MoveInside(_) => tr!("the next holder can work from data that is out of date"),
+        DesignChange::LockOrder => tr!("two clients can each wait for the other's lock"),
+        _ if lesser.has_short_lease() && !best.has_short_lease() => tr!("the lease runs out during the work"),
+        _ if lesser.rejects_without_conflict() => tr!("a write is rejected although no other client came first"),
+        _ => return None,
+    })
+}
+
+/// Refers to an edit that the headline has introduced. The Chinese is a verb phrase.
+fn name(change: &DesignChange) -> Text {
+    match change {
+        DesignChange::RepairLock => tr!("the repair of the lock"),
+        DesignChange::LockInTransaction | DesignChange::Lock(_) => tr!("the change of lock"),
+        DesignChange::UnlockOnlyIfHeld => tr!("the check before the unlock"),
+        DesignChange::Unlock => tr!("the unlock"),
+        DesignChange::Exclusive => tr!("the exclusive lock"),
+        DesignChange::MoveInside(MisplacedStep::Begin) => tr!("the earlier lock"),
+        DesignChange::MoveInside(MisplacedStep::Read) => tr!("the read inside the lock"),
+        DesignChange::MoveInside(MisplacedStep::Write) => tr!("the write inside the lock"),
+        DesignChange::MoveInside(MisplacedStep::Work) => tr!("the work inside the lock"),
+        DesignChange::MoveInside(MisplacedStep::Commit) => tr!("the earlier commit"),
+        DesignChange::SameLock => tr!("the common lock"),
+        DesignChange::LockOrder | DesignChange::RowOrder => tr!("the fixed order"),
+        DesignChange::LookAgain => tr!("the check before the work"),
+        DesignChange::MinimumHold => tr!("keeping the key"),
+        DesignChange::Renewal(_) | DesignChange::Watchdog => tr!("the watchdog"),
+        DesignChange::Ttl(_) => tr!("the longer lease"),
+        DesignChange::StopIfRejected => tr!("the check of the row count"),
+        DesignChange::RetryInNewTransaction => tr!("the rollback"),
+        DesignChange::UniqueIndex => tr!("the unique index"),
+        DesignChange::LockParent => tr!("the lock on the parent row"),
+        DesignChange::Guard(protection) => tr!("an edit" => "{guard}", guard = protection.title()),
+        DesignChange::Transaction => tr!("the transaction"),
+        DesignChange::WriteKey => tr!("the update's idempotency key"),
+        DesignChange::CallKey => tr!("the call's idempotency key"),
+        DesignChange::Redelivery => tr!("the queue's retries"),
+        DesignChange::CallFirst | DesignChange::CallLast => tr!("moving the call"),
+        DesignChange::Claim => tr!("the claim"),
+        DesignChange::DurableStore => tr!("the move to a database"),
+        DesignChange::Reset(key) => tr!("the change to `{key}`", key),
+    }
+}

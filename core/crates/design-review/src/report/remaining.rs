@@ -1,0 +1,203 @@
+//! The part "What remains": the risks that the recommended design keeps, and what the tests did not cover.
+
+use locklab_checker::{Harm, Target};
+use locklab_compare::{CellVerdict, FailureMode};
+use locklab_edits::wording::capitalized;
+use locklab_edits::{DesignChange, System};
+use locklab_explain::RootCause;
+use locklab_history::time::Span;
+use locklab_history::{ClientStep, RenewalMargin, ResourceKind};
+use locklab_i18n::{Text, tr};
+use locklab_scenario::{DuplicateCost, ResourceStore, Topology};
+
+use super::risk::{Risk, harm_phrase};
+use super::wording::{any_run, database_name, join_with_or, list, paragraph, title, titles};
+use crate::{Condition, Review, ReviewedSystem};
+
+/// Returns what can still go wrong in `best`, most important first. `defect` is a rule that its lock breaks.
+pub(super) fn remaining(review: &Review, best: &ReviewedSystem, defect: Option<&RootCause>) -> Vec<Text> {
+    let mut items = risks(review, best);
+    items.extend(durable_store(review, best));
+    items.extend(repeat_or_loss(best));
+    items.extend(defect.and_then(|defect| broken_rule(&best.system, defect)));
+    items.extend(kept_mistakes(best));
+    items.extend(unfinished_work(best));
+    items.extend(repeated_work(best));
+    items.extend(blocking(best));
+    items.push(paragraph([not_covered(&best.system)].into_iter().chain(confirmation(review, best))));
+    items
+}
+
+/// Returns the finer limits of the tests, as clauses.
+pub(super) fn not_modelled(entry: &ReviewedSystem) -> Vec<Text> {
+    let untested = entry.findings.iter().filter_map(|finding| match &finding.result.verdict {
+        verdict @ CellVerdict::NotTested { .. } => {
+            Some(tr!("{mode} ({reason})", mode = title(finding.condition), reason = verdict.reason()?))
+        }
+        _ => None,
+    });
+    let mut limits = Vec::from_iter(untested);
+    limits.push(tr!("bugs in your code and libraries (see `locklab race`)"));
+    if entry.system.scenario.clients.iter().any(|client| client.process.is_some() || client.runs > 1) {
+        limits.push(tr!("threads and repeated runs, except in your scenario as written"));
+    }
+    if let Some(measured) = entry.runnable() {
+        limits.extend(
+            measured.work_limit.map(|limit| tr!("faults in work beyond {limit}, which only repeats itself", limit)),
+        );
+        limits.extend(measured.assumed_timeout().map(|timeout| {
+            tr!("a request that hangs forever: with a lost or late message, clients gave up after {timeout}", timeout)
+        }));
+    }
+    limits
+}
+
+fn risks(review: &Review, best: &ReviewedSystem) -> Vec<Text> {
+    let mut risks = Risk::all(best, |it| review.criteria.harm(it).or(it.has(Harm::Waste).then_some(Harm::Waste)));
+    risks.sort_by_key(|risk| risk.harm);
+    let mut sentences = Vec::from_iter(risks.iter().map(|risk| {
+        if risk.needs_no_fault() || best.system.changes.is_empty() {
+            return risk.sentence(&best.system);
+        }
+        let (faults, harm) = (capitalized(&risk.faults(&best.system)), harm_phrase(risk.harm, &best.system));
+        tr!("{faults} can still {harm}.", faults, harm)
+    }));
+    let open = titles(best, |finding| review.criteria.is_open(finding));
+    sentences.extend((!open.is_empty()).then(|| tr!("Some tests gave no verdict ({list}).", list = list(open))));
+    sentences
+}
+
+fn durable_store(review: &Review, best: &ReviewedSystem) -> Option<Text> {
+    let losses = |entry: &ReviewedSystem| {
+        entry.findings.iter().filter(|it| review.criteria.is_store_failure(it.condition) && it.has_damage()).count()
+    };
+    let durable = &review.entries[review.durable?];
+    (durable.runnable().is_some() && losses(durable) < losses(best))
+        .then(|| tr!("No lock keeps Redis from losing data. To avoid that, keep the data in a database."))
+}
+
+/// States the choice that a call without an idempotency key leaves.
+fn repeat_or_loss(best: &ReviewedSystem) -> Option<Text> {
+    let can = |harm| best.findings.iter().any(|finding| finding.has(harm));
+    let is_inexact = can(Harm::Damage(Target::Call)) || can(Harm::HalfDone(Target::Call));
+    (is_inexact && !best.system.scenario.third_party.idempotency_key)
+        .then(|| tr!("Without an idempotency key, you must choose between a repeated call and a lost one."))
+}
+
+fn broken_rule(System { lock, .. }: &System, defect: &RootCause) -> Option<Text> {
+    let argument = if lock.is_built_in() { &*lock.name } else { "FILE.lock" };
+    Some(tr!(
+        "The lock breaks the rule `{rule}` ({defect}). For its repair, run `locklab review {argument}`.",
+        rule = defect.rule?.id(),
+        defect = defect.kind.title(),
+        argument
+    ))
+}
+
+/// Names the mistakes that no edit has repaired, because they damage nothing or because their edit is ruled out.
+fn kept_mistakes(best: &ReviewedSystem) -> Vec<Text> {
+    let (system, mut mistakes) = (&best.system, Vec::new());
+    if system.with([&DesignChange::SameLock]).scenario != system.scenario {
+        mistakes.push(tr!("Not all writers take the same lock, so it does not keep them apart."));
+    }
+    if system.retries_in_vain() {
+        mistakes.push(tr!(
+            "A retry inside a MySQL transaction can read the old version again, so roll back before you retry."
+        ));
+    }
+    if best.rejects_without_conflict() {
+        mistakes.push(tr!("The store rejects valid writes, even with one client."));
+    }
+    if best.has_short_lease() {
+        mistakes.push(tr!("The lease still runs out during the work, so clients can overlap without any fault."));
+    }
+    mistakes
+}
+
+/// Says who has to finish what a fault leaves.
+fn unfinished_work(best: &ReviewedSystem) -> Option<Text> {
+    let (system, is_half_done) = (&best.system, any_run(best, |result| result.half_done));
+    if system.has_claim() && is_half_done {
+        Some(tr!("If a worker stops after its claim, somebody must check what it did and clear the claim."))
+    } else if system.writers().any(|client| client.redelivery.is_some()) {
+        Some(tr!("A long outage can use up a request's retries, so alert on that."))
+    } else if system.duplicate_cost() == DuplicateCost::WastesWork {
+        None
+    } else if is_half_done {
+        Some(tr!("Look regularly for work that is half done, and finish or undo it."))
+    } else if system.is_job() && any_run(best, |result| result.unavailable) {
+        Some(tr!("A fault can keep the job from running, so alert on that."))
+    } else {
+        any_run(best, |result| result.unfinished)
+            .then(|| tr!("An operation can stay unfinished for as long as a fault lasts."))
+    }
+}
+
+/// A guard rejects a job's second record, but only after the work.
+fn repeated_work(best: &ReviewedSystem) -> Option<Text> {
+    let system = &best.system;
+    if !system.is_job() {
+        return None;
+    }
+    let is_routine = best.finding(Condition::NoFault).is_some_and(|finding| finding.result.rejected > 0);
+    if is_routine && !system.writers().all(|client| client.skip_if_done) {
+        return Some(tr!("Skip a job that is done (`skip_if_done`), or its work is repeated even without a fault."));
+    }
+    let has_unseen_effects =
+        !system.scenario.has_step(ClientStep::Call) && system.duplicate_cost() == DuplicateCost::CorruptsData;
+    (has_unseen_effects && any_run(best, |result| result.overlapped + result.rejected))
+        .then(|| tr!("The work before the write can still run twice, so commit its effects together with that write."))
+}
+
+/// Says how one client can hold up the others.
+fn blocking(best: &ReviewedSystem) -> Vec<Text> {
+    let (system, ttl, mut sentences) = (&best.system, best.system.ttl(), Vec::new());
+    let periods = system.writers().map(|client| client.every).filter(|period| *period > Span::ZERO);
+    if let Some(period) = periods.min().filter(|period| system.lock.has_lease && *period < ttl) {
+        sentences.push(tr!("The job runs every {period}, but a holder that crashes blocks it for {ttl}.", period, ttl));
+    } else if system.changes.iter().any(|change| matches!(change, DesignChange::Ttl(_))) {
+        sentences.push(tr!("Expect a crashed holder to block the others for up to {ttl}.", ttl));
+    }
+    if hung_task_keeps_lock(best) {
+        sentences.push(tr!("A task that hangs keeps the lock, so give the work a time limit."));
+    }
+    if system.lock.is_transaction_scoped() || system.scenario.has_step(ClientStep::Begin) {
+        sentences.push(tr!("A paused client keeps its row locks, so give transactions an idle timeout."));
+    }
+    sentences
+}
+
+fn hung_task_keeps_lock(best: &ReviewedSystem) -> bool {
+    let margins = best.runnable().and_then(|measured| measured.margins);
+    if !best.system.takes_lock() || margins.is_some_and(|margins| margins.renewal == RenewalMargin::Absent) {
+        return false;
+    }
+    // Work that must run alone is skipped instead of waiting, so its runs show no wait.
+    let hang = best.finding(Condition::Mode(FailureMode::PauseWork));
+    best.system.has_kind(ResourceKind::Work)
+        || hang.is_some_and(|finding| finding.result.unavailable > 0 && finding.result.longest_wait > best.system.ttl())
+}
+
+fn not_covered(system: &System) -> Text {
+    let mut cases = vec![tr!("several faults at once")];
+    let resources = system.updated_resources();
+    let has_database_lock = system.takes_lock() && system.topology() == Topology::Database;
+    if has_database_lock || system.scenario.stores_in(ResourceStore::Database) {
+        cases.push(tr!("a failover of {database}", database = database_name(system)));
+    }
+    if resources.iter().any(|it| it.stored_in == ResourceStore::Separate && it.kind != ResourceKind::Work) {
+        cases.push(tr!("a failure of the data store"));
+    }
+    if system.scenario.has_step(ClientStep::Call) {
+        cases.push(tr!("a call that the third party declines"));
+    }
+    tr!("The tests did not cover {cases}.", cases = join_with_or(cases))
+}
+
+/// Says so if the model checker has not confirmed all that the ordinary runs passed.
+fn confirmation(review: &Review, best: &ReviewedSystem) -> Option<Text> {
+    if !review.is_confirmed(best) {
+        return Some(tr!("The model checker has not confirmed this."));
+    }
+    (!best.cut_short.is_empty()).then(|| tr!("The search for rare timings was cut short."))
+}

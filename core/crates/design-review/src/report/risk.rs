@@ -1,0 +1,149 @@
+//! Says which faults can do which harm to a design, in the file's names and the task's words.
+
+use locklab_checker::{Harm, Target};
+use locklab_compare::FailureMode;
+use locklab_edits::System;
+use locklab_edits::wording::capitalized;
+use locklab_history::ResourceKind;
+use locklab_i18n::{Text, tr};
+use locklab_scenario::{ResourceSettings, ResourceStore};
+
+use super::wording::{data_name, join_with_or, lock_server};
+use crate::{Condition, ConditionResult, ReviewedSystem};
+
+/// A harm, and the conditions under which it was seen.
+pub(super) struct Risk {
+    pub harm: Harm,
+    pub conditions: Vec<Condition>,
+}
+
+/// Failure modes that a reader takes for one kind of trouble.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Family {
+    Pause,
+    Crash,
+    Hang,
+    Failover,
+    Server,
+    Network,
+    Clock,
+    Key,
+}
+
+impl Risk {
+    /// Groups the findings of a design by the harm that `harm_of` picks from each, in the order of the conditions.
+    pub fn all(entry: &ReviewedSystem, harm_of: impl Fn(&ConditionResult) -> Option<Harm>) -> Vec<Risk> {
+        let mut risks: Vec<Risk> = Vec::new();
+        for finding in &entry.findings {
+            let Some(harm) = harm_of(finding) else { continue };
+            match risks.iter_mut().find(|risk| risk.is_like(harm)) {
+                Some(risk) => risk.conditions.push(finding.condition),
+                None => risks.push(Risk { harm, conditions: vec![finding.condition] }),
+            }
+        }
+        risks
+    }
+
+    /// Returns whether a report has the same words for this harm.
+    pub fn is_like(&self, harm: Harm) -> bool {
+        self.harm == harm || (self.harm.is_unfinished_work() && harm.is_unfinished_work())
+    }
+
+    /// Returns whether the harm is done without any fault. The faults then say nothing more.
+    pub fn needs_no_fault(&self) -> bool {
+        self.conditions.contains(&Condition::NoFault)
+    }
+
+    /// Names the faults, as in "a long pause, a failover or a network fault".
+    pub fn faults(&self, system: &System) -> Text {
+        let modes = Vec::from_iter(self.conditions.iter().filter_map(|condition| condition.mode()));
+        if modes.is_empty() {
+            return tr!("the faults in your file");
+        }
+        let families = modes.chunk_by(|left, right| Family::of(*left) == Family::of(*right));
+        join_with_or(families.map(|modes| fault_name(modes, system)).collect())
+    }
+
+    /// States the risk in a sentence.
+    pub fn sentence(&self, system: &System) -> Text {
+        let harm = harm_phrase(self.harm, system);
+        if self.needs_no_fault() {
+            return tr!("Even without a fault, this design can {harm}.", harm);
+        }
+        tr!("{faults} can {harm}.", faults = capitalized(&self.faults(system)), harm)
+    }
+}
+
+impl Family {
+    fn of(mode: FailureMode) -> Family {
+        match mode {
+            FailureMode::Pause | FailureMode::PauseAfterCheck => Family::Pause,
+            FailureMode::CrashHolding | FailureMode::CrashMidCall => Family::Crash,
+            FailureMode::PauseWork => Family::Hang,
+            FailureMode::Failover => Family::Failover,
+            FailureMode::CrashServer | FailureMode::CrashMajority | FailureMode::CrashDataLoss => Family::Server,
+            FailureMode::Partition
+            | FailureMode::PartitionSilent
+            | FailureMode::Reset
+            | FailureMode::DelayRequest
+            | FailureMode::DelayRelease
+            | FailureMode::DropReply
+            | FailureMode::Duplicate => Family::Network,
+            FailureMode::ClockServer | FailureMode::ClockMajority | FailureMode::ClockClient => Family::Clock,
+            FailureMode::Evict | FailureMode::CommandDelete => Family::Key,
+            FailureMode::LongWork | FailureMode::LongWorkAnd(_) | FailureMode::Reentry => {
+                unreachable!("a review takes the steps and the work from the file")
+            }
+        }
+    }
+}
+
+/// Returns a harm as the verb phrase after "can". In Chinese it is the clause after 导致.
+pub(super) fn harm_phrase(harm: Harm, system: &System) -> Text {
+    match harm {
+        Harm::Damage(Target::Call) => tr!("repeat the third-party call"),
+        Harm::Damage(Target::Resource(index)) => damage(&system.scenario.resources[index]),
+        Harm::Stuck => tr!("leave the lock stuck for good"),
+        Harm::HalfDone(_) | Harm::MissedRun if system.is_job() => tr!("leave the job unfinished"),
+        Harm::HalfDone(_) | Harm::MissedRun => tr!("leave a request half done"),
+        Harm::Waste if system.has_kind(ResourceKind::Cache) => tr!("cause a needless rebuild of the cache"),
+        Harm::Waste => tr!("cause duplicate work"),
+    }
+}
+
+fn damage(resource: &ResourceSettings) -> Text {
+    let name = data_name(resource);
+    match resource.kind {
+        ResourceKind::Stock => tr!("oversell or miscount {name}", name),
+        ResourceKind::Rows => tr!("add too many rows to {name}", name),
+        ResourceKind::Work => tr!("let two runs of {name} overlap", name),
+        ResourceKind::Job if resource.stored_in == ResourceStore::Redis => {
+            tr!("make {name} run twice or lose its record", name)
+        }
+        ResourceKind::Job => tr!("make {name} run twice", name),
+        ResourceKind::Register | ResourceKind::Ledger | ResourceKind::Status | ResourceKind::Cache => {
+            tr!("corrupt {name}", name)
+        }
+    }
+}
+
+/// Names some failure modes of one family, as narrowly as one phrase can.
+fn fault_name(modes: &[FailureMode], system: &System) -> Text {
+    use FailureMode::{CommandDelete, CrashDataLoss, DelayRelease, DelayRequest, DropReply, Evict};
+    let server = lock_server(system);
+    match (Family::of(modes[0]), modes) {
+        (Family::Pause, _) => tr!("a long pause"),
+        (Family::Crash, _) => tr!("a client crash"),
+        (Family::Hang, _) => tr!("a hung task"),
+        (Family::Failover, _) => tr!("a failover"),
+        (Family::Server, [CrashDataLoss]) => tr!("data loss in {server}", server),
+        (Family::Server, _) => tr!("a crash of {server}", server),
+        (Family::Network, [DelayRequest | DelayRelease] | [DelayRequest, DelayRelease]) => tr!("a delayed request"),
+        (Family::Network, [DropReply]) => tr!("a lost message"),
+        (Family::Network, _) => tr!("a network fault"),
+        (Family::Clock, _) => tr!("a clock jump"),
+        (Family::Key, [Evict]) => tr!("an evicted key"),
+        (Family::Key, [CommandDelete]) => tr!("a lock deleted by hand"),
+        (Family::Key, _) => tr!("a lost key"),
+    }
+}

@@ -1,0 +1,65 @@
+//! What a design review says on a screen.
+
+use locklab_core::api::{RunSpec, ScenarioSource};
+use locklab_core::compare::FailureMode;
+use locklab_core::design_review::{DesignRequest, review_design};
+use locklab_core::i18n::Language;
+use locklab_core::view::document::{Document, Extent};
+
+use super::design::scenario;
+
+/// Returns the report on one failure mode, without line breaks in its paragraphs.
+fn screen(settings: &str, mode: FailureMode) -> String {
+    let source = ScenarioSource::new("design", &scenario(settings).to_toml());
+    let mut request = DesignRequest { only: vec![mode], ..DesignRequest::new(RunSpec::new(source)) };
+    request.budget.states_per_fault = 0;
+    let mut doc = Document::new(Extent::Screen);
+    review_design(&request).unwrap().write(&mut doc);
+    doc.terminal(Language::English, 1_000)
+}
+
+#[track_caller]
+fn assert_says_in_order(report: &str, parts: &[&str]) {
+    parts
+        .iter()
+        .fold(report, |rest, part| rest.split_once(part).unwrap_or_else(|| panic!("no {part:?} in\n{report}")).1);
+}
+
+#[test]
+#[ignore = "slow; run by cargo xtask test --all"]
+fn a_review_starts_from_the_users_numbers_and_has_a_round_example() {
+    let report = screen("ttl=30s ; fault=[{pause='A',at='A.read',for='5s'}]", FailureMode::Pause);
+    assert_says_in_order(
+        &report,
+        &[
+            "What goes wrong",
+            "Your pauses of 5 s are safe",
+            "28 s",
+            "paused for 40 s",
+            "What to change",
+            "What remains",
+            "What this assumes",
+        ],
+    );
+    assert!(!report.contains("failure modes"), "{report}");
+}
+
+#[test]
+#[ignore = "slow; run by cargo xtask test --all"]
+fn a_short_pause_is_not_called_safe_if_the_files_faults_do_harm() {
+    let faults = "fault=[{pause='A',at='0s',for='5s'},{delay='request',client='A',at='1m',by='5s'}]";
+    let report = screen(faults, FailureMode::CommandDelete);
+    assert!(!report.contains("are safe") && !report.contains("did no damage"), "{report}");
+}
+
+#[test]
+fn a_design_that_stays_has_its_assumptions() {
+    let report = screen("lock.kind=advisory-lock ; stored_in=postgresql", FailureMode::CrashHolding);
+    assert_says_in_order(&report, &["stay with", "a failover of the database", "the connection that holds the lock"]);
+}
+
+#[test]
+fn an_example_says_which_amount_is_not_the_files() {
+    let report = screen("resource.kind=stock ; resource.initial=50", FailureMode::CommandDelete);
+    assert_says_in_order(&report, &["the stock starts at 1", "What to change"]);
+}
