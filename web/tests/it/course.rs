@@ -181,7 +181,7 @@ fn the_tour_introduces_each_term_before_it_shows_it_and_uses_round_numbers() {
         ["foreign release", "误删他人的锁"],
         ["owner token", "持有者令牌"],
         ["watchdog", "看门狗"],
-        ["fencing token", "防护令牌"],
+        ["fencing token", "fencing token"],
         ["resource", "资源"],
         ["master", "主节点"],
     ];
