@@ -195,7 +195,7 @@ impl Client {
                     let Condition::Missing(name) = condition else { panic!("nothing is missing") };
                     self.variables.insert(name.clone(), value.clone());
                 }
-                Action::Skip(verbs) => verbs.iter().for_each(|verb| self.skip(verb)),
+                Action::SkipPast(verb) => self.skip(verb),
                 Action::GoBack { verb, index, otherwise } => {
                     let is_same = self.failed_with.replace(self.variables.clone()) == self.failed_with;
                     if is_same && !otherwise.is_empty() {

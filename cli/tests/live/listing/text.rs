@@ -50,7 +50,7 @@ pub enum Action {
     Unlock,
     GoOn,
     Use(String),
-    Skip(Vec<String>),
+    SkipPast(String),
     /// Goes back to the line with this verb and index. The actions replace that if the same data fails twice.
     GoBack {
         verb: String,
@@ -172,11 +172,11 @@ fn condition(text: &str) -> Condition {
         "it is a duplicate (error 1062)" => Condition::Duplicate,
         "the operation's key was found" => Condition::KeyFound,
         "the entry was found" => Condition::EntryFound,
-        "the lock is taken" => Condition::LockTaken,
+        "another client has the lock" => Condition::LockTaken,
         _ => {
             let test = text.trim_end_matches(" and the operation's key was not found");
             match Vec::from_iter(test.split(' '))[..] {
-                ["the", "reply", "is", word] => Condition::Reply(word.into()),
+                ["the", "reply", "is", word] => Condition::Reply(word.trim_matches('`').into()),
                 [key, "is", "missing"] => Condition::Missing(key.rsplit(':').next().unwrap().into()),
                 [left, operator @ ("<" | ">=" | "<>"), right] => {
                     Condition::Test { words: [left, operator, right].map(String::from), unless_key_found: test != text }
@@ -201,7 +201,7 @@ fn action(text: &str, otherwise: &[Action]) -> Action {
         ["unlock"] => Action::Unlock,
         ["go", "on"] => Action::GoOn,
         ["use", value] => Action::Use(value.into()),
-        ["skip", ..] => Action::Skip(after(text, "skip the next ").split(" and ").map(String::from).collect()),
+        ["go", "on", "after", "the", "next", verb] => Action::SkipPast(verb.into()),
         ["go", "back", "to", "the", verb] | ["go", "back", "to", "the", "first" | "second", verb] => {
             Action::GoBack { verb: verb.into(), index: text.contains("second").into(), otherwise: otherwise.to_vec() }
         }

@@ -49,8 +49,8 @@ pub(super) enum Action {
     /// Takes this for the value that is missing.
     Use(String),
     GoOn,
-    /// Goes on without the next statements, which have these verbs.
-    Skip(Vec<&'static str>),
+    /// Skips the lines up to and including the next statement with this verb.
+    SkipPast(&'static str),
     GoBack {
         target: Text,
         not_repeated: Vec<Text>,
@@ -117,14 +117,14 @@ impl Condition {
             Condition::Reply(Signal::NoMatch) => tr!("if no row matched"),
             Condition::Reply(Signal::NoInsert) => tr!("if no row was inserted"),
             Condition::Reply(Signal::DuplicateKey) => tr!("if it is a duplicate (error 1062)"),
-            Condition::Reply(Signal::Reply(word)) => tr!("if the reply is {word}", word),
+            Condition::Reply(Signal::Reply(word)) => tr!("if the reply is `{word}`", word),
             Condition::KeyFound => tr!("if the operation's key was found"),
             Condition::CacheHit => tr!("if the entry was found"),
             Condition::Missing(key) => tr!("if {key} is missing", key),
             Condition::Test(test) => tr!("if {test}", test),
             Condition::TestWithoutKey(test) => tr!("if {test} and the operation's key was not found", test),
             Condition::NotLocked(None) => tr!("if locking fails"),
-            Condition::NotLocked(Some(Span::ZERO)) => tr!("if the lock is taken"),
+            Condition::NotLocked(Some(Span::ZERO)) => tr!("if another client has the lock"),
             Condition::NotLocked(Some(wait)) => tr!("if the lock is still taken after {wait}", wait),
             Condition::LockLost => tr!("if the lock is lost"),
         }
@@ -142,7 +142,7 @@ impl Action {
             Action::DeleteOwnKey(statement) => tr!("{statement} (only if you inserted it)", statement),
             Action::Use(value) => tr!("listing" => "use {value}", value),
             Action::GoOn => tr!("listing" => "go on"),
-            Action::Skip(verbs) => tr!("skip the next {verbs}", verbs),
+            Action::SkipPast(verb) => tr!("go on after the next {verb}", verb),
             Action::GoBack { target, not_repeated, limit } => limit.apply_to(match &not_repeated[..] {
                 [] => tr!("go back to {target}", target),
                 _ => tr!("go back to {target} but do not repeat {not_repeated}", target, not_repeated),

@@ -137,8 +137,7 @@ impl<'a> Request<'a> {
     /// Returns what the client does at an exit. `rest` is what the request has not sent yet.
     fn reaction(&self, exit: &Exit, rest: &[Exchange], lines: &Lines) -> Vec<Action> {
         let Request { client, step, .. } = *self;
-        let next_step =
-            if rest.is_empty() { Action::GoOn } else { Action::Skip(rest.iter().map(|it| it.verb).collect()) };
+        let next_step = rest.last().map_or(Action::GoOn, |last| Action::SkipPast(last.verb));
         let is_ignored = client.worker().on_write_rejected == Reaction::Continue;
         let mut actions = match exit.meaning {
             Meaning::Harmless => vec![Action::GoOn],
