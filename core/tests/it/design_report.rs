@@ -28,7 +28,7 @@ fn assert_says_in_order(report: &str, parts: &[&str]) {
 #[test]
 #[ignore = "slow; run by cargo xtask test --all"]
 fn a_review_starts_from_the_users_numbers_and_has_a_round_example() {
-    let report = screen("ttl=30s ; fault=[{pause='A',at='A.read',for='5s'}]", FailureMode::Pause);
+    let report = screen("lock.kind=redisson ; ttl=30s ; fault=[{pause='A',at='A.read',for='5s'}]", FailureMode::Pause);
     assert_says_in_order(
         &report,
         &[

@@ -82,10 +82,15 @@ impl CheckedRun {
         self.report.headline(&self.history).event.unwrap_or_default()
     }
 
-    /// Returns the story of the worst violation's cause, or else of the setback. Empty if no cause is certain.
+    /// Tells the causes up to that of the worst violation, in the order of the events. Empty if none is certain.
     pub fn why(&self) -> Text {
-        let main = self.explanation.main_cause().filter(|cause| cause.kind != CauseKind::Unexplained);
-        main.map(|cause| cause.story.clone()).or_else(|| self.explanation.setback.clone()).unwrap_or_default()
+        let Some(main) = self.explanation.main_cause() else { return Text::default() };
+        let mut causes = Vec::from_iter(self.explanation.causes.iter().filter(|cause| {
+            cause.event <= main.event && !cause.properties.is_empty() && cause.kind != CauseKind::Unexplained
+        }));
+        causes.sort_by_key(|cause| cause.event);
+        let stories = causes.into_iter().map(|cause| cause.story.clone());
+        stories.reduce(|left, right| tr!("{left} {right}", left, right)).unwrap_or_default()
     }
 
     /// Adds the part of a report that explains the run, without a search for its fix.
