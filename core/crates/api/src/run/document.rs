@@ -52,7 +52,7 @@ impl RunResult {
                 doc.in_full(|doc| write_metrics(doc, run));
                 // The text is about the servers and faults in the file.
                 if run.adaptations.is_empty() {
-                    write_key_point(doc, self);
+                    write_key_point(doc, self, (!has_question).then_some(&run.history.header.question));
                 }
                 write_replay(doc, run, replay_flags);
             }
@@ -257,6 +257,12 @@ fn write_findings(doc: &mut Document, run: &CheckedRun) {
         coverage: &run.coverage(),
     };
     verdicts.write(doc);
+    if run.fix.get().is_some_and(|fix| !fix.edits.is_empty()) {
+        doc.field(
+            tr!("next step" => "Next"),
+            tr!("The fix was tested only on this scenario. `locklab review` tries other faults."),
+        );
+    }
     doc.field(tr!("Data"), data_note(run).unwrap_or_default());
     if let Some(note) = run.implied_guard_note() {
         doc.field(tr!("Guard"), note);
@@ -298,7 +304,8 @@ fn write_metrics(doc: &mut Document, run: &CheckedRun) {
     doc.section(tr!("Metrics"), |doc| doc.table(table));
 }
 
-fn write_key_point(doc: &mut Document, result: &RunResult) {
+/// The key point answers the scenario's `question`, which is given if the report has not shown it yet.
+fn write_key_point(doc: &mut Document, result: &RunResult, question: Option<&Text>) {
     // The text describes the scenario's intended result, so a run that may differ from that gets a neutral heading.
     let heading = match result.as_expected() {
         Some(true) => tr!("Key point"),
@@ -306,6 +313,8 @@ fn write_key_point(doc: &mut Document, result: &RunResult) {
     };
     if doc.is_full() {
         doc.section(heading, |doc| doc.paragraph(&result.takeaway));
+    } else if let Some(question) = question.filter(|it| ![*it, &result.takeaway].contains(&&Text::default())) {
+        doc.field(heading, tr!("{left} {right}", left = question, right = result.takeaway));
     } else {
         doc.field(heading, &result.takeaway);
     }
