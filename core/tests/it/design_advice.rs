@@ -110,7 +110,7 @@ fn a_search_that_is_cut_short_leaves_the_pass_standing_and_says_so() {
         request.budget.states_per_fault = states;
         let report = review_design(&request).unwrap();
         assert!(report.passed());
-        assert_eq!(format!("{:?}", report.recommendation.remaining).contains("cut short"), is_cut_short);
+        assert_eq!(format!("{:?}", report.recommendation.remaining).contains("Not every timing"), is_cut_short);
     }
 }
 

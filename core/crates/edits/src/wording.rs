@@ -28,8 +28,7 @@ pub fn advice(current: &System, design: &System) -> Text {
     if design.changes.is_empty() {
         return tr!("stay with your design");
     }
-    let kept = (current.takes_lock() && design.lock.name == current.lock.name)
-        .then(|| tr!("keep {lock}", lock = lock_name(&current.lock)));
+    let kept = (current.takes_lock() && design.lock.name == current.lock.name).then(|| keep(&current.lock));
     join_with_and(kept.into_iter().chain(clauses(current, design)).collect())
 }
 
@@ -103,8 +102,8 @@ pub fn assumption(kind: EditKind) -> Text {
     match kind {
         EditKind::CallKey => tr!("the third party accepts an idempotency key"),
         EditKind::DurableStore => tr!("the data can move to a database"),
-        EditKind::Atomic => tr!("the store can compute the new value"),
-        EditKind::Guard(guard) => tr!("the data can have {guard}", guard = guard.wording().title),
+        EditKind::Atomic => tr!("the check and the update fit in one statement"),
+        EditKind::Guard(guard) => tr!("you can add {guard}", guard = guard.wording().title),
         EditKind::UniqueIndex => tr!("rows that conflict have the same value in some columns"),
         EditKind::LockParent => tr!("rows that conflict have the same parent row, which exists"),
         EditKind::Claim => tr!("losing the call is better than repeating it"),
@@ -177,7 +176,14 @@ fn guard_edit(current: &System, design: &System, guard: Protection) -> Text {
             .any(|old| old.cells == new.cells && current.protection_of(old) == design.protection_of(new))
     };
     guarded.retain(|resource| !was_the_same(resource));
-    let title = if let [only] = guarded[..] { design.protection_of(only).title() } else { guard.title() };
+    let title = match guarded[..] {
+        // A balance without a minimum has no condition to check.
+        [only] if is_atomic(guard) && only.kind == ResourceKind::Ledger && only.bound_value().is_none() => {
+            tr!("an atomic increment")
+        }
+        [only] => design.protection_of(only).title(),
+        _ => guard.title(),
+    };
     let names: Vec<&str> = guarded.iter().flat_map(|resource| &resource.cells).map(|name| &**name).collect();
     if guarded.is_empty() {
         return match guard {
@@ -196,6 +202,14 @@ fn updated_cells(system: &System) -> Vec<Option<CellId>> {
     system.steps().filter(|step| step.is_update()).map(ClientStep::named_cell).collect()
 }
 
+/// A name such as "v4 (token-lua)" means nothing to a colleague who gets only the recommendation.
+fn keep(lock: &LockSpec) -> Text {
+    match locklab_locks::version(&lock.name) {
+        Some(_) => tr!("keep your Redis lock"),
+        None => tr!("keep {lock}", lock = lock_name(lock)),
+    }
+}
+
 fn lock_name(lock: &LockSpec) -> Text {
     Text::same(locklab_locks::display_name(&lock.name))
 }
@@ -203,5 +217,5 @@ fn lock_name(lock: &LockSpec) -> Text {
 /// The reader may not know our name for a lock that is not in the file. A row lock goes by its SQL.
 fn new_lock_name(lock: &LockSpec) -> Text {
     let is_row_lock = lock.is_built_in() && lock.is_transaction_scoped() && lock.uses_lock_table();
-    if is_row_lock { Text::same("`SELECT ... FOR UPDATE`") } else { lock_name(lock) }
+    if is_row_lock { tr!("`FOR UPDATE` on a lock table") } else { lock_name(lock) }
 }

@@ -4,11 +4,12 @@
 
 use locklab_compare::Protection;
 use locklab_edits::System;
-use locklab_edits::wording::{assumption, join_with_and};
+use locklab_edits::wording::assumption;
 use locklab_history::{ClientStep, Rejects, ResourceKind};
 use locklab_i18n::{Text, tr};
 use locklab_locks::LockSpec;
 use locklab_scenario::{DuplicateCost, EditKind, ResourceStore, StatedKeys, Topology};
+use locklab_servers::database::Engine;
 
 use super::wording::{data_name, lock_server};
 use crate::{MeasuredSystem, Review};
@@ -32,7 +33,7 @@ fn of_data(system: &System) -> Vec<Text> {
     // A unique index also stops a writer that knows nothing of it.
     written.retain(|it| !it.unique_index && !matches!(it.kind, ResourceKind::Work | ResourceKind::Cache));
     if !written.is_empty() {
-        let names = join_with_and(written.into_iter().map(data_name).collect());
+        let names = Vec::from_iter(written.into_iter().map(data_name));
         clauses.push(tr!("all code that writes {names} follows this design", names));
     }
     if system.checks_tokens() {
@@ -41,11 +42,22 @@ fn of_data(system: &System) -> Vec<Text> {
             false => tr!("the store checks the fencing token on writes"),
         });
     }
+    clauses.extend(isolation(system));
     let locks_row = system.steps().any(|step| matches!(step, ClientStep::Read { for_update: true, .. }));
     if locks_row || (system.lock.is_transaction_scoped() && system.lock.uses_lock_table()) {
         clauses.push(tr!("the row that `FOR UPDATE` locks already exists"));
     }
     clauses
+}
+
+/// A read under the lock must see the last holder's commit, which an older snapshot would hide.
+fn isolation(system: &System) -> Option<Text> {
+    let in_database = system.scenario.resources.iter().find(|it| it.stored_in == ResourceStore::Database)?;
+    let has_transaction = system.scenario.has_step(ClientStep::Begin) || system.lock.is_transaction_scoped();
+    system.steps().any(|step| step.is_read()).then(|| match in_database.engine {
+        Engine::Postgres if has_transaction => tr!("transactions use READ COMMITTED"),
+        Engine::Postgres | Engine::Mysql => tr!("no outer transaction encloses this code"),
+    })
 }
 
 fn of_requests(system: &System) -> Vec<Text> {

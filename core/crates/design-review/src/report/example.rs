@@ -10,6 +10,7 @@ use locklab_scenario::FaultKind;
 
 use super::rounding::with_round_faults;
 use super::wording::{data_name, paragraph};
+use crate::condition::Group;
 use crate::rivals::Rival;
 use crate::{Condition, Review, ReviewedSystem, Trial};
 
@@ -66,7 +67,9 @@ impl Contrast {
 impl<'e> Failure<'e> {
     /// Returns the most important harm that `worse` has and `better` has not.
     pub fn cured(review: &Review, worse: &'e ReviewedSystem, better: &ReviewedSystem) -> Option<Failure<'e>> {
-        Failure::all(review, worse).filter(|it| it.is_cured_in(review, better)).min_by_key(|it| it.importance())
+        let cured = Failure::all(review, worse).filter(|it| it.is_cured_in(review, better));
+        // A failure mode has a name, and "the faults in your file" has not.
+        cured.min_by_key(|it| (it.condition.group() == Group::Own, it.importance()))
     }
 
     fn all(review: &Review, entry: &'e ReviewedSystem) -> impl Iterator<Item = Failure<'e>> {

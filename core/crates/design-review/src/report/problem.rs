@@ -59,15 +59,20 @@ fn own_faults(review: &Review) -> Option<Text> {
         current.finding(condition).is_some_and(|it| it.result.runs > 0 && it.harms.is_empty() && !it.result.is_open())
     });
     let pause = Expected(&current.system.scenario).pause();
+    let work = current.runnable()?.longest_hold;
     match pause.and_then(|pause| Some((pause, safe_pause(current)?))) {
         Some((pause, margin)) if pause > margin => Some(tr!(
-            "You expect pauses of {pause}, but one of more than {margin} can cost a client its lock.",
+            "With {work} of work, your lease survives pauses of up to {margin}. You expect {pause}.",
+            work,
             pause,
             margin
         )),
-        Some((pause, margin)) if are_safe => {
-            Some(tr!("Your pauses of {pause} are safe, because the lease survives up to {margin}.", pause, margin))
-        }
+        Some((pause, margin)) if are_safe => Some(tr!(
+            "Your pauses of {pause} are safe. With {work} of work, the lease survives up to {margin}.",
+            work,
+            pause,
+            margin
+        )),
         _ => (are_safe && !review.passes(current)).then(|| tr!("The faults in your file did no damage.")),
     }
 }

@@ -2,11 +2,8 @@
 //!
 //! `current` is the system in the user's file. A `finding` is a design's result under one [`Condition`].
 
-use locklab_checker::{Harm, Target};
-use locklab_edits::wording::{advice, assumption, design_name, edit, edits, join_with_and, obstacle};
-use locklab_edits::{DesignChange, MisplacedStep};
-use locklab_explain::RootCause;
-use locklab_history::time::{Rounded, Span};
+use locklab_edits::wording::{advice, assumption, edit, edits, obstacle};
+use locklab_edits::DesignChange;
 use locklab_history::{ClientStep, ResourceKind};
 use locklab_i18n::{Text, tr};
 use locklab_scenario::{DuplicateCost, StatedKeys};
@@ -19,7 +16,7 @@ use super::purpose::purpose;
 use super::remaining::remaining;
 use super::risk::harm_phrase;
 use super::wording::{any_run, list, paragraph, title};
-use crate::{Condition, ConditionResult, Review, ReviewedSystem};
+use crate::{Condition, Review, ReviewedSystem};
 
 /// What a team should do.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -128,7 +125,7 @@ fn result(review: &Review, best: &ReviewedSystem, contrast: Option<&Contrast>) -
     let system = &best.system;
     let result = if !review.passes_runs(best) {
         let after = contrast?.after.as_ref()?;
-        after.report.harms(&after.history.header).is_empty().then(|| tr!("the example above did no harm"))?
+        after.report.harms(&after.history.header).is_empty().then(|| tr!("the failure above no longer happened"))?
     } else if system.duplicate_cost() == DuplicateCost::WastesWork {
         tr!("no work was done twice as long as nothing failed")
     } else if system.has_kind(ResourceKind::Work) {
@@ -141,7 +138,7 @@ fn result(review: &Review, best: &ReviewedSystem, contrast: Option<&Contrast>) -
     Some(if !system.changes.is_empty() {
         tr!("With this code, {result}.", result)
     } else if system.takes_lock() && any_run(best, |result| result.overlapped) {
-        tr!("Two clients can hold the lock at once, but {result}.", result)
+        tr!("A fault can cost a client its lock during the work. Even so, {result}.", result)
     } else {
         tr!("In your design, {result}.", result)
     })
@@ -152,18 +149,22 @@ fn fallback(review: &Review) -> Option<Text> {
     let (kind, index) = review.fallback?;
     let (next, obstacle) = (&review.entries[index], obstacle(kind));
     if next.system.changes.is_empty() {
-        return Some(tr!("If {obstacle}, none of the other changes that were tried helps.", obstacle));
+        return Some(tr!("No improvement was found for the case that {obstacle}.", obstacle));
     }
     let advice = edits(&review.entries[0].system, &next.system);
+    let is_part_of_best = next.ids.iter().all(|id| review.entries[review.best()].ids.contains(id));
     let risk = match next.findings.iter().filter_map(|finding| review.criteria.harm(finding)).min() {
         Some(harm) => tr!("That design can still {harm}.", harm = harm_phrase(harm, &next.system)),
         None if review.passes_runs(next) => Text::default(),
         None => tr!("That design does not pass every test."),
     };
     Some(paragraph([
-        tr!("If {obstacle}, the next best is to {advice}.", obstacle, advice),
+        match is_part_of_best {
+            true => tr!("If {obstacle}, just {advice}.", obstacle, advice),
+            false => tr!("If {obstacle}, {advice} instead.", obstacle, advice),
+        },
         risk,
-        tr!("To review it, add `ruled_out = [\"{name}\"]` to your file.", name = kind.name()),
+        tr!("To test that, put `ruled_out = [\"{name}\"]` at the top of the scenario.", name = kind.name()),
     ]))
 }
 

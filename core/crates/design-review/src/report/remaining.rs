@@ -10,6 +10,7 @@ use locklab_history::{ClientStep, RenewalMargin, ResourceKind};
 use locklab_i18n::{Text, tr};
 use locklab_scenario::{DuplicateCost, ResourceStore, Topology};
 
+use super::margins::safe_pause;
 use super::risk::{Risk, harm_phrase};
 use super::wording::{any_run, database_name, join_with_or, list, paragraph, title, titles};
 use crate::{Condition, Review, ReviewedSystem};
@@ -17,6 +18,7 @@ use crate::{Condition, Review, ReviewedSystem};
 /// Returns what can still go wrong in `best`, most important first. `defect` is a rule that its lock breaks.
 pub(super) fn remaining(review: &Review, best: &ReviewedSystem, defect: Option<&RootCause>) -> Vec<Text> {
     let mut items = risks(review, best);
+    items.extend(pause_margin(review, best));
     items.extend(durable_store(review, best));
     items.extend(repeat_or_loss(best));
     items.extend(defect.and_then(|defect| broken_rule(&best.system, defect)));
@@ -67,13 +69,20 @@ fn risks(review: &Review, best: &ReviewedSystem) -> Vec<Text> {
     sentences
 }
 
+/// Says what "a long pause" means, if one can still do harm.
+fn pause_margin(review: &Review, best: &ReviewedSystem) -> Option<Text> {
+    let pause = best.finding(Condition::Mode(FailureMode::Pause)).filter(|_| review.is_decided())?;
+    let margin = pause.has_damage().then(|| safe_pause(best))??;
+    Some(tr!("The lease survives pauses of up to {margin}.", margin))
+}
+
 fn durable_store(review: &Review, best: &ReviewedSystem) -> Option<Text> {
     let losses = |entry: &ReviewedSystem| {
         entry.findings.iter().filter(|it| review.criteria.is_store_failure(it.condition) && it.has_damage()).count()
     };
     let durable = &review.entries[review.durable?];
     (durable.runnable().is_some() && losses(durable) < losses(best))
-        .then(|| tr!("No lock keeps Redis from losing data. To avoid that, keep the data in a database."))
+        .then(|| tr!("No lock protects data that Redis loses, so consider keeping it in a database."))
 }
 
 /// States the choice that a call without an idempotency key leaves.
@@ -81,7 +90,7 @@ fn repeat_or_loss(best: &ReviewedSystem) -> Option<Text> {
     let can = |harm| best.findings.iter().any(|finding| finding.has(harm));
     let is_inexact = can(Harm::Damage(Target::Call)) || can(Harm::HalfDone(Target::Call));
     (is_inexact && !best.system.scenario.third_party.idempotency_key)
-        .then(|| tr!("Without an idempotency key, you must choose between a repeated call and a lost one."))
+        .then(|| tr!("The call has no idempotency key, so you must choose between a repeated call and a lost one."))
 }
 
 fn broken_rule(System { lock, .. }: &System, defect: &RootCause) -> Option<Text> {
@@ -98,7 +107,7 @@ fn broken_rule(System { lock, .. }: &System, defect: &RootCause) -> Option<Text>
 fn kept_mistakes(best: &ReviewedSystem) -> Vec<Text> {
     let (system, mut mistakes) = (&best.system, Vec::new());
     if system.with([&DesignChange::SameLock]).scenario != system.scenario {
-        mistakes.push(tr!("Not all writers take the same lock, so it does not keep them apart."));
+        mistakes.push(tr!("Not all writers take the same lock, so do not rely on it for anything else."));
     }
     if system.retries_in_vain() {
         mistakes.push(tr!(
@@ -120,7 +129,7 @@ fn unfinished_work(best: &ReviewedSystem) -> Option<Text> {
     if system.has_claim() && is_half_done {
         Some(tr!("If a worker stops after its claim, somebody must check what it did and clear the claim."))
     } else if system.writers().any(|client| client.redelivery.is_some()) {
-        Some(tr!("A long outage can use up a request's retries, so alert on that."))
+        Some(tr!("A request can use up its retries. Alert on that, and finish or undo it by hand."))
     } else if system.duplicate_cost() == DuplicateCost::WastesWork {
         None
     } else if is_half_done {
@@ -172,9 +181,10 @@ fn hung_task_keeps_lock(best: &ReviewedSystem) -> bool {
     if !best.system.takes_lock() || margins.is_some_and(|margins| margins.renewal == RenewalMargin::Absent) {
         return false;
     }
-    // Work that must run alone is skipped instead of waiting, so its runs show no wait.
+    // Clients that give up on a busy lock show no wait.
     let hang = best.finding(Condition::Mode(FailureMode::PauseWork));
     best.system.has_kind(ResourceKind::Work)
+        || best.system.lock.is_session_scoped()
         || hang.is_some_and(|finding| finding.result.unavailable > 0 && finding.result.longest_wait > best.system.ttl())
 }
 
@@ -199,5 +209,5 @@ fn confirmation(review: &Review, best: &ReviewedSystem) -> Option<Text> {
     if !review.is_confirmed(best) {
         return Some(tr!("The model checker has not confirmed this."));
     }
-    (!best.cut_short.is_empty()).then(|| tr!("The search for rare timings was cut short."))
+    (!best.cut_short.is_empty()).then(|| tr!("Not every timing was tried."))
 }
