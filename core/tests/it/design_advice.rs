@@ -239,3 +239,12 @@ fn each_repair_turns_a_lock_with_a_defect_into_one_without() {
         assert!(has_defect(repair.defective) && !has_defect(repair.repaired), "{}", repair.defective);
     }
 }
+
+#[test]
+fn a_limit_for_each_user_does_not_hide_a_race_between_users() {
+    let racy = file("coupon-per-user");
+    for (text, has_damage) in [(racy.replace("write coupons", "atomic coupons"), false), (racy, true)] {
+        let measured = MeasuredSystem::new(system(&Scenario::parse("coupon", &text).unwrap())).unwrap();
+        assert_eq!(measured.evaluate(Condition::NoFault).has_damage(), has_damage, "{text}");
+    }
+}

@@ -4,14 +4,14 @@
 //! holder is not enough: it finishes the job of a holder that crashes, never overtakes it, and never brings another
 //! order to the same balance.
 
-use std::sync::Arc;
+use std::collections::BTreeSet;
 
 use locklab_application::RedeliveryTiming;
 use locklab_edits::role::{Role, scenario_with};
 use locklab_edits::{System, replace_cell, work_time};
-use locklab_history::CellId;
 use locklab_history::time::Span;
 use locklab_history::wire::{ClientId, LockId};
+use locklab_history::{CellId, ClientStep, ResourceKind};
 use locklab_scenario::{ClientSettings, Scenario};
 
 /// How many times faster than the holder a [`Rival::Faster`] works.
@@ -24,6 +24,9 @@ pub(super) enum Rival {
     Peer(ClientId),
     /// The same steps for a different operation on the same data.
     Different,
+    /// Like `Different`, but with rows or a status of its own, as another user or order has. A limit of one coupon for
+    /// each user stops `Different` before it can race for the stock.
+    Neighbor,
     /// A second request for the holder's own operation.
     Repeat,
     /// Like `Different` or, if operations share no data, like `Repeat`, but with much less work.
@@ -44,7 +47,7 @@ pub(super) struct Pairing {
 pub(super) fn pairings(system: &System, roles: &[Role]) -> Vec<(Pairing, Scenario)> {
     let peers = roles.iter().map(|role| Rival::Peer(role.id));
     let (mut pairings, mut shapes) = (Vec::new(), Vec::new());
-    for rival in peers.chain([Rival::Different, Rival::Repeat, Rival::Faster, Rival::Nobody]) {
+    for rival in peers.chain([Rival::Different, Rival::Neighbor, Rival::Repeat, Rival::Faster, Rival::Nobody]) {
         for holder in roles {
             let Some(mut scenario) = scenario(system, roles, holder, rival) else { continue };
             // A visibility timeout needs a worker for each delivery. Beside a rival, `Repeat` stands in for those.
@@ -100,6 +103,7 @@ fn scenario(system: &System, roles: &[Role], holder: &Role, rival: Rival) -> Opt
             Some(scenario_with(system, &[holder, peer]))
         }
         Rival::Different => different(system, holder, holder),
+        Rival::Neighbor => neighbor(system, holder),
         Rival::Repeat => repeat(system, holder, holder),
         Rival::Faster if work_time(&holder.client) > Span::ZERO => {
             let fast = holder.with_work(|span| Span(span.0.div_ceil(SPEED_UP)));
@@ -159,6 +163,32 @@ fn different(system: &System, holder: &Role, rival: &Role) -> Option<Scenario> {
     }
     scenario.clients.iter_mut().for_each(|client| client.operation = None);
     Some(scenario)
+}
+
+/// Returns `None` unless the holder has both cells of its own and shared ones.
+fn neighbor(system: &System, holder: &Role) -> Option<Scenario> {
+    let mut scenario = different(system, holder, holder)?;
+    let rival = &scenario.clients[1];
+    let (own, shared): (BTreeSet<CellId>, BTreeSet<CellId>) =
+        rival.cells().partition(|cell| is_own(&scenario, rival, *cell));
+    if own.is_empty() || shared.is_empty() {
+        return None;
+    }
+    // A new cell renumbers only the later ones.
+    for cell in own.into_iter().rev() {
+        let other = sibling_cell(&mut scenario, cell);
+        replace_cell(&mut scenario.clients[1], cell, other);
+    }
+    Some(scenario)
+}
+
+/// Returns whether a cell belongs to one user or order: its status, its rows, or the parent row that is locked for them.
+fn is_own(scenario: &Scenario, client: &ClientSettings, cell: CellId) -> bool {
+    let is_of_kind = |cell, kind| scenario.cell(cell).is_some_and(|(_, resource)| resource.kind == kind);
+    let mut steps = client.steps.iter().filter(|step| step.cell(client.cell) == Some(cell));
+    let is_parent = steps.all(|step| matches!(step, ClientStep::Read { for_update: true, .. }))
+        && client.cells().any(|other| is_of_kind(other, ResourceKind::Rows));
+    is_of_kind(cell, ResourceKind::Status) || is_of_kind(cell, ResourceKind::Rows) || is_parent
 }
 
 /// Returns another cell of the same resource. If there is none, adds one, which renumbers the later cells.
