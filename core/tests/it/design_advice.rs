@@ -248,3 +248,9 @@ fn a_limit_for_each_user_does_not_hide_a_race_between_users() {
         assert_eq!(measured.evaluate(Condition::NoFault).has_damage(), has_damage, "{text}");
     }
 }
+
+#[test]
+fn a_renewed_lease_is_one_that_the_library_accepts() {
+    let renewed = system(&scenario("lock.kind=shedlock")).with([&DesignChange::Watchdog]);
+    assert_eq!(renewed.ttl().as_millis(), 30_000);
+}

@@ -10,7 +10,7 @@ use locklab_scenario::{ClientSettings, EditKind, LockSetup, ResourceStore, Scena
 use locklab_servers::database::Engine;
 use locklab_simulator::Plan;
 
-use super::lock_repair::{LockRepair, built_in, renewing_variant};
+use super::lock_repair::{LockRepair, built_in, renewing_variant, shortest_lease};
 use super::{MisplacedStep, System, program, rows, triggers};
 
 /// An *edit*: one difference from the system in the file.
@@ -338,7 +338,7 @@ impl System {
         let Some(variant) = variant.filter(|_| self.takes_lock() && !self.changes_lock()) else { return };
         let ttl = self.scenario.lock.ttl;
         self.adaptations.extend(self.scenario.change_lock(variant, LockSetup::AsStated));
-        self.scenario.lock.ttl = variant.nearest_ttl(ttl);
+        self.scenario.lock.ttl = variant.nearest_ttl(ttl).max(shortest_lease(variant));
         self.lock = variant.clone();
     }
 

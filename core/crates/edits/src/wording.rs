@@ -53,6 +53,9 @@ pub fn edit(current: &System, design: &System, change: &DesignChange) -> Text {
         DesignChange::RepairLock => LockRepair::of(&current.lock).map(|it| (it.advice)()).unwrap_or_default(),
         DesignChange::LockInTransaction => tr!("take the advisory lock for a transaction (`advisory-xact`)"),
         DesignChange::UnlockOnlyIfHeld => tr!("unlock only after a successful acquire"),
+        DesignChange::Watchdog if design.ttl() > current.ttl() => {
+            tr!("renew a lease of {ttl} with a watchdog", ttl = design.ttl())
+        }
         DesignChange::Watchdog => tr!("renew the lease with a watchdog"),
         DesignChange::StopIfRejected => tr!("stop if the update changes no row"),
         DesignChange::RetryInNewTransaction => tr!("roll back before a retry"),
