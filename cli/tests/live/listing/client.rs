@@ -218,11 +218,8 @@ impl Client {
     }
 
     fn skip(&mut self, verb: &str) {
-        while let Line::Branch(..) = self.operation.program[self.next] {
-            self.next += 1;
-        }
-        assert_eq!(self.operation.program[self.next].verb(), verb);
-        self.next += 1;
+        let mut rest = self.operation.program[self.next..].iter();
+        self.next += 1 + rest.position(|line| line.verb() == verb).expect("the line to skip to");
     }
 
     fn unlock(&mut self, world: &mut World) -> Result<(), Harm> {
@@ -275,6 +272,7 @@ impl Client {
         };
         let id = printed.split_once("WHERE id = :").and_then(|(_, rest)| rest.split(' ').next());
         let prefix = id.unwrap_or_default().trim_end_matches("id");
+        self.variables.insert("result".into(), row.first().cloned().unwrap_or_default());
         for (column, value) in columns.split(", ").zip(row) {
             if column == "count(*)" {
                 self.variables.insert(format!("{}_count", world.resource.cells[0]), value.clone());

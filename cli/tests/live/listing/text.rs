@@ -171,6 +171,9 @@ fn condition(text: &str) -> Condition {
         "there is no row" | "no row matched" | "no row was inserted" => Condition::NoRow,
         "it is a duplicate (error 1062)" => Condition::Duplicate,
         "the operation's key was found" => Condition::KeyFound,
+        "the result is not 1" => {
+            Condition::Test { words: ["result", "<>", "1"].map(String::from), unless_key_found: false }
+        }
         "the entry was found" => Condition::EntryFound,
         "another client has the lock" => Condition::LockTaken,
         _ => {

@@ -2,6 +2,7 @@
 
 use locklab_i18n::{Language, Localize, tr};
 
+use super::figure::Figure;
 use super::inline::{Span, map_code_spans};
 use super::table::Grid;
 use super::{Block, Document, FindingHeading, Inline, Item, ListKind, Medium, Table, TextTone};
@@ -43,6 +44,7 @@ fn render(block: &Block, language: Language) -> Option<String> {
         Block::List { kind, items } => items.iter().map(|entry| item(*kind, entry, language)).collect(),
         Block::Table(content) => table(content, language),
         Block::Code(text) => fenced("text", text),
+        Block::Figure(figure @ Figure::Diff(_)) => fenced("diff", &figure.text(language)),
         Block::Figure(figure) => fenced("text", &figure.text(language)),
         Block::Ladder(ladder) => fenced("text", ladder.text(language, TIMELINE_WIDTH).to_string().trim_end()),
         Block::Command(command) => fenced("sh", command),

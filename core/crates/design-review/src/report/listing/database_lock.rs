@@ -35,6 +35,8 @@ pub(super) enum Failure {
     NoRow,
     /// It matches no row while the lock is taken.
     NoMatch,
+    /// It returns 0 or NULL, as MySQL's `GET_LOCK` does if its query is killed.
+    NotOne,
     /// It waits until it has the lock, or fails with an error.
     Error,
 }
@@ -50,6 +52,7 @@ impl DatabaseLock {
         let failure = match (lock.uses_lock_table(), lock.has_lease) {
             (true, true) => Failure::NoMatch,
             (true, false) => Failure::NoRow,
+            (false, _) if lock.is_session_scoped() && dialect == Dialect::Mysql => Failure::NotOne,
             (false, _) if lock.is_session_scoped() => Failure::Error,
             // MySQL's named locks all belong to the session.
             (false, _) if lock.is_transaction_scoped() && dialect == Dialect::Postgres => Failure::Error,

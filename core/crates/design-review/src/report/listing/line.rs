@@ -29,6 +29,8 @@ pub(super) enum Condition {
     Reply(Signal),
     KeyFound,
     CacheHit,
+    /// The statement returned anything but 1, including NULL.
+    NotOne,
     /// This Redis key does not exist.
     Missing(String),
     /// A test of the value that was read.
@@ -119,6 +121,7 @@ impl Condition {
             Condition::Reply(Signal::DuplicateKey) => tr!("if it is a duplicate (error 1062)"),
             Condition::Reply(Signal::Reply(word)) => tr!("if the reply is `{word}`", word),
             Condition::KeyFound => tr!("if the operation's key was found"),
+            Condition::NotOne => tr!("if the result is not 1"),
             Condition::CacheHit => tr!("if the entry was found"),
             Condition::Missing(key) => tr!("if {key} is missing", key),
             Condition::Test(test) => tr!("if {test}", test),

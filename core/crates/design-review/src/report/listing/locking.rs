@@ -71,6 +71,7 @@ fn lock_in_database(client: Client, step: usize, slot: u8, lock: &DatabaseLock) 
             lines.push(Line::branch(Condition::Reply(Signal::NoRow), [undo, client.stop(step, Action::Fail)].concat()))
         }
         Failure::NoMatch => lines.push(Line::branch(Condition::Reply(Signal::NoMatch), vec![Action::WaitAndRepeat])),
+        Failure::NotOne => lines.push(Line::branch(Condition::NotOne, client.stop(step, Action::Fail))),
         Failure::Error => {}
     }
     lines

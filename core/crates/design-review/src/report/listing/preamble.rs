@@ -23,12 +23,12 @@ fn lock_table(old: &Side, new: &Side) -> Vec<Text> {
         columns = vec![format!("locked_by {}", dialect.key_type()), dialect.time_column("lock_until")];
     }
     if old_lock.uses_lock_table() {
-        return columns.iter().map(|column| Text::same(format!("ALTER TABLE locks ADD {column}"))).collect();
+        return columns.iter().map(|column| Text::same(format!("ALTER TABLE locks ADD {column};"))).collect();
     }
     columns.insert(0, format!("name {} PRIMARY KEY", dialect.key_type()));
     vec![
-        Text::same(format!("CREATE TABLE locks ({})", columns.join(", "))),
-        tr!("{statement}  -- once for each lock", statement = "INSERT INTO locks (name) VALUES (:lock_name)"),
+        Text::same(format!("CREATE TABLE locks ({});", columns.join(", "))),
+        tr!("{statement}  -- once for each lock", statement = "INSERT INTO locks (name) VALUES (:lock_name);"),
     ]
 }
 
@@ -37,7 +37,7 @@ fn data_tables(old: &Side, new: &Side) -> Vec<Text> {
     tables.dedup_by_key(|(_, after)| after.table.clone());
     let mut statements = Vec::new();
     for (before, after) in tables {
-        statements.extend(schema::migration(before, after, new.dialect).into_iter().map(Text::same));
+        statements.extend(schema::migration(before, after, new.dialect).into_iter().map(|sql| Text::same(sql + ";")));
         if before.store == ResourceStore::Redis && after.store != ResourceStore::Redis {
             statements.push(tr!("-- Copy {table} from Redis.", table = after.table));
         }
@@ -50,6 +50,14 @@ fn comments(old: &Side, new: &Side, lines: &[Line]) -> Vec<Text> {
     let specs = Vec::from_iter(new.used_cells().map(|cell| new.spec(cell)));
     let key_stores = Vec::from_iter(specs.iter().filter(|spec| spec.keys != KeyUse::Ignored).map(|spec| spec.store));
     let mut comments = Vec::new();
+    let lock = &new.system.lock;
+    if lock.name != old.system.lock.name && lock.is_built_in() && new.system.takes_lock() && new.database_lock.is_none()
+    {
+        comments.push(tr!(
+            "-- `locklab explain {lock}` prints the commands behind the new lock and unlock.",
+            lock = lock.name
+        ));
+    }
     // The only cell that an edit adds is the parent row.
     if let Some(added) = new.cells.get(old.cells.len()) {
         comments.push(tr!(
@@ -61,9 +69,8 @@ fn comments(old: &Side, new: &Side, lines: &[Line]) -> Vec<Text> {
             .push(tr!("-- parent stands for the column that you look rows up by, such as a user or an email address."));
     }
     if !key_stores.is_empty() || (scenario.third_party.idempotency_key && scenario.has_step(ClientStep::Call)) {
-        comments.push(tr!(
-            "-- operation_id names one operation, such as pay-order-17, and is the same in all its retries."
-        ));
+        comments
+            .push(tr!("-- operation_id names one action, as in pay-42 or cancel-42. Retries and duplicates share it."));
     }
     if key_stores.iter().any(|store| *store != ResourceStore::Redis) {
         comments.push(tr!("-- Keep each key until after the last possible retry, including a manual one."));
