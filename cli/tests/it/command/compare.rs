@@ -106,8 +106,7 @@ fn a_design_review_gives_one_decision_in_every_format() {
         (output.code, output.stdout)
     };
     let (code, text) = review(&[]);
-    let advice =
-        "Recommendation: keep v4 (token-lua) and use an atomic conditional update (only some faults were tested)";
+    let advice = "Recommendation: keep your Redis lock and use an atomic increment (only some faults were tested)";
     assert_eq!((code, text.lines().next(), text.lines().last()), (Some(1), Some(advice), Some(advice)));
     assert!(text.contains("SET value = value + :amount"), "{text}");
     assert!(locklab(&["review", "gc-pause", "--only", "pause", "--fix"]).stdout.contains("\"atomic\""));

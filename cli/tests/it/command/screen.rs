@@ -149,7 +149,7 @@ fn every_analysis_fits_and_ends_with_its_conclusion() {
         ("compare", "Every tested lock fails under some fault. Fewest failures: etcd fencing (1 of 14)"),
         ("compare --lock v4,v5 --only long-work", "No failure under the tested faults: v5 watchdog (0 of 1)"),
         ("compare --lock v4 --only pause", "token-lua: client pauses (GC): data corrupted in"),
-        ("review expiry/gc-pause --lock v3,v5,fenced+fencing,etcd", "Recommendation: keep v4 (token-lua) and use"),
+        ("review expiry/gc-pause --lock v3,v5,fenced+fencing,etcd", "Recommendation: keep your Redis lock and use"),
     ] {
         let last = last_line(command);
         assert!(last.starts_with(expected), "locklab {command} ends with: {last}");

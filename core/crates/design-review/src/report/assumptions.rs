@@ -23,7 +23,7 @@ pub(super) fn assumptions(review: &Review, best: &MeasuredSystem, stated: &State
             && !matches!(kind, EditKind::CallKey | EditKind::WriteKey | EditKind::Redelivery)
     });
     let of_edits = edits.into_iter().map(assumption).collect();
-    let defaults = defaults(&review.entries[0].system, stated);
+    let defaults = defaults(&review.entries[0].system, &best.system, stated);
     [of_data(&best.system), of_edits, of_requests(&best.system), of_lock(best), defaults].concat()
 }
 
@@ -116,19 +116,22 @@ fn of_lock(measured: &MeasuredSystem) -> Vec<Text> {
 }
 
 /// The full report marks every default. These are the ones on which a recommendation most often turns.
-fn defaults(current: &System, stated: &StatedKeys) -> Vec<Text> {
+fn defaults(current: &System, best: &System, stated: &StatedKeys) -> Vec<Text> {
     let (scenario, mut clauses) = (&current.scenario, Vec::new());
     if current.takes_lock() {
         let has_ttl = stated.contains("lock", "ttl")
             || stated.contains("lock", LockSpec::EXPLICIT_LEASE)
             || current.has_ttl_in_steps();
-        clauses.extend((current.lock.has_lease && !has_ttl).then(|| tr!("your lease is {ttl}", ttl = current.ttl())));
+        clauses.extend(
+            (current.lock.has_lease && best.lock.has_lease && !has_ttl)
+                .then(|| tr!("your lease is {ttl}", ttl = current.ttl())),
+        );
         let has_wait = stated.contains("lock", "wait") || stated.contains("client", "wait");
         let waits = scenario.clients.iter().all(|client| client.wait.is_none());
         clauses.extend((waits && !has_wait).then(|| tr!("clients wait for the lock")));
     }
     match current.topology() {
-        _ if !current.uses_servers() => {}
+        _ if !best.uses_servers() || best.topology() != current.topology() => {}
         Topology::Single if !stated.contains("servers", "redis") => clauses.push(tr!("Redis is a single server")),
         Topology::Replicated { replication, .. }
             if replication.is_automatic() && !stated.contains("servers", "down_after") =>

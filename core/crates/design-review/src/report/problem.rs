@@ -86,8 +86,8 @@ fn other_risks(review: &Review, contrast: &Contrast) -> Vec<Text> {
     });
     let sentences = risks.into_iter().filter_map(|risk| match risk.is_like(contrast.harm) {
         true => other_causes(risk, current, contrast),
-        // With several edits, the purpose of each names its risk.
-        false => (best.system.changes.len() == 1).then(|| risk.sentence(&current.system)),
+        // With several edits, the purpose of each names the fault that it is for.
+        false => (best.system.changes.len() == 1 || risk.needs_no_fault()).then(|| risk.sentence(&current.system)),
     });
     sentences.collect()
 }

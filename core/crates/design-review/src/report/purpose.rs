@@ -49,7 +49,7 @@ fn mistake(change: &DesignChange, lesser: &ReviewedSystem, best: &ReviewedSystem
         DesignChange::MoveInside(MisplacedStep::Begin) => {
             tr!("the transaction has its snapshot or its rows while it still waits for the lock")
         }
-        DesignChange::MoveInside(_) => tr!("the next holder can work from data that is out of date"),
+        DesignChange::MoveInside(_) => tr!("the lock covers only a part of the update"),
         DesignChange::LockOrder => tr!("two clients can each wait for the other's lock"),
         _ if lesser.has_short_lease() && !best.has_short_lease() => tr!("the lease runs out during the work"),
         _ if lesser.rejects_without_conflict() => tr!("a write is rejected although no other client came first"),

@@ -58,7 +58,10 @@ impl Risk {
     pub fn faults(&self, system: &System) -> Text {
         let modes = Vec::from_iter(self.conditions.iter().filter_map(|condition| condition.mode()));
         if modes.is_empty() {
-            return tr!("the faults in your file");
+            return match self.conditions.contains(&Condition::AsWritten) {
+                true => tr!("the faults in your file"),
+                false => tr!("your faults at a worse moment"),
+            };
         }
         let families = modes.chunk_by(|left, right| Family::of(*left) == Family::of(*right));
         join_with_or(families.map(|modes| fault_name(modes, system)).collect())
